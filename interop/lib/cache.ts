@@ -26,6 +26,8 @@ export const pythonModules: string = join(cacheDir, 'python')
 export const pythonSchemaModules: string = join(cacheDir, 'python-schemas')
 /** Libraries that read files of Avro and Parquet. */
 export const pythonFileModules: string = join(cacheDir, 'python-files')
+/** OpenTelemetry's own definitions of its messages. */
+export const pythonOtlpModules: string = join(cacheDir, 'python-otlp')
 
 /** The folder of a package that `install.mjs` has from conda-forge. Its programs are in `bin`. */
 export function condaFolder(name: string): string {

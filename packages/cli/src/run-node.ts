@@ -21,6 +21,7 @@ import { CliError, errorText } from './cli-error.ts'
 import type { DevServices } from './dev-services.ts'
 import { LazyConsole } from './lazy-console.ts'
 import type { LazyService } from './lazy-service.ts'
+import { otlpSettings } from './otlp/settings.ts'
 import { outliveOutput } from './output.ts'
 import { StopWish } from './stop-wish.ts'
 
@@ -53,6 +54,7 @@ export class RunningNode {
   readonly #stop: StopWish
   /** They are clients of the node, so they are closed before it. */
   readonly #services: LazyService[] = []
+  #stopExport: (() => void) | null = null
 
   private constructor(
     node: KafkaNode,
@@ -128,7 +130,9 @@ export class RunningNode {
     if (http !== null && port !== 0 && http.address.port !== port) {
       options.logger.log('warn', `port ${port} is in use, so the HTTP server uses port ${http.address.port}`)
     }
-    return new RunningNode(node, http, webConsole, fatal, stop)
+    const running = new RunningNode(node, http, webConsole, fatal, stop)
+    running.#stopExport = await startExport(options, node)
+    return running
   }
 
   /** Waits for a signal or a fatal error, stops the node, and resolves to the exit code. */
@@ -149,11 +153,24 @@ export class RunningNode {
 
   async close(): Promise<void> {
     this.#stop.close()
+    this.#stopExport?.()
     await Promise.all(this.#services.map((service) => service.close()))
     await this.#console.close()
     await this.node.stop()
     await this.#http?.close()
   }
+}
+
+/** Wrong variables do not stop the node, because platforms often set the same ones for all their programs. */
+async function startExport({ metrics, clock, logger }: RunOptions, node: KafkaNode): Promise<(() => void) | null> {
+  const settings = otlpSettings(process.env)
+  if (settings === null) return null
+  if (typeof settings === 'string') {
+    logger.log('error', `no metrics are sent to OpenTelemetry: ${settings}`)
+    return null
+  }
+  const { exportMetrics } = await import('./otlp/export.ts')
+  return exportMetrics({ ...settings, node, metrics, clock, logger: logger.child('otlp') })
 }
 
 function withRemedy(error: unknown, { remedies }: RunOptions): unknown {

@@ -23,7 +23,7 @@ export type { KafkaNodeOptions, NodeWorld } from './node-options.ts'
 export { checkServable, isLoopback, type NodeSettings, nodeSettingsOf } from './node-settings.ts'
 export type { KnownUser, NodeUsers } from './node-users.ts'
 export { addProcessMetrics } from './process-metrics.ts'
-export { PROMETHEUS_CONTENT_TYPE, prometheusText } from './prometheus.ts'
+export { type MetricFamily, metricFamilies, PROMETHEUS_CONTENT_TYPE, prometheusText } from './prometheus.ts'
 export { replicationAdvice } from './replication-advice.ts'
 export {
   controllerEndpoints,

@@ -15,37 +15,53 @@ import type { MetricRegistry, MetricSample } from '@ottla/base'
 
 export const PROMETHEUS_CONTENT_TYPE = 'text/plain; version=0.0.4; charset=utf-8'
 
-export function prometheusText(metrics: MetricRegistry): string {
-  const families = new Map<string, { type: string; lines: string[] }>()
-  const add = (name: string, type: string, labels: string, value: number): void => {
+/** All values with the same name. */
+export interface MetricFamily {
+  readonly type: 'counter' | 'gauge'
+  readonly points: { readonly labels: Labels; readonly value: number }[]
+}
+
+type Labels = Readonly<Record<string, string>>
+
+/** The current values by their names in Prometheus. */
+export function metricFamilies(metrics: MetricRegistry): Map<string, MetricFamily> {
+  const families = new Map<string, MetricFamily>()
+  const add = (name: string, type: MetricFamily['type'], labels: Labels, value: number): void => {
     let family = families.get(name)
-    if (family === undefined) families.set(name, (family = { type, lines: [] }))
-    family.lines.push(`${name}${labels} ${formatValue(value)}`)
+    if (family === undefined) families.set(name, (family = { type, points: [] }))
+    family.points.push({ labels, value })
   }
   for (const sample of metrics.samples()) addSample(sample, add)
+  return families
+}
+
+export function prometheusText(metrics: MetricRegistry): string {
   let text = ''
-  for (const [name, { type, lines }] of families) text += `# TYPE ${name} ${type}\n${lines.join('\n')}\n`
+  for (const [name, { type, points }] of metricFamilies(metrics)) {
+    text += `# TYPE ${name} ${type}\n`
+    for (const { labels, value } of points) text += `${name}${labelText(labels)} ${formatValue(value)}\n`
+  }
   return text
 }
 
 function addSample(
   sample: MetricSample,
-  add: (name: string, type: string, labels: string, value: number) => void,
+  add: (name: string, type: MetricFamily['type'], labels: Labels, value: number) => void,
 ): void {
   const { id } = sample
   const name = metricName(id.group, id.type, id.name)
   const tags = id.tags ?? {}
   switch (sample.kind) {
     case 'meter':
-      add(`${name.replace(/persec$/, '')}_total`, 'counter', labelText(tags), sample.value)
+      add(`${name.replace(/persec$/, '')}_total`, 'counter', tags, sample.value)
       break
     case 'gauge':
-      add(name.replace(/percent$/, '_percent'), 'gauge', labelText(tags), sample.value)
+      add(name.replace(/percent$/, '_percent'), 'gauge', tags, sample.value)
       break
     case 'histogram':
-      add(`${name}_count`, 'counter', labelText(tags), sample.value)
+      add(`${name}_count`, 'counter', tags, sample.value)
       for (const [quantile, value] of sample.summary!.quantiles) {
-        add(name, 'gauge', labelText({ ...tags, quantile: quantileText(quantile) }), value)
+        add(name, 'gauge', { ...tags, quantile: quantileText(quantile) }, value)
       }
       break
   }
@@ -63,7 +79,7 @@ function quantileText(quantile: number): string {
   return quantile.toFixed(3).replace(/0$/, '')
 }
 
-function labelText(tags: Readonly<Record<string, string>>): string {
+function labelText(tags: Labels): string {
   const entries = Object.entries(tags)
   if (entries.length === 0) return ''
   return `{${entries.map(([name, value]) => `${name.replace(/[^A-Za-z0-9_]/g, '_')}="${escapeLabel(value)}"`).join(',')}}`
