@@ -45,6 +45,8 @@ export class BrokerConfig {
   readonly quorumBootstrapServers: readonly HostPort[]
   readonly logDirs: readonly string[]
   readonly metadataLogDir: string
+  /** `properties`, where `broker.id` and `node.id` are both present if one of them is. DescribeConfigs shows these as static configs. */
+  readonly describedProperties: ReadonlyMap<string, string>
   readonly #values = new Map<string, ConfigValue>()
 
   /** Throws ConfigError for the first mistake. */
@@ -67,17 +69,8 @@ export class BrokerConfig {
     const logDirs = this.list('log.dirs')
     this.logDirs = logDirs.length > 0 ? logDirs : this.list('log.dir')
     this.metadataLogDir = this.text('metadata.log.dir') ?? this.logDirs[0]!
+    this.describedProperties = withBothIds(this.properties)
     checkTogether(this)
-  }
-
-  /**
-   * `properties`, where `broker.id` and `node.id` are both present if one of them is. DescribeConfigs shows these as static
-   * configs.
-   */
-  get describedProperties(): ReadonlyMap<string, string> {
-    const nodeId = this.properties.get('node.id') ?? this.properties.get('broker.id')
-    if (nodeId === undefined) return this.properties
-    return new Map([['broker.id', nodeId], ['node.id', nodeId], ...this.properties])
   }
 
   /** True if ACLs decide what clients may do. */
@@ -326,3 +319,8 @@ const ORDERED: readonly (readonly [string, string])[] = [
   ['group.share.record.lock.duration.ms', 'group.share.max.record.lock.duration.ms'],
   ['group.share.delivery.count.limit', 'group.share.max.delivery.count.limit'],
 ]
+
+function withBothIds(properties: ReadonlyMap<string, string>): ReadonlyMap<string, string> {
+  const nodeId = properties.get('node.id') ?? properties.get('broker.id')
+  return nodeId === undefined ? properties : new Map([['broker.id', nodeId], ['node.id', nodeId], ...properties])
+}
