@@ -22,6 +22,13 @@ describe('a campaign', () => {
     expect(await run(...args, '--jobs', '2')).toEqual(here)
   })
 
+  it('runs only seeds with several replicas if asked, and skips the seeds that passed before', async () => {
+    const args = ['--seeds', '100000..100003', '--replicated', '--ops', '20', '--once']
+    const seeds: number[] = []
+    await campaign(parseCommandLine(args), args, ({ seed }) => void seeds.push(seed), new Set([100_002]))
+    expect(seeds).toEqual([100_003])
+  })
+
   it('prints the command that repeats a failed seed, and the command of a smaller run', async () => {
     const args = ['--seed', '1', '--ops', '300', '--plant', 'acknowledged-before-flush', '--once']
     const [outcome] = await run(...args, '--jobs', '2')

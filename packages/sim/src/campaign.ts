@@ -3,6 +3,7 @@ import { type ChildProcess, fork } from 'node:child_process'
 import { fileURLToPath } from 'node:url'
 import { type CommandLine, repeatCommand } from './command-line.ts'
 import { outcomeOf, type SeedOutcome } from './seed-outcome.ts'
+import { swarmOf } from './swarm.ts'
 
 /** The argument that starts a process as a worker. */
 export const WORKER_FLAG = '--worker'
@@ -11,22 +12,27 @@ export type OnOutcome = (outcome: SeedOutcome) => void
 
 /** Hands out the seeds of the command until the time is up. */
 class Seeds {
-  readonly #last: number
+  readonly #command: CommandLine
+  readonly #passed: ReadonlySet<number>
   readonly #end: number
-  readonly #first: number
   #next: number
 
-  constructor({ first, last, minutes }: CommandLine) {
-    this.#first = first
-    this.#next = first
-    this.#last = last
-    this.#end = performance.now() + minutes * 60_000
+  constructor(command: CommandLine, passed: ReadonlySet<number>) {
+    this.#command = command
+    this.#passed = passed
+    this.#next = command.first
+    this.#end = performance.now() + command.minutes * 60_000
   }
 
   /** null if there are no more seeds. */
   take(): number | null {
-    const isOver = this.#next > this.#last || (this.#next > this.#first && performance.now() >= this.#end)
-    return isOver ? null : this.#next++
+    const { first, last, replicated } = this.#command
+    if (this.#next > first && performance.now() >= this.#end) return null
+    while (this.#next <= last) {
+      const seed = this.#next++
+      if (!this.#passed.has(seed) && (!replicated || swarmOf(seed).copies > 1)) return seed
+    }
+    return null
   }
 }
 
@@ -37,8 +43,14 @@ export function seedUnderWay(): number {
   return underWay
 }
 
-export async function campaign(command: CommandLine, args: readonly string[], onOutcome: OnOutcome): Promise<void> {
-  const seeds = new Seeds(command)
+/** Runs the seeds of the command, except those that have `passed` before. */
+export async function campaign(
+  command: CommandLine,
+  args: readonly string[],
+  onOutcome: OnOutcome,
+  passed: ReadonlySet<number> = new Set(),
+): Promise<void> {
+  const seeds = new Seeds(command, passed)
   if (command.jobs === 1) {
     await runHere(command, seeds, onOutcome)
     return

@@ -11,6 +11,7 @@ which seeds
   --seed N            one seed, with what the node says
   --seeds A..B        these, to the end
   (neither)           from 1 on, for two minutes
+  --replicated        only those of them whose partitions have several replicas, about every third
   --minutes M         no seed is begun after so long
   --jobs N            so many processes, each with a seed of its own
 
@@ -25,6 +26,7 @@ what a seed does
 
 what is written
   --report FILE       the figures, as a page
+  --journal FILE      a line for each seed that passed; the next run with this file skips these seeds
 
 A long campaign on all processors, from a seed that nobody has tried:
   node_modules/.bin/node packages/sim/src/main.ts --seeds 100000..999999 --minutes 480 --jobs 8 --report docs/simulation.md`
@@ -44,11 +46,13 @@ export interface CommandLine extends RunChoice {
   readonly last: number
   /** True if only one seed is run. Then the node's log is printed. */
   readonly alone: boolean
+  readonly replicated: boolean
   readonly minutes: number
   readonly jobs: number
   readonly once: boolean
   readonly shrink: boolean
   readonly report: string | null
+  readonly journal: string | null
   readonly help: boolean
 }
 
@@ -75,6 +79,7 @@ export function parseCommandLine(args: readonly string[]): CommandLine {
     first,
     last,
     alone: values.seed !== undefined,
+    replicated: values.replicated ?? false,
     // A range of seeds has no time limit.
     minutes: numberOf('minutes', values.minutes, last === Infinity ? DEFAULT_MINUTES : Infinity),
     jobs: Math.max(1, numberOf('jobs', values.jobs, 1)),
@@ -86,6 +91,7 @@ export function parseCommandLine(args: readonly string[]): CommandLine {
     once: values.once ?? false,
     shrink: values['no-shrink'] !== true,
     report: values.report ?? null,
+    journal: values.journal ?? null,
     help: values.help ?? false,
   }
 }
@@ -117,6 +123,7 @@ function plantOf(name: string | null): Plant {
 interface Values {
   readonly seed?: string
   readonly seeds?: string
+  readonly replicated?: boolean
   readonly minutes?: string
   readonly jobs?: string
   readonly ops?: string
@@ -127,6 +134,7 @@ interface Values {
   readonly once?: boolean
   readonly 'no-shrink'?: boolean
   readonly report?: string
+  readonly journal?: string
   readonly help?: boolean
 }
 
@@ -137,6 +145,7 @@ function valuesOf(args: readonly string[]): Values {
       options: {
         seed: { type: 'string' },
         seeds: { type: 'string' },
+        replicated: { type: 'boolean' },
         minutes: { type: 'string' },
         jobs: { type: 'string' },
         ops: { type: 'string' },
@@ -147,6 +156,7 @@ function valuesOf(args: readonly string[]): Values {
         once: { type: 'boolean' },
         'no-shrink': { type: 'boolean' },
         report: { type: 'string' },
+        journal: { type: 'string' },
         help: { type: 'boolean' },
       },
     }).values

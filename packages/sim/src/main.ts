@@ -7,8 +7,9 @@
  *     node packages/sim/src/main.ts --seeds 1..500 --jobs 2 --report docs/simulation.md
  */
 import { writeFileSync } from 'node:fs'
-import { campaign, seedUnderWay, WORKER_FLAG, work } from './campaign.ts'
+import { campaign, type OnOutcome, seedUnderWay, WORKER_FLAG, work } from './campaign.ts'
 import { type CommandLine, parseCommandLine, repeatCommand, USAGE, UsageError } from './command-line.ts'
+import { addToJournal, readJournal } from './journal.ts'
 import { Figures } from './report.ts'
 
 const isWorker = process.argv[2] === WORKER_FLAG
@@ -25,6 +26,8 @@ function commandLine(): CommandLine {
 }
 
 const command = commandLine()
+// Faults cause thousands of errors, and their stacks take time. Only a run of one seed prints stacks.
+if (!command.alone) Error.stackTraceLimit = 0
 if (command.help) {
   console.log(USAGE)
 } else if (isWorker) {
@@ -37,11 +40,16 @@ if (command.help) {
     console.log(`${figures.passed} passed, ${figures.failed + 1} failed`)
     process.exit(1)
   })
-  await campaign(command, args, (outcome) => {
+  const { journal } = command
+  const earlier = journal === null ? [] : readJournal(journal)
+  for (const outcome of earlier) figures.add(outcome)
+  const onOutcome: OnOutcome = (outcome) => {
     figures.add(outcome)
+    if (journal !== null) addToJournal(journal, outcome)
     console.log(outcome.lines.join('\n'))
-  })
-  if (command.report !== null) writeFileSync(command.report, figures.page(command.once ? 1 : 2))
+  }
+  await campaign(command, args, onOutcome, new Set(earlier.map(({ seed }) => seed)))
+  if (command.report !== null) writeFileSync(command.report, figures.page(command))
   console.log(`${figures.passed} passed, ${figures.failed} failed`)
   process.exitCode = figures.failed === 0 ? 0 : 1
 }

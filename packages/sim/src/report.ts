@@ -2,6 +2,7 @@
 import { readFileSync } from 'node:fs'
 import { RULES } from '@ottla/raft/simulation'
 import { CHECKERS } from './checkers/index.ts'
+import type { CommandLine } from './command-line.ts'
 import { REPLICA_RULES } from './replication/replica-rules.ts'
 import type { SeedOutcome } from './seed-outcome.ts'
 import { FAULTS } from './swarm.ts'
@@ -51,9 +52,9 @@ export class Figures {
       add(this.#breaches, invariant, 1)
   }
 
-  page(runsOfEach: number): string {
+  page(command: CommandLine): string {
     return [
-      ...this.#summary(runsOfEach),
+      ...this.#summary(command),
       ...this.#operations(),
       ...this.#faults(),
       ...this.#invariants(),
@@ -62,15 +63,16 @@ export class Figures {
     ].join('\n')
   }
 
-  #summary(runsOfEach: number): string[] {
-    const each = runsOfEach > 1 ? 'each run twice with the same trace' : 'each run once'
+  #summary({ once, replicated, operations }: CommandLine): string[] {
+    const which = replicated ? ' (only those whose partitions have several replicas)' : ''
+    const each = `each with at least ${operations} operations, run ${once ? 'once' : 'twice with the same trace'}`
     return [
       '# Simulation',
       '',
       'Written by `node packages/sim/src/main.ts --seeds A..B --report docs/simulation.md`. [packages/sim](../packages/sim/README.md)',
       'explains the terms.',
       '',
-      `Seeds ${this.#firstSeed} to ${this.#lastSeed}, ${each}: **${this.passed} passed, ${this.failed} failed**.`,
+      `Seeds ${this.#firstSeed} to ${this.#lastSeed}${which}, ${each}: **${this.passed} passed, ${this.failed} failed**.`,
       '',
       '| figure | all seeds together |',
       '| --- | ---: |',

@@ -1,5 +1,4 @@
 /** Runs one seed from the first start to the result. */
-import { SimRandom } from '@ottla/world'
 import { CHECKERS, type Violation } from './checkers/index.ts'
 import { Cluster } from './cluster.ts'
 import { History } from './history.ts'
@@ -8,7 +7,7 @@ import type { Plant } from './planted.ts'
 import { QuorumChecks } from './quorum/quorum-checks.ts'
 import { ReplicaChecks } from './replication/replica-checks.ts'
 import { hostsOf } from './shapes.ts'
-import { drawSwarm, type Swarm } from './swarm.ts'
+import { type Swarm, swarmOf } from './swarm.ts'
 import { type ExtraLoad, extraLoad } from './workloads/extra-load.ts'
 import { ProduceFetch } from './workloads/produce-fetch.ts'
 import { makeWorld } from './world.ts'
@@ -48,8 +47,7 @@ const RUN_LIMIT_MS = 900_000
 
 export async function runSeed(options: RunOptions): Promise<SeedResult> {
   const { seed, operations = DEFAULT_OPERATIONS, plant = {}, keepLines = 0, onLine } = options
-  const drawn = drawSwarm(new SimRandom(seed).fork('swarm'))
-  const swarm: Swarm = { ...drawn, ...plant.swarm, ...options.swarm }
+  const swarm: Swarm = { ...swarmOf(seed), ...plant.swarm, ...options.swarm }
   const { shape, networkMs, diskMs } = swarm
   // A planted bug or the command line may have changed the shape, so there may be fewer brokers than copies.
   const copies = Math.min(swarm.copies, hostsOf(shape, 'broker').length)

@@ -2,7 +2,7 @@
  * The settings that a seed draws before the run: the size of the cluster, the kinds of faults, how often they happen, and the sizes in the nodes' config
  * (for example of segments). Leaving out some kinds of faults finds bugs that a mixture of all would hide.
  */
-import type { SimRandom } from '@ottla/world'
+import { SimRandom } from '@ottla/world'
 import { hostsOf, type Shape } from './shapes.ts'
 import type { ExtraLoadName } from './workloads/extra-load.ts'
 
@@ -60,7 +60,8 @@ export function faultsIn(shape: Shape): readonly Fault[] {
   return shape === '3' ? FAULTS.filter((fault) => fault !== 'lost-disk') : FAULTS
 }
 
-export function drawSwarm(random: SimRandom): Swarm {
+export function swarmOf(seed: number): Swarm {
+  const random = new SimRandom(seed).fork('swarm')
   const faults = new Set(FAULTS.filter(() => random.chance(0.6)))
   const shape = random.fork('shape').pick(['1', '1', '1', '3', '3+2', '3+3'] as const)
   const brokers = hostsOf(shape, 'broker').length

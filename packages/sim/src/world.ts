@@ -34,7 +34,7 @@ export function makeWorld({ seed, shape, copies, minIsr, networkMs, diskMs, keep
   fixCodecs()
   const random = new SimRandom(seed)
   // A whole node has long chains of awaits, so the clock waits until no microtasks are left.
-  const clock = new SimClock({ barrier: () => new Promise((resolve) => setImmediate(resolve)) })
+  const clock = new SimClock({ barrier: afterMicrotasks })
   const trace = new Trace({ keepLines })
   const delays = random.fork('delays')
   const network = new SimNetwork({
@@ -46,4 +46,17 @@ export function makeWorld({ seed, shape, copies, minIsr, networkMs, diskMs, keep
   const newDisk = (machine: string): SimDisk =>
     new SimDisk({ clock, random: random.fork(`disk ${machine}`), trace, latency: () => delays.float() * diskMs })
   return { shape, copies, minIsr, random, clock, trace, network, newDisk }
+}
+
+let barriers = 0
+
+/**
+ * Resolves when no microtasks are left. Node runs a tick from a microtask at just that moment, and it costs less than a turn of the event loop. The
+ * loop still gets a turn now and then, so that the process hears signals and messages.
+ */
+function afterMicrotasks(): Promise<void> {
+  return new Promise((resolve) => {
+    if (++barriers % 1024 === 0) setImmediate(resolve)
+    else void Promise.resolve().then(() => process.nextTick(resolve))
+  })
 }
