@@ -46,6 +46,8 @@ export interface ChannelOptions {
   readonly linkFrom?: number
   /** See `PeerConnectionOptions`. */
   readonly onExchange?: (exchange: Exchange) => void
+  /** Called when the other side has not answered a request or an attempt to connect in time. */
+  readonly onTimeout?: () => void
   /** The addresses that have answered like a Kafka node. Channels can share it. If one of them sends nonsense, it was damaged on the way. */
   readonly knownNodes?: Set<string>
 }
@@ -211,7 +213,13 @@ export class Channel {
   ): Promise<R> {
     const [version, message] = this.#versioned(connection, type, body, options.maxVersion)
     const timeoutMs = options.timeoutMs ?? this.#options.requestTimeoutMs
-    const answer = await connection.request(type, type.response, version, message, timeoutMs, options.borrow)
+    let answer: R
+    try {
+      answer = await connection.request(type, type.response, version, message, timeoutMs, options.borrow)
+    } catch (error) {
+      this.#noteTimeout(error)
+      throw error
+    }
     const { throttleTimeMs } = answer as { readonly throttleTimeMs?: number }
     if (throttleTimeMs !== undefined && throttleTimeMs > 0) this.#pause(throttleTimeMs)
     return answer
@@ -361,8 +369,13 @@ export class Channel {
     if (this.#failures === 1 && !this.#closed)
       this.#log('warn', 'a node cannot be reached; trying again', { reason: error.message })
     this.#lastError = error
+    this.#noteTimeout(error)
     this.#retryAt = clock.monotonic() + delayMs * (0.8 + 0.4 * random.float())
     this.#failQueue(error)
+  }
+
+  #noteTimeout(error: unknown): void {
+    if (error instanceof NetworkError && error.code === 'ETIMEDOUT') this.#options.onTimeout?.()
   }
 
   get #name(): string {

@@ -13,6 +13,8 @@ export class Channels {
   readonly #channels = new Map<string, Channel>()
   /** The channels without a lane, to find them without building a key for each request. */
   readonly #byAddress = new WeakMap<Address, Channel>()
+  /** When each address last gave no answer in time, on any lane. Monotonic ms. */
+  readonly #timedOutAt = new Map<string, number>()
   #closed = false
 
   constructor(options: EngineOptions, world: ClientWorld) {
@@ -40,21 +42,34 @@ export class Channels {
     if (this.#closed) throw new KafkaError('CLOSED', 'this client was closed')
     const known = lane === '' ? this.#byAddress.get(address) : undefined
     if (known !== undefined) return known
-    const key = `${address.host}:${address.port}/${lane}`
+    const key = `${showAddress(address)}/${lane}`
     let channel = this.#channels.get(key)
     if (channel === undefined) {
-      channel = new Channel({ ...this.#options, address })
+      const onTimeout = (): void => void this.#timedOutAt.set(showAddress(address), this.#options.clock.monotonic())
+      channel = new Channel({ ...this.#options, address, onTimeout })
       this.#channels.set(key, channel)
     }
     if (lane === '') this.#byAddress.set(address, channel)
     return channel
   }
 
+  /**
+   * Chooses the channel for a request that any broker can answer. A broker that gave no answer in time may be cut off from the others, and then its
+   * metadata is old. So it comes last for a while. Of the others, a connected broker with few open requests comes first.
+   */
+  best(channels: readonly Channel[]): Channel {
+    const now = this.#options.clock.monotonic()
+    const doubt = ({ address }: Channel): number =>
+      Math.max(0, (this.#timedOutAt.get(showAddress(address)) ?? -Infinity) + DOUBT_MS - now)
+    const cost = (channel: Channel): number => channel.load + (channel.connected ? 0 : NOT_CONNECTED_COST)
+    return channels.reduce((best, next) => ((doubt(next) - doubt(best) || cost(next) - cost(best)) < 0 ? next : best))
+  }
+
   /** Returns the reason why the brokers cannot be reached. null if there is no known problem. */
   problem(request: string): Error | null {
     const failing = [...this.#channels.values()].filter((channel) => channel.lastError !== null)
     const [first, ...others] = failing.map(({ address, lastError }) => ({
-      at: `${address.host}:${address.port}`,
+      at: showAddress(address),
       lastError,
     }))
     if (first === undefined) return null
@@ -79,6 +94,11 @@ export class Channels {
   }
 }
 
+const NOT_CONNECTED_COST = 1000
+
+/** After a timeout, other brokers come first for this long. */
+const DOUBT_MS = 120_000
+
 /** To copy fewer bytes takes less time than a system call with several parts. */
 const LINK_FROM = 16 * 1024
 
@@ -96,4 +116,8 @@ export function parseAddress(text: string): Address {
     )
   }
   return { host: match[1] ?? match[2]!, port }
+}
+
+export function showAddress({ host, port }: Address): string {
+  return `${host}:${port}`
 }

@@ -1,3 +1,5 @@
+import { once } from 'node:events'
+import { type AddressInfo, createServer } from 'node:net'
 import { silentLogger } from '@ottla/base'
 import {
   ErrorCode,
@@ -9,6 +11,7 @@ import {
 import { type RunningKafka, startKafka } from '@ottla/testing'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { anyBroker, callLeaders, controller, Engine, groupCoordinator, leaderOf, nodeWorld } from '../index.ts'
+import { parseAddress } from './channels.ts'
 
 describe('the engine with a real node', () => {
   let kafka: RunningKafka
@@ -112,6 +115,22 @@ describe('the engine with a real node', () => {
   it('goes on with the next address when the first one does not work', async () => {
     const engine = connect({ brokers: ['127.0.0.1:1', ...kafka.brokers], callTimeoutMs: 10_000 })
     expect((await engine.topics(['orders']))[0]?.name).toBe('orders')
+  })
+
+  it('asks another broker after one gave no answer in time', async () => {
+    let connections = 0
+    await using silent = createServer((socket) => {
+      connections++
+      socket.on('error', () => {}).resume()
+    })
+    await once(silent.listen(0, '127.0.0.1'), 'listening')
+    const brokers = [`127.0.0.1:${(silent.address() as AddressInfo).port}`, ...kafka.brokers]
+    const engine = connect({ brokers, requestTimeoutMs: 500 })
+    await expect(engine.attempt(ListGroupsRequestType, ListGroupsRequestType.create(), anyBroker)).rejects.toThrow()
+    // After its pause, the silent broker would be the first choice again.
+    await expect.poll(() => engine.channel(parseAddress(brokers[0]!)).failing, { timeout: 30_000 }).toBe(false)
+    expect((await engine.channelTo(anyBroker)).address.port).toBe(kafka.port)
+    expect(connections).toBe(1)
   })
 
   it('uses the configured addresses again when no known broker can be reached', async () => {

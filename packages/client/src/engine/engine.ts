@@ -10,7 +10,7 @@ import {
 } from '@ottla/protocol'
 import { brokerError, KafkaError, toKafkaError } from '../errors.ts'
 import type { ClientWorld } from '../world.ts'
-import { Channels, parseAddress } from './channels.ts'
+import { Channels, parseAddress, showAddress } from './channels.ts'
 import { Deadline, throwIfAborted } from './deadline.ts'
 import { anyBroker, type CoordinatorType, type Destination } from './destination.ts'
 import { type BrokerInfo, Metadata, type TopicInfo, topicInfo } from './metadata.ts'
@@ -133,7 +133,7 @@ export class Engine {
     const errorCode = errorOf(answer)
     if (errorCode === ErrorCode.NONE) return answer
     const { errorMessage = null } = answer as { readonly errorMessage?: string | null }
-    throw brokerError(errorCode, errorMessage, { request, address: show(channel.address), ...topicOf(to) })
+    throw brokerError(errorCode, errorMessage, { request, address: showAddress(channel.address), ...topicOf(to) })
   }
 
   /** Returns the time limit for a call. Default of `timeoutMs`: `callTimeoutMs`. */
@@ -281,11 +281,11 @@ export class Engine {
   async #leastLoaded(lane: string | undefined): Promise<Channel> {
     const known = [...this.metadata.brokers.values()].map((info) => this.channel(info, lane))
     const usable = known.filter((channel) => !channel.failing)
-    if (usable.length > 0) return lightest(usable)
+    if (usable.length > 0) return this.#channels.best(usable)
     if (typeof this.options.brokers === 'function') this.#bootstrap = addressesOf(await this.options.brokers())
     const first = this.#bootstrap.map((address) => this.channel(address, lane))
     const untried = first.filter((channel) => !channel.failing)
-    return lightest(untried.length > 0 ? untried : first)
+    return this.#channels.best(untried.length > 0 ? untried : first)
   }
 
   #coordinator(type: CoordinatorType, key: string): Promise<number> {
@@ -317,11 +317,11 @@ export class Engine {
 
   /** Turns an error of the network or the protocol into a KafkaError with advice for the user. */
   #explain(error: unknown, to: Destination, request: string, channel: Channel | null): Error {
-    const address = channel === null ? undefined : show(channel.address)
+    const address = channel === null ? undefined : showAddress(channel.address)
     const failure = toKafkaError(error, { request, address, ...topicOf(to) })
     const advertised = channel !== null && this.metadata.brokers.size > 0 && channel.lastError === error
     if (!advertised || !(failure instanceof KafkaError) || error instanceof UnsupportedRequestError) return failure
-    if (this.#bootstrap.some((one) => show(one) === address)) return failure
+    if (this.#bootstrap.some((one) => showAddress(one) === address)) return failure
     const message =
       `${failure.message} The cluster was reached, and it gave this address for its broker. If the address is wrong for ` +
       'this machine, change `advertised.listeners` of the broker.'
@@ -356,20 +356,9 @@ function topicOf(to: Destination): { topic?: string; partition?: number } {
   return to.kind === 'leader' ? { topic: to.topic, partition: to.partition } : {}
 }
 
-function lightest(channels: readonly Channel[]): Channel {
-  const cost = (channel: Channel): number => channel.load + (channel.connected ? 0 : NOT_CONNECTED_COST)
-  return channels.reduce((best, channel) => (cost(channel) < cost(best) ? channel : best))
-}
-
-const NOT_CONNECTED_COST = 1000
-
 function addressesOf(brokers: readonly string[]): Address[] {
   if (brokers.length === 0) {
     throw new KafkaError('INVALID_ARGUMENT', '`brokers` is empty. Name at least one, for example localhost:9092.')
   }
   return brokers.flatMap((text) => text.split(',')).map(parseAddress)
-}
-
-function show(address: Address): string {
-  return `${address.host}:${address.port}`
 }
