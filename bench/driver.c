@@ -225,7 +225,9 @@ static int latency(const char *brokers, const char *topic, long count, long rate
   rd_kafka_flush(rk, 60000);
   double start = now_s();
   for (long i = 0; i < count; i++) {
-    while (now_s() < start + (double)i / rate) rd_kafka_poll(rk, 0);
+    /* A busy loop would take a whole processor from the servers. */
+    double wait = start + (double)i / rate - now_s();
+    if (wait > 0) usleep(wait * 1e6);
     double sent = now_s();
     memcpy(value, &sent, sizeof sent);
     rd_kafka_producev(rk, RD_KAFKA_V_TOPIC(topic), RD_KAFKA_V_PARTITION(0), RD_KAFKA_V_MSGFLAGS(RD_KAFKA_MSG_F_COPY),

@@ -16,6 +16,7 @@ export type Drive = (...args: readonly (string | number)[]) => Record<string, nu
 const POLICY = 'os on both sides'
 const RECORD_BYTES = 1024
 const PRODUCE_COUNT = 300_000
+const LATENCY_COUNT = 5_000
 const KILLS = 3
 /** A limit for a program that hangs, many times longer than the work takes. */
 const LIMIT_MS = 120_000
@@ -25,6 +26,7 @@ const SETTLE_MS = 2_000
 interface Figures {
   readonly rate: number
   readonly cpu: number
+  readonly p99: number
   readonly failovers: readonly number[]
 }
 
@@ -57,6 +59,13 @@ export async function replication(work: string, pairs: number, drive: Drive): Pr
       ...both(({ cpu }) => cpu),
     },
     {
+      what: 'three copies: end to end at 1,000 records a second, 99th percentile, µs',
+      policy: POLICY,
+      better: 'less',
+      goal: 0.5,
+      ...both(({ p99 }) => p99),
+    },
+    {
       what: 'three copies: kill -9 of a leader until the next acknowledged write, ms',
       policy: POLICY,
       better: 'less',
@@ -85,7 +94,12 @@ async function measure(kind: ServerKind, dir: string, drive: Drive): Promise<Fig
     const before = cpuSeconds()
     const rate = produce('throughput')
     const cpu = (cpuSeconds() - before) / ((PRODUCE_COUNT * RECORD_BYTES) / 1e9)
-    return { rate, cpu, failovers: await failovers(nodes, () => newTopic('failover'), program) }
+    const latency = (name: string, count: number, perSecond: number): number =>
+      drive('latency', bootstrap, newTopic(name), count, perSecond)['p99Us']!
+    // Small requests take other paths through the code, and both servers must compile them first.
+    latency('warm-up-latency', 4 * LATENCY_COUNT, 2000)
+    const p99 = latency('latency', LATENCY_COUNT, 1000)
+    return { rate, cpu, p99, failovers: await failovers(nodes, () => newTopic('failover'), program) }
   } finally {
     for (const node of nodes) await node.kill()
     rmSync(dir, { recursive: true, force: true })
