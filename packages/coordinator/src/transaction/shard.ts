@@ -261,11 +261,11 @@ function endedBefore(known: Transaction, { producerId, producerEpoch }: Producer
   return known.previousProducerId === producerId && isExhausted(producerEpoch) && known.producerEpoch === 0
 }
 
-function checkEnd(known: Transaction, { producerId, producerEpoch }: ProducerIdentity, hasNewEpoch: boolean): number {
-  if (known.producerId !== producerId) return ErrorCode.INVALID_PRODUCER_ID_MAPPING
-  // With version 2, the epoch of a prepared transaction belongs to the next transaction. The producer does not know it yet.
-  const isFenced = known.producerEpoch !== producerEpoch || (hasNewEpoch && isPrepared(known))
-  return isFenced ? ErrorCode.PRODUCER_FENCED : ErrorCode.NONE
+function checkEnd(known: Transaction, producer: ProducerIdentity, hasNewEpoch: boolean): number {
+  // With version 2, the epoch of a prepared transaction belongs to the next one. The producer may abort that one at once, and must wait.
+  if (hasNewEpoch) return checkWriter(known, producer)
+  if (known.producerId !== producer.producerId) return ErrorCode.INVALID_PRODUCER_ID_MAPPING
+  return known.producerEpoch === producer.producerEpoch ? ErrorCode.NONE : ErrorCode.PRODUCER_FENCED
 }
 
 /** The answer to EndTxn if there is no open transaction. */
