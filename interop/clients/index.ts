@@ -93,10 +93,7 @@ export const clients: readonly Client[] = [
     tellsOffsets: true,
     setsTimestamps: true,
     admin: true,
-    cannot: {
-      'transactional-offsets': 'it commits offsets only for records that its own consumer has read',
-      'fenced-producer': 'a new producer asks for the producer id 0, so the server refuses it as an old one',
-    },
+    cannot: {},
   },
   {
     name: 'confluent-python',

@@ -84,7 +84,9 @@ const producers = new Map()
 async function begin({ producer: name, transactionalId, topic, records }) {
   let known = producers.get(name)
   if (known === undefined) {
-    known = { producer: new Producer({ ...base, idempotent: true, transactionalId }), transaction: null }
+    // The default of this client is the producer id 0. Then a server takes a new producer for an old one, and refuses it.
+    const fresh = { producerId: -1n, producerEpoch: -1 }
+    known = { producer: new Producer({ ...base, ...fresh, idempotent: true, transactionalId }), transaction: null }
     producers.set(name, known)
   }
   known.transaction = await known.producer.beginTransaction()
@@ -92,8 +94,23 @@ async function begin({ producer: name, transactionalId, topic, records }) {
   return {}
 }
 
-async function end({ producer, commit }) {
+/** This client commits the offset after a message, in the name of the member that has read it. */
+async function addOffset(transaction, { group, topic, offset }) {
+  const consumer = new Consumer({ ...base, groupId: group })
+  try {
+    await consumer.joinGroup()
+    await transaction.addConsumer(consumer)
+    const { groupId, generationId, memberId, coordinatorId } = consumer
+    const metadata = { consumer: { groupId, generationId, memberId, coordinatorId } }
+    await transaction.addOffset({ topic, partition: 0, offset: BigInt(offset - 1), metadata })
+  } finally {
+    await consumer.close(true)
+  }
+}
+
+async function end({ producer, commit, offset }) {
   const { transaction } = producers.get(producer)
+  if (offset !== undefined) await addOffset(transaction, offset)
   if (commit) await transaction.commit()
   else await transaction.abort()
   return {}
