@@ -12,6 +12,7 @@ import { StreamsBuilder, type Topology } from '@ottla/streams'
 import { TopologyTestDriver } from '@ottla/streams/testing'
 import { classes, jars } from './lib/cache.ts'
 import { Tally } from './lib/tally.ts'
+import { tablesAndTopics } from './streams-dsl/tables-and-topics.ts'
 import { plainTopologies, topologies } from './streams-dsl/topologies.ts'
 
 const { values: options, positionals } = parseArgs({ options: { show: { type: 'boolean' } }, allowPositionals: true })
@@ -103,7 +104,7 @@ function firstDifference(javaText: string, ourText: string): string | null {
 const input = makeInput()
 const java = runJava(input)
 const tally = new Tally()
-const built = Object.entries(topologies).map(([name, build]) => {
+const built = Object.entries({ ...topologies, ...tablesAndTopics }).map(([name, build]) => {
   const make = (): Topology => {
     const builder = new StreamsBuilder({ value: string() })
     build(builder)

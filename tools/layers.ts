@@ -43,7 +43,7 @@ export const layers: Readonly<Record<string, Layer>> = {
   // Brokers and clients share the real clock and network. A client must not need the native packages of the server.
   node: { level: 2, pure: false, imports: below('base'), tests: below('net') },
   log: { level: 2, pure: true, imports: below('base', 'protocol'), entryPoints: ['/simulation'] },
-  state: { level: 2, pure: false, imports: [] },
+  state: { level: 2, pure: false, imports: below('base') },
   rsm: { level: 2, pure: true, imports: below('base') },
   raft: {
     level: 3,

@@ -1,5 +1,5 @@
 // The same topologies as in `clients/java/Topologies.java`.
-import { string, topic } from '@ottla/client'
+import { string, type Topic, topic } from '@ottla/client'
 import {
   JoinWindows,
   type KStream,
@@ -17,12 +17,12 @@ import {
   windowed,
 } from '@ottla/streams'
 
-const text = { key: string(), value: string() }
+export const text: Pick<Topic<string, string>, 'key' | 'value'> = { key: string(), value: string() }
 const numbers = { key: string(), value: long() }
-const out = topic('out', text)
-const counts = topic('out', numbers)
+export const out: Topic<string, string> = topic('out', text)
+export const counts: Topic<string, number> = topic('out', numbers)
 
-const words = (builder: StreamsBuilder): KStream<string, string> => builder.stream(topic('words', text))
+export const words = (builder: StreamsBuilder): KStream<string, string> => builder.stream(topic('words', text))
 
 export const topologies: Readonly<Record<string, (builder: StreamsBuilder) => void>> = {
   stateless: (builder) =>

@@ -14,6 +14,7 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.regex.Pattern;
 import org.apache.kafka.common.header.Header;
 import org.apache.kafka.common.header.Headers;
 import org.apache.kafka.common.header.internals.RecordHeaders;
@@ -43,6 +44,7 @@ import org.apache.kafka.streams.kstream.KeyValueMapper;
 import org.apache.kafka.streams.kstream.Materialized;
 import org.apache.kafka.streams.kstream.Named;
 import org.apache.kafka.streams.kstream.Produced;
+import org.apache.kafka.streams.kstream.Repartitioned;
 import org.apache.kafka.streams.kstream.SessionWindows;
 import org.apache.kafka.streams.kstream.SlidingWindows;
 import org.apache.kafka.streams.kstream.StreamJoined;
@@ -50,9 +52,13 @@ import org.apache.kafka.streams.kstream.Suppressed;
 import org.apache.kafka.streams.kstream.Suppressed.BufferConfig;
 import org.apache.kafka.streams.kstream.TableJoined;
 import org.apache.kafka.streams.kstream.TimeWindows;
+import org.apache.kafka.streams.kstream.UnlimitedWindows;
+import org.apache.kafka.streams.kstream.ValueTransformerWithKey;
 import org.apache.kafka.streams.kstream.WindowedSerdes;
 import org.apache.kafka.streams.processor.Cancellable;
 import org.apache.kafka.streams.processor.PunctuationType;
+import org.apache.kafka.streams.processor.RecordContext;
+import org.apache.kafka.streams.processor.TopicNameExtractor;
 import org.apache.kafka.streams.processor.api.ContextualFixedKeyProcessor;
 import org.apache.kafka.streams.processor.api.ContextualProcessor;
 import org.apache.kafka.streams.processor.api.FixedKeyRecord;
@@ -143,6 +149,42 @@ public final class Topologies {
       context().forward(record.withValue(before + ">" + record.value()),
           Objects.equals(before, record.value()) ? "same" : "changed");
     }
+  }
+
+  private static Materialized<String, String, KeyValueStore<Bytes, byte[]>> versioned(String name, long historyMs) {
+    return Materialized.<String, String>as(Stores.persistentVersionedKeyValueStore(name, Duration.ofMillis(historyMs)))
+        .withKeySerde(TEXT).withValueSerde(TEXT);
+  }
+
+  private static final class ByKey implements TopicNameExtractor<String, String> {
+    @Override
+    public String extract(String key, String value, RecordContext context) {
+      return context.topic() + ("a".equals(key) ? "-a" : "-rest");
+    }
+
+    @Override
+    public String toString() {
+      return "byKey";
+    }
+  }
+
+  private static final class AddBefore implements ValueTransformerWithKey<String, String, String> {
+    private KeyValueStore<String, String> values;
+
+    @Override
+    public void init(org.apache.kafka.streams.processor.ProcessorContext context) {
+      values = context.getStateStore("before");
+    }
+
+    @Override
+    public String transform(String key, String value) {
+      String before = values.get(key);
+      values.put(key, value);
+      return before + ">" + value;
+    }
+
+    @Override
+    public void close() { }
   }
 
   /** Topologies without the DSL. */
@@ -431,6 +473,80 @@ public final class Topologies {
       both.windowedBy(SessionWindows.ofInactivityGapAndGrace(Duration.ofMillis(15), Duration.ofMillis(100)))
           .aggregate(() -> "", (key, one, other) -> one + "|" + other, Materialized.with(TEXT, TEXT)).toStream()
           .to("sessions", Produced.with(WindowedSerdes.sessionWindowedSerdeFrom(String.class), TEXT));
+    });
+    all.put("repartition", builder -> {
+      KStream<String, String> letters = words(builder).selectKey((key, value) -> value == null ? null : value.substring(0, 1));
+      letters.repartition().groupByKey().count().toStream().to("out", Produced.with(TEXT, Serdes.Long()));
+      letters.repartition(Repartitioned.with(TEXT, TEXT).withName("spread").withNumberOfPartitions(3))
+          .to("spread", Produced.with(TEXT, TEXT));
+    });
+    all.put("topics by a pattern and for each record", builder -> builder
+        .stream(Pattern.compile("words|more"), Consumed.with(TEXT, TEXT)).to(new ByKey(), Produced.with(TEXT, TEXT)));
+    all.put("times from the values", builder -> builder
+        .stream("words", Consumed.with(TEXT, TEXT).withTimestampExtractor((record, partitionTime) ->
+            record.value() == null ? -1 : record.timestamp() + 20L * record.value().toString().length()))
+        .groupByKey().windowedBy(TimeWindows.ofSizeWithNoGrace(Duration.ofMillis(100))).count()
+        .toStream((key, count) -> key.key() + "@" + key.window().start()).to("out", Produced.with(TEXT, Serdes.Long())));
+    all.put("unlimited windows", builder -> words(builder).groupByKey()
+        .windowedBy(UnlimitedWindows.of().startOn(Instant.ofEpochMilli(500))).count()
+        .toStream((key, count) -> key.key() + "@" + key.window().start()).to("out", Produced.with(TEXT, Serdes.Long())));
+    all.put("stored steps of tables", builder -> {
+      KTable<String, String> newest = builder.table("words", Consumed.with(TEXT, TEXT));
+      KTable<String, String> kept = newest.filter((key, value) -> !value.startsWith("a"), Materialized.as("kept"));
+      kept.toStream().to("kept", Produced.with(TEXT, TEXT));
+      kept.mapValues(value -> value + "!", Materialized.as("loud"))
+          .groupBy((key, value) -> KeyValue.pair(value, key), Grouped.with(TEXT, TEXT)).count().toStream()
+          .to("out", Produced.with(TEXT, Serdes.Long()));
+    });
+    all.put("transformed values", builder -> {
+      builder.addStateStore(store("before"));
+      KTable<String, String> newest = builder.table("words", Consumed.with(TEXT, TEXT));
+      newest.transformValues(AddBefore::new, "before").toStream().to("out", Produced.with(TEXT, TEXT));
+      builder.stream("more", Consumed.with(TEXT, TEXT))
+          .join(newest.transformValues(AddBefore::new, Materialized.as("stored"), "before"), (one, other) -> one + other)
+          .to("joined", Produced.with(TEXT, TEXT));
+    });
+    all.put("global store", builder -> {
+      builder.addGlobalStore(store("by-value").withLoggingDisabled(), "more", Consumed.with(TEXT, TEXT),
+          () -> new ContextualProcessor<String, String, Void, Void>() {
+            @Override
+            public void process(Record<String, String> record) {
+              KeyValueStore<String, String> keys = context().getStateStore("by-value");
+              if (record.value() != null) keys.put(record.value(), record.key());
+            }
+          });
+      words(builder).process(() -> new ContextualProcessor<String, String, String, String>() {
+        @Override
+        public void process(Record<String, String> record) {
+          KeyValueStore<String, String> keys = context().getStateStore("by-value");
+          if (record.value() != null) context().forward(record.withValue(keys.get(record.value())));
+        }
+      }).to("out", Produced.with(TEXT, TEXT));
+    });
+    all.put("versioned table", builder -> {
+      KTable<String, String> newest = builder.table("words", Consumed.with(TEXT, TEXT), versioned("versions", 150));
+      KTable<String, String> kept = newest.filter((key, value) -> !value.startsWith("a"));
+      kept.toStream().to("kept", Produced.with(TEXT, TEXT));
+      builder.stream("more", Consumed.with(TEXT, TEXT))
+          .leftJoin(kept.mapValues(value -> value + "!"), (one, other) -> one + "+" + other)
+          .to("joined", Produced.with(TEXT, TEXT));
+      newest.groupBy((key, value) -> KeyValue.pair(value, key), Grouped.with(TEXT, TEXT)).count().toStream()
+          .to("out", Produced.with(TEXT, Serdes.Long()));
+    });
+    all.put("joins of versioned tables", builder -> {
+      KTable<String, String> newest = words(builder).toTable(versioned("versions", 200));
+      KTable<String, String> more = builder.table("more", Consumed.with(TEXT, TEXT), versioned("more-versions", 1000));
+      newest.outerJoin(more, (word, other) -> word + "/" + other).toStream().to("out", Produced.with(TEXT, TEXT));
+      Function<String, String> letterOf = value -> value.substring(0, 1);
+      more.<String, String, String>join(newest, letterOf, (word, other) -> word + "+" + other).toStream()
+          .to("foreign", Produced.with(TEXT, TEXT));
+    });
+    all.put("join with a grace period", builder -> {
+      KTable<String, String> more = builder.table("more", Consumed.with(TEXT, TEXT), versioned("versions", 400));
+      words(builder).join(more, (word, other) -> word + "+" + other,
+          Joined.with(TEXT, TEXT, TEXT, "patient", Duration.ofMillis(100))).to("out", Produced.with(TEXT, TEXT));
+      words(builder).filter((key, value) -> key != null).leftJoin(more, (word, other) -> word + "-" + other,
+          Joined.with(TEXT, TEXT, TEXT).withGracePeriod(Duration.ofMillis(30))).to("left", Produced.with(TEXT, TEXT));
     });
     return all;
   }

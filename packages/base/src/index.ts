@@ -40,6 +40,7 @@ export {
 export { Pump } from './pump.ts'
 export type { Random } from './random.ts'
 export { shareOut } from './share-out.ts'
+export { SortedMap } from './sorted-map.ts'
 export { Timeline, TimelineMap, TimelineValue } from './timeline.ts'
 export { TimerQueue } from './timer-queue.ts'
 export { METADATA_TOPIC_ID, parseUuid, randomUuid, type Uuid, uuidFromBytes, uuidToBytes, ZERO_UUID } from './uuid.ts'

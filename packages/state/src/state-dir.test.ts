@@ -17,9 +17,9 @@ afterEach(async () => {
 
 const markAt = (offset: number) => ({ topicId: 'a', offset, savedAt: offset })
 const set = (table: StateTable, key: string, value: string | null) =>
-  table.set(Buffer.from(key), value === null ? null : Buffer.from(value), 5)
-const contents = (table: StateTable) =>
-  Array.from(table.entries(), ({ key, value, timestamp }) => [String(key), String(value), timestamp])
+  table.set(key, value === null ? null : Buffer.from(value), 5)
+const contents = (table: StateTable, from = '', to = 'z') =>
+  Array.from(table.range(from, to), ({ id, value, timestamp }) => [id, String(value), timestamp])
 
 test('keeps the values of each table with its mark', async () => {
   const table = dir.table('counts/0')
@@ -41,9 +41,9 @@ test('keeps the values of each table with its mark', async () => {
   dir = new StateDir(path)
   const again = dir.table('counts/0')
   expect(again.mark).toEqual(markAt(6))
-  expect(String(again.get(Buffer.from('b'))?.value)).toBe('1b')
-  expect(String(again.get(Buffer.from(`other ${long}`))?.value)).toBe(`1other ${long}`)
-  expect(again.get(Buffer.from('x'))).toBeNull()
+  expect(String(again.get('b')?.value)).toBe('1b')
+  expect(String(again.get(`other ${long}`)?.value)).toBe(`1other ${long}`)
+  expect(again.get('x')).toBeNull()
   expect(contents(dir.table('counts/1'))).toEqual([])
 
   again.clear()
@@ -53,20 +53,19 @@ test('keeps the values of each table with its mark', async () => {
   expect(contents(again)).toEqual([['d', '3d', 5]])
 })
 
-test('forgets keys that are older than the retention', async () => {
-  const table = dir.table('windows/0', 10)
-  const at = (timestamp: number) => table.set(Buffer.from(`at ${timestamp}`), Buffer.from(''), timestamp)
-  at(1)
-  at(9)
+test('a range has the rows from the disk and the changes in one order, also with long keys', async () => {
+  const table = dir.table('windows/0')
+  const keyOf = (n: number) => `${'long'.repeat(1000)}${n}`
+  const keys = (from: string, to: string) => contents(table, from, to).map(([key]) => key)
+  for (const key of ['a', 'b', 'm', ...[1, 2, 3, 5, 6, 7, 8].map(keyOf)]) set(table, key, '')
   await dir.write([{ table, mark: markAt(1) }])
-  at(15)
+  set(table, keyOf(4), '')
+  set(table, keyOf(5), null)
+  expect(keys(keyOf(2), keyOf(8))).toEqual([2, 3, 4, 6, 7].map(keyOf))
+  table.deleteBefore('b')
+  expect([keys('', 'c'), table.get('a')]).toEqual([['b'], null])
   await dir.write([{ table, mark: markAt(2) }])
-  at(20)
-  await dir.write([{ table, mark: markAt(3) }])
-  expect(contents(table)).toEqual([
-    ['at 15', '', 15],
-    ['at 20', '', 20],
-  ])
+  expect(contents(dir.table('windows/0'), '', 'c')).toEqual([['b', '', 5]])
 })
 
 test('a program gets the id of one that has ended', async () => {

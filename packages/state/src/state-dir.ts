@@ -1,3 +1,4 @@
+import { threadId } from 'node:worker_threads'
 import { type Database, open, type RootDatabase } from 'lmdb'
 import { type Mark, StateTable, type TableChanges } from './state-table.ts'
 
@@ -10,11 +11,18 @@ export interface TableMark {
   readonly mark: Mark
 }
 
-/** The ids of the programs inside this process. */
+/** The ids of the programs inside this thread. */
 const taken = new Set<string>()
 
-function isAlive(pid: number): boolean {
-  if (pid === process.pid) return false
+/** The thread that uses an id. */
+interface Owner {
+  readonly pid: number
+  readonly threadId: number
+}
+
+function isAlive({ pid, threadId: thread }: Owner): boolean {
+  // After a restart in a container, a process has the same number as the one before it. Each thread then gets the id that it had.
+  if (pid === process.pid) return thread !== threadId
   try {
     return process.kill(pid, 0)
   } catch (error) {
@@ -32,8 +40,8 @@ function replaces({ mark }: StateTable, { isCleared }: TableChanges, stored: Mar
 export class StateDir {
   readonly #root: RootDatabase<Buffer, Buffer>
   readonly #marks: Database<Mark, string>
-  /** The ids of programs, with their process ids. */
-  readonly #processes: Database<number, string>
+  /** The ids of programs, with their threads. */
+  readonly #processes: Database<Owner, string>
   readonly #ids: string[] = []
 
   constructor(path: string) {
@@ -44,12 +52,12 @@ export class StateDir {
       throw new Error(`the directory "${path}" cannot keep the state: ${reason}. Choose another directory`, { cause })
     }
     this.#marks = this.#root.openDB<Mark, string>({ name: 'marks', encoding: 'json' })
-    this.#processes = this.#root.openDB<number, string>({ name: 'processes', encoding: 'json' })
+    this.#processes = this.#root.openDB<Owner, string>({ name: 'threads', encoding: 'json' })
   }
 
-  /** Opens a table, or creates it. The table forgets keys whose time is `retentionMs` before the newest one. */
-  table(name: string, retentionMs: number = Infinity): StateTable {
-    return new StateTable(name, this.#root.openDB({ name, ...BYTES }), this.#marks.get(name) ?? null, retentionMs)
+  /** Opens a table, or creates it. */
+  table(name: string): StateTable {
+    return new StateTable(name, this.#root.openDB({ name, ...BYTES }), this.#marks.get(name) ?? null)
   }
 
   /**
@@ -83,7 +91,7 @@ export class StateDir {
     return this.#root.transactionSync(() => {
       const ended = Array.from(this.#processes.getRange()).find(({ key, value }) => !taken.has(key) && !isAlive(value))
       const id = ended?.key ?? newId
-      void this.#processes.put(id, process.pid)
+      void this.#processes.put(id, { pid: process.pid, threadId })
       taken.add(id)
       this.#ids.push(id)
       return id

@@ -13,8 +13,14 @@ export type {
   FormOptions,
   GlobalTableOptions,
   KeyOptions,
+  PrintOptions,
+  RepartitionOptions,
+  SinkOptions,
+  SourceOptions,
   StepOptions,
   StoreOptions,
+  TableJoinOptions,
+  TableOptions,
   ValueOptions,
 } from './dsl/options.ts'
 export type { SessionWindowedKStream } from './dsl/session-windowed-stream.ts'
@@ -29,9 +35,11 @@ export type {
   Processor,
   ProcessorStore,
   PunctuationType,
+  ValueTransformer,
 } from './processing.ts'
 export type { QueryHandler } from './queries/handler.ts'
-export type { StreamRecord } from './record.ts'
+export type { RawRecord, StreamRecord } from './record.ts'
+export { TopologyRunner, type TopologyRunnerOptions } from './runner.ts'
 export type { ExceptionHandler, ExceptionHandlers } from './runtime/exception-handlers.ts'
 export type { StreamsMetrics } from './runtime/task.ts'
 export { long, sessionWindowed, windowed } from './serdes.ts'
@@ -44,7 +52,7 @@ export {
   untilTimeLimit,
   untilWindowCloses,
 } from './suppressed.ts'
-export { Topology } from './topology/topology.ts'
+export { type OffsetResetPolicy, type Partitioner, type TopicNameExtractor, Topology } from './topology/topology.ts'
 export {
   type EmitStrategy,
   JoinWindows,
@@ -55,6 +63,7 @@ export {
   type SlidingWindowsOptions,
   TimeWindows,
   type TimeWindowsOptions,
+  UnlimitedWindows,
   type Window,
   type Windowed,
 } from './windows.ts'

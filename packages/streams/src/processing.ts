@@ -49,10 +49,12 @@ export interface ProcessorStore<K, V> {
   all(): Iterable<readonly [K, V]>
 }
 
+const NO_RECORD: StreamRecord = { key: null, value: null, timestamp: 0, headers: NO_HEADERS, origin: TIMER }
+
 /** Makes a step of a processor. With `keepsKey`, it cannot change keys. */
 export function processorStep<K, V, K2, V2>(processor: Processor<K, V, K2, V2>, keepsKey: boolean): ProcessorSupplier {
   return (context) => {
-    let current: StreamRecord = { key: null, value: null, timestamp: 0, headers: NO_HEADERS, origin: TIMER }
+    let current: StreamRecord = NO_RECORD
     // The same key for all calls: the processor may use any part of its state, so its calls must not overlap.
     const inOrder = (record: StreamRecord, run: () => Awaitable<void>): void => {
       const start = (): Awaitable<void> => {
@@ -68,14 +70,12 @@ export function processorStep<K, V, K2, V2>(processor: Processor<K, V, K2, V2>, 
         }
         context.forward({ key, value, timestamp, headers, origin: current.origin }, to)
       },
-      getStateStore: (store) => accessTo(context, typeof store === 'string' ? store : store.name, () => current),
+      getStateStore: (store) => accessTo(context, store, () => current),
       schedule: (intervalMs, type, punctuator) => {
         if (!(intervalMs > 0))
           throw new StreamsError(`a timer cannot run every ${intervalMs} ms: it must be more than 0`)
         return context.schedule(type, intervalMs, (timestamp) =>
-          inOrder({ key: null, value: null, timestamp, headers: NO_HEADERS, origin: TIMER }, () =>
-            punctuator(timestamp),
-          ),
+          inOrder({ ...NO_RECORD, timestamp }, () => punctuator(timestamp)),
         )
       },
       currentStreamTimeMs: context.streamTime,
@@ -85,15 +85,41 @@ export function processorStep<K, V, K2, V2>(processor: Processor<K, V, K2, V2>, 
   }
 }
 
-function accessTo<K, V>(context: ProcessorContext, name: string, current: () => StreamRecord): ProcessorStore<K, V> {
+/** Creates the function that computes each new value of a table. Each task calls it once. `value` is null if the key is deleted. */
+export type ValueTransformer<K, V, V2> = (
+  context: Omit<ProcessingContext<never, never>, 'forward' | 'schedule'>,
+) => (key: K, value: V | null) => Awaitable<V2 | null>
+
+export function openTransformer<K, V, V2>(
+  transformer: ValueTransformer<K, V, V2>,
+  context: ProcessorContext,
+): (record: StreamRecord<K, V | null>) => Awaitable<V2 | null> {
+  let current: StreamRecord = NO_RECORD
+  const transform = transformer({
+    getStateStore: (store) => accessTo(context, store, () => current),
+    currentStreamTimeMs: context.streamTime,
+    currentSystemTimeMs: context.now,
+  })
+  return (record) => {
+    current = record
+    return transform(record.key, record.value)
+  }
+}
+
+function accessTo<K, V>(
+  context: ProcessorContext,
+  wanted: string | StoreBuilder,
+  current: () => StreamRecord,
+): ProcessorStore<K, V> {
+  const name = typeof wanted === 'string' ? wanted : wanted.name
   const store = context.store(name) as KeyValueStore<K, V> | undefined
   if (store === undefined) {
     throw new StreamsError(`the processor cannot use the store "${name}": add it to the option \`stores\``)
   }
   return {
     get: (key) => store.get(key)?.value ?? null,
-    put: (key, value) => store.put(key, value, current().timestamp),
-    delete: (key) => store.put(key, null, current().timestamp),
+    put: (key, value) => void store.put(key, value, current().timestamp),
+    delete: (key) => void store.put(key, null, current().timestamp),
     *all() {
       for (const { key, value } of store.all()) yield [key, value]
     },

@@ -35,14 +35,12 @@ export interface InputRecord extends RawRecord, Omit<Origin, 'record'> {}
 
 export interface OutputRecord extends Omit<RawRecord, 'timestamp'> {
   readonly topic: string
-  /** null: the current time. */
-  readonly timestamp: number | null
-  /** Undefined: the partition depends on `partitionKey`. */
-  readonly partition?: number
-  /** The part of the key that chooses the partition. Windowed keys have the same partition as their key without a window. */
-  readonly partitionKey: Buffer | null
+  /** Undefined: the current time. */
+  readonly timestamp: number | undefined
+  /** Undefined: the partition depends on the key. */
+  readonly partition: number | undefined
   /** Called if a broker refuses the record. Throws if the program must stop. Undefined: the program must always stop. */
-  readonly refused?: (error: unknown) => void
+  readonly refused: ((error: unknown) => void) | undefined
 }
 
 export const NO_HEADERS: RecordHeaders = Object.freeze(Object.create(null) as RecordHeaders)

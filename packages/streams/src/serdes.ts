@@ -13,8 +13,8 @@ export interface Form<K, V> {
 export function long(): Serde<number> {
   return {
     serialize: (value) => {
-      const bytes = Buffer.alloc(8)
-      bytes.writeBigInt64BE(BigInt(value))
+      const bytes = Buffer.allocUnsafe(8)
+      writeLong(bytes, 0, value)
       return bytes
     },
     deserialize: (bytes) => {
@@ -28,6 +28,14 @@ export function long(): Serde<number> {
 
 export function readLong(bytes: Buffer, at: number): number {
   return bytes.readInt32BE(at) * 2 ** 32 + bytes.readUInt32BE(at + 4)
+}
+
+export function writeLong(bytes: Buffer, at: number, value: number): void {
+  // This is several times faster than the way through a bigint.
+  if (Number.isSafeInteger(value)) {
+    bytes.writeInt32BE(Math.floor(value / 2 ** 32), at)
+    bytes.writeUInt32BE(value >>> 0, at + 4)
+  } else bytes.writeBigInt64BE(BigInt(value), at)
 }
 
 /** The serde of keys if the program does not choose one: strings. */
@@ -63,7 +71,7 @@ export class WindowedSerde<K> implements Serde<Windowed<K>> {
     const split = bytes.length - 8
     const start = readLong(bytes, split)
     const key = decode(this.inner, bytes.subarray(0, split), context)!
-    return { key, window: { start, end: start + this.#sizeMs } }
+    return { key, window: { start, end: Math.min(start + this.#sizeMs, Number.MAX_SAFE_INTEGER) } }
   }
 
   /** The bytes of the key without its window. They choose the partition. */
@@ -107,6 +115,7 @@ export function sessionWindowed<K>(key: Serde<K>): Serde<Windowed<K>> {
 
 export function toBuffer(encoded: Encoded): Buffer {
   if (typeof encoded === 'string') return Buffer.from(encoded)
+  if (Buffer.isBuffer(encoded)) return encoded
   return Buffer.from(encoded.buffer, encoded.byteOffset, encoded.byteLength)
 }
 

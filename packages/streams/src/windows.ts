@@ -53,6 +53,22 @@ export class TimeWindows {
   }
 }
 
+/** One window that never ends. Its `end` is `Number.MAX_SAFE_INTEGER`. */
+export class UnlimitedWindows extends TimeWindows {
+  readonly startMs: number
+
+  /** Records before `startMs` do not count. It is in ms since 1970. Default 0. */
+  constructor({ startMs = 0 }: { readonly startMs?: number } = {}) {
+    super({ sizeMs: Number.MAX_SAFE_INTEGER })
+    if (!(startMs >= 0)) throw new StreamsError(`the start of a window is ${startMs} ms: it must not be negative`)
+    this.startMs = startMs
+  }
+
+  override windowsFor(timestamp: number): Window[] {
+    return timestamp < this.startMs ? [] : [{ start: this.startMs, end: Number.MAX_SAFE_INTEGER }]
+  }
+}
+
 export interface SlidingWindowsOptions {
   /** The longest time between the first and the last record of a window. */
   readonly timeDifferenceMs: number

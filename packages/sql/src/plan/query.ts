@@ -64,7 +64,7 @@ export function planned(select: Select, { sources, read, now }: PlanOptions): Pl
       order.expression.at,
     )
   }
-  return { builder, results: rows.mapValues(resultOf(select, sources, meaning), { name: 'select' }) }
+  return { builder, results: rows.mapValues<Result | null>(resultOf(select, sources, meaning), { name: 'select' }) }
 }
 
 function resultOf(

@@ -1,6 +1,5 @@
 import { type Serde, string, type Topic, topic } from '@ottla/client'
-import type { KStream, StreamsBuilder, Topology } from '@ottla/streams'
-import { TopologyTestDriver } from '@ottla/streams/testing'
+import { type KStream, type StreamsBuilder, type Topology, TopologyRunner } from '@ottla/streams'
 import type { Row } from '../plan/row.ts'
 import type { Source } from '../plan/scope.ts'
 
@@ -23,9 +22,6 @@ class RowTickets implements Serde<Row> {
   }
 }
 
-/** To forget each record at once would take longer, and so would a long list. */
-const KEPT_RECORDS = 100
-
 const tickets = new RowTickets()
 
 function localTopic(name: string): Topic<string, Row> {
@@ -40,22 +36,20 @@ export function localRows(builder: StreamsBuilder, { alias }: Source): KStream<s
  * Runs a topology inside this process, with its state in memory. So a query creates no topics and no group, and leaves nothing behind.
  */
 export class LocalTopology {
-  readonly #driver: TopologyTestDriver
-  #count = 0
+  readonly #runner: TopologyRunner
 
   constructor(topology: Topology) {
-    this.#driver = new TopologyTestDriver(topology)
+    // Queries use only the times of their rows.
+    this.#runner = new TopologyRunner(topology, { now: () => 0 })
   }
 
   async process(name: string, row: Row): Promise<void> {
-    await this.#driver.createInputTopic(localTopic(name)).pipeInput(row.key, row, { timestamp: row.time })
-    if (++this.#count % KEPT_RECORDS === 0) await this.#forget()
-  }
-
-  /** The driver keeps the records of internal topics, so that tests can look at them. Nobody needs them here. */
-  async #forget(): Promise<void> {
-    for (const name of this.#driver.producedTopicNames()) {
-      await this.#driver.createOutputTopic(topic(name)).readRecordsToList()
-    }
+    const key = row.key === null ? null : Buffer.from(row.key)
+    await this.#runner.process(name, {
+      key,
+      value: Buffer.from(tickets.serialize(row)),
+      timestamp: row.time,
+      headers: {},
+    })
   }
 }

@@ -1,4 +1,4 @@
-import type { Consumer, ConsumerRecord, OffsetAndMetadata } from '@ottla/client'
+import type { Consumer, OffsetAndMetadata } from '@ottla/client'
 import type { Task } from '../runtime/task.ts'
 import type { Input } from './input.ts'
 import { encodeMetadata } from './offset-metadata.ts'
@@ -10,12 +10,15 @@ const MAX_IDLE_MS = 1000
 
 /** A task with its input partitions. It processes the record with the lowest time first, so that joins and windows see the right order. */
 export class ActiveTask {
+  /** The sub-topology and the partition, for example `0_2`. */
+  readonly id: string
   readonly task: Task
   readonly inputs: readonly Input[]
   readonly #committed = new Map<Input, number>()
   #idleSince: number | null = null
 
-  constructor(task: Task, inputs: readonly Input[]) {
+  constructor(id: string, task: Task, inputs: readonly Input[]) {
+    this.id = id
     this.task = task
     this.inputs = inputs
   }
@@ -59,15 +62,15 @@ export class ActiveTask {
   }
 
   #next(consumer: Consumer, now: number): Input | null {
+    if (this.inputs.length === 1) return this.inputs[0]!.head && this.inputs[0]!
     let next: Input | null = null
-    let first: ConsumerRecord | null = null
     const missing: Input[] = []
     for (const input of this.inputs) {
       const { head } = input
       if (head === null) missing.push(input)
-      else if (first === null || head.timestamp < first.timestamp) {
-        first = head
-        next = input
+      else {
+        input.time ??= this.task.timeOf(head)
+        if (next === null || input.time < next.time!) next = input
       }
     }
     if (next === null || missing.length === 0 || !this.#hasMore(missing, consumer)) {

@@ -1,8 +1,8 @@
 import { type Kafka, type ReadOptions, readRanges } from '@ottla/client'
 import { StreamsError } from '../errors.ts'
-import type { RawRecord } from '../record.ts'
+import type { InputRecord } from '../record.ts'
+import { type GlobalOptions, GlobalStore } from '../runtime/global-store.ts'
 import type { StateStore } from '../state/store.ts'
-import type { Topology } from '../topology/topology.ts'
 
 type Isolation = Required<Pick<ReadOptions, 'isolationLevel'>>
 
@@ -10,23 +10,23 @@ type Isolation = Required<Pick<ReadOptions, 'isolationLevel'>>
 export class GlobalStores {
   readonly stores: Map<string, StateStore> = new Map()
   readonly #topics: readonly string[]
-  readonly #byTopic = new Map<string, StateStore>()
+  readonly #byTopic = new Map<string, GlobalStore>()
   readonly #stop = new AbortController()
   #following: Promise<void> = Promise.resolve()
   #error: StreamsError | null = null
 
-  private constructor(topology: Topology) {
-    this.#topics = [...topology.globalStores.keys()]
-    for (const [topic, name] of topology.globalStores) {
-      const store = topology.stores.get(name)!.create(topic, () => {})
-      this.stores.set(name, store)
-      this.#byTopic.set(topic, store)
+  private constructor(options: GlobalOptions) {
+    this.#topics = [...options.topology.globalStores.keys()]
+    for (const topic of this.#topics) {
+      const global = new GlobalStore(topic, options)
+      this.stores.set(global.name, global.store)
+      this.#byTopic.set(topic, global)
     }
   }
 
   /** Resolves when the stores have all records that their topics have now. */
-  static async open(kafka: Kafka, topology: Topology, isolation: Isolation): Promise<GlobalStores> {
-    const globals = new GlobalStores(topology)
+  static async open(kafka: Kafka, options: GlobalOptions, isolation: Isolation): Promise<GlobalStores> {
+    const globals = new GlobalStores(options)
     if (globals.#topics.length > 0) await globals.#read(kafka, isolation)
     return globals
   }
@@ -51,9 +51,9 @@ export class GlobalStores {
       offsets.list(partitions, 'start'),
       offsets.list(partitions, 'end', { isolation: 'committed' }),
     ])
-    const apply = (records: readonly (RawRecord & { readonly topic: string })[]): Promise<null> => {
-      for (const record of records) this.#byTopic.get(record.topic)!.restore(record)
-      return Promise.resolve(null)
+    const apply = async (records: readonly InputRecord[]): Promise<null> => {
+      await this.#byTopic.get(records[0]!.topic)!.apply(records)
+      return null
     }
     const before = ends.map(({ topic, partition, offset }, at) => ({
       topic,

@@ -6,6 +6,8 @@ export class Input {
   readonly partition: number
   #batch: RecordBatch | null = null
   #at = 0
+  /** The time of `head`. null while nobody has asked for it. */
+  time: number | null = null
   #release: () => void = () => {}
 
   constructor(topic: string, partition: number) {
@@ -22,6 +24,7 @@ export class Input {
   offer(batch: RecordBatch): Promise<void> {
     this.#batch = batch
     this.#at = 0
+    this.time = null
     return new Promise((resolve) => {
       this.#release = resolve
     })
@@ -31,6 +34,7 @@ export class Input {
   take(): ConsumerRecord {
     const batch = this.#batch!
     const record = batch.records[this.#at++]!
+    this.time = null
     if (this.#at === batch.records.length) this.close()
     return record
   }

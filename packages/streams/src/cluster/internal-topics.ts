@@ -4,6 +4,7 @@ import { changelogTopic, topicName } from '../runtime/topic-names.ts'
 import { copartitionedTopics } from '../topology/copartition.ts'
 import type { SubTopology } from '../topology/sub-topologies.ts'
 import type { Topology } from '../topology/topology.ts'
+import { REPORT_CONFIGS, reportTopic, topicsOf } from './reports.ts'
 
 const REPARTITION_CONFIGS = {
   'cleanup.policy': 'delete',
@@ -11,13 +12,6 @@ const REPARTITION_CONFIGS = {
   'retention.ms': '-1',
   'segment.bytes': '52428800',
   'message.timestamp.type': 'CreateTime',
-}
-
-/** Returns the real names of all topics that this part of the topology reads. */
-export function sourceTopics(applicationId: string, topology: Topology, { nodes }: SubTopology): string[] {
-  return nodes.flatMap((node) =>
-    node.type === 'source' ? node.topics.map((topic) => topicName(applicationId, topology, topic)) : [],
-  )
 }
 
 /**
@@ -28,12 +22,9 @@ export async function createInternalTopics(
   kafka: Kafka,
   applicationId: string,
   topology: Topology,
-  deadLetterTopic?: string,
+  { deadLetterTopic, hasReports }: { readonly deadLetterTopic: string | undefined; readonly hasReports: boolean },
 ): Promise<void> {
-  const nodes = [...topology.nodes.values()]
-  const used = nodes.flatMap((node) =>
-    node.type === 'processor' ? [] : node.type === 'sink' ? [node.topic] : node.topics,
-  )
+  const used = [...topology.nodes.values()].flatMap(topicsOf)
   if (deadLetterTopic !== undefined) used.push(deadLetterTopic)
   const external = [...new Set(used)].filter((topic) => !topology.internalTopics.has(topic))
   const infos = await kafka.engine.topics(external, { create: true })
@@ -45,6 +36,7 @@ export async function createInternalTopics(
     partitions: counts.get(topic)!,
     configs: REPARTITION_CONFIGS,
   }))
+  if (hasReports) wanted.push({ name: reportTopic(applicationId), partitions: 1, configs: REPORT_CONFIGS })
   for (const part of parts) {
     const partitions = tasksOf(part, counts)
     const stores = new Set(part.nodes.flatMap((node) => (node.type === 'processor' ? [...node.stores] : [])))
@@ -62,9 +54,12 @@ export async function createInternalTopics(
  */
 function countRepartitions(topology: Topology, parts: readonly SubTopology[], counts: Map<string, number>): void {
   const joins = copartitionedTopics(topology)
-  const fixed = new Set<string>()
+  const fixed = new Set(topology.partitionCounts.keys())
+  for (const [topic, count] of topology.partitionCounts) counts.set(topic, count)
   for (const topics of joins) {
-    const external = topics.filter((topic) => !topology.internalTopics.has(topic))
+    const external = topics.filter(
+      (topic) => !topology.internalTopics.has(topic) || topology.partitionCounts.has(topic),
+    )
     const different = external.find((topic) => counts.get(topic) !== counts.get(external[0]!))
     if (different !== undefined) throw differentCounts([external[0]!, different], counts)
     if (external.length === 0) continue
@@ -82,8 +77,9 @@ function countRepartitions(topology: Topology, parts: readonly SubTopology[], co
     changed = false
     for (const part of parts) {
       for (const node of part.nodes) {
-        const isInternal = node.type === 'sink' && topology.internalTopics.has(node.topic)
-        if (isInternal && raise(node.topic, tasksOf(part, counts))) changed = true
+        const topic =
+          node.type === 'sink' ? topicsOf(node).find((name) => topology.internalTopics.has(name)) : undefined
+        if (topic !== undefined && raise(topic, tasksOf(part, counts))) changed = true
       }
     }
     for (const topics of joins) {
@@ -96,7 +92,7 @@ function countRepartitions(topology: Topology, parts: readonly SubTopology[], co
 function differentCounts(topics: readonly [string, string], counts: ReadonlyMap<string, number>): StreamsError {
   const [one, other] = topics.map((topic) => `"${topic}" has ${counts.get(topic)} partitions`)
   return new StreamsError(
-    `the program joins two topics, but ${one}, and ${other}. Then records with the same key do not meet. Create one of them again with the same number`,
+    `the program joins two topics, but ${one}, and ${other}. Then records with the same key do not meet. Create one of them again with the same number, or use \`repartition({ numberOfPartitions })\``,
   )
 }
 

@@ -12,6 +12,7 @@ import { GlobalStores } from './global-stores.ts'
 import { createInternalTopics } from './internal-topics.ts'
 import { OldMembers } from './old-members.ts'
 import { canStartAgain } from './passing-errors.ts'
+import { Patterns } from './patterns.ts'
 import { ReadOnlyStore } from './read-only-store.ts'
 import { StreamThread } from './stream-thread.ts'
 
@@ -41,6 +42,11 @@ export interface KafkaStreamsOptions extends ExceptionHandlers {
   readonly sessionTimeoutMs?: number
   /** The time after which processed records are deleted from repartition topics, in ms. Default 30 s. */
   readonly repartitionPurgeIntervalMs?: number
+  /**
+   * The time between reports for the console, in ms. They have the topology with the numbers of each step, and go to the topic
+   * `<applicationId>-topology-reports`. Default 5 s. With 0, there are no reports and no such topic.
+   */
+  readonly reportIntervalMs?: number
 }
 
 /** After a failure that may pass, the work goes on after this time, in ms. */
@@ -53,7 +59,8 @@ const PAUSE_MS = 500
  *     await streams.run()
  */
 export class KafkaStreams {
-  readonly #topology: Topology
+  /** While the program runs, its patterns have the topics that match. */
+  #topology: Topology
   readonly #options: KafkaStreamsOptions
   readonly #queries: Queries
   readonly #metrics: StreamsMetrics = { droppedRecords: 0, restoredRecords: 0 }
@@ -72,7 +79,12 @@ export class KafkaStreams {
     this.#topology = topology
     this.#options = options
     const { kafka, applicationId } = options
-    this.#queries = new Queries({ kafka, applicationId, topology, partsOf: (store) => this.#partsOf(store) })
+    this.#queries = new Queries({
+      kafka,
+      applicationId,
+      topology: () => this.#topology,
+      partsOf: (store) => this.#partsOf(store),
+    })
   }
 
   /** The numbers of this process since its start. */
@@ -147,28 +159,42 @@ export class KafkaStreams {
     }
     const processId = this.#stateDir?.processId(randomUuid(random)) ?? randomUuid(random)
     const transactionalId = isExact ? `${applicationId}-${processId}-1` : null
+    const { reportIntervalMs = 5000, errorsDeadLetterQueueTopicName: deadLetterTopic } = this.#options
+    const patterns = new Patterns(kafka, applicationId, this.#topology)
+    const common = { applicationId, handlers: this.#options, metrics: this.#metrics }
     while (!this.#isClosed) {
       try {
-        await createInternalTopics(kafka, applicationId, this.#topology, this.#options.errorsDeadLetterQueueTopicName)
+        this.#topology = await patterns.resolve()
+        await createInternalTopics(kafka, applicationId, this.#topology, {
+          deadLetterTopic,
+          hasReports: reportIntervalMs > 0,
+        })
         const isolationLevel = isExact ? 'read_committed' : 'read_uncommitted'
-        this.#globals ??= await GlobalStores.open(kafka, this.#topology, { isolationLevel })
+        this.#globals ??= await GlobalStores.open(
+          kafka,
+          { ...common, topology: this.#topology, logger, now: () => clock.now() },
+          { isolationLevel },
+        )
         if (this.#isClosed) return
         this.#thread = new StreamThread({
           kafka,
           topology: this.#topology,
-          applicationId,
+          ...common,
+          processId,
+          reportIntervalMs,
           transactionalId,
           commitIntervalMs,
           purgeIntervalMs,
           sessionTimeoutMs: this.#options.sessionTimeoutMs,
           applicationServer: this.#options.applicationServer,
           numStandbyReplicas: this.#options.numStandbyReplicas ?? 0,
-          handlers: this.#options,
-          metrics: this.#metrics,
           globals: this.#globals,
           stateDir: this.#stateDir,
         })
-        await this.#thread.run()
+        const thread = this.#thread
+        // The next thread reads the new topics too.
+        patterns.watch(() => void thread.close())
+        await thread.run().finally(() => patterns.stop())
       } catch (error) {
         if (OldMembers.refuse(error)) {
           await oldMembers.wait(error)

@@ -1,12 +1,4 @@
-import {
-  type Kafka,
-  KafkaError,
-  type Producer,
-  type ProducerRecord,
-  partitionOfKey,
-  type RecordMetadata,
-  type Transaction,
-} from '@ottla/client'
+import { KafkaError, type Producer, type ProducerRecord, type RecordMetadata, type Transaction } from '@ottla/client'
 import type { OutputRecord } from '../record.ts'
 
 /** If more records than this are not stored yet, processing waits. */
@@ -14,23 +6,16 @@ const MAX_UNCONFIRMED = 50_000
 /** Errors of a single record. The other records of its topic can be stored. */
 const REFUSALS: ReadonlySet<string> = new Set(['INVALID_RECORD', 'INVALID_TIMESTAMP', 'MESSAGE_TOO_LARGE'])
 
-interface Waiting {
-  readonly record: ProducerRecord
-  readonly refused: OutputRecord['refused']
-}
-
 /** Collects the output of all tasks and sends it in order. */
 export class Outbox {
-  readonly #kafka: Kafka
   readonly #producer: Producer
   readonly #stored: (results: readonly RecordMetadata[]) => void
-  readonly #records = new Map<string, Waiting[]>()
+  readonly #records = new Map<string, OutputRecord[]>()
   readonly #sending = new Set<Promise<void>>()
   #unconfirmed = 0
   #error: unknown = null
 
-  constructor(kafka: Kafka, producer: Producer, stored: (results: readonly RecordMetadata[]) => void = () => {}) {
-    this.#kafka = kafka
+  constructor(producer: Producer, stored: (results: readonly RecordMetadata[]) => void = () => {}) {
     this.#producer = producer
     this.#stored = stored
   }
@@ -39,14 +24,10 @@ export class Outbox {
     return this.#records.size === 0
   }
 
-  add(output: OutputRecord): void {
-    const { topic, key, value, timestamp, headers, refused } = output
-    const partition = output.partition ?? this.#partitionOf(output)
-    const time = timestamp === null ? {} : { timestamp }
-    const record = { key, value, headers, ...time, ...(partition === undefined ? {} : { partition }) }
-    const waiting = this.#records.get(topic)
-    if (waiting === undefined) this.#records.set(topic, [{ record, refused }])
-    else waiting.push({ record, refused })
+  add(record: OutputRecord): void {
+    const waiting = this.#records.get(record.topic)
+    if (waiting === undefined) this.#records.set(record.topic, [record])
+    else waiting.push(record)
   }
 
   /** Sends all records. Throws if earlier ones could not be stored. */
@@ -77,11 +58,10 @@ export class Outbox {
     this.#records.clear()
   }
 
-  #send(transaction: Transaction | null, topic: string, group: readonly Waiting[]): void {
+  #send(transaction: Transaction | null, topic: string, group: readonly OutputRecord[]): void {
     this.#unconfirmed += group.length
-    const records = group.map(({ record }) => record)
     const sent = (transaction ?? this.#producer)
-      .sendBatch(topic, records)
+      .sendBatch(topic, group as readonly ProducerRecord[])
       .then(this.#stored, (error: unknown) => this.#failed(error, transaction === null ? group[0]!.refused : undefined))
     this.#sending.add(sent)
     void sent.then(() => {
@@ -103,11 +83,5 @@ export class Outbox {
 
   #check(): void {
     if (this.#error !== null) throw this.#error as Error
-  }
-
-  /** Undefined: the producer chooses the partition by the key. */
-  #partitionOf({ topic, key, partitionKey }: OutputRecord): number | undefined {
-    if (partitionKey === key || partitionKey === null) return undefined
-    return partitionOfKey(partitionKey, this.#kafka.engine.metadata.topic(topic)!.partitions.length)
   }
 }

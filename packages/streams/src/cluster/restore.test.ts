@@ -12,7 +12,10 @@ test('waits for the end of a transaction that has written to the changelog', asy
 
   const found: string[] = []
   const marks: number[] = []
-  const saved = { restored: (_topic: string, _partition: number, offset: number) => void marks.push(offset) }
+  const saved = {
+    restored: (_topic: string, _partition: number, offset: number) => void marks.push(offset),
+    saveRestored: () => {},
+  }
   const store = { restore: ({ value }: { readonly value: Buffer | null }) => void found.push(String(value)) }
   const restoreAll = () =>
     restore(
@@ -34,5 +37,5 @@ test('waits for the end of a transaction that has written to the changelog', asy
   expect(found).toEqual(['7'])
   // Now the changelog also has the marker of the transaction, with the offset 1.
   await restoreAll()
-  expect(marks).toEqual([1, 1])
+  expect(marks).toEqual([0, 1, 0, 1])
 })

@@ -1,11 +1,9 @@
 import { type ConsumerRecord, type Kafka, readRanges } from '@ottla/client'
-import { NO_HEADERS } from '../record.ts'
 import type { StreamsMetrics, Task } from '../runtime/task.ts'
 import { changelogTopic } from '../runtime/topic-names.ts'
 import type { SavedState } from './saved-state.ts'
 
-/** The number of records that are loaded from the disk before other work has its turn. */
-const RECORDS_AT_A_TIME = 10_000
+const FETCH_BYTES = 8 * 1024 * 1024
 
 export interface RestoreOptions {
   readonly kafka: Kafka
@@ -44,25 +42,18 @@ export async function restore(
       continue
     }
     const table = tables.get(names[at]!)
-    const store = stores.get(names[at]!)!
     ranges.push({
       topic,
       partition,
       from: table === undefined ? start : saved!.missing(table, topic, { from: start, to }),
       to,
     })
-    if (table !== undefined && store.usesTable !== true) await load(kafka, table, store)
+    if (table !== undefined) stores.get(names[at]!)!.load?.()
   }
   // The marker of a transaction also has an offset. The task that writes the changelog does not count it, so copies must not count it either.
   const next = new Map(ranges.map(({ topic, from }) => [topic, from]))
-  const apply = applyTo(task, options)
-  const note = (records: readonly ConsumerRecord[]): Promise<null> => {
-    const { topic, offset } = records.at(-1)!
-    next.set(topic, offset + 1)
-    return apply(records)
-  }
-  await readRanges(kafka, ranges, note, { isolationLevel })
   for (const [topic, offset] of next) saved?.restored(topic, partition, offset)
+  await readRanges(kafka, ranges, applyTo(task, options, next), { isolationLevel, maxPartitionFetchBytes: FETCH_BYTES })
   return next
 }
 
@@ -75,45 +66,27 @@ export async function follow(
 ): Promise<void> {
   const { partition } = task
   const ranges = Array.from(offsets, ([topic, from]) => ({ topic, partition, from, to: null }))
-  const apply = applyTo(task, options)
-  const note = (records: readonly ConsumerRecord[]): Promise<null> => {
-    const { topic, offset } = records.at(-1)!
-    offsets.set(topic, offset + 1)
-    options.saved?.restored(topic, partition, offset + 1)
-    return apply(records)
-  }
-  await readRanges(options.kafka, ranges, note, { isolationLevel: options.isolationLevel, signal })
+  await readRanges(options.kafka, ranges, applyTo(task, options, offsets), {
+    isolationLevel: options.isolationLevel,
+    signal,
+  })
 }
 
+/** Keeps `offsets` up to date. */
 function applyTo(
-  { stores, tables }: RestoredTask,
-  { applicationId, metrics }: RestoreOptions,
+  task: RestoredTask,
+  { applicationId, metrics, saved }: RestoreOptions,
+  offsets: Map<string, number>,
 ): (records: readonly ConsumerRecord[]) => Promise<null> {
-  const byTopic = new Map(
-    Array.from(stores, ([name, store]) => {
-      const copy = store.usesTable === true ? undefined : tables.get(name)
-      return [changelogTopic(applicationId, name), { store, copy }]
-    }),
-  )
-  return (records) => {
-    for (const record of records) {
-      const { store, copy } = byTopic.get(record.topic)!
-      store.restore(record)
-      if (record.key !== null) copy?.set(record.key, record.value, record.timestamp)
-    }
+  const byTopic = new Map(Array.from(task.stores, ([name, store]) => [changelogTopic(applicationId, name), store]))
+  return async (records) => {
+    const { topic, offset } = records.at(-1)!
+    const store = byTopic.get(topic)!
+    for (const record of records) store.restore(record)
     metrics.restoredRecords += records.length
-    return Promise.resolve(null)
-  }
-}
-
-async function load(
-  { engine }: Kafka,
-  table: NonNullable<ReturnType<Task['tables']['get']>>,
-  store: NonNullable<ReturnType<Task['stores']['get']>>,
-): Promise<void> {
-  let count = 0
-  for (const entry of table.entries()) {
-    store.restore({ ...entry, headers: NO_HEADERS })
-    if (++count % RECORDS_AT_A_TIME === 0) await new Promise<void>((resolve) => engine.world.clock.defer(resolve))
+    offsets.set(topic, offset + 1)
+    saved?.restored(topic, task.partition, offset + 1)
+    await saved?.saveRestored(task)
+    return null
   }
 }

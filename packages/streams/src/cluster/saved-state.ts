@@ -10,6 +10,11 @@ const INTERVAL_MS = 1000
 /** Brokers may delete the records of deleted keys after a day. A table that is older does not learn that these keys are deleted. */
 const MAX_AGE_MS = 24 * 60 * 60 * 1000
 
+/** If the changes of the tables need more memory than this, they are written before their time. */
+const MAX_CHANGED_BYTES = 64 * 1024 * 1024
+
+type SavedTask = Pick<Task, 'partition' | 'tables'>
+
 interface Range {
   readonly from: number
   readonly to: number
@@ -22,6 +27,7 @@ export class SavedState {
   readonly #dir: StateDir
   /** The next offset of each changelog partition. null: not known, because the broker did not return it. */
   readonly #offsets = new Map<string, number | null>()
+  readonly #layouts = new Map<string, string | undefined>()
   #next = 0
 
   constructor(kafka: Kafka, applicationId: string, dir: StateDir) {
@@ -30,18 +36,19 @@ export class SavedState {
     this.#dir = dir
   }
 
-  open({ name, topicConfigs }: StoreBuilder, partition: number): StateTable {
+  open({ name, layout }: StoreBuilder, partition: number): StateTable {
     // An earlier task may have left its offset. The new table must not be saved before it is complete.
     this.#offsets.delete(`${changelogTopic(this.#applicationId, name)}/${partition}`)
-    const retentionMs = topicConfigs['retention.ms']
-    return this.#dir.table(`${name}/${partition}`, retentionMs === undefined ? Infinity : Number(retentionMs))
+    this.#layouts.set(changelogTopic(this.#applicationId, name), layout)
+    return this.#dir.table(`${name}/${partition}`)
   }
 
   /** Returns the part of the changelog that the table does not have. If the table does not fit the changelog, it starts again with all records. */
   missing(table: StateTable, topic: string, { from, to }: Range): number {
     const { mark } = table
     const { clock } = this.#kafka.engine.world
-    const fits = mark !== null && mark.topicId === this.#idOf(topic) && mark.offset >= from && mark.offset <= to
+    const isSame = mark !== null && mark.topicId === this.#idOf(topic) && mark.layout === this.#layouts.get(topic)
+    const fits = isSame && mark.offset >= from && mark.offset <= to
     if (fits && (mark.offset === to || clock.now() - mark.savedAt < MAX_AGE_MS)) return mark.offset
     table.clear()
     return from
@@ -54,32 +61,53 @@ export class SavedState {
 
   /** Call it with each answer of the producer. */
   stored(results: readonly RecordMetadata[]): void {
-    for (const { topic, partition, offset } of results) {
+    // The records of one call for a changelog can belong to several tasks. Only the last one of each counts.
+    for (const [at, { topic, partition, offset }] of results.entries()) {
+      if (results[at + 1]?.partition === partition) continue
       const id = `${topic}/${partition}`
-      if (!this.#offsets.has(id)) return
-      this.#offsets.set(id, offset === null ? null : offset + 1)
+      if (this.#offsets.has(id)) this.#offsets.set(id, offset === null ? null : offset + 1)
     }
+  }
+
+  /** True if the changes of these tasks need too much memory. */
+  isFull(tasks: readonly SavedTask[]): boolean {
+    let bytes = 0
+    for (const { tables } of tasks) for (const table of tables.values()) bytes += table.changedBytes
+    return bytes > MAX_CHANGED_BYTES
+  }
+
+  /** Writes the changes of a task that reads its changelogs, if they need too much memory. Kafka has committed them already. */
+  async saveRestored(task: SavedTask): Promise<void> {
+    if (this.isFull([task])) await this.#write([task])
   }
 
   /** Writes the changes since the last time. Call it when everything is committed. `isLast`: the tasks go to another member. */
   async save(active: readonly Task[], standby: readonly Task[], isLast: boolean): Promise<void> {
     const { clock } = this.#kafka.engine.world
-    if (!isLast && clock.monotonic() < this.#next) return
+    if (!isLast && clock.monotonic() < this.#next && !this.isFull(active)) return
     this.#next = clock.monotonic() + INTERVAL_MS
-    const changed = [...active, ...standby].flatMap(({ tables, partition }) =>
-      Array.from(tables).flatMap(([store, table]) => {
-        const topic = changelogTopic(this.#applicationId, store)
-        const offset = this.#offsets.get(`${topic}/${partition}`) ?? null
-        if (offset === null || !table.hasChanges) return []
-        return { table, mark: { topicId: this.#idOf(topic), offset, savedAt: clock.now() } }
-      }),
-    )
-    if (changed.length === 0) return
     // If another process on this machine has a standby's task, it may be further.
-    const refused = await this.#dir.write(changed)
+    const refused = await this.#write([...active, ...standby])
     if (active.some(({ tables }) => [...tables.values()].some((table) => refused.includes(table)))) {
       throw new StreamsError('another program has written the same state: choose another `stateDir` or `applicationId`')
     }
+  }
+
+  async #write(tasks: readonly SavedTask[]): Promise<StateTable[]> {
+    const savedAt = this.#kafka.engine.world.clock.now()
+    const changed = tasks.flatMap(({ tables, partition }) =>
+      Array.from(tables).flatMap(([store, table]) => {
+        const topic = changelogTopic(this.#applicationId, store)
+        const offset = this.#offsets.get(`${topic}/${partition}`) ?? null
+        if (offset !== null && table.hasChanges) {
+          return { table, mark: { topicId: this.#idOf(topic), offset, savedAt, layout: this.#layouts.get(topic) } }
+        }
+        // Otherwise these changes would ask for a write again and again.
+        table.changedBytes = 0
+        return []
+      }),
+    )
+    return changed.length === 0 ? [] : await this.#dir.write(changed)
   }
 
   #idOf(topic: string): string {

@@ -19,7 +19,7 @@ test('a copy is not saved before it is complete, also if this member had the tas
   const kafka = { engine: { world: { clock }, metadata: { topic: () => ({ id: 'a' }) } } } as unknown as Kafka
   const saved = new SavedState(kafka, 'app', dir)
   const builder = { name: 's', topicConfigs: {} } as StoreBuilder
-  const [key, value] = [Buffer.from('k'), Buffer.from('v')]
+  const [key, value] = ['k', Buffer.from('v')]
   const open = () => {
     const table = saved.open(builder, 0)
     return { table, task: { partition: 0, tables: new Map([['s', table]]) } as unknown as Task }

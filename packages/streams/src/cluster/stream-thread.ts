@@ -2,20 +2,21 @@ import type { Clock } from '@ottla/base'
 import type { Consumer, Kafka, Producer, RecordBatch, TopicPartition, Transaction } from '@ottla/client'
 import type { StateDir } from '@ottla/state'
 import type { ExceptionHandlers } from '../runtime/exception-handlers.ts'
-import { type StreamsMetrics, Task } from '../runtime/task.ts'
-import { topicName } from '../runtime/topic-names.ts'
+import { type StepCounts, type StreamsMetrics, Task } from '../runtime/task.ts'
+import { sourceTopics, topicName } from '../runtime/topic-names.ts'
 import type { SubTopology } from '../topology/sub-topologies.ts'
 import type { Topology } from '../topology/topology.ts'
 import { ActiveTask } from './active-task.ts'
 import { taskAssignor } from './assignor.ts'
 import type { GlobalStores } from './global-stores.ts'
 import { Input } from './input.ts'
-import { sourceTopics } from './internal-topics.ts'
 import { taskName } from './member-data.ts'
 import { decodeMetadata } from './offset-metadata.ts'
+import { resetOffsets } from './offset-reset.ts'
 import { Outbox } from './outbox.ts'
 import { isRebalancing } from './passing-errors.ts'
 import { RepartitionPurge } from './repartition-purge.ts'
+import { Reports } from './reports.ts'
 import { type RestoreOptions, restore } from './restore.ts'
 import { SavedState } from './saved-state.ts'
 import { Standbys } from './standbys.ts'
@@ -24,6 +25,8 @@ export interface ThreadOptions {
   readonly kafka: Kafka
   readonly topology: Topology
   readonly applicationId: string
+  readonly processId: string
+  readonly reportIntervalMs: number
   /** Set for exactly once. */
   readonly transactionalId: string | null
   readonly commitIntervalMs: number
@@ -61,6 +64,8 @@ export class StreamThread {
   readonly #topics: readonly (readonly string[])[]
   readonly #purge: RepartitionPurge
   readonly #inputs = new Map<string, Input>()
+  readonly #counts = new Map<string, StepCounts>()
+  readonly #reports: Reports
   #transaction: Transaction | null = null
   #last: Promise<unknown> = Promise.resolve()
   #nextCommit: number
@@ -88,7 +93,7 @@ export class StreamThread {
         : []
     })
     this.#standbys = new Standbys(options.numStandbyReplicas, withState, this.#restoring)
-    this.#outbox = new Outbox(kafka, this.#producer, (results) => this.#saved?.stored(results))
+    this.#outbox = new Outbox(this.#producer, (results) => this.#saved?.stored(results))
     const repartitions = Array.from(topology.internalTopics, (name) => topicName(applicationId, topology, name))
     this.#purge = new RepartitionPurge(kafka, new Set(repartitions), options.purgeIntervalMs)
     this.#nextCommit = this.#clock.monotonic() + options.commitIntervalMs
@@ -112,6 +117,14 @@ export class StreamThread {
       onPartitionsRevoked: (partitions) => this.#alone(() => this.#giveUp(partitions)),
       onPartitionsLost: (partitions) => this.#alone(() => this.#lose(partitions)),
     })
+    this.#reports = new Reports({
+      ...options,
+      threadId: options.processId,
+      intervalMs: options.reportIntervalMs,
+      counts: this.#counts,
+      tasks: () => Array.from(this.tasks.values(), ({ id, task }) => ({ id, waiting: (step) => task.waiting(step) })),
+      lags: () => this.#consumer.lag(),
+    })
   }
 
   /** Processes records until `close`. Rejects if that fails. Then another thread can continue at the last commit. */
@@ -124,6 +137,7 @@ export class StreamThread {
       concurrency: partitions.reduce((sum, count) => sum + count, 0),
     })
     this.#standbys.start(() => this.#consumer.groupMetadata.memberId ?? '')
+    this.#reports.start()
     reading.catch((error: unknown) => this.#fail(error))
     try {
       while (!this.#isClosed) {
@@ -136,6 +150,7 @@ export class StreamThread {
       await this.#consumer.close()
     }
     await this.#standbys.close()
+    await this.#reports.close()
     await this.#producer.close()
     if (this.#error !== null) throw this.#error as Error
   }
@@ -175,7 +190,9 @@ export class StreamThread {
     if (hasWork) await this.#begin()
     const counts = tasks.map((task) => task.process(RECORDS_AT_A_TIME, this.#consumer, now))
     await this.#outbox.send(this.#transaction)
-    if (now >= this.#nextCommit) await this.#commit()
+    // The disk gets changes only after a commit.
+    const isFull = this.#saved?.isFull(tasks.map(({ task }) => task)) === true
+    if (now >= this.#nextCommit || isFull) await this.#commit()
     return counts.reduce((sum, count) => sum + count, 0)
   }
 
@@ -275,6 +292,10 @@ export class StreamThread {
       logger: kafka.engine.world.logger,
       handlers,
       metrics,
+      counts: this.#counts,
+      partitionCount: (topic) =>
+        kafka.engine.metadata.topic(topic)?.partitions.length ??
+        kafka.engine.topics([topic], { create: true }).then(([info]) => info!.partitions.length),
       openTable: saved === null ? undefined : (store) => saved.open(topology.stores.get(store)!, partition),
       send: (record) => {
         // Async functions may end after the task has moved away.
@@ -295,9 +316,10 @@ export class StreamThread {
       for (const [name, time] of times) task.offsetMetadata.set(name, time)
       task.offsetMetadata.noteCommitted()
     }
+    await resetOffsets(this.#consumer, part, partitions, this.#clock.now())
     const inputs = partitions.map(({ topic }) => new Input(topic, partition))
     for (const input of inputs) this.#inputs.set(`${input.topic}/${partition}`, input)
-    this.tasks.set(name, new ActiveTask(task, inputs))
+    this.tasks.set(name, new ActiveTask(`${part.id}_${partition}`, task, inputs))
   }
 
   /** Partitions move to another member. */

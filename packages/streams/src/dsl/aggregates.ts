@@ -60,6 +60,7 @@ export class Aggregates<K, V> {
     } = make(storeName, (options.value ?? this.#graph.defaults.value) as Form<K2, A>['value'])
     const node = this.#graph.add({
       name,
+      store: options.store,
       parents: [this.source(storeName)],
       ...(graceMs === undefined ? {} : { graceMs }),
       write: (topology, parents) => {

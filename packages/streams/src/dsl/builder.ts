@@ -1,14 +1,17 @@
 import type { Topic } from '@ottla/client'
 import { StreamsError } from '../errors.ts'
+import { type Processor, processorStep } from '../processing.ts'
 import type { Form } from '../serdes.ts'
 import { keyValueStore } from '../state/key-value-store.ts'
-import { Topology } from '../topology/topology.ts'
+import type { StoreBuilder } from '../state/store.ts'
+import { type ConsumedOptions, Topology } from '../topology/topology.ts'
 import { GlobalKTable } from './global-table.ts'
 import { Graph } from './graph.ts'
-import type { GlobalTableOptions, StepOptions, StoreOptions } from './options.ts'
+import type { GlobalTableOptions, SourceOptions, StepOptions, StoreOptions, TableOptions } from './options.ts'
 import { sourceTable } from './source-table.ts'
 import { KStream } from './stream.ts'
 import { KTable } from './table.ts'
+import { tableSource } from './table-steps.ts'
 
 type Source<K, V> = string | Topic<K, V>
 
@@ -26,63 +29,72 @@ export class StreamsBuilder {
     this.#graph = new Graph(defaults, (graph, node, form) => new KStream(graph, node, form))
   }
 
-  /** Reads one or more topics. A record without a key has the key null, and a deleted one has the value null. */
+  /**
+   * Reads one or more topics. A record without a key has the key null, and a deleted one has the value null. With a pattern, it reads all topics whose whole names
+   * match, also those that are created later.
+   */
   stream<K = string, V = unknown>(
-    topics: Source<K, V> | readonly Source<K, V>[],
-    options: StepOptions = {},
+    topics: Source<K, V> | readonly Source<K, V>[] | RegExp,
+    options: SourceOptions<K, V> = {},
   ): KStream<K, V> {
-    const sources = (Array.isArray(topics) ? topics : [topics]) as readonly Source<K, V>[]
-    if (sources.length === 0) throw new StreamsError('`stream` needs at least one topic')
-    const form = this.#formOf(sources[0]!)
+    const pattern = topics instanceof RegExp ? topics : undefined
+    const sources = (pattern === undefined ? [topics].flat() : []) as readonly Source<K, V>[]
+    if (sources.length === 0 && pattern === undefined) throw new StreamsError('`stream` needs at least one topic')
+    const form = this.#formOf(sources[0] ?? '', options)
     const names = sources.map(nameOf)
     const name = this.#graph.name('KSTREAM-SOURCE-', options.name)
-    const { key, value } = form as Form<unknown, unknown>
     const node = this.#graph.add({
       name,
       parents: [],
-      topics: names,
+      topics: pattern === undefined ? names : [String(pattern)],
+      consumed: options as ConsumedOptions,
       write: (topology) => {
-        topology.addSource({ name, topics: names, key, value })
+        topology.addSource({ ...sourceOf(name, names, form, options), pattern })
       },
     })
     return new KStream(this.#graph, node, form)
   }
 
   /** Reads a topic as a table: each record replaces the last one with the same key, and a null value deletes the key. */
-  table<K = string, V = unknown>(topic: Source<K, V>, options: StoreOptions<V> = {}): KTable<K, V> {
-    const form = this.#formOf(topic)
-    const store = this.#graph.storeName(`${nameOf(topic)}-`, options.store)
-    const source = this.#graph.name('KSTREAM-SOURCE-', options.name && `${options.name}-source`)
-    const name = this.#graph.name('KTABLE-SOURCE-', options.name)
-    const { key, value } = form as Form<unknown, unknown>
+  table<K = string, V = unknown>(
+    topic: Source<K, V>,
+    options: TableOptions<V> & SourceOptions<K, V> = {},
+  ): KTable<K, V> {
+    const { store, source, name, form } = this.#tableOf(topic, options)
     const writeSource = (topology: Topology): string => {
-      topology.addSource({ name: source, topics: [nameOf(topic)], key, value })
-      return source
+      topology.addSource(source)
+      return source.name
     }
     const isStored = options.store !== undefined
-    const parts = sourceTable(this.#graph, { name, parent: null, store, isStored, form, writeSource })
+    const parts = sourceTable(this.#graph, { ...options, name, parent: null, store, isStored, form, writeSource })
     return new KTable(this.#graph, ...parts)
   }
 
   /** Reads a whole topic as a table in each process. Streams can join it by any value, and its topic can have any number of partitions. */
   globalTable<K = string, V = unknown>(topic: Source<K, V>, options: GlobalTableOptions = {}): GlobalKTable<K, V> {
-    const form = this.#formOf(topic)
-    const store = this.#graph.storeName(`${nameOf(topic)}-`, options.store)
-    const source = this.#graph.name('KSTREAM-SOURCE-', options.name && `${options.name}-source`)
-    const name = this.#graph.name('KTABLE-SOURCE-', options.name)
-    const { key, value } = form as Form<unknown, unknown>
-    this.#graph.add({
-      name,
-      parents: [],
-      write: (topology) => {
-        topology.addGlobalStore({
-          store: keyValueStore(store, form),
-          source: { name: source, topics: [nameOf(topic)], key, value },
-          processor: name,
-        })
-      },
-    })
+    const { store, source, name, form } = this.#tableOf(topic, options)
+    const supplier = tableSource({ store, oldValues: false })
+    this.#write(name, (topology) =>
+      topology.addGlobalStore({ store: keyValueStore(store, form), source, name, supplier }),
+    )
     return new GlobalKTable(store)
+  }
+
+  /** Adds a store that steps can name in their option `stores`. */
+  addStateStore(store: StoreBuilder): this {
+    return this.#write(store.name, (topology) => topology.addStateStore(store))
+  }
+
+  /** Adds a store that each process has as a whole. The processor fills it with the records of the topic. All other processors can read it. */
+  addGlobalStore<K = string, V = unknown>(
+    store: StoreBuilder,
+    topic: Source<K, V>,
+    processor: Processor<K, V, never, never>,
+    options: StepOptions = {},
+  ): this {
+    const { source, name } = this.#tableOf(topic, { ...options, store: store.name })
+    const supplier = processorStep(processor, false)
+    return this.#write(name, (topology) => topology.addGlobalStore({ store, source, name, supplier }))
   }
 
   build(): Topology {
@@ -91,9 +103,28 @@ export class StreamsBuilder {
     return topology
   }
 
-  #formOf<K, V>(source: Source<K, V>): Form<K, V> {
-    return typeof source === 'string' ? (this.#graph.defaults as Form<K, V>) : source
+  #write(name: string, write: (topology: Topology) => unknown): this {
+    this.#graph.add({ name, parents: [], write })
+    return this
   }
+
+  #tableOf<K, V>(topic: Source<K, V>, options: StoreOptions<V> & SourceOptions<K, V>) {
+    const form = this.#formOf(topic, options)
+    const store = this.#graph.storeName(`${nameOf(topic)}-`, options.store)
+    const source = this.#graph.name('KSTREAM-SOURCE-', options.name && `${options.name}-source`)
+    const name = this.#graph.name('KTABLE-SOURCE-', options.name)
+    return { store, source: sourceOf(source, [nameOf(topic)], form, options), name, form }
+  }
+
+  #formOf<K, V>(source: Source<K, V>, { key, value }: SourceOptions<K, V>): Form<K, V> {
+    const defaults = this.#graph.defaults as Form<K, V>
+    return typeof source === 'string' ? { key: key ?? defaults.key, value: value ?? defaults.value } : source
+  }
+}
+
+function sourceOf<K, V>(name: string, topics: string[], { key, value }: Form<K, V>, options: ConsumedOptions<K, V>) {
+  const { timestampExtractor, offsetResetPolicy } = options
+  return { name, topics, key, value, timestampExtractor, offsetResetPolicy } as Parameters<Topology['addSource']>[0]
 }
 
 function nameOf(source: Source<never, never> | Topic<unknown, unknown> | string): string {

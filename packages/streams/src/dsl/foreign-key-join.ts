@@ -2,6 +2,7 @@ import type { ProcessorSupplier } from '../runtime/processor.ts'
 import type { Form } from '../serdes.ts'
 import type { StoreBuilder } from '../state/store.ts'
 import { subscriptionStore } from '../state/subscription-store.ts'
+import type { Partitioner } from '../topology/topology.ts'
 import * as steps from './foreign-key-steps.ts'
 import type { Graph, GraphNode } from './graph.ts'
 import type { StoreOptions } from './options.ts'
@@ -63,7 +64,7 @@ export function joinForeignKey<K, V, F, O, R>(
     sink: named('-subscription-response-sink', 'KTABLE-SINK-'),
     source: named('-subscription-response-source', 'KTABLE-SOURCE-'),
     parents: [answering, changing],
-    partitionOf: (value) => (value as Answer<O>).partition,
+    partitioner: (_key, value) => (value as Answer<O>).partition,
   })
   const resolve = named('-subscription-response-resolver', `${PREFIX}SUBSCRIPTION-RESPONSE-RESOLVER-PROCESSOR-`)
   const join = steps.joinAnswer(left.view, hash, joiner, isLeft)
@@ -112,12 +113,12 @@ interface Passage {
   readonly sink: string
   readonly source: string
   readonly parents: readonly GraphNode[]
-  readonly partitionOf?: (value: unknown) => number
+  readonly partitioner?: Partitioner
 }
 
 /** Writes records to an internal topic and reads them back. */
-function throughTopic(graph: Graph, { topic, form, sink, source, parents, partitionOf }: Passage): GraphNode {
-  const options = { topic, ...form, ...(partitionOf === undefined ? {} : { partitionOf }) }
+function throughTopic(graph: Graph, { topic, form, sink, source, parents, partitioner }: Passage): GraphNode {
+  const options = { topic, ...form, partitioner }
   const written = graph.add({
     name: sink,
     parents,

@@ -7,7 +7,7 @@ import { encode, type Form } from '../serdes.ts'
 import type { SubscriptionStore } from '../state/subscription-store.ts'
 import { type Awaitable, after } from './stream-steps.ts'
 import { type Answer, INSTRUCTIONS, type Subscription } from './subscription.ts'
-import { bothOf, type Change } from './table-steps.ts'
+import { bothOf, type Change, OLDER } from './table-steps.ts'
 import type { TableView } from './table-view.ts'
 
 /** Hashes a row, to find out later whether it has changed. */
@@ -34,13 +34,14 @@ export function subscribe<K, V, F>(
   return (context) => (record) => {
     const { key, value: change, origin } = record as StreamRecord<K, Change<V>>
     const { newValue, oldValue } = change
+    if (change.isOlder === true) return context.drop(record, OLDER)
     const extract = (value: V | null): Awaitable<F | null> =>
       value === null ? null : after(foreignKeyOf(key, value), (found) => found ?? null)
     const send = (foreignKey: F | null, instruction: number): void => {
       const value = { hash: hash(newValue), instruction, primaryKey: key, partition: origin.partition }
       context.forward({ ...record, key: foreignKey, value })
     }
-    context.call(
+    return context.call(
       record,
       () => bothOf(extract(oldValue), extract(newValue)),
       ([oldKey, newKey]) => {
@@ -113,7 +114,8 @@ export function answerAll<F, K, O>(storeName: string): ProcessorSupplier {
     const store = context.store<SubscriptionStore<F, K>>(storeName)
     return (record) => {
       const { key, value } = record as StreamRecord<F, Change<O>>
-      for (const { hash, primaryKey, partition } of store.fetch(key)) {
+      if (value.isOlder === true) context.drop(record, OLDER)
+      for (const { hash, primaryKey, partition } of value.isOlder === true ? [] : store.fetch(key)) {
         context.forward({ ...record, key: primaryKey, value: { hash, foreignValue: value.newValue, partition } })
       }
     }

@@ -1,5 +1,6 @@
+import { StreamsError } from '../errors.ts'
 import { defaultKey, defaultValue, type Form } from '../serdes.ts'
-import type { Topology } from '../topology/topology.ts'
+import type { ConsumedOptions, Topology } from '../topology/topology.ts'
 import type { KStream } from './stream.ts'
 
 /** One operation of the program. It writes one or more nodes into the topology. */
@@ -11,10 +12,13 @@ export interface GraphNode {
   readonly write: (topology: Topology, parents: readonly string[], keepsNullKeys: boolean) => void
   /** Set for windowed aggregations. `suppress` needs it. */
   readonly graceMs?: number
+  /** The name that the program has chosen for the store of a table. */
+  readonly store?: string | undefined
   /** True for left joins. */
   readonly keepsNullKeys?: boolean
   /** The topics of a source. Sources with the same topics become one. */
   readonly topics?: readonly string[]
+  readonly consumed?: ConsumedOptions
 }
 
 type NewStream = (graph: Graph, node: GraphNode, form: Form<unknown, unknown>) => KStream<unknown, unknown>
@@ -67,8 +71,13 @@ export class Graph {
     for (const node of this.#nodes) {
       if (node.topics === undefined) continue
       const topics = node.topics.join('\n')
-      if (first.has(topics)) replaced.set(node, first.get(topics)!)
-      else first.set(topics, node)
+      const same = first.get(topics)
+      if (same === undefined) first.set(topics, node)
+      else if (readsAlike(node.consumed, same.consumed)) replaced.set(node, same)
+      else
+        throw new StreamsError(
+          `two streams read "${node.topics.join('", "')}" with different options: use one stream for both`,
+        )
     }
     const waiting = new Set(this.#nodes.filter((node) => !replaced.has(node)))
     const parentsOf = (node: GraphNode): GraphNode[] => [
@@ -89,4 +98,9 @@ export class Graph {
       next.write(topology, parents, beforeLeftJoins.has(next))
     }
   }
+}
+
+function readsAlike(one: ConsumedOptions = {}, other: ConsumedOptions = {}): boolean {
+  const [policy, otherPolicy] = [one, other].map((options) => JSON.stringify(options.offsetResetPolicy ?? 'earliest'))
+  return one.timestampExtractor === other.timestampExtractor && policy === otherPolicy
 }

@@ -75,6 +75,7 @@ export class KGroupedTable<K, V> {
     const supplier = aggregateChanges(store, aggregation)
     const node = graph.add({
       name,
+      store: options.store,
       parents: [parent],
       write: (topology, parents) => {
         topology.addStep({ name, supplier, parents }).addStateStore(keyValueStore(store, form), name)

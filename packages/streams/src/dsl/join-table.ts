@@ -1,38 +1,48 @@
 import type { StreamRecord } from '../record.ts'
 import type { ProcessorSupplier } from '../runtime/processor.ts'
+import type { GraceBuffer } from '../state/grace-buffer.ts'
 import type { ValueAndTimestamp } from '../state/store.ts'
 import { type Awaitable, after } from './stream-steps.ts'
 import type { TableView } from './table-view.ts'
 
 /**
  * Adds the current value of a table to each record. With `isLeft`, records without a value in the table stay, too. `selector` returns the key in the table.
+ * `bufferName` is the store in which records wait for the grace period.
  */
 export function joinTable<K, V, G, T>(
   view: TableView<G, T>,
   selector: (key: K, value: V) => G,
   joiner: (value: V, tableValue: T | null, key: K) => unknown,
   isLeft: boolean,
+  bufferName?: string,
 ): ProcessorSupplier {
   return (context) => {
     const get = view.open(context)
-    return (record) => {
-      const { key, value } = record as StreamRecord<K, V>
-      const tableKey = selector(key, value)
+    const buffer = bufferName === undefined ? null : context.store<GraceBuffer<K, V>>(bufferName)
+    const joinNow = (record: StreamRecord<K, V>, tableKey: G): void => {
+      const { key, value, timestamp } = record
       const hasKey = tableKey !== null && tableKey !== undefined
-      if (value === null || value === undefined || !(hasKey || isLeft)) {
-        return context.drop(record, 'its key or value is null')
-      }
       // Read the table now, because an async function may run after the next change of the table.
-      const found: Awaitable<ValueAndTimestamp<T> | null> = hasKey ? get(tableKey) : null
+      const found: Awaitable<ValueAndTimestamp<T> | null> = hasKey ? get(tableKey, timestamp) : null
       const join = (stored: ValueAndTimestamp<T> | null): unknown =>
         stored === null && !isLeft ? NOTHING : joiner(value, stored?.value ?? null, key)
-      return context.call(
+      context.call(
         record,
         () => after(found, join),
         (result) => {
           if (result !== NOTHING) context.forward({ ...record, value: result })
         },
       )
+    }
+    return (untyped) => {
+      const record = untyped as StreamRecord<K, V>
+      const tableKey = selector(record.key, record.value)
+      const hasKey = tableKey !== null && tableKey !== undefined
+      if (record.value === null || record.value === undefined || !(hasKey || isLeft)) {
+        context.drop(record, 'its key or value is null')
+      } else if (hasKey && buffer?.put(record) === true) {
+        for (const due of buffer.takeDue()) joinNow(due, selector(due.key, due.value))
+      } else joinNow(record, tableKey)
     }
   }
 }

@@ -2,7 +2,7 @@ import type { StreamRecord } from '../record.ts'
 import type { ProcessorSupplier } from '../runtime/processor.ts'
 import type { KeyValueStore } from '../state/key-value-store.ts'
 import { type Awaitable, after } from './stream-steps.ts'
-import { bothOf, type Change } from './table-steps.ts'
+import { bothOf, type Change, OLDER } from './table-steps.ts'
 import type { TableView } from './table-view.ts'
 
 /** Tells which values a join needs. An inner join needs both, an outer join any of them. */
@@ -24,6 +24,7 @@ export function joinChanges<K, V, O>(
     const get = other.open(context)
     return (record) => {
       const { key, value: change, timestamp } = record as StreamRecord<K, Change<V>>
+      if (change.isOlder === true) return context.drop(record, OLDER)
       // Read the other table now, because an async function may run after its next change.
       const found = get(key)
       const run = () =>
@@ -36,7 +37,7 @@ export function joinChanges<K, V, O>(
           const results = bothOf(join(change.newValue), state.oldValues ? join(change.oldValue) : null)
           return after(results, ([newValue, oldValue]) => ({ value: { newValue, oldValue }, timestamp: time }))
         })
-      context.call(record, run, (result) => {
+      return context.call(record, run, (result) => {
         if (result !== null) context.forward({ ...record, ...result })
       })
     }

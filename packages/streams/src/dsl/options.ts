@@ -1,5 +1,6 @@
 import type { Serde } from '@ottla/client'
 import type { StoreBuilder } from '../state/store.ts'
+import type { ConsumedOptions, Partitioner } from '../topology/topology.ts'
 
 /** Names a step. `describe` and error messages use the name. Default: Java's generated names. */
 export interface StepOptions {
@@ -36,4 +37,46 @@ export interface StoreOptions<V> extends ValueOptions<V> {
    * another store can get this number, and would read the wrong data. So choose a name before you run the program with real data.
    */
   readonly store?: string
+}
+
+/** Options for tables. With `historyRetentionMs`, the table is versioned, and its store needs a name. */
+export type TableOptions<V> = StoreOptions<V> &
+  (
+    | { readonly historyRetentionMs?: undefined }
+    | {
+        readonly store: string
+        /**
+         * The table keeps the values that its keys had in this last time span, in ms. A stream is joined with the value at the time of its record. A change that
+         * is older than the span is dropped.
+         */
+        readonly historyRetentionMs: number
+      }
+  )
+
+/** `key` and `value` are for topics that have no serdes of their own. */
+export interface SourceOptions<K, V> extends FormOptions<K, V>, ConsumedOptions<K, V> {}
+
+/** `key` and `value` are for topics that have no serdes of their own. Default: those of the stream. */
+export interface SinkOptions<K, V> extends FormOptions<K, V> {
+  /** Default: the key chooses the partition. */
+  readonly partitioner?: Partitioner<K, V>
+}
+
+export interface RepartitionOptions<K, V> extends SinkOptions<K, V> {
+  /** Default: the number of partitions before this step. */
+  readonly numberOfPartitions?: number
+}
+
+export interface TableJoinOptions<V> extends ValueOptions<V> {
+  /** Each record waits for this time, in ms, so that late changes of the table count. The time is that of the records. The table must be versioned. */
+  readonly gracePeriodMs?: number
+}
+
+export interface PrintOptions<K, V> extends StepOptions {
+  /** Each line begins with it. Default: the name of the step. */
+  readonly label?: string
+  /** Returns the text for a record. Default: its key and its value. Objects are shown as JSON. */
+  readonly mapper?: (key: K, value: V) => string
+  /** Gets each line. Default: `console.log`. */
+  readonly write?: (line: string) => unknown
 }

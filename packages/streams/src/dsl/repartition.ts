@@ -1,6 +1,8 @@
 import type { ProcessorSupplier } from '../runtime/processor.ts'
 import type { Form } from '../serdes.ts'
+import type { Partitioner } from '../topology/topology.ts'
 import type { Graph, GraphNode } from './graph.ts'
+import type { RepartitionOptions } from './options.ts'
 import { passThrough } from './stream-steps.ts'
 
 const SUFFIX = '-repartition'
@@ -9,7 +11,13 @@ const SUFFIX = '-repartition'
  * Writes the records to an internal topic and reads them back. Afterwards all records with the same key are in one partition. `base` is the beginning of the
  * topic's name. Does not add the node to the graph yet.
  */
-export function repartitionNode<K, V>(graph: Graph, parent: GraphNode, base: string, form: Form<K, V>): GraphNode {
+export function repartitionNode<K, V>(
+  graph: Graph,
+  parent: GraphNode,
+  base: string,
+  form: Form<K, V>,
+  { numberOfPartitions, partitioner }: RepartitionOptions<K, V> = {},
+): GraphNode {
   const topic = base.endsWith(SUFFIX) ? base : base + SUFFIX
   // Java generates these names also if it does not use them.
   const generated = [graph.name('KSTREAM-SINK-'), graph.name('KSTREAM-FILTER-'), graph.name('KSTREAM-SOURCE-')] as const
@@ -21,9 +29,16 @@ export function repartitionNode<K, V>(graph: Graph, parent: GraphNode, base: str
     parents: [parent],
     write: (topology, parents, keepsNullKeys) => {
       topology
-        .addInternalTopic(topic)
+        .addInternalTopic(topic, numberOfPartitions)
         .addStep({ name: filter, supplier: keepsNullKeys ? passThrough : withKeys, parents })
-        .addSink({ name: sink, topic, key, value, parents: [filter] })
+        .addSink({
+          name: sink,
+          topic,
+          key,
+          value,
+          parents: [filter],
+          partitioner: partitioner as Partitioner | undefined,
+        })
         .addSource({ name: source, topics: [topic], key, value })
     },
   }

@@ -60,7 +60,7 @@ export class SessionWindowedKStream<K, V> {
   ): KTable<Windowed<K>, A> {
     const { key } = this.#aggregates.form
     return this.#aggregates.table(prefix, options, (store, value) => {
-      const { step, closing, ...parts } = sessionParts<K, V, A>(this.#windows, store, { key, value })
+      const { step, closing, ...parts } = sessionParts<K, V, A>(this.#windows, store, { key, value }, this.#emit)
       const supplier = step(aggregation)
       if (this.#emit === 'onWindowUpdate') return { ...parts, supplier }
       return { ...parts, supplier: emitFinal(store, supplier, closing), needsOffsetMetadata: true }

@@ -1,5 +1,5 @@
 import type { Form } from '../serdes.ts'
-import { keyValueStore } from '../state/key-value-store.ts'
+import { tableStore } from '../state/versioned-store.ts'
 import type { Topology } from '../topology/topology.ts'
 import type { Graph, GraphNode } from './graph.ts'
 import { type TableStep, tableSource } from './table-steps.ts'
@@ -12,6 +12,8 @@ interface SourceTableOptions<K, V> {
   /** False: the table gets the store only if a later step needs it. */
   readonly isStored: boolean
   readonly form: Form<K, V>
+  /** Set if the table is versioned. */
+  readonly historyRetentionMs?: number | undefined
   /** Writes the source of the records, if it is a part of this operation. Returns its name. */
   readonly writeSource?: (topology: Topology) => string
 }
@@ -21,15 +23,17 @@ export type TableParts<K, V> = [node: GraphNode, form: Form<K, V>, step: TableSt
 
 /** Makes a table of the newest value of each key. */
 export function sourceTable<K, V>(graph: Graph, options: SourceTableOptions<K, V>): TableParts<K, V> {
-  const { name, parent, store, isStored, form, writeSource } = options
+  const { name, parent, store, isStored, form, historyRetentionMs, writeSource } = options
+  const builder = tableStore(store, form, historyRetentionMs)
   const state: { store: string | null; oldValues: boolean } = { store: isStored ? store : null, oldValues: false }
   const node = graph.add({
     name,
+    store: isStored ? store : undefined,
     parents: parent === null ? [] : [parent],
     write: (topology, parents) => {
       const after = writeSource === undefined ? parents : [writeSource(topology)]
       topology.addStep({ name, supplier: tableSource(state), parents: after })
-      if (state.store !== null) topology.addStateStore(keyValueStore(store, form), name)
+      if (state.store !== null) topology.addStateStore(builder, name)
     },
   })
   const sendOldValues = (force: boolean): boolean => {
@@ -42,5 +46,5 @@ export function sourceTable<K, V>(graph: Graph, options: SourceTableOptions<K, V
     state.store = store
     return storeView(store)
   }
-  return [node, form, { sendOldValues, view }]
+  return [node, form, { sendOldValues, view, isVersioned: historyRetentionMs !== undefined }]
 }

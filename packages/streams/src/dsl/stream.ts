@@ -1,14 +1,30 @@
 import type { Topic } from '@ottla/client'
+import { StreamsError } from '../errors.ts'
 import { type Processor, processorStep } from '../processing.ts'
 import type { ProcessorSupplier } from '../runtime/processor.ts'
 import type { Form } from '../serdes.ts'
+import { graceBuffer } from '../state/grace-buffer.ts'
+import type { Partitioner, TopicNameExtractor } from '../topology/topology.ts'
 import type { JoinWindows } from '../windows.ts'
 import { GlobalKTable } from './global-table.ts'
 import type { Graph, GraphNode } from './graph.ts'
 import { KGroupedStream } from './grouped-stream.ts'
 import { joinStreams } from './join-streams.ts'
 import { joinTable } from './join-table.ts'
-import type { FormOptions, KeyOptions, ProcessorOptions, StepOptions, StoreOptions, ValueOptions } from './options.ts'
+import type {
+  FormOptions,
+  KeyOptions,
+  PrintOptions,
+  ProcessorOptions,
+  RepartitionOptions,
+  SinkOptions,
+  StepOptions,
+  StoreOptions,
+  TableJoinOptions,
+  TableOptions,
+  ValueOptions,
+} from './options.ts'
+import { print } from './print.ts'
 import { repartitionNode } from './repartition.ts'
 import { sourceTable } from './source-table.ts'
 import { type Branch, split } from './split.ts'
@@ -94,6 +110,12 @@ export class KStream<K, V> {
     this.#then('KSTREAM-FOREACH-', options, steps.peek(action), this.#form)
   }
 
+  /** Prints each record as `[label]: key, value`. Nothing can follow. */
+  print(options: PrintOptions<K, V> = {}): void {
+    const name = this.#graph.name('KSTREAM-PRINTER-', options.name)
+    this.#add(name, print(name, options), this.#node)
+  }
+
   /** Returns the records of both streams. */
   merge(other: KStream<K, V>, options: StepOptions = {}): KStream<K, V> {
     const name = this.#graph.name('KSTREAM-MERGE-', options.name)
@@ -121,28 +143,54 @@ export class KStream<K, V> {
     return Object.fromEntries(streams) as Record<N, KStream<K, V>>
   }
 
-  /** Writes the records to a topic. With a typed topic, its serdes are used. */
-  to(topic: string | Topic<K, V>, options: StepOptions = {}): void {
+  /** Writes the records to a topic. With a typed topic, its serdes are used. A function chooses the topic for each record. */
+  to(topic: string | Topic<K, V> | TopicNameExtractor<K, V>, options: SinkOptions<K, V> = {}): void {
     const name = this.#graph.name('KSTREAM-SINK-', options.name)
-    const target = typeof topic === 'string' ? { name: topic, ...this.#form } : topic
-    const { key, value } = target as Topic<unknown, unknown>
+    const isTyped = typeof topic === 'object'
+    const { key, value } = (isTyped ? topic : this.#chosenForm(options)) as Form<unknown, unknown>
+    const target = (isTyped ? topic.name : topic) as string | TopicNameExtractor
+    const partitioner = options.partitioner as Partitioner | undefined
     this.#graph.add({
       name,
       parents: [this.#node],
       write: (topology, parents) => {
-        topology.addSink({ name, topic: target.name, key, value, parents })
+        topology.addSink({ name, topic: target, key, value, parents, partitioner })
       },
     })
   }
 
+  /**
+   * Writes the records to an internal topic and reads them back. Use it for another number of tasks, or so that several later steps share one such topic.
+   * It leaves out records without a key, as Java does.
+   */
+  repartition(options: RepartitionOptions<K, V> = {}): KStream<K, V> {
+    const { name = this.#graph.name('KSTREAM-REPARTITION-'), numberOfPartitions: count = 1 } = options
+    if (!Number.isInteger(count) || count < 1) {
+      throw new StreamsError(`\`numberOfPartitions\` is ${count}: it must be a whole number, and at least 1`)
+    }
+    const form = this.#chosenForm(options)
+    return new KStream(
+      this.#graph,
+      this.#graph.add(repartitionNode(this.#graph, this.#node, name, form, options)),
+      form,
+    )
+  }
+
   /** Keeps the newest value of each key. A null value deletes the key. */
-  toTable(options: StoreOptions<V> = {}): KTable<K, V> {
+  toTable(options: TableOptions<V> = {}): KTable<K, V> {
     const name = this.#graph.name('KSTREAM-TOTABLE-', options.name)
     const store = this.#graph.storeName('KSTREAM-TOTABLE-', options.store)
     const form = { key: this.#form.key, value: options.value ?? this.#form.value }
     let parent = this.#node
     if (this.#isRekeyed) parent = this.#graph.add(repartitionNode(this.#graph, parent, name, form))
-    const parts = sourceTable(this.#graph, { name, parent, store, isStored: options.store !== undefined, form })
+    const parts = sourceTable(this.#graph, {
+      ...options,
+      name,
+      parent,
+      store,
+      isStored: options.store !== undefined,
+      form,
+    })
     return new KTable(this.#graph, ...parts)
   }
 
@@ -150,7 +198,7 @@ export class KStream<K, V> {
   join<T, V2>(
     table: KTable<K, T>,
     joiner: (value: V, tableValue: T, key: K) => Awaitable<V2>,
-    options?: ValueOptions<V2>,
+    options?: TableJoinOptions<V2>,
   ): KStream<K, V2>
   /** Adds a value of a global table to each record. `selector` returns its key in the table. */
   join<G, T, V2>(
@@ -174,7 +222,7 @@ export class KStream<K, V> {
   leftJoin<T, V2>(
     table: KTable<K, T>,
     joiner: (value: V, tableValue: T | null, key: K) => Awaitable<V2>,
-    options?: ValueOptions<V2>,
+    options?: TableJoinOptions<V2>,
   ): KStream<K, V2>
   /** Like `join`, but keeps all records. If the key is not in the table, its value is null. */
   leftJoin<G, T, V2>(
@@ -234,7 +282,7 @@ export class KStream<K, V> {
 
   /** Groups the records by their key. The name is also that of the repartition topic, if the group needs one. */
   groupByKey(options: FormOptions<K, V> = {}): KGroupedStream<K, V> {
-    const form = { key: options.key ?? this.#form.key, value: options.value ?? this.#form.value }
+    const form = this.#chosenForm(options)
     return new KGroupedStream(this.#graph, this.#node, form, { isRekeyed: this.#isRekeyed, name: options.name })
   }
 
@@ -303,18 +351,23 @@ export class KStream<K, V> {
     table: KTable<K, T>,
     joiner: (value: V, tableValue: T | null, key: K) => Awaitable<V2>,
     isLeft: boolean,
-    options: ValueOptions<V2>,
+    options: TableJoinOptions<V2>,
   ): KStream<K, V2> {
+    const { gracePeriodMs } = options
+    if (gracePeriodMs !== undefined && !(table.isVersioned && gracePeriodMs >= 0)) {
+      throw new StreamsError('`gracePeriodMs` must not be negative, and needs a table with `historyRetentionMs`')
+    }
     const parent = this.#joinable(options.name)
     const name = this.#graph.name(isLeft ? 'KSTREAM-LEFTJOIN-' : 'KSTREAM-JOIN-', options.name)
     const view = table.view()
+    const buffer = gracePeriodMs === undefined ? [] : [graceBuffer(`${name}-Buffer`, this.#form, gracePeriodMs)]
     const node = this.#graph.add({
       name,
       parents: [parent],
       keepsNullKeys: isLeft,
       write: (topology, parents) => {
-        topology.addStep({ name, supplier: joinTable(view, (key: K) => key, joiner, isLeft), parents })
-        topology.connectStores(name, view.stores).copartition(name)
+        topology.addStep({ name, supplier: joinTable(view, (key: K) => key, joiner, isLeft, buffer[0]?.name), parents })
+        topology.addStores([...view.stores, ...buffer], name).copartition(name)
       },
     })
     return new KStream(this.#graph, node, { key: this.#form.key, value: this.#newForm(options).value })
@@ -363,6 +416,10 @@ export class KStream<K, V> {
   #newForm<K2, V2>({ key, value }: FormOptions<K2, V2>): Form<K2, V2> {
     const { defaults } = this.#graph
     return { key: key ?? defaults.key, value: value ?? defaults.value } as Form<K2, V2>
+  }
+
+  #chosenForm({ key = this.#form.key, value = this.#form.value }: FormOptions<K, V>): Form<K, V> {
+    return { key, value }
   }
 
   #rekeyed<K2>(options: KeyOptions<K2>): Form<K2, V> {

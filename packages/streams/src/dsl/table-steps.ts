@@ -8,10 +8,17 @@ import type { TableView } from './table-view.ts'
 export interface Change<V> {
   readonly newValue: V | null
   readonly oldValue: V | null
+  /** True if a versioned table has a newer value of the key. */
+  readonly isOlder?: boolean | undefined
 }
+
+/** The reason why a join skips a change with `isOlder`. */
+export const OLDER = 'its table has a newer value'
 
 /** The step that makes a table. Later steps can ask it for old values and current ones. */
 export interface TableStep<K, V> {
+  /** True if the table knows the values that its keys had at earlier times. */
+  readonly isVersioned?: boolean
   /** Makes sure that the current values can be read. This may need a store. */
   view(): TableView<K, V>
   /** Makes the step pass on old values too. Returns false if this needs a store, and `force` is false. */
@@ -26,8 +33,9 @@ export function tableSource<K, V>(state: { store: string | null; oldValues: bool
       const { key, value, timestamp } = record as StreamRecord<K, V>
       if (key === null || key === undefined) return context.drop(record, 'its key is null')
       const oldValue = state.oldValues ? (store?.get(key)?.value ?? null) : null
-      store?.put(key, value, timestamp)
-      return context.forward({ ...record, value: { newValue: value ?? null, oldValue } })
+      const result = store?.put(key, value, timestamp)
+      if (result === 'refused') return context.drop(record, 'it is older than the history of its table')
+      return context.forward({ ...record, value: { newValue: value ?? null, oldValue, isOlder: result === 'older' } })
     }
   }
 }
@@ -36,46 +44,6 @@ export function tableToStream(): ProcessorSupplier {
   return ({ forward }) =>
     (record) =>
       forward({ ...record, value: (record.value as Change<unknown>).newValue })
-}
-
-/** Values that the function refuses are deleted from the new table. */
-export function tableFilter<K, V>(
-  predicate: (key: K, value: V) => Awaitable<boolean>,
-  wanted: boolean,
-  state: { oldValues: boolean },
-): ProcessorSupplier {
-  return ({ call, forward }) =>
-    (record) => {
-      const { key, value: change } = record as StreamRecord<K, Change<V>>
-      const keep = (value: V | null): Awaitable<boolean> => value !== null && predicate(key, value)
-      call(
-        record,
-        () => bothOf(keep(change.newValue), state.oldValues && keep(change.oldValue)),
-        ([keepsNew, keepsOld]) => {
-          const newValue = keepsNew === wanted ? change.newValue : null
-          const oldValue = state.oldValues && keepsOld === wanted ? change.oldValue : null
-          // The new table never had this key, so there is nothing to delete.
-          if (state.oldValues && newValue === null && oldValue === null) return
-          forward({ ...record, value: { newValue, oldValue } })
-        },
-      )
-    }
-}
-
-export function tableMapValues<K, V, V2>(
-  mapper: (value: V, key: K) => Awaitable<V2>,
-  state: { oldValues: boolean },
-): ProcessorSupplier {
-  return ({ call, forward }) =>
-    (record) => {
-      const { key, value: change } = record as StreamRecord<K, Change<V>>
-      const apply = (value: V | null): Awaitable<V2 | null> => (value === null ? null : mapper(value, key))
-      call(
-        record,
-        () => bothOf(apply(change.newValue), state.oldValues ? apply(change.oldValue) : null),
-        ([newValue, oldValue]) => forward({ ...record, value: { newValue, oldValue } }),
-      )
-    }
 }
 
 /** Waits for both results only if one of them is async. */

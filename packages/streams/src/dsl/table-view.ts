@@ -5,10 +5,10 @@ import type { SessionStore } from '../state/session-store.ts'
 import type { ValueAndTimestamp } from '../state/store.ts'
 import type { WindowStore } from '../state/window-store.ts'
 import type { Windowed } from '../windows.ts'
-import { type Awaitable, after } from './stream-steps.ts'
+import type { Awaitable } from './stream-steps.ts'
 
-/** Reads the current value of a key, and its time. */
-export type ValueGetter<K, V> = (key: K) => Awaitable<ValueAndTimestamp<V> | null>
+/** Reads the current value of a key, and its time. A versioned table reads the value that the key had at the time `asOf`. */
+export type ValueGetter<K, V> = (key: K, asOf?: number) => Awaitable<ValueAndTimestamp<V> | null>
 
 /** The current values of a table, for joins. */
 export interface TableView<K, V> {
@@ -21,28 +21,9 @@ export interface TableView<K, V> {
 export function storeView<K, V>(store: string): TableView<K, V> {
   const open = (context: ProcessorContext): ValueGetter<K, V> => {
     const values = context.store<KeyValueStore<K, V>>(store)
-    return (key) => values.get(key)
+    return (key, asOf) => values.get(key, asOf)
   }
   return { stores: [store], open }
-}
-
-/** Computes the values of a table from those of the table before it. */
-export function derivedView<K, V, V2>(
-  { stores, open }: TableView<K, V>,
-  derive: (key: K, value: V) => Awaitable<V2 | null>,
-): TableView<K, V2> {
-  return {
-    stores,
-    open: (context) => {
-      const get = open(context)
-      return (key) =>
-        after(get(key), (stored) => {
-          if (stored === null) return null
-          const { value: old, timestamp } = stored
-          return after(derive(key, old), (value) => (value === null ? null : { value, timestamp }))
-        })
-    },
-  }
 }
 
 /** Reads the values of a windowed table. */

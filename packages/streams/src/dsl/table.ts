@@ -1,20 +1,22 @@
 import { StreamsError } from '../errors.ts'
+import { openTransformer, type ValueTransformer } from '../processing.ts'
 import type { ProcessorSupplier } from '../runtime/processor.ts'
 import type { Form } from '../serdes.ts'
 import { keyValueStore } from '../state/key-value-store.ts'
 import { suppressBuffer } from '../state/suppress-buffer.ts'
 import type { Suppressed } from '../suppressed.ts'
+import { type Derivation, type Derive, derivedTable } from './derived-table.ts'
 import { joinForeignKey } from './foreign-key-join.ts'
 import type { Graph, GraphNode } from './graph.ts'
 import { KGroupedTable } from './grouped-table.ts'
 import { joinChanges, joinedView, mergeChanges, type Needs } from './join-tables.ts'
-import type { FormOptions, StepOptions, StoreOptions, ValueOptions } from './options.ts'
+import type { FormOptions, KeyOptions, ProcessorOptions, StepOptions, StoreOptions, TableOptions } from './options.ts'
 import type { KStream } from './stream.ts'
-import type { Awaitable } from './stream-steps.ts'
+import { type Awaitable, after } from './stream-steps.ts'
 import { suppress } from './suppress.ts'
 import { regroup } from './table-groups.ts'
-import { type TableStep, tableFilter, tableMapValues, tableToStream } from './table-steps.ts'
-import { derivedView, storeView, type TableView } from './table-view.ts'
+import { type TableStep, tableToStream } from './table-steps.ts'
+import { storeView, type TableView } from './table-view.ts'
 
 /** The newest value of each key. Every change of a value flows to the next steps. */
 export class KTable<K, V> {
@@ -30,40 +32,80 @@ export class KTable<K, V> {
     this.#step = step
   }
 
+  /** The name of the table's store, for queries. null if the program has not chosen one. */
+  get queryableStoreName(): string | null {
+    return this.#node.store ?? null
+  }
+
+  /** True if the table knows the values that its keys had at earlier times. */
+  get isVersioned(): boolean {
+    return this.#step.isVersioned === true
+  }
+
   /** Returns the changes as records. If a key is deleted, its value is null. */
-  toStream(options: StepOptions = {}): KStream<K, V> {
-    const node = this.#add(this.#graph.name('KTABLE-TOSTREAM-', options.name), tableToStream())
-    return this.#graph.newStream(node, this.#form)
+  toStream(options?: StepOptions): KStream<K, V>
+  /** Returns the changes as records with new keys. */
+  toStream<K2>(mapper: (key: K, value: V) => Awaitable<K2>, options?: KeyOptions<K2>): KStream<K2, V>
+  toStream<K2>(first: StepOptions | ((key: K, value: V) => Awaitable<K2>) = {}, second: KeyOptions<K2> = {}): unknown {
+    const { name } = typeof first === 'function' ? second : first
+    const node = this.#add(this.#graph.name('KTABLE-TOSTREAM-', name), tableToStream())
+    const stream = this.#graph.newStream(node, this.#form)
+    return typeof first === 'function'
+      ? stream.selectKey(first as (key: K, value: V) => Awaitable<K2>, second.key && { key: second.key })
+      : stream
   }
 
   /** Keeps the keys for whose value the function returns true. */
-  filter(predicate: (key: K, value: V) => Awaitable<boolean>, options: StepOptions = {}): KTable<K, V> {
+  filter(predicate: (key: K, value: V) => Awaitable<boolean>, options: TableOptions<V> = {}): KTable<K, V> {
     return this.#filter(predicate, true, options)
   }
 
   /** Leaves out the keys for whose value the function returns true. */
-  filterNot(predicate: (key: K, value: V) => Awaitable<boolean>, options: StepOptions = {}): KTable<K, V> {
+  filterNot(predicate: (key: K, value: V) => Awaitable<boolean>, options: TableOptions<V> = {}): KTable<K, V> {
     return this.#filter(predicate, false, options)
   }
 
-  mapValues<V2>(mapper: (value: V, key: K) => Awaitable<V2>, options: ValueOptions<V2> = {}): KTable<K, V2> {
-    const state = { oldValues: false }
-    const value = (options.value ?? this.#graph.defaults.value) as Form<K, V2>['value']
-    const node = this.#add(this.#graph.name('KTABLE-MAPVALUES-', options.name), tableMapValues(mapper, state))
-    const step = this.#after(state, (key: K, old: V) => mapper(old, key))
-    return new KTable(this.#graph, node, { key: this.#form.key, value }, step)
+  mapValues<V2>(mapper: (value: V, key: K) => Awaitable<V2>, options: TableOptions<V2> = {}): KTable<K, V2> {
+    const derive: Derive<K, V, V2> = ({ key, value }) => (value === null ? null : mapper(value, key))
+    return this.#derive('KTABLE-MAPVALUES-', options, { open: () => derive })
   }
 
-  #filter(predicate: (key: K, value: V) => Awaitable<boolean>, wanted: boolean, options: StepOptions): KTable<K, V> {
-    const name = this.#graph.name('KTABLE-FILTER-', options.name)
-    const state = { oldValues: this.#step.sendOldValues(false) }
-    const node = this.#add(name, tableFilter(predicate, wanted, state))
-    const keep = (key: K, value: V): Awaitable<V | null> => {
-      const result = predicate(key, value)
-      if (result instanceof Promise) return result.then((kept) => (kept === wanted ? value : null))
-      return result === wanted ? value : null
-    }
-    return new KTable(this.#graph, node, this.#form, this.#after(state, keep))
+  /**
+   * Like `mapValues`, but the function can use the stores of the option `stores`. Without the option `store`, later steps can call it again for the same value.
+   *
+   *     prices.transformValues(({ getStateStore }) => (id, price) => ..., { stores: [history] })
+   */
+  transformValues<V2>(
+    transformer: ValueTransformer<K, V, V2>,
+    options: TableOptions<V2> & ProcessorOptions = {},
+  ): KTable<K, V2> {
+    const open: Derivation<K, V, V2>['open'] = (context) => openTransformer(transformer, context)
+    return this.#derive('KTABLE-TRANSFORMVALUES-', options, { open, isAlone: true })
+  }
+
+  #filter(
+    predicate: (key: K, value: V) => Awaitable<boolean>,
+    wanted: boolean,
+    options: TableOptions<V>,
+  ): KTable<K, V> {
+    const derive: Derive<K, V, V> = ({ key, value }) =>
+      value === null ? null : after(predicate(key, value), (kept) => (Boolean(kept) === wanted ? value : null))
+    return this.#derive(
+      'KTABLE-FILTER-',
+      { value: this.#form.value, ...options },
+      { open: () => derive, isFilter: true },
+    )
+  }
+
+  #derive<V2>(
+    prefix: string,
+    options: TableOptions<V2>,
+    work: Pick<Derivation<K, V, V2>, 'open' | 'isFilter' | 'isAlone'>,
+  ): KTable<K, V2> {
+    const graph = this.#graph
+    const form = { key: this.#form.key, value: options.value ?? graph.defaults.value } as Form<K, V2>
+    const derivation = { ...options, ...work, name: graph.name(prefix, options.name), form }
+    return new KTable(graph, ...derivedTable(graph, this.#node, this.#step, derivation))
   }
 
   /**
@@ -71,6 +113,8 @@ export class KTable<K, V> {
    * this time.
    */
   suppress(suppressed: Suppressed<K>): KTable<K, V> {
+    if (this.isVersioned)
+      throw new StreamsError('a versioned table cannot use `suppress`: use `toStream().toTable()` first')
     const graph = this.#graph
     const name = suppressed.name ?? graph.name('KTABLE-SUPPRESS-')
     const store = graph.storeName('KTABLE-SUPPRESS-', suppressed.name && `${suppressed.name}-store`)
@@ -182,6 +226,7 @@ export class KTable<K, V> {
     const reversed = (otherValue: O | null, own: V | null, key: K): unknown => joiner(own, otherValue, key)
     const node = graph.add({
       name: merge,
+      store,
       parents: [this.#node, other.#node],
       write: (topology) => {
         const forLeft = joinChanges(right, joiner, needs, state)
@@ -208,17 +253,6 @@ export class KTable<K, V> {
   /** The current values, for a join. */
   view(): TableView<K, V> {
     return this.#step.view()
-  }
-
-  /** A step without a store gets old and current values from this table. */
-  #after<V2>(state: { oldValues: boolean }, derive: (key: K, value: V) => Awaitable<V2 | null>): TableStep<K, V2> {
-    return {
-      view: () => derivedView(this.#step.view(), derive),
-      sendOldValues: (force) => {
-        state.oldValues ||= this.#step.sendOldValues(force)
-        return state.oldValues
-      },
-    }
   }
 
   #add(name: string, supplier: ProcessorSupplier): GraphNode {

@@ -1,4 +1,11 @@
-import type { EmitStrategy, SlidingWindows, TimeWindows, Windowed } from '../windows.ts'
+import { StreamsError } from '../errors.ts'
+import {
+  type EmitStrategy,
+  type SlidingWindows,
+  type TimeWindows,
+  UnlimitedWindows,
+  type Windowed,
+} from '../windows.ts'
 import { type Aggregation, counting, reducing } from './aggregate.ts'
 import type { Aggregates } from './aggregates.ts'
 import { emitFinal } from './emit-final.ts'
@@ -28,6 +35,9 @@ export class TimeWindowedKStream<K, V> {
    * without new records, no window closes.
    */
   emitStrategy(strategy: EmitStrategy): TimeWindowedKStream<K, V> {
+    if (strategy === 'onWindowClose' && this.#windows instanceof UnlimitedWindows) {
+      throw new StreamsError('`UnlimitedWindows` never close, so `onWindowClose` would have no results')
+    }
     return new TimeWindowedKStream(this.#aggregates, this.#windows, strategy)
   }
 
@@ -55,7 +65,7 @@ export class TimeWindowedKStream<K, V> {
   #table<A>(prefix: string, aggregation: Aggregation<K, V, A>, options: StoreOptions<A>): KTable<Windowed<K>, A> {
     const { key } = this.#aggregates.form
     return this.#aggregates.table(prefix, options, (store, value) => {
-      const { step, closing, ...parts } = timeWindowParts<K, V, A>(this.#windows, store, { key, value })
+      const { step, closing, ...parts } = timeWindowParts<K, V, A>(this.#windows, store, { key, value }, this.#emit)
       const supplier = step(aggregation)
       if (this.#emit === 'onWindowUpdate') return { ...parts, supplier }
       return { ...parts, supplier: emitFinal(store, supplier, closing), needsOffsetMetadata: true }

@@ -4,7 +4,7 @@ import { type Form, SessionWindowedSerde, WindowedSerde } from '../serdes.ts'
 import { type SessionStore, sessionStore } from '../state/session-store.ts'
 import type { StoreBuilder } from '../state/store.ts'
 import { type WindowStore, windowStore } from '../state/window-store.ts'
-import { type SessionWindows, SlidingWindows, type TimeWindows, type Windowed } from '../windows.ts'
+import { type EmitStrategy, type SessionWindows, SlidingWindows, type TimeWindows, type Windowed } from '../windows.ts'
 import { type Aggregation, aggregateWindows } from './aggregate.ts'
 import { aggregateSessions, type SessionAggregation } from './aggregate-sessions.ts'
 import { aggregateSliding } from './aggregate-sliding.ts'
@@ -29,6 +29,7 @@ export function timeWindowParts<K, V, A>(
   windows: TimeWindows | SlidingWindows,
   store: string,
   { key, value }: Form<K, A>,
+  emit: EmitStrategy = 'onWindowUpdate',
 ): WindowParts<K, A, Aggregation<K, V, A>> {
   const { graceMs } = windows
   const isSliding = windows instanceof SlidingWindows
@@ -39,7 +40,7 @@ export function timeWindowParts<K, V, A>(
   const retentionMs = isSliding ? 2 * sizeMs + graceMs : sizeMs + graceMs
   return {
     form: { key: new WindowedSerde(key, sizeMs), value },
-    store: windowStore(store, { key, value }, retentionMs),
+    store: windowStore(store, { key, value }, { retentionMs, byTime: emit === 'onWindowClose' }),
     view: windowView(store),
     graceMs,
     step: (aggregation) =>
@@ -54,7 +55,7 @@ export function timeWindowParts<K, V, A>(
         }
       },
       forget: (results, closed) => {
-        ;(results as WindowStore<K, A>).keepFrom = closed - closesAfterMs + 1
+        ;(results as WindowStore<K, A>).rows.keepFrom = closed - closesAfterMs + 1
       },
     },
   }
@@ -64,11 +65,12 @@ export function sessionParts<K, V, A>(
   windows: SessionWindows,
   store: string,
   { key, value }: Form<K, A>,
+  emit: EmitStrategy = 'onWindowUpdate',
 ): WindowParts<K, A, SessionAggregation<K, V, A>> {
   const closesAfterMs = windows.gapMs + windows.graceMs
   return {
     form: { key: new SessionWindowedSerde(key), value },
-    store: sessionStore(store, { key, value }, closesAfterMs),
+    store: sessionStore(store, { key, value }, { retentionMs: closesAfterMs, byTime: emit === 'onWindowClose' }),
     view: sessionView(store),
     graceMs: closesAfterMs,
     step: (aggregation) => aggregateSessions(store, windows, aggregation),
@@ -81,7 +83,7 @@ export function sessionParts<K, V, A>(
         }
       },
       forget: (results, closed) => {
-        ;(results as SessionStore<K, A>).keepFrom = closed
+        ;(results as SessionStore<K, A>).rows.keepFrom = closed
       },
     },
   }

@@ -1,10 +1,9 @@
 import { sleep } from '@ottla/base'
 import { type GroupDescription, type Kafka, KafkaError, partitionOfKey } from '@ottla/client'
 import { ask } from '@ottla/http'
-import { sourceTopics } from '../cluster/internal-topics.ts'
 import { decodeMemberData } from '../cluster/member-data.ts'
 import { StreamsError } from '../errors.ts'
-import { changelogTopic } from '../runtime/topic-names.ts'
+import { changelogTopic, sourceTopics } from '../runtime/topic-names.ts'
 import type { KeyValueStore } from '../state/key-value-store.ts'
 import type { Stored } from '../state/store.ts'
 import { StoreCodec } from '../state/store-codec.ts'
@@ -21,7 +20,8 @@ export type Parts = ReadonlyMap<number, KeyValueStore<unknown, unknown>>
 export interface QueryOptions {
   readonly kafka: Kafka
   readonly applicationId: string
-  readonly topology: Topology
+  /** The topics of patterns can change. */
+  readonly topology: () => Topology
   readonly partsOf: (store: string) => Parts
 }
 
@@ -36,13 +36,13 @@ export class Queries {
 
   /** The names of the stores that queries can read. */
   get stores(): string[] {
-    return Array.from(this.#options.topology.stores.values()).flatMap(({ name, form }) => (form ? [name] : []))
+    return Array.from(this.#options.topology().stores.values()).flatMap(({ name, form }) => (form ? [name] : []))
   }
 
   /** Throws if queries cannot read the store. */
   codecOf(store: string): StoreCodec<unknown, unknown> {
     const { topology, applicationId } = this.#options
-    const form = topology.stores.get(store)?.form
+    const form = topology().stores.get(store)?.form
     if (form !== undefined) return new StoreCodec(form, changelogTopic(applicationId, store))
     throw new StreamsError(`there is no store "${store}" for queries: there are ${this.stores.join(', ') || 'none'}`)
   }
@@ -79,7 +79,7 @@ export class Queries {
   async #countOf(store: string): Promise<number> {
     const { kafka, applicationId, topology } = this.#options
     // Each process has the whole of a global store.
-    if ([...topology.globalStores.values()].includes(store)) return 1
+    if ([...topology().globalStores.values()].includes(store)) return 1
     const [changelog] = await kafka.engine.topics([changelogTopic(applicationId, store)])
     return changelog!.partitions.length
   }
@@ -102,10 +102,10 @@ export class Queries {
   async #ask(store: string, partition: number, path: string): Promise<string | null> {
     const { applicationId, topology } = this.#options
     this.#members ??= await this.#describeMembers()
-    const part = topology
+    const part = topology()
       .subTopologies()
       .find(({ nodes }) => nodes.some((node) => node.type === 'processor' && node.stores.has(store)))!
-    const topics = sourceTopics(applicationId, topology, part)
+    const topics = sourceTopics(applicationId, topology(), part)
     const owner = this.#members.find(({ assignment }) =>
       assignment.some((one) => one.partition === partition && topics.includes(one.topic)),
     )

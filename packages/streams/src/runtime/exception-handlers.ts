@@ -34,7 +34,12 @@ export function canContinue(handlers: ExceptionHandlers, type: TopologyNode['typ
 
 /** Returns the input record for the dead letter topic. The headers are those of Java (KIP-1034). */
 export function deadLetter(topic: string, origin: Origin, { cause }: ProcessingError): OutputRecord {
-  const { key, value, timestamp, headers } = origin.record ?? { key: null, value: null, timestamp: null, headers: {} }
+  const { key, value, timestamp, headers } = origin.record ?? {
+    key: null,
+    value: null,
+    timestamp: undefined,
+    headers: {},
+  }
   const error = cause instanceof Error ? cause : new Error(String(cause))
   const about = {
     exception: error.name,
@@ -46,5 +51,5 @@ export function deadLetter(topic: string, origin: Origin, { cause }: ProcessingE
   }
   const all: Record<string, RecordHeaders[string]> = { ...headers }
   for (const [name, text] of Object.entries(about)) all[`__streams.errors.${name}`] = Buffer.from(text)
-  return { topic, key, value, timestamp, headers: all, partitionKey: key }
+  return { topic, partition: undefined, key, value, timestamp, headers: all, refused: undefined }
 }

@@ -30,6 +30,11 @@ export class OrderedCalls {
     this.#owner = owner
   }
 
+  /** The number of calls that have begun or wait for that. */
+  get size(): number {
+    return this.#queue.length
+  }
+
   call<T>(
     { key, origin }: Pick<StreamRecord, 'key' | 'origin'>,
     run: () => T | Promise<T>,
@@ -112,5 +117,6 @@ export function isPromise<T>(value: T | Promise<T>): value is Promise<T> {
 
 /** Keys with the same content are the same key, also if they are objects. */
 export function identityOf(key: unknown): unknown {
-  return typeof key === 'object' && key !== null ? JSON.stringify(key) : key
+  if (typeof key !== 'object' || key === null) return key
+  return Buffer.isBuffer(key) ? key.toString('latin1') : JSON.stringify(key)
 }

@@ -16,7 +16,11 @@ export interface ProcessorContext {
    * Calls a function of the user for a record, and then `use` with its result. The function may be async. Then calls for different keys run at the same
    * time. Calls for one key run one after the other, and `use` gets all results in the order of the records.
    */
-  readonly call: <T>(record: StreamRecord, run: () => T | Promise<T>, use: (result: T) => void) => void
+  readonly call: <T>(
+    record: Pick<StreamRecord, 'key' | 'origin'>,
+    run: () => T | Promise<T>,
+    use: (result: T) => void,
+  ) => void
   /** Returns a store of this processor. */
   readonly store: <S extends StateStore>(name: string) => S
   /** Calls a function regularly as the stream time or the wall clock goes on. */

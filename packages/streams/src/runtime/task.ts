@@ -1,17 +1,19 @@
 import type { Logger } from '@ottla/base'
 import type { StateTable } from '@ottla/state'
-import { ProcessingError } from '../errors.ts'
-import { type InputRecord, NO_HEADERS, type Origin, type OutputRecord, TIMER } from '../record.ts'
+import type { Awaitable } from '../dsl/stream-steps.ts'
+import { ProcessingError, StreamsError } from '../errors.ts'
+import { type InputRecord, NO_HEADERS, type Origin, type OutputRecord, type StreamRecord, TIMER } from '../record.ts'
 import type { Changelog, StateStore } from '../state/store.ts'
+import { MemoryTable } from '../state/table.ts'
 import type { SubTopology } from '../topology/sub-topologies.ts'
-import type { SinkNode, Topology, TopologyNode } from '../topology/topology.ts'
-import { originOf, sinkStep, sourceStep } from './edges.ts'
+import { matches, type SinkNode, type SourceNode, type Topology, type TopologyNode } from '../topology/topology.ts'
+import { originOf, reader, sinkStep, sourceStep } from './edges.ts'
 import { canContinue, deadLetter, type ExceptionHandlers } from './exception-handlers.ts'
 import { OffsetMetadata } from './offset-metadata.ts'
-import { type CallOwner, OrderedCalls } from './ordered-calls.ts'
+import { type CallOwner, isPromise, OrderedCalls } from './ordered-calls.ts'
 import type { ProcessorContext, Step } from './processor.ts'
 import { Punctuations } from './punctuations.ts'
-import { changelogTopic, topicName } from './topic-names.ts'
+import { changelogTopic, sourceTopics, topicName } from './topic-names.ts'
 
 export interface TaskOptions {
   readonly topology: Topology
@@ -26,6 +28,9 @@ export interface TaskOptions {
   readonly now: () => number
   readonly handlers: ExceptionHandlers
   readonly metrics: StreamsMetrics
+  /** Gets the numbers of each step. Tasks can share it. */
+  readonly counts?: Map<string, StepCounts>
+  readonly partitionCount: (topic: string) => Awaitable<number>
   /** Opens the table of a store. Undefined: all state is only in memory. */
   readonly openTable?: ((store: string) => StateTable) | undefined
   /** Gets the output and the changes of the stores, in their order. */
@@ -42,6 +47,17 @@ export interface StreamsMetrics {
   restoredRecords: number
 }
 
+export interface StepCounts {
+  records: number
+  dropped: number
+}
+
+interface Source {
+  readonly process: (record: InputRecord) => void
+  /** Set if the source chooses the times of its records. */
+  readonly read: ReturnType<typeof reader> | undefined
+}
+
 /** Processes the records of one partition in one part of a topology. */
 export class Task {
   readonly partition: number
@@ -52,7 +68,10 @@ export class Task {
   readonly offsetMetadata: OffsetMetadata = new OffsetMetadata()
   readonly #options: TaskOptions
   readonly #steps = new Map<string, Step>()
-  readonly #sources = new Map<string, (record: InputRecord) => void>()
+  readonly #sources = new Map<string, Source>()
+  readonly #patterns: { readonly node: SourceNode; readonly context: ProcessorContext }[] = []
+  readonly #calls = new Map<string, OrderedCalls>()
+  readonly #counts: Map<string, StepCounts>
   readonly #byStreamTime = new Punctuations()
   readonly #byWallClock = new Punctuations()
   #streamTime = -1
@@ -63,6 +82,7 @@ export class Task {
   constructor(options: TaskOptions) {
     this.#options = options
     this.partition = options.partition
+    this.#counts = options.counts ?? new Map()
     for (const node of options.nodes)
       if (node.type === 'processor') for (const name of node.stores) this.#openStore(name)
     // Each step needs the steps after it, and they come later in the list.
@@ -74,11 +94,45 @@ export class Task {
     return this.#open
   }
 
+  /** The topics that the sources have named. */
+  get topics(): string[] {
+    const { applicationId, topology, nodes } = this.#options
+    return sourceTopics(applicationId, topology, { nodes })
+  }
+
+  /** The number of records that wait for an async function in this step. */
+  waiting(step: string): number {
+    return this.#calls.get(step)?.size ?? 0
+  }
+
+  reads(topic: string): boolean {
+    if (this.#sources.has(topic)) return true
+    const found = this.#patterns.find(({ node }) => matches(node, topic))
+    if (found === undefined || topic.startsWith(`${this.#options.applicationId}-`)) return false
+    this.#addSource(found.node, topic, found.context)
+    return true
+  }
+
+  /** Returns the time that decides which input has its turn. If the source cannot choose it at once, this is the time in the topic. */
+  timeOf(input: InputRecord): number {
+    const { read } = this.#sources.get(input.topic)!
+    try {
+      const record = read?.(input, originOf(input)) ?? input
+      if (!isPromise(record)) return record.timestamp
+      record.catch(() => {})
+    } catch {
+      // `process` gets the same error, and handles it.
+    }
+    return input.timestamp
+  }
+
   /** Processes a record. Throws if that fails. Async functions may still run afterwards: see `settle`. */
   process(record: InputRecord): void {
     if (this.#error !== null) throw this.#error
-    this.#streamTime = Math.max(this.#streamTime, record.timestamp)
-    this.#sources.get(record.topic)!(record)
+    const source = this.#sources.get(record.topic)!
+    // The time of a record counts also if the record cannot be read.
+    if (source.read === undefined) this.#advance(record.timestamp)
+    source.process(record)
     this.#byStreamTime.run(this.#streamTime)
   }
 
@@ -95,52 +149,66 @@ export class Task {
     for (const store of this.stores.values()) store.flush?.()
   }
 
+  #advance(time: number): void {
+    if (time > this.#streamTime) this.#streamTime = time
+  }
+
   #wake(): void {
     for (const resolve of this.#waiting.splice(0)) resolve()
   }
 
   #openStore(name: string): void {
-    if (this.stores.has(name)) return
+    if (this.stores.has(name) || this.#options.globalStores.has(name)) return
     const { topology, applicationId, partition, send, openTable } = this.#options
     const topic = changelogTopic(applicationId, name)
     const table = openTable?.(name)
     if (table !== undefined) this.tables.set(name, table)
     const log: Changelog = (key, value, timestamp, headers = NO_HEADERS) => {
-      if (store.usesTable !== true) table?.set(key, value, timestamp ?? 0)
-      send({ topic, partition, key, value, timestamp, headers, partitionKey: key })
+      send({ topic, partition, key, value, timestamp: timestamp ?? undefined, headers, refused: undefined })
     }
-    const store = topology.stores.get(name)!.create(topic, log, table)
-    this.stores.set(name, store)
+    const store = topology.stores.get(name)
+    if (store === undefined) throw new StreamsError(`there is no store "${name}": add it with \`addStateStore\``)
+    this.stores.set(name, store.create(topic, log, table ?? new MemoryTable()))
   }
 
   #addStep(node: TopologyNode): void {
     const { topology, applicationId } = this.#options
     const context = this.#contextOf(node)
     if (node.type === 'source') {
-      for (const topic of node.topics) {
-        const name = topicName(applicationId, topology, topic)
-        this.#sources.set(name, this.#guarded(node, sourceStep(node, name, context), originOf))
-      }
+      for (const topic of node.topics) this.#addSource(node, topicName(applicationId, topology, topic), context)
+      if (node.pattern !== undefined) this.#patterns.unshift({ node, context })
       return
     }
     const step = node.type === 'sink' ? this.#sink(node, context) : node.supplier(context)
-    this.#steps.set(
-      node.name,
-      this.#guarded(node, step, ({ origin }) => origin),
-    )
+    const guarded = this.#guarded(node, step, ({ origin }: StreamRecord) => origin, this.#countsOf(node))
+    this.#steps.set(node.name, guarded)
+  }
+
+  #addSource(node: SourceNode, topic: string, context: ProcessorContext): void {
+    const step = sourceStep(node, topic, context, (time) => this.#advance(time))
+    const read = node.timestampExtractor && reader(node, topic)
+    this.#sources.set(topic, { process: this.#guarded(node, step, originOf, this.#countsOf(node)), read })
+  }
+
+  #countsOf({ name }: TopologyNode): StepCounts {
+    const counts = this.#counts.get(name) ?? { records: 0, dropped: 0 }
+    this.#counts.set(name, counts)
+    return counts
   }
 
   #sink(node: SinkNode, context: ProcessorContext): Step {
-    const { topology, applicationId, send, handlers } = this.#options
+    const { topology, applicationId, send, handlers, partitionCount } = this.#options
     const canSkip = (handlers.productionExceptionHandler ?? 'fail') !== 'fail'
     const refused = canSkip ? (origin: Origin, error: unknown) => this.#skip(node, origin, error) : undefined
-    return sinkStep(node, topicName(applicationId, topology, node.topic), context, send, refused)
+    const topic = typeof node.topic === 'string' ? topicName(applicationId, topology, node.topic) : node.topic
+    return sinkStep(node, context, { topic, send, partitionCount, refused })
   }
 
   #contextOf(node: TopologyNode): ProcessorContext {
     const after = this.#options.nodes.filter(({ parents }) => parents.includes(node.name))
     const next = after.map(({ name }) => this.#steps.get(name)!)
     const calls = new OrderedCalls(this.#ownerOf(node))
+    this.#calls.set(node.name, calls)
     return {
       forward: (record, to) => {
         if (to !== undefined) this.#steps.get(to)!(record)
@@ -150,7 +218,7 @@ export class Task {
       store: <S extends StateStore>(name: string) =>
         (this.stores.get(name) ?? this.#options.globalStores.get(name)) as S,
       schedule: (type, intervalMs, run) => {
-        const punctuate = this.#guarded(node, run, () => TIMER)
+        const punctuate = this.#guarded(node, run, () => TIMER, { records: 0 })
         if (type === 'STREAM_TIME') return this.#byStreamTime.schedule(0, intervalMs, punctuate)
         return this.#byWallClock.schedule(this.#options.now() + intervalMs, intervalMs, punctuate)
       },
@@ -197,11 +265,18 @@ export class Task {
   #drop(node: TopologyNode, { topic, partition, offset }: Origin, reason: string): void {
     const { logger, metrics } = this.#options
     metrics.droppedRecords++
+    this.#countsOf(node).dropped++
     logger.log('warn', 'a record was skipped', { reason, step: node.name, topic, partition, offset })
   }
 
-  #guarded<R>(node: TopologyNode, step: (record: R) => void, origin: (record: R) => Origin): (record: R) => void {
+  #guarded<R>(
+    node: TopologyNode,
+    step: (record: R) => void,
+    origin: (record: R) => Origin,
+    counts: { records: number },
+  ): (record: R) => void {
     return (record) => {
+      counts.records++
       try {
         step(record)
       } catch (error) {

@@ -1,3 +1,4 @@
+import type { SubTopology } from '../topology/sub-topologies.ts'
 import type { Topology } from '../topology/topology.ts'
 
 /** Returns the name of a topic in the cluster. Topics that belong to the application begin with its id. */
@@ -7,4 +8,15 @@ export function topicName(applicationId: string, topology: Topology, topic: stri
 
 export function changelogTopic(applicationId: string, store: string): string {
   return `${applicationId}-${store}-changelog`
+}
+
+/** Returns the real names of all topics that this part of the topology reads. */
+export function sourceTopics(
+  applicationId: string,
+  topology: Topology,
+  { nodes }: Pick<SubTopology, 'nodes'>,
+): string[] {
+  return nodes.flatMap((node) =>
+    node.type === 'source' ? node.topics.map((topic) => topicName(applicationId, topology, topic)) : [],
+  )
 }

@@ -46,10 +46,11 @@ export function decodeBuffered(bytes: Buffer): BufferedValue {
   const offset = long()
   const topic = part(int())!.toString()
   const partition = int()
-  const headers: Record<string, (Buffer | null)[]> = {}
+  const headers: Record<string, RecordHeaders[string]> = {}
   for (let left = int(); left > 0; left--) {
     const name = part(int())!.toString()
-    headers[name] = [...(headers[name] ?? []), part(int())]
+    const value = part(int())
+    headers[name] = Object.hasOwn(headers, name) ? [...[headers[name]!].flat(), value] : value
   }
   const prior = part(int())
   const oldSize = int()

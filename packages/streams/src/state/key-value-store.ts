@@ -1,58 +1,62 @@
-import type { StateTable } from '@ottla/state'
 import type { RawRecord } from '../record.ts'
 import type { Form } from '../serdes.ts'
-import { MemoryTable } from './memory-table.ts'
 import type { Changelog, StateStore, StoreBuilder, Stored, ValueAndTimestamp } from './store.ts'
 import { StoreCodec } from './store-codec.ts'
+import { AFTER_ALL, type Table } from './table.ts'
 
-/** The newest value of each key, in memory or on disk. */
+/** The result of `put`. Only a versioned store has older values, and refuses those that are too old. */
+export type PutResult = 'newest' | 'older' | 'refused'
+
+/** The newest value of each key. */
 export class KeyValueStore<K, V> implements StateStore {
-  readonly usesTable = true
-  readonly #table: MemoryTable | StateTable
-  readonly #codec: StoreCodec<K, V>
+  protected readonly table: Table
+  protected readonly codec: StoreCodec<K, V>
   readonly #log: Changelog
 
-  constructor(form: Form<K, V>, topic: string, log: Changelog, table: MemoryTable | StateTable = new MemoryTable()) {
-    this.#table = table
-    this.#codec = new StoreCodec(form, topic)
+  constructor(form: Form<K, V>, topic: string, log: Changelog, table: Table) {
+    this.table = table
+    this.codec = new StoreCodec(form, topic)
     this.#log = log
   }
 
-  get(key: K): ValueAndTimestamp<V> | null {
-    const stored = this.#table.get(this.#codec.encodeKey(key))
-    return stored === null ? null : this.#read(stored)
+  /** A versioned store returns the value that the key had at the time `asOf`. Other stores ignore this time. */
+  get(key: K, asOf?: number): ValueAndTimestamp<V> | null {
+    const stored = this.getBytes(this.codec.encodeKey(key), asOf)
+    return stored && this.codec.read(stored)
   }
 
-  getBytes(key: Buffer): Stored | null {
-    return this.#table.get(key)
+  getBytes(key: Buffer, _asOf?: number): Stored | null {
+    return this.table.get(key.toString('latin1'))
   }
 
   /** `value` null deletes the key. */
-  put(key: K, value: V | null, timestamp: number): void {
-    const bytes = this.#codec.encodeKey(key)
-    const stored = this.#codec.encodeValue(value)
-    this.#table.set(bytes, stored, timestamp)
+  put(key: K, value: V | null, timestamp: number): PutResult {
+    const bytes = this.codec.encodeKey(key)
+    const stored = this.codec.encodeValue(value)
+    const result = this.set(bytes, stored, timestamp)
     this.#log(bytes, stored, timestamp)
+    return result
   }
 
   /** All keys with their values as bytes, in the order of the keys. */
-  entries(): Iterable<Stored & { readonly key: Buffer }> {
-    return this.#table.entries()
+  *entries(): Generator<Stored & { readonly key: Buffer }> {
+    for (const { id, value, timestamp } of this.table.range('', AFTER_ALL)) {
+      yield { key: Buffer.from(id, 'latin1'), value, timestamp }
+    }
   }
 
   /** All keys with their values, in the order of the keys' bytes. */
   *all(): Generator<ValueAndTimestamp<V> & { readonly key: K }> {
-    for (const { key, ...stored } of this.entries()) {
-      yield { key: this.#codec.decodeKey(key), ...this.#read(stored) }
-    }
+    for (const entry of this.entries()) yield { key: this.codec.decodeKey(entry.key), ...this.codec.read(entry) }
   }
 
   restore({ key, value, timestamp }: RawRecord): void {
-    if (key !== null) this.#table.set(key, value, timestamp)
+    if (key !== null) this.set(key, value, timestamp)
   }
 
-  #read({ value, timestamp }: Stored): ValueAndTimestamp<V> {
-    return { value: this.#codec.decodeValue(value)!, timestamp }
+  protected set(key: Buffer, value: Buffer | null, timestamp: number): PutResult {
+    this.table.set(key.toString('latin1'), value, timestamp)
+    return 'newest'
   }
 }
 

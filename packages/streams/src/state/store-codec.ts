@@ -1,5 +1,6 @@
 import type { Serde, SerdeContext } from '@ottla/client'
 import { decode, encode, type Form } from '../serdes.ts'
+import type { Stored, ValueAndTimestamp } from './store.ts'
 
 /** Keys and values of a store as the bytes of its changelog topic. */
 export class StoreCodec<K, V> {
@@ -21,6 +22,19 @@ export class StoreCodec<K, V> {
 
   decodeKey(bytes: Buffer): K {
     return decode(this.#key, bytes, this.keyContext)!
+  }
+
+  /** Returns a key as tables need it. */
+  idOf(key: K): string {
+    return this.encodeKey(key).toString('latin1')
+  }
+
+  keyOf(id: string): K {
+    return this.decodeKey(Buffer.from(id, 'latin1'))
+  }
+
+  read({ value, timestamp }: Stored): ValueAndTimestamp<V> {
+    return { value: this.decodeValue(value)!, timestamp }
   }
 
   encodeValue(value: V | null | undefined): Buffer | null {

@@ -1,11 +1,11 @@
 import type { RecordHeaders } from '@ottla/client'
-import type { StateTable } from '@ottla/state'
 import type { RawRecord } from '../record.ts'
 import type { Form } from '../serdes.ts'
+import type { Table } from './table.ts'
 
 export interface StateStore {
-  /** True if the store reads and writes its table itself. Other stores are in memory, and their tables get a copy of each change. */
-  readonly usesTable?: boolean
+  /** Reads the table into memory. Only a store that needs all its state there has this function. */
+  load?(): void
   /** Applies a record of the changelog. */
   restore(record: RawRecord): void
   /** Writes changes to the changelog that it has not written yet. Called before each commit. */
@@ -19,10 +19,12 @@ export interface StoreBuilder<S extends StateStore = StateStore> {
   readonly name: string
   /** Set if queries can read the store. */
   readonly form?: Form<unknown, unknown>
+  /** Says how the store makes the keys of its table. A table on disk with another layout is filled again from the changelog. */
+  readonly layout?: string
   /** The configuration of the changelog topic. */
   readonly topicConfigs: Readonly<Record<string, string>>
-  /** `topic` is the changelog. Serdes get its name. `table` keeps the state on disk, if the program wants that. */
-  create(topic: string, log: Changelog, table?: StateTable): S
+  /** `topic` is the changelog. Serdes get its name. `table` keeps the state, in memory or on disk. */
+  create(topic: string, log: Changelog, table: Table): S
 }
 
 /** A value with the time of the newest record that it contains. */

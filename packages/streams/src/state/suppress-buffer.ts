@@ -5,6 +5,7 @@ import type { Form } from '../serdes.ts'
 import { type BufferedValue, decodeBuffered, encodeBuffered, listOf } from './buffered-value.ts'
 import type { Changelog, StateStore, StoreBuilder } from './store.ts'
 import { StoreCodec } from './store-codec.ts'
+import { AFTER_ALL, type Table } from './table.ts'
 
 interface Entry {
   readonly id: string
@@ -14,7 +15,7 @@ interface Entry {
 /** Java marks records in this format with a header. */
 const HEADERS = { v: Buffer.from([3]) }
 
-/** The newest result of each key, until its time has come. */
+/** The newest result of each key, until its time has come. They are all in memory, as in Java, and the table has a copy. */
 export class SuppressBuffer<K, V> implements StateStore {
   readonly #values = new Map<string, BufferedValue>()
   /** Also has entries of keys that are deleted or have another time now. */
@@ -24,8 +25,10 @@ export class SuppressBuffer<K, V> implements StateStore {
   readonly #changed = new Set<string>()
   readonly #codec: StoreCodec<K, V>
   readonly #log: Changelog
+  readonly #table: Table
 
-  constructor(form: Form<K, V>, topic: string, log: Changelog) {
+  constructor(form: Form<K, V>, topic: string, log: Changelog, table: Table) {
+    this.#table = table
     this.#codec = new StoreCodec(form, topic)
     this.#log = log
   }
@@ -71,15 +74,21 @@ export class SuppressBuffer<K, V> implements StateStore {
     for (const id of this.#changed) {
       const value = this.#values.get(id)
       const key = Buffer.from(id, 'latin1')
-      if (value === undefined) this.#log(key, null, null)
-      else this.#log(key, encodeBuffered(value), null, HEADERS)
+      const bytes = value === undefined ? null : encodeBuffered(value)
+      this.#table.set(id, bytes, 0)
+      this.#log(key, bytes, null, bytes === null ? undefined : HEADERS)
     }
     this.#changed.clear()
+  }
+
+  load(): void {
+    for (const { id, value } of this.#table.range('', AFTER_ALL)) this.#set(id, decodeBuffered(value))
   }
 
   restore({ key, value }: RawRecord): void {
     if (key === null) return
     const id = key.toString('latin1')
+    this.#table.set(id, value, 0)
     if (value === null) this.#delete(id)
     else this.#set(id, decodeBuffered(Buffer.from(value)))
   }
@@ -111,6 +120,6 @@ export function suppressBuffer<K, V>(name: string, form: Form<K, V>): StoreBuild
   return {
     name,
     topicConfigs: { 'cleanup.policy': 'compact' },
-    create: (topic, log) => new SuppressBuffer(form, topic, log),
+    create: (topic, log, table) => new SuppressBuffer(form, topic, log, table),
   }
 }

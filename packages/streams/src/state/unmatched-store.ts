@@ -2,6 +2,7 @@ import type { RawRecord } from '../record.ts'
 import { type Form, readLong } from '../serdes.ts'
 import type { Changelog, StateStore, StoreBuilder } from './store.ts'
 import { StoreCodec } from './store-codec.ts'
+import { AFTER_ALL, type Table } from './table.ts'
 
 /** A record of one side of a join that had no match yet. */
 export interface Unmatched<K> {
@@ -20,14 +21,14 @@ interface WaitMs {
 /** The bytes before the key in the changelog: the time (8), and the side (1). */
 const PREFIX = 9
 
-/** The records of a left or outer join that still wait for a match, in memory. Both sides share it. */
+/** The records of a left or outer join that still wait for a match. Both sides share it. */
 export class UnmatchedStore<K, L, R> implements StateStore {
   /** The time of the newest record of both sides. */
   newestTime = -1
-  /** The records of each time, side and key, as Java's bytes. */
-  readonly #values = new Map<string, readonly Buffer[]>()
-  /** The sorted ids of `#values`. Also has those of records that are removed. */
-  #order: string[] = []
+  /** The records of each time, side and key. Keys and values are those of the changelog. */
+  readonly #table: Table
+  /** No row is before this key. So a search does not pass the deleted rows again. */
+  #first = ''
   /** Java looks for closed records only if this time is long enough ago. null: not known. */
   #lookAfter: number | null = null
   readonly #waitMs: WaitMs
@@ -35,7 +36,8 @@ export class UnmatchedStore<K, L, R> implements StateStore {
   readonly #right: StoreCodec<K, R>
   readonly #log: Changelog
 
-  constructor(left: Form<K, L>, right: Form<K, R>, waitMs: WaitMs, topic: string, log: Changelog) {
+  constructor(left: Form<K, L>, right: Form<K, R>, waitMs: WaitMs, topic: string, log: Changelog, table: Table) {
+    this.#table = table
     this.#left = new StoreCodec(left, topic)
     this.#right = new StoreCodec(right, topic)
     this.#waitMs = waitMs
@@ -47,14 +49,16 @@ export class UnmatchedStore<K, L, R> implements StateStore {
     const id = this.#idOf(isLeft, key, timestamp)
     const bytes = isLeft ? this.#left.encodeValue(value as L) : this.#right.encodeValue(value as R)
     this.#lookAfter = Math.min(this.#lookAfter ?? timestamp, timestamp)
-    this.#set(id, [...(this.#values.get(id) ?? []), Buffer.concat([Buffer.of(Number(isLeft)), bytes!])])
-    this.#log(Buffer.from(id, 'latin1'), encodeList(this.#values.get(id)!), now)
+    const before = this.#table.get(id)
+    const withSide = Buffer.concat([Buffer.of(Number(isLeft)), bytes!])
+    this.#set(id, encodeList([...(before === null ? [] : decodeList(before.value)), withSide]), now)
+    if (id < this.#first) this.#first = id
   }
 
   /** Removes the records of this side, key and time, because they have found a match. */
   remove(isLeft: boolean, key: K, timestamp: number, now: number): void {
     const id = this.#idOf(isLeft, key, timestamp)
-    if (this.#values.delete(id)) this.#log(Buffer.from(id, 'latin1'), null, now)
+    if (this.#table.get(id) !== null) this.#set(id, null, now)
   }
 
   /** Removes and returns the records that cannot find a match any more. `isLeft` is the side of the record that is processed. */
@@ -64,12 +68,8 @@ export class UnmatchedStore<K, L, R> implements StateStore {
     this.#lookAfter = null
     const taken: Unmatched<K>[] = []
     const open = { left: false, right: false }
-    const kept: string[] = []
-    let at = 0
-    for (; at < this.#order.length; at++) {
-      const id = this.#order[at]!
-      const values = this.#values.get(id)
-      if (values === undefined) continue
+    let firstKept: string | null = null
+    for (const { id, value: values } of this.#table.range(this.#first, AFTER_ALL)) {
       const bytes = Buffer.from(id, 'latin1')
       const timestamp = readLong(bytes, 0)
       this.#lookAfter = timestamp
@@ -77,39 +77,28 @@ export class UnmatchedStore<K, L, R> implements StateStore {
       const side = bytes[PREFIX - 1] === 1 ? 'left' : 'right'
       if (timestamp + this.#waitMs[side] >= this.newestTime) {
         open[side] = true
-        kept.push(id)
+        firstKept ??= id
         continue
       }
       const codec = side === 'left' ? this.#left : this.#right
       const key = codec.decodeKey(bytes.subarray(PREFIX))
-      for (const value of values) {
+      for (const value of decodeList(values)) {
         taken.push({ isLeft: side === 'left', key, value: codec.decodeValue(value.subarray(1)), timestamp })
       }
-      this.#values.delete(id)
-      this.#log(bytes, null, now)
+      this.#set(id, null, now)
+      this.#first = id
     }
-    this.#order = [...kept, ...this.#order.slice(at)]
+    this.#first = firstKept ?? this.#first
     return taken
   }
 
   restore({ key, value }: RawRecord): void {
-    if (key === null) return
-    if (value === null) this.#values.delete(key.toString('latin1'))
-    else this.#set(key.toString('latin1'), decodeList(value))
+    if (key !== null) this.#table.set(key.toString('latin1'), value, 0)
   }
 
-  #set(id: string, values: readonly Buffer[]): void {
-    this.#values.set(id, values)
-    let from = 0
-    let to = this.#order.length
-    // Most records are newer than all others.
-    if (to > 0 && this.#order[to - 1]! < id) from = to
-    while (from < to) {
-      const middle = (from + to) >> 1
-      if (this.#order[middle]! < id) from = middle + 1
-      else to = middle
-    }
-    if (this.#order[from] !== id) this.#order.splice(from, 0, id)
+  #set(id: string, list: Buffer | null, now: number): void {
+    this.#table.set(id, list, 0)
+    this.#log(Buffer.from(id, 'latin1'), list, now)
   }
 
   #idOf(isLeft: boolean, key: K, timestamp: number): string {
@@ -149,6 +138,6 @@ export function unmatchedStore<K, L, R>(
   return {
     name,
     topicConfigs: { 'cleanup.policy': 'compact' },
-    create: (topic, log) => new UnmatchedStore(left, right, waitMs, topic, log),
+    create: (topic, log, table) => new UnmatchedStore(left, right, waitMs, topic, log, table),
   }
 }

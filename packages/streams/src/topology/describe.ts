@@ -39,8 +39,14 @@ function subTopology({ id, nodes, isGlobal }: SubTopology): string {
 function text({ node, before, after }: Described): string {
   const next = `\n      --> ${names(after)}`
   const previous = `\n      <-- ${names(before)}`
-  if (node.type === 'source') return `Source: ${node.name} (topics: [${hashOrder(node.topics).join(', ')}])${next}`
-  if (node.type === 'sink') return `Sink: ${node.name} (topic: ${node.topic})${previous}`
+  if (node.type === 'source') {
+    return `Source: ${node.name} (topics: ${node.pattern?.source ?? `[${hashOrder(node.topics).join(', ')}]`})${next}`
+  }
+  if (node.type === 'sink') {
+    const { topic } = node
+    const target = typeof topic === 'string' ? `topic: ${topic}` : `extractor class: ${topic.name || 'a function'}`
+    return `Sink: ${node.name} (${target})${previous}`
+  }
   return `Processor: ${node.name} (stores: [${hashOrder([...node.stores]).join(', ')}])${next}${previous}`
 }
 

@@ -1,6 +1,7 @@
 import type { Serde } from '@ottla/client'
 import { StreamsError } from '../errors.ts'
 import { type Processor, processorStep } from '../processing.ts'
+import type { StreamRecord } from '../record.ts'
 import type { ProcessorSupplier } from '../runtime/processor.ts'
 import type { StoreBuilder } from '../state/store.ts'
 import { describe } from './describe.ts'
@@ -9,16 +10,41 @@ import { type SubTopology, subTopologiesOf } from './sub-topologies.ts'
 interface GlobalStoreOptions {
   readonly store: StoreBuilder
   readonly source: SourceOptions
-  /** The name of the processor that fills the store. */
-  readonly processor: string
+  /** The step that fills the store. */
+  readonly name: string
+  readonly supplier: ProcessorSupplier
 }
 
 interface NodeOptions {
   readonly name: string
 }
 
-export interface SourceOptions extends NodeOptions {
+/** The start in a partition without a committed offset: its first record, the next new one, an error, or the records of this last time span. */
+export type OffsetResetPolicy = 'earliest' | 'latest' | 'none' | { readonly byDurationMs: number }
+
+/** Says how a topic is read. */
+export interface ConsumedOptions<K = unknown, V = unknown> {
+  /** Returns the time of a record in ms since 1970, for example from its value. A negative time drops the record. Default: its time in the topic. */
+  readonly timestampExtractor?: ((record: StreamRecord<K, V>) => number) | undefined
+  /** Default `earliest`. */
+  readonly offsetResetPolicy?: OffsetResetPolicy | undefined
+}
+
+/** Returns the partition of a record. With a list, each of these partitions gets the record. With undefined, the key chooses the partition. */
+export type Partitioner<K = unknown, V = unknown> = (
+  key: K,
+  value: V,
+  partitions: number,
+  topic: string,
+) => number | readonly number[] | undefined
+
+/** Returns the name of the topic for a record. */
+export type TopicNameExtractor<K = unknown, V = unknown> = (key: K, value: V, record: StreamRecord<K, V>) => string
+
+export interface SourceOptions extends NodeOptions, ConsumedOptions {
   readonly topics: readonly string[]
+  /** The source also reads the topics whose whole names match, if no other source reads them. */
+  readonly pattern?: RegExp | undefined
   readonly key: Serde<unknown>
   readonly value: Serde<unknown>
 }
@@ -35,12 +61,11 @@ export interface StepOptions extends NodeOptions {
 }
 
 export interface SinkOptions extends NodeOptions {
-  readonly topic: string
+  readonly topic: string | TopicNameExtractor
   readonly key: Serde<unknown>
   readonly value: Serde<unknown>
   readonly parents: readonly string[]
-  /** Chooses the partition by the value. Default: the key chooses it. */
-  readonly partitionOf?: (value: unknown) => number
+  readonly partitioner?: Partitioner | undefined
 }
 
 export interface SourceNode extends SourceOptions {
@@ -60,6 +85,11 @@ export interface SinkNode extends SinkOptions {
 
 export type TopologyNode = SourceNode | ProcessorNode | SinkNode
 
+/** True if the pattern of a source matches the whole name of a topic, as in Java. */
+export function matches({ pattern }: SourceNode, topic: string): boolean {
+  return pattern !== undefined && new RegExp(`^(?:${pattern.source})$`, pattern.flags).test(topic)
+}
+
 /** Sources, processors and sinks, and the connections between them. `StreamsBuilder` writes one. */
 export class Topology {
   readonly nodes: Map<string, TopologyNode> = new Map()
@@ -70,9 +100,28 @@ export class Topology {
   needsOffsetMetadata = false
   /** Topics that belong to the application. Their names in the cluster begin with the application id. */
   readonly internalTopics: Set<string> = new Set()
+  /** The numbers of partitions that the program has chosen for internal topics. */
+  readonly partitionCounts: Map<string, number> = new Map()
 
   /** Processors that join records with the same key. All their inputs must have the same number of partitions. */
   readonly joins: Set<string> = new Set()
+
+  get hasPatterns(): boolean {
+    return [...this.nodes.values()].some((node) => node.type === 'source' && node.pattern !== undefined)
+  }
+
+  /** Returns a copy in which the sources with a pattern read those of these topics that match. */
+  withTopics(names: readonly string[]): Topology {
+    const nodes = new Map(this.nodes)
+    const taken = new Set([...nodes.values()].flatMap((node) => (node.type === 'source' ? node.topics : [])))
+    for (const node of this.nodes.values()) {
+      if (node.type !== 'source' || node.pattern === undefined) continue
+      const found = names.filter((name) => !taken.has(name) && matches(node, name))
+      for (const name of found) taken.add(name)
+      nodes.set(node.name, { ...node, topics: [...node.topics, ...found] })
+    }
+    return Object.assign(new Topology(), this, { nodes })
+  }
 
   addSource(options: SourceOptions): this {
     for (const node of this.nodes.values()) {
@@ -83,10 +132,10 @@ export class Topology {
   }
 
   /** Adds a store that has all records of a topic in each process. Every processor can read it. */
-  addGlobalStore({ store, source, processor }: GlobalStoreOptions): this {
-    this.addSource(source).addStep({ name: processor, supplier: ({ forward }) => forward, parents: [source.name] })
+  addGlobalStore({ store, source, name, supplier }: GlobalStoreOptions): this {
+    this.addSource(source).addStep({ name, supplier, parents: [source.name] })
     this.globalStores.set(source.topics[0]!, store.name)
-    return this.addStateStore(store, processor)
+    return this.addStateStore(store, name)
   }
 
   /** Adds a processor that the program has written. `parents` are the names of the sources and processors before it. */
@@ -112,7 +161,8 @@ export class Topology {
     return this.#add({ ...options, type: 'sink' })
   }
 
-  addInternalTopic(name: string): this {
+  addInternalTopic(name: string, partitions?: number): this {
+    if (partitions !== undefined) this.partitionCounts.set(name, partitions)
     this.internalTopics.add(name)
     return this
   }
@@ -134,7 +184,8 @@ export class Topology {
       const node = this.nodes.get(processor)
       if (node?.type !== 'processor')
         throw new StreamsError(`there is no processor "${processor}" to use the store "${store}"`)
-      node.stores.add(store)
+      // Each processor can read a global store, and only its own processor is connected to it.
+      if (!this.#isGlobalFor(store, node)) node.stores.add(store)
     }
     return this
   }
@@ -153,6 +204,12 @@ export class Topology {
   /** Describes the topology with the same text as Java's `Topology.describe()`. */
   describe(): string {
     return describe(this)
+  }
+
+  #isGlobalFor(store: string, { parents }: ProcessorNode): boolean {
+    const parent = this.nodes.get(parents[0] ?? '')
+    const own = parent?.type === 'source' ? this.globalStores.get(parent.topics[0] ?? '') : undefined
+    return own !== store && [...this.globalStores.values()].includes(store)
   }
 
   #add(node: TopologyNode): this {

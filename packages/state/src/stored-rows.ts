@@ -1,0 +1,99 @@
+// The rows of a table as LMDB has them.
+import { createHash } from 'node:crypto'
+
+/** The part of an LMDB database that a table uses. Programs without that package also read these types. */
+export interface Database {
+  get(key: Buffer): Buffer | undefined
+  getRange(range: { start: Buffer; end: Buffer }): Iterable<{ readonly key: Buffer; readonly value: Buffer }>
+  getKeys(range: { end: Buffer }): Iterable<Buffer>
+  putSync(key: Buffer, value: Buffer): unknown
+  removeSync(key: Buffer): unknown
+  clearSync(): void
+}
+
+export interface Value {
+  readonly value: Buffer
+  readonly timestamp: number
+}
+
+export interface Row extends Value {
+  /** The key, with one character for each byte (`latin1`). */
+  readonly id: string
+}
+
+/** LMDB allows 1978 bytes. */
+const MAX_KEY = 1900
+const TIME_SIZE = 8
+const LENGTH_SIZE = 4
+const DIGEST_SIZE = 32
+
+export function readRow(db: Database, id: string): Value | null {
+  const stored = db.get(storedKey(id))
+  return stored === undefined ? null : decode(id, stored)
+}
+
+export function writeRow(db: Database, id: string, row: Value | null): void {
+  if (row === null) db.removeSync(storedKey(id))
+  else db.putSync(storedKey(id), encode(id, row))
+}
+
+/** Returns the rows from `from` on and before `to`, in the order of their keys. */
+export function* readRows(db: Database, from: string, to: string): Generator<Row, undefined> {
+  const empty = from === '' ? readRow(db, '') : null
+  if (empty !== null) yield { id: '', ...empty }
+  const start = Buffer.from(from.slice(0, MAX_KEY) || '\0', 'latin1')
+  const end = Buffer.from(to.length > MAX_KEY ? to.slice(0, MAX_KEY) + '\xff'.repeat(DIGEST_SIZE + 1) : to, 'latin1')
+  // Long keys with the same beginning are stored in the order of their digests.
+  const long: Row[] = []
+  const sortedLong = (): Row[] => long.splice(0).sort((a, b) => (a.id < b.id ? -1 : 1))
+  for (const { key, value } of db.getRange({ start, end })) {
+    const id = idOf(key, value)
+    if (id === '' || id < from || id >= to) continue
+    if (long.length > 0 && !id.startsWith(long[0]!.id.slice(0, MAX_KEY))) yield* sortedLong()
+    const row = decode(id, value)
+    if (isPlain(id)) yield row
+    else long.push(row)
+  }
+  if (long.length > 0) yield* sortedLong()
+}
+
+/** Deletes the rows before a short key. */
+export function deleteRowsBefore(db: Database, id: string): void {
+  for (const key of [...db.getKeys({ end: Buffer.from(id, 'latin1') })]) db.removeSync(key)
+}
+
+/** LMDB refuses empty keys and long ones. They get a digest, and their value begins with the whole key. */
+function storedKey(id: string): Buffer {
+  const key = Buffer.from(id, 'latin1')
+  if (isPlain(id)) return key
+  const start = Buffer.alloc(MAX_KEY)
+  key.copy(start)
+  return Buffer.concat([start, createHash('sha256').update(key).digest()])
+}
+
+function isPlain(id: string): boolean {
+  return id.length > 0 && id.length <= MAX_KEY
+}
+
+function encode(id: string, { value, timestamp }: Value): Buffer {
+  const extra = isPlain(id) ? 0 : LENGTH_SIZE + id.length
+  const bytes = Buffer.allocUnsafe(TIME_SIZE + extra + value.length)
+  bytes.writeDoubleBE(timestamp)
+  if (extra > 0) {
+    bytes.writeUInt32BE(id.length, TIME_SIZE)
+    bytes.write(id, TIME_SIZE + LENGTH_SIZE, 'latin1')
+  }
+  bytes.set(value, TIME_SIZE + extra)
+  return bytes
+}
+
+function decode(id: string, bytes: Buffer): Row {
+  const start = TIME_SIZE + (isPlain(id) ? 0 : LENGTH_SIZE + id.length)
+  return { id, value: bytes.subarray(start), timestamp: bytes.readDoubleBE() }
+}
+
+function idOf(stored: Buffer, bytes: Buffer): string {
+  if (stored.length <= MAX_KEY) return stored.toString('latin1')
+  const start = TIME_SIZE + LENGTH_SIZE
+  return bytes.toString('latin1', start, start + bytes.readUInt32BE(TIME_SIZE))
+}

@@ -1,0 +1,27 @@
+import type { Consumer, TopicPartition } from '@ottla/client'
+import { StreamsError } from '../errors.ts'
+import type { SubTopology } from '../topology/sub-topologies.ts'
+
+/** Moves partitions without a committed offset to the start that their source has chosen. `now` is in ms since 1970. */
+export async function resetOffsets(
+  consumer: Consumer,
+  { nodes }: SubTopology,
+  partitions: readonly TopicPartition[],
+  now: number,
+): Promise<void> {
+  for (const node of nodes) {
+    if (node.type !== 'source') continue
+    const { offsetResetPolicy: policy = 'earliest', topics } = node
+    if (policy === 'earliest') continue
+    const own = partitions.filter(({ topic }) => topics.includes(topic))
+    const committed = await consumer.committed(own)
+    for (const one of own.filter((_, at) => committed[at] === null)) {
+      if (policy === 'none') {
+        throw new StreamsError(
+          `partition ${one.partition} of "${one.topic}" has no committed offset, and \`offsetResetPolicy\` is \`none\`: set the offsets of the group first`,
+        )
+      }
+      consumer.seek(one, policy === 'latest' ? policy : { timestamp: now - policy.byDurationMs })
+    }
+  }
+}

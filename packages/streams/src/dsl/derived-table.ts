@@ -1,0 +1,104 @@
+// Tables whose values come from those of one other table: `filter`, `mapValues` and `transformValues`.
+import { NO_HEADERS, type StreamRecord, TIMER } from '../record.ts'
+import type { ProcessorContext, ProcessorSupplier } from '../runtime/processor.ts'
+import type { Form } from '../serdes.ts'
+import type { KeyValueStore } from '../state/key-value-store.ts'
+import { tableStore } from '../state/versioned-store.ts'
+import type { Graph, GraphNode } from './graph.ts'
+import type { ProcessorOptions, StoreOptions } from './options.ts'
+import type { TableParts } from './source-table.ts'
+import { type Awaitable, after } from './stream-steps.ts'
+import { bothOf, type Change, type TableStep } from './table-steps.ts'
+import { storeView, type TableView } from './table-view.ts'
+
+/** Returns the new value of a key. `record.value` is null if the key is deleted. */
+export type Derive<K, V, V2> = (record: StreamRecord<K, V | null>) => Awaitable<V2 | null>
+
+export interface Derivation<K, V, V2> extends StoreOptions<V2>, ProcessorOptions {
+  readonly historyRetentionMs?: number | undefined
+  readonly name: string
+  readonly form: Form<K, V2>
+  /** Each task calls it once. */
+  readonly open: (context: ProcessorContext) => Derive<K, V, V2>
+  /** True if the new table does not hear about keys that it never had. */
+  readonly isFilter?: boolean
+  /** True if the function uses stores. Then its calls must not overlap. */
+  readonly isAlone?: boolean
+}
+
+export function derivedTable<K, V, V2>(
+  graph: Graph,
+  parent: GraphNode,
+  before: TableStep<K, V>,
+  derivation: Derivation<K, V, V2>,
+): TableParts<K, V2> {
+  const { name, form, store, historyRetentionMs, stores = [], isFilter = false } = derivation
+  const isVersioned = before.isVersioned === true
+  // In a versioned table, each delete is a version.
+  const state = { oldValues: isFilter && before.sendOldValues(false), skipsDeletes: isFilter && !isVersioned }
+  const kept = store === undefined ? [] : [tableStore(store, form, historyRetentionMs)]
+  const node = graph.add({
+    name,
+    store,
+    parents: [parent],
+    write: (topology, parents) => {
+      topology
+        .addStep({ name, supplier: derivedStep(derivation, state), parents })
+        .addStores([...stores, ...kept], name)
+    },
+  })
+  const step: TableStep<K, V2> = {
+    isVersioned: store === undefined ? isVersioned : historyRetentionMs !== undefined,
+    view: () => (store === undefined ? derivedView(before.view(), derivation) : storeView(store)),
+    sendOldValues: (force) => {
+      state.oldValues ||= store !== undefined || before.sendOldValues(force)
+      return state.oldValues
+    },
+  }
+  return [node, form, step]
+}
+
+function derivedStep<K, V, V2>(
+  { open, store: storeName, isAlone = false }: Derivation<K, V, V2>,
+  state: { readonly oldValues: boolean; readonly skipsDeletes: boolean },
+): ProcessorSupplier {
+  return (context) => {
+    const derive = open(context)
+    const store = storeName === undefined ? null : context.store<KeyValueStore<K, V2>>(storeName)
+    return (untyped) => {
+      const record = untyped as StreamRecord<K, Change<V>>
+      const { key, value: change, timestamp } = record
+      const needsOld = state.oldValues && store === null
+      const run = (): Awaitable<[V2 | null, V2 | null]> =>
+        after(derive({ ...record, value: change.newValue }), (newValue) =>
+          bothOf<V2 | null, V2 | null>(newValue, needsOld ? derive({ ...record, value: change.oldValue }) : null),
+        )
+      context.call(isAlone ? { ...record, key: null } : record, run, ([newValue, derived]) => {
+        const oldValue = state.oldValues && store !== null ? (store.get(key)?.value ?? null) : derived
+        if (state.skipsDeletes && state.oldValues && newValue === null && oldValue === null) return
+        const result = store?.put(key, newValue, timestamp)
+        if (result === 'refused') return context.drop(record, 'it is older than the history of its table')
+        const isOlder = result === undefined ? change.isOlder : result === 'older'
+        return context.forward({ ...record, value: { newValue, oldValue, isOlder } })
+      })
+    }
+  }
+}
+
+/** Computes the values of a table from those of the table before it. */
+function derivedView<K, V, V2>(view: TableView<K, V>, { open, stores = [] }: Derivation<K, V, V2>): TableView<K, V2> {
+  return {
+    stores: [...view.stores, ...stores.map((store) => (typeof store === 'string' ? store : store.name))],
+    open: (context) => {
+      const get = view.open(context)
+      const derive = open(context)
+      return (key, asOf) =>
+        after(get(key, asOf), (stored) => {
+          if (stored === null) return null
+          const { timestamp } = stored
+          const record = { key, value: stored.value, timestamp, headers: NO_HEADERS, origin: TIMER }
+          return after(derive(record), (value) => (value === null ? null : { value, timestamp }))
+        })
+    },
+  }
+}

@@ -1,0 +1,123 @@
+import { type Logger, silentLogger } from '@ottla/base'
+import { StreamsError } from './errors.ts'
+import type { InputRecord, OutputRecord, RawRecord } from './record.ts'
+import type { ExceptionHandlers } from './runtime/exception-handlers.ts'
+import { GlobalStore } from './runtime/global-store.ts'
+import { type StreamsMetrics, Task } from './runtime/task.ts'
+import type { StateStore } from './state/store.ts'
+import type { Topology } from './topology/topology.ts'
+
+export interface TopologyRunnerOptions extends ExceptionHandlers {
+  /** Gets each record that the topology writes, also to its internal topics. Default: the records are forgotten. */
+  readonly output?: (topic: string, record: RawRecord) => void
+  /** Names of internal topics begin with it. Default: `local`. */
+  readonly applicationId?: string
+  /** The wall clock, in ms since 1970. */
+  readonly now: () => number
+  /** Default: no messages. */
+  readonly logger?: Logger
+}
+
+/**
+ * Runs a topology inside this process, over records that you give it. It needs no broker, and its state is in memory. Each topic has one partition.
+ *
+ *     const runner = new TopologyRunner(builder.build(), { now: Date.now })
+ *     await runner.process('orders', { key, value, timestamp, headers })
+ */
+export class TopologyRunner {
+  readonly #task: Task
+  readonly #options: TopologyRunnerOptions
+  /** The records that are not processed yet, and the next offset, for each topic. */
+  readonly #inputs = new Map<string, { readonly queue: InputRecord[]; offset: number }>()
+  /** By their topics. */
+  readonly #globals = new Map<string, GlobalStore>()
+  readonly #globalStores = new Map<string, StateStore>()
+  readonly #metrics: StreamsMetrics = { droppedRecords: 0, restoredRecords: 0 }
+
+  constructor(topology: Topology, options: TopologyRunnerOptions) {
+    const { applicationId = 'local', now, logger = silentLogger } = options
+    this.#options = options
+    const common = { topology, applicationId, now, logger, handlers: options, metrics: this.#metrics }
+    for (const topic of topology.globalStores.keys()) {
+      const global = new GlobalStore(topic, common)
+      this.#globals.set(topic, global)
+      this.#globalStores.set(global.name, global.store)
+    }
+    this.#task = new Task({
+      ...common,
+      nodes: topology.subTopologies().flatMap((part) => part.nodes),
+      partition: 0,
+      globalStores: this.#globalStores,
+      partitionCount: () => 1,
+      send: (record) => this.#sent(record),
+    })
+    for (const topic of this.#task.topics) this.#inputOf(topic)
+  }
+
+  metrics(): Readonly<StreamsMetrics> {
+    return { ...this.#metrics }
+  }
+
+  /** True if the topology has a source for this topic. */
+  reads(topic: string): boolean {
+    return this.#globals.has(topic) || this.#task.reads(topic)
+  }
+
+  /** Resolves when all steps have processed the record. Wait for that before the next call. Rejects with a `ProcessingError` if a step fails. */
+  async process(topic: string, record: RawRecord): Promise<void> {
+    if (!this.reads(topic)) throw new StreamsError(`the topology does not read the topic "${topic}"`)
+    this.#enqueue(topic, record)
+    await this.#work()
+  }
+
+  /** Calls the timers of processors whose time on the wall clock has come. */
+  async punctuate(): Promise<void> {
+    this.#task.punctuate()
+    await this.#task.settle()
+    await this.#work()
+  }
+
+  /** Returns a store by its name, to look at its state. */
+  store<S extends StateStore>(name: string): S {
+    const store = this.#task.stores.get(name) ?? this.#globalStores.get(name)
+    if (store !== undefined) return store as S
+    const names = [...this.#task.stores.keys(), ...this.#globalStores.keys()]
+    throw new StreamsError(`there is no store "${name}": there are ${names.join(', ') || 'none'}`)
+  }
+
+  async #work(): Promise<void> {
+    for (let next = this.#next(); next !== undefined; next = this.#next()) {
+      const global = this.#globals.get(next.topic)
+      if (global === undefined) this.#task.process(next)
+      else await global.apply([next])
+      await this.#task.settle()
+      this.#task.offsetMetadata.noteCommitted()
+    }
+  }
+
+  /** Takes the oldest record of all inputs, as a task does. */
+  #next(): InputRecord | undefined {
+    let oldest: InputRecord[] = []
+    for (const { queue } of this.#inputs.values()) {
+      if (queue.length > 0 && (oldest.length === 0 || queue[0]!.timestamp < oldest[0]!.timestamp)) oldest = queue
+    }
+    return oldest.shift()
+  }
+
+  #enqueue(topic: string, { key, value, timestamp, headers }: RawRecord): void {
+    const input = this.#inputOf(topic)
+    input.queue.push({ topic, partition: 0, offset: input.offset++, key, value, timestamp, headers })
+  }
+
+  #inputOf(topic: string): { readonly queue: InputRecord[]; offset: number } {
+    const input = this.#inputs.get(topic) ?? { queue: [], offset: 0 }
+    this.#inputs.set(topic, input)
+    return input
+  }
+
+  #sent({ topic, key, value, timestamp, headers }: OutputRecord): void {
+    const record = { key, value, timestamp: timestamp ?? this.#options.now(), headers }
+    this.#options.output?.(topic, record)
+    if (this.reads(topic)) this.#enqueue(topic, record)
+  }
+}

@@ -1,0 +1,29 @@
+import type { InputRecord } from '../record.ts'
+import type { StateStore } from '../state/store.ts'
+import { subTopologiesOf } from '../topology/sub-topologies.ts'
+import { Task, type TaskOptions } from './task.ts'
+
+export type GlobalOptions = Pick<TaskOptions, 'topology' | 'applicationId' | 'logger' | 'now' | 'handlers' | 'metrics'>
+
+/** A store that has all records of a topic. It is in memory, and needs no changelog. */
+export class GlobalStore {
+  readonly name: string
+  readonly store: StateStore
+  readonly #task: Task
+
+  constructor(topic: string, options: GlobalOptions) {
+    const { nodes } = subTopologiesOf(options.topology).find(({ nodes }) =>
+      nodes.some((node) => node.type === 'source' && node.topics.includes(topic)),
+    )!
+    // Each process reads these records, so the dead letter topic would get them several times.
+    const send = (): void => {}
+    this.#task = new Task({ ...options, nodes, partition: 0, globalStores: new Map(), partitionCount: () => 1, send })
+    this.name = options.topology.globalStores.get(topic)!
+    this.store = this.#task.stores.get(this.name)!
+  }
+
+  async apply(records: readonly InputRecord[]): Promise<void> {
+    for (const record of records) this.#task.process(record)
+    await this.#task.settle()
+  }
+}

@@ -1,0 +1,81 @@
+import type { RawRecord, StreamRecord } from '../record.ts'
+import { type Form, readLong, writeLong } from '../serdes.ts'
+import { decodeBuffered, encodeBuffered } from './buffered-value.ts'
+import type { Changelog, StateStore, StoreBuilder } from './store.ts'
+import { StoreCodec } from './store-codec.ts'
+import { KeptNumber, type Table } from './table.ts'
+
+/** A key of the changelog has a zero (1), the time (8), the key of the record, and a running number (4). The table has the same keys. */
+const PREFIX = 9
+const SUFFIX = 4
+
+/** The records of a stream that wait for late changes of a table, before they are joined with it. */
+export class GraceBuffer<K, V> implements StateStore {
+  readonly #table: Table
+  readonly #codec: StoreCodec<K, V>
+  readonly #graceMs: number
+  readonly #log: Changelog
+  readonly #newest: KeptNumber
+  readonly #number: KeptNumber
+  /** No record is before this time. So a search does not pass the deleted rows again. */
+  #from = 0
+
+  constructor(form: Form<K, V>, graceMs: number, topic: string, log: Changelog, table: Table) {
+    this.#table = table
+    this.#codec = new StoreCodec(form, topic)
+    this.#graceMs = graceMs
+    this.#log = log
+    this.#newest = new KeptNumber(table, 'newest', -1)
+    this.#number = new KeptNumber(table, 'number', 0)
+  }
+
+  /** Keeps a record. Returns false instead if its grace is over already. */
+  put({ key, value, timestamp, headers, origin }: StreamRecord<K, V>): boolean {
+    if (timestamp < this.#newest.value - this.#graceMs) return false
+    const number = Buffer.alloc(SUFFIX)
+    number.writeInt32BE((this.#number.value + 1) & 0x7fffffff)
+    const logged = Buffer.concat([prefixOf(timestamp), this.#codec.encodeKey(key), number])
+    const newValue = this.#codec.encodeValue(value)
+    const bytes = encodeBuffered({ time: 0, timestamp, headers, origin, prior: null, oldValue: null, newValue })
+    this.restore({ key: logged, value: bytes })
+    this.#log(logged, bytes, null)
+    return true
+  }
+
+  /** Removes the records whose grace is over. The earliest comes first. */
+  *takeDue(): Generator<StreamRecord<K, V>> {
+    const due = Math.max(-1, this.#newest.value - this.#graceMs)
+    const [from, to] = [this.#from, due + 1].map((time) => prefixOf(time).toString('latin1'))
+    for (const { id, value } of [...this.#table.range(from!, to!)]) {
+      const { timestamp, headers, origin, newValue } = decodeBuffered(value)
+      this.#table.set(id, null, 0)
+      this.#log(Buffer.from(id, 'latin1'), null, null)
+      const key = this.#codec.keyOf(id.slice(PREFIX, -SUFFIX))
+      yield { key, value: this.#codec.decodeValue(newValue)!, timestamp, headers, origin }
+    }
+    this.#from = Math.max(0, due)
+  }
+
+  restore({ key, value }: Pick<RawRecord, 'key' | 'value'>): void {
+    if (key === null) return
+    this.#table.set(key.toString('latin1'), value, 0)
+    if (value === null) return
+    this.#newest.value = Math.max(this.#newest.value, readLong(key, 1))
+    this.#number.value = Math.max(this.#number.value, key.readInt32BE(key.length - SUFFIX))
+  }
+}
+
+function prefixOf(time: number): Buffer {
+  const bytes = Buffer.alloc(PREFIX)
+  writeLong(bytes, 1, time)
+  return bytes
+}
+
+export function graceBuffer<K, V>(name: string, form: Form<K, V>, graceMs: number): StoreBuilder<GraceBuffer<K, V>> {
+  return {
+    name,
+    layout: 'grace',
+    topicConfigs: { 'cleanup.policy': 'compact' },
+    create: (topic, log, table) => new GraceBuffer(form, graceMs, topic, log, table),
+  }
+}

@@ -1,0 +1,103 @@
+import { SortedMap } from '@ottla/base'
+import type { Stored } from './store.ts'
+
+export interface Row extends Stored {
+  readonly id: string
+}
+
+/** Keys with their newest values, in the order of the keys. A key has one character for each byte (`latin1`). Stores keep their state in a table. */
+export interface Table {
+  get(id: string): Stored | null
+  /** `value` null deletes the key. */
+  set(id: string, value: Buffer | null, timestamp: number): void
+  /** Returns the rows from `from` on and before `to`. The table may change meanwhile. */
+  range(from: string, to: string): Iterable<Row>
+  /** Deletes all keys before a short one. */
+  deleteBefore(id: string): void
+}
+
+/** Comes after all keys. On disk, a key that begins with 1900 bytes of 255 is the only exception. */
+export const AFTER_ALL: string = '\xff'.repeat(1901)
+export const NO_BYTES: Buffer = Buffer.alloc(0)
+
+/** Times in keys begin here, so that negative ones have the right order too. */
+const ZERO_TIME = 2 ** 48
+const LAST_TIME = 2 ** 53 - 1 - ZERO_TIME
+export const TIME_LENGTH = 7
+
+/** Returns a time as a part of a key. Earlier times come first. */
+export function timeId(time: number): string {
+  const shifted = Math.min(Math.max(time, -ZERO_TIME), LAST_TIME) + ZERO_TIME
+  const high = Math.floor(shifted / 2 ** 32)
+  const low = shifted % 2 ** 32
+  const { fromCharCode: text } = String
+  return text(high >>> 16, (high >>> 8) & 255, high & 255, low >>> 24, (low >>> 16) & 255, (low >>> 8) & 255, low & 255)
+}
+
+export function readTime(id: string, at: number): number {
+  let time = 0
+  for (let n = at; n < at + TIME_LENGTH; n++) time = time * 256 + id.charCodeAt(n)
+  return time - ZERO_TIME
+}
+
+export const SIZE_LENGTH = 4
+
+/** Returns a key with its size before it. So no such key is the beginning of another one. */
+export function sizedId(id: string): string {
+  const { length } = id
+  return String.fromCharCode(length >>> 24, (length >>> 16) & 255, (length >>> 8) & 255, length & 255) + id
+}
+
+/** Returns the first key after all keys that begin with `prefix`. */
+export function afterPrefix(prefix: string): string {
+  let last = prefix.length - 1
+  while (prefix.charCodeAt(last) === 255) last--
+  return prefix.slice(0, last) + String.fromCharCode(prefix.charCodeAt(last) + 1)
+}
+
+/** A number that a store keeps in its table, so that it is saved together with the rows. The keys of these rows must not begin with the byte 255. */
+export class KeptNumber {
+  readonly #table: Table
+  readonly #id: string
+  readonly #initial: number
+  /** Known after the first use, because the program may still clear the table before that. */
+  #value: number | null = null
+
+  constructor(table: Table, name: string, initial: number) {
+    this.#table = table
+    this.#id = `\xff${name}`
+    this.#initial = initial
+  }
+
+  get value(): number {
+    this.#value ??= this.#table.get(this.#id)?.timestamp ?? this.#initial
+    return this.#value
+  }
+
+  set value(value: number) {
+    if (value === this.value) return
+    this.#value = value
+    this.#table.set(this.#id, NO_BYTES, value)
+  }
+}
+
+export class MemoryTable implements Table {
+  readonly #rows = new SortedMap<Row>()
+
+  get(id: string): Stored | null {
+    return this.#rows.get(id) ?? null
+  }
+
+  set(id: string, value: Buffer | null, timestamp: number): void {
+    if (value === null) this.#rows.delete(id)
+    else this.#rows.set(id, { id, value, timestamp })
+  }
+
+  *range(from: string, to: string): Generator<Row> {
+    for (const id of this.#rows.keys(from, to)) yield this.#rows.get(id)!
+  }
+
+  deleteBefore(id: string): void {
+    this.#rows.deleteBefore(id)
+  }
+}

@@ -1,0 +1,128 @@
+import type { Stored } from './store.ts'
+import { KeptNumber, NO_BYTES, readTime, SIZE_LENGTH, sizedId, type Table, TIME_LENGTH, timeId } from './table.ts'
+
+export interface TimedRow extends Stored {
+  /** The bytes of the key, as `latin1`. */
+  readonly key: string
+  readonly time: number
+  /** Tells rows with the same key and time apart. */
+  readonly extra: number
+}
+
+export interface TimedOptions {
+  /** A row is old if its time is this much before the newest one, in ms. */
+  readonly retentionMs: number
+  /** True if `between` is needed. It needs a second row in the table. */
+  readonly byTime?: boolean | undefined
+}
+
+/** Changelogs keep their records for one more day than their stores, as Java's do. */
+export const DAY_MS: number = 24 * 60 * 60 * 1000
+const MIN_SEGMENT_MS = 1000
+const BY_KEY = 'k'
+const BY_TIME = 't'
+const START = TIME_LENGTH + 1
+
+/** A table on disk fits only if it was written with the same options. */
+export function layoutOf(kind: string, { retentionMs, byTime = false }: TimedOptions): string {
+  return `${kind}, ${retentionMs} ms${byTime ? ', by time' : ''}`
+}
+
+/**
+ * Rows with a key and a time, for windows, sessions and joins. The keys of the table begin with a segment: a span of time as long as the retention. So old
+ * rows are at the beginning of the table, and are deleted together.
+ *
+ *     segment "k" key time extra    has the value
+ *     segment "t" time extra key    is empty, and exists only with `byTime`
+ */
+export class TimedTable {
+  /** Rows with this time or a later one stay for up to a day, also if they are old. */
+  keepFrom: number = Number.POSITIVE_INFINITY
+  readonly #table: Table
+  readonly #retentionMs: number
+  readonly #segmentMs: number
+  readonly #byTime: boolean
+  readonly #newest: KeptNumber
+  /** The segments before this one are deleted. */
+  #firstSegment = Number.NEGATIVE_INFINITY
+
+  constructor(table: Table, { retentionMs, byTime = false }: TimedOptions) {
+    this.#table = table
+    this.#retentionMs = retentionMs
+    this.#segmentMs = Math.max(retentionMs, MIN_SEGMENT_MS)
+    this.#byTime = byTime
+    this.#newest = new KeptNumber(table, 'newest', -1)
+  }
+
+  isOld(time: number): boolean {
+    return time <= this.#newest.value - this.#retentionMs
+  }
+
+  /** Finds also old rows, as long as they are not deleted. */
+  get(key: string, time: number, extra: number): Stored | null {
+    return this.#table.get(this.#prefix(this.#segmentOf(time), key) + timeId(time) + timeId(extra))
+  }
+
+  /** `value` null deletes the row. */
+  set(key: string, time: number, extra: number, value: Buffer | null, timestamp: number): void {
+    if (time > this.#newest.value) this.#advance(time)
+    const segment = this.#segmentOf(time)
+    if (segment < this.#firstSegment) return
+    const times = timeId(time) + timeId(extra)
+    this.#table.set(this.#prefix(segment, key) + times, value, timestamp)
+    if (this.#byTime) this.#table.set(timeId(segment) + BY_TIME + times + key, value && NO_BYTES, 0)
+  }
+
+  /** Returns the rows of a key between two times, both included, without old ones. They are sorted by `time` and `extra`. */
+  ofKey(key: string, from: number, to: number): TimedRow[] {
+    const first = Math.max(from, this.#newest.value - this.#retentionMs + 1)
+    const last = Math.min(to, this.#newest.value)
+    const rows: TimedRow[] = []
+    const at = START + SIZE_LENGTH + key.length
+    for (let segment = this.#segmentOf(first); first <= last && segment <= this.#segmentOf(last); segment++) {
+      const prefix = this.#prefix(segment, key)
+      for (const { id, value, timestamp } of this.#table.range(prefix + timeId(first), prefix + timeId(last + 1))) {
+        rows.push({ key, time: readTime(id, at), extra: readTime(id, at + TIME_LENGTH), value, timestamp })
+      }
+    }
+    return rows
+  }
+
+  /** Returns the rows of all keys between two times, both included, sorted by `time`, `extra` and `key`. Old ones are there only if `keepFrom` says so. */
+  between(from: number, to: number): TimedRow[] {
+    const rows: TimedRow[] = []
+    const end = Math.min(to, this.#newest.value) + 1
+    for (let time = from; time < end; ) {
+      // Most segments may be empty, so the next row of the table says where to go on.
+      const [next] = this.#table.range(timeId(this.#segmentOf(time)), timeId(this.#segmentOf(end) + 1))
+      if (next === undefined) break
+      const segment = readTime(next.id, 0)
+      const prefix = timeId(segment) + BY_TIME
+      for (const { id } of this.#table.range(prefix + timeId(from), prefix + timeId(end))) {
+        const key = id.slice(START + 2 * TIME_LENGTH)
+        const place = { key, time: readTime(id, START), extra: readTime(id, START + TIME_LENGTH) }
+        const { value, timestamp } = this.get(key, place.time, place.extra)!
+        rows.push({ ...place, value, timestamp })
+      }
+      time = (segment + 1) * this.#segmentMs
+    }
+    return rows
+  }
+
+  #advance(newest: number): void {
+    this.#newest.value = newest
+    const oldest = newest - this.#retentionMs
+    const first = this.#segmentOf(Math.min(oldest, Math.max(this.keepFrom, oldest - DAY_MS)))
+    if (first <= this.#firstSegment) return
+    this.#firstSegment = first
+    this.#table.deleteBefore(timeId(first))
+  }
+
+  #segmentOf(time: number): number {
+    return Math.floor(time / this.#segmentMs)
+  }
+
+  #prefix(segment: number, key: string): string {
+    return timeId(segment) + BY_KEY + sizedId(key)
+  }
+}

@@ -1,0 +1,78 @@
+import { StreamsError } from '../errors.ts'
+import type { Form } from '../serdes.ts'
+import { KeyValueStore, keyValueStore, type PutResult } from './key-value-store.ts'
+import type { Changelog, StoreBuilder, Stored } from './store.ts'
+import { afterPrefix, KeptNumber, type Row, SIZE_LENGTH, sizedId, type Table, TIME_LENGTH, timeId } from './table.ts'
+import { DAY_MS } from './timed-table.ts'
+
+/** The first byte of a row says whether the key has a value in this version. */
+const DELETED = Buffer.of(0)
+const PRESENT = Buffer.of(1)
+
+/** The values that each key has had. The table has a row for each key and time. The newest one comes first, because the time in its key is negative. */
+class VersionedStore<K, V> extends KeyValueStore<K, V> {
+  readonly #historyMs: number
+  readonly #newest: KeptNumber
+
+  constructor(form: Form<K, V>, historyMs: number, topic: string, log: Changelog, table: Table) {
+    super(form, topic, log, table)
+    this.#historyMs = historyMs
+    this.#newest = new KeptNumber(table, 'newest', -1)
+  }
+
+  override getBytes(key: Buffer, asOf: number = Number.POSITIVE_INFINITY): Stored | null {
+    // Before the history, only the newest value is certain.
+    const hasHistory = asOf >= this.#newest.value - this.#historyMs
+    const [row] = this.#versions(sizedId(key.toString('latin1')), hasHistory ? asOf : Number.POSITIVE_INFINITY)
+    return row === undefined || row.timestamp > asOf ? null : storedIn(row)
+  }
+
+  /** Shorter keys come first. */
+  override *entries(): Generator<Stored & { readonly key: Buffer }> {
+    let last: string | null = null
+    for (const row of this.table.range('', '\xff')) {
+      const id = row.id.slice(SIZE_LENGTH, -TIME_LENGTH)
+      const stored = id === last ? null : storedIn(row)
+      last = id
+      if (stored !== null) yield { key: Buffer.from(id, 'latin1'), ...stored }
+    }
+  }
+
+  protected override set(key: Buffer, value: Buffer | null, timestamp: number): PutResult {
+    if (timestamp < this.#newest.value - this.#historyMs) return 'refused'
+    this.#newest.value = Math.max(this.#newest.value, timestamp)
+    const prefix = sizedId(key.toString('latin1'))
+    const [newest] = this.#versions(prefix, Number.POSITIVE_INFINITY)
+    this.table.set(prefix + timeId(-timestamp), value === null ? DELETED : Buffer.concat([PRESENT, value]), timestamp)
+    // The first of these versions is still valid when the history begins.
+    const [, ...forgotten] = this.#versions(prefix, this.#newest.value - this.#historyMs)
+    for (const { id } of forgotten) this.table.set(id, null, 0)
+    return newest !== undefined && newest.timestamp > timestamp ? 'older' : 'newest'
+  }
+
+  /** Returns the versions of a key up to a time, the newest first. */
+  #versions(prefix: string, asOf: number): Iterable<Row> {
+    return this.table.range(prefix + timeId(-asOf), afterPrefix(prefix))
+  }
+}
+
+function storedIn({ value, timestamp }: Row): Stored | null {
+  return value.equals(DELETED) ? null : { value: value.subarray(1), timestamp }
+}
+
+/** Returns the store of a table. With `historyMs`, it is versioned. */
+export function tableStore<K, V>(
+  name: string,
+  form: Form<K, V>,
+  historyMs: number | undefined,
+): StoreBuilder<KeyValueStore<K, V>> {
+  const plain = keyValueStore(name, form)
+  if (historyMs === undefined) return plain
+  if (!(historyMs >= 0)) throw new StreamsError(`\`historyRetentionMs\` is ${historyMs}: it must not be negative`)
+  return {
+    ...plain,
+    layout: `versions, ${historyMs} ms`,
+    topicConfigs: { ...plain.topicConfigs, 'min.compaction.lag.ms': String(historyMs + DAY_MS) },
+    create: (topic, log, table) => new VersionedStore(form, historyMs, topic, log, table),
+  }
+}
