@@ -38,6 +38,8 @@ export interface Disk {
    * Left out: no limit. `BoundedDisk` keeps a program below this limit.
    */
   readonly maxOpenFiles?: number
+  /** Runs the start of a node. No client waits yet, so the disk may hold up the event loop for moments if that makes the start shorter. */
+  whileStarting?<T>(start: () => Promise<T>): Promise<T>
 }
 
 export type OpenMode = 'read' | 'write' | 'create' | 'replace'

@@ -87,7 +87,7 @@ export class KafkaNode {
     const interrupt = (): void => context.failure.interrupt(signal?.reason as Error)
     signal?.addEventListener('abort', interrupt)
     try {
-      return new KafkaNode(context, await open(context))
+      return new KafkaNode(context, await (world.disk.whileStarting?.(() => open(context)) ?? open(context)))
     } catch (error) {
       await context.closers.close()
       throw error

@@ -18,6 +18,11 @@ describe('real disk', () => {
     it(name, async () => {
       await expect(run(new NodeDisk(), dir)).resolves.toBeUndefined()
     })
+
+    it(`${name}, during a start`, async () => {
+      const disk = new NodeDisk()
+      await expect(disk.whileStarting(() => run(disk, dir))).resolves.toBeUndefined()
+    })
   }
 
   it('continues after a partial write', async () => {

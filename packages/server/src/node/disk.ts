@@ -10,36 +10,52 @@ import {
   type OpenMode,
 } from '@ottla/base'
 import { tryLock, unlock } from 'fs-native-extensions'
+import { DirectCalls } from './direct-calls.ts'
 
 /**
- * Files of the operating system, with Node's callbacks for file descriptors, which are faster than its promises. Every call uses
+ * Files of the operating system, with Node's callbacks for file descriptors, which are faster than its promises. A call uses
  * a thread of libuv's pool while it runs. There are four by default. To flush many logs at once, set UV_THREADPOOL_SIZE before
- * the first use of the pool.
+ * the first use of the pool. Only small calls during a start run without the pool (`DirectCalls`).
  */
 export class NodeDisk implements Disk {
   readonly maxOpenFiles: number = openFileLimit()
+  readonly #direct = new DirectCalls()
+
+  whileStarting<T>(start: () => Promise<T>): Promise<T> {
+    return this.#direct.during(start)
+  }
 
   async open(path: string, mode: OpenMode): Promise<DiskFile> {
-    const fd = await call<number>('open', path, (done) => fs.open(path, OPEN_FLAGS[mode], done))
+    const flags = OPEN_FLAGS[mode]
+    const fd = await (this.#direct.takesNext()
+      ? callDirectly(this.#direct, 'open', path, () => fs.openSync(path, flags))
+      : call<number>('open', path, (done) => fs.open(path, flags, done)))
     try {
-      const stats = await call<fs.Stats>('open', path, (done) => fs.fstat(fd, done))
+      // The system has just read these attributes to open the file, so this does not wait for the disk.
+      const stats = fs.fstatSync(fd)
       if (stats.isDirectory()) throw new DiskError('open', path, 'EISDIR')
-      return new NodeFile(path, fd, stats.size)
+      return new NodeFile(path, fd, stats.size, this.#direct)
     } catch (error) {
       await closeFd(path, fd)
-      throw error
+      throw error instanceof DiskError ? error : diskError('open', path, error)
     }
   }
 
   async list(path: string): Promise<DiskEntry[]> {
-    const entries = await call<fs.Dirent[]>('list', path, (done) => fs.readdir(path, { withFileTypes: true }, done))
+    const entries = await (this.#direct.takesNext()
+      ? callDirectly(this.#direct, 'list', path, () => fs.readdirSync(path, { withFileTypes: true }))
+      : call<fs.Dirent[]>('list', path, (done) => fs.readdir(path, { withFileTypes: true }, done)))
     return entries
       .map((entry) => ({ name: entry.name, isDirectory: entry.isDirectory() }))
       .sort((a, b) => (a.name < b.name ? -1 : a.name > b.name ? 1 : 0))
   }
 
   async stat(path: string): Promise<DiskStat | null> {
-    const stats = await unlessMissing(call<fs.Stats>('stat', path, (done) => fs.lstat(path, done)))
+    const stats = await unlessMissing(
+      this.#direct.takesNext()
+        ? callDirectly(this.#direct, 'stat', path, () => fs.lstatSync(path))
+        : call<fs.Stats>('stat', path, (done) => fs.lstat(path, done)),
+    )
     if (stats === null) return null
     return { size: stats.size, isDirectory: stats.isDirectory(), modifiedMs: stats.mtimeMs }
   }
@@ -135,10 +151,13 @@ const OPEN_FLAGS: Readonly<Record<OpenMode, number>> = {
   replace: O_RDWR | O_CREAT | O_TRUNC,
 }
 
+const MAX_DIRECT_READ_BYTES = 256 * 1024
+
 class NodeFile implements DiskFile {
   readonly path: string
   readonly openedSize: number
   readonly #fd: number
+  readonly #direct: DirectCalls
   /**
    * The number of running calls. If a descriptor is closed during a call, the call could use another file with the same number.
    */
@@ -146,10 +165,11 @@ class NodeFile implements DiskFile {
   #closed: Promise<void> | null = null
   #whenQuiet: (() => void) | null = null
 
-  constructor(path: string, fd: number, size: number) {
+  constructor(path: string, fd: number, size: number, direct: DirectCalls) {
     this.path = path
     this.#fd = fd
     this.openedSize = size
+    this.#direct = direct
   }
 
   async write(chunks: readonly Uint8Array[], position: number): Promise<void> {
@@ -171,9 +191,7 @@ class NodeFile implements DiskFile {
   async read(target: Uint8Array, position: number): Promise<number> {
     let filled = 0
     do {
-      const length = await this.#call<number>('read', (done) =>
-        fs.read(this.#fd, target, filled, target.length - filled, position + filled, done),
-      )
+      const length = await this.#readOnce(target, filled, position + filled)
       if (length === 0) break
       filled += length
     } while (filled < target.length)
@@ -193,13 +211,23 @@ class NodeFile implements DiskFile {
     return this.#closed
   }
 
+  #readOnce(target: Uint8Array, from: number, position: number): Promise<number> {
+    const length = target.length - from
+    if (this.#closed === null && length <= MAX_DIRECT_READ_BYTES && this.#direct.takesNext()) {
+      return callDirectly(this.#direct, 'read', this.path, () => fs.readSync(this.#fd, target, from, length, position))
+    }
+    return this.#call<number>('read', (done) => fs.read(this.#fd, target, from, length, position, done))
+  }
+
   async #closeWhenQuiet(): Promise<void> {
     if (this.#running > 0) {
       await new Promise<void>((resolve) => {
         this.#whenQuiet = resolve
       })
     }
-    await closeFd(this.path, this.#fd)
+    await (this.#direct.takesNext()
+      ? callDirectly(this.#direct, 'close', this.path, () => fs.closeSync(this.#fd))
+      : closeFd(this.path, this.#fd))
   }
 
   async #call<T>(operation: string, start: (done: Done<T>) => void): Promise<T> {
@@ -223,6 +251,14 @@ function call<T = void>(operation: string, path: string, start: (done: Done<T>) 
       else reject(diskError(operation, path, error))
     })
   })
+}
+
+function callDirectly<T>(direct: DirectCalls, operation: string, path: string, run: () => T): Promise<T> {
+  try {
+    return Promise.resolve(direct.run(run))
+  } catch (error) {
+    return Promise.reject(diskError(operation, path, error))
+  }
 }
 
 function diskError(operation: string, path: string, error: unknown): DiskError {
