@@ -108,6 +108,8 @@ export class Invariants {
   #voters: VoterSet = []
   /** Disks of voters that were lost since the newest record was committed. */
   #lostDisks = 0
+  /** The last contents of all lost disks. */
+  readonly #lost: Holder[] = []
   readonly #leaders: Map<number, string> = new Map()
   readonly #votes: Map<string, string> = new Map()
   /** By replica. */
@@ -170,8 +172,9 @@ export class Invariants {
     this.#votes.set(vote, granted.candidate)
   }
 
-  /** Call this when a voter has lost its disk. */
-  diskLost(): void {
+  /** Call this just before a voter loses its disk. */
+  diskLost({ key, disk: { startOffset, flushedOffset, batches } }: WatchedReplica): void {
+    this.#lost.push({ key, disk: { startOffset, flushedOffset, batches: [...batches] } })
     this.#lostDisks++
   }
 
@@ -213,7 +216,7 @@ export class Invariants {
   checkDisks(): void {
     const newest = this.#newest
     if (newest === null) return
-    const holders = this.#holdersOf(newest, this.#voters)
+    const holders = holdersOf(newest, this.#voters, [...this.#options.replicas()])
     const needed = Math.max(1, Math.floor(this.#voters.length / 2) + 1 - this.#lostDisks)
     this.#must(
       'R6',
@@ -278,7 +281,9 @@ export class Invariants {
       batch.baseOffset === this.committedEnd,
       `${keyOf(key)} committed ${batch.baseOffset} behind ${this.committedEnd}`,
     )
-    const holders = this.#holdersOf(batch, now.voters)
+    // A voter can lose its disk while its report of the flushed batch is on the way to the leader.
+    const lost = holdersOf(batch, now.voters, this.#lost)
+    const holders = holdersOf(batch, now.voters, [...this.#options.replicas()]) + lost
     const needed = Math.floor(now.voters.length / 2) + 1
     const text = `${keyOf(key)} committed offset ${batch.baseOffset}, which ${holders} of ${now.voters.length} voters have flushed`
     this.#must('R5', holders >= needed, text)
@@ -286,17 +291,7 @@ export class Invariants {
     this.#options.replay.add(batch)
     this.#newest = batch
     this.#voters = now.voters
-    this.#lostDisks = 0
-  }
-
-  /** The number of voters that have flushed the batch. */
-  #holdersOf(batch: StoredBatch, voters: VoterSet): number {
-    const replicas = [...this.#options.replicas()]
-    const hasIt = (voter: Voter): boolean =>
-      replicas.some(
-        ({ key, disk }) => isSameVoter(voter, key) && disk.flushedOffset >= batch.endOffset && holds(disk, batch),
-      )
-    return voters.filter(hasIt).length
+    this.#lostDisks = lost
   }
 
   /** The log may have only one uncommitted change of the voters. */
@@ -324,7 +319,21 @@ function isReachable(from: Role, to: Role): boolean {
 }
 
 /** True if the disk has the batch, or a snapshot that replaces it. */
-function holds({ startOffset, batches }: WatchedDisk, wanted: StoredBatch): boolean {
+interface Holder {
+  readonly key: ReplicaKey
+  readonly disk: Pick<WatchedDisk, 'startOffset' | 'flushedOffset' | 'batches'>
+}
+
+/** The number of voters that have flushed the batch. */
+function holdersOf(batch: StoredBatch, voters: VoterSet, replicas: readonly Holder[]): number {
+  const hasIt = (voter: Voter): boolean =>
+    replicas.some(
+      ({ key, disk }) => isSameVoter(voter, key) && disk.flushedOffset >= batch.endOffset && holds(disk, batch),
+    )
+  return voters.filter(hasIt).length
+}
+
+function holds({ startOffset, batches }: Holder['disk'], wanted: StoredBatch): boolean {
   if (startOffset >= wanted.endOffset) return true
   const found = batches.findLast(({ baseOffset }) => baseOffset <= wanted.baseOffset)
   return found === wanted || (found?.baseOffset === wanted.baseOffset && found.bytes.equals(wanted.bytes))

@@ -71,10 +71,10 @@ export class QuorumChecks {
     return this.#invariants.voters.some((voter) => voter.id === id && voter.directoryId === directoryId)
   }
 
-  /** Call this when the node has lost its disk. */
+  /** Call this just before the node loses its disk. */
   diskLost(node: NodeProcess): void {
+    this.#invariants.diskLost(this.#replicas.get(node)!)
     this.#replicas.delete(node)
-    this.#invariants.diskLost()
   }
 
   /** Returns the watcher for the next start of the node. */
