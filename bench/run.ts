@@ -13,7 +13,10 @@ import { join } from 'node:path'
 import { parseArgs } from 'node:util'
 import { compactedPerSecond } from './compaction.ts'
 import { compressed } from './compressed.ts'
+import { manyConnections } from './connections.ts'
 import { failover } from './failover.ts'
+import { latency } from './latency.ts'
+import { manyPartitions } from './partitions.ts'
 import { replication } from './replication.ts'
 import { performancePage, type Row } from './report.ts'
 import { type RunningServer, type ServerKind, startServer } from './servers.ts'
@@ -163,6 +166,9 @@ async function main(): Promise<void> {
   const rows: Row[] = []
   const wanted = (name: string): boolean => options.only === undefined || options.only.includes(name)
   if (wanted('start')) rows.push(...(await startAndMemory()))
+  if (wanted('latency')) rows.push(...(await latency(work, PAIRS, drive)))
+  if (wanted('connections')) rows.push(...(await manyConnections(work, PAIRS)))
+  if (wanted('partitions')) rows.push(...(await manyPartitions(work, PAIRS)))
   for (const scenario of scenarios) if (wanted(scenario.name)) rows.push(...(await compare(scenario)))
   if (wanted('compressed')) rows.push(...(await compressed(work, PAIRS)))
   if (wanted('failover')) rows.push(await failover(work, PAIRS))

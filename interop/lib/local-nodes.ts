@@ -83,9 +83,14 @@ export class LocalNode {
     if (done.code !== 0) throw new Error(`format: ${done.stdout}${done.stderr}`)
   }
 
+  /** The id of its process. The node must run. */
+  get pid(): number {
+    return this.#child!.process.pid!
+  }
+
   /** The processor time of its process in seconds. */
   cpuSeconds(): number {
-    const stat = readFileSync(`/proc/${this.#child!.process.pid}/stat`, 'utf8')
+    const stat = readFileSync(`/proc/${this.pid}/stat`, 'utf8')
     // utime and stime, in clock ticks of 10 ms.
     const [user, system] = stat
       .slice(stat.lastIndexOf(')') + 2)
