@@ -175,6 +175,7 @@ async function newer(talk: Talk, topic: string): Promise<void> {
   await client.end(5, 'aborts nothing', false)
   await client.end(5, 'commits nothing', true)
   const first = client.producer
+  await client.send(12, 'before its first batch', 1)
   await client.send(12, 'first', 0)
   await client.commitOffsets(5, 'commits offsets', 3)
   await client.describe('after a record')

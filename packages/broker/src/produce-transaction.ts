@@ -2,6 +2,7 @@
 import type { ProducerIdentity } from '@ottla/coordinator'
 import type { TopicImage } from '@ottla/metadata'
 import {
+  batchBaseSequence,
   batchProducerEpoch,
   batchProducerId,
   ErrorCode,
@@ -27,6 +28,7 @@ interface Beginning {
   readonly topic: string
   readonly partition: Partition
   readonly producer: ProducerIdentity
+  readonly sequence: number
 }
 
 /**
@@ -55,7 +57,7 @@ function beginningsIn(data: ProduceRequestTopicProduceData, topic: TopicImage | 
     if (partition === undefined || !partition.isLeader || partition.log === null) return []
     const producer = { producerId: batchProducerId(records, 0), producerEpoch: batchProducerEpoch(records, 0) }
     const isOpen = partition.log.hasOpenTransaction(producer.producerId, producer.producerEpoch)
-    return isOpen ? [] : [{ topic: topic.name, partition, producer }]
+    return isOpen ? [] : [{ topic: topic.name, partition, producer, sequence: batchBaseSequence(records, 0) }]
   })
 }
 
@@ -71,19 +73,37 @@ async function join(
   const isSameProducer = beginnings.every(({ producer: { producerId } }) => producerId === producer.producerId)
   if (!isSameProducer) return () => () => ErrorCode.INVALID_PRODUCER_ID_MAPPING
   const partitions = new Map<string, number[]>()
-  const joins = beginnings.map(({ topic, partition }) => {
+  const joins = beginnings.map((beginning) => {
+    const { topic, partition } = beginning
     partitions.set(topic, [...(partitions.get(topic) ?? []), partition.index])
-    return { topic, index: partition.index, isStillOpen: partition.joins.begin(producer, adds) }
+    return { beginning, isStillOpen: partition.joins.begin(producer, adds) }
   })
   const result = await broker.transactionGate.join({ transactionalId, producer, partitions, adds })
   return () => {
     const errors = new Map<string, number>()
-    for (const { topic, index, isStillOpen } of joins) {
+    for (const { beginning, isStillOpen } of joins) {
+      const { topic, partition } = beginning
+      const { index } = partition
       const hasEnded = !isStillOpen()
       const error = result(topic, index)
       const code = error === ErrorCode.NONE && hasEnded ? ErrorCode.INVALID_TXN_STATE : error
-      errors.set(`${index}:${topic}`, produceError(code, apiVersion))
+      errors.set(`${index}:${topic}`, inOrder(beginning, adds, produceError(code, apiVersion)))
     }
     return (topic, index) => errors.get(`${index}:${topic}`) ?? ErrorCode.NONE
   }
+}
+
+/**
+ * A producer sends several batches without waiting. If the first one has to be repeated, the second one must not get in before it. The log would
+ * take it from a producer that it does not know yet, and would then refuse the first one for ever. Returns `error` or OUT_OF_ORDER_SEQUENCE_NUMBER.
+ */
+function inOrder({ partition, producer, sequence }: Beginning, hasOwnEpoch: boolean, error: number): number {
+  if (partition.log?.knowsProducer(producer.producerId) !== false) return error
+  if (error === ErrorCode.NONE) {
+    // A transaction with its own epoch always begins with 0.
+    const isEarly = hasOwnEpoch ? sequence !== 0 : partition.joins.overtakes(producer, sequence)
+    return isEarly ? ErrorCode.OUT_OF_ORDER_SEQUENCE_NUMBER : error
+  }
+  if (error === ErrorCode.NOT_ENOUGH_REPLICAS) partition.joins.postpone(producer, sequence)
+  return error
 }

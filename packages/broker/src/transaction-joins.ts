@@ -11,8 +11,26 @@ interface Join {
   ended: boolean
 }
 
+/** A partition remembers the postponed batches of at most this many producers. */
+const MAX_POSTPONED = 1000
+
 export class TransactionJoins {
   readonly #waiting = new Set<Join>()
+  /** By producer id: the earliest batch that the producer has to send again. */
+  readonly #postponed = new Map<number, { readonly producerEpoch: number; readonly sequence: number }>()
+
+  /** Call this if the first batch of a transaction gets an error after which the producer sends it again. */
+  postpone(producer: ProducerIdentity, sequence: number): void {
+    if (this.overtakes(producer, sequence)) return
+    this.#postponed.set(producer.producerId, { producerEpoch: producer.producerEpoch, sequence })
+    if (this.#postponed.size > MAX_POSTPONED) this.#postponed.delete(this.#postponed.keys().next().value!)
+  }
+
+  /** True if this batch comes after a postponed one. */
+  overtakes({ producerId, producerEpoch }: ProducerIdentity, sequence: number): boolean {
+    const earliest = this.#postponed.get(producerId)
+    return earliest?.producerEpoch === producerEpoch && sequence > earliest.sequence
+  }
 
   /**
    * Call this before you ask the coordinator. Call the returned function once, directly before the append. It returns false if the transaction
@@ -33,6 +51,7 @@ export class TransactionJoins {
    * So a marker with the same epoch as the waiting records ends the previous transaction, not theirs.
    */
   ended({ producerId, producerEpoch }: ProducerIdentity): void {
+    this.#postponed.delete(producerId)
     for (const join of this.#waiting) {
       const isPrevious = join.hasOwnEpoch && join.producer.producerEpoch >= producerEpoch
       if (join.producer.producerId === producerId && !isPrevious) join.ended = true

@@ -326,6 +326,11 @@ export class PartitionLog {
     return nothingAt(offset, ErrorCode.NONE)
   }
 
+  /** True if the log checks the sequence numbers of this producer. An unknown producer may begin with any number. */
+  knowsProducer(producerId: number): boolean {
+    return this.#log.producers.has(producerId)
+  }
+
   /** True if the producer has written to an open transaction with this epoch. */
   hasOpenTransaction(producerId: number, producerEpoch: number): boolean {
     return this.#log.producers.hasOpenTransaction(producerId, producerEpoch)

@@ -91,6 +91,10 @@ export class ProducerState {
     return first
   }
 
+  has(producerId: number): boolean {
+    return this.#producers.has(producerId)
+  }
+
   /** True if the producer has written to an open transaction with this epoch. */
   hasOpenTransaction(producerId: number, producerEpoch: number): boolean {
     const producer = this.#producers.get(producerId)
