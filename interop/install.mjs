@@ -36,8 +36,12 @@ function once(name, pins, work) {
   console.log(`interop: installed ${name} in ${((Date.now() - begin) / 1000).toFixed(1)} s`)
 }
 
+/** Large sets of jars, which only their own tests need: `node interop/install.mjs flink spark`. Each has one Java program. */
+const LARGE_JARS = { flink: 'FlinkJob', spark: 'SparkReader' }
+
 function installJars() {
   for (const set of readdirSync(join(here, 'jars'))) {
+    if (set in LARGE_JARS && !process.argv.includes(set)) continue
     const pom = join(here, 'jars', set, 'pom.xml')
     once(`jars-${set}`, [pom], () => {
       const into = join(cache, 'jars', set)
@@ -65,6 +69,17 @@ function compileDrivers() {
   compile('server-4.3.1', ['Tools'])
   compile('streams-4.3.1', ['WordCount', 'Topologies'])
   compile('connect-4.3.1', ['Transforms'])
+  for (const [set, program] of Object.entries(LARGE_JARS)) if (process.argv.includes(set)) compile(set, [program])
+}
+
+/** Compiles the tests of franz-go into one program. Only `node interop/install.mjs franz-go` does this, because it needs Go. */
+function installFranzGo() {
+  if (!process.argv.includes('franz-go')) return
+  const cwd = join(here, 'go')
+  once('franz-go', [join(cwd, 'go.mod'), join(cwd, 'go.sum')], () => {
+    const into = join(cache, 'go', 'kgo.test')
+    run('go', ['test', '-c', '-vet=off', '-o', into, 'github.com/twmb/franz-go/pkg/kgo'], { cwd })
+  })
 }
 
 function installNpm() {
@@ -89,7 +104,7 @@ function installPython(name, requirements) {
 
 /** Paradise Lost. It is in a Python package of 2008, which cannot be installed any more. */
 function installBook() {
-  once('book', [join(here, 'install.mjs')], () => {
+  once('book-0.6', [], () => {
     const into = join(cache, 'book')
     rmSync(into, { recursive: true, force: true })
     mkdirSync(into)
@@ -153,4 +168,5 @@ installPython('python-otlp', 'otlp.txt')
 installBook()
 installJars()
 compileDrivers()
+installFranzGo()
 console.log(`interop: everything is installed in ${cache}`)
