@@ -14,6 +14,7 @@ import { parseArgs } from 'node:util'
 import { compactedPerSecond } from './compaction.ts'
 import { compressed } from './compressed.ts'
 import { manyConnections } from './connections.ts'
+import { largeGroups, transactions } from './coordinators.ts'
 import { failover } from './failover.ts'
 import { latency } from './latency.ts'
 import { manyPartitions } from './partitions.ts'
@@ -173,6 +174,8 @@ async function main(): Promise<void> {
   if (wanted('compressed')) rows.push(...(await compressed(work, PAIRS)))
   if (wanted('failover')) rows.push(await failover(work, PAIRS))
   if (wanted('replication')) rows.push(...(await replication(work, PAIRS, drive)))
+  if (wanted('transactions')) rows.push(...(await transactions(work, PAIRS)))
+  if (wanted('groups')) rows.push(...(await largeGroups(work, PAIRS)))
   mkdirSync(join(options.out, '..'), { recursive: true })
   performancePage(options.out, rows, PAIRS, options.only !== undefined)
   rmSync(work, { recursive: true, force: true })
@@ -195,6 +198,7 @@ async function compare(scenario: Scenario): Promise<Row[]> {
     for (const kind of pair % 2 === 0 ? (['kafka', 'ottla'] as const) : (['ottla', 'kafka'] as const)) {
       const server = await start(kind, scenario.flushEachBatch)
       try {
+        await untilAccepting(server.bootstrap)
         results[kind].push(scenario.measure(server))
       } finally {
         await server.stop()

@@ -1,0 +1,93 @@
+/**
+ * Transactions a second, and the time until a large group is stable. The client is `coordinators.go`, so these rows need Go.
+ * The JVM needs a long warm-up here. So each server starts only once, and one waits while the other is measured.
+ */
+import { execFileSync } from 'node:child_process'
+import { join } from 'node:path'
+import { interopDir } from '../interop/lib/cache.ts'
+import { until } from '../interop/lib/process.ts'
+import { isServing } from '../interop/lib/wire.ts'
+import type { Row } from './report.ts'
+import { manage, type RunningServer, type ServerKind, startServer } from './servers.ts'
+
+const POLICY = 'os on both sides'
+const TOPIC = 'measured'
+const PRODUCERS = [1, 10, 100]
+const SECONDS = 2
+/** A JVM compiles a method fully after 15,000 calls. */
+const WARM_UP_TRANSACTIONS = 40_000
+const MEMBERS = 500
+const PROTOCOLS = { classic: 'classic protocol', consumer: 'KIP-848' }
+
+type Drive = (command: string, ...args: readonly number[]) => Record<string, number>
+
+interface Plan {
+  readonly partitions: number
+  readonly rows: readonly Omit<Row, ServerKind>[]
+  warmUp(drive: Drive): void
+  /** Returns one number for each row. */
+  measure(drive: Drive): number[]
+}
+
+/** Each transaction writes one record of 100 bytes to each of two partitions. */
+export function transactions(work: string, pairs: number): Promise<Row[]> {
+  return compare(work, pairs, {
+    partitions: 2,
+    rows: PRODUCERS.map((count) => ({
+      what: `transactions a second, ${count} ${count === 1 ? 'producer' : 'producers'} (franz-go), two partitions each`,
+      policy: POLICY,
+      better: 'more',
+      goal: 1.5,
+    })),
+    warmUp: (drive) => {
+      for (let done = 0; done < WARM_UP_TRANSACTIONS; ) done += drive('transactions', 30, 5)['count']!
+    },
+    measure: (drive) => PRODUCERS.map((count) => drive('transactions', count, SECONDS)['perSecond']!),
+  })
+}
+
+/** All members start at once. Both servers have Kafka's default delays and heartbeat intervals. */
+export function largeGroups(work: string, pairs: number): Promise<Row[]> {
+  const measure = (drive: Drive): number[] => Object.keys(PROTOCOLS).map((name) => drive(name, MEMBERS)['seconds']!)
+  return compare(work, pairs, {
+    partitions: MEMBERS,
+    rows: Object.values(PROTOCOLS).map((protocol) => ({
+      what: `${MEMBERS} members (franz-go) start until their group is stable, ${protocol}, s`,
+      policy: POLICY,
+      better: 'less',
+      goal: 1,
+    })),
+    warmUp: measure,
+    measure,
+  })
+}
+
+async function compare(work: string, pairs: number, plan: Plan): Promise<Row[]> {
+  const program = join(work, 'coordinators')
+  const source = join(import.meta.dirname, 'coordinators.go')
+  execFileSync('go', ['build', '-o', program, source], { cwd: join(interopDir, 'go') })
+  const servers: { kind: ServerKind; server: RunningServer; drive: Drive }[] = []
+  const results: Record<ServerKind, number[][]> = { kafka: [], ottla: [] }
+  try {
+    for (const kind of ['kafka', 'ottla'] as const) {
+      const server = await startServer(kind, join(work, `${kind}-${Date.now()}`), false)
+      const drive: Drive = (command, ...args) =>
+        JSON.parse(execFileSync(program, [command, server.bootstrap, TOPIC, ...args.map(String)], { encoding: 'utf8' }))
+      servers.push({ kind, server, drive })
+      await until(`${kind} serves`, 60_000, async () => (await isServing(server.bootstrap)) || undefined)
+      manage(server, 'topic', 'create', TOPIC, '--partitions', `${plan.partitions}`)
+      plan.warmUp(drive)
+      console.log(`coordinators: ${kind} is warm`)
+    }
+    for (let pair = 1; pair <= pairs; pair++) {
+      for (const { kind, drive } of pair % 2 === 1 ? servers : servers.toReversed()) {
+        results[kind].push(plan.measure(drive))
+        console.log(`coordinators ${pair}/${pairs} ${kind}: ${results[kind].at(-1)!.join(' ')}`)
+      }
+    }
+  } finally {
+    for (const { server } of servers) await server.stop()
+  }
+  const column = (kind: ServerKind, at: number): number[] => results[kind].map((figures) => figures[at]!)
+  return plan.rows.map((row, at) => ({ ...row, kafka: column('kafka', at), ottla: column('ottla', at) }))
+}
