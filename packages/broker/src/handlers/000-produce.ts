@@ -214,6 +214,11 @@ class ProduceWork {
   ): ProduceResponsePartitionProduceResponse {
     const { broker, clientId, frame } = this.#call
     const invalid = this.#batchError(topic, index, records)
+    if (invalid === ErrorCode.OUT_OF_ORDER_SEQUENCE_NUMBER) {
+      // In Kafka this error comes from the log, so the answer has the start of the log.
+      const logStartOffset = broker.replicas.get(topic.id, index)?.log?.logStartOffset ?? -1
+      return { ...failed(index, invalid), logStartOffset }
+    }
     if (invalid !== ErrorCode.NONE) return failed(index, invalid)
     const { topicMetrics } = broker
     topicMetrics.mark(topic.name, 'TotalProduceRequestsPerSec', 1)
