@@ -7,7 +7,7 @@ import { join } from 'node:path'
 import { interopDir } from '../interop/lib/cache.ts'
 import { until } from '../interop/lib/process.ts'
 import { isServing } from '../interop/lib/wire.ts'
-import type { Row } from './report.ts'
+import { type Row, writeRows } from './report.ts'
 import { manage, type RunningServer, type ServerKind, startServer } from './servers.ts'
 
 const POLICY = 'os on both sides'
@@ -22,6 +22,8 @@ const PROTOCOLS = { classic: 'classic protocol', consumer: 'KIP-848' }
 type Drive = (command: string, ...args: readonly number[]) => Record<string, number>
 
 interface Plan {
+  readonly heading: string
+  readonly text: readonly string[]
   readonly partitions: number
   readonly rows: readonly Omit<Row, ServerKind>[]
   warmUp(drive: Drive): void
@@ -29,12 +31,18 @@ interface Plan {
   measure(drive: Drive): number[]
 }
 
-/** Each transaction writes one record of 100 bytes to each of two partitions. */
-export function transactions(work: string, pairs: number): Promise<Row[]> {
-  return compare(work, pairs, {
+/** Measures, and writes the section about transactions to the file `page`. */
+export function transactions(work: string, pairs: number, page: string): Promise<void> {
+  return compare(work, pairs, page, {
+    heading: '## Transactions',
+    text: [
+      `The client is franz-go. Each transaction writes one record to each of two partitions. Before the measurement, each server has committed ${WARM_UP_TRANSACTIONS}.`,
+      "Apache Kafka pauses for 20 ms if a producer's last transaction is not complete yet. Ottla goes on as soon as it is. This counts most with few producers.",
+      'With 100 producers, Apache Kafka can still become faster after this warm-up, so that ratio is the least certain one.',
+    ],
     partitions: 2,
     rows: PRODUCERS.map((count) => ({
-      what: `transactions a second, ${count} ${count === 1 ? 'producer' : 'producers'} (franz-go), two partitions each`,
+      what: `transactions a second, ${count} ${count === 1 ? 'producer' : 'producers'}`,
       policy: POLICY,
       better: 'more',
       goal: 1.5,
@@ -46,13 +54,19 @@ export function transactions(work: string, pairs: number): Promise<Row[]> {
   })
 }
 
-/** All members start at once. Both servers have Kafka's default delays and heartbeat intervals. */
-export function largeGroups(work: string, pairs: number): Promise<Row[]> {
+/** Measures, and writes the section about large groups to the file `page`. */
+export function largeGroups(work: string, pairs: number, page: string): Promise<void> {
   const measure = (drive: Drive): number[] => Object.keys(PROTOCOLS).map((name) => drive(name, MEMBERS)['seconds']!)
-  return compare(work, pairs, {
+  return compare(work, pairs, page, {
+    heading: '## Large groups',
+    text: [
+      `${MEMBERS} clients of franz-go start at once, and join a new group. The group is stable when each of them has one partition.`,
+      'With the classic protocol, both servers wait twice for `group.initial.rebalance.delay.ms`, which is 6 s in all. With KIP-848, Ottla lets a member',
+      'that waits for partitions ask again after 0.5 s, and Apache Kafka after 5 s.',
+    ],
     partitions: MEMBERS,
     rows: Object.values(PROTOCOLS).map((protocol) => ({
-      what: `${MEMBERS} members (franz-go) start until their group is stable, ${protocol}, s`,
+      what: `time until ${MEMBERS} members are stable, ${protocol}, s`,
       policy: POLICY,
       better: 'less',
       goal: 1,
@@ -62,7 +76,7 @@ export function largeGroups(work: string, pairs: number): Promise<Row[]> {
   })
 }
 
-async function compare(work: string, pairs: number, plan: Plan): Promise<Row[]> {
+async function compare(work: string, pairs: number, page: string, plan: Plan): Promise<void> {
   const program = join(work, 'coordinators')
   const source = join(import.meta.dirname, 'coordinators.go')
   execFileSync('go', ['build', '-o', program, source], { cwd: join(interopDir, 'go') })
@@ -89,5 +103,6 @@ async function compare(work: string, pairs: number, plan: Plan): Promise<Row[]> 
     for (const { server } of servers) await server.stop()
   }
   const column = (kind: ServerKind, at: number): number[] => results[kind].map((figures) => figures[at]!)
-  return plan.rows.map((row, at) => ({ ...row, kafka: column('kafka', at), ottla: column('ottla', at) }))
+  const rows = plan.rows.map((row, at) => ({ ...row, kafka: column('kafka', at), ottla: column('ottla', at) }))
+  writeRows(page, plan.heading, plan.text, rows)
 }

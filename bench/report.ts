@@ -22,10 +22,17 @@ export function performancePage(file: string, rows: readonly Row[], pairs: numbe
     `machine (${cpus().length} processors, ${Math.round(totalmem() / 2 ** 30)} GiB), ${pairs} pairs a row, both used by the same librdkafka program. Median, with minimum and maximum in`,
     'brackets. The ratio is Ottla to Kafka, the median of the pairs. Compare the ratios: the other numbers depend on the machine.',
     '',
-    '| | flush policy | Apache Kafka | Ottla | ratio | goal |',
-    '| --- | --- | --- | --- | --- | --- |',
+    ...TABLE_HEAD,
     ...table.values(),
   ])
+}
+
+const TABLE_HEAD = ['| | flush policy | Apache Kafka | Ottla | ratio | goal |', '| --- | --- | --- | --- | --- | --- |']
+
+/** Writes a section with the same columns as the one about the broker, for rows that need an explanation. */
+export function writeRows(file: string, heading: string, text: readonly string[], rows: readonly Row[]): void {
+  const origin = `Written by \`npm run bench\`; do not edit. ${rows[0]?.kafka.length} pairs a row. The servers and the columns are as under "Broker".`
+  writeSection(file, heading, [origin, ...text, '', ...TABLE_HEAD, ...rows.map(rowText)])
 }
 
 const BROKER = '## Broker'

@@ -174,10 +174,10 @@ async function main(): Promise<void> {
   if (wanted('compressed')) rows.push(...(await compressed(work, PAIRS)))
   if (wanted('failover')) rows.push(await failover(work, PAIRS))
   if (wanted('replication')) rows.push(...(await replication(work, PAIRS, drive)))
-  if (wanted('transactions')) rows.push(...(await transactions(work, PAIRS)))
-  if (wanted('groups')) rows.push(...(await largeGroups(work, PAIRS)))
   mkdirSync(join(options.out, '..'), { recursive: true })
-  performancePage(options.out, rows, PAIRS, options.only !== undefined)
+  if (rows.length > 0) performancePage(options.out, rows, PAIRS, options.only !== undefined)
+  if (wanted('transactions')) await transactions(work, PAIRS, options.out)
+  if (wanted('groups')) await largeGroups(work, PAIRS, options.out)
   rmSync(work, { recursive: true, force: true })
 }
 
