@@ -29,6 +29,7 @@ import { FetchSessionCache } from './fetch-session.ts'
 import type { ReplicationRules } from './in-sync-replicas.ts'
 import { GROUP_TOPIC, SHARE_STATE_TOPIC, TRANSACTION_TOPIC } from './internal-topics.ts'
 import { IsrChanges } from './isr-changes.ts'
+import { memberTimes } from './member-times.ts'
 import { MetadataView } from './metadata-view.ts'
 import type { Partition } from './partition.ts'
 import { ProducerIds } from './producer-ids.ts'
@@ -37,7 +38,6 @@ import type { RecordRulesSource } from './record-rules/rules.ts'
 import { ReplicaFetchers } from './replica-fetchers.ts'
 import { ReplicaManager } from './replica-manager.ts'
 import { ReplicationQuota } from './replication-quota.ts'
-import { shareGroupConfig } from './share/share-group-config.ts'
 import { SharePartitionManager } from './share/share-partition-manager.ts'
 import { BrokerShareStateStore } from './share/share-state-store.ts'
 import { streamsGroupConfig } from './streams-group-config.ts'
@@ -285,11 +285,7 @@ export class Broker implements MetadataPublisher {
     const { config, clock, random, logger, metrics, events } = this.#options
     const topics = () => this.metadata.image.topics
     return new GroupCoordinator({
-      config: {
-        ...groupConfigOf(config),
-        share: shareGroupConfig(config, () => this.metadata),
-        streams: streamsGroupConfig(config, () => this.metadata),
-      },
+      config: groupConfigOf(config, () => this.metadata),
       clock,
       random: random.fork('groups'),
       logger: logger.child('groups'),
@@ -359,20 +355,20 @@ function deletedTopics({ topics }: MetadataDelta): string[] {
   return [...topics.deletedTopicIds].flatMap((id) => topics.image.topicById(id)?.name ?? [])
 }
 
-function groupConfigOf(config: BrokerConfig): Omit<GroupConfig, 'share' | 'streams'> {
+function groupConfigOf(config: BrokerConfig, metadata: () => MetadataView): GroupConfig {
   return {
     minSessionTimeoutMs: config.number('group.min.session.timeout.ms'),
     maxSessionTimeoutMs: config.number('group.max.session.timeout.ms'),
     initialRebalanceDelayMs: config.number('group.initial.rebalance.delay.ms'),
     maxSize: config.number('group.max.size'),
     consumer: {
-      sessionTimeoutMs: config.number('group.consumer.session.timeout.ms'),
-      heartbeatIntervalMs: config.number('group.consumer.heartbeat.interval.ms'),
-      assignmentIntervalMs: config.number('group.consumer.assignment.interval.ms'),
+      settings: memberTimes('consumer', metadata),
       maxSize: config.number('group.consumer.max.size'),
       migrationPolicy: config.text('group.consumer.migration.policy')!.toLowerCase(),
       assignors: config.list('group.consumer.assignors'),
     },
+    share: { maxSize: config.number('group.share.max.size'), settings: memberTimes('share', metadata) },
+    streams: streamsGroupConfig(config, metadata),
     offsetMetadataMaxBytes: config.number('offset.metadata.max.bytes'),
     offsetsRetentionMs: config.number('offsets.retention.minutes') * 60_000,
     offsetsRetentionCheckIntervalMs: config.number('offsets.retention.check.interval.ms'),

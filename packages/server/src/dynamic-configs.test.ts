@@ -2,10 +2,12 @@
 import { ConfigOperation } from '@ottla/controller'
 import { ConfigResourceType } from '@ottla/metadata'
 import {
+  ConsumerGroupHeartbeatRequestType,
   createIncrementalAlterConfigsRequest,
   createIncrementalAlterConfigsRequestAlterableConfig,
   createIncrementalAlterConfigsRequestAlterConfigsResource,
   DescribeConfigsRequestType,
+  FindCoordinatorRequestType,
   IncrementalAlterConfigsRequestType,
   IncrementalAlterConfigsResponseType,
 } from '@ottla/protocol'
@@ -14,11 +16,12 @@ import { createTopics } from './create-topics.ts'
 import { lineLogger } from './line-logger.ts'
 import { SimMachine } from './node.test-support.ts'
 
-/** Sets configs of broker 1 over a new connection. */
+/** Sets configs, by default of broker 1, over a new connection. */
 async function set(
   machine: SimMachine,
   values: Record<string, string>,
   resourceType: number = ConfigResourceType.BROKER,
+  resourceName = '1',
 ): Promise<void> {
   const peer = await machine.clock.drive(machine.connect())
   const configs = Object.entries(values).map(([name, value]) =>
@@ -26,7 +29,7 @@ async function set(
   )
   const resource = createIncrementalAlterConfigsRequestAlterConfigsResource({
     resourceType,
-    resourceName: '1',
+    resourceName,
     configs,
   })
   const request = createIncrementalAlterConfigsRequest({ resources: [resource] })
@@ -76,6 +79,26 @@ describe('dynamic broker configs', () => {
     const { results } = await machine.clock.drive(peer.request(type, type.response, 4, request))
     const levels = new Map(results[0]!.configs.map(({ name, value }) => [name, value]))
     expect([levels.get('root'), levels.get('network'), levels.get('broker')]).toEqual(['WARN', 'DEBUG', 'WARN'])
+    peer.close()
+    await machine.clock.drive(node.stop())
+  })
+
+  it('set the heartbeat of one consumer group', async () => {
+    const machine = new SimMachine(35)
+    const node = await machine.clock.drive(machine.start())
+    await set(machine, { 'consumer.heartbeat.interval.ms': '7000' }, ConfigResourceType.GROUP, 'slow')
+    const peer = await machine.clock.drive(machine.connect())
+    const find = FindCoordinatorRequestType
+    await machine.clock.drive(peer.request(find, find.response, 4, find.create({ coordinatorKeys: ['slow'] })))
+    await machine.clock.runFor(2000)
+    const intervalOf = async (groupId: string): Promise<number> => {
+      const type = ConsumerGroupHeartbeatRequestType
+      const member = { memberId: 'first', rebalanceTimeoutMs: 1000, subscribedTopicNames: ['a'], topicPartitions: [] }
+      const asked = peer.request(type, type.response, 1, type.create({ groupId, ...member }))
+      return (await machine.clock.drive(asked)).heartbeatIntervalMs
+    }
+    expect(await intervalOf('slow')).toBe(7000)
+    expect(await intervalOf('other')).toBeLessThanOrEqual(5000)
     peer.close()
     await machine.clock.drive(node.stop())
   })

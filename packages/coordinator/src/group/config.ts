@@ -21,12 +21,8 @@ export interface GroupConfig {
 
 /** Settings for groups with the protocol of KIP-848. */
 export interface ConsumerGroupConfig {
-  /** `group.consumer.session.timeout.ms` */
-  readonly sessionTimeoutMs: number
-  /** `group.consumer.heartbeat.interval.ms`: the broker tells it to the members. */
-  readonly heartbeatIntervalMs: number
-  /** `group.consumer.assignment.interval.ms`: the shortest time between two assignments of a group. */
-  readonly assignmentIntervalMs: number
+  /** The current settings of a group. An admin client can change them at any time. */
+  readonly settings: (groupId: string) => MemberTimes
   /** `group.consumer.max.size` */
   readonly maxSize: number
   /** `group.consumer.migration.policy`, in lower case: whether a group with members may change to this protocol, and back. */
@@ -79,20 +75,20 @@ export interface ShareGroupConfig {
   /** `group.share.max.size` */
   readonly maxSize: number
   /** The current settings of a group. An admin client can change them at any time. */
-  readonly settings: (groupId: string) => ShareGroupSettings
+  readonly settings: (groupId: string) => MemberTimes
 }
 
-/** Each of these is a config of the group. The broker's config `group.NAME` is its default. */
-export interface ShareGroupSettings {
-  /** `share.session.timeout.ms` */
+/** Configs of a consumer group or a share group, after `consumer.` or `share.`. The broker's config `group.NAME` is the default of each. */
+export interface MemberTimes {
+  /** `session.timeout.ms` */
   readonly sessionTimeoutMs: number
-  /** `share.heartbeat.interval.ms` */
+  /** `heartbeat.interval.ms`: the broker tells it to the members. */
   readonly heartbeatIntervalMs: number
-  /** `share.assignment.interval.ms`: the shortest time between two assignments. */
+  /** `assignment.interval.ms`: the shortest time between two assignments. */
   readonly assignmentIntervalMs: number
 }
 
-const DEFAULT_SHARE_SETTINGS: ShareGroupSettings = {
+const DEFAULT_TIMES: MemberTimes = {
   sessionTimeoutMs: 45_000,
   heartbeatIntervalMs: 5_000,
   assignmentIntervalMs: 1_000,
@@ -105,15 +101,13 @@ export const defaultGroupConfig: GroupConfig = {
   initialRebalanceDelayMs: 3_000,
   maxSize: 2_147_483_647,
   consumer: {
-    sessionTimeoutMs: 45_000,
-    heartbeatIntervalMs: 5_000,
-    assignmentIntervalMs: 1_000,
+    settings: () => DEFAULT_TIMES,
     maxSize: 2_147_483_647,
     migrationPolicy: 'bidirectional',
     assignors: ['uniform', 'range'],
   },
   streams: { maxSize: 2_147_483_647, settings: () => DEFAULT_STREAMS_SETTINGS },
-  share: { maxSize: 200, settings: () => DEFAULT_SHARE_SETTINGS },
+  share: { maxSize: 200, settings: () => DEFAULT_TIMES },
   offsetMetadataMaxBytes: 4_096,
   offsetsRetentionMs: 10_080 * 60_000,
   offsetsRetentionCheckIntervalMs: 600_000,

@@ -15,7 +15,7 @@ export function watchMember(
   memberId: string,
   { classicMemberMetadata }: ConsumerGroupMemberMetadataValue,
 ): void {
-  const timeoutMs = classicMemberMetadata?.sessionTimeoutMs ?? scope.config.consumer.sessionTimeoutMs
+  const timeoutMs = classicMemberMetadata?.sessionTimeoutMs ?? scope.config.consumer.settings(groupId).sessionTimeoutMs
   expireAfter(scope, groupId, memberId, {
     key: sessionKey(groupId, memberId),
     timeoutMs,

@@ -57,7 +57,7 @@ export function heartbeat(
   if (assignment !== found.assignment) watchRebalance(scope, groupId, memberId, assignment, member.rebalanceTimeoutMs)
   watchMember(scope, groupId, memberId, member)
 
-  const { heartbeatIntervalMs } = scope.config.consumer
+  const { heartbeatIntervalMs } = scope.config.consumer.settings(groupId)
   const response = createConsumerGroupHeartbeatResponse({
     memberId,
     memberEpoch: assignment.epoch,

@@ -30,7 +30,7 @@ export function computeTarget(
   const old = group.targetOf(replaces ?? memberId)
   const sinceLast = now - group.assignmentTimestamp
   // The difference is negative if the clock was set back.
-  const isTooEarly = sinceLast >= 0 && sinceLast < scope.config.consumer.assignmentIntervalMs
+  const isTooEarly = sinceLast >= 0 && sinceLast < scope.config.consumer.settings(groupId).assignmentIntervalMs
   if (group.assignmentEpoch >= epoch || isTooEarly) {
     return { epoch: group.assignmentEpoch, partitions: old, records: [] }
   }
