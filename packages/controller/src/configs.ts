@@ -1,6 +1,7 @@
 /** Changes of the configs of topics, brokers, groups and client metrics. */
 import {
   type BrokerConfigLayers,
+  brokerConfigOf,
   type ConfigDefinitions,
   ConfigError,
   ConfigResolver,
@@ -242,11 +243,17 @@ export class ConfigControl {
   }
 }
 
-/** Other brokers trust what a broker says about its own keys, so only its file may set them. */
 function checkDynamic(type: number, changed: readonly [string, string | null][]): void {
-  const fixed = changed.filter(([key, value]) => value !== null && key.startsWith('ottla.')).map(([key]) => key)
-  if (type !== ConfigResourceType.BROKER || fixed.length === 0) return
-  throw invalidRequest(`Cannot update these configs dynamically: [${fixed.join(', ')}]`)
+  if (type !== ConfigResourceType.BROKER) return
+  const keys = changed.filter(([, value]) => value !== null).map(([key]) => key)
+  // Other brokers trust what a broker says about its own keys, so only its file may set them.
+  const fixed = keys.filter((key) => key.startsWith('ottla.'))
+  if (fixed.length > 0) throw invalidRequest(`Cannot update these configs dynamically: [${fixed.join(', ')}]`)
+  const secrets = keys.filter((key) => brokerConfigOf(key)?.type === 'password')
+  if (secrets.length === 0) return
+  throw invalidRequest(
+    `The metadata log would have these secrets in the clear, so write them into server.properties: [${secrets.join(', ')}]`,
+  )
 }
 
 function checkLength(value: string): void {

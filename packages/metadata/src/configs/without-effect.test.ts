@@ -12,6 +12,7 @@ const FOLLOWED = [
   'errors.deadletterqueue.auto.create.topics.enable',
   'errors.deadletterqueue.topic.name.prefix',
   'follower.replication.throttled.rate',
+  'group.consumer.assignment.interval.ms',
   'group.share.assignment.interval.ms',
   'group.streams.assignment.interval.ms',
   'leader.replication.throttled.rate',
@@ -45,6 +46,7 @@ const FOLLOWED = [
   'message.max.bytes',
   'min.insync.replicas',
   'producer.id.expiration.ms',
+  'replica.alter.log.dirs.io.max.bytes.per.second',
   'transaction.partition.verification.enable',
   'unclean.leader.election.enable',
 ]
