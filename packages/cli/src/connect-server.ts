@@ -4,7 +4,8 @@ import { pathToFileURL } from 'node:url'
 import type { Kafka } from '@ottla/client'
 import type { Connector } from '@ottla/connect'
 import { CliError } from './cli-error.ts'
-import { LazyService } from './lazy-service.ts'
+import { LazyService, type Service } from './lazy-service.ts'
+import type { ServiceLogin } from './service-login.ts'
 
 /** The port of Kafka Connect, which tools try first. */
 export const CONNECT_PORT = 8083
@@ -22,10 +23,12 @@ export interface ConnectServerOptions {
   readonly connectors: readonly string[]
   /** The settings of the worker. */
   readonly props: Readonly<Record<string, string>>
+  /** null or missing: everybody who reaches the port may change connectors. */
+  readonly login?: ServiceLogin | null
 }
 
 export async function startConnect(options: ConnectServerOptions): Promise<LazyService> {
-  const { connect, connectors, props, ...address } = options
+  const { connect, connectors, props, login = null, ...address } = options
   return await LazyService.start({ ...address, errorCode: 500 }, async ({ host, port }) => {
     const { connectHandler, Plugins, Worker } = await import('@ottla/connect')
     const plugins = new Plugins((await Promise.all(connectors.map(load))).flat())
@@ -33,15 +36,28 @@ export async function startConnect(options: ConnectServerOptions): Promise<LazyS
     try {
       const worker = await Worker.start({ kafka, props, plugins, address: `${host}:${port}` })
       const close = async (): Promise<void> => {
+        login?.close()
         await worker.close()
         await kafka.close()
       }
-      return { handle: connectHandler(worker), close }
+      const handle = connectHandler(worker)
+      return { handle: login === null ? handle : withLogin(handle, login), close }
     } catch (error) {
       await kafka.close()
       throw error
     }
   })
+}
+
+function withLogin(handle: Service['handle'], login: ServiceLogin): Service['handle'] {
+  return async (request, response) => {
+    const user = await login.userOf(request, response)
+    if (user === null) return
+    const isReading = request.method === 'GET'
+    if (isReading ? user.mayRead : user.mayChange) return await handle(request, response)
+    const message = `${user.principal} needs the permission ${isReading ? 'READ' : 'WRITE'} for the topic ${login.topic}`
+    response.writeHead(403, { 'content-type': 'application/json' }).end(JSON.stringify({ error_code: 403, message }))
+  }
 }
 
 /** Loads the connectors that a module exports. `name` is a file or an installed package. */

@@ -3,7 +3,7 @@ import { hostname } from 'node:os'
 import type { Kafka } from '@ottla/client'
 import type { SchemaRegistry } from '@ottla/registry'
 import { LazyService, type Service } from './lazy-service.ts'
-import type { RegistryLogin } from './registry-login.ts'
+import type { ServiceLogin } from './service-login.ts'
 
 /** The port of Confluent's registry, which clients and tools try first. */
 export const REGISTRY_PORT = 8081
@@ -20,7 +20,7 @@ export interface RegistryServerOptions {
   readonly port: number
   readonly connect: () => Promise<Kafka>
   /** null or missing: everybody who reaches the port may change schemas. */
-  readonly login?: RegistryLogin | null
+  readonly login?: ServiceLogin | null
   /** Missing: HTTP without TLS. */
   readonly tls?: RegistryTls
   readonly topic?: string
@@ -61,7 +61,7 @@ function isEverywhere(host: string): boolean {
   return host === '0.0.0.0' || host === '::'
 }
 
-function withLogin(registry: SchemaRegistry, login: RegistryLogin): Service {
+function withLogin(registry: SchemaRegistry, login: ServiceLogin): Service {
   return {
     handle: async (request, response) => {
       const user = await login.userOf(request, response)

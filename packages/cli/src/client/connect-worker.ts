@@ -1,4 +1,5 @@
 /** Talks to a worker of Kafka Connect, also of Apache Kafka. */
+import { webAddress } from '@ottla/base'
 import type { Command } from 'commander'
 import { CliError } from '../cli-error.ts'
 import { defaultConnect } from '../connect-server.ts'
@@ -28,13 +29,18 @@ export function withWorker(command: Command): Command {
 }
 
 export async function ask(
-  { url = defaultConnect() }: WorkerOptions,
+  { url: given = defaultConnect() }: WorkerOptions,
   method: string,
   path: string,
   body?: object,
 ): Promise<unknown> {
-  const sent = body === undefined ? {} : { body: JSON.stringify(body), headers: { 'content-type': 'application/json' } }
-  const response = await fetch(url.replace(/\/$/, '') + path, { method, ...sent }).catch((error: unknown) => {
+  if (!URL.canParse(given))
+    throw new CliError('the worker needs an address such as http://127.0.0.1:8083', { exitCode: 2 })
+  const { url: address, authorization } = webAddress(given)
+  const url = address.replace(/\/$/, '')
+  const headers = { 'content-type': 'application/json', ...(authorization === null ? {} : { authorization }) }
+  const sent = body === undefined ? {} : { body: JSON.stringify(body) }
+  const response = await fetch(url + path, { method, headers, ...sent }).catch((error: unknown) => {
     const reason = ((error as Error).cause as Error | undefined)?.message ?? (error as Error).message
     throw new CliError(
       `no worker answers at ${url}: ${reason}. Start \`ottla dev\` or \`ottla connect start\`, or name yours with -u`,
@@ -45,6 +51,9 @@ export async function ask(
   })
   const text = await response.text()
   const answer = text === '' ? null : (JSON.parse(text) as { message?: string })
+  if (response.status === 401 && authorization === null) {
+    throw new CliError(`the worker wants a login: write its address as ${url.replace('//', '//NAME:PASSWORD@')}`)
+  }
   if (!response.ok) throw new CliError(answer?.message ?? `the worker answered with ${response.status}`)
   return answer
 }

@@ -4,6 +4,8 @@ import { type ClusterOptions, propertiesOf } from '../client/cluster.ts'
 import { kafkaOptionsOf } from '../client/properties.ts'
 import { CONNECT_PORT, startConnect } from '../connect-server.ts'
 import { DEFAULT_CLUSTER } from '../default-cluster.ts'
+import { CONNECTORS_TOPIC } from '../dev-services.ts'
+import { ServiceLogin } from '../service-login.ts'
 import { StopWish } from '../stop-wish.ts'
 
 export interface ConnectStartOptions extends ClusterOptions {
@@ -20,17 +22,13 @@ export async function connectStart(options: ConnectStartOptions): Promise<void> 
   const clientProperties = new Map([...all].filter(([name]) => CLIENT_PROPERTY.test(name)))
   const { brokers, ...client } = await kafkaOptionsOf(clientProperties)
   const addresses = brokers as readonly string[]
+  const cluster = { ...client, brokers: addresses.length === 0 ? [DEFAULT_CLUSTER] : addresses }
   const wanted = options.port ?? portOf(all.get('listeners'))
   const service = await startConnect({
     host: HOST,
     port: wanted,
-    connect: async () =>
-      new Kafka({
-        clientId: 'ottla-connect',
-        logger: 'info',
-        ...client,
-        brokers: addresses.length === 0 ? [DEFAULT_CLUSTER] : addresses,
-      }),
+    connect: async () => new Kafka({ clientId: 'ottla-connect', logger: 'info', ...cluster }),
+    login: ServiceLogin.for({ ...cluster, logger: 'error' }, all.get('config.storage.topic') ?? CONNECTORS_TOPIC),
     connectors: options.connector,
     props: Object.fromEntries(all),
   })

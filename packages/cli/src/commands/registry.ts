@@ -6,8 +6,8 @@ import type { Command } from 'commander'
 import { CliError } from '../cli-error.ts'
 import { type ClusterOptions, clusterOf, withCluster, withKafka } from '../client/cluster.ts'
 import { port } from '../port.ts'
-import { RegistryLogin } from '../registry-login.ts'
 import { REGISTRY_PORT, type RegistryTls, startRegistry } from '../registry-server.ts'
+import { ServiceLogin } from '../service-login.ts'
 import { StopWish } from '../stop-wish.ts'
 
 interface RegistryOptions extends ClusterOptions {
@@ -60,7 +60,7 @@ async function run(options: RegistryOptions): Promise<void> {
   const server = await startRegistry({
     host,
     port: options.port,
-    login: RegistryLogin.for(cluster.options, options.topic),
+    login: ServiceLogin.for(cluster.options, options.topic),
     ...(certificate === undefined ? {} : { tls: await tlsOf(certificate, cluster.options) }),
     connect: async () => new Kafka({ ...cluster.options, clientId: 'ottla-registry' }),
     topic: options.topic,

@@ -123,7 +123,8 @@ export class Connectors {
     await this.#worker.configs.write({ type: 'restart', connector: name, includeTasks, onlyFailed })
   }
 
-  async restartTask(name: string, task: number): Promise<void> {
+  /** `authorization` is the header of the request. The worker that runs the task needs it, if the cluster has users. */
+  async restartTask(name: string, task: number, authorization?: string): Promise<void> {
     if (this.#get(name).tasks[task] === undefined) throw new HttpError(404, `Unknown task: ${name}-${task}`)
     if (this.#worker.owns(name, task)) {
       await this.#worker.restart(name, task)
@@ -132,7 +133,8 @@ export class Connectors {
     const owner = this.#worker.host.statuses.get(name, task)?.worker
     if (owner === undefined) throw new HttpError(409, `No worker runs the task ${name}-${task} now. Try again`)
     const path = `/connectors/${encodeURIComponent(name)}/tasks/${task}/restart`
-    const { ok, status } = await fetch(`http://${owner}${path}`, { method: 'POST' })
+    const headers = authorization === undefined ? {} : { authorization }
+    const { ok, status } = await fetch(`http://${owner}${path}`, { method: 'POST', headers })
     if (!ok) throw new HttpError(500, `The worker ${owner} answered with ${status}`)
   }
 

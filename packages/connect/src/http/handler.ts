@@ -18,7 +18,14 @@ export function connectHandler(worker: Worker): (request: IncomingMessage, respo
       if (found === 'no path') throw new HttpError(404, 'HTTP 404 Not Found')
       if (found === 'no method') throw new HttpError(405, 'HTTP 405 Method Not Allowed')
       const body = request.method === 'GET' ? undefined : await bodyOf(request)
-      const call: Call = { worker, connectors, path: found.path, query, body }
+      const call: Call = {
+        worker,
+        connectors,
+        path: found.path,
+        query,
+        body,
+        authorization: request.headers.authorization,
+      }
       const result = await found.route.run(call)
       const answer = result instanceof Answer ? result : new Answer(200, result)
       send(response, answer)

@@ -18,6 +18,7 @@ export interface Call {
   readonly path: Readonly<Record<string, string>>
   readonly query: URLSearchParams
   readonly body: unknown
+  readonly authorization: string | undefined
 }
 
 /** An answer with another status than 200. */
@@ -107,7 +108,7 @@ const connectorRoutes: readonly Route[] = [
   {
     method: 'POST',
     path: '/connectors/{connector}/tasks/{task}/restart',
-    run: done(204, (call) => call.connectors.restartTask(name(call), task(call))),
+    run: done(204, (call) => call.connectors.restartTask(name(call), task(call), call.authorization)),
   },
   {
     method: 'GET',

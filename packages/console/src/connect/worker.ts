@@ -1,4 +1,5 @@
 /** Talks to a worker of Kafka Connect: of Ottla, or of Apache Kafka. */
+import { webAddress } from '@ottla/base'
 import { ApiError } from '../http/route.ts'
 
 const LIMIT_MS = 15_000
@@ -47,9 +48,13 @@ interface Request {
 
 export class ConnectWorker {
   readonly #url: string
+  readonly #headers: Readonly<Record<string, string>>
 
-  constructor(url: string) {
+  /** The address may have a name and a password. With one that is no address, each request fails. */
+  constructor(address: string) {
+    const { url, authorization } = URL.canParse(address) ? webAddress(address) : { url: address, authorization: null }
     this.#url = url.replace(/\/$/, '')
+    this.#headers = { 'content-type': 'application/json', ...(authorization === null ? {} : { authorization }) }
   }
 
   /** Throws an ApiError with the reason of the worker. */
@@ -62,12 +67,11 @@ export class ConnectWorker {
   }
 
   async #answer(path: string, method: string, body: object | undefined, signal: AbortSignal): Promise<unknown> {
-    const sent =
-      body === undefined ? {} : { body: JSON.stringify(body), headers: { 'content-type': 'application/json' } }
+    const sent = body === undefined ? {} : { body: JSON.stringify(body) }
     const limit = AbortSignal.any([signal, AbortSignal.timeout(LIMIT_MS)])
     let response: Response
     try {
-      response = await fetch(this.#url + path, { method, ...sent, signal: limit })
+      response = await fetch(this.#url + path, { method, headers: this.#headers, ...sent, signal: limit })
     } catch (error) {
       if (signal.aborted) throw error
       throw new ApiError(502, 'NO_WORKER', `no worker of Kafka Connect answers at ${this.#url}`)

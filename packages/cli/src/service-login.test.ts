@@ -6,8 +6,8 @@ import { text } from 'node:stream/consumers'
 import { Kafka, type KafkaOptions } from '@ottla/client'
 import { expect, it, onTestFinished } from 'vitest'
 import type { LazyService } from './lazy-service.ts'
-import { RegistryLogin } from './registry-login.ts'
 import { startRegistry } from './registry-server.ts'
+import { ServiceLogin } from './service-login.ts'
 import { ADMIN, ALICE, basic, startBroker } from './users.test-support.ts'
 
 const pem = (name: string): string =>
@@ -26,7 +26,7 @@ it('the users of the cluster log in to its registries, and ACLs say what they ma
       host: '127.0.0.1',
       port: 0,
       connect: async () => new Kafka(options),
-      login: RegistryLogin.for(options, '_schemas'),
+      login: ServiceLogin.for(options, '_schemas'),
       tls: { cert: pem('node'), key: pem('node'), ca },
     })
     onTestFinished(() => registry.close())

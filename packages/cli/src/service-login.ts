@@ -1,13 +1,13 @@
 /**
- * Logins for `ottla registry`. Its users are those of the cluster: the registry logs in to the cluster with their name and password. Who may read `_schemas` may read
- * schemas, and who may write it may change them.
+ * Logins for `ottla registry` and `ottla connect start`. Their users are those of the cluster: the service logs in to the cluster with their name and password.
+ * Who may read the topic of the service may read from the service, and who may write the topic may change things.
  */
 import type { IncomingMessage, ServerResponse } from 'node:http'
 import { anyBroker, Kafka, KafkaError, type KafkaOptions } from '@ottla/client'
 import { createMetadataRequestTopic, MetadataRequestType } from '@ottla/protocol'
 import { HttpLogin, type HttpUser, NodeClock, NodeRandom } from '@ottla/server'
 
-export interface RegistryUser extends HttpUser {
+export interface ServiceUser extends HttpUser {
   readonly mayRead: boolean
   readonly mayChange: boolean
 }
@@ -18,10 +18,13 @@ const WITH_PERMISSIONS = 8
 const READ = 1 << 3
 const WRITE = 1 << 4
 
-export class RegistryLogin {
-  readonly #login: HttpLogin<RegistryUser>
+export class ServiceLogin {
+  /** The ACLs of this topic decide. */
+  readonly topic: string
+  readonly #login: HttpLogin<ServiceUser>
 
   private constructor(options: KafkaOptions, sasl: PasswordOptions, topic: string) {
+    this.topic = topic
     this.#login = new HttpLogin({
       find: async (username, password) => await userOf({ ...options, sasl: { ...sasl, username, password } }, topic),
       clock: new NodeClock(),
@@ -30,13 +33,13 @@ export class RegistryLogin {
   }
 
   /** Returns null if the users of the cluster have no passwords. */
-  static for(options: KafkaOptions, topic: string): RegistryLogin | null {
+  static for(options: KafkaOptions, topic: string): ServiceLogin | null {
     const { sasl } = options
-    return sasl !== undefined && 'password' in sasl ? new RegistryLogin(options, sasl, topic) : null
+    return sasl !== undefined && 'password' in sasl ? new ServiceLogin(options, sasl, topic) : null
   }
 
   /** Resolves to the user who has sent the request. Resolves to null after it has refused the request. */
-  async userOf(request: IncomingMessage, response: ServerResponse): Promise<RegistryUser | null> {
+  async userOf(request: IncomingMessage, response: ServerResponse): Promise<ServiceUser | null> {
     return await this.#login.userOf(request, response)
   }
 
@@ -48,7 +51,7 @@ export class RegistryLogin {
 type PasswordOptions = Extract<NonNullable<KafkaOptions['sasl']>, { readonly password: string }>
 
 /** Resolves to null if the cluster does not accept the password. */
-async function userOf(options: KafkaOptions, topic: string): Promise<RegistryUser | null> {
+async function userOf(options: KafkaOptions, topic: string): Promise<ServiceUser | null> {
   const kafka = new Kafka(options)
   try {
     const body = MetadataRequestType.create({
