@@ -9,7 +9,7 @@ async function serve(): Promise<string> {
   return `http://127.0.0.1:${http!.port}`
 }
 
-it('shows each user what this user may see', async () => {
+it('S57 S59 S61: shows each user what this user may see', async () => {
   const url = await serve()
   const send = async (path: string, init: RequestInit = {}): Promise<Response> => await fetch(`${url}${path}`, init)
   const json = { 'content-type': 'application/json' }
@@ -60,7 +60,7 @@ it('adds a user, who can log in', async () => {
   expect(await (await fetch(`${url}/api/users`, { headers: ADMIN })).json()).toEqual({ users: [] })
 })
 
-it('gives the metrics to users who may see the cluster', async () => {
+it('S7: gives the metrics to users who may see the cluster', async () => {
   const url = await serve()
   const status = async (headers: Record<string, string> = {}): Promise<number> =>
     (await fetch(`${url}/metrics`, { headers })).status
@@ -73,18 +73,22 @@ it('gives the metrics to users who may see the cluster', async () => {
   expect((await fetch(`${url}/readyz`)).status).toBe(200)
 })
 
-it('knows the users on a node that is only a controller', async () => {
-  const { http } = await start({
-    'process.roles': 'controller',
-    listeners: 'CONTROLLER://127.0.0.1:0',
-    'controller.quorum.bootstrap.servers': '127.0.0.1:0',
-    'listener.security.protocol.map': 'CONTROLLER:SASL_PLAINTEXT',
-    'sasl.enabled.mechanisms': 'PLAIN',
-    'sasl.mechanism.controller.protocol': 'PLAIN',
-    'listener.name.controller.plain.sasl.jaas.config': USERS,
-  })
-  const status = async (headers: Record<string, string>): Promise<number> =>
-    (await fetch(`http://127.0.0.1:${http!.port}/metrics`, { headers })).status
-  expect(await status({})).toBe(401)
-  expect(await status(ADMIN)).toBe(200)
-})
+it.each([{}, { 'authorizer.class.name': '' }])(
+  'S7: knows the users on a node that is only a controller (%#)',
+  async (more) => {
+    const { http } = await start({
+      ...more,
+      'process.roles': 'controller',
+      listeners: 'CONTROLLER://127.0.0.1:0',
+      'controller.quorum.bootstrap.servers': '127.0.0.1:0',
+      'listener.security.protocol.map': 'CONTROLLER:SASL_PLAINTEXT',
+      'sasl.enabled.mechanisms': 'PLAIN',
+      'sasl.mechanism.controller.protocol': 'PLAIN',
+      'listener.name.controller.plain.sasl.jaas.config': USERS,
+    })
+    const status = async (headers: Record<string, string>): Promise<number> =>
+      (await fetch(`http://127.0.0.1:${http!.port}/metrics`, { headers })).status
+    expect(await status({})).toBe(401)
+    expect(await status(ADMIN)).toBe(200)
+  },
+)

@@ -16,8 +16,8 @@ import {
   readRecords,
 } from '@ottla/protocol'
 import { NodeClock, NodeNetwork } from '@ottla/server'
-import { afterEach, describe, expect, it } from 'vitest'
-import { failureOf, Ottla, ottla, removeScratch, scratchDir } from './child.test-support.ts'
+import { afterEach, describe, expect, it, vi } from 'vitest'
+import { clientOnce, failureOf, Ottla, ottla, removeScratch, scratchDir } from './child.test-support.ts'
 
 afterEach(removeScratch)
 
@@ -153,13 +153,21 @@ describe('ottla start', () => {
     expect(ended.err.match(/unknown keys have no effect keys=no\.such\.key/g)).toHaveLength(1)
   })
 
-  it('binds a listener without a host to all addresses if other machines may connect', async () => {
+  it('S1 S7: warns, opens no debugger, and binds a listener without a host to all addresses if other machines may connect', async () => {
     const file = writeProperties(scratchDir(), { 'ottla.allow.remote.plaintext': 'true' })
     const running = new Ottla(['start', '-c', file])
     const line = await running.says('ready in')
     expect(line).toMatch(/: PLAINTEXT:\/\/(0\.0\.0\.0|\[::\]):\d+,CONTROLLER:\/\/(0\.0\.0\.0|\[::\]):\d+,/)
+    running.child.kill('SIGUSR1')
+    await clientOnce(`127.0.0.1:${/:(\d+),CONTROLLER/.exec(line)![1]}`, 'after the signal')
     running.child.kill('SIGTERM')
-    expect((await running.ended).code).toBe(0)
+    const { code, err } = await running.ended
+    expect(code).toBe(0)
+    expect(err).toContain('other machines can use PLAINTEXT, CONTROLLER without a login')
+    expect(err).not.toContain('Debugger')
+    vi.stubEnv('NODE_OPTIONS', '--inspect=0')
+    const refusal = await failureOf(['start', '-c', file]).finally(() => vi.unstubAllEnvs())
+    expect(refusal).toContain('remove --inspect')
   })
 
   it('names the line to add if the cluster has too few brokers for the offsets topic', async () => {

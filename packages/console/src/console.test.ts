@@ -37,7 +37,7 @@ it('shows the old numbers and the reason when the brokers do not answer any more
   expect(await get<Overview>(`${base}/api/overview`)).toMatchObject({ topics: 1 })
 })
 
-it('refuses requests that another website has made', async () => {
+it('S57: refuses requests that another website has made', async () => {
   await using server = await startKafka()
   const base = await serveConsole(server.bootstrapServers)
   const status = async (headers: Record<string, string>): Promise<number> =>

@@ -16,3 +16,9 @@ it('writes the name in a certificate like Java', () => {
     '1.2.840.113549.1.9.1=#1611616c696365406578616d706c652e636f6d,CN=alice,OU=people,O=Ottla tests\\, Inc,C=NL',
   )
 })
+
+it('S24: a comma, a plus sign or a zero in a value cannot pass for another name', () => {
+  const pem = readFileSync(new URL('../../server/testdata/tls/odd-name.pem', import.meta.url))
+  expect(subjectOf(new X509Certificate(pem).subject)).toBe('OU=x+CN=a\\,O=b ü,O=b\\+c')
+  expect(subjectOf('CN=admin\\00.example.com')).toBe('CN=admin\\00.example.com')
+})

@@ -4,7 +4,9 @@
  * Node's types do not say that an empty subject is undefined.
  */
 export function subjectOf(lines: string | undefined): string {
-  return (lines ?? '').split('\n').filter(Boolean).reverse().map(partOf).join(',')
+  const parts = (lines ?? '').split('\n').filter(Boolean).reverse()
+  // One part can have several values. Node writes spaces around their plus sign, and Java does not.
+  return parts.map((part) => part.split(' + ').map(partOf).join('+')).join(',')
 }
 
 /** Java writes names that RFC 2253 does not know as numbers, with the encoded value. */

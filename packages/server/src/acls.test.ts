@@ -1,5 +1,6 @@
 /** A broker with an authorizer, on the real network. */
-import { Kafka } from '@ottla/client'
+import { anyBroker, Kafka } from '@ottla/client'
+import * as protocol from '@ottla/protocol'
 import { afterEach, beforeEach, expect, it } from 'vitest'
 import type { KafkaNode } from './kafka-node.ts'
 import { addressOf, startSecured } from './secured.test-support.ts'
@@ -35,7 +36,7 @@ function login(username: string, password: string): Kafka {
   return kafka
 }
 
-it('lets users do only what an ACL allows, and an ACL that denies wins', async () => {
+it('S10 S17: lets users do only what an ACL allows, and an ACL that denies wins', async () => {
   const admin = login('admin', 'a').admin()
   const carol = login('carol', 'c')
   await admin.topics.create('orders')
@@ -67,6 +68,33 @@ it('a producer that may only see a topic learns that it needs WRITE', async () =
   await admin.acls.create({ resource: 'topic', name: 'orders', principal: 'User:carol', operation: 'describe' })
   const sent = login('carol', 'c').producer().send('orders', { value: 'x' })
   await expect(sent).rejects.toThrow('an administrator can add an ACL that allows WRITE on the topic')
+})
+
+it('S15: a user without rights cannot find out whether a topic exists', async () => {
+  await login('admin', 'a').admin().topics.create('orders')
+  const { engine } = login('carol', 'c')
+  const ask = async <Q extends object, S extends object>(
+    type: protocol.RequestType<Q, S>,
+    body: Partial<Q>,
+  ): Promise<S> => await engine.attempt(type, type.create(body as never), anyBroker, { maxVersion: 12 })
+  const errorsOf = async (name: string): Promise<unknown[]> => {
+    const metadata = await ask(protocol.MetadataRequestType, {
+      topics: [protocol.createMetadataRequestTopic({ name })],
+    })
+    const partitions = [protocol.createFetchRequestFetchPartition()]
+    const fetch = await ask(protocol.FetchRequestType, {
+      topics: [protocol.createFetchRequestFetchTopic({ topic: name, partitions })],
+    })
+    const resources = [
+      protocol.createDescribeConfigsRequestDescribeConfigsResource({ resourceType: 2, resourceName: name }),
+    ]
+    const configs = await ask(protocol.DescribeConfigsRequestType, { resources })
+    const answers = [metadata.topics[0]!, fetch.responses[0]!.partitions[0]!, configs.results[0]!]
+    return [metadata.topics[0]!.topicId, ...answers.map(({ errorCode }) => protocol.errorInfo(errorCode).name)]
+  }
+  const real = await errorsOf('orders')
+  expect(real.slice(1)).toEqual(Array(3).fill('TOPIC_AUTHORIZATION_FAILED'))
+  expect(await errorsOf('ghost')).toEqual(real)
 })
 
 it('refuses ACLs without an authorizer, because they would have no effect', async () => {

@@ -25,7 +25,7 @@ function clientOf(sasl: SaslOptions): Kafka {
 }
 const alice: SaslOptions = { mechanism: 'plain', username: 'alice', password: 'a' }
 
-it('a program with a token has the rights of its owner, until the token is deleted', async () => {
+it('S18 S27: a program with a token has the rights of its owner, until the token is deleted', async () => {
   await using kafka = clientOf(alice)
   const { tokens } = kafka.admin()
   const token = await tokens.create({ renewers: ['User:bob'] })
@@ -52,5 +52,16 @@ it('a program with a token has the rights of its owner, until the token is delet
   await bob.admin().tokens.expire(token.hmac)
   expect(await tokens.list()).toEqual([])
   await using late = clientOf(login)
+  await expect(late.admin().topics.list()).rejects.toMatchObject({ code: 'SASL_AUTHENTICATION_FAILED' })
+})
+
+it('S27: nobody can renew a token beyond its longest life, and one that has ended does not log in', async () => {
+  await using kafka = clientOf(alice)
+  const { tokens } = kafka.admin()
+  const { tokenId, hmac, maxExpiresAt } = await tokens.create({ maxLifetimeMs: 3_600_000 })
+  expect(await tokens.renew(hmac, 7_200_000)).toBe(maxExpiresAt)
+  await tokens.expire(hmac, 0)
+  const login = { username: tokenId, password: hmac.toString('base64'), delegationToken: true }
+  await using late = clientOf({ mechanism: 'scram-sha-512', ...login })
   await expect(late.admin().topics.list()).rejects.toMatchObject({ code: 'SASL_AUTHENTICATION_FAILED' })
 })

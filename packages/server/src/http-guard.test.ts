@@ -11,7 +11,7 @@ it.each([
   ['127.0.0.1.example.org:8080', false],
   ['192.168.0.7:8080', false],
   ['', false],
-])('the host %j is allowed: %s', (host, isAllowed) => {
+])('S57: the host %j is allowed: %s', (host, isAllowed) => {
   expect(refusal({ headers: { host } } as IncomingMessage, true) === null).toBe(isAllowed)
   expect(refusal({ headers: { host } } as IncomingMessage, false)).toBeNull()
 })

@@ -24,7 +24,7 @@ function setUp() {
   return { clock, passwords, ended, login, isKnown }
 }
 
-it('ends the session of a removed user within minutes', async () => {
+it('S59: ends the session of a removed user within minutes', async () => {
   const { clock, passwords, ended, isKnown } = setUp()
   expect(await isKnown()).toBe(true)
   passwords.delete('alice')
@@ -56,7 +56,7 @@ it('gives a session the new rights of its user within minutes', async () => {
   expect(ended).toHaveLength(2)
 })
 
-it('ends a session that nobody uses, and all of them when it closes', async () => {
+it('S59: ends a session that nobody uses, and all of them when it closes', async () => {
   const { clock, ended, login, isKnown } = setUp()
   expect(await isKnown()).toBe(true)
   await clock.runFor(20 * MINUTE)
@@ -71,7 +71,7 @@ it('ends a session that nobody uses, and all of them when it closes', async () =
   expect(clock.pendingTimers).toBe(0)
 })
 
-it('checks one login at a time for each address, and refuses those that cannot wait', async () => {
+it('S59: checks one login at a time for each address, and refuses those that cannot wait', async () => {
   const clock = new SimClock()
   const tried: string[] = []
   const login = new HttpLogin({

@@ -11,6 +11,7 @@ import {
 } from '@ottla/metadata'
 import type { NodeWorld } from './node-options.ts'
 import { loginOf, saslServerOf } from './sasl-settings.ts'
+import { acceptsUnsignedTokens } from './token-settings.ts'
 
 /** Connections to one listener of all other nodes. */
 export interface PeerAccess {
@@ -53,12 +54,18 @@ export function protocolCodeOf(config: BrokerConfig, listener: string): number {
 /** True if every client of the listener must prove who it is. */
 export function asksForIdentity(config: BrokerConfig, { name }: ListenerConfig): boolean {
   const protocol = config.securityProtocols.get(name)
-  return usesSasl(config, name) || (protocol === 'SSL' && config.ofListener(name, 'ssl.client.auth') === 'required')
+  if (usesSasl(config, name)) return !acceptsUnsignedTokens(config, name)
+  return protocol === 'SSL' && config.ofListener(name, 'ssl.client.auth') === 'required'
 }
 
-/** True if the clients of this broker do not all have the same rights. */
-export function knowsItsClients({ listeners, controllerListenerNames, hasAuthorizer }: BrokerConfig): boolean {
-  const ofClients = listeners.filter(({ name }) => !controllerListenerNames.includes(name))
+/** True if the clients of this node do not all have the same rights. The clients of a node that is only a controller are other nodes. */
+export function knowsItsClients({
+  listeners,
+  controllerListenerNames,
+  hasAuthorizer,
+  isBroker,
+}: BrokerConfig): boolean {
+  const ofClients = listeners.filter(({ name }) => !isBroker || !controllerListenerNames.includes(name))
   return hasAuthorizer || ofClients.some(({ securityProtocol }) => securityProtocol !== 'PLAINTEXT')
 }
 

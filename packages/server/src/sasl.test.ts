@@ -70,7 +70,7 @@ async function addUser(kafka: Kafka, name: string, password: string): Promise<vo
 }
 
 describe('a listener with SASL', () => {
-  it('serves users with the right password, and answers others later and later', async () => {
+  it('S20: serves users with the right password, and answers others later and later', async () => {
     const node = await start()
     await sends(node, ADMIN)
     await sends(node, { mechanism: 'plain', username: 'alice', password: 'a "quoted" secret' })
@@ -85,7 +85,7 @@ describe('a listener with SASL', () => {
     }
   })
 
-  it('serves users with SCRAM credentials from the metadata log, and never shows their keys', async () => {
+  it('S17: serves users with SCRAM credentials from the metadata log, and never shows their keys', async () => {
     const node = await start()
     await using admin = clientOf(node, ADMIN)
     await addUser(admin, 'bob,=', 'bob-secret')
@@ -110,7 +110,7 @@ describe('a listener with SASL', () => {
     ])
   })
 
-  it('shows as many iterations and as long a salt for an unknown user as for a real one', async () => {
+  it('S20: shows as many iterations and as long a salt for an unknown user as for a real one', async () => {
     const node = await start()
     await using admin = clientOf(node, ADMIN)
     await addUser(admin, 'bob', 'bob-secret')
@@ -131,7 +131,7 @@ describe('a listener with SASL', () => {
     expect(await shapeOf('nobody')).toEqual(await shapeOf('bob'))
   })
 
-  it('never shows the passwords in server.properties', async () => {
+  it('S40: never shows the passwords in server.properties', async () => {
     const node = await start({ 'plain.sasl.jaas.config': `${PLAIN} user_a="another-secret";` })
     await using admin = clientOf(node, ADMIN)
     const resources = [{ resourceType: 4, resourceName: '1', configurationKeys: null, unknownTags: null }]
@@ -155,7 +155,7 @@ describe('a listener with SASL', () => {
     await expect(metadata).rejects.toThrow()
   })
 
-  it('lets clients log in again on the same connection before their session ends', async () => {
+  it('S26: lets clients log in again on the same connection before their session ends', async () => {
     const sessionMs = 1200
     const node = await start({ 'connections.max.reauth.ms': String(sessionMs) })
     const world = nodeWorld()
@@ -175,7 +175,7 @@ describe('a listener with SASL', () => {
     expect(connections).toBe(1)
   })
 
-  it('works with TLS, and wants a certificate only if the listener itself has that setting', async () => {
+  it('S24: works with TLS, and wants a certificate only if the listener itself has that setting', async () => {
     const required = { ...TLS, 'ssl.client.auth': 'required' }
     const tls = { ca: readFileSync(certificate('ca.pem')) }
     await sends(await start(required, 'SASL_SSL'), ADMIN, { tls })

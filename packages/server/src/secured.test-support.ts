@@ -1,12 +1,13 @@
 /** Nodes on the real network with TLS and SASL, and their settings. For tests. */
 import { join } from 'node:path'
 import { MetricRegistry, silentLogger } from '@ottla/base'
+import { Kafka, type KafkaOptions } from '@ottla/client'
 import { BrokerConfig } from '@ottla/metadata'
 import { MemoryDisk } from '@ottla/world'
 import { devProperties } from './dev-properties.ts'
 import { KafkaNode } from './kafka-node.ts'
 import { NodeClock, NodeNetwork, NodeRandom, nodeSecurity } from './node/index.ts'
-import type { KafkaNodeOptions } from './node-options.ts'
+import type { KafkaNodeOptions, NodeWorld } from './node-options.ts'
 
 export const certificate = (name: string): string => join(import.meta.dirname, '..', 'testdata', 'tls', name)
 
@@ -22,6 +23,7 @@ export async function startSecured(
   protocol: string,
   config: Record<string, string>,
   more: Partial<KafkaNodeOptions> = {},
+  { disk, logger = silentLogger }: Partial<Pick<NodeWorld, 'disk' | 'logger'>> = {},
 ): Promise<KafkaNode> {
   const clock = new NodeClock()
   const parsed = new BrokerConfig(
@@ -41,10 +43,10 @@ export async function startSecured(
     world: {
       clock,
       random: new NodeRandom(),
-      disk: new MemoryDisk(clock),
+      disk: disk ?? new MemoryDisk(clock),
       network: new NodeNetwork(),
-      security: nodeSecurity(parsed, clock, silentLogger),
-      logger: silentLogger,
+      security: nodeSecurity(parsed, clock, logger),
+      logger,
     },
     metrics: new MetricRegistry(),
     formatIfEmpty: true,
@@ -55,4 +57,21 @@ export async function startSecured(
 
 export function addressOf(node: KafkaNode, listener = 'CLIENTS'): string {
   return `localhost:${node.addresses.get(listener)!.port}`
+}
+
+/** The users are admin, who may do everything, and carol. Each password is `NAME-canary`. */
+export const WITH_USERS: Readonly<Record<string, string>> = {
+  'authorizer.class.name': 'org.apache.kafka.metadata.authorizer.StandardAuthorizer',
+  'super.users': 'User:admin',
+  'sasl.enabled.mechanisms': 'PLAIN,SCRAM-SHA-256',
+  'sasl.mechanism.inter.broker.protocol': 'PLAIN',
+  'connection.failed.authentication.delay.ms': '1',
+  'listener.name.clients.plain.sasl.jaas.config':
+    'org.apache.kafka.common.security.plain.PlainLoginModule required username="admin" password="admin-canary" user_admin="admin-canary" user_carol="carol-canary";',
+}
+
+/** A client for a node with `WITH_USERS`. */
+export function loginAs(node: KafkaNode, username: string, more: Partial<KafkaOptions> = {}): Kafka {
+  const sasl = { mechanism: 'plain', username, password: `${username}-canary` } as const
+  return new Kafka({ brokers: [addressOf(node)], sasl, missingTopicTimeoutMs: 0, logger: 'error', ...more })
 }

@@ -122,7 +122,7 @@ describe('unsupported settings are refused', () => {
   }
   const listeners = (text: string) => ({ listeners: `${text},CONTROLLER://127.0.0.1:9093` })
 
-  it('a listener beyond loopback without the flag', () => {
+  it('S1: a listener beyond loopback without the flag', () => {
     expect(() => check(listeners('PLAINTEXT://0.0.0.0:9092'))).toThrow('set ottla.allow.remote.plaintext=true')
     expect(() => check(listeners('PLAINTEXT://kafka.example:9092'))).toThrow('is open to other machines')
     const flag = { 'ottla.allow.remote.plaintext': 'true' }
@@ -130,7 +130,7 @@ describe('unsupported settings are refused', () => {
     for (const host of ['', 'localhost', '127.0.0.1', '[::1]']) check(listeners(`PLAINTEXT://${host}:9092`))
   })
 
-  it('a listener without a host that advertises the address of another machine', () => {
+  it('S5: a listener without a host that advertises the address of another machine', () => {
     const advertising = (host: string) => ({
       ...listeners('PLAINTEXT://:9092'),
       'advertised.listeners': `PLAINTEXT://${host}:9092,CONTROLLER://localhost:9093`,

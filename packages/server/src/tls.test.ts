@@ -2,10 +2,13 @@
 import { copyFileSync, mkdtempSync, readFileSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { connect, type PeerCertificate } from 'node:tls'
+import { type ConnectionOptions, connect, type PeerCertificate } from 'node:tls'
+import { silentLogger } from '@ottla/base'
 import { Kafka, type KafkaOptions } from '@ottla/client'
+import { PeerConnection } from '@ottla/net'
 import { afterEach, describe, expect, it } from 'vitest'
 import type { KafkaNode } from './kafka-node.ts'
+import { NodeClock, NodeNetwork, nodeSecurity } from './node/index.ts'
 import { addressOf, certificate, startSecured, TLS } from './secured.test-support.ts'
 
 const ca = readFileSync(certificate('ca.pem'))
@@ -38,6 +41,14 @@ async function shownBy(node: KafkaNode): Promise<string> {
     })
     socket.on('error', reject)
   })
+}
+
+async function isServed(node: KafkaNode, tls: ConnectionOptions): Promise<boolean> {
+  const options = { network: new NodeNetwork({ tls }), address: node.addresses.get('CLIENTS')!, clock: new NodeClock() }
+  const peer = await PeerConnection.connect({ ...options, clientId: 'test' }).catch(() => null)
+  const answer = await peer?.apiVersions('test', '1').catch(() => null)
+  peer?.close()
+  return answer?.errorCode === 0
 }
 
 describe('a listener with SSL', () => {
@@ -73,7 +84,7 @@ describe('a listener with SSL', () => {
     await sends(node, { ca, cert: alice, key: alice })
   })
 
-  it('asks for certificates of clients', async () => {
+  it('S24: asks for certificates of clients', async () => {
     const node = await start({ ...TLS, 'ssl.client.auth': 'required' })
     await sends(node, { ca, cert: alice, key: alice })
     await expect(sends(node, { ca })).rejects.toThrow(/wants a client certificate.*`tls.cert`|ECONNRESET/)
@@ -81,14 +92,44 @@ describe('a listener with SSL', () => {
     await expect(sends(older, { ca })).rejects.toThrow(/may want a client certificate.*`tls.cert`|ECONNRESET/)
   })
 
-  it('refuses clients whose certificate fits no mapping rule', async () => {
+  it('S24: refuses clients whose certificate fits no mapping rule', async () => {
     const rules = { 'ssl.principal.mapping.rules': 'RULE:^CN=bob.*$/bob/' }
     const node = await start({ ...TLS, 'ssl.client.auth': 'requested', ...rules })
     await sends(node, { ca })
     await expect(sends(node, { ca, cert: alice, key: alice })).rejects.toThrow(/closed the connection|ECONNRESET/)
   })
 
-  it('uses new certificates without a restart, and the old ones while the new ones are wrong', async () => {
+  it('S24: refuses certificates that have expired, are from a stranger or are only for servers, and old TLS', async () => {
+    const node = await start({
+      ...TLS,
+      'ssl.truststore.location': certificate('other-ca.pem'),
+      'ssl.client.auth': 'required',
+    })
+    const as = (name: string): ConnectionOptions => {
+      const pem = readFileSync(certificate(name))
+      return { ca, cert: pem, key: pem }
+    }
+    const good = as('odd-name.pem')
+    expect(await isServed(node, good)).toBe(true)
+    for (const name of ['expired.pem', 'alice.pem', 'server-only.pem'])
+      expect(await isServed(node, as(name)), name).toBe(false)
+    const weak = { ...good, minVersion: 'TLSv1', ciphers: 'ALL:@SECLEVEL=0' } as const
+    expect(await isServed(node, { ...weak, maxVersion: 'TLSv1.2' })).toBe(true)
+    expect(await isServed(node, { ...weak, maxVersion: 'TLSv1.1' })).toBe(false)
+    expect(await isServed(node, { ...weak, maxVersion: 'TLSv1.2', ciphers: 'eNULL:@SECLEVEL=0' })).toBe(false)
+  })
+
+  it('S24: nodes check the names in the certificates of other nodes', async () => {
+    const stores = {
+      'ssl.keystore.location': certificate('server-only.pem'),
+      'ssl.truststore.location': certificate('other-ca.pem'),
+    }
+    const node = await start({ ...TLS, ...stores })
+    const network = nodeSecurity(node.config, new NodeClock(), silentLogger).tlsNetwork('CLIENTS')
+    await expect(network.connect(node.addresses.get('CLIENTS')!)).rejects.toThrow('ERR_TLS_CERT_ALTNAME_INVALID')
+  })
+
+  it('S25: uses new certificates without a restart, and the old ones while the new ones are wrong', async () => {
     const dir = mkdtempSync(join(tmpdir(), 'ottla-tls-'))
     const file = join(dir, 'keystore.pem')
     copyFileSync(certificate('node.pem'), file)
@@ -112,6 +153,7 @@ describe('a listener with SSL', () => {
       { 'ssl.keystore.location': certificate('node.jks'), 'ssl.keystore.password': 'secret' },
       'check ssl.keystore.password and ssl.key.password',
     ],
+    [{ 'ssl.keystore.location': certificate('expired.pem') }, 'expired.pem has expired at 20'],
     [{ ...TLS, 'ssl.enabled.protocols': 'TLSv1.1' }, 'choose from TLSv1.2, TLSv1.3'],
     [{ ...TLS, 'ssl.cipher.suites': 'TLS_RSA_WITH_NULL_MD5' }, 'Ottla does not have this cipher suite'],
     [{ ...TLS, 'ssl.principal.mapping.rules': 'RULE:(/x/' }, 'write DEFAULT or RULE:PATTERN/REPLACEMENT/'],

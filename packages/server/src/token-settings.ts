@@ -67,6 +67,13 @@ export function tokenCheckOf(
   })
 }
 
+/** True if anybody can make a token for this listener, because it checks no signatures. */
+export function acceptsUnsignedTokens(config: BrokerConfig, listener: string): boolean {
+  const mechanisms = config.ofListener(listener, 'sasl.enabled.mechanisms') as readonly string[]
+  const handler = config.ofMechanism(listener, 'OAUTHBEARER', HANDLER_KEY)
+  return mechanisms.includes('OAUTHBEARER') && classOf(String(handler)) === UNSIGNED
+}
+
 /** The name of a Java class without its package. */
 function classOf(name: string | null): string | null {
   return name?.split('.').at(-1) ?? null

@@ -127,7 +127,7 @@ describe('Produce', () => {
     expect(codes(await produce(node, { orders: records() }, 7))).toEqual([ErrorCode.NONE])
   })
 
-  it('refuses a transactional batch without a transactional id', async () => {
+  it('S13: refuses a transactional batch without a transactional id', async () => {
     const node = await started('orders')
     const records = batch(['a'], { transactional: true, producerId: 7, producerEpoch: 0, baseSequence: 0 })
     const refused = ErrorCode.TRANSACTIONAL_ID_AUTHORIZATION_FAILED

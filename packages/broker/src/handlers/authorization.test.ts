@@ -723,7 +723,7 @@ const cases: readonly Case[] = [
 
 describe('a client without permissions', () => {
   it.each(cases.map((one) => ({ ...one, name: protocol.apiInfo(one.key)!.name })))(
-    'gets an error from $name, which requires $asks',
+    'S13 S16 S17: gets an error from $name, which requires $asks',
     async ({ key, version, request, asks, answer }) => {
       const before = node.log.length
       expect(await node.ask(brokerHandlers.get(key)!, request(), version)).toMatchObject(answer)
@@ -732,7 +732,7 @@ describe('a client without permissions', () => {
     },
   )
 
-  it('is refused by every API except those that every client needs to connect', () => {
+  it('S16: is refused by every API except those that every client needs to connect', () => {
     // Every client may report its own metrics.
     const telemetry = [ApiKey.GetTelemetrySubscriptions, ApiKey.PushTelemetry]
     const tested = new Set([...cases.map(({ key }) => key), ...commonHandlers.keys(), ...telemetry])

@@ -3,6 +3,7 @@ import { hostname } from 'node:os'
 import { type Address, type Logger, MetricRegistry } from '@ottla/base'
 import { type BrokerConfig, ConfigError } from '@ottla/metadata'
 import { isLoopback, lineLogger, NodeClock, NodeDisk, nodeSettingsOf, replicationAdvice } from '@ottla/server'
+import { CliError } from '../cli-error.ts'
 import { readConfig } from '../config-file.ts'
 import { keyValues } from '../key-values.ts'
 import { notServedLines } from '../not-served.ts'
@@ -25,6 +26,7 @@ export async function start(options: StartOptions, onReady: (nodeId: number) => 
 }
 
 async function run(options: StartOptions, onReady: (nodeId: number) => void): Promise<void> {
+  refuseDebugger()
   const config = await readConfig(options.config, keyValues('--override', options.override))
   const clock = new NodeClock()
   const logger = lineLogger(clock, 'info', (line) => process.stderr.write(line))
@@ -57,6 +59,17 @@ async function run(options: StartOptions, onReady: (nodeId: number) => void): Pr
   onReady(node.nodeId)
   process.exitCode = await running.untilStopped((why) => logger.log('info', 'stopping', { why }))
   logger.log('info', 'stopped')
+}
+
+/** Node's debugger has no login. Every user of the machine could run code with it, and read all keys and passwords. */
+function refuseDebugger(): void {
+  if (/(^|\s)--inspect(-brk|-wait)?(=|\s|$)/.test([...process.execArgv, process.env['NODE_OPTIONS'] ?? ''].join(' '))) {
+    throw new CliError(
+      'ottla start does not run with a debugger: remove --inspect, also from NODE_OPTIONS, or use `ottla dev`',
+    )
+  }
+  // Without a listener, this signal opens the debugger.
+  if (process.platform !== 'win32') process.on('SIGUSR1', () => {})
 }
 
 function hostPort({ host, port }: Address): string {

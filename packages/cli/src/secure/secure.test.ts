@@ -35,7 +35,7 @@ it('gives more than two nodes three controllers, and two nodes one', () => {
   expect(controllersOf('a', 'b', 'c', '[::1]:19092')).toEqual([3, 3, 3, 3])
 })
 
-it('keeps secrets for the owner, and overwrites nothing', async () => {
+it('S6: keeps secrets for the owner, and overwrites nothing', async () => {
   const dir = join(scratchDir(), 'secure')
   await output('secure', 'init', '--dir', dir)
   for (const secret of ['ca.key', 'node.pem', 'client.properties']) {

@@ -91,3 +91,10 @@ it.each([
   expect(() => filterOf(filter)).toThrow(FilterError)
   expect(() => filterOf(filter)).toThrow(message)
 })
+
+it.each(['process.exit(1) == 1', 'value.constructor.constructor("return 1")() == 1', 'a = 1; b'])(
+  'S56: a filter cannot run code: %s',
+  (filter) => {
+    expect(() => filterOf(filter)).toThrow(FilterError)
+  },
+)

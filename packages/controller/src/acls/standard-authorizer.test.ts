@@ -1,6 +1,7 @@
 import { OPERATION_CODES, type Operation } from '@ottla/dispatch'
 import { MetadataDelta, MetadataImage, type StandardAcl } from '@ottla/metadata'
 import { createAccessControlEntryRecord, metadataRecord } from '@ottla/protocol'
+import { SimRandom } from '@ottla/world'
 import { describe, expect, it } from 'vitest'
 import { AclOperation, PatternType, PermissionType, ResourceType } from './codes.ts'
 import { StandardAuthorizer } from './standard-authorizer.ts'
@@ -65,7 +66,12 @@ describe('StandardAuthorizer', () => {
       [acl('WRITE', { principal: 'User:*', host: '0:0:0:0:0:0:0:1' })],
       ['WRITE', 'DESCRIBE'],
     ],
-  ])('%s', (_name, acls, expected) => {
+    [
+      'a prefix that is the whole name, but no other case of letters and no other type of principal',
+      [acl('WRITE', prefix('orders')), acl('READ', prefix('Ord')), acl('READ', { principal: 'Group:alice' })],
+      ['WRITE', 'DESCRIBE'],
+    ],
+  ])('S14: %s', (_name, acls, expected) => {
     expect(allowed(acls)).toEqual(expected)
   })
 
@@ -75,6 +81,63 @@ describe('StandardAuthorizer', () => {
     const open = authorizer([acl('READ', { principal: 'User:bob' })], { allowsWithoutAcl: true })
     expect(may(open, 'orders')).toBe(false)
     expect(may(open, 'other')).toBe(true)
+  })
+
+  it('S18: the name of a super user must be exactly the same', () => {
+    const rules = authorizer([], { superUsers: new Set(['User:Alice', 'User:*', 'User:ali']) })
+    expect(rules.authorize(ALICE, 'READ', 'TOPIC', ['orders']).has('orders')).toBe(false)
+  })
+
+  it('S10 S11: makes a million decisions about random ACLs like the plain rules', () => {
+    const random = new SimRandom(11)
+    const any = <T>(list: readonly T[]): T => list[Math.floor(random.float() * list.length)]!
+    const operations = Object.keys(OPERATION_CODES) as Operation[]
+    const names = ['a', 'A', 'ab', 'abc', 'abd', 'ac', 'b', 'ba', 'bab', 'c']
+    const askers = ['User:a', 'User:b'].flatMap((principal) =>
+      ['10.0.0.1', '10.0.0.2'].map((clientHost) => ({ principal, clientHost })),
+    )
+    const implied: Partial<Record<Operation, Operation[]>> = {
+      DESCRIBE: ['READ', 'WRITE', 'DELETE', 'ALTER'],
+      DESCRIBE_CONFIGS: ['ALTER_CONFIGS'],
+    }
+    const counts = { allowed: 0, refused: 0, wrong: 0 }
+    while (counts.allowed + counts.refused < 1_000_000) {
+      const acls = Array.from({ length: any([1, 3, 8, 20]) }, () =>
+        acl(any([...operations, 'ALL', 'ALL', 'READ'] as const), {
+          ...any([{ resourceName: any([...names, '*', '*']) }, prefix(any(names))]),
+          ...any([{}, {}, DENY]),
+          principal: any(['User:a', 'User:b', 'User:*']),
+          host: any(['*', '10.0.0.1']),
+        }),
+      )
+      const allowsWithoutAcl = any([true, false])
+      const rules = authorizer(acls, { allowsWithoutAcl })
+      for (const name of names) {
+        const named = acls.filter(({ patternType, resourceName: own }) =>
+          patternType === PatternType.PREFIXED ? name.startsWith(own) : own === name || own === '*',
+        )
+        for (const who of askers) {
+          const own = named.filter(
+            ({ principal, host }) =>
+              [who.principal, 'User:*'].includes(principal) && [who.clientHost, '*'].includes(host),
+          )
+          const has = (type: number, operation: Operation): boolean =>
+            own.some(
+              (one) =>
+                one.permissionType === type &&
+                (one.operation === AclOperation.ALL || one.operation === OPERATION_CODES[operation]),
+            )
+          for (const operation of operations) {
+            const isAllowed = [operation, ...(implied[operation] ?? [])].some((one) => has(PermissionType.ALLOW, one))
+            const expected = named.length === 0 ? allowsWithoutAcl : isAllowed && !has(PermissionType.DENY, operation)
+            counts[expected ? 'allowed' : 'refused']++
+            if (rules.authorize(who, operation, 'TOPIC', [name]).has(name) !== expected) counts.wrong++
+          }
+        }
+      }
+    }
+    expect(counts.wrong).toBe(0)
+    expect(Math.min(counts.allowed, counts.refused)).toBeGreaterThan(100_000)
   })
 
   it('allows nothing before the metadata is loaded', () => {

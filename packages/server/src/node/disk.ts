@@ -266,10 +266,10 @@ function diskError(operation: string, path: string, error: unknown): DiskError {
   return new DiskError(operation, path, code, error)
 }
 
-/** Does nothing if the directory exists. The parent directory must exist. */
+/** Does nothing if the directory exists. The parent directory must exist. Other users of the machine cannot read the new one. */
 async function makeOneDir(path: string): Promise<void> {
   try {
-    await call('makeDir', path, (done) => fs.mkdir(path, done))
+    await call('makeDir', path, (done) => fs.mkdir(path, 0o700, done))
   } catch (error) {
     const stats = await unlessMissing(call<fs.Stats>('stat', path, (done) => fs.stat(path, done)))
     if (stats?.isDirectory() !== true) throw error

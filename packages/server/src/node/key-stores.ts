@@ -1,6 +1,7 @@
 /** Reads the certificates and keys that server.properties names. */
-import { readFileSync } from 'node:fs'
-import { createSecureContext, type SecureContextOptions, type SecureVersion } from 'node:tls'
+import { readFileSync, statSync } from 'node:fs'
+import { Socket } from 'node:net'
+import { createSecureContext, type SecureContextOptions, type SecureVersion, TLSSocket } from 'node:tls'
 import { type BrokerConfig, ConfigError } from '@ottla/metadata'
 import { cipherList } from './cipher-suites.ts'
 import { isJks, readJks } from './jks.ts'
@@ -14,23 +15,48 @@ export function storeFiles(config: BrokerConfig, listener: string): string[] {
   return ['ssl.keystore.location', 'ssl.truststore.location'].flatMap((key) => textOf(config, listener, key) ?? [])
 }
 
-/** Throws ConfigError if a file cannot be read, or if the key and the certificate do not belong together. */
-export function readStores(config: BrokerConfig, listener: string): SecureContextOptions {
+/** Throws ConfigError if a file cannot be read, if the key and the certificate do not belong together, or if the certificate has expired. */
+export function readStores(config: BrokerConfig, listener: string, nowMs: number): SecureContextOptions {
   const context = {
     ...keyStore(config, listener),
     ...trustStore(config, listener),
     ...protocols(config, listener),
   }
+  const inline = 'server.properties'
+  let end: Date | undefined
   try {
-    createSecureContext(context)
+    end = endOf(context)
   } catch (error) {
-    const files = storeFiles(config, listener).join(', ')
-    const where = files === '' ? 'the certificates in server.properties' : files
+    const where = storeFiles(config, listener).join(', ') || `the certificates in ${inline}`
     throw new ConfigError(
       `listener ${listener}: ${where} cannot be used (${(error as Error).message}): check ssl.key.password and ssl.keystore.password, and that the key belongs to the certificate`,
     )
   }
+  if (end !== undefined && end.getTime() < nowMs) {
+    const where = textOf(config, listener, 'ssl.keystore.location') ?? inline
+    throw new ConfigError(
+      `listener ${listener}: the certificate in ${where} has expired at ${end.toISOString()}, so no client would accept it: replace it with a new one`,
+    )
+  }
   return context
+}
+
+/** The file with the private key of a listener, if all users of the machine may read it. */
+export function openKeyFile(config: BrokerConfig, listener: string): string | null {
+  const file = textOf(config, listener, 'ssl.keystore.location')
+  // Windows has other permissions.
+  if (file === undefined || process.platform === 'win32') return null
+  return ((statSync(file, { throwIfNoEntry: false })?.mode ?? 0) & 0o004) === 0 ? null : file
+}
+
+/** The end of the certificate. Node shows the certificate of a PKCS12 file only on a socket. This one never connects. */
+function endOf(context: SecureContextOptions): Date | undefined {
+  const socket = new TLSSocket(new Socket(), { secureContext: createSecureContext(context) })
+  try {
+    return socket.getX509Certificate()?.validToDate
+  } finally {
+    socket.destroy()
+  }
 }
 
 function keyStore(config: BrokerConfig, listener: string): SecureContextOptions {

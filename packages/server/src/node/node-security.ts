@@ -5,7 +5,7 @@ import type { BrokerConfig } from '@ottla/metadata'
 import { NodeNetwork, nodeCryptography, type SecureContextOptions, type SecureListening } from '@ottla/node'
 import { usesSasl } from '../listener-security.ts'
 import type { NodeSecurity } from '../node-options.ts'
-import { readStores, storeFiles } from './key-stores.ts'
+import { openKeyFile, readStores, storeFiles } from './key-stores.ts'
 import { signedTokens } from './signed-tokens.ts'
 
 /** The time in ms between two looks at the files. They happen when a connection opens. */
@@ -81,7 +81,10 @@ function freshContext(
   logger: Logger,
 ): () => SecureContextOptions {
   const files = storeFiles(config, listener)
-  let context = readStores(config, listener)
+  let context = readStores(config, listener, clock.now())
+  const open = openKeyFile(config, listener)
+  if (open !== null)
+    logger.log('warn', `all users of this machine can read the private key: run chmod o-r ${open}`, { listener })
   let seen = stateOf(files)
   let lookAtMs = clock.monotonic() + LOOK_MS
   return () => {
@@ -91,7 +94,7 @@ function freshContext(
     if (state === seen) return context
     seen = state
     try {
-      context = readStores(config, listener)
+      context = readStores(config, listener, clock.now())
       logger.log('info', 'new certificates are in use', { listener, files: files.join(',') })
     } catch (error) {
       logger.log('error', 'the new certificates cannot be used; the old ones stay in use', { listener, error })
