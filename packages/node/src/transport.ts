@@ -1,6 +1,7 @@
 import { Socket, type SocketConstructorOpts } from 'node:net'
 import { TLSSocket } from 'node:tls'
 import { type Address, assert, NetworkError, type Transport, type TransportOwner } from '@ottla/base'
+import { reuseReadBuffer } from './decrypted-reads.ts'
 import { subjectOf } from './peer-subject.ts'
 
 /** The code of the alert after a handshake without a client certificate, in TLS 1.3. */
@@ -183,17 +184,20 @@ export class NodeTransport implements Transport {
   }
 
   #readStream(): void {
-    this.#socket.on('data', (data: Buffer) => {
-      for (let position = 0; position < data.length; ) {
-        if (this.#ending || this.#closed || this.#socket.destroyed) return
-        const target = this.#owner!.readTarget()
-        const length = Math.min(target.length, data.length - position)
-        target.set(data.subarray(position, position + length))
-        position += length
-        this.#owner!.onRead(length)
-      }
-    })
+    const isReused = this.#encrypted && NodeTransport.preferDirect && reuseReadBuffer(this.#socket, this.#copyToOwner)
+    if (!isReused) this.#socket.on('data', this.#copyToOwner)
     this.#socket.resume()
+  }
+
+  readonly #copyToOwner = (data: Buffer): void => {
+    for (let position = 0; position < data.length; ) {
+      if (this.#ending || this.#closed || this.#socket.destroyed) return
+      const target = this.#owner!.readTarget()
+      const length = Math.min(target.length, data.length - position)
+      target.set(data.subarray(position, position + length))
+      position += length
+      this.#owner!.onRead(length)
+    }
   }
 }
 
