@@ -7,6 +7,8 @@
  *   driver consume BROKERS TOPIC COUNT          partition 0 from the start, until COUNT records were seen
  *   driver first-ack BROKERS TOPIC TIMEOUT_MS   makes the topic, then one record; tries to connect every 5 ms
  *   driver latency BROKERS TOPIC COUNT RATE     producer and consumer in one process, end-to-end in microseconds
+ *
+ * With `--ca FILE` before the command, it uses TLS and trusts this authority.
  */
 #include <librdkafka/rdkafka.h>
 #include <pthread.h>
@@ -32,8 +34,14 @@ static void set(rd_kafka_conf_t *conf, const char *key, const char *value) {
   if (rd_kafka_conf_set(conf, key, value, why, sizeof why) != RD_KAFKA_CONF_OK) die(key, why);
 }
 
+static const char *ca_file;
+
 static rd_kafka_t *client(rd_kafka_type_t type, rd_kafka_conf_t *conf) {
   char why[256];
+  if (ca_file) {
+    set(conf, "security.protocol", "SSL");
+    set(conf, "ssl.ca.location", ca_file);
+  }
   rd_kafka_t *rk = rd_kafka_new(type, conf, why, sizeof why);
   if (!rk) die("rd_kafka_new", why);
   return rk;
@@ -244,6 +252,11 @@ static int latency(const char *brokers, const char *topic, long count, long rate
 }
 
 int main(int argc, char **argv) {
+  if (argc > 3 && !strcmp(argv[1], "--ca")) {
+    ca_file = argv[2];
+    argc -= 2;
+    argv += 2;
+  }
   if ((argc == 6 || argc == 7) && !strcmp(argv[1], "produce"))
     return produce(argv[2], argv[3], atol(argv[4]), atol(argv[5]), argc == 7 ? atol(argv[6]) : 0);
   if (argc == 5 && !strcmp(argv[1], "consume")) return consume(argv[2], argv[3], atol(argv[4]));

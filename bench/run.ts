@@ -20,7 +20,8 @@ import { latency } from './latency.ts'
 import { manyPartitions } from './partitions.ts'
 import { replication } from './replication.ts'
 import { performancePage, type Row } from './report.ts'
-import { type RunningServer, type ServerKind, startServer } from './servers.ts'
+import { type RunningServer, type ServerKind, startServer, touchMemory } from './servers.ts'
+import { produceOverTls } from './tls.ts'
 
 const { values: options } = parseArgs({
   options: {
@@ -55,11 +56,6 @@ function drive(...args: readonly (string | number)[]): Record<string, number> {
   const result = spawnSync(driver, args.map(String), { encoding: 'utf8' })
   if (result.status !== 0) throw new Error(`driver ${args.join(' ')}: ${result.stderr}${result.stdout}`)
   return JSON.parse(result.stdout) as Record<string, number>
-}
-
-/** Touches memory in a separate process. Memory that the host has taken back takes seconds per GiB at its next use. */
-function touchMemory(): void {
-  spawnSync(process.execPath, ['-e', 'for (let i = 0; i < 4; i++) Buffer.alloc(1 << 30, 1)'], { stdio: 'ignore' })
 }
 
 let topics = 0
@@ -172,6 +168,7 @@ async function main(): Promise<void> {
   if (wanted('partitions')) rows.push(...(await manyPartitions(work, PAIRS)))
   for (const scenario of scenarios) if (wanted(scenario.name)) rows.push(...(await compare(scenario)))
   if (wanted('compressed')) rows.push(...(await compressed(work, PAIRS)))
+  if (wanted('tls')) rows.push(...(await produceOverTls(work, PAIRS, drive)))
   if (wanted('failover')) rows.push(await failover(work, PAIRS))
   if (wanted('replication')) rows.push(...(await replication(work, PAIRS, drive)))
   mkdirSync(join(options.out, '..'), { recursive: true })

@@ -53,10 +53,15 @@ const FLUSH_EACH_BATCH: Readonly<Record<ServerKind, readonly [no: string, yes: s
   ottla: ['ottla.durability=os', 'ottla.durability=fsync'],
 }
 
-/** A single node that is broker and controller. */
-export async function startServer(kind: ServerKind, dir: string, flushEachBatch: boolean): Promise<RunningServer> {
+/** A single node that is broker and controller. `more` are lines of server.properties, which replace the others. */
+export async function startServer(
+  kind: ServerKind,
+  dir: string,
+  flushEachBatch: boolean,
+  more: readonly string[] = [],
+): Promise<RunningServer> {
   const { command, format, start } = programOf(kind)
-  const { file, port } = await writeProperties(dir, FLUSH_EACH_BATCH[kind][flushEachBatch ? 1 : 0])
+  const { file, port } = await writeProperties(dir, [FLUSH_EACH_BATCH[kind][flushEachBatch ? 1 : 0], ...more])
   const began = performance.now()
   const formatted = spawnSync(command, [...format, '-t', CLUSTER_ID, '-c', file, '--standalone'], { encoding: 'utf8' })
   if (formatted.status !== 0) throw new Error(`format: ${formatted.stdout}${formatted.stderr}`)
@@ -79,7 +84,7 @@ function ottlaCommand(): string[] {
   return [join(manifest, '..', typeof bin === 'string' ? bin : bin['ottla']!)]
 }
 
-async function writeProperties(dir: string, flush: string): Promise<{ file: string; port: number }> {
+async function writeProperties(dir: string, more: readonly string[]): Promise<{ file: string; port: number }> {
   mkdirSync(join(dir, 'kafka'), { recursive: true })
   const [port, controllerPort] = [await freePort(), await freePort()]
   const file = join(dir, 'server.properties')
@@ -95,7 +100,7 @@ async function writeProperties(dir: string, flush: string): Promise<{ file: stri
     'offsets.topic.replication.factor=1',
     'transaction.state.log.replication.factor=1',
     'transaction.state.log.min.isr=1',
-    flush,
+    ...more,
   ]
   writeFileSync(file, `${lines.join('\n')}\n`)
   return { file, port }
@@ -123,4 +128,9 @@ function running(child: ChildProcess, dir: string, port: number, formatMs: numbe
       clearTimeout(timer)
     },
   }
+}
+
+/** Touches memory in a separate process. Memory that the host has taken back takes seconds per GiB at its next use. */
+function touchMemory(): void {
+  spawnSync(process.execPath, ['-e', 'for (let i = 0; i < 4; i++) Buffer.alloc(1 << 30, 1)'], { stdio: 'ignore' })
 }
