@@ -1,6 +1,5 @@
 // Limits clients that know nothing of Ottla, and reads the metrics that they report about themselves: the Java client 4.4.0 and librdkafka.
 // Kafka's own tools set the quotas and the subscription.
-// It is not in .ci/run: on a busy machine, the report of the Java producer is sometimes missing.
 // node_modules/.bin/node interop/quotas.ts
 import { jars, pythonModules } from './lib/cache.ts'
 import { runChecks } from './lib/checks.ts'
@@ -50,16 +49,34 @@ async function reported(metric: string, clientId: string): Promise<void> {
   )
 }
 
-/** Sends the records with Kafka's ProducerPerformance, and returns its metrics. */
-async function produceWithJava(clientId: string): Promise<string> {
+/** The arguments of `java` for Kafka's ProducerPerformance. It prints its metrics at the end. -1 is as fast as it can. */
+function javaProducer(clientId: string, records: number, perSecond: number): string[] {
   const props = [`bootstrap.servers=${server.bootstrap}`, `client.id=${clientId}`, 'batch.size=20000']
-  const amount = ['--num-records', String(RECORDS), '--record-size', String(RECORD_BYTES), '--throughput', '-1']
+  const amount = ['--num-records', records, '--record-size', RECORD_BYTES, '--throughput', perSecond].map(String)
   const path = `${jars('clients-4.4.0')}:${jars('server-4.3.1')}`
   const main = 'org.apache.kafka.tools.ProducerPerformance'
-  const args = [...TOOL_JVM, '-cp', path, main, '--topic', 'limited', ...amount, '--print-metrics', '--producer-props']
-  const { code, stdout, stderr } = await runCommand('java', [...args, ...props])
-  if (code !== 0) throw new Error(`ProducerPerformance: ${stdout}${stderr}`)
-  return stdout
+  return [
+    ...TOOL_JVM,
+    '-cp',
+    path,
+    main,
+    '--topic',
+    clientId,
+    ...amount,
+    '--print-metrics',
+    '--producer-props',
+    ...props,
+  ]
+}
+
+/** The client runs until it has reported the metric. A client that ends by itself may end before its first report. */
+async function reports(metric: string, clientId: string, command: string, args: readonly string[]): Promise<void> {
+  const child = startChild(command, args)
+  try {
+    await reported(metric, clientId)
+  } finally {
+    await stopChild(child)
+  }
 }
 
 const RDKAFKA = `
@@ -77,9 +94,10 @@ await configure('client-metrics', 'all', 'metrics=org.apache.kafka.producer,inte
 
 await runChecks(
   {
-    'a Java producer is held at its rate, and reports its latency': async () => {
+    'a Java producer is held at its rate': async () => {
       await configure('clients', 'java', `producer_byte_rate=${BYTES_PER_SECOND}`)
-      const [printed] = await Promise.all([produceWithJava('java'), reported(LATENCY, 'java')])
+      const { code, stdout: printed, stderr } = await runCommand('java', javaProducer('java', RECORDS, -1))
+      if (code !== 0) throw new Error(`ProducerPerformance: ${printed}${stderr}`)
       // Nothing has to wait after the last record.
       const leastMs = (((RECORDS - 1) * RECORD_BYTES - BURST_BYTES) / BYTES_PER_SECOND) * 1000
       const perSecond = Number(/([\d.]+) records\/sec.* 50th/.exec(printed)?.[1])
@@ -87,14 +105,10 @@ await runChecks(
       const throttled = /produce-throttle-time-max\S*\s*:\s*([\d.]+)/.exec(printed)?.[1]
       if (!(Number(throttled) > 0)) throw new Error(`the producer did not have to wait: ${printed}`)
     },
-    'librdkafka reports its latency': async () => {
-      const child = startChild('python3', ['-c', RDKAFKA, server.bootstrap, pythonModules])
-      try {
-        await reported(NODE_LATENCY, 'rdkafka')
-      } finally {
-        await stopChild(child)
-      }
-    },
+    'a Java producer reports its latency': () =>
+      reports(LATENCY, 'steady', 'java', javaProducer('steady', 100_000, 10)),
+    'librdkafka reports its latency': () =>
+      reports(NODE_LATENCY, 'rdkafka', 'python3', ['-c', RDKAFKA, server.bootstrap, pythonModules]),
   },
   async () => {
     await tools.close()
