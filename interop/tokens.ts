@@ -1,65 +1,18 @@
 // Logins with tokens. OAUTHBEARER: librdkafka gets a token from a small server that signs it, and hand-made wrong tokens must be refused. Delegation tokens:
 // kafka-delegation-tokens makes them, and Java logs in with them. Apache Kafka and Ottla have the same settings, and must give the same answers.
 // node_modules/.bin/node interop/tokens.ts [PART OF A NAME]
-import { generateKeyPairSync, sign } from 'node:crypto'
 import { rmSync, writeFileSync } from 'node:fs'
-import { createServer } from 'node:http'
-import type { AddressInfo } from 'node:net'
 import { join } from 'node:path'
 import { Kafka } from '@ottla/client'
 import { pythonModules } from './lib/cache.ts'
 import { runChecks } from './lib/checks.ts'
+import { startIssuer, strangerKey, tokenOf } from './lib/issuer.ts'
 import { runCommand, until } from './lib/process.ts'
 import { Tools } from './lib/tools.ts'
 import { type SecuredServer, securedKafka, securedOttla, USER } from './targets/secured.ts'
 
-const keys = generateKeyPairSync('rsa', { modulusLength: 2048 })
-const strangerKeys = generateKeyPairSync('rsa', { modulusLength: 2048 })
-
-interface Made {
-  readonly claims?: Readonly<Record<string, unknown>>
-  readonly header?: Readonly<Record<string, unknown>>
-  readonly key?: typeof keys.privateKey
-}
-
-/** A valid token, except for the given parts. */
-function tokenOf({ claims = {}, header = {}, key = keys.privateKey }: Made = {}): string {
-  const now = Math.floor(Date.now() / 1000)
-  const part = (value: object): string => Buffer.from(JSON.stringify(value)).toString('base64url')
-  const content = [
-    part({ alg: 'RS256', kid: 'first', ...header }),
-    part({ iss: 'the issuer', aud: 'kafka', sub: 'alice', scope: 'x', iat: now, exp: now + 3600, ...claims }),
-  ].join('.')
-  return `${content}.${sign('sha256', Buffer.from(content), key).toString('base64url')}`
-}
-
-const issuer = createServer((request, response) => {
-  const jwk = { ...keys.publicKey.export({ format: 'jwk' }), kid: 'first', alg: 'RS256', use: 'sig' }
-  const body =
-    request.url === '/keys'
-      ? { keys: [jwk] }
-      : { access_token: tokenOf(), token_type: 'Bearer', expires_in: 3600, scope: 'x' }
-  request.resume()
-  response.setHeader('content-type', 'application/json').end(JSON.stringify(body))
-})
-await new Promise<void>((resolve) => {
-  issuer.listen(0, '127.0.0.1', resolve)
-})
-const url = `http://127.0.0.1:${(issuer.address() as AddressInfo).port}`
-
-// Apache Kafka asks only the addresses that this property names.
-process.env['JAVA_TOOL_OPTIONS'] = `-Dorg.apache.kafka.sasl.oauthbearer.allowed.urls=${url}/keys`
-const prefix = 'listener.name.sasl.oauthbearer'
-const settings = {
-  [`${prefix}.sasl.server.callback.handler.class`]:
-    'org.apache.kafka.common.security.oauthbearer.OAuthBearerValidatorCallbackHandler',
-  [`${prefix}.sasl.oauthbearer.jwks.endpoint.url`]: `${url}/keys`,
-  'sasl.oauthbearer.expected.issuer': 'the issuer',
-  'sasl.oauthbearer.expected.audience': 'kafka,others',
-  'listener.name.sasl.connections.max.reauth.ms': '0',
-  // Ottla answers each further failure later.
-  'connection.failed.authentication.delay.ms': '1',
-}
+const issuer = await startIssuer()
+const { url, settings } = issuer
 const servers = { 'Apache Kafka': await securedKafka('4.4.0', { settings }), Ottla: await securedOttla({ settings }) }
 
 const PYTHON = `
@@ -113,7 +66,7 @@ const tokens: Readonly<Record<string, readonly [token: string, isValid: boolean]
   'a token of another issuer': [tokenOf({ claims: { iss: 'nobody' } }), false],
   'a token without a user': [tokenOf({ claims: { sub: undefined } }), false],
   'a token with an unknown key': [tokenOf({ header: { kid: 'second' } }), false],
-  'a token signed by a stranger': [tokenOf({ key: strangerKeys.privateKey }), false],
+  'a token signed by a stranger': [tokenOf({ key: strangerKey }), false],
   'a token without a signature': [unsigned, false],
 }
 
