@@ -11,7 +11,9 @@ const RECORD_BYTES = 16 * 1024
  * not document them. It returns false and changes nothing if they are not there, or if the socket has already read something.
  */
 export function reuseReadBuffer(socket: Socket, onData: (data: Buffer) => void): boolean {
-  const fields = socket as unknown as Record<symbol, unknown> & { _handle: { useUserBuffer?(buffer: Buffer): void } | null }
+  const fields = socket as unknown as Record<symbol, unknown> & {
+    _handle: { useUserBuffer?(buffer: Buffer): void } | null
+  }
   const symbols = Object.getOwnPropertySymbols(socket)
   const [bufferKey, callbackKey] = ['kBuffer', 'kBufferCb'].map((name) =>
     symbols.find((symbol) => symbol.description === name && fields[symbol] === null),

@@ -33,7 +33,9 @@ describe('TLS', () => {
   const secureListening = { context: () => context, clientCertificate: 'none', onRefused: () => {} } as const
   for (const { name, run } of NETWORK_CONFORMANCE) {
     it(name, async () => {
-      await expect(run(new NodeNetwork({ tls: { ca: pem('ca') }, secureListening }), '127.0.0.1')).resolves.toBeUndefined()
+      await expect(
+        run(new NodeNetwork({ tls: { ca: pem('ca') }, secureListening }), '127.0.0.1'),
+      ).resolves.toBeUndefined()
     })
   }
 
