@@ -131,6 +131,6 @@ function running(child: ChildProcess, dir: string, port: number, formatMs: numbe
 }
 
 /** Touches memory in a separate process. Memory that the host has taken back takes seconds per GiB at its next use. */
-function touchMemory(): void {
+export function touchMemory(): void {
   spawnSync(process.execPath, ['-e', 'for (let i = 0; i < 4; i++) Buffer.alloc(1 << 30, 1)'], { stdio: 'ignore' })
 }
