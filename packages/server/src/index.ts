@@ -25,6 +25,7 @@ export type { KnownUser, NodeUsers } from './node-users.ts'
 export { addProcessMetrics } from './process-metrics.ts'
 export { type MetricFamily, metricFamilies, PROMETHEUS_CONTENT_TYPE, prometheusText } from './prometheus.ts'
 export { replicationAdvice } from './replication-advice.ts'
+export { securityWarnings } from './security-warnings.ts'
 export {
   controllerEndpoints,
   DEFAULT_RELEASE,

@@ -33,7 +33,6 @@ import { checkServable, nodeSettingsOf } from './node-settings.ts'
 import { NodeUsers } from './node-users.ts'
 import { withFewDescriptors } from './open-files.ts'
 import { scramUsers } from './sasl-settings.ts'
-import { securityWarnings } from './security-warnings.ts'
 import { formatIfEmpty, openStorage } from './storage.ts'
 
 /** When the node stops, open requests get this time in ms to finish. */
@@ -77,7 +76,6 @@ export class KafkaNode {
     const { config, world } = options
     checkServable(config, nodeSettingsOf(config))
     const { logger } = world
-    for (const warning of securityWarnings(config)) logger.log('warn', warning)
     const context: NodeContext = {
       options: { ...options, world: withFewDescriptors(options.world) },
       closers: new Closers(logger),

@@ -78,9 +78,7 @@ it('S6: only the owner can read new directories, and the log warns of a key that
     await (await startSecured('SSL', config, {}, { logger })).stop()
     return log
   }
-  const open = await logAt(0o644)
-  expect(open).toContain(`run chmod o-r ${file}`)
-  expect(open).toContain('every user who logs in may do everything')
+  expect(await logAt(0o644)).toContain(`run chmod o-r ${file}`)
   expect(await logAt(0o640)).not.toContain('chmod')
 })
 

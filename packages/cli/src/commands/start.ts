@@ -2,7 +2,15 @@
 import { hostname } from 'node:os'
 import { type Address, type Logger, MetricRegistry } from '@ottla/base'
 import { type BrokerConfig, ConfigError } from '@ottla/metadata'
-import { isLoopback, lineLogger, NodeClock, NodeDisk, nodeSettingsOf, replicationAdvice } from '@ottla/server'
+import {
+  isLoopback,
+  lineLogger,
+  NodeClock,
+  NodeDisk,
+  nodeSettingsOf,
+  replicationAdvice,
+  securityWarnings,
+} from '@ottla/server'
 import { CliError } from '../cli-error.ts'
 import { readConfig } from '../config-file.ts'
 import { keyValues } from '../key-values.ts'
@@ -31,6 +39,7 @@ async function run(options: StartOptions, onReady: (nodeId: number) => void): Pr
   const clock = new NodeClock()
   const logger = lineLogger(clock, 'info', (line) => process.stderr.write(line))
   logKeys(config, logger)
+  for (const warning of securityWarnings(config)) logger.log('warn', warning)
   const running = await RunningNode.start({
     config,
     clock,
