@@ -1,5 +1,6 @@
 /** Removes members that leave, that send no heartbeats, or that do not follow a rebalance in time. */
 import type { ConsumerGroupMemberMetadataValue } from '@ottla/protocol'
+import { type Expiry, type Removal, removeAfter, SILENT } from '../member-timers.ts'
 import { consumerRecords, type GroupRecord } from '../records.ts'
 import { epochRecord, memberTombstones, patternTombstone } from './consumer-records.ts'
 import { downgrade } from './downgrade.ts'
@@ -16,10 +17,12 @@ export function watchMember(
   { classicMemberMetadata }: ConsumerGroupMemberMetadataValue,
 ): void {
   const timeoutMs = classicMemberMetadata?.sessionTimeoutMs ?? scope.config.consumer.settings(groupId).sessionTimeoutMs
-  expireAfter(scope, groupId, memberId, {
+  expireAfter(scope, {
+    groupId,
+    memberId,
     key: sessionKey(groupId, memberId),
     timeoutMs,
-    reason: 'it sent no heartbeat within the session timeout',
+    reason: SILENT,
   })
 }
 
@@ -36,11 +39,16 @@ export function watchRebalance(
     scope.timers.cancel(key)
     return
   }
-  expireAfter(scope, groupId, memberId, {
+  expireAfter(scope, {
+    groupId,
+    memberId,
     key,
     timeoutMs,
     reason: 'it did not give up its partitions within the rebalance timeout',
-    isDue: (member) => member.epoch === epoch && member.state === MemberState.UNREVOKED_PARTITIONS,
+    isDue: ({ assignments }) => {
+      const member = assignments.get(memberId) ?? NEW_MEMBER
+      return member.epoch === epoch && member.state === MemberState.UNREVOKED_PARTITIONS
+    },
   })
 }
 
@@ -58,7 +66,9 @@ export function awaitNextStep(
   const key = stepKey(groupId, memberId)
   if (scope.awaitedSteps.has(key) && !isNewStep) return
   scope.awaitedSteps.add(key)
-  expireAfter(scope, groupId, memberId, {
+  expireAfter(scope, {
+    groupId,
+    memberId,
     key,
     timeoutMs,
     reason: 'it did not follow a rebalance within the rebalance timeout',
@@ -113,32 +123,17 @@ export function watchAll(scope: ConsumerScope, groupId: string, group: StoredCon
 }
 
 function forget(scope: ConsumerScope, groupId: string, memberId: string): void {
-  scope.timers.cancel(sessionKey(groupId, memberId))
   scope.timers.cancel(rebalanceKey(groupId, memberId))
   stepsDone(scope, groupId, memberId)
 }
 
-interface Expiry {
-  readonly key: string
-  readonly timeoutMs: number
-  readonly reason: string
-  /** When the time is up, this returns false if the member may stay, because the reason no longer holds. */
-  readonly isDue?: (member: MemberAssignment) => boolean
-}
-
-function expireAfter(
-  scope: ConsumerScope,
-  groupId: string,
-  memberId: string,
-  { key, timeoutMs, reason, isDue = () => true }: Expiry,
-): void {
-  scope.timers.schedule(key, timeoutMs, (now) => {
-    const group = scope.findConsumerGroup(groupId)
-    const isMember = group?.members.has(memberId) === true && isDue(group.assignments.get(memberId) ?? NEW_MEMBER)
-    if (!isMember) return { records: [], reply: undefined }
-    scope.logger.log('info', 'a consumer is removed from its group', { groupId, memberId, reason })
-    return { records: removeMembers(scope, groupId, group, [memberId], now), reply: undefined }
-  })
+function expireAfter(scope: ConsumerScope, expiry: Expiry<StoredConsumerGroup>): void {
+  const removal: Removal<StoredConsumerGroup> = {
+    message: 'a consumer is removed from its group',
+    find: (id) => scope.findConsumerGroup(id),
+    remove: (groupId, group, memberId, now) => removeMembers(scope, groupId, group, [memberId], now),
+  }
+  removeAfter(scope, removal, expiry)
 }
 
 function sessionKey(groupId: string, memberId: string): string {

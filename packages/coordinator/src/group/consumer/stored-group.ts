@@ -4,84 +4,46 @@ import type {
   ConsumerGroupMemberMetadataValue,
   ConsumerGroupMetadataValue,
   ConsumerGroupRegularExpressionValue,
-  ConsumerGroupTargetAssignmentMetadataValue,
 } from '@ottla/protocol'
+import { put, StoredGroup } from '../stored-group.ts'
 import type { ConsumerRecord } from './consumer-records.ts'
 import { type PartitionKey, partitionEpochs, partitionSet } from './partitions.ts'
 import type { MemberAssignment } from './reconcile.ts'
 
-/** The epoch of a new group that has no record yet. The first record of the group has the next epoch. */
-const FIRST_EPOCH = 1
-
 const NO_PARTITIONS: ReadonlySet<PartitionKey> = new Set()
 
-export class StoredConsumerGroup {
-  readonly #metadata: TimelineValue<ConsumerGroupMetadataValue | null>
-  readonly #target: TimelineValue<ConsumerGroupTargetAssignmentMetadataValue | null>
+export class StoredConsumerGroup extends StoredGroup<
+  ConsumerGroupMetadataValue,
+  ConsumerGroupMemberMetadataValue,
+  ReadonlySet<PartitionKey>,
+  MemberAssignment
+> {
   /** True if there is a record of Apache Kafka 4.0 or earlier with the partitions of the topics. */
   readonly #hasPartitionMetadata: TimelineValue<boolean>
-  readonly members: TimelineMap<string, ConsumerGroupMemberMetadataValue>
-  readonly targets: TimelineMap<string, ReadonlySet<PartitionKey>>
-  readonly assignments: TimelineMap<string, MemberAssignment>
   /** The topics that match each pattern. */
   readonly patterns: TimelineMap<string, ConsumerGroupRegularExpressionValue>
   /** For each partition, the member that has it. A member that must give up a partition has it until it confirms that. */
   readonly #owners: TimelineMap<PartitionKey, string>
 
   constructor(timeline: Timeline) {
-    this.#metadata = new TimelineValue<ConsumerGroupMetadataValue | null>(timeline, null)
-    this.#target = new TimelineValue<ConsumerGroupTargetAssignmentMetadataValue | null>(timeline, null)
+    super(timeline, NO_PARTITIONS)
     this.#hasPartitionMetadata = new TimelineValue<boolean>(timeline, false)
-    this.members = new TimelineMap(timeline)
-    this.targets = new TimelineMap(timeline)
-    this.assignments = new TimelineMap(timeline)
     this.patterns = new TimelineMap(timeline)
     this.#owners = new TimelineMap(timeline)
-  }
-
-  /** Grows with each change of members, subscriptions or topics. */
-  get epoch(): number {
-    return this.#metadata.value?.epoch ?? FIRST_EPOCH
-  }
-
-  /** Describes the topics of the last assignment. Another hash means that partitions may have to move. */
-  get metadataHash(): bigint {
-    return this.#metadata.value?.metadataHash ?? 0n
-  }
-
-  /** The group epoch for which the target assignment was computed. */
-  get assignmentEpoch(): number {
-    return this.#target.value?.assignmentEpoch ?? 0
-  }
-
-  /** In ms since 1970. 0 if it is unknown. */
-  get assignmentTimestamp(): number {
-    return this.#target.value?.assignmentTimestamp ?? 0
-  }
-
-  /** True if the group has no record any more. */
-  get isGone(): boolean {
-    const isEmpty = [this.members, this.targets, this.assignments, this.patterns].every(({ size }) => size === 0)
-    return isEmpty && this.#metadata.value === null && this.#target.value === null && !this.#hasPartitionMetadata.value
   }
 
   hasOwner(partition: PartitionKey): boolean {
     return this.#owners.has(partition)
   }
 
-  targetOf(memberId: string): ReadonlySet<PartitionKey> {
-    return this.targets.get(memberId) ?? NO_PARTITIONS
-  }
-
-  staticMember(instanceId: string): string | null {
-    for (const [memberId, member] of this.members) if (member.instanceId === instanceId) return memberId
-    return null
+  protected hasOtherRecords(): boolean {
+    return this.patterns.size > 0 || this.#hasPartitionMetadata.value
   }
 
   replay(record: ConsumerRecord): void {
     switch (record.type) {
       case 'ConsumerGroupMetadata':
-        this.#metadata.value = record.value
+        this.groupRecord.value = record.value
         return
       case 'ConsumerGroupPartitionMetadata':
         this.#hasPartitionMetadata.value = record.value !== null
@@ -90,7 +52,7 @@ export class StoredConsumerGroup {
         put(this.members, record.key.memberId, record.value)
         return
       case 'ConsumerGroupTargetAssignmentMetadata':
-        this.#target.value = record.value
+        this.targetRecord.value = record.value
         return
       case 'ConsumerGroupTargetAssignmentMember':
         put(
@@ -128,7 +90,7 @@ export class StoredConsumerGroup {
       records.push({ type: 'ConsumerGroupCurrentMemberAssignment', key: { groupId, memberId }, ...deleted })
     for (const memberId of this.targets.keys())
       records.push({ type: 'ConsumerGroupTargetAssignmentMember', key: { groupId, memberId }, ...deleted })
-    if (this.#target.value !== null)
+    if (this.targetRecord.value !== null)
       records.push({ type: 'ConsumerGroupTargetAssignmentMetadata', key: { groupId }, ...deleted })
     for (const memberId of this.members.keys())
       records.push({ type: 'ConsumerGroupMemberMetadata', key: { groupId, memberId }, ...deleted })
@@ -136,7 +98,7 @@ export class StoredConsumerGroup {
       records.push({ type: 'ConsumerGroupRegularExpression', key: { groupId, regularExpression }, ...deleted })
     if (this.#hasPartitionMetadata.value)
       records.push({ type: 'ConsumerGroupPartitionMetadata', key: { groupId }, ...deleted })
-    if (this.#metadata.value !== null) records.push({ type: 'ConsumerGroupMetadata', key: { groupId }, ...deleted })
+    if (this.groupRecord.value !== null) records.push({ type: 'ConsumerGroupMetadata', key: { groupId }, ...deleted })
     return records
   }
 
@@ -156,9 +118,4 @@ export class StoredConsumerGroup {
 
 function partitionsOf(member: MemberAssignment | null | undefined): PartitionKey[] {
   return member === null || member === undefined ? [] : [...member.assigned.keys(), ...member.revoking.keys()]
-}
-
-function put<V>(map: TimelineMap<string, V>, key: string, value: V | null): void {
-  if (value === null) map.delete(key)
-  else map.set(key, value)
 }

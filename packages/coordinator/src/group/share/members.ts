@@ -1,4 +1,5 @@
 /** Removes members that leave or that send no heartbeats. */
+import { type Removal, removeAfter, SILENT } from '../member-timers.ts'
 import { type GroupRecord, shareRecords } from '../records.ts'
 import { topicsHash } from '../topics-hash.ts'
 import type { ShareScope } from './scope.ts'
@@ -8,13 +9,13 @@ import type { StoredShareGroup } from './stored-group.ts'
 /** Starts the session timeout of a member again. */
 export function watchMember(scope: ShareScope, groupId: string, memberId: string): void {
   const { sessionTimeoutMs } = scope.config.share.settings(groupId)
-  scope.timers.schedule(sessionKey(groupId, memberId), sessionTimeoutMs, () => {
-    const group = scope.findShareGroup(groupId)
-    if (group?.members.has(memberId) !== true) return { records: [], reply: undefined }
-    const reason = 'it sent no heartbeat within the session timeout'
-    scope.logger.log('info', 'a consumer is removed from its share group', { groupId, memberId, reason })
-    return { records: removeMember(scope, groupId, group, memberId), reply: undefined }
-  })
+  const removal: Removal<StoredShareGroup> = {
+    message: 'a consumer is removed from its share group',
+    find: (id) => scope.findShareGroup(id),
+    remove: (_groupId, group) => removeMember(scope, groupId, group, memberId),
+  }
+  const key = `share-session/${groupId}/${memberId}`
+  removeAfter(scope, removal, { key, groupId, memberId, timeoutMs: sessionTimeoutMs, reason: SILENT })
 }
 
 /** The next heartbeat of another member computes a new assignment. */
@@ -24,7 +25,6 @@ export function removeMember(
   group: StoredShareGroup,
   memberId: string,
 ): GroupRecord[] {
-  scope.timers.cancel(sessionKey(groupId, memberId))
   const others = [...group.members].filter(([id]) => id !== memberId)
   const names = others.flatMap(([, { subscribedTopicNames }]) => subscribedTopicNames)
   const epoch = group.epoch + 1
@@ -34,8 +34,4 @@ export function removeMember(
     // A group without members needs no assignment. The next member gets its partitions at once.
     ...(others.length === 0 ? [targetEpochRecord(groupId, epoch, 0)] : []),
   ])
-}
-
-function sessionKey(groupId: string, memberId: string): string {
-  return `share-session/${groupId}/${memberId}`
 }

@@ -5,6 +5,7 @@ import {
   type StreamsGroupHeartbeatResponse,
 } from '@ottla/protocol'
 import { memberOf } from '../member-of.ts'
+import { type Expiry, type Removal, removeAfter, SILENT } from '../member-timers.ts'
 import { type GroupRecord, streamsRecords } from '../records.ts'
 import { AWAY } from './members.ts'
 import { type MemberAssignment, MemberState, NEW_MEMBER } from './reconcile.ts'
@@ -16,9 +17,8 @@ import { NO_HELD_TASKS, perKind } from './tasks.ts'
 /** Starts the session timeout of a member again. */
 export function watchMember(scope: StreamsScope, groupId: string, memberId: string): void {
   const { sessionTimeoutMs } = scope.config.streams.settings(groupId)
-  scope.timers.schedule(sessionKey(groupId, memberId), sessionTimeoutMs, () =>
-    expire(scope, groupId, memberId, 'it sent no heartbeat within the session timeout', () => true),
-  )
+  const key = `streams-session/${groupId}/${memberId}`
+  expireAfter(scope, { key, groupId, memberId, timeoutMs: sessionTimeoutMs, reason: SILENT })
 }
 
 /** Starts the rebalance timeout if the member must give up tasks. Ends it otherwise. */
@@ -34,15 +34,17 @@ export function watchRebalance(
     scope.timers.cancel(key)
     return
   }
-  scope.timers.schedule(key, timeoutMs, () =>
-    expire(
-      scope,
-      groupId,
-      memberId,
-      'it did not give up its tasks within the rebalance timeout',
-      (member) => member?.epoch === epoch && member.state === MemberState.UNREVOKED_TASKS,
-    ),
-  )
+  expireAfter(scope, {
+    key,
+    groupId,
+    memberId,
+    timeoutMs,
+    reason: 'it did not give up its tasks within the rebalance timeout',
+    isDue: ({ assignments }) => {
+      const member = assignments.get(memberId)
+      return member?.epoch === epoch && member.state === MemberState.UNREVOKED_TASKS
+    },
+  })
 }
 
 /** Starts the timers of all members again, because the times of their last heartbeats are unknown. */
@@ -71,19 +73,13 @@ export function leave(
   return { records: streamsRecords([assignmentRecord(groupId, memberId, away)]), response }
 }
 
-function expire(
-  scope: StreamsScope,
-  groupId: string,
-  memberId: string,
-  reason: string,
-  isDue: (member: MemberAssignment | undefined) => boolean,
-): { records: GroupRecord[]; reply: undefined } {
-  const group = scope.findStreamsGroup(groupId)
-  if (group === null || !group.members.has(memberId) || !isDue(group.assignments.get(memberId))) {
-    return { records: [], reply: undefined }
+function expireAfter(scope: StreamsScope, expiry: Expiry<StoredStreamsGroup>): void {
+  const removal: Removal<StoredStreamsGroup> = {
+    message: 'a Streams client is removed from its group',
+    find: (id) => scope.findStreamsGroup(id),
+    remove: (groupId, group, memberId) => removeMember(scope, groupId, group, memberId),
   }
-  scope.logger.log('info', 'a Streams client is removed from its group', { groupId, memberId, reason })
-  return { records: removeMember(scope, groupId, group, memberId), reply: undefined }
+  removeAfter(scope, removal, expiry)
 }
 
 /** The next heartbeat of another member computes a new assignment. */
@@ -93,7 +89,6 @@ function removeMember(
   group: StoredStreamsGroup,
   memberId: string,
 ): GroupRecord[] {
-  scope.timers.cancel(sessionKey(groupId, memberId))
   scope.timers.cancel(rebalanceKey(groupId, memberId))
   // The request to stop the application ends with its last member.
   const memory = memoryOf(scope, groupId)
@@ -109,10 +104,6 @@ function removeMember(
     // A group without members needs no assignment. The next member gets its tasks at once.
     ...(isLast ? [targetEpochRecord(groupId, next.epoch, 0)] : []),
   ])
-}
-
-function sessionKey(groupId: string, memberId: string): string {
-  return `streams-session/${groupId}/${memberId}`
 }
 
 function rebalanceKey(groupId: string, memberId: string): string {
