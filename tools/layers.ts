@@ -98,7 +98,12 @@ export const layers: Readonly<Record<string, Layer>> = {
     imports: below('base', 'protocol', 'net', 'raft', 'metadata', 'rsm', 'dispatch'),
     entryPoints: ['/simulation'],
   },
-  coordinator: { level: 4, pure: true, imports: below('base', 'protocol', 'metadata', 'rsm') },
+  coordinator: {
+    level: 4,
+    pure: true,
+    imports: below('base', 'protocol', 'metadata', 'rsm'),
+    entryPoints: ['/simulation'],
+  },
   broker: {
     level: 5,
     pure: true,

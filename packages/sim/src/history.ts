@@ -7,6 +7,7 @@ import type { Trace } from '@ottla/world'
 import type { CompactedOp } from './compaction-op.ts'
 import { type ConsumerOp, consumerAnswerOf } from './consumer-ops.ts'
 import { type GroupOp, groupAnswerOf } from './group-ops.ts'
+import type { ProbeOp } from './probe-op.ts'
 import { type ShareOp, shareAnswerOf } from './share-ops.ts'
 import type { Fault } from './swarm.ts'
 import type { LedgerOp, MovesOp, TransactionOp } from './transaction-ops.ts'
@@ -199,6 +200,7 @@ export type OpBody =
   | LedgerOp
   | MovesOp
   | CompactedOp
+  | ProbeOp
 
 export interface OpTimes {
   readonly client: string
@@ -316,6 +318,8 @@ function answerOf(op: Op): string {
       return `${op.sent.size} ${op.moved.join(',')}`
     case 'compacted':
       return [...op.read].map(([key, values]) => `${key} ${values.join(',')}`).join(' ')
+    case 'probe':
+      return `${op.step} ${op.subject} ${op.number}`
     case 'fault':
       return `${op.fault} ${op.nodes.join(',')}`
     case 'join':

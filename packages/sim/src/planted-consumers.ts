@@ -1,6 +1,9 @@
 /** Nodes with a bug on purpose in groups with the consumer protocol (KIP-848). planted.ts describes the bugs. */
+
+import { ConsumerGroup } from '@ottla/coordinator/simulation'
 import { type ConsumerGroupHeartbeatResponse, ErrorCode } from '@ottla/protocol'
 import type { KafkaNode } from '@ottla/server'
+import { replaceMethod } from './replace-method.ts'
 
 const HEARTBEATS_HEARD = 20
 
@@ -24,6 +27,10 @@ export function sendsConsumersAway({ broker }: KafkaNode): void {
     const answer = await heartbeat(call)
     return ++heard % HEARTBEATS_HEARD === 0 ? { ...answer, errorCode: ErrorCode.FENCED_MEMBER_EPOCH } : answer
   }
+}
+
+export function ignoresSubscriptions(): () => void {
+  return replaceMethod(ConsumerGroup.prototype, 'isSubscribedTo', () => false)
 }
 
 export function acceptsFormerOwners({ broker }: KafkaNode): void {

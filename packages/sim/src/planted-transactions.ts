@@ -1,9 +1,10 @@
 /** Transactions and compaction with a bug on purpose. `planted.ts` describes the bugs. */
+import { GroupState } from '@ottla/coordinator/simulation'
 import { PartitionLog } from '@ottla/log'
 import { LogCore, OffsetMap, ProducerState } from '@ottla/log/simulation'
-import { ErrorCode } from '@ottla/protocol'
+import { ErrorCode, NO_PRODUCER_ID } from '@ottla/protocol'
 import type { KafkaNode } from '@ottla/server'
-import { replaceGetter, replaceMethod, wrapMethod } from './replace-method.ts'
+import { replaceGetter, together, wrapMethod } from './replace-method.ts'
 
 export function showsOpenTransactions(): () => void {
   return replaceGetter(PartitionLog.prototype, 'lastStableOffset', function (this: PartitionLog) {
@@ -11,8 +12,65 @@ export function showsOpenTransactions(): () => void {
   })
 }
 
-export function listsNoAbortedTransactions(): () => void {
-  return replaceMethod(PartitionLog.prototype, 'abortedTransactions', () => [])
+export function forgetsOpenTransactions(): () => void {
+  return wrapMethod(
+    ProducerState.prototype,
+    'load',
+    (load) =>
+      function (this: ProducerState, entries, ...more) {
+        load.call(
+          this,
+          entries.map((entry) => ({ ...entry, currentTxnFirstOffset: -1 })),
+          ...more,
+        )
+      },
+  )
+}
+
+export function omitsOneAbortedTransaction(): () => void {
+  return wrapMethod(
+    PartitionLog.prototype,
+    'abortedTransactions',
+    (list) =>
+      function (this: PartitionLog, fromOffset, toOffset) {
+        const [first] = list.call(this, 0, Infinity)
+        return list.call(this, fromOffset, toOffset).filter((aborted) => aborted !== first)
+      },
+  )
+}
+
+export function knowsOnlyTheLastBatch(): () => void {
+  return wrapMethod(
+    ProducerState.prototype,
+    'findDuplicate',
+    (find) =>
+      function (this: ProducerState, batch) {
+        const last = this.active().find(({ producerId }) => producerId === batch.producerId)?.lastSequence
+        return last === batch.lastSequence ? find.call(this, batch) : null
+      },
+  )
+}
+
+export function ignoresCoordinatorEpochs(): () => void {
+  return wrapMethod(
+    ProducerState.prototype,
+    'checkMarker',
+    (check) =>
+      function (this: ProducerState, producerId, producerEpoch, _coordinatorEpoch, ...more) {
+        return check.call(this, producerId, producerEpoch, Infinity, ...more)
+      },
+  )
+}
+
+export function showsOpenOffsets(): () => void {
+  return wrapMethod(
+    GroupState.prototype,
+    'replay',
+    (replay) =>
+      function (this: GroupState, offset, record) {
+        replay.call(this, offset, record, NO_PRODUCER_ID)
+      },
+  )
 }
 
 export function acceptsLateEnds({ broker }: KafkaNode): void {
@@ -59,7 +117,7 @@ export function keepsOldSequences(): () => void {
   const nameOf = ({ producerId, firstSequence, lastSequence }: Parameters<ProducerState['update']>[0]): string =>
     `${producerId} ${firstSequence} ${lastSequence}`
   const known = new WeakMap<ProducerState, Map<string, ReturnType<ProducerState['findDuplicate']>>>()
-  const ends = [
+  return together(
     wrapMethod(
       ProducerState.prototype,
       'update',
@@ -78,10 +136,7 @@ export function keepsOldSequences(): () => void {
           return find.call(this, batch) ?? known.get(this)?.get(nameOf(batch)) ?? null
         },
     ),
-  ]
-  return () => {
-    for (const end of ends.reverse()) end()
-  }
+  )
 }
 
 export function refusesRepeatedMarkers(): () => void {

@@ -5,7 +5,7 @@
 import type { Clock, Disk, DiskFile, OpenMode } from '@ottla/base'
 import type { KafkaNode } from '@ottla/server'
 import { override } from './override.ts'
-import { acceptsFormerOwners, ignoresOwners, sendsConsumersAway } from './planted-consumers.ts'
+import { acceptsFormerOwners, ignoresOwners, ignoresSubscriptions, sendsConsumersAway } from './planted-consumers.ts'
 import {
   answersOldGenerations,
   countsAhead,
@@ -33,10 +33,14 @@ import {
   acceptsFormerMembers,
   acceptsLateEnds,
   compactsOpenTransactions,
+  forgetsOpenTransactions,
+  ignoresCoordinatorEpochs,
   keepsOldSequences,
-  listsNoAbortedTransactions,
+  knowsOnlyTheLastBatch,
+  omitsOneAbortedTransaction,
   refusesRepeatedMarkers,
   removesLastValues,
+  showsOpenOffsets,
   showsOpenTransactions,
   tellsUnstableOffsets,
 } from './planted-transactions.ts'
@@ -176,8 +180,8 @@ export const PLANTS: Readonly<Record<string, Plant>> = {
   'metadata-ahead': { swarm: FAILOVERS, misbehave: countsAhead },
   /** Consumers with read_committed also get records of open transactions. */
   'open-transactions-shown': { swarm: TRANSACTIONS, patch: showsOpenTransactions },
-  /** Consumers do not learn which transactions were aborted. */
-  'aborts-not-listed': { swarm: TRANSACTIONS, patch: listsNoAbortedTransactions },
+  /** The list of aborted transactions of a partition lacks the first one. */
+  'aborts-not-listed': { swarm: TRANSACTIONS, patch: omitsOneAbortedTransaction },
   /** A request that ends a transaction also ends a later one of the same producer. */
   'late-ends-accepted': { swarm: TRANSACTIONS, misbehave: acceptsLateEnds },
   /** The coordinator answers before its decision is flushed. */
@@ -216,6 +220,29 @@ export const PLANTS: Readonly<Record<string, Plant>> = {
   'owners-ignored': { swarm: CONSUMERS, misbehave: ignoresOwners },
   /** A group removes consumers without a reason. */
   'consumers-sent-away': { swarm: CONSUMERS, misbehave: sendsConsumersAway },
+  /** After a restart, a partition does not know its open transactions. */
+  'open-transactions-forgotten': {
+    swarm: {
+      ...TRANSACTIONS,
+      faults: new Set(['clean-restart']),
+      networkMs: 30,
+      diskMs: 15,
+      faultEveryMs: 700,
+      downMs: 10,
+    },
+    patch: forgetsOpenTransactions,
+  },
+  /** A partition recognizes a repetition only of the last batch of a producer. */
+  'one-batch-remembered': {
+    swarm: { ...RESETS, faults: new Set(['reset']), networkMs: 2, diskMs: 15 },
+    patch: knowsOnlyTheLastBatch,
+  },
+  /** A partition accepts markers of a former coordinator. */
+  'former-coordinators-heard': { swarm: TRANSACTIONS, patch: ignoresCoordinatorEpochs },
+  /** The offsets of a transaction count before it ends. */
+  'open-offsets-shown': { swarm: TRANSACTIONS, patch: showsOpenOffsets },
+  /** Offsets expire although a member reads their topic. */
+  'used-offsets-expire': { swarm: CONSUMERS, patch: ignoresSubscriptions },
 }
 
 /** `sync` does nothing for files that match, and reports success. */

@@ -3,6 +3,7 @@ import { readFileSync } from 'node:fs'
 import { RULES } from '@ottla/raft/simulation'
 import { CHECKERS } from './checkers/index.ts'
 import type { CommandLine } from './command-line.ts'
+import { COORDINATION_RULES } from './coordination/coordination-rules.ts'
 import { REPLICA_RULES } from './replication/replica-rules.ts'
 import type { SeedOutcome } from './seed-outcome.ts'
 import { FAULTS } from './swarm.ts'
@@ -109,8 +110,9 @@ export class Figures {
       ...CHECKERS.map(({ name }) => name),
       ...Object.keys(RULES),
       ...Object.keys(REPLICA_RULES),
+      ...Object.keys(COORDINATION_RULES),
     ]
-    const rows = names.map((name) => `| ${name} | ${this.#breaches.get(name) ?? 0} |`)
+    const rows = [...new Set(names)].map((name) => `| ${name} | ${this.#breaches.get(name) ?? 0} |`)
     return ['## Invariants', '', '| invariant | seeds that broke it |', '| --- | ---: |', ...rows, '']
   }
 

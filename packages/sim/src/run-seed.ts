@@ -1,14 +1,17 @@
 /** Runs one seed from the first start to the result. */
-import { CHECKERS, type Violation } from './checkers/index.ts'
+import { type Violation, violationsIn } from './checkers/index.ts'
 import { Cluster } from './cluster.ts'
+import { CoordinationChecks } from './coordination/coordination-checks.ts'
+import { ageTransactionalIds } from './coordination/old-ids.ts'
 import { History } from './history.ts'
 import { Nemesis } from './nemesis.ts'
 import type { Plant } from './planted.ts'
 import { QuorumChecks } from './quorum/quorum-checks.ts'
+import { together } from './replace-method.ts'
 import { ReplicaChecks } from './replication/replica-checks.ts'
 import { hostsOf } from './shapes.ts'
 import { type Swarm, swarmOf } from './swarm.ts'
-import { type ExtraLoad, extraLoad } from './workloads/extra-load.ts'
+import { configFor, type ExtraLoad, extraLoad } from './workloads/extra-load.ts'
 import { ProduceFetch } from './workloads/produce-fetch.ts'
 import { makeWorld } from './world.ts'
 
@@ -61,7 +64,12 @@ export async function runSeed(options: RunOptions): Promise<SeedResult> {
   const quorum = new QuorumChecks((before, after) => replicas.changed(before, after))
   const cluster = new Cluster(world, {
     watch: (node) => quorum.watch(node),
-    config: { ...swarm.nodeConfig, ...(shape === '1' ? ALONE : {}), ...plant.nodeConfig },
+    config: {
+      ...swarm.nodeConfig,
+      ...configFor(swarm.extraLoad),
+      ...(shape === '1' ? ALONE : {}),
+      ...plant.nodeConfig,
+    },
     ...(plant.wrapDisk === undefined ? {} : { wrapDisk: plant.wrapDisk }),
     ...(plant.wrapClock === undefined ? {} : { wrapClock: plant.wrapClock }),
     ...(plant.misbehave === undefined ? {} : { onUp: plant.misbehave }),
@@ -77,8 +85,8 @@ export async function runSeed(options: RunOptions): Promise<SeedResult> {
   const replicas = new ReplicaChecks(cluster, history, quorum)
   const nemesis = new Nemesis(world, cluster, quorum, history, swarm)
   const violations: Violation[] = []
-  const mend = plant.patch?.()
-  const unwatch = replicas.watch()
+  const coordination = new CoordinationChecks(history)
+  const unpatch = together(plant.patch?.(), replicas.watch(), coordination.watch(), ageTransactionalIds(world.random))
   try {
     const prepared = (): void => {
       for (const { disk } of cluster.nodes) disk.lying = plant.lyingDisk ?? false
@@ -93,13 +101,9 @@ export async function runSeed(options: RunOptions): Promise<SeedResult> {
     violations.push({ invariant: 'the-node-lives', text: `${name}: ${message}` })
     onLine?.(String((error as Error).stack))
   } finally {
-    unwatch()
-    mend?.()
+    unpatch()
   }
-  violations.push(...quorum.violations, ...replicas.violations)
-  for (const checker of CHECKERS) {
-    for (const text of checker.check(history)) violations.push({ invariant: checker.name, text })
-  }
+  violations.push(...quorum.violations, ...replicas.violations, ...coordination.violations, ...violationsIn(history))
   return {
     seed,
     swarm,

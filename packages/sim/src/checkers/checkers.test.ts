@@ -11,6 +11,7 @@ import {
   type ReadOp,
   type SeenRecord,
 } from '../history.ts'
+import type { ProbeStep } from '../probe-op.ts'
 import type { Verdict } from '../share-ops.ts'
 import type { Fault } from '../swarm.ts'
 import { CHECKERS } from './index.ts'
@@ -178,6 +179,16 @@ class Script {
     return this
   }
 
+  /** Each text has a step, its number, and perhaps an error. */
+  probes(...texts: readonly string[]): this {
+    for (const text of texts) {
+      const [step, number, error = null] = text.split(' ')
+      const body = { kind: 'probe', step: step as ProbeStep, subject: 'g', number: Number(number) } as const
+      this.op(body, error === null ? 'ok' : 'refused', error)
+    }
+    return this
+  }
+
   moves(sent: string, moved: string): this {
     const records = new Set(sent.split(' '))
     return this.op({ kind: 'moves', sent: records, unsure: records, moved: moved.split(' ') })
@@ -228,6 +239,8 @@ function seen(id: string, offset: number, timestamp = 100, leaderEpoch = 0): See
 const run = (): Script => new Script()
 /** Reads everything one last time, like at the end of a run. */
 const end = (script: Script, ids: string): Script => script.read(0, ids, { final: true }).topics([0], true)
+
+const OUT_OF_ORDER = { outcome: 'unknown', error: 'OUT_OF_ORDER_SEQUENCE_NUMBER', attempts: 2 } as const
 
 interface Case {
   readonly invariant: string
@@ -328,31 +341,31 @@ const CASES: readonly Case[] = [
     broken: run().produce('a', 7).produce('b', 4),
   },
   {
-    invariant: 'committed-offsets-survive',
+    invariant: 'G1',
     breach: 'an acknowledged commit is lost',
     sound: run().committed(-1).commit(5).commit(9, 'unknown').committed(5).committed(9),
     broken: run().commit(5).committed(-1),
   },
   {
-    invariant: 'committed-offsets-survive',
+    invariant: 'G1',
     breach: 'an older commit comes back',
     sound: run().commit(5).commit(9).committed(9),
     broken: run().commit(5).commit(9).committed(5),
   },
   {
-    invariant: 'committed-offsets-survive',
+    invariant: 'G1',
     breach: 'a commit of an old generation takes effect',
     sound: run().commit(5, 'unknown', { generation: 1 }).commit(9, 'ok', { generation: 2 }).committed(9),
     broken: run().commit(5, 'unknown', { generation: 1 }).commit(9, 'ok', { generation: 2 }).committed(5),
   },
   {
-    invariant: 'committed-offsets-survive',
+    invariant: 'G1',
     breach: 'an offset of a deleted topic is returned for a new topic with the same name',
     sound: run().created().commit(5).deleted().madeAgain().committed(-1),
     broken: run().created().commit(5).deleted().madeAgain().committed(5),
   },
   {
-    invariant: 'committed-offsets-survive',
+    invariant: 'G1',
     breach: 'an offset of a deleted topic is not deleted in time',
     sound: run().created().commit(5).deleted().madeAgain().committed(5, true),
     broken: run().created().commit(5).deleted().madeAgain().wait(10_000).committed(5, true),
@@ -503,55 +516,55 @@ const CASES: readonly Case[] = [
     broken: run().created().deleted().produce('a', 0),
   },
   {
-    invariant: 'one-owner-per-generation',
+    invariant: 'G3',
     breach: 'two members own one partition',
     sound: run().sync('m', 1, '0', 'm=0 n=1').sync('n', 1, '1'),
     broken: run().sync('m', 1, '0,1', 'm=0,1 n=1').sync('n', 1, '1'),
   },
   {
-    invariant: 'one-owner-per-generation',
+    invariant: 'G3',
     breach: 'a member owns a partition that the leader did not assign to it',
     sound: run().sync('m', 1, '0', 'm=0 n=1').sync('n', 1, '1'),
     broken: run().sync('m', 1, '0', 'm=0 n=1').sync('n', 1, '2'),
   },
   {
-    invariant: 'one-owner-per-generation',
+    invariant: 'G3',
     breach: 'a static member that came back owns other partitions',
     sound: run().join('static-1', 1, 'i').sync('m', 1, '0', 'm=0 static-1=1').sync('static-2', 1, '1'),
     broken: run().join('static-1', 1, 'i').sync('m', 1, '0', 'm=0 static-1=1').sync('static-2', 1, '3'),
   },
   {
-    invariant: 'generations-rise',
+    invariant: 'G2',
     breach: 'a generation is repeated after a crash',
     sound: run().join('m', 2).fault('crash').join('m', 2).sync('m', 2, '').fault('crash').join('m', 3),
     broken: run().join('m', 2).sync('m', 2, '').fault('crash').join('m', 1),
   },
   {
-    invariant: 'generations-rise',
+    invariant: 'G2',
     breach: 'a generation is repeated while the node runs',
     sound: run().join('m', 2).join('n', 2),
     broken: run().join('m', 2).join('n', 1),
   },
   {
-    invariant: 'generations-rise',
+    invariant: 'G2',
     breach: 'a heartbeat of an old generation is accepted',
     sound: run().join('m', 1).join('n', 2).heartbeat('m', 1, 'ILLEGAL_GENERATION'),
     broken: run().join('m', 1).join('n', 2).heartbeat('m', 1),
   },
   {
-    invariant: 'generations-rise',
+    invariant: 'G2',
     breach: 'a commit of an old generation is accepted',
     sound: run().join('m', 1).join('n', 2).commit(5, 'refused', { generation: 1 }),
     broken: run().join('m', 1).join('n', 2).commit(5, 'ok', { generation: 1 }),
   },
   {
-    invariant: 'fencing-is-deserved',
+    invariant: 'G8',
     breach: 'a member that sent heartbeats in time is removed',
     sound: run().join('m', 1).heartbeat('m', 1).wait(100).heartbeat('m', 1, 'UNKNOWN_MEMBER_ID'),
     broken: run().join('m', 1).heartbeat('m', 1).wait(99).heartbeat('m', 1, 'UNKNOWN_MEMBER_ID'),
   },
   {
-    invariant: 'fencing-is-deserved',
+    invariant: 'G8',
     breach: 'a member that did not leave is removed',
     sound: run().join('m', 1).heartbeat('m', 1).leave('m').heartbeat('m', 1, 'UNKNOWN_MEMBER_ID'),
     broken: run().join('m', 1).heartbeat('m', 1).leave('n').heartbeat('m', 1, 'UNKNOWN_MEMBER_ID'),
@@ -712,14 +725,51 @@ const CASES: readonly Case[] = [
     sound: run().beats('a', 0, 1).wait(5_000).beats('a', 1, -1, 'UNKNOWN_MEMBER_ID'),
     broken: run().beats('a', 0, 1).wait(100).beats('a', 1, -1, 'UNKNOWN_MEMBER_ID'),
   },
+  {
+    invariant: 'G7',
+    breach: 'the old process of a static member can still commit',
+    sound: run().sync('static-1', 1, '0').commit(1, 'ok', { memberId: 'static-1' }).sync('static-2', 1, '0'),
+    broken: run().sync('static-1', 1, '0').sync('static-2', 1, '0').commit(1, 'ok', { memberId: 'static-1' }),
+  },
+  {
+    invariant: 'G10',
+    breach: 'the offset of an aborted transaction is shown',
+    sound: run().probes('commit-offset-in-transaction 1', 'commit 1', 'fetch-offset 1'),
+    broken: run().probes('commit-offset-in-transaction 1', 'abort 1', 'fetch-offset 1'),
+  },
+  {
+    invariant: 'G10',
+    breach: 'an old offset counts as stable during a transaction',
+    sound: run().probes('commit-offset-in-transaction 1', 'fetch-offset -1', 'commit 1'),
+    broken: run().probes('commit-offset-in-transaction 1', 'fetch-stable-offset -1', 'commit 1'),
+  },
+  {
+    invariant: 'G11',
+    breach: 'the offset of a deleted group comes back',
+    sound: run().probes('commit-offset 1', 'delete-group 0', 'commit-offset 2', 'fetch-offset 2'),
+    broken: run().probes('commit-offset 1', 'delete-group 0', 'fetch-offset 1'),
+  },
+  {
+    invariant: 'T11',
+    breach: 'a running broker does not know a repeated batch',
+    sound: run().fault('crash').produce('a', -1, OUT_OF_ORDER),
+    broken: run().fault('reset').produce('a', -1, OUT_OF_ORDER),
+  },
+  {
+    invariant: 'T14',
+    breach: 'a repeated commit is refused',
+    sound: run().probes('commit 1', 'commit 1', 'commit 2 INVALID_TXN_STATE'),
+    broken: run().probes('commit 1', 'commit 1 PRODUCER_FENCED'),
+  },
 ]
 
 describe('checkers', () => {
   for (const { invariant, breach, sound, broken } of CASES) {
     it(`${invariant}: finds that ${breach}`, () => {
-      const checker = CHECKERS.find(({ name }) => name === invariant)!
-      expect(checker.check(sound.history)).toEqual([])
-      expect(checker.check(broken.history)).not.toEqual([])
+      const found = ({ history }: Script): string[] =>
+        CHECKERS.filter(({ name }) => name === invariant).flatMap((checker) => checker.check(history))
+      expect(found(sound)).toEqual([])
+      expect(found(broken)).not.toEqual([])
     })
   }
 

@@ -14,7 +14,7 @@ const NONE = -1
 const GRACE_MS = 2_000
 
 export const committedOffsetsSurvive: Checker = {
-  name: 'committed-offsets-survive',
+  name: 'G1',
   check(history) {
     const byName = groupBy(history.of('commit'), placeOf)
     const found: string[] = []

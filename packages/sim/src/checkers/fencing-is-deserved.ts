@@ -12,7 +12,7 @@ const FENCED: ReadonlySet<string | null> = new Set(['UNKNOWN_MEMBER_ID', 'ILLEGA
 type InGeneration = Op<HeartbeatOp | SyncOp | CommitOp>
 
 export const fencingIsDeserved: Checker = {
-  name: 'fencing-is-deserved',
+  name: 'G8',
   check(history) {
     const ops = [...heardHeartbeats(history), ...history.of('sync'), ...history.of('commit')]
     const found: string[] = []

@@ -8,7 +8,7 @@ import { type Checker, interruptions, livesBetween, type Observed, setbacks } fr
 import { heardHeartbeats } from './heartbeats.ts'
 
 export const generationsRise: Checker = {
-  name: 'generations-rise',
+  name: 'G2',
   check(history) {
     const seen = observations(history)
     const lasting = seen.map((each) => ({

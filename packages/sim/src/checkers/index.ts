@@ -1,6 +1,8 @@
 /** The invariants by name. To add one, write a file in this directory, a line here, and a broken history in checkers.test.ts. */
+
+import type { History } from '../history.ts'
 import { acknowledgedIsDurable } from './acknowledged-is-durable.ts'
-import type { Checker } from './checker.ts'
+import type { Checker, Violation } from './checker.ts'
 import { committedOffsetsSurvive } from './committed-offsets-survive.ts'
 import { CONSUMER_GROUP_CHECKERS } from './consumer-groups.ts'
 import { currentEnds } from './current-ends.ts'
@@ -13,8 +15,10 @@ import { leaderEpochNeverGoesBack } from './leader-epoch-never-goes-back.ts'
 import { logStartNeverGoesBack } from './log-start-never-goes-back.ts'
 import { noDuplicates } from './no-duplicates.ts'
 import { offsetsAreDense } from './offsets-are-dense.ts'
+import { oneLiveInstance } from './one-live-instance.ts'
 import { oneOwner } from './one-owner.ts'
-import { producersAreKnown } from './producers-are-known.ts'
+import { PROBE_CHECKERS } from './probes.ts'
+import { producersAreKnown, repetitionsAreKnown } from './producers-are-known.ts'
 import { recordsAreWhatWasSent } from './records-are-what-was-sent.ts'
 import { SHARE_CHECKERS } from './share-groups.ts'
 import { timesAreFound } from './times-are-found.ts'
@@ -43,7 +47,15 @@ export const CHECKERS: readonly Checker[] = [
   groupsComeToRest,
   currentEnds,
   lastValuesStay,
+  oneLiveInstance,
+  repetitionsAreKnown,
+  ...PROBE_CHECKERS,
   ...TRANSACTION_CHECKERS,
   ...SHARE_CHECKERS,
   ...CONSUMER_GROUP_CHECKERS,
 ]
+
+/** Runs all checkers. Several of them may check parts of the same invariant. */
+export function violationsIn(history: History): Violation[] {
+  return CHECKERS.flatMap((checker) => checker.check(history).map((text) => ({ invariant: checker.name, text })))
+}

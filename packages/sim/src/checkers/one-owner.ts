@@ -7,7 +7,7 @@ import type { History, Op } from '../history.ts'
 import { type Checker, groupBy } from './checker.ts'
 
 export const oneOwner: Checker = {
-  name: 'one-owner-per-generation',
+  name: 'G3',
   check: (history) => {
     const syncs = history.of('sync').filter(({ outcome }) => outcome !== 'refused')
     const found: string[] = []

@@ -6,7 +6,7 @@
  * the log.
  */
 import { type History, keyOf, nameOf } from '../history.ts'
-import { type Checker, deletedBefore, deletionsOf, expiringSince } from './checker.ts'
+import { type Checker, deletedBefore, deletionsOf, expiringSince, interruptions } from './checker.ts'
 import { idOf } from './records-are-what-was-sent.ts'
 
 const BROKEN: ReadonlySet<string | null> = new Set([
@@ -19,6 +19,23 @@ const BROKEN: ReadonlySet<string | null> = new Set([
 export const producersAreKnown: Checker = {
   name: 'producers-are-known',
   check: (history) => [...sharedIds(history), ...refusedSequences(history)],
+}
+
+/** A broker that has not loaded its log again knows the last five batches of each producer. A follower loads it after a truncation. */
+export const repetitionsAreKnown: Checker = {
+  name: 'T11',
+  check: (history) => {
+    if (history.isReplicated) return []
+    const firstLoad = interruptions(history)[0]?.invoked ?? Infinity
+    const deleted = deletedBefore(history, Infinity)
+    const deletions = deletionsOf(history)
+    const expiring = expiringSince(history)
+    return history
+      .of('produce')
+      .filter(({ error, attempts, completed }) => BROKEN.has(error) && attempts > 1 && completed < firstLoad)
+      .filter(({ at }) => !deleted.has(at.topicId) && !deletions.has(keyOf(at)) && !expiring.has(at.topic))
+      .map(({ at, error, records }) => `${nameOf(at)} answers a repetition of ${records[0]!.id} with ${error}`)
+  },
 }
 
 function* sharedIds(history: History): Generator<string> {

@@ -24,7 +24,11 @@ import type { World } from '../world.ts'
 const REACH_LIMIT_MS = 300_000
 /** The first version of Metadata with topic ids. */
 const FIRST_METADATA_WITH_IDS = 10
+const FIRST_FIND_WITH_TYPE = 1
 const FIRST_FIND_WITH_KEYS = 4
+
+/** The kinds of coordinators in FindCoordinator. */
+export const KeyType = { GROUP: 0, TRANSACTION: 1 } as const
 
 /** After these errors, the client looks for the leader or the coordinator again, because it may have moved to another broker. */
 const STALE: ReadonlySet<number> = new Set([
@@ -53,7 +57,7 @@ export class Client {
   readonly #peers = new Map<string, PeerConnection>()
   /** The machine of each leader by partition. */
   readonly #leaders = new Map<string, string>()
-  /** The machine of each coordinator by group. */
+  /** The machine of each coordinator by key type and key. */
   readonly #coordinators = new Map<string, string>()
 
   constructor(world: World, name: string, timeoutMs?: number) {
@@ -89,11 +93,12 @@ export class Client {
     return (this.#leaders.get(keyOf(at)) ?? broker) === broker
   }
 
-  /** A connection to the coordinator of the group. Looking for it creates the topic __consumer_offsets. Throws Unreachable. */
-  async coordinator(group: string): Promise<PeerConnection> {
+  /** A connection to the coordinator of a group or of a transactional id. Looking for it creates its internal topic. Throws Unreachable. */
+  async coordinator(key: string, keyType: number = KeyType.GROUP): Promise<PeerConnection> {
+    const name = `${keyType} ${key}`
     for (;;) {
-      const peer = await this.#responsible(this.#coordinators, group, () => this.#findCoordinator(group))
-      if (this.#coordinators.has(group)) return peer
+      const peer = await this.#responsible(this.#coordinators, name, () => this.#findCoordinator(key, keyType))
+      if (this.#coordinators.has(name)) return peer
       await this.pause(200)
     }
   }
@@ -192,14 +197,20 @@ export class Client {
     }
   }
 
-  async #findCoordinator(group: string): Promise<void> {
+  async #findCoordinator(key: string, keyType: number): Promise<void> {
     const types = { request: FindCoordinatorRequestType, response: FindCoordinatorResponseType }
     try {
-      const { answer, version } = await this.call(types, 0, (asked) =>
-        createFindCoordinatorRequest(asked >= FIRST_FIND_WITH_KEYS ? { coordinatorKeys: [group] } : { key: group }),
+      const { answer, version } = await this.call(
+        types,
+        keyType === KeyType.GROUP ? 0 : FIRST_FIND_WITH_TYPE,
+        (asked) =>
+          createFindCoordinatorRequest({
+            keyType,
+            ...(asked >= FIRST_FIND_WITH_KEYS ? { coordinatorKeys: [key] } : { key }),
+          }),
       )
       const found = version >= FIRST_FIND_WITH_KEYS ? answer.coordinators[0]! : answer
-      if (found.errorCode === ErrorCode.NONE) this.#coordinators.set(group, hostOf(found.nodeId))
+      if (found.errorCode === ErrorCode.NONE) this.#coordinators.set(`${keyType} ${key}`, hostOf(found.nodeId))
     } catch (error) {
       networkErrorName(error)
     }

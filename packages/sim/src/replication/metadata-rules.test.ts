@@ -1,8 +1,9 @@
 import type { MetadataImage, PartitionRegistration } from '@ottla/metadata'
 import { describe, expect, it } from 'vitest'
+import { BrokenRules } from '../broken-rules.ts'
 import type { Cluster } from '../cluster.ts'
 import { MetadataRules } from './metadata-rules.ts'
-import { BrokenRules } from './replica-rules.ts'
+import { REPLICA_RULES } from './replica-rules.ts'
 
 const RECOVERING = 1
 const PARTITION = { replicas: [1, 2, 3], leader: 1, isr: [1, 2], elr: [], lastKnownElr: [], leaderEpoch: 5 }
@@ -20,7 +21,7 @@ function imageOf(change: Change, epoch = 7): MetadataImage {
 /** The names of the rules that these changes break. Nobody asks a broker to stop. */
 function broken(...images: readonly MetadataImage[]): string[] {
   const brokers = [1, 2, 3].map((id) => ({ id, stops: 0, running: null }))
-  const rules = new BrokenRules()
+  const rules = new BrokenRules(REPLICA_RULES)
   const metadata = new MetadataRules({ brokers } as unknown as Cluster, rules)
   for (const [at, image] of images.entries()) metadata.changed(images[at - 1] ?? imageOf({}, -1), image)
   return rules.violations.map(({ invariant }) => invariant)

@@ -1,7 +1,7 @@
 /** Checks every committed change of the metadata: the controller's elections, and brokers that return after an unclean stop. */
 import { LEADER_NONE, LEADER_RECOVERING, type MetadataImage, type PartitionRegistration } from '@ottla/metadata'
 import type { Cluster } from '../cluster.ts'
-import type { BrokenRules } from './replica-rules.ts'
+import type { ReplicaRules } from './replica-rules.ts'
 
 interface Change {
   readonly topicId: string
@@ -14,11 +14,11 @@ interface Change {
 
 export class MetadataRules {
   readonly #cluster: Cluster
-  readonly #rules: BrokenRules
+  readonly #rules: ReplicaRules
   /** By broker: how often somebody had asked it to stop when it registered. */
   readonly #stopsAtRegistration = new Map<number, number>()
 
-  constructor(cluster: Cluster, rules: BrokenRules) {
+  constructor(cluster: Cluster, rules: ReplicaRules) {
     this.#cluster = cluster
     this.#rules = rules
   }

@@ -4,6 +4,7 @@
  */
 import { sleep } from '@ottla/base'
 import type { MetadataImage, PartitionRegistration, TopicImage } from '@ottla/metadata'
+import { BrokenRules } from '../broken-rules.ts'
 import { deletableBelow, deletionsOf, expiringSince } from '../checkers/checker.ts'
 import type { Violation } from '../checkers/index.ts'
 import type { Cluster } from '../cluster.ts'
@@ -13,7 +14,7 @@ import { LOG_DIR, type NodeProcess } from '../node-process.ts'
 import type { QuorumChecks } from '../quorum/quorum-checks.ts'
 import type { World } from '../world.ts'
 import { MetadataRules } from './metadata-rules.ts'
-import { BrokenRules } from './replica-rules.ts'
+import { REPLICA_RULES } from './replica-rules.ts'
 import { RoleChecks } from './role-checks.ts'
 
 /** Time between two comparisons, in ms. */
@@ -25,7 +26,7 @@ export class ReplicaChecks {
   readonly #cluster: Cluster
   readonly #history: History
   readonly #quorum: QuorumChecks
-  readonly #rules = new BrokenRules()
+  readonly #rules = new BrokenRules(REPLICA_RULES)
   readonly #metadata: MetadataRules
   readonly #roles: RoleChecks
   /** The committed end of each partition, as far as clients know it. */

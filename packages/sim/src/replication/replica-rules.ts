@@ -1,5 +1,5 @@
-/** The rules of replicated partitions by name, and the first violation of each. */
-import type { Violation } from '../checkers/index.ts'
+/** The rules of replicated partitions by name. */
+import type { BrokenRules } from '../broken-rules.ts'
 
 export const REPLICA_RULES = {
   I1: 'all replicas in the ISR have every committed record',
@@ -17,16 +17,4 @@ export const REPLICA_RULES = {
   I15: 'every committed record is on some replica',
 } as const
 
-export type ReplicaRule = keyof typeof REPLICA_RULES
-
-export class BrokenRules {
-  readonly #first = new Map<ReplicaRule, string>()
-
-  must(rule: ReplicaRule, isKept: boolean, text: () => string): void {
-    if (!isKept && !this.#first.has(rule)) this.#first.set(rule, text())
-  }
-
-  get violations(): Violation[] {
-    return [...this.#first].map(([invariant, text]) => ({ invariant, text: `${REPLICA_RULES[invariant]}: ${text}` }))
-  }
-}
+export type ReplicaRules = BrokenRules<keyof typeof REPLICA_RULES>

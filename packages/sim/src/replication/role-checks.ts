@@ -10,7 +10,7 @@ import type { Cluster } from '../cluster.ts'
 import type { NodeProcess } from '../node-process.ts'
 import { wrapMethod } from '../replace-method.ts'
 import { CommittedEpochs } from './committed-epochs.ts'
-import type { BrokenRules } from './replica-rules.ts'
+import type { ReplicaRules } from './replica-rules.ts'
 
 const ACKS_ALL = -1
 
@@ -23,11 +23,11 @@ export class RoleChecks {
   readonly #cluster: Cluster
   /** The newest committed metadata. */
   readonly #image: () => MetadataImage
-  readonly #rules: BrokenRules
+  readonly #rules: ReplicaRules
   readonly #committed = new Map<string, CommittedEpochs>()
   readonly #leaders = new WeakMap<LeaderRole, Partition>()
 
-  constructor(cluster: Cluster, image: () => MetadataImage, rules: BrokenRules) {
+  constructor(cluster: Cluster, image: () => MetadataImage, rules: ReplicaRules) {
     this.#cluster = cluster
     this.#image = image
     this.#rules = rules

@@ -15,7 +15,7 @@ import type { World } from '../world.ts'
 import type { ExtraLoad } from './extra-load.ts'
 import { readCommitted } from './read-all.ts'
 
-const GROUP = 'couriers'
+export const GROUP = 'couriers'
 const PATTERN = 'parcels|letters'
 const MEMBERS = 4
 const LAST_MEMBERS = 2

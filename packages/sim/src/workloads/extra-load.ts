@@ -5,6 +5,8 @@ import { Compaction } from './compaction.ts'
 import { ConsumerGroup } from './consumer-group.ts'
 import { ExactlyOnce } from './exactly-once.ts'
 import { ShareGroup } from './share-group.ts'
+import { ShortLivedGroups } from './short-lived-groups.ts'
+import { TransactionProbes } from './transaction-probes.ts'
 import { Transactions } from './transactions.ts'
 
 export interface ExtraLoad {
@@ -24,7 +26,7 @@ export function extraLoad(name: ExtraLoadName, world: World, history: History, t
     case 'none':
       return null
     case 'transactions':
-      return new Transactions(world, history, thinkMs)
+      return both(new Transactions(world, history, thinkMs), new TransactionProbes(world, history))
     case 'exactly-once':
       return new ExactlyOnce(world, history, thinkMs)
     case 'compaction':
@@ -32,6 +34,27 @@ export function extraLoad(name: ExtraLoadName, world: World, history: History, t
     case 'share-group':
       return new ShareGroup(world, history, thinkMs)
     case 'consumer-group':
-      return new ConsumerGroup(world, history, thinkMs)
+      return both(new ConsumerGroup(world, history, thinkMs), new ShortLivedGroups(world, history))
+  }
+}
+
+/** The properties that the nodes need for this load. */
+export function configFor(name: ExtraLoadName): Readonly<Record<string, string>> {
+  return name === 'consumer-group' ? { 'offsets.retention.check.interval.ms': '500' } : {}
+}
+
+/** A load, and a smaller one that reads nothing at the end. */
+function both(first: ExtraLoad, second: Omit<ExtraLoad, 'readAll'>): ExtraLoad {
+  return {
+    prepare: async () => {
+      await first.prepare()
+      await second.prepare()
+    },
+    run: async () => void (await Promise.all([first.run(), second.run()])),
+    finish: () => {
+      first.finish()
+      second.finish()
+    },
+    readAll: async () => await first.readAll(),
   }
 }

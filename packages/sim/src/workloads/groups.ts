@@ -8,7 +8,7 @@ import type { Topics } from './topics.ts'
 
 /** The topics that groups subscribe to. They may not exist. */
 const SUBSCRIBED: readonly string[] = ['topic-0', 'topic-1', 'topic-2', 'topic-4']
-const GROUPS: readonly string[] = ['team-0', 'team-0', 'team-1']
+export const GROUPS: readonly string[] = ['team-0', 'team-0', 'team-1']
 /** Virtual ms in which a group must become stable. Longer than any session timeout and any rebalance of a run. */
 const SETTLE_LIMIT_MS = 60_000
 /** Longer than any rebalance, so that the last members do not give up waiting. */

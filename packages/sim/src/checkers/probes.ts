@@ -1,0 +1,66 @@
+/**
+ * Rules about single requests to the coordinators. A coordinator that is cut off answers with old state. So these checkers compare an answer only with
+ * earlier answers of the same broker.
+ */
+import type { Op } from '../history.ts'
+import type { ProbeOp, ProbeStep } from '../probe-op.ts'
+import { type Checker, groupBy } from './checker.ts'
+
+type Probe = Op<ProbeOp>
+
+/** `find` gets each operation, and all operations with the same subject. It returns a text for a violation, or null. */
+function checker(name: string, find: (op: Probe, all: readonly Probe[]) => string | null): Checker {
+  return {
+    name,
+    check: (history) =>
+      [...groupBy(history.of('probe'), ({ subject }) => subject).values()].flatMap((all) =>
+        all.flatMap((op) => find(op, all) ?? []),
+      ),
+  }
+}
+
+function isFetched({ step, outcome }: Probe): boolean {
+  return outcome === 'ok' && (step === 'fetch-offset' || step === 'fetch-stable-offset')
+}
+
+/** The successful operations with this step that the same broker has answered before `op` began. */
+function before(op: Probe, all: readonly Probe[], step: ProbeStep): Probe[] {
+  return all.filter(
+    (other) =>
+      other.step === step && other.outcome === 'ok' && other.completed < op.invoked && other.broker === op.broker,
+  )
+}
+
+const offsetsWaitForCommit = checker('G10', (op, all) => {
+  if (!isFetched(op)) return null
+  const { subject, number } = op
+  const isOfTransaction = all.some((other) => other.step === 'commit-offset-in-transaction' && other.number === number)
+  const isAskedFor = all.some((end) => end.step === 'commit' && end.number === number && end.invoked < op.completed)
+  if (isOfTransaction && !isAskedFor) return `${subject} shows the offset ${number} of a transaction without a commit`
+  if (op.step !== 'fetch-stable-offset') return null
+  // A transaction that was committed later had not timed out. So it was open or committed during the fetch.
+  const newer = before(op, all, 'commit-offset-in-transaction').find(
+    (written) =>
+      written.number > number &&
+      all.some((end) => end.step === 'commit' && end.number === written.number && end.outcome === 'ok'),
+  )
+  return newer === undefined ? null : `${subject} calls the offset ${number} stable, but ${newer.number} is on its way`
+})
+
+const deletedGroupsStayDeleted = checker('G11', (op, all) => {
+  const deletion = isFetched(op) ? before(op, all, 'delete-group').at(-1) : undefined
+  if (deletion === undefined) return null
+  // A commit without an answer may arrive after the deletion.
+  const commits = all.filter(({ step, number }) => step === 'commit-offset' && number === op.number)
+  const isOld =
+    commits.length > 0 && commits.every(({ outcome, completed }) => outcome === 'ok' && completed < deletion.invoked)
+  return isOld ? `${op.subject} has the offset ${op.number} from before its deletion` : null
+})
+
+const endsCanBeRepeated = checker('T14', (op, all) => {
+  if (op.outcome !== 'refused' || (op.step !== 'commit' && op.step !== 'abort')) return null
+  const isRepeated = before(op, all, op.step).some(({ number }) => number === op.number)
+  return isRepeated ? `${op.subject} repeats the ${op.step} of transaction ${op.number} and gets ${op.error}` : null
+})
+
+export const PROBE_CHECKERS: readonly Checker[] = [offsetsWaitForCommit, deletedGroupsStayDeleted, endsCanBeRepeated]

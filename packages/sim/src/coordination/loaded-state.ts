@@ -1,0 +1,79 @@
+/** Compares the state of a shard that has just been loaded with a replay of all its committed batches. The cleaner has removed none of those. */
+import { type GroupShard, groupRecordCodec, transactionRecordCodec } from '@ottla/coordinator'
+import type { TransactionShard } from '@ottla/coordinator/simulation'
+import type { Batch } from './committed-batches.ts'
+import { partitionsOf, put, ReplayedGroups } from './replayed-groups.ts'
+import { type Step, textOf } from './transaction-rules.ts'
+
+export const transactionCodec: ReturnType<typeof transactionRecordCodec> = transactionRecordCodec(() => 2)
+
+/** The first difference as a text, or null. */
+export function differenceOfGroups({ state }: Pick<GroupShard, 'state'>, batches: readonly Batch[]): string | null {
+  const log = new ReplayedGroups()
+  for (const { producerId, marker, records } of batches) {
+    if (marker !== null) log.endTransaction(producerId, marker.committed)
+    for (const { key, value } of records) log.replay(groupRecordCodec.decode(key, value)!, producerId)
+  }
+  const inLog = [
+    ...[...log.offsets].map(([key, { offset }]) => `offset ${key} ${offset}`),
+    ...[...log.pending.values()].flatMap((offsets) => [...offsets.keys()].map((key) => `open offset ${key}`)),
+    ...classicFacts(log.classic),
+    ...[...log.consumer].flatMap(([groupId, { epoch, targetEpoch, members, targets, assignments }]) => [
+      `${groupId} ${epoch} ${targetEpoch ?? 0} ${sorted(members.keys())}`,
+      ...[...targets].map(([memberId, partitions]) => `target ${memberId} ${sorted(partitions)}`),
+      ...[...assignments].map(
+        ([memberId, one]) => `member ${memberId} ${one.memberEpoch} ${sorted(partitionsOf(one.assignedPartitions))}`,
+      ),
+    ]),
+  ]
+  const loaded = [
+    ...[...state.offsets.entries()].map(
+      (one) => `offset ${one.group} ${one.topic}-${one.partition} ${one.committed.value.offset}`,
+    ),
+    ...[...state.pendingOffsets()].map(({ group, topic, partition }) => `open offset ${group} ${topic}-${partition}`),
+    ...classicFacts(state.classic),
+    ...[...state.consumer].flatMap(([groupId, { epoch, assignmentEpoch, members, targets, assignments }]) => [
+      `${groupId} ${epoch} ${assignmentEpoch} ${sorted(members.keys())}`,
+      ...[...targets].map(([memberId, partitions]) => `target ${memberId} ${sorted(partitions)}`),
+      ...[...assignments].map(([memberId, one]) => `member ${memberId} ${one.epoch} ${sorted(one.assigned.keys())}`),
+    ]),
+  ]
+  return differenceOf(loaded, inLog)
+}
+
+/** The first difference as a text, or null. */
+export function differenceOfTransactions(
+  { transactions }: { readonly transactions: Pick<TransactionShard['transactions'], 'entries'> },
+  batches: readonly Batch[],
+): string | null {
+  const log = new Map<string, Step>()
+  for (const { key, value } of batches.flatMap(({ records }) => records)) {
+    const record = transactionCodec.decode(key, value)!
+    put(log, record.transactionalId, record.value)
+  }
+  const facts = (steps: Iterable<[string, Step]>): string[] =>
+    Array.from(steps, ([id, step]) => `${id} ${textOf(step)}`)
+  return differenceOf(facts(transactions.entries()), facts(log))
+}
+
+type Generation = { readonly generation: number; readonly members: readonly { readonly memberId: string }[] }
+
+/** A group that has only offsets has no generation. */
+function classicFacts(groups: Iterable<[string, Generation | null]>): string[] {
+  return [...groups].flatMap(([groupId, value]) =>
+    value === null
+      ? []
+      : [`classic ${groupId} ${value.generation} ${sorted(value.members.map(({ memberId }) => memberId))}`],
+  )
+}
+
+function differenceOf(loaded: readonly string[], inLog: readonly string[]): string | null {
+  const extra = loaded.find((fact) => !inLog.includes(fact))
+  const missing = inLog.find((fact) => !loaded.includes(fact))
+  if (extra === undefined && missing === undefined) return null
+  return `the coordinator has "${extra ?? 'nothing'}", and the log has "${missing ?? 'nothing'}"`
+}
+
+function sorted(texts: Iterable<string>): string {
+  return [...texts].sort().join()
+}

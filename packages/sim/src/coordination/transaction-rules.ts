@@ -1,0 +1,175 @@
+/**
+ * Checks the committed records of the transaction coordinators against the committed batches of the partitions. All producers of the simulator use
+ * transaction version 2, so each transaction has its own epoch, and its markers have the next one (KIP-890).
+ */
+import type { Transaction } from '@ottla/coordinator/simulation'
+import type { PartitionLog } from '@ottla/log'
+import type { Batch, Marker } from './committed-batches.ts'
+import type { CoordinationRules } from './coordination-rules.ts'
+
+/** The last epoch that a producer can get. */
+export const LAST_EPOCH = 32_766
+
+export type Step = Pick<Transaction, 'status' | 'producerId' | 'producerEpoch' | 'partitions'>
+type Ends = Pick<PartitionLog, 'lastStableOffset' | 'highWatermark' | 'endOffset'>
+type Written = Pick<Batch, 'baseOffset' | 'producerId' | 'producerEpoch' | 'marker'>
+
+interface Decision {
+  readonly step: Step
+  /** The partitions that have the marker. */
+  readonly marked: Set<string>
+}
+
+/** A producer in one partition. */
+interface Writer {
+  epoch: number
+  coordinatorEpoch: number
+}
+
+interface Partition {
+  readonly writers: Map<number, Writer>
+  /** The first batch of each open transaction, by producer id. The oldest comes first. */
+  readonly open: Map<number, Written>
+}
+
+export class TransactionRules {
+  readonly #rules: CoordinationRules
+  readonly #steps = new Map<string, Step>()
+  /** The transactional id of each producer id. */
+  readonly #owners = new Map<number, string>()
+  /** By producer id and epoch of the markers. */
+  readonly #decisions = new Map<string, Decision>()
+  readonly #partitions = new Map<string, Partition>()
+
+  constructor(rules: CoordinationRules) {
+    this.#rules = rules
+  }
+
+  /** A replica has committed all batches that `written` has got for its partition. */
+  shown(name: string, { lastStableOffset, highWatermark, endOffset }: Ends): void {
+    const expected = this.#partitions.get(name)?.open.values().next().value?.baseOffset ?? highWatermark
+    // After a restart, a marker above the high watermark counts at once, as in Kafka. Its decision is stored, so this does no harm.
+    const highest = highWatermark < endOffset ? highWatermark : expected
+    const isRight = lastStableOffset >= expected && lastStableOffset <= highest
+    this.#rules.must('T1', isRight, () => `${name} has ${lastStableOffset} instead of ${expected}`)
+  }
+
+  /** A record of the coordinator is committed. */
+  stored(id: string, next: Step | null): void {
+    const before = this.#steps.get(id)
+    const text = (): string => `${id} goes from ${textOf(before)} to ${textOf(next)}`
+    if (before !== undefined) this.#checkStatus(before, next, text)
+    if (next === null) return void this.#steps.delete(id)
+    this.#checkEpoch(before, next, text)
+    this.#steps.set(id, next)
+    this.#owners.set(next.producerId, id)
+    if (isPrepared(next)) this.#decisions.set(identityOf(next), { step: next, marked: new Set() })
+  }
+
+  /** A batch of a transaction is committed in a partition. */
+  written(name: string, batch: Written): void {
+    const { producerId, producerEpoch, marker } = batch
+    const partition = this.#partitions.get(name) ?? { writers: new Map(), open: new Map() }
+    this.#partitions.set(name, partition)
+    const writer: Writer = partition.writers.get(producerId) ?? { epoch: -1, coordinatorEpoch: -1 }
+    partition.writers.set(producerId, writer)
+    const text = (): string =>
+      `${name} has ${marker === null ? 'records' : 'a marker'} of ${identityOf(batch)} at ${batch.baseOffset}`
+    this.#rules.must('T5', producerEpoch >= writer.epoch, () => `${text()}, after epoch ${writer.epoch}`)
+    writer.epoch = producerEpoch
+    const first: Written | undefined = partition.open.get(producerId)
+    if (marker === null) {
+      this.#checkRecords(name, batch, text)
+      if (first === undefined) partition.open.set(producerId, batch)
+      return
+    }
+    const isOwn = first === undefined || first.producerEpoch === producerEpoch - 1
+    this.#rules.must('T5', isOwn, () => `${text()}, which ends a transaction of ${identityOf(first!)}`)
+    partition.open.delete(producerId)
+    const isCurrent = marker.coordinatorEpoch >= writer.coordinatorEpoch
+    this.#rules.must(
+      'T12',
+      isCurrent,
+      () => `${text()} from coordinator ${marker.coordinatorEpoch}, after one from ${writer.coordinatorEpoch}`,
+    )
+    writer.coordinatorEpoch = marker.coordinatorEpoch
+    this.#checkMarker(name, batch, marker, text)
+  }
+
+  #checkStatus(before: Step, next: Step | null, text: () => string): void {
+    const rules = this.#rules
+    if (isPrepared(before)) {
+      rules.must('T7', next?.status !== 'Ongoing', text)
+      rules.must('T3', next?.status === before.status.replace('Prepare', 'Complete'), text)
+      const { marked } = this.#decisions.get(identityOf(before))!
+      const missing = namesOf(before).filter((name) => !marked.has(name))
+      rules.must('T6', missing.length === 0, () => `${text()} without a marker in ${missing.join()}`)
+      return
+    }
+    rules.must('T3', next?.status.startsWith('Complete') !== true, text)
+    if (before.status === 'Ongoing') {
+      const kept = next === null ? [] : namesOf(next)
+      rules.must(
+        'T4',
+        namesOf(before).every((name) => kept.includes(name)),
+        text,
+      )
+    } else if (next !== null && isPrepared(next)) {
+      rules.must('T15', next.status === 'PrepareAbort' && next.partitions.size === 0, text)
+    }
+  }
+
+  #checkEpoch(before: Step | undefined, next: Step, text: () => string): void {
+    const rules = this.#rules
+    const mayWrite = next.status === 'Empty' || next.status === 'Ongoing'
+    rules.must('T8', next.producerEpoch >= 0 && next.producerEpoch <= (mayWrite ? LAST_EPOCH : LAST_EPOCH + 1), text)
+    if (before?.producerId !== next.producerId) {
+      const isDue = before === undefined || (before.producerEpoch >= LAST_EPOCH && next.producerEpoch === 0)
+      rules.must('T8', isDue && !this.#owners.has(next.producerId), text)
+      return
+    }
+    const rise = next.producerEpoch - before.producerEpoch
+    rules.must('T5', rise >= 0, text)
+    // A producer that repeats its start gets the same epoch again.
+    const allowed = isPrepared(next) ? [1] : next.status === 'Empty' ? [0, 1] : [0]
+    rules.must('T9', allowed.includes(rise), text)
+  }
+
+  /** Records may arrive after the decision about their transaction, as long as the marker comes after them. */
+  #checkRecords(name: string, { producerId, producerEpoch }: Written, text: () => string): void {
+    const step = this.#steps.get(this.#owners.get(producerId) ?? '')
+    const whole = (): string => `${text()}, but the coordinator has ${textOf(step)}`
+    if (step === undefined) return this.#rules.must('T4', false, whole)
+    const openEpoch = isPrepared(step) ? step.producerEpoch - 1 : step.producerEpoch
+    if (step.producerId !== producerId || producerEpoch < openEpoch) this.#rules.must('T5', false, whole)
+    else if (producerEpoch > openEpoch && isPrepared(step)) this.#rules.must('T7', false, whole)
+    else this.#rules.must('T4', producerEpoch === openEpoch && namesOf(step).includes(name), whole)
+  }
+
+  #checkMarker(name: string, batch: Written, { committed }: Marker, text: () => string): void {
+    const decision = this.#decisions.get(identityOf(batch))
+    const whole = (): string =>
+      `${text()} that ${committed ? 'commits' : 'aborts'}, but the decision is ${textOf(decision?.step)}`
+    this.#rules.must('T3', decision?.step.status === (committed ? 'PrepareCommit' : 'PrepareAbort'), whole)
+    if (decision === undefined) return
+    this.#rules.must(decision.step.partitions.size === 0 ? 'T15' : 'T4', namesOf(decision.step).includes(name), whole)
+    decision.marked.add(name)
+  }
+}
+
+function isPrepared({ status }: Step): boolean {
+  return status === 'PrepareCommit' || status === 'PrepareAbort'
+}
+
+function identityOf({ producerId, producerEpoch }: Pick<Step, 'producerId' | 'producerEpoch'>): string {
+  return `${producerId}/${producerEpoch}`
+}
+
+function namesOf({ partitions }: Step): string[] {
+  return [...partitions].flatMap(([topic, indexes]) => indexes.map((index) => `${topic}-${index}`))
+}
+
+export function textOf(step: Step | null | undefined): string {
+  if (step === null || step === undefined) return 'nothing'
+  return `${step.status} ${identityOf(step)} [${namesOf(step).sort().join()}]`
+}
