@@ -47,7 +47,8 @@ class Model {
       if (commits !== this.#decision) return 'INVALID_TXN_STATE'
       return isEnding ? 'CONCURRENT_TRANSACTIONS' : this.epoch
     }
-    if (epoch !== this.epoch || isEnding) return 'PRODUCER_FENCED'
+    if (epoch !== this.epoch) return 'PRODUCER_FENCED'
+    if (isEnding) return 'CONCURRENT_TRANSACTIONS'
     if (commits && this.#open.size === 0) return 'INVALID_TXN_STATE'
     this.#decide(commits)
     return this.epoch

@@ -82,7 +82,7 @@ export class Member {
   #generation = -1
   /** The members to which this leader assigns partitions. null if it is not the leader. */
   #led: JoinOp['members'] | null = null
-  #former: (Identity & { readonly at: PartitionRef | undefined }) | null = null
+  #former: Identity | null = null
   readonly #positions = new Map<string, number>()
 
   constructor(client: Client, history: History, settings: MemberSettings, assignable: Assignable) {
@@ -153,19 +153,13 @@ export class Member {
   /** The process dies and comes back without its member id. */
   vanish(): void {
     this.#client.close()
-    if (this.#state === 'in')
-      this.#former = { memberId: this.#memberId, generation: this.#generation, at: this.owned[0] }
+    if (this.#state === 'in') this.#former = { memberId: this.#memberId, generation: this.#generation }
     this.#forgetIdentity()
   }
 
-  /** A process that should be dead sends one more heartbeat, or commits once more. */
+  /** A process that should be dead sends one more heartbeat. */
   async haunt(): Promise<void> {
-    if (this.#former === null) return
-    const { at, ...identity } = this.#former
-    const { random } = this.#client
-    if (at === undefined || random.chance(0.5)) return await this.#heartbeat(identity)
-    const { group, instanceId } = this.settings
-    await this.#offsets.commit(at, group, random.below(1_000), { ...identity, instanceId })
+    if (this.#former !== null) await this.#heartbeat(this.#former)
   }
 
   async #join(): Promise<void> {
