@@ -12,6 +12,8 @@ import { type Checker, deletedBefore, groupBy, interruptions, mayBeStale } from 
 const NONE = -1
 /** Virtual ms that a running node may take to delete the offsets of a deleted topic. */
 const GRACE_MS = 2_000
+/** With several replicas, these faults can also cut off a coordinator until another one takes over. */
+const CUTS: ReadonlySet<string> = new Set(['partition', 'pause'])
 
 export const committedOffsetsSurvive: Checker = {
   name: 'G1',
@@ -65,7 +67,9 @@ function mayBeLeft(history: History, read: Op<CommittedOp>, commit: Op<CommitOp>
   if (read.invokedMs < forgottenMs) return true
   // A coordinator that is cut off does not learn of the deletion, and the next one does not look for it. Include a fault that just ended: a log
   // notices up to a second later that the disk has room again.
-  const cuts = history.of('fault').filter(({ fault }) => fault === 'cut-off')
+  const cuts = history
+    .of('fault')
+    .filter(({ fault }) => fault === 'cut-off' || (history.isReplicated && CUTS.has(fault)))
   return [...interruptions(history), ...cuts].some(
     (op) => op.completedMs + GRACE_MS > deletion.invokedMs && op.invokedMs < forgottenMs,
   )
