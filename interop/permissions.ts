@@ -1,16 +1,18 @@
-// Compares permissions: users with different ACLs send the same requests to Apache Kafka and to Ottla, and the errors must be equal.
+// Compares permissions: users with different ACLs send the same requests of every API to Apache Kafka and to Ottla, and the errors must be equal.
 // node_modules/.bin/node interop/permissions.ts [--show N]. The last line is `N equal, N different`.
 import { rmSync } from 'node:fs'
 import { isDeepStrictEqual, parseArgs } from 'node:util'
+import { brokerHandlers } from '@ottla/broker'
 import { Kafka, type NewAcl } from '@ottla/client'
 import { authenticatorOf } from '@ottla/client/sasl'
 import { PeerConnection } from '@ottla/net'
 import { NodeClock, NodeNetwork, NodeRandom, nodeCryptography } from '@ottla/node'
 import * as protocol from '@ottla/protocol'
 import { sleep } from './lib/process.ts'
+import { REQUESTS } from './permissions/requests.ts'
 import { type SecuredServer, securedKafka, securedOttla, USER } from './targets/secured.ts'
 
-const { values: options } = parseArgs({ options: { show: { type: 'string', default: '50' } } })
+const { values: options } = parseArgs({ options: { show: { type: 'string', default: '3' } } })
 
 type OwnAcl = Omit<NewAcl, 'principal'>
 const topic: OwnAcl = { resource: 'topic', name: 'orders', operation: 'all' }
@@ -57,127 +59,6 @@ const USERS: readonly (readonly OwnAcl[])[] = [
   ],
 ]
 
-interface Asked {
-  readonly type: protocol.RequestType<object, object>
-  readonly version: number
-  readonly body: object
-}
-
-function ask<Q extends object, S extends object>(
-  type: protocol.RequestType<Q, S>,
-  version: number,
-  body: Partial<Q>,
-): Asked {
-  return { type: type as unknown as Asked['type'], version, body: type.create(body as never) }
-}
-
-const NAMES = ['orders', 'ghost']
-const resources = [
-  { resourceType: 2, resourceName: 'orders', configs: [], configurationKeys: null, unknownTags: null },
-  { resourceType: 4, resourceName: '1', configs: [], configurationKeys: null, unknownTags: null },
-  { resourceType: 32, resourceName: 'readers', configs: [], configurationKeys: null, unknownTags: null },
-]
-
-/** None of them changes anything that a later answer shows. */
-const REQUESTS: readonly Asked[] = [
-  ask(protocol.MetadataRequestType, 12, { topics: null, includeTopicAuthorizedOperations: true }),
-  ask(protocol.MetadataRequestType, 12, {
-    topics: NAMES.map((name) => protocol.createMetadataRequestTopic({ name })),
-    allowAutoTopicCreation: false,
-  }),
-  ask(protocol.FetchRequestType, 12, {
-    topics: NAMES.map((name) =>
-      protocol.createFetchRequestFetchTopic({ topic: name, partitions: [protocol.createFetchRequestFetchPartition()] }),
-    ),
-  }),
-  ask(protocol.ListOffsetsRequestType, 6, {
-    replicaId: -1,
-    topics: NAMES.map((name) =>
-      protocol.createListOffsetsRequestListOffsetsTopic({
-        name,
-        partitions: [protocol.createListOffsetsRequestListOffsetsPartition({ timestamp: -1n })],
-      }),
-    ),
-  }),
-  ask(protocol.OffsetCommitRequestType, 8, {
-    groupId: 'readers',
-    topics: NAMES.map((name) =>
-      protocol.createOffsetCommitRequestTopic({ name, partitions: [protocol.createOffsetCommitRequestPartition()] }),
-    ),
-  }),
-  ask(protocol.OffsetFetchRequestType, 7, { groupId: 'readers', topics: null }),
-  ask(protocol.FindCoordinatorRequestType, 4, { keyType: 0, coordinatorKeys: ['readers'] }),
-  ask(protocol.FindCoordinatorRequestType, 4, { keyType: 1, coordinatorKeys: ['ship'] }),
-  ask(protocol.HeartbeatRequestType, 4, { groupId: 'readers', memberId: 'nobody' }),
-  ask(protocol.DescribeGroupsRequestType, 5, { groups: ['readers'], includeAuthorizedOperations: true }),
-  ask(protocol.ListGroupsRequestType, 5, {}),
-  ask(protocol.CreateTopicsRequestType, 7, {
-    timeoutMs: 10_000,
-    validateOnly: true,
-    topics: NAMES.map((name) =>
-      protocol.createCreateTopicsRequestCreatableTopic({ name, numPartitions: 1, replicationFactor: 1 }),
-    ),
-  }),
-  ask(protocol.CreatePartitionsRequestType, 3, {
-    timeoutMs: 10_000,
-    validateOnly: true,
-    topics: NAMES.map((name) => protocol.createCreatePartitionsRequestCreatePartitionsTopic({ name, count: 5 })),
-  }),
-  ask(protocol.DeleteTopicsRequestType, 5, { topicNames: ['ghost'], timeoutMs: 10_000 }),
-  ask(protocol.DeleteRecordsRequestType, 2, {
-    timeoutMs: 10_000,
-    topics: NAMES.map((name) =>
-      protocol.createDeleteRecordsRequestDeleteRecordsTopic({
-        name,
-        partitions: [protocol.createDeleteRecordsRequestDeleteRecordsPartition()],
-      }),
-    ),
-  }),
-  ask(protocol.InitProducerIdRequestType, 4, { transactionalId: null }),
-  ask(protocol.DescribeTransactionsRequestType, 0, { transactionalIds: ['ship'] }),
-  ask(protocol.DescribeConfigsRequestType, 4, { resources }),
-  ask(protocol.IncrementalAlterConfigsRequestType, 1, { validateOnly: true, resources }),
-  ask(protocol.DescribeLogDirsRequestType, 4, { topics: [] }),
-  ask(protocol.DescribeProducersRequestType, 0, {
-    topics: NAMES.map((name) => protocol.createDescribeProducersRequestTopicRequest({ name, partitionIndexes: [0] })),
-  }),
-  ask(protocol.OffsetForLeaderEpochRequestType, 4, {
-    replicaId: -1,
-    topics: NAMES.map((name) =>
-      protocol.createOffsetForLeaderEpochRequestOffsetForLeaderTopic({
-        topic: name,
-        partitions: [protocol.createOffsetForLeaderEpochRequestOffsetForLeaderPartition()],
-      }),
-    ),
-  }),
-  ask(protocol.DescribeClusterRequestType, 1, { includeClusterAuthorizedOperations: true }),
-  ask(protocol.DescribeQuorumRequestType, 2, {}),
-  ask(protocol.ListPartitionReassignmentsRequestType, 0, { topics: null }),
-  ask(protocol.DescribeUserScramCredentialsRequestType, 0, { users: [{ name: 'alice', unknownTags: null }] }),
-  ask(protocol.DescribeAclsRequestType, 3, {
-    resourceTypeFilter: 1,
-    resourceNameFilter: 'nothing',
-    patternTypeFilter: 1,
-    principalFilter: null,
-    hostFilter: null,
-    operation: 1,
-    permissionType: 1,
-  }),
-  ask(protocol.DeleteAclsRequestType, 3, {
-    filters: [
-      protocol.createDeleteAclsRequestDeleteAclsFilter({
-        resourceTypeFilter: 1,
-        resourceNameFilter: 'nothing',
-        patternTypeFilter: 1,
-        principalFilter: null,
-        hostFilter: null,
-        operation: 1,
-        permissionType: 1,
-      }),
-    ],
-  }),
-]
-
 const passwords = USERS.map((_, at) => `user_u${at}="u"`).join(' ')
 const settings = {
   'allow.everyone.if.no.acl.found': 'false',
@@ -195,6 +76,27 @@ function verdictOf(value: object): unknown {
   })
   return Object.fromEntries(kept)
 }
+
+/** The errors about permissions in an answer, each with the names on the way to it. */
+function refusalsOf(value: object, path = ''): string[] {
+  const { name = '' } = value as { readonly name?: string }
+  return Object.entries(value).flatMap(([key, field]: [string, unknown]) => {
+    if (Array.isArray(field)) {
+      return field.flatMap((one: unknown) =>
+        typeof one === 'object' && one !== null ? refusalsOf(one, `${path}${name}/`) : [],
+      )
+    }
+    const error = /errorCode$/i.test(key) ? protocol.errorInfo(field as number).name : ''
+    return error.endsWith('AUTHORIZATION_FAILED') ? [`${path}${name} ${error}`] : []
+  })
+}
+
+const { ApiVersions, SaslHandshake, SaslAuthenticate, GetTelemetrySubscriptions, PushTelemetry } = protocol.ApiKey
+const FOR_EVERYBODY = [ApiVersions, SaslHandshake, SaslAuthenticate, GetTelemetrySubscriptions, PushTelemetry]
+const known = new Set<number>([...FOR_EVERYBODY, ...REQUESTS.map(({ type }) => type.key)])
+const forgotten = [...brokerHandlers.keys()].filter((key) => !known.has(key))
+if (forgotten.length > 0)
+  throw new Error(`add requests for the APIs ${forgotten.join(', ')} to permissions/requests.ts`)
 
 async function verdicts({ plain, sasl }: SecuredServer): Promise<unknown[][]> {
   await using kafka = new Kafka({ brokers: [plain], logger: 'error' })
@@ -221,11 +123,11 @@ async function verdicts({ plain, sasl }: SecuredServer): Promise<unknown[][]> {
     await peer.apiVersions('test', '1')
     await authenticatorOf({ mechanism: 'plain', username: `u${at}`, password: 'u' }, world)(peer)
     const own: unknown[] = []
-    for (const { type, version, body } of REQUESTS) {
+    for (const { type, version, body, isOnlyRefusals = false } of REQUESTS) {
       const answer = await peer.request(type, type.response, version, body, 20_000).catch((error: Error) => {
         throw new Error(`${type.name} of u${at} was not answered`, { cause: error })
       })
-      own.push(verdictOf(answer))
+      own.push(isOnlyRefusals ? refusalsOf(answer).toSorted() : verdictOf(answer))
     }
     peer.close()
     all.push(own)
@@ -234,6 +136,8 @@ async function verdicts({ plain, sasl }: SecuredServer): Promise<unknown[][]> {
 }
 
 const servers = [await securedKafka('4.4.0', { settings }), await securedOttla({ settings })] as const
+/** The number of differences for each request. */
+const shown = new Map<number, number>()
 let equal = 0
 let different = 0
 try {
@@ -246,7 +150,8 @@ try {
         continue
       }
       different++
-      if (different > Number(options.show)) continue
+      shown.set(at, (shown.get(at) ?? 0) + 1)
+      if (shown.get(at)! > Number(options.show)) continue
       const rights = acls.map((acl) => `${acl.permission ?? 'allow'} ${acl.operation} ${acl.resource} ${acl.name}`)
       console.log(`${type.name} of a user with [${rights.join(', ')}]`)
       console.log(`  Apache Kafka ${JSON.stringify(expected)}\n  Ottla        ${JSON.stringify(seen)}`)

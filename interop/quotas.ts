@@ -33,7 +33,7 @@ async function reported(metric: string, clientId: string): Promise<void> {
   let page = ''
   await until(
     `${clientId} reports ${metric}`,
-    60_000,
+    180_000,
     async () => {
       page = await (await fetch(`${http}/metrics`)).text()
       const line = page

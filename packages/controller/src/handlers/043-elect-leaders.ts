@@ -3,7 +3,8 @@
  *
  * - Null partitions mean all of them. The answer then leaves out the partitions that need no election.
  * - v0: only elections of preferred leaders. The answer has no error for the whole request, so every partition gets the error.
- * - v1: the client chooses the type of election. A partition can have the error ELECTION_NOT_NEEDED.
+ * - v1: the client chooses the type of election. A partition can have the error ELECTION_NOT_NEEDED. A missing permission is the error of the
+ *   request and of each partition.
  */
 import type { AnyHandler } from '@ottla/dispatch'
 import {
@@ -14,6 +15,7 @@ import {
   ElectLeadersRequestType,
   type ElectLeadersResponse,
   ElectLeadersResponseType,
+  ErrorCode,
 } from '@ottla/protocol'
 import { type ControllerServices, controllerOperation } from '../handler.ts'
 
@@ -26,7 +28,8 @@ export const electLeadersHandler: AnyHandler<ControllerServices> = controllerOpe
   clusterOperation: 'ALTER',
   decide: (shard, request) => shard.electLeaders(request),
   refused: (request, errorCode, _errorMessage, apiVersion) => {
-    if (apiVersion > 0) return createElectLeadersResponse({ errorCode })
+    const isDenied = errorCode === ErrorCode.CLUSTER_AUTHORIZATION_FAILED
+    if (apiVersion > 0 && !isDenied) return createElectLeadersResponse({ errorCode })
     const replicaElectionResults = (request.topicPartitions ?? []).map(({ topic, partitions }) =>
       createElectLeadersResponseReplicaElectionResult({
         topic,
@@ -35,6 +38,9 @@ export const electLeadersHandler: AnyHandler<ControllerServices> = controllerOpe
         ),
       }),
     )
-    return createElectLeadersResponse({ replicaElectionResults })
+    return createElectLeadersResponse({
+      errorCode: apiVersion > 0 ? errorCode : ErrorCode.NONE,
+      replicaElectionResults,
+    })
   },
 })
