@@ -6,6 +6,7 @@ import { accessProblems, type Browser, launchBrowser, type Page } from './lib/br
 import { nodeBinary } from './lib/cache.ts'
 import { type Checks, runChecks } from './lib/checks.ts'
 import { logInAndOut, securedProperties } from './lib/console-login.ts'
+import { readAlerts, readAudit, readCharts } from './lib/console-operation.ts'
 import { followLive, sendBack, writeAndFind } from './lib/console-records.ts'
 import { type Child, startChild, stopChild, until } from './lib/process.ts'
 import { freshKafka } from './targets/kafka.ts'
@@ -63,7 +64,7 @@ const beside = await startOttla(
 const secured = await startOttla(['start', '-c', await securedProperties()], /(http:\/\/[^/]+)\/metrics/)
 
 /** Each page with a text that it shows as soon as it has its data. */
-const pages: readonly (readonly [path: string, text: string])[] = [
+const pages: readonly (readonly [path: string, text: string | RegExp])[] = [
   ['/', 'Distance to now'],
   ['/topics', 'demo-orders'],
   ['/topics/demo-orders', 'Partition:offset'],
@@ -71,6 +72,7 @@ const pages: readonly (readonly [path: string, text: string])[] = [
   ['/topics/demo-orders/write', 'Copies'],
   ['/topics/demo-payments-dlq/failures', 'Failed records'],
   ['/topics/demo-orders/partitions', 'Next offset'],
+  ['/topics/demo-orders/producers', /ago$|^now$|Nobody can ask/],
   ['/topics/demo-orders/consumers', 'demo-billing'],
   ['/topics/demo-orders/settings', 'cleanup.policy'],
   ['/groups', 'demo-billing'],
@@ -81,6 +83,9 @@ const pages: readonly (readonly [path: string, text: string])[] = [
   ['/create-connector', 'A record for each line of a file'],
   ['/clients', 'Clients'],
   ['/cluster', 'Controllers'],
+  ['/charts', 'written'],
+  ['/alerts', 'A partition has no leader'],
+  ['/audit', /demo-orders|Nobody can ask/],
   ['/move-partitions', 'There is nothing to move'],
   ['/cluster/1', 'Comes from'],
   ['/access', 'Everybody may do everything'],
@@ -205,6 +210,8 @@ const checks: Checks = Object.fromEntries(
     [`${name}: records are written, found and written again`, () => writeAndFind(one.page)],
     [`${name}: new records appear by themselves`, () => followLive(one.page)],
     [`${name}: a failed record is sent back`, () => sendBack(one.page)],
+    [`${name}: an alert names the failed records`, () => readAlerts(one.page)],
+    [`${name}: the charts show the records of the demo`, () => readCharts(one.page)],
     [`${name}: the keyboard is enough`, () => onlyKeys(one)],
     [`${name}: the demo leaves nothing behind`, () => stopDemo(one)],
   ]),
@@ -214,6 +221,7 @@ await runChecks(
   {
     ...checks,
     'a connector is created, paused and deleted': () => connectorLife(shown.Ottla),
+    'the audit log has the changes of a topic': () => readAudit(shown.Ottla.page),
     'users see only what they may, after a login': async () =>
       await logInAndOut((await open(browser, secured.address)).page),
     'a cluster that does not answer is named, and the last numbers stay': async () => {

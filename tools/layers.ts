@@ -67,6 +67,7 @@ export const layers: Readonly<Record<string, Layer>> = {
     pure: false,
     imports: below('base', 'http', 'protocol', 'schema', 'client'),
     tests: below('testing', 'server'),
+    entryPoints: ['/recorders'],
   },
   // Streams programs are clients: they work with every Kafka cluster. Pure except for the directory of the state and queries over HTTP.
   streams: {

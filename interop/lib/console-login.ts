@@ -66,6 +66,8 @@ export async function logInAndOut(page: Page): Promise<void> {
   await page.getByRole('heading', { name: 'Topics' }).waitFor()
   await page.goto('/access')
   await page.getByText('You may not see users and permissions').waitFor()
+  await page.goto('/audit')
+  await page.getByText('You may not see the audit log').waitFor()
   await page.goto('/create-topic?name=orders')
   await page.getByRole('button', { name: 'Create topic' }).click()
   await page
@@ -78,4 +80,6 @@ export async function logInAndOut(page: Page): Promise<void> {
   await page.goto('/create-topic?name=orders')
   await page.getByRole('button', { name: 'Create topic' }).click()
   await page.getByRole('heading', { name: 'orders' }).waitFor()
+  await page.goto('/audit?user=alice')
+  await page.getByRole('row', { name: /Create topics orders .*Refused/ }).waitFor()
 }

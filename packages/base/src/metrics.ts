@@ -101,6 +101,18 @@ export class MetricRegistry implements Metrics {
     if (keys?.size === 0) this.#byTopic.delete(topic)
   }
 
+  /** The current value of one meter, gauge or histogram. null if there is none with this id. */
+  sample(id: MetricId): MetricSample | null {
+    const key = keyOf(id)
+    const meter = this.#meters.get(key)?.meter
+    if (meter !== undefined) return { id, kind: 'meter', value: meter.count }
+    const read = this.#gauges.get(key)?.read
+    if (read !== undefined) return { id, kind: 'gauge', value: read() }
+    const histogram = this.#histograms.get(key)?.histogram
+    if (histogram === undefined) return null
+    return { id, kind: 'histogram', value: histogram.count, summary: histogram.summary() }
+  }
+
   /** The current values. A meter gives its count, a histogram its count, mean, maximum and quantiles. */
   *samples(): Generator<MetricSample> {
     for (const { id, meter } of this.#meters.values()) yield { id, kind: 'meter', value: meter.count }

@@ -35,6 +35,10 @@ it('three processes: one is killed, clients go on, and Ctrl-C ends all', async (
   // This request goes to each broker, and the connections stay open.
   await kafka.admin().cluster.logDirectories([1, 2, 3])
   await expect.poll(connectedTo, { timeout: 50_000 }).toEqual(new Set([1, 2, 3]))
+  for (const path of ['/api/charts', '/api/audit']) {
+    const answer = async (): Promise<unknown> => await (await fetch(brokers[0]!.http + path)).json()
+    await expect.poll(answer, { timeout: 50_000 }).toMatchObject({ silent: [] })
+  }
   const producer = kafka.producer()
   await producer.send('hello', { value: 'before' })
   const [topic] = await kafka.admin().topics.describe('hello')

@@ -4,6 +4,7 @@ import type { Address, Clock, Logger, MetricRegistry } from '@ottla/base'
 import type { BrokerEvents } from '@ottla/broker'
 import type { Kafka } from '@ottla/client'
 import type { Console } from '@ottla/console'
+import { MetricHistory, RecentAudit } from '@ottla/console/recorders'
 import type { ConnectedClient } from '@ottla/dispatch'
 import {
   authorizerSettings,
@@ -41,16 +42,24 @@ export class LazyConsole {
   readonly login: NodeLogin | null
   readonly #options: LazyConsoleOptions
   readonly #clients = new Map<ConnectedClient, number>()
+  readonly #audit = new RecentAudit()
+  readonly #history: MetricHistory
   /** Each user has a console of their own, whose client logs in as this user. Without a login, there is one for null. */
   readonly #consoles = new Map<KnownUser | null, Promise<Console>>()
 
   constructor(options: LazyConsoleOptions) {
     this.#options = options
-    const { node, clock, hasLogin } = options
+    const { node, clock, hasLogin, metrics } = options
+    this.#history = new MetricHistory(clock, metrics, () => this.#clients.size)
     this.login = hasLogin ? new NodeLogin(node, (user) => void this.#leave(user), clock, new NodeRandom()) : null
   }
 
-  /** Returns the same events. The console also gets those about clients, which nobody can ask a broker for. */
+  /** Begins to keep the values of the metrics for the charts. */
+  recordMetrics(): void {
+    this.#history.start()
+  }
+
+  /** Returns the same events. The console also gets those about clients and the audit log, which nobody can ask a broker for. */
   watch(events: BrokerEvents): BrokerEvents {
     return {
       ...events,
@@ -58,6 +67,7 @@ export class LazyConsole {
         this.#clients.set(client, this.#options.clock.now())
         events.clientConnected?.(client)
       },
+      audited: (event) => this.#audit.add(event),
       clientDisconnected: (client) => {
         this.#clients.delete(client)
         events.clientDisconnected?.(client)
@@ -84,6 +94,7 @@ export class LazyConsole {
 
   async close(): Promise<void> {
     this.login?.close()
+    this.#history.stop()
     await Promise.all(Array.from(this.#consoles.values(), async (opened) => await (await opened).close()))
   }
 
@@ -98,7 +109,10 @@ export class LazyConsole {
       const user = await login.userOf(request, response)
       if (user === null) return
       const opened = await this.#consoleOf(user, node)
-      await opened.handle(request, response, login.maySeeCluster(user, request))
+      await opened.handle(request, response, {
+        maySeeCluster: login.maySeeCluster(user, request),
+        isAdministrator: login.isAdministrator(user, request),
+      })
     }
     // The pages contain no data. Without a user, they ask for the name and the password.
     else if (login.canLogIn(response)) await (await import('@ottla/console')).sendPage(request, response, path)
@@ -125,6 +139,7 @@ export class LazyConsole {
       const world = { ...client.nodeWorld({ logger: 'error' }), network: own.network }
       return new client.Kafka({ ...options, sasl: user.sasl, world })
     }
+    const written = metrics.meter({ group: 'kafka.server', type: 'BrokerTopicMetrics', name: 'MessagesInPerSec' })
     return new Opened({
       connect,
       clock,
@@ -132,13 +147,17 @@ export class LazyConsole {
       bootstrap,
       command: ottlaCommand(),
       registry: this.registry,
-      // Connect does not know users. It would do for everybody what only its own user may do.
-      worker: user === null ? this.worker : null,
+      // Connect does not know users, and can read the files of its machine. So with a login, the operator must name the worker.
+      worker: user === null || process.env['OTTLA_CONNECT'] !== undefined ? this.worker : null,
       ...(user === null ? {} : { user: user.principal }),
       authorizer: authorizerSettings(node.config),
       own: {
         id: node.nodeId,
         facts: () => ({ connections: this.#connections(), inFlight: inFlight(metrics) }),
+        audit: this.#audit,
+        auditTopic: node.config.properties.get('ottla.audit.topic') || null,
+        history: this.#history,
+        writes: () => written.count,
         authorization: user === null ? null : basicHeader(user),
       },
     })

@@ -37,6 +37,15 @@ it('S57 S59 S61: shows each user what this user may see', async () => {
   const refused = await send('/api/topics', { ...create, headers: { ...json, cookie } })
   expect(await refused.json()).toMatchObject({ error: { code: 'TOPIC_AUTHORIZATION_FAILED' } })
   expect(await (await send('/api/clients', { headers: { cookie } })).json()).toMatchObject({ clients: null })
+  expect(await (await send('/api/charts', { headers: { cookie } })).json()).toMatchObject({ series: null })
+  for (const path of ['/api/audit', '/api/broker/audit', '/api/broker/charts', '/api/connectors']) {
+    expect((await send(path, { headers: { cookie } })).status).toBe(403)
+  }
+  const { entries } = (await (await send('/api/audit', { headers: ADMIN })).json()) as { entries: { api: string }[] }
+  expect(entries.filter(({ api }) => api === 'CreateTopics')).toMatchObject([
+    { principal: 'User:alice', result: 'refused', names: ['orders'] },
+    { principal: 'User:admin', result: 'done', names: ['orders'] },
+  ])
 
   const other = { cookie, origin: 'http://127.0.0.1:1' }
   expect((await send('/api/session', { method: 'DELETE', headers: other })).status).toBe(403)

@@ -44,6 +44,10 @@ export class NodeLogin {
     return this.#node()?.users?.maySeeCluster(user, clientHostOf(request)) === true
   }
 
+  isAdministrator(user: KnownUser, request: IncomingMessage): boolean {
+    return this.#node()?.users?.isAdministrator(user, clientHostOf(request)) === true
+  }
+
   /** Returns false after it has refused the request. */
   canLogIn(response: ServerResponse): boolean {
     const node = this.#node()

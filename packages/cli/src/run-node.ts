@@ -126,6 +126,7 @@ export class RunningNode {
       }
       throw withRemedy(error, options)
     }
+    if (http !== null && config.isBroker) webConsole.recordMetrics()
     const port = options.http?.port ?? 0
     if (http !== null && port !== 0 && http.address.port !== port) {
       options.logger.log('warn', `port ${port} is in use, so the HTTP server uses port ${http.address.port}`)

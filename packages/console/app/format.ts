@@ -1,4 +1,5 @@
 /** Writes numbers for people: short, with a unit. The exact value belongs into the title of the element. */
+import { type Signal, signal } from '@preact/signals'
 import type { Int64 } from '../src/api-types.ts'
 
 const WHOLE = new Intl.NumberFormat('en', { maximumFractionDigits: 0 })
@@ -57,25 +58,53 @@ export function ago(time: number | null, now: number): string {
   return now - time < 3 * SECOND ? 'now' : `${duration(Math.max(0, now - time)).replace(/\.\d/, '')} ago`
 }
 
-/** `12:03` */
-export function timeOfDay(time: number): string {
-  return new Date(time).toTimeString().slice(0, 5)
+/** True if the pages show times in UTC. Otherwise they use the zone of the browser. */
+export const isUtc: Signal<boolean> = signal(false)
+
+/** How far the chosen zone is ahead of UTC at this time. */
+export function zoneOffsetMs(time: number): number {
+  return isUtc.value ? 0 : -new Date(time).getTimezoneOffset() * MINUTE
+}
+
+/** A date whose UTC fields are those of the chosen zone. */
+function inZone(time: number): Date {
+  return new Date(time + zoneOffsetMs(time))
+}
+
+/** `2026-02-14T12:03:44`, as a field for a time has it. */
+export function fieldTime(time: number): string {
+  return inZone(time).toISOString().slice(0, 19)
+}
+
+/** The opposite of `fieldTime`. NaN if the text is no time. */
+export function timeOfField(text: string): number {
+  return new Date(isUtc.value ? `${text}Z` : text).getTime()
+}
+
+/** `12:03`, or `12:03:44` */
+export function timeOfDay(time: number, hasSeconds = false): string {
+  return inZone(time)
+    .toUTCString()
+    .slice(-12, hasSeconds ? -4 : -7)
 }
 
 /** `12:03:44.300`, or `14 Feb 12:03:44` if it was not today. */
 export function moment(time: number | null): string {
   if (time === null) return UNKNOWN
-  const date = new Date(time)
-  const clock = date.toTimeString().slice(0, 8)
-  if (date.toDateString() !== new Date().toDateString()) return `${day(time)} ${clock}`
-  return `${clock}.${String(date.getMilliseconds()).padStart(3, '0')}`
+  const date = inZone(time)
+  // A record can have a time that no date can hold.
+  if (Number.isNaN(date.getTime())) return String(time)
+  const clock = timeOfDay(time, true)
+  if (Math.floor(date.getTime() / DAY) !== Math.floor(inZone(Date.now()).getTime() / DAY))
+    return `${day(time)} ${clock}`
+  return `${clock}.${String(date.getUTCMilliseconds()).padStart(3, '0')}`
 }
 
 /** `14 Feb`, with the year if it is not this one. */
 export function day(time: number): string {
-  const date = new Date(time)
-  const year = date.getFullYear() === new Date().getFullYear() ? '' : ` ${date.getFullYear()}`
-  return `${date.getDate()} ${MONTHS[date.getMonth()]!}${year}`
+  const date = inZone(time)
+  const year = date.getUTCFullYear() === inZone(Date.now()).getUTCFullYear() ? '' : ` ${date.getUTCFullYear()}`
+  return `${date.getUTCDate()} ${MONTHS[date.getUTCMonth()]!}${year}`
 }
 
 export function plural(amount: number, one: string, many: string = `${one}s`): string {

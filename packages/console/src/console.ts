@@ -15,6 +15,7 @@ import { Pace } from './records/pace.ts'
 import { Volumes } from './records/volume.ts'
 import { SchemaTexts } from './search/schema-texts.ts'
 import { SearchThread } from './search/thread.ts'
+import { AlertLog } from './watch/alert-log.ts'
 import { Watcher } from './watch/watcher.ts'
 
 export interface ConsoleOptions {
@@ -39,6 +40,16 @@ export interface ConsoleOptions {
   readonly own?: OwnBroker
 }
 
+/** What the sender of a request may do with the things that no broker checks, because they are not Kafka's requests. */
+interface Rights {
+  /** For the clients and the metrics of the brokers. */
+  readonly maySeeCluster: boolean
+  /** For the audit log and for connectors. */
+  readonly isAdministrator: boolean
+}
+
+const ALL_RIGHTS: Rights = { maySeeCluster: true, isAdministrator: true }
+
 /** Shows one cluster. It uses only a client, so it works with every Kafka cluster. */
 export class Console {
   readonly #options: ConsoleOptions
@@ -47,6 +58,7 @@ export class Console {
     | 'kafka'
     | 'producer'
     | 'watcher'
+    | 'alerts'
     | 'thread'
     | 'texts'
     | 'volumes'
@@ -61,14 +73,17 @@ export class Console {
     this.#options = options
     const { connect, clock, logger, registry, worker, own } = options
     const kafka = connect('ottla-console')
+    const alerts = new AlertLog()
+    const watcher: Watcher = new Watcher(kafka.admin(), clock, () => alerts.update(watcher, clock.now()))
     this.#tools = {
       kafka,
       producer: kafka.producer(),
-      watcher: new Watcher(kafka.admin(), clock),
+      watcher,
+      alerts,
       thread: new SearchThread(clock, registry),
       texts: new SchemaTexts(registry),
       connectWorker: worker === null ? null : new ConnectWorker(worker),
-      pace: own === undefined ? null : new Pace(clock),
+      pace: own === undefined ? null : new Pace(clock, own.writes),
       volumes: new Volumes(kafka.admin()),
       demo: new Demo(connect, clock, logger),
       brokers: own === undefined ? null : new AllBrokers(kafka.admin(), clock, own),
@@ -76,8 +91,7 @@ export class Console {
     }
   }
 
-  /** `maySeeClients` is false if the sender of this request may not see which clients the brokers have. */
-  async handle(request: IncomingMessage, response: ServerResponse, maySeeClients = true): Promise<void> {
+  async handle(request: IncomingMessage, response: ServerResponse, rights: Rights = ALL_RIGHTS): Promise<void> {
     const path = request.url!.split('?')[0]!
     if (path.startsWith('/api/')) {
       await answer(
@@ -85,7 +99,8 @@ export class Console {
         {
           ...this.#options,
           ...this.#tools,
-          brokers: maySeeClients ? this.#tools.brokers : null,
+          isAdministrator: rights.isAdministrator,
+          brokers: rights.maySeeCluster ? this.#tools.brokers : null,
           user: this.#options.user ?? null,
           authorizer: this.#options.authorizer ?? null,
         },

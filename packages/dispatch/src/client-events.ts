@@ -1,3 +1,5 @@
+import type { AuditEvent } from './audit.ts'
+
 export interface ClientDescription {
   /** The `client.id`. Empty if it is unknown. */
   readonly id: string
@@ -27,6 +29,8 @@ export interface NotServed {
 export interface ClientEvents {
   clientConnected?(client: ConnectedClient): void
   clientDisconnected?(client: ConnectedClient): void
+  /** Gets the events of the audit log on the listeners of a broker, also if all clients have the same rights. */
+  audited?(event: AuditEvent): void
   /** Called for each such request. Clients often hide the error from their user, or repeat the request. So the server should report it, too. */
   requestNotServed?(request: ClientDescription & NotServed): void
 }

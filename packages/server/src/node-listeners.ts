@@ -1,5 +1,5 @@
 /** The listeners of a node. All ports are opened first. Each kind of listener answers requests when its part of the node is ready. */
-import type { Address, Metrics } from '@ottla/base'
+import { type Address, type Metrics, silentLogger } from '@ottla/base'
 import { type AdvertisedListener, AuditTopic, type Broker, brokerHandlers } from '@ottla/broker'
 import { type ControllerServices, controllerHandlers } from '@ottla/controller'
 import {
@@ -185,9 +185,16 @@ function dispatcherOf(
   const authorizer = authorizerOf(config, image)
   const topic = config.properties.get('ottla.audit.topic') ?? ''
   const auditTopic = topic === '' || broker === null ? null : new AuditTopic(broker, topic)
-  const publish = auditTopic === null ? null : (event: AuditEvent) => auditTopic.add(event)
+  const publish = (event: AuditEvent): void => {
+    auditTopic?.add(event)
+    // A controller sees a forwarded request once more.
+    if (listenerKind === 'broker') events.audited?.(event)
+  }
+  // Without users, a line in the log could not say who it was.
+  const auditLogger = knowsItsClients(config) ? world.logger.child('audit') : silentLogger
+  const isAudited = knowsItsClients(config) || auditTopic !== null || events.audited !== undefined
   const common = {
-    audit: knowsItsClients(config) ? new AuditLog(clock, world.logger.child('audit'), publish) : null,
+    audit: isAudited ? new AuditLog(clock, auditLogger, publish) : null,
     node,
     listenerKind,
     authorizer,

@@ -28,9 +28,16 @@ export class NodeUsers {
 
   /** True if the user has the permission DESCRIBE for the cluster. Metrics and connections of clients need it. */
   maySeeCluster({ principal }: Pick<KnownUser, 'principal'>, clientHost: string): boolean {
-    return this.#authorizer
-      .authorize({ principal, clientHost }, 'DESCRIBE', 'CLUSTER', [CLUSTER_NAME])
-      .has(CLUSTER_NAME)
+    return this.#may(principal, clientHost, 'DESCRIBE')
+  }
+
+  /** True if the user has the permission ALTER for the cluster. Such a user can give themselves every other permission. */
+  isAdministrator({ principal }: Pick<KnownUser, 'principal'>, clientHost: string): boolean {
+    return this.#may(principal, clientHost, 'ALTER')
+  }
+
+  #may(principal: string, clientHost: string, operation: 'DESCRIBE' | 'ALTER'): boolean {
+    return this.#authorizer.authorize({ principal, clientHost }, operation, 'CLUSTER', [CLUSTER_NAME]).has(CLUSTER_NAME)
   }
 
   /** Resolves to null if the password is wrong, but late, so that guessing passwords takes long. */

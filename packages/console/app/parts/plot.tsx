@@ -1,7 +1,7 @@
-/** Lines over the last ten minutes. The right edge is "now". */
+/** Lines over time. The right edge is "now". */
 import type { VNode } from 'preact'
 import type { Recent } from '../../src/api-types.ts'
-import { timeOfDay } from '../format.ts'
+import { timeOfDay, zoneOffsetMs } from '../format.ts'
 
 export interface Line {
   /** `written`, `read` or `behind`: the class of the line. */
@@ -16,12 +16,18 @@ interface PlotProps {
   readonly height: number
   /** Writes a value at the left edge. */
   readonly words: (value: number) => string
+  /** The scale reaches at least this value. Default 1. */
+  readonly least?: number
+  /** The index of a value that gets a mark. */
+  readonly marked?: number | null
 }
 
 const WIDTH = 1000
+/** Values that are further apart are not joined, because nobody knows what was between them. */
+const MAX_GAP = 8
 
-export function Plot({ label, lines, height, words }: PlotProps): VNode {
-  const top = niceTop(Math.max(0, ...lines.flatMap(({ values }) => values.map((value) => value ?? 0))))
+export function Plot({ label, lines, height, words, least = 1, marked = null }: PlotProps): VNode {
+  const top = niceTop(Math.max(least, ...lines.flatMap(({ values }) => values.map((value) => value ?? 0))))
   return (
     <div class="plot">
       <svg height={height} viewBox={`0 0 ${WIDTH} ${height}`} preserveAspectRatio="none" role="img" aria-label={label}>
@@ -29,6 +35,9 @@ export function Plot({ label, lines, height, words }: PlotProps): VNode {
         {lines.map(({ kind, values }) => (
           <path key={kind} class={kind} d={pathOf(values, top, height)} />
         ))}
+        {marked !== null && (
+          <path class="marked" d={`M${(marked * WIDTH) / (lines[0]!.values.length - 1)} 0V${height}`} />
+        )}
       </svg>
       <span class="y" style={{ top: '0' }}>
         {words(top)}
@@ -42,37 +51,38 @@ export function Plot({ label, lines, height, words }: PlotProps): VNode {
 
 function pathOf(values: Recent, top: number, height: number): string {
   const step = WIDTH / (values.length - 1)
-  let isOpen = false
+  let last = Number.NEGATIVE_INFINITY
   return values
     .map((value, at) => {
       if (value === null) return ''
-      const move = isOpen ? 'L' : 'M'
-      isOpen = true
-      return `${move}${(at * step).toFixed(1)} ${(height - 1 - (value / top) * (height - 2)).toFixed(1)}`
+      const isJoined = at - last <= MAX_GAP
+      last = at
+      const point = `${(at * step).toFixed(1)} ${(height - 1 - (value / top) * (height - 2)).toFixed(1)}`
+      // A single value is a dot.
+      return isJoined ? `L${point}` : `M${point}h0`
     })
     .join('')
 }
 
 /** A round number above the highest value. So the scale rarely changes. */
 function niceTop(highest: number): number {
-  if (highest <= 1) return 1
   const power = 10 ** Math.floor(Math.log10(highest))
   return [1, 2, 3, 4, 6, 8, 10].map((factor) => factor * power).find((top) => top >= highest)!
 }
 
-const TICK_MS = 120_000
-const SPAN_MS = 600_000
+const TICKS_MS = [2, 15, 120, 360].map((minutes) => minutes * 60_000)
 
-/** The times below the plots. */
-export function Times({ now }: { readonly now: number }): VNode {
-  const first = Math.ceil((now - SPAN_MS) / TICK_MS) * TICK_MS
-  const ticks = Array.from({ length: SPAN_MS / TICK_MS }, (_, at) => first + at * TICK_MS)
+/** The times below the plots. The default span is ten minutes. */
+export function Times({ now, spanMs = 600_000 }: { readonly now: number; readonly spanMs?: number }): VNode {
+  const tickMs = TICKS_MS.find((ms) => spanMs / ms <= 5)!
+  const last = now - ((now + zoneOffsetMs(now)) % tickMs)
+  const ticks = Array.from({ length: spanMs / tickMs }, (_, at) => last - at * tickMs)
   // The word "now" needs some space.
-  const shown = ticks.filter((tick) => now - tick > SPAN_MS / 8)
+  const shown = ticks.filter((tick) => now - tick > spanMs / 4.5)
   return (
     <div class="times" aria-hidden="true">
       {shown.map((tick) => (
-        <span key={tick} style={{ '--at': `${((now - tick) / SPAN_MS) * 100}%` }}>
+        <span key={tick} style={{ '--at': `${((now - tick) / spanMs) * 100}%` }}>
           {timeOfDay(tick)}
         </span>
       ))}

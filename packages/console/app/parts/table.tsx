@@ -106,7 +106,7 @@ function sortRows<T>(rows: readonly T[], columns: readonly Column<T>[], sort: st
 
 /** Fewer rows are drawn completely, so that the browser's own search finds them. */
 const ALL_ROWS = 200
-const EXTRA_ROWS = 10
+const EXTRA_ROWS = 5
 const ROW_PX = 34
 
 interface Visible {

@@ -3,13 +3,14 @@ import type { ClientList, ClientRow } from '../../src/api-types.ts'
 import { ago, plural, UNKNOWN } from '../format.ts'
 import { Filter, filterOfPage } from '../parts/filter.tsx'
 import { Failure } from '../parts/notice.tsx'
+import { Silent } from '../parts/silent.tsx'
 import { type Column, Table } from '../parts/table.tsx'
 import { useLive } from '../state/live.ts'
 import { overview } from '../state/overview.ts'
 import { query, withQuery } from '../state/route.ts'
 import { topicsInWords } from './overview.tsx'
 
-const columnsAt = (now: number): readonly Column<ClientRow>[] => [
+export const clientColumns = (now: number): readonly Column<ClientRow>[] => [
   {
     id: 'name',
     head: 'Client id',
@@ -46,7 +47,6 @@ function isNode({ id }: ClientRow): boolean {
 export function Clients(): VNode {
   const { data, error } = useLive<ClientList>('/api/clients').value
   const clients = data?.clients ?? null
-  const user = overview.value.data?.user ?? null
   const areNodesShown = query('nodes') !== ''
   const wanted = clients?.filter((client) => areNodesShown || !isNode(client)) ?? null
   const isWanted = filterOfPage()
@@ -58,22 +58,11 @@ export function Clients(): VNode {
       </div>
       <p class="facts">
         {wanted !== null && <span>{plural(wanted.length, 'client')}</span>}
-        {data !== null && data.silent.length > 0 && (
-          <span title="Their consoles do not answer. See ottla.http.address in the server.properties.">
-            without those of {data.silent.length === 1 ? 'broker' : 'brokers'} {data.silent.join(', ')}
-          </span>
-        )}
+        <Silent brokers={data?.silent ?? []} />
       </p>
       {error !== null && <Failure text={error} />}
       {data !== null && clients === null ? (
-        <section class="empty">
-          <h2>{user === null ? 'Nobody can ask this cluster for its clients' : 'You may not see the clients'}</h2>
-          <p>
-            {user === null
-              ? 'Apache Kafka does not tell who is connected. The console inside a broker of Ottla knows it.'
-              : `${user} needs the permission DESCRIBE for the cluster.`}
-          </p>
-        </section>
+        <UnknownClients />
       ) : (
         <>
           <div class="bar tools">
@@ -87,12 +76,30 @@ export function Clients(): VNode {
           <Table
             label="Clients"
             kind="clients"
-            columns={columnsAt(data?.time ?? 0)}
+            columns={clientColumns(data?.time ?? 0)}
             rows={shown}
-            keyOf={({ id, software, host, principal }) => `${id} ${software} ${host} ${principal}`}
+            keyOf={clientKey}
           />
         </>
       )}
     </>
+  )
+}
+
+export function clientKey({ id, software, host, principal }: ClientRow): string {
+  return `${id} ${software} ${host} ${principal}`
+}
+
+export function UnknownClients(): VNode {
+  const user = overview.value.data?.user ?? null
+  return (
+    <section class="empty">
+      <h2>{user === null ? 'Nobody can ask this cluster for its clients' : 'You may not see the clients'}</h2>
+      <p>
+        {user === null
+          ? 'Apache Kafka does not tell who is connected. The console inside a broker of Ottla knows it.'
+          : `${user} needs the permission DESCRIBE for the cluster.`}
+      </p>
+    </section>
   )
 }

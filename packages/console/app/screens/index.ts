@@ -4,7 +4,10 @@ import { AddRules } from './access/add.tsx'
 import { CheckAccess } from './access/check.tsx'
 import { Rules } from './access/rules.tsx'
 import { Users } from './access/users.tsx'
+import { Alerts } from './alerts.tsx'
+import { Audit } from './audit/audit.tsx'
 import { Broker } from './broker.tsx'
+import { Charts } from './charts/charts.tsx'
 import { Clients } from './clients.tsx'
 import { Cluster } from './cluster.tsx'
 import { ConnectorSettings, ConnectorTasks } from './connect/connector.tsx'
@@ -22,6 +25,7 @@ import { TopicConsumers } from './topic/consumers.tsx'
 import { TopicFailures } from './topic/failures.tsx'
 import { TopicMessages } from './topic/messages.tsx'
 import { TopicPartitions } from './topic/partitions.tsx'
+import { TopicProducers } from './topic/producers.tsx'
 import { TopicSettings } from './topic/settings.tsx'
 import { Topics } from './topics.tsx'
 
@@ -44,7 +48,10 @@ export const screens: readonly Screen[] = [
   { path: '/connectors', title: 'Connect', show: Connectors, key: 'n' },
   { path: '/clients', title: 'Clients', show: Clients, key: 'l' },
   { path: '/cluster', title: 'Cluster', show: Cluster, key: 'b' },
+  { path: '/charts', title: 'Charts', show: Charts, key: 'm' },
+  { path: '/alerts', title: 'Alerts', show: Alerts, key: 'w' },
   { path: '/access', title: 'Access', show: Rules, key: 'a' },
+  { path: '/audit', title: 'Audit', show: Audit, key: 'u' },
   { path: '/access/users', title: 'Users', show: Users },
   { path: '/access/check', title: 'Check access', show: CheckAccess },
   { path: '/access/add', title: 'Add a permission', show: AddRules },
@@ -57,6 +64,7 @@ export const screens: readonly Screen[] = [
   { path: '/topics/{name}/failures', title: 'Failed records', show: TopicFailures },
   { path: '/topics/{name}/partitions', title: 'Partitions of a topic', show: TopicPartitions },
   { path: '/topics/{name}/write', title: 'Write a record', show: WriteRecord },
+  { path: '/topics/{name}/producers', title: 'Producers of a topic', show: TopicProducers },
   { path: '/topics/{name}/consumers', title: 'Consumers of a topic', show: TopicConsumers },
   { path: '/topics/{name}/settings', title: 'Settings of a topic', show: TopicSettings },
   { path: '/groups/{name}', title: 'Consumer group', show: Group },

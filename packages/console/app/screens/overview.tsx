@@ -1,5 +1,5 @@
 import type { VNode } from 'preact'
-import type { ClusterEvent, GroupRow, Overview as OverviewData, Problem } from '../../src/api-types.ts'
+import type { ClusterEvent, GroupRow, Overview as OverviewData } from '../../src/api-types.ts'
 import { count, duration, exact, plural, timeOfDay } from '../format.ts'
 import { Axis, Behind, Distance } from '../parts/distance.tsx'
 import { Failure } from '../parts/notice.tsx'
@@ -8,6 +8,7 @@ import { overview } from '../state/overview.ts'
 import { DemoRuns, OfferDemo } from './demo.tsx'
 import { FirstMinute } from './first-minute.tsx'
 import { LoadTiles } from './load.tsx'
+import { KINDS } from './problem-kinds.ts'
 
 /** Somebody with fewer topics is probably new here. Connect alone has three topics. */
 const FEW_TOPICS = 10
@@ -87,16 +88,6 @@ function Readiness({ data: { problems, groups: all } }: { readonly data: Overvie
   )
 }
 
-const KINDS: Readonly<Record<Problem['kind'], readonly [word: string, action: string, href: string]>> = {
-  offline: ['Offline', 'Open topic', '/topics/'],
-  replicas: ['Missing replicas', 'Open topic', '/topics/'],
-  broker: ['Broker is down', 'Open cluster', '/cluster#'],
-  disk: ['Disk almost full', 'Open cluster', '/cluster#'],
-  behind: ['Falling behind', 'Open group', '/groups/'],
-  stopped: ['Stopped', 'Open group', '/groups/'],
-  'failed-records': ['Failed records', 'Review records', '/topics/'],
-}
-
 const SHOWN_PROBLEMS = 5
 
 function Attention({ data: { problems, time } }: { readonly data: OverviewData }): VNode {
@@ -121,7 +112,13 @@ function Attention({ data: { problems, time } }: { readonly data: OverviewData }
           )
         })}
       </ul>
-      {hidden > 0 && <p class="more">and {count(hidden)} more</p>}
+      {hidden > 0 && (
+        <p class="more">
+          <a class="link" href="/alerts">
+            and {count(hidden)} more
+          </a>
+        </p>
+      )}
     </section>
   )
 }

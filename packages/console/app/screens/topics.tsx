@@ -1,6 +1,7 @@
 import type { VNode } from 'preact'
 import type { TopicList, TopicRow } from '../../src/api-types.ts'
 import { ago, bytes, count, exact, plural, rate } from '../format.ts'
+import { Choice } from '../parts/choice.tsx'
 import { Axis, Behind, Distance } from '../parts/distance.tsx'
 import { Filter, filterOfPage } from '../parts/filter.tsx'
 import { Failure } from '../parts/notice.tsx'
@@ -89,13 +90,13 @@ function Name({ topic: { name, health } }: { readonly topic: TopicRow }): VNode 
   )
 }
 
-interface Choice {
+interface Kind {
   readonly id: string
   readonly label: string
   readonly fits: (topic: TopicRow) => boolean
 }
 
-const choices: readonly Choice[] = [
+const choices: readonly Kind[] = [
   { id: '', label: 'All', fits: () => true },
   { id: 'starred', label: 'Starred', fits: ({ name }) => isStarred(name) },
   { id: 'unread', label: 'Nobody reads', fits: ({ groups }) => groups === 0 },
@@ -121,13 +122,11 @@ export function Topics(): VNode {
       {error !== null && <Failure text={error} />}
       <div class="bar tools">
         <Filter placeholder="Filter by name" />
-        <nav class="choice" aria-label="Kind of topics">
-          {choices.map(({ id, label, fits }) => (
-            <a key={id} href={withQuery({ show: id })} aria-current={id === choice.id ? 'true' : undefined}>
-              {label} <span>{count(topics?.filter(fits).length ?? null)}</span>
-            </a>
-          ))}
-        </nav>
+        <Choice
+          label="Kind of topics"
+          name="show"
+          options={choices.map(({ id, label, fits }) => ({ id, label, amount: topics?.filter(fits).length ?? null }))}
+        />
         <a class="check end wide" href={withQuery({ internal: isInternalShown ? '' : '1' })}>
           {isInternalShown ? 'Hide internal topics' : 'Show internal topics'}
         </a>

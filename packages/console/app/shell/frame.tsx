@@ -1,5 +1,6 @@
 /** The frame around every page. */
 import type { VNode } from 'preact'
+import { useEffect, useRef } from 'preact/hooks'
 import { count } from '../format.ts'
 import { screenAt, screens } from '../screens/index.ts'
 import { needsLogin } from '../state/api.ts'
@@ -54,6 +55,12 @@ function Rail(): VNode {
   const { data } = overview.value
   const { pathname } = address.value
   const here = screenAt(pathname)?.screen.within ?? pathname
+  const links = useRef<HTMLElement>(null)
+  // On a phone, the links do not all fit.
+  useEffect(() => {
+    const current = links.current!.querySelector<HTMLElement>('[aria-current]')
+    links.current!.scrollLeft = (current?.offsetLeft ?? 0) - window.innerWidth / 2
+  }, [here])
   return (
     <aside class="rail">
       <a class="brand" href="/">
@@ -63,7 +70,7 @@ function Rail(): VNode {
       <div class="cluster" title={data === null ? '' : `Cluster ${data.clusterId}`}>
         <b>{data?.bootstrap ?? '…'}</b>
       </div>
-      <nav aria-label="Main">
+      <nav aria-label="Main" ref={links}>
         {screens
           .filter(({ key }) => key !== undefined)
           .map(({ path, title }) => {
@@ -84,6 +91,8 @@ function Hint({ path }: { readonly path: string }): VNode | null {
   if (data === null) return null
   if (path === '/topics') return <span class="dim">{count(data.topics)}</span>
   if (path === '/cluster') return <span class="dim">{count(data.brokers)}</span>
+  if (path === '/alerts' && data.problems.length > 0)
+    return <span class="warn-text">{count(data.problems.length)}</span>
   if (path !== '/groups') return null
   const behind = data.problems.filter(({ kind }) => kind === 'behind').length
   return behind > 0 ? <span class="warn-text">{behind} behind</span> : <span class="dim">{count(data.groups)}</span>

@@ -19,7 +19,7 @@ const goals = signal<readonly Goal[]>([])
 
 export function openPalette(): void {
   isOpen.value = true
-  const pages = screens.filter(({ key }) => key !== undefined)
+  const pages = screens.filter(({ path }) => !path.includes('{'))
   goals.value = pages.map(({ title, path }) => ({ name: title, kind: 'page', href: path }))
   void addNames()
 }

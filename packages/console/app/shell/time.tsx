@@ -1,25 +1,48 @@
 import { useSignal } from '@preact/signals'
 import type { VNode } from 'preact'
 import { useEffect } from 'preact/hooks'
+import { isUtc, timeOfDay } from '../format.ts'
+import { saved } from '../state/saved.ts'
 
-/** The time that all times of the console refer to, with its zone. */
+const zone = saved('zone')
+zone.subscribe((chosen) => {
+  isUtc.value = chosen === 'utc'
+})
+
+/** The time that all times of the console refer to, with the choice of its zone. */
 export function Time(): VNode {
-  const now = useSignal(new Date())
+  const now = useSignal(Date.now())
   useEffect(() => {
     const timer = setInterval(() => {
-      now.value = new Date()
+      now.value = Date.now()
     }, 1000)
     return () => clearInterval(timer)
   }, [])
+  const own = ownZone(now.value)
   return (
     <span class="clock end">
-      <b>{now.value.toTimeString().slice(0, 8)}</b> {zone(now.value)}
+      <b>{timeOfDay(now.value, true)}</b>{' '}
+      {own === 'UTC' ? (
+        own
+      ) : (
+        <select
+          class="quiet"
+          aria-label="Time zone"
+          value={zone.value}
+          onChange={({ currentTarget }) => {
+            zone.value = currentTarget.value
+          }}
+        >
+          <option value="">{own}</option>
+          <option value="utc">UTC</option>
+        </select>
+      )}
     </span>
   )
 }
 
-function zone(date: Date): string {
-  const minutes = -date.getTimezoneOffset()
+function ownZone(time: number): string {
+  const minutes = -new Date(time).getTimezoneOffset()
   if (minutes === 0) return 'UTC'
   const rest = Math.abs(minutes) % 60
   const hours = Math.floor(Math.abs(minutes) / 60)

@@ -1,5 +1,6 @@
 /** Who is connected, and where records go. */
 import type { BrokerFacts, ClientList, ClientRow, Flow } from '../api-types.ts'
+import type { AllBrokers } from '../brokers/others.ts'
 import { ApiError, type Call, type Route } from '../http/route.ts'
 import { behindOf, statusOf } from '../watch/group-status.ts'
 import type { Round } from '../watch/round.ts'
@@ -22,11 +23,9 @@ export const clientRoutes: readonly Route[] = [
     path: '/api/broker',
     summary: 'What only this broker knows: its open connections, and the records that share groups are working on',
     answer: 'BrokerFacts',
-    run: async ({ kafka, brokers }): Promise<BrokerFacts> => {
-      const { clusterId } = await kafka.admin().cluster.describe()
-      const facts = brokers?.own(clusterId) ?? null
-      if (facts !== null) return facts
-      throw new ApiError(403, 'CLUSTER_AUTHORIZATION_FAILED', 'this needs the permission DESCRIBE for the cluster')
+    run: async (call): Promise<BrokerFacts> => {
+      const [brokers, clusterId] = await ownBroker(call)
+      return brokers.own(clusterId)
     },
   },
   {
@@ -37,6 +36,13 @@ export const clientRoutes: readonly Route[] = [
     run: flow,
   },
 ]
+
+/** For the calls with which brokers ask each other. */
+export async function ownBroker({ kafka, brokers }: Call): Promise<[brokers: AllBrokers, clusterId: string]> {
+  if (brokers !== null) return [brokers, (await kafka.admin().cluster.describe()).clusterId]
+  const message = 'this needs a console inside a broker, and the permission DESCRIBE for the cluster'
+  throw new ApiError(403, 'CLUSTER_AUTHORIZATION_FAILED', message)
+}
 
 /** One row for all connections of a client from one address. */
 function clientRows(facts: readonly BrokerFacts[], { groups }: Round): ClientRow[] {

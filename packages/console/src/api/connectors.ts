@@ -121,13 +121,13 @@ export const connectorRoutes: readonly Route[] = [
   },
 ]
 
-function workerOf({ connectWorker }: Call): ConnectWorker {
-  if (connectWorker !== null) return connectWorker
-  throw new ApiError(
-    403,
-    'NO_CONNECT',
-    'Kafka Connect does not know users, so a console with a login does not manage connectors',
-  )
+function workerOf({ connectWorker, isAdministrator }: Call): ConnectWorker {
+  if (connectWorker !== null && isAdministrator) return connectWorker
+  const message =
+    connectWorker === null
+      ? 'Kafka Connect does not know users. To let administrators manage connectors here, start the broker with the URL of a worker in OTTLA_CONNECT'
+      : 'Kafka Connect does not know users, so connectors need the permission ALTER for the cluster'
+  throw new ApiError(403, 'NO_CONNECT', message)
 }
 
 function pathOf({ path }: Call): string {

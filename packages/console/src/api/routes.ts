@@ -2,6 +2,9 @@
 import type { Overview } from '../api-types.ts'
 import type { Route } from '../http/route.ts'
 import { accessRoutes } from './access.ts'
+import { alertRoutes } from './alerts.ts'
+import { auditRoutes } from './audit.ts'
+import { chartRoutes } from './charts.ts'
 import { clientRoutes } from './clients.ts'
 import { clusterRoutes } from './cluster.ts'
 import { connectorRoutes } from './connectors.ts'
@@ -38,6 +41,9 @@ export const routes: readonly Route[] = [
   ...clusterRoutes,
   ...moveRoutes,
   ...clientRoutes,
+  ...chartRoutes,
+  ...alertRoutes,
+  ...auditRoutes,
   ...accessRoutes,
   ...settingRoutes,
   ...connectorRoutes,

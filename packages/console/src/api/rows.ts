@@ -18,6 +18,12 @@ export function topicRow(topic: TopicState, round: Round, watcher: Watcher): Top
 function rowsOf(round: Round, { history, lastWrites }: Watcher): (topic: TopicState) => TopicRow {
   const sizes = sizesOf(round)
   const readers = readersOf(round)
+  const speeds = (series: string): Pick<TopicRow, 'written' | 'recent'> => ({
+    written: history.speed(series, round.time),
+    recent: history.rates(series, round.time),
+  })
+  // In a large cluster, most topics get no records. They all share one result.
+  const idle = speeds('nothing')
   return (topic) => {
     const { name, isInternal, partitions } = topic.info
     const groups = readers.get(name)
@@ -30,8 +36,7 @@ function rowsOf(round: Round, { history, lastWrites }: Watcher): (topic: TopicSt
       replicas: Math.max(0, ...partitions.map(({ replicas }) => replicas.length)),
       records: recordsOf(topic),
       bytes: size === undefined ? null : String(size),
-      written: history.speed(`written ${name}`, round.time),
-      recent: history.rates(`written ${name}`, round.time),
+      ...(lastWrites.has(name) ? speeds(`written ${name}`) : idle),
       lastWrite: lastWrites.get(name) ?? null,
       ...(round.slow.configs.get(name) ?? UNKNOWN),
       groups: groups?.count ?? 0,

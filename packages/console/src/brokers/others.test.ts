@@ -3,6 +3,7 @@ import type { AddressInfo } from 'node:net'
 import type { Admin, ClusterDescription, ConfigSource } from '@ottla/client'
 import { NodeClock } from '@ottla/server'
 import { expect, it, onTestFinished } from 'vitest'
+import type { OwnBroker } from './facts.ts'
 import { AllBrokers } from './others.ts'
 
 it('sends the password only to addresses from the files of the brokers', async () => {
@@ -18,7 +19,7 @@ it('sends the password only to addresses from the files of the brokers', async (
   const ask = async (source: ConfigSource): Promise<unknown> => {
     const admin = { configs: { describe: () => Promise.resolve([{ entries: [{ value, source }] }]) } }
     const own = { id: 1, facts: () => ({ connections: [], inFlight: [] }), authorization: 'Basic secret' }
-    const all = new AllBrokers(admin as unknown as Admin, new NodeClock(), own)
+    const all = new AllBrokers(admin as unknown as Admin, new NodeClock(), own as unknown as OwnBroker)
     return await all.ask({ clusterId: 'c', brokers } as unknown as ClusterDescription, new AbortController().signal)
   }
   expect(await ask('dynamic-broker')).toMatchObject({ silent: [2] })

@@ -12,8 +12,11 @@ const LAST_MS = 10_000
 const ADDRESS = 'ottla.http.address'
 const LOOPBACK = /^(?:127\.\d+\.\d+\.\d+|localhost|\[::1\]|)$/
 
-export interface AllFacts {
-  readonly known: readonly BrokerFacts[]
+/** Each answer says whose it is. */
+type Signed = Pick<BrokerFacts, 'broker' | 'clusterId'>
+
+export interface AllAnswers<T> {
+  readonly known: readonly T[]
   /** Ids of the brokers that do not answer. */
   readonly silent: readonly number[]
 }
@@ -23,60 +26,70 @@ type Brokers = ClusterDescription['brokers']
 export class AllBrokers {
   readonly #admin: Admin
   readonly #clock: Clock
-  readonly #own: OwnBroker
+  readonly self: OwnBroker
   /** Addresses of consoles, by the id of the broker. */
   #addresses: ReadonlyMap<number, string> = new Map()
   #readAtMs = -Infinity
-  /** The last answers, by the id of the broker. */
-  readonly #last = new Map<number, { readonly facts: BrokerFacts; readonly atMs: number }>()
+  /** The last answers, by the id of the broker and the path. */
+  readonly #last = new Map<string, { readonly facts: Signed; readonly atMs: number }>()
 
   constructor(admin: Admin, clock: Clock, own: OwnBroker) {
     this.#admin = admin
     this.#clock = clock
-    this.#own = own
+    this.self = own
   }
 
   own(clusterId: string): BrokerFacts {
-    return { broker: this.#own.id, clusterId, ...this.#own.facts() }
+    return { broker: this.self.id, clusterId, ...this.self.facts() }
   }
 
-  async ask({ clusterId, brokers }: ClusterDescription, signal: AbortSignal): Promise<AllFacts> {
+  async ask(cluster: ClusterDescription, signal: AbortSignal): Promise<AllAnswers<BrokerFacts>> {
+    return await this.gather(cluster, '/api/broker', this.own(cluster.clusterId), signal)
+  }
+
+  /** Asks the consoles of the other brokers for `path`. `own` is the answer of this broker. */
+  async gather<T extends Signed>(
+    { clusterId, brokers }: ClusterDescription,
+    path: string,
+    own: T,
+    signal: AbortSignal,
+  ): Promise<AllAnswers<T>> {
     if (this.#clock.monotonic() - this.#readAtMs > KEPT_MS) await this.#findAddresses(brokers)
-    const others = brokers.filter(({ id, isFenced }) => id !== this.#own.id && !isFenced)
-    const answers = await Promise.all(others.map(async ({ id }) => await this.#askOne(id, clusterId, signal)))
+    const others = brokers.filter(({ id, isFenced }) => id !== this.self.id && !isFenced)
+    const answers = await Promise.all(others.map(async ({ id }) => await this.#askOne(id, path, clusterId, signal)))
     return {
-      known: [this.own(clusterId), ...answers.filter((one) => one !== null)],
+      known: [own, ...(answers.filter((one) => one !== null) as T[])],
       silent: others.filter((_, at) => answers[at] === null).map(({ id }) => id),
     }
   }
 
-  async #askOne(id: number, clusterId: string, signal: AbortSignal): Promise<BrokerFacts | null> {
+  async #askOne(id: number, path: string, clusterId: string, signal: AbortSignal): Promise<Signed | null> {
     const address = this.#addresses.get(id)
     if (address === undefined) return null
-    const { authorization } = this.#own
+    const { authorization } = this.self
     try {
-      const response = await fetch(`http://${address}/api/broker`, {
+      const response = await fetch(`http://${address}${path}`, {
         headers: authorization === null ? {} : { authorization },
         redirect: 'error',
         signal: AbortSignal.any([signal, AbortSignal.timeout(TIMEOUT_MS)]),
       })
-      const facts = (await response.json()) as BrokerFacts
+      const facts = (await response.json()) as Signed
       // Another program may have the port now.
       if (facts.broker !== id || facts.clusterId !== clusterId) return null
-      this.#last.set(id, { facts, atMs: this.#clock.monotonic() })
+      this.#last.set(`${id} ${path}`, { facts, atMs: this.#clock.monotonic() })
       return facts
     } catch {
-      const last = this.#last.get(id)
+      const last = this.#last.get(`${id} ${path}`)
       return last !== undefined && this.#clock.monotonic() - last.atMs < LAST_MS ? last.facts : null
     }
   }
 
   async #findAddresses(brokers: Brokers): Promise<void> {
     this.#readAtMs = this.#clock.monotonic()
-    const own = brokers.find(({ id }) => id === this.#own.id)
+    const own = brokers.find(({ id }) => id === this.self.id)
     const found = new Map<number, string>()
     for (const { id, host } of brokers) {
-      if (id === this.#own.id) continue
+      if (id === this.self.id) continue
       const resource = { type: 'broker', name: String(id) } as const
       const described = await this.#admin.configs.describe(resource, { keys: [ADDRESS] }).catch(() => [])
       const entry = described[0]?.entries[0]

@@ -2615,5 +2615,413 @@ export const schemas: Readonly<Record<string, object>> = {
       "deleted",
       "isDone"
     ]
+  },
+  "Charts": {
+    "type": "object",
+    "properties": {
+      "time": {
+        "type": "number"
+      },
+      "spanMs": {
+        "type": "number"
+      },
+      "series": {
+        "anyOf": [
+          {
+            "$ref": "#/components/schemas/BrokerSeries"
+          },
+          {
+            "type": "null"
+          }
+        ],
+        "description": "The metrics of the chosen broker, or of all together. null if the console is not inside a broker, or if the user may not see them."
+      },
+      "brokers": {
+        "type": "array",
+        "items": {
+          "type": "number"
+        },
+        "description": "Ids of all brokers."
+      },
+      "silent": {
+        "type": "array",
+        "items": {
+          "type": "number"
+        },
+        "description": "Ids of brokers that did not tell their metrics."
+      }
+    },
+    "required": [
+      "time",
+      "spanMs",
+      "series",
+      "brokers",
+      "silent"
+    ],
+    "description": "Metrics over time. Each series has equal parts of `spanMs`, the newest last."
+  },
+  "BrokerSeries": {
+    "type": "object",
+    "properties": {
+      "recordsIn": {
+        "$ref": "#/components/schemas/Recent",
+        "description": "Per second."
+      },
+      "bytesIn": {
+        "$ref": "#/components/schemas/Recent"
+      },
+      "bytesOut": {
+        "$ref": "#/components/schemas/Recent"
+      },
+      "failedWrites": {
+        "$ref": "#/components/schemas/Recent",
+        "description": "Parts of requests that failed, per second."
+      },
+      "failedReads": {
+        "$ref": "#/components/schemas/Recent"
+      },
+      "writeMs": {
+        "$ref": "#/components/schemas/Recent",
+        "description": "The median and the 99th percentile of the time for the last 1,024 Produce requests."
+      },
+      "slowWriteMs": {
+        "$ref": "#/components/schemas/Recent"
+      },
+      "underReplicated": {
+        "$ref": "#/components/schemas/Recent",
+        "description": "Partitions that miss a replica, and those with fewer replicas than `min.insync.replicas`."
+      },
+      "underMinIsr": {
+        "$ref": "#/components/schemas/Recent"
+      },
+      "connections": {
+        "$ref": "#/components/schemas/Recent"
+      },
+      "busy": {
+        "$ref": "#/components/schemas/Recent",
+        "description": "The part of the time in which the main thread works, from 0 to 1."
+      },
+      "memory": {
+        "$ref": "#/components/schemas/Recent",
+        "description": "Resident bytes of the process."
+      }
+    },
+    "required": [
+      "recordsIn",
+      "bytesIn",
+      "bytesOut",
+      "failedWrites",
+      "failedReads",
+      "writeMs",
+      "slowWriteMs",
+      "underReplicated",
+      "underMinIsr",
+      "connections",
+      "busy",
+      "memory"
+    ],
+    "description": "For several brokers, `writeMs`, `slowWriteMs` and `busy` are the highest values. All others are sums."
+  },
+  "OwnCharts": {
+    "type": "object",
+    "properties": {
+      "broker": {
+        "type": "number"
+      },
+      "clusterId": {
+        "type": "string"
+      },
+      "series": {
+        "$ref": "#/components/schemas/BrokerSeries"
+      }
+    },
+    "required": [
+      "broker",
+      "clusterId",
+      "series"
+    ]
+  },
+  "AlertList": {
+    "type": "object",
+    "properties": {
+      "time": {
+        "type": "number"
+      },
+      "since": {
+        "type": "number",
+        "description": "When the console began to watch."
+      },
+      "afterMs": {
+        "type": "number",
+        "description": "Only problems count that stayed for this time."
+      },
+      "rules": {
+        "type": "array",
+        "items": {
+          "$ref": "#/components/schemas/AlertRule"
+        }
+      },
+      "alerts": {
+        "type": "array",
+        "items": {
+          "$ref": "#/components/schemas/AlertRow"
+        },
+        "description": "Those that are not over come first, then the newest."
+      }
+    },
+    "required": [
+      "time",
+      "since",
+      "afterMs",
+      "rules",
+      "alerts"
+    ],
+    "description": "The problems that the console has seen. `ottla watch` has the same rules."
+  },
+  "AlertKind": {
+    "anyOf": [
+      {
+        "const": "outage"
+      },
+      {
+        "const": "offline"
+      },
+      {
+        "const": "broker"
+      },
+      {
+        "const": "disk"
+      },
+      {
+        "const": "replicas"
+      },
+      {
+        "const": "behind"
+      },
+      {
+        "const": "stopped"
+      },
+      {
+        "const": "failed-records"
+      }
+    ]
+  },
+  "AlertRule": {
+    "type": "object",
+    "properties": {
+      "kind": {
+        "$ref": "#/components/schemas/AlertKind"
+      },
+      "condition": {
+        "type": "string"
+      },
+      "active": {
+        "type": "number",
+        "description": "Alerts that are not over."
+      },
+      "fired": {
+        "type": "number",
+        "description": "All alerts since the console began to watch."
+      }
+    },
+    "required": [
+      "kind",
+      "condition",
+      "active",
+      "fired"
+    ]
+  },
+  "AlertRow": {
+    "type": "object",
+    "properties": {
+      "kind": {
+        "$ref": "#/components/schemas/AlertKind"
+      },
+      "subject": {
+        "type": "string",
+        "description": "A topic, a group or the id of a broker. Empty for a disk and for an outage."
+      },
+      "text": {
+        "type": "string"
+      },
+      "since": {
+        "type": "number"
+      },
+      "until": {
+        "anyOf": [
+          {
+            "type": "number"
+          },
+          {
+            "type": "null"
+          }
+        ],
+        "description": "null if it is not over."
+      }
+    },
+    "required": [
+      "kind",
+      "subject",
+      "text",
+      "since",
+      "until"
+    ]
+  },
+  "AuditList": {
+    "type": "object",
+    "properties": {
+      "time": {
+        "type": "number"
+      },
+      "entries": {
+        "anyOf": [
+          {
+            "type": "array",
+            "items": {
+              "$ref": "#/components/schemas/AuditEntry"
+            }
+          },
+          {
+            "type": "null"
+          }
+        ],
+        "description": "The newest entry is the first. null if the console is not inside a broker."
+      },
+      "topic": {
+        "anyOf": [
+          {
+            "type": "string"
+          },
+          {
+            "type": "null"
+          }
+        ],
+        "description": "The topic that has all events, also older ones. null if `ottla.audit.topic` is not set."
+      },
+      "silent": {
+        "type": "array",
+        "items": {
+          "type": "number"
+        },
+        "description": "Ids of brokers that did not tell their events."
+      }
+    },
+    "required": [
+      "time",
+      "entries",
+      "topic",
+      "silent"
+    ],
+    "description": "Who has changed the cluster, who was refused, and which logins have failed."
+  },
+  "OwnAudit": {
+    "type": "object",
+    "properties": {
+      "broker": {
+        "type": "number"
+      },
+      "clusterId": {
+        "type": "string"
+      },
+      "entries": {
+        "type": "array",
+        "items": {
+          "$ref": "#/components/schemas/AuditEntry"
+        }
+      }
+    },
+    "required": [
+      "broker",
+      "clusterId",
+      "entries"
+    ]
+  },
+  "AuditResult": {
+    "anyOf": [
+      {
+        "const": "done"
+      },
+      {
+        "const": "checked"
+      },
+      {
+        "const": "failed"
+      },
+      {
+        "const": "refused"
+      },
+      {
+        "const": "login failed"
+      }
+    ],
+    "description": "`checked` means that the client only asked whether the change is possible."
+  },
+  "AuditEntry": {
+    "type": "object",
+    "properties": {
+      "broker": {
+        "type": "number",
+        "description": "The broker that got the request."
+      },
+      "id": {
+        "type": "number",
+        "description": "Unique for one broker until it starts again."
+      },
+      "time": {
+        "type": "number",
+        "description": "Equal requests that did not change anything are one entry. These are the times of the last and of the first one."
+      },
+      "firstTime": {
+        "type": "number"
+      },
+      "count": {
+        "type": "number"
+      },
+      "principal": {
+        "type": "string",
+        "description": "For example `User:alice`. Empty before the login."
+      },
+      "host": {
+        "type": "string"
+      },
+      "api": {
+        "type": "string",
+        "description": "The name of Kafka's request, for example `CreateTopics`."
+      },
+      "names": {
+        "type": "array",
+        "items": {
+          "type": "string"
+        },
+        "description": "The first names of topics, groups, users or settings that the request is about."
+      },
+      "result": {
+        "$ref": "#/components/schemas/AuditResult"
+      },
+      "errors": {
+        "type": "array",
+        "items": {
+          "type": "string"
+        }
+      },
+      "details": {
+        "type": "string",
+        "description": "The request or the missing permissions as JSON, or the reason of a failed login. A long text ends with `…`."
+      }
+    },
+    "required": [
+      "broker",
+      "id",
+      "time",
+      "firstTime",
+      "count",
+      "principal",
+      "host",
+      "api",
+      "names",
+      "result",
+      "errors",
+      "details"
+    ]
   }
 }

@@ -10,12 +10,14 @@ import type { Pace } from '../records/pace.ts'
 import type { Volumes } from '../records/volume.ts'
 import type { SchemaTexts } from '../search/schema-texts.ts'
 import type { SearchThread } from '../search/thread.ts'
+import type { AlertLog } from '../watch/alert-log.ts'
 import type { Watcher } from '../watch/watcher.ts'
 
 export interface Call {
   readonly kafka: Kafka
   readonly producer: Producer
   readonly watcher: Watcher
+  readonly alerts: AlertLog
   readonly thread: SearchThread
   readonly texts: SchemaTexts
   /** null if the console is not inside a broker. */
@@ -27,9 +29,11 @@ export interface Call {
   readonly connectWorker: ConnectWorker | null
   /** The person who has logged in. null if the console has no login. */
   readonly user: string | null
+  /** True without a login, and if the sender of this request has the permission ALTER for the cluster. */
+  readonly isAdministrator: boolean
   /** null if the console is not inside a broker. */
   readonly authorizer: AuthorizerSettings | null
-  /** null if the console is not inside a broker, or if the sender of this request may not see the clients. */
+  /** null if the console is not inside a broker, or if the sender of this request may not see the cluster. */
   readonly brokers: AllBrokers | null
   readonly clock: Clock
   /** Each change is written to it. */
@@ -54,7 +58,7 @@ export interface Route {
   readonly summary: string
   /** The parameters after the question mark, each with its meaning. */
   readonly query?: Readonly<Record<string, string>>
-  /** The name of the type in api-types.ts or record-types.ts that it returns. */
+  /** The name of the type in api-types.ts, record-types.ts or operation-types.ts that it returns. */
   readonly answer: string
   /** True if `run` returns an async iterable. */
   readonly isStream?: boolean

@@ -1,33 +1,48 @@
 import type { Clock } from '@ottla/base'
 
-/** The rest after a read, as a multiple of its own time. */
-const REST = 2
-const MAX_REST_MS = 20
+/** The limit of all searches together while producers write: 10 MB/s. */
+const BYTES_PER_MS = 10_000
+/** Producers count as active for this time after their last write. */
+const ACTIVE_MS = 1000
 
 /**
- * Leaves time for the broker in the same process. All searches read one after the other, with a rest after each read. So a producer that
- * writes to the broker meanwhile hardly notices them.
+ * Leaves time for the broker in the same process. All searches read one after the other. While producers write to the broker, a rest
+ * follows each read.
  */
 export class Pace {
   readonly #clock: Clock
+  readonly #writes: () => number
   #free: Promise<void> = Promise.resolve()
+  #lastWrites: number
+  #writtenAt = Number.NEGATIVE_INFINITY
 
-  constructor(clock: Clock) {
+  /** `writes` returns a number that grows with each write to the broker. */
+  constructor(clock: Clock, writes: () => number) {
     this.#clock = clock
+    this.#writes = writes
+    this.#lastWrites = writes()
   }
 
-  async read<T>(work: () => Promise<T>): Promise<T> {
+  async read(work: () => Promise<Buffer>): Promise<Buffer> {
     const before = this.#free
-    let rested = (): void => {}
-    this.#free = new Promise((resolve) => {
-      rested = resolve
-    })
+    const { promise, resolve: rested } = Promise.withResolvers<void>()
+    this.#free = promise
     await before
-    const begin = this.#clock.monotonic()
+    let size = 0
     try {
-      return await work()
+      const bytes = await work()
+      size = bytes.length
+      return bytes
     } finally {
-      this.#clock.schedule(Math.min(MAX_REST_MS, (this.#clock.monotonic() - begin) * REST), rested)
+      const restMs = this.hasProducers() ? size / BYTES_PER_MS : 0
+      if (restMs < 1) rested()
+      else this.#clock.schedule(restMs, rested)
     }
+  }
+
+  hasProducers(): boolean {
+    const [writes, now] = [this.#writes(), this.#clock.monotonic()]
+    if (writes !== this.#lastWrites) [this.#lastWrites, this.#writtenAt] = [writes, now]
+    return now - this.#writtenAt < ACTIVE_MS
   }
 }

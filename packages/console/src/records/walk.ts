@@ -17,9 +17,14 @@ export interface WalkOptions {
   readonly signal: AbortSignal
 }
 
-const READ_BYTES = 512 * 1024
+/** The first read is small, so that the first records appear soon. The next ones grow. */
+const FIRST_READ_BYTES = 32 * 1024
+const MAX_READ_BYTES = 512 * 1024
+/** The broker in the same process cannot answer its producers while it copies the bytes of a read. */
+const GENTLE_READ_BYTES = 128 * 1024
 const FIRST_WINDOW = 16
 const MAX_GROWTH = 8
+const WINDOW_SHARE = 0.85
 const LANE = 'console-records'
 
 export class PartitionWalk {
@@ -36,6 +41,7 @@ export class PartitionWalk {
   readonly #end: number
   /** Kafka reads only forwards. So a walk backwards jumps back by this number of offsets, and reads up to its last position. */
   #window = FIRST_WINDOW
+  #readBytes = FIRST_READ_BYTES
 
   constructor(options: WalkOptions, partition: number, position: number, end: number) {
     this.#options = options
@@ -75,7 +81,7 @@ export class PartitionWalk {
   async #readBackwards(): Promise<void> {
     const to = this.#position
     const from = Math.max(this.#end, to - this.#window)
-    const before = this.bytes
+    let usedBytes = 0
     const found: RecordRow[] = []
     let begin = from
     let oldest = Infinity
@@ -84,13 +90,15 @@ export class PartitionWalk {
       const result: SearchResult = await this.#searchAt(at, at === from ? this.#end : at, to)
       if (at === from) begin = Math.max(this.#end, Math.min(from, result.first ?? from))
       found.push(...result.records)
+      usedBytes += result.usedBytes
       oldest = Math.min(oldest, result.oldest ?? Infinity)
       at = result.next
     }
     this.found.push(...found.reverse())
     if (oldest !== Infinity) this.reached = oldest
     this.#position = begin
-    const wanted = (READ_BYTES * (to - begin)) / Math.max(1, this.bytes - before)
+    // The window is a little smaller than a read. Otherwise its last records would often need a second one.
+    const wanted = (WINDOW_SHARE * this.#readBytes * (to - begin)) / Math.max(1, usedBytes)
     this.#window = Math.max(1, Math.min(Math.round(wanted), this.#window * MAX_GROWTH))
   }
 
@@ -98,11 +106,13 @@ export class PartitionWalk {
     const { engine, search, topic, filter, columns, isWhole, pace, signal } = this.#options
     const { partition } = this
     const read = async (): Promise<Buffer> =>
-      (await fetchBatches(engine, { topic, partition }, offset, READ_BYTES, { lane: LANE, signal })).bytes
+      (await fetchBatches(engine, { topic, partition }, offset, this.#readBytes, { lane: LANE, signal })).bytes
     const bytes = await (pace === null ? read() : pace.read(read))
-    const result = await search({ bytes, partition, from, to, filter, columns, isWhole })
+    const isGentle = pace?.hasProducers() === true
+    const result = await search({ bytes, partition, from, to, filter, columns, isWhole, isGentle })
     this.searched += result.searched
     this.bytes += bytes.length
+    this.#readBytes = Math.min(isGentle ? GENTLE_READ_BYTES : MAX_READ_BYTES, this.#readBytes * 4)
     return result
   }
 }

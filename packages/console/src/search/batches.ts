@@ -27,12 +27,16 @@ export interface SearchJob {
   readonly columns: readonly string[]
   /** True for whole keys, values and headers. Otherwise the records have only the beginning. */
   readonly isWhole: boolean
+  /** True if producers write to a broker in the same process. */
+  readonly isGentle: boolean
 }
 
 export interface SearchResult {
   /** In the order of their offsets. */
   readonly records: readonly RecordRow[]
   readonly searched: number
+  /** The bytes of the batches that begin before `to`. */
+  readonly usedBytes: number
   /** The first offset of the first batch. null if there is no complete batch. */
   readonly first: number | null
   /** After the last complete batch. null if there is none. */
@@ -43,9 +47,16 @@ export interface SearchResult {
 }
 
 const SHOWN_BYTES = 400
+const RECORDS_IN_TURN = 32
+const NEVER_CHANGED = new Int32Array(new SharedArrayBuffer(4))
+
+/** Linux lets even a thread with the lowest priority finish its turn of more than a millisecond. A short sleep ends the turn. */
+function giveWay(): void {
+  Atomics.wait(NEVER_CHANGED, 0, 0, 0.02)
+}
 
 export function searchBatches(
-  { bytes, partition, from, to, filter, columns, isWhole }: SearchJob,
+  { bytes, partition, from, to, filter, columns, isWhole, isGentle }: SearchJob,
   texts: SchemaTexts | null,
 ): SearchResult {
   const buffer = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length)
@@ -53,12 +64,14 @@ export function searchBatches(
   const fieldsOf = columns.length === 0 ? null : columnsOf(columns)
   const records: RecordRow[] = []
   let searched = 0
+  let usedBytes = 0
   let first: number | null = null
   let next: number | null = null
   let [oldest, newest] = [Infinity, -Infinity]
   const visit = (raw: Candidate): void => {
     if (raw.offset < from || raw.offset >= to) return
     searched++
+    if (isGentle && searched % RECORDS_IN_TURN === 0) giveWay()
     const record = texts === null ? raw : withTexts(raw, texts)
     oldest = Math.min(oldest, record.timestamp)
     newest = Math.max(newest, record.timestamp)
@@ -71,11 +84,14 @@ export function searchBatches(
     const last = lastOffsetOf(buffer, at)
     first ??= Math.min(batchBaseOffset(buffer, at), last)
     next = last + 1
+    // Only batches of format 2 say where they begin.
+    if (batchMagic(buffer, at) >= 2 && batchBaseOffset(buffer, at) >= to) break
+    usedBytes += size
     const problem = batchError(buffer, at, at + size) ?? eachRecord(buffer, at, partition, visit)
     // A damaged batch is shown in its place. The others can still be read.
     if (problem !== null && last >= from && last < to) records.push(damaged(partition, last, problem))
   }
-  return { records, searched, first, next, oldest: finite(oldest), newest: finite(newest) }
+  return { records, searched, usedBytes, first, next, oldest: finite(oldest), newest: finite(newest) }
 }
 
 /** Filters and columns see the decoded key and value. */

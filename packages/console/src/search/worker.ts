@@ -5,6 +5,7 @@ import { parentPort } from 'node:worker_threads'
 import { type SearchJob, type SearchResult, searchBatches } from './batches.ts'
 import { SchemaTexts } from './schema-texts.ts'
 
+/** With a lower priority, a search would hardly move on a busy machine. */
 const LOW_PRIORITY = 10
 
 export interface ThreadJob {

@@ -2,12 +2,13 @@
 import type { Clock } from '@ottla/base'
 import type { Kafka } from '@ottla/client'
 import type { Problem } from '../api-types.ts'
+import type { AlertKind } from '../operation-types.ts'
 import { problemsOf } from './problems.ts'
 import { Watcher } from './watcher.ts'
 
 export interface Alert {
   /** `outage`: no broker answers. */
-  readonly kind: Problem['kind'] | 'outage'
+  readonly kind: AlertKind
   /** A topic, a group or the id of a broker. Empty for a disk and for an outage. */
   readonly subject: string
   readonly isOver: boolean
@@ -17,7 +18,9 @@ export interface Alert {
   readonly text: string
 }
 
-interface Known extends Omit<Alert, 'isOver'> {
+export type Finding = Omit<Alert, 'isOver'>
+
+interface Known extends Finding {
   /** When the problem was there for the last time. */
   lastSeen: number
   isReported: boolean
@@ -36,37 +39,57 @@ const NOUNS: Readonly<Record<Problem['kind'], string>> = {
 export class Alerts {
   readonly #watcher: Watcher
   readonly #clock: Clock
-  readonly #settleMs: number
-  readonly #known = new Map<string, Known>()
+  readonly #changes: AlertChanges
 
   /** A problem is reported if it stays for `settleMs`, and is over if it stays away for as long. */
   constructor(kafka: Kafka, clock: Clock, settleMs: number) {
     this.#watcher = new Watcher(kafka.admin(), clock)
     this.#clock = clock
-    this.#settleMs = settleMs
+    this.#changes = new AlertChanges(settleMs)
   }
 
   /** Looks at the cluster, and resolves to what has changed since the last look. */
   async look(): Promise<Alert[]> {
     await this.#watcher.refresh()
     const now = this.#clock.now()
-    const { outage } = this.#watcher
-    if (outage === null) {
-      for (const { kind, subject, since, text } of problemsOf(await this.#watcher.latest(), this.#watcher)) {
-        this.#saw({ kind, subject, since: since ?? now, text: `${NOUNS[kind]}${subject} ${text}`.trim() }, now)
-      }
-    } else {
-      const text = `No broker answers: ${outage.message}`
-      this.#saw({ kind: 'outage', subject: '', since: outage.since, text }, now)
-    }
-    return [...this.#changes(now, outage !== null)]
+    return this.#changes.after(findingsOf(this.#watcher, now), now)
   }
 
   close(): void {
     this.#watcher.close()
   }
+}
 
-  #saw(found: Omit<Alert, 'isOver'>, now: number): void {
+/** The problems that the last look of the watcher has found. */
+export function findingsOf(watcher: Watcher, now: number): Finding[] {
+  const { outage, round } = watcher
+  if (outage !== null) {
+    return [{ kind: 'outage', subject: '', since: outage.since, text: `No broker answers: ${outage.message}` }]
+  }
+  return problemsOf(round!, watcher).map(({ kind, subject, since, text }) => ({
+    kind,
+    subject,
+    since: since ?? now,
+    text: `${NOUNS[kind]}${subject} ${text}`.trim(),
+  }))
+}
+
+/** Decides when a problem has stayed long enough, and when it is over. */
+export class AlertChanges {
+  readonly #settleMs: number
+  readonly #known = new Map<string, Known>()
+
+  constructor(settleMs: number) {
+    this.#settleMs = settleMs
+  }
+
+  /** Returns what has begun or ended with these findings. */
+  after(findings: readonly Finding[], now: number): Alert[] {
+    for (const found of findings) this.#saw(found, now)
+    return [...this.#changes(now, findings[0]?.kind === 'outage')]
+  }
+
+  #saw(found: Finding, now: number): void {
     const key = `${found.kind} ${found.subject}`
     const { since, isReported } = this.#known.get(key) ?? { since: found.since, isReported: false }
     this.#known.set(key, { ...found, since, isReported, lastSeen: now })

@@ -7,6 +7,17 @@ import { fullestDisk, type Watcher } from './watcher.ts'
 
 const FULL_DISK = 0.9
 
+/** When the functions below find a problem, in words. */
+export const CONDITIONS: Readonly<Record<Problem['kind'], string>> = {
+  broker: 'The controller has fenced a broker',
+  offline: 'A partition has no leader',
+  replicas: 'A replica of a partition is not in sync',
+  disk: `A disk is ${FULL_DISK * 100} % full`,
+  behind: `The oldest unread record of a group is ${LATE_MS / 1000} s old`,
+  stopped: 'A group has lost its last member and has unread records',
+  'failed-records': 'A dead letter topic got records in the last 10 minutes',
+}
+
 /** The worst first. */
 export function problemsOf(round: Round, watcher: Watcher): Problem[] {
   const found = [

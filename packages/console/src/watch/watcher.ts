@@ -30,15 +30,23 @@ export class Watcher {
   readonly #totals = new Map<string, number>()
   readonly #admin: Admin
   readonly #clock: Clock
+  readonly #looked: () => void
   #latest: Round | null = null
   #running: Promise<void> | null = null
   #timer: Timer | null = null
   #lastReader = 0
   #isClosed = false
 
-  constructor(admin: Admin, clock: Clock) {
+  /** `looked` is called after each look at the cluster, also if no broker has answered. */
+  constructor(admin: Admin, clock: Clock, looked: () => void = () => {}) {
+    this.#looked = looked
     this.#admin = admin
     this.#clock = clock
+  }
+
+  /** The newest round, without a new look. null if no broker has ever answered. */
+  get round(): Round | null {
+    return this.#latest
   }
 
   /** Resolves to the newest round. Begins to watch at the first call. Rejects if no broker has ever answered. */
@@ -78,6 +86,7 @@ export class Watcher {
       this.outage = { since: this.outage?.since ?? this.#clock.now(), message }
     }
     if (this.#isClosed) return
+    this.#looked()
     const isRead = this.#clock.now() - this.#lastReader < IDLE_AFTER_MS
     const rest = (this.#clock.monotonic() - begin) * (1 / MAX_SHARE - 1)
     const pause = Math.max(isRead ? INTERVAL_MS : IDLE_INTERVAL_MS, Math.min(MAX_INTERVAL_MS, rest))
@@ -88,6 +97,7 @@ export class Watcher {
     const { history } = this
     const before = this.#latest
     history.begin(round.time)
+    history.set('nothing', 0)
     for (const [name, topic] of round.topics) {
       const growth = writtenSince(before, topic)
       this.#count(`written ${name}`, growth)

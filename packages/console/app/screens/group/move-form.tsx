@@ -1,5 +1,6 @@
 /** Where a group should continue. All choices are in the address, so a colleague can check them before the change. */
 import type { VNode } from 'preact'
+import { timeOfField } from '../../format.ts'
 import { go, query, withQuery } from '../../state/route.ts'
 
 const TARGETS = [
@@ -18,20 +19,20 @@ function target(): string {
 export function isComplete(): boolean {
   const [to, value] = [target(), query('value')]
   if (to === 'start' || to === 'end') return true
-  return to === 'time' ? !Number.isNaN(new Date(value).getTime()) : /^-?\d+$/.test(value)
+  return to === 'time' ? !Number.isNaN(timeOfField(value)) : /^-?\d+$/.test(value)
 }
 
 /** The new position as a part of the request. */
 export function targetOf(): object {
   const [to, value] = [target(), query('value')]
-  if (to === 'time') return { time: new Date(value).getTime() }
+  if (to === 'time') return { time: timeOfField(value) }
   return to === 'offset' || to === 'shift' ? { [to]: value } : { to }
 }
 
 /** The new position as an option of `ottla group reset`. */
 export function toOption(): string {
   const [to, value] = [target(), query('value')]
-  if (to === 'time') return `@${new Date(value).toISOString()}`
+  if (to === 'time') return `@${new Date(timeOfField(value)).toISOString()}`
   if (to === 'shift') return value.startsWith('-') ? value : `+${value}`
   return to === 'offset' ? value : to
 }

@@ -5,6 +5,7 @@ import { useEffect } from 'preact/hooks'
 import type { RecordRow, WholeRecord } from '../../../src/record-types.ts'
 import { bytesOf } from '../../bytes.ts'
 import { count, moment } from '../../format.ts'
+import { Close } from '../../parts/close.tsx'
 import { Copy } from '../../parts/copy.tsx'
 import { Failure } from '../../parts/notice.tsx'
 import { call } from '../../state/api.ts'
@@ -36,13 +37,6 @@ export function RecordDetail({ path, place, records }: DetailProps): VNode {
     const next = at < 0 ? undefined : records[at + step]
     return next === undefined ? undefined : withQuery({ record: placeOf(next) })
   }
-  useEffect(() => {
-    const onKey = ({ key, target }: KeyboardEvent): void => {
-      if (key === 'Escape' && (target as Element).closest('dialog, input') === null) go(withQuery({ record: '' }))
-    }
-    document.addEventListener('keydown', onKey)
-    return () => document.removeEventListener('keydown', onKey)
-  }, [])
   return (
     <aside class="detail" aria-label="Selected record">
       <div class="bar">
@@ -51,9 +45,7 @@ export function RecordDetail({ path, place, records }: DetailProps): VNode {
         <span class="end" />
         <Step label="Previous record" sign="↑" href={neighbour(-1)} />
         <Step label="Next record" sign="↓" href={neighbour(1)} />
-        <a class="button quiet small" href={withQuery({ record: '' })}>
-          Close <kbd>esc</kbd>
-        </a>
+        <Close parameter="record" />
       </div>
       {error.value !== null && <Failure text={error.value} />}
       {record.value !== null && <Content record={record.value} loadAll={() => void load('?whole=1')} />}

@@ -46,10 +46,21 @@ function fieldColumns(): Column<RecordRow>[] {
   }))
 }
 
+/** The browser also lays out the text that a cell hides, which slows down scrolling. */
+const NARROWEST_LETTER_PX = 7
+
 function Value({ record: { value, problem } }: { readonly record: RecordRow }): VNode {
   if (problem !== null) return <span class="is bad">{problem}</span>
   if (value === null) return <span class="dim">deletes the key</span>
-  return <>{value === '' ? <span class="dim">empty</span> : inOneLine(value)}</>
+  return (
+    <>
+      {value === '' ? (
+        <span class="dim">empty</span>
+      ) : (
+        inOneLine(value).slice(0, Math.ceil(window.innerWidth / NARROWEST_LETTER_PX))
+      )}
+    </>
+  )
 }
 
 interface ListProps {

@@ -1,5 +1,6 @@
 import type { VNode } from 'preact'
 import type { GroupList } from '../../../src/api-types.ts'
+import { fieldTime, timeOfField } from '../../format.ts'
 import { useLive } from '../../state/live.ts'
 import { go, query, withQuery } from '../../state/route.ts'
 
@@ -68,10 +69,8 @@ function Position({ topic, start, search }: PositionProps): VNode | null {
         type="datetime-local"
         step="1"
         aria-label="Time"
-        defaultValue={at === '' ? '' : localTime(Number(at))}
-        onChange={({ currentTarget: { value } }) =>
-          search({ at: value === '' ? '' : String(new Date(value).getTime()) })
-        }
+        defaultValue={at === '' ? '' : fieldTime(Number(at))}
+        onChange={({ currentTarget: { value } }) => search({ at: value === '' ? '' : String(timeOfField(value)) })}
       />
     )
   }
@@ -123,10 +122,4 @@ function GroupField({ topic, search }: Omit<PositionProps, 'start'>): VNode {
       ))}
     </select>
   )
-}
-
-/** `2026-02-14T12:03:44` in the time zone of the browser. */
-function localTime(time: number): string {
-  const minutes = new Date(time).getTimezoneOffset()
-  return new Date(time - minutes * 60_000).toISOString().slice(0, 19)
 }

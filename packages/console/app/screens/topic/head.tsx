@@ -31,6 +31,7 @@ export function TopicFrame({ name, children }: TopicFrameProps): VNode {
           { title: 'Messages', href: path },
           ...(live.data?.topic.isDeadLetter === true ? [{ title: 'Failed records', href: `${path}/failures` }] : []),
           { title: 'Partitions', href: `${path}/partitions` },
+          { title: 'Producers', href: `${path}/producers` },
           { title: 'Consumers', href: `${path}/consumers` },
           { title: 'Settings', href: `${path}/settings` },
         ]}

@@ -1,0 +1,25 @@
+import type { VNode } from 'preact'
+import { count } from '../format.ts'
+import { query, withQuery } from '../state/route.ts'
+
+interface ChoiceProps {
+  readonly label: string
+  /** The parameter of the address that holds the choice. */
+  readonly name: string
+  /** The option with the id '' is the default. `amount` is null while it is unknown. */
+  readonly options: readonly { readonly id: string; readonly label: string; readonly amount?: number | null }[]
+}
+
+/** A row of links, of which one is chosen. */
+export function Choice({ label, name, options }: ChoiceProps): VNode {
+  const chosen = options.some(({ id }) => id === query(name)) ? query(name) : ''
+  return (
+    <nav class="choice" aria-label={label}>
+      {options.map(({ id, label: words, amount }) => (
+        <a key={id} href={withQuery({ [name]: id })} aria-current={id === chosen ? 'true' : undefined}>
+          {words} {amount !== undefined && <span>{count(amount)}</span>}
+        </a>
+      ))}
+    </nav>
+  )
+}

@@ -1,0 +1,19 @@
+import type { VNode } from 'preact'
+import { useEffect } from 'preact/hooks'
+import { go, withQuery } from '../state/route.ts'
+
+/** Closes what this parameter of the address has opened. The key Escape does it, too. */
+export function Close({ parameter }: { readonly parameter: string }): VNode {
+  useEffect(() => {
+    const onKey = ({ key, target }: KeyboardEvent): void => {
+      if (key === 'Escape' && (target as Element).closest('dialog, input') === null) go(withQuery({ [parameter]: '' }))
+    }
+    document.addEventListener('keydown', onKey)
+    return () => document.removeEventListener('keydown', onKey)
+  }, [])
+  return (
+    <a class="button quiet small" href={withQuery({ [parameter]: '' })}>
+      Close <kbd>esc</kbd>
+    </a>
+  )
+}

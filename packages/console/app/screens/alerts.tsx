@@ -1,0 +1,141 @@
+/** The problems that `ottla watch` finds, and how often it would have told them. */
+import type { VNode } from 'preact'
+import type { AlertKind, AlertList, AlertRow, AlertRule } from '../../src/operation-types.ts'
+import { count, day, duration, plural, timeOfDay } from '../format.ts'
+import { Choice } from '../parts/choice.tsx'
+import { Command } from '../parts/command.tsx'
+import { Failure } from '../parts/notice.tsx'
+import { type Column, Table } from '../parts/table.tsx'
+import { useLive } from '../state/live.ts'
+import { overview } from '../state/overview.ts'
+import { query } from '../state/route.ts'
+import { KINDS } from './problem-kinds.ts'
+
+/** Each id is a value for `ottla watch --after`. */
+const WAITS = [
+  { id: '', label: 'at once', ms: 0 },
+  { id: '30s', label: 'after 30 s', ms: 30_000 },
+  { id: '5m', label: 'after 5 min', ms: 300_000 },
+]
+
+/** With these problems, clients cannot work. */
+function shapeOf(kind: AlertKind): string {
+  return kind === 'outage' || kind === 'offline' || kind === 'broker' ? 'bad' : 'warn'
+}
+
+function when(time: number, now: number): string {
+  return day(time) === day(now) ? timeOfDay(time, true) : `${day(time)} ${timeOfDay(time)}`
+}
+
+const columnsAt = (now: number): readonly Column<AlertRow>[] => [
+  {
+    id: 'state',
+    head: 'State',
+    kind: 'state',
+    cell: ({ kind, until }) =>
+      until === null ? <span class={`is ${shapeOf(kind)}`}>Active</span> : <span class="is ok">Over</span>,
+  },
+  {
+    id: 'text',
+    head: 'Problem',
+    kind: 'text',
+    cell: ({ kind, subject, text }) => (
+      <a class="name" href={`${KINDS[kind][2]}${encodeURIComponent(subject)}`} title={text}>
+        {text}
+      </a>
+    ),
+  },
+  { id: 'since', head: 'Began', kind: 'n soft wide', by: ({ since }) => since, cell: ({ since }) => when(since, now) },
+  {
+    id: 'for',
+    head: 'For',
+    kind: 'n',
+    by: ({ since, until }) => (until ?? now) - since,
+    cell: ({ since, until }) => duration(Math.round(((until ?? now) - since) / 1000) * 1000),
+  },
+]
+
+const ruleColumns: readonly Column<AlertRule>[] = [
+  {
+    id: 'state',
+    head: 'State',
+    kind: 'state',
+    cell: ({ kind, active }) =>
+      active > 0 ? <span class={`is ${shapeOf(kind)}`}>{count(active)} active</span> : <span class="is ok">Quiet</span>,
+  },
+  { id: 'rule', head: 'Rule', kind: 'rule wide', cell: ({ kind }) => <span class="name">{KINDS[kind][0]}</span> },
+  { id: 'condition', head: 'Condition', kind: 'text soft', cell: ({ condition }) => condition },
+  {
+    id: 'fired',
+    head: 'Alerts',
+    kind: 'n',
+    cell: ({ fired }) => (fired === 0 ? <span class="dim">none</span> : count(fired)),
+  },
+]
+
+export function Alerts(): VNode {
+  const wait = WAITS.find(({ id }) => id === query('after')) ?? WAITS[0]!
+  const { data, error } = useLive<AlertList>(`/api/alerts?after=${wait.ms}`).value
+  const { command = 'ottla', bootstrap = '', user = null } = overview.value.data ?? {}
+  const login = user === null ? '' : ' --config client.properties'
+  return (
+    <>
+      <div class="head">
+        <h1>Alerts</h1>
+      </div>
+      <Facts data={data} />
+      <div class="bar tools">
+        <span class="soft">Alert</span>
+        <Choice label="When a problem becomes an alert" name="after" options={WAITS} />
+      </div>
+      {error !== null && <Failure text={error} />}
+      {data?.alerts.length === 0 ? (
+        <section class="empty">
+          <h2>No alerts</h2>
+          <p>
+            {data.afterMs === 0 ? 'No rule has found a problem' : `No problem has stayed for ${duration(data.afterMs)}`}{' '}
+            since {when(data.since, data.time)}.
+          </p>
+        </section>
+      ) : (
+        (data !== null || error === null) && (
+          <Table
+            label="Alerts"
+            kind="alerts"
+            columns={columnsAt(data?.time ?? 0)}
+            rows={data?.alerts ?? null}
+            keyOf={({ kind, subject, since, until }) => `${kind} ${subject} ${since} ${until}`}
+          />
+        )
+      )}
+      {data !== null && (
+        <section aria-labelledby="rules">
+          <h2 id="rules">Rules</h2>
+          <Table label="Rules" kind="alerts" columns={ruleColumns} rows={data.rules} keyOf={({ kind }) => kind} />
+        </section>
+      )}
+      <section aria-labelledby="chat">
+        <h2 id="chat">Send alerts to a chat</h2>
+        <p class="soft">
+          This page sends nothing. Run this command as a service, so that it also tells you when the brokers are gone.
+          It works with Slack, Mattermost and Google Chat.
+        </p>
+        <Command text={`${command} watch -b ${bootstrap}${login} --after ${wait.id || '0s'} --webhook URL`} />
+      </section>
+    </>
+  )
+}
+
+function Facts({ data }: { readonly data: AlertList | null }): VNode {
+  if (data === null) return <p class="facts" />
+  const active = data.rules.reduce((total, rule) => total + rule.active, 0)
+  const fired = data.rules.reduce((total, rule) => total + rule.fired, 0)
+  return (
+    <p class="facts">
+      <span class={active > 0 ? 'warn-text' : ''}>{active === 0 ? 'No problem' : plural(active, 'problem')} now</span>
+      <span>
+        {plural(fired, 'alert')} since the console was opened at {when(data.since, data.time)}
+      </span>
+    </p>
+  )
+}

@@ -1,0 +1,198 @@
+/** Who has changed the cluster, who was refused, and which logins have failed. */
+import type { VNode } from 'preact'
+import type { AuditEntry, AuditList } from '../../../src/operation-types.ts'
+import { count, moment, plural, UNKNOWN } from '../../format.ts'
+import { Choice } from '../../parts/choice.tsx'
+import { Filter, filterOfPage } from '../../parts/filter.tsx'
+import { Failure } from '../../parts/notice.tsx'
+import { Silent } from '../../parts/silent.tsx'
+import { type Column, Table } from '../../parts/table.tsx'
+import { useLive } from '../../state/live.ts'
+import { go, query, withQuery } from '../../state/route.ts'
+import { Entry } from './entry.tsx'
+import { actionOf, keyOf, RESULTS, userOf } from './words.ts'
+
+const columns: readonly Column<AuditEntry>[] = [
+  { id: 'time', head: 'Time', kind: 'time soft wide', cell: ({ time }) => moment(time) },
+  { id: 'user', head: 'User', kind: 'user', cell: (entry) => userOf(entry) || <span class="dim">unknown</span> },
+  {
+    id: 'action',
+    head: 'Action',
+    kind: 'action',
+    cell: (entry) => (
+      <a class="name" href={withQuery({ entry: keyOf(entry) })}>
+        {actionOf(entry)} <span class="narrow soft">{entry.names[0]}</span>
+      </a>
+    ),
+  },
+  {
+    id: 'names',
+    head: 'About',
+    kind: 'wide',
+    cell: ({ names }) => names.join(', ') || <span class="dim">{UNKNOWN}</span>,
+  },
+  { id: 'host', head: 'Address', kind: 'host data soft wide', cell: ({ host }) => host },
+  {
+    id: 'result',
+    head: 'Result',
+    kind: 'result',
+    cell: ({ result, count: times }) => (
+      <>
+        <span class={`is ${RESULTS[result][0]}`}>{RESULTS[result][1]}</span>
+        {times > 1 && <small class="wide"> {count(times)} times</small>}
+      </>
+    ),
+  },
+]
+
+const KINDS = [
+  { id: '', label: 'All' },
+  { id: 'done', label: 'Changes' },
+  { id: 'failed', label: 'Errors' },
+  { id: 'refused', label: 'Refused' },
+  { id: 'login failed', label: 'Failed logins' },
+]
+
+export function Audit(): VNode {
+  const { data, error } = useLive<AuditList>('/api/audit').value
+  const isRefused = error?.includes('permission ALTER') === true
+  return (
+    <>
+      <div class="head">
+        <h1>Audit</h1>
+      </div>
+      {isRefused ? (
+        <Empty title="You may not see the audit log" text="It needs the permission ALTER for the cluster." />
+      ) : data?.entries === null ? (
+        <Empty
+          title="Nobody can ask this cluster for an audit log"
+          text="The console inside a broker of Ottla shows who has changed the cluster, and who was refused."
+        />
+      ) : (
+        <>
+          <Facts data={data} />
+          {error !== null && <Failure text={error} />}
+          {data?.entries.length === 0 ? (
+            <Empty
+              title="Nothing has happened yet"
+              text="An entry appears when somebody changes the cluster, is refused, or has a wrong password."
+            />
+          ) : (
+            (data !== null || error === null) && <Entries all={data?.entries ?? null} />
+          )}
+        </>
+      )}
+    </>
+  )
+}
+
+function Facts({ data }: { readonly data: AuditList | null }): VNode {
+  if (data === null) return <p class="facts" />
+  return (
+    <p class="facts">
+      <span>
+        Each broker keeps the newest entries until it stops.{' '}
+        {data.topic === null ? (
+          <>
+            <code>ottla.audit.topic</code> names a topic for all of them.
+          </>
+        ) : (
+          <>
+            All of them are in the topic{' '}
+            <a class="link" href={`/topics/${encodeURIComponent(data.topic)}`}>
+              {data.topic}
+            </a>
+          </>
+        )}
+      </span>
+      <Silent brokers={data.silent} />
+    </p>
+  )
+}
+
+function Entries({ all }: { readonly all: readonly AuditEntry[] | null }): VNode {
+  const isWanted = filterOfPage()
+  const found =
+    all?.filter(
+      (entry) =>
+        ['', userOf(entry)].includes(query('user')) &&
+        isWanted(actionOf(entry), entry.api, entry.principal, entry.host, entry.details),
+    ) ?? null
+  const withResult = (id: string): AuditEntry[] | null =>
+    found?.filter(({ result }) => id === '' || result === id) ?? null
+  const shown = withResult(query('result'))
+  const chosen = all?.find((entry) => keyOf(entry) === query('entry'))
+  const users = [...new Set([query('user'), ...(all ?? []).map(userOf)])].filter(Boolean).sort()
+  return (
+    <>
+      <div class="bar tools">
+        <Filter placeholder="Filter by action, name or address" />
+        <select
+          aria-label="User"
+          value={query('user')}
+          onChange={({ currentTarget }) => go(withQuery({ user: currentTarget.value }))}
+        >
+          <option value="">All users</option>
+          {users.map((user) => (
+            <option key={user}>{user}</option>
+          ))}
+        </select>
+        <Choice
+          label="Result"
+          name="result"
+          options={KINDS.map((kind) => ({ ...kind, amount: withResult(kind.id)?.length ?? null }))}
+        />
+        <button
+          class="button quiet small end wide"
+          type="button"
+          disabled={!shown?.length}
+          onClick={() => download(shown!)}
+        >
+          Export
+        </button>
+      </div>
+      <div class={chosen === undefined ? 'entries' : 'entries browser split'}>
+        <div class="list">
+          <Table
+            label="Audit log"
+            kind="audit"
+            columns={chosen === undefined ? columns : columns.filter(({ id }) => id !== 'host')}
+            rows={shown}
+            keyOf={keyOf}
+            current={query('entry')}
+          />
+          {shown?.length === 0 && (
+            <section class="empty">
+              <h2>No entry fits</h2>
+              <p>{plural(all!.length, 'entry', 'entries')} searched.</p>
+              <p>
+                <a class="button" href="/audit">
+                  Clear the filter
+                </a>
+              </p>
+            </section>
+          )}
+        </div>
+        {chosen !== undefined && <Entry key={keyOf(chosen)} entry={chosen} />}
+      </div>
+    </>
+  )
+}
+
+function Empty({ title, text }: { readonly title: string; readonly text: string }): VNode {
+  return (
+    <section class="empty">
+      <h2>{title}</h2>
+      <p>{text}</p>
+    </section>
+  )
+}
+
+/** One entry in each line. */
+function download(entries: readonly AuditEntry[]): void {
+  const link = document.createElement('a')
+  link.href = URL.createObjectURL(new Blob(entries.map((entry) => `${JSON.stringify(entry)}\n`)))
+  link.download = 'audit.ndjson'
+  link.click()
+  URL.revokeObjectURL(link.href)
+}

@@ -1,0 +1,38 @@
+import type { AuditEntry, AuditResult } from '../../../src/operation-types.ts'
+
+export const RESULTS: Readonly<Record<AuditResult, readonly [shape: string, word: string]>> = {
+  done: ['ok', 'Done'],
+  checked: ['idle', 'Only checked'],
+  failed: ['warn', 'Failed'],
+  refused: ['bad', 'Refused'],
+  'login failed': ['bad', 'Login failed'],
+}
+
+const ACTIONS: Readonly<Record<string, string>> = {
+  SaslAuthenticate: 'Log in',
+  Produce: 'Write records',
+  Fetch: 'Read records',
+  Metadata: 'Describe topics',
+  CreateAcls: 'Add permissions',
+  DeleteAcls: 'Remove permissions',
+  DescribeAcls: 'Describe permissions',
+  AlterConfigs: 'Change settings',
+  IncrementalAlterConfigs: 'Change settings',
+  AlterUserScramCredentials: 'Change users',
+  AlterPartitionReassignments: 'Move partitions',
+  CreatePartitions: 'Add partitions',
+}
+
+/** `CreateTopics` becomes `Create topics`. */
+export function actionOf({ api }: AuditEntry): string {
+  return ACTIONS[api] ?? api.replace(/(?<=[a-z])[A-Z]/g, (letter) => ` ${letter.toLowerCase()}`)
+}
+
+/** '' before the login. */
+export function userOf({ principal }: AuditEntry): string {
+  return principal.replace(/^User:/, '')
+}
+
+export function keyOf({ broker, id }: AuditEntry): string {
+  return `${broker}-${id}`
+}

@@ -1,0 +1,168 @@
+/** Metrics over time, without a Prometheus. */
+import { type Signal, useSignal } from '@preact/signals'
+import type { VNode } from 'preact'
+import type { Recent } from '../../../src/api-types.ts'
+import type { Charts as ChartsData } from '../../../src/operation-types.ts'
+import { timeOfDay, UNKNOWN } from '../../format.ts'
+import { Choice } from '../../parts/choice.tsx'
+import { Failure } from '../../parts/notice.tsx'
+import { Plot, Times } from '../../parts/plot.tsx'
+import { Silent } from '../../parts/silent.tsx'
+import { useLive } from '../../state/live.ts'
+import { overview } from '../../state/overview.ts'
+import { query } from '../../state/route.ts'
+import { brokerPanels, clientPanels, type Panel } from './panels.ts'
+
+const SPANS = [
+  { id: '', label: '10 min' },
+  { id: '1h', label: '1 hour' },
+  { id: '6h', label: '6 hours' },
+  { id: '24h', label: '24 hours' },
+]
+const TEN_MINUTES = 600_000
+/** A key moves the mark by this part of the span. */
+const KEY_STEP = 1 / 119
+
+export function Charts(): VNode {
+  const parameters = new URLSearchParams(
+    ['span', 'broker'].flatMap((one) => (query(one) === '' ? [] : [[one, query(one)]])),
+  )
+  const { data, error } = useLive<ChartsData>(`/api/charts?${parameters.toString()}`).value
+  return (
+    <>
+      <div class="head">
+        <h1>Charts</h1>
+      </div>
+      {data?.series === null ? <FromOutside /> : <FromBrokers data={data} error={error} />}
+    </>
+  )
+}
+
+function FromBrokers({ data, error }: { readonly data: ChartsData | null; readonly error: string | null }): VNode {
+  const brokers = (data?.brokers ?? []).map((id) => ({ id: String(id), label: `Broker ${id}` }))
+  return (
+    <>
+      <p class="facts">
+        <span>
+          Each broker keeps 24 hours, until it stops. Prometheus finds all metrics at{' '}
+          <a class="link" href="/metrics" target="_blank" rel="noopener">
+            /metrics
+          </a>
+        </span>
+        <Silent brokers={data?.silent ?? []} />
+      </p>
+      <div class="bar tools">
+        <Choice label="Time" name="span" options={SPANS} />
+        <span class="end" />
+        {(brokers.length > 1 || query('broker') !== '') && (
+          <Choice label="Broker" name="broker" options={[{ id: '', label: 'All brokers' }, ...brokers]} />
+        )}
+      </div>
+      {error !== null && <Failure text={error} />}
+      <Panels
+        panels={brokerPanels}
+        series={data?.series ?? null}
+        now={data?.time ?? Date.now()}
+        spanMs={data?.spanMs ?? TEN_MINUTES}
+      />
+    </>
+  )
+}
+
+function FromOutside(): VNode {
+  const { data, error } = overview.value
+  const user = data?.user ?? null
+  return (
+    <>
+      <p class="facts">
+        What a client can see, for the last 10 minutes.{' '}
+        {user === null
+          ? 'The console inside a broker of Ottla also has the metrics of the brokers.'
+          : `For the metrics of the brokers, ${user} needs the permission DESCRIBE for the cluster.`}
+      </p>
+      {error !== null && <Failure text={error} />}
+      <Panels panels={clientPanels} series={data?.load ?? null} now={data?.time ?? Date.now()} spanMs={TEN_MINUTES} />
+    </>
+  )
+}
+
+interface PanelsProps<T> {
+  readonly panels: readonly Panel<T>[]
+  /** null while they are loading. */
+  readonly series: T | null
+  readonly now: number
+  readonly spanMs: number
+}
+
+/** The pointer or the arrow keys mark a time in all charts at once. */
+function Panels<T extends Record<keyof T, Recent>>({ panels, ...rest }: PanelsProps<T>): VNode {
+  const mark = useSignal<number | null>(null)
+  const onKeyDown = ({ key }: KeyboardEvent): void => {
+    if (key === 'Escape') mark.value = null
+    else if (key === 'ArrowLeft') mark.value = Math.max(0, (mark.value ?? 1) - KEY_STEP)
+    else if (key === 'ArrowRight') mark.value = Math.min(1, (mark.value ?? 1) + KEY_STEP)
+  }
+  return (
+    <div
+      class="charts"
+      role="group"
+      aria-label="Charts. The arrow keys show earlier values"
+      aria-busy={rest.series === null}
+      tabIndex={0}
+      onKeyDown={onKeyDown}
+    >
+      {panels.map((panel) => (
+        <Chart key={panel.title} panel={panel} mark={mark} {...rest} />
+      ))}
+    </div>
+  )
+}
+
+interface ChartProps<T> extends Omit<PanelsProps<T>, 'panels'> {
+  readonly panel: Panel<T>
+  /** From 0 at the left edge to 1 at "now". */
+  readonly mark: Signal<number | null>
+}
+
+function Chart<T extends Record<keyof T, Recent>>({ panel, series, now, spanMs, mark }: ChartProps<T>): VNode {
+  const { title, words, least, isTrouble = false } = panel
+  const lines = panel.lines.map(([id, name], at) => {
+    const values: Recent = series?.[id] ?? [null, null]
+    const isBad = isTrouble && values.some((value) => value !== null && value > 0)
+    return { name, values, kind: at > 0 ? 'written' : isBad ? 'behind' : 'read' }
+  })
+  const marked = mark.value === null ? null : Math.round(mark.value * (lines[0]!.values.length - 1))
+  const valueOf = (values: Recent): string => {
+    // The newest part may have no value yet.
+    const value = marked === null ? (values.at(-1) ?? values.at(-2)) : values[marked]
+    return value === null || value === undefined ? UNKNOWN : words(value)
+  }
+  const point = ({ clientX, currentTarget }: PointerEvent): void => {
+    const { left, width } = (currentTarget as HTMLElement).getBoundingClientRect()
+    mark.value = Math.min(1, Math.max(0, (clientX - left) / width))
+  }
+  return (
+    <figure onPointerMove={point} onPointerLeave={() => (mark.value = null)}>
+      <figcaption>
+        <h2>{title}</h2>
+        <span class="dim">
+          {mark.value !== null && `at ${timeOfDay(now - (1 - mark.value) * spanMs, spanMs === TEN_MINUTES)}`}
+        </span>
+        {lines.map(({ name, values, kind }) => (
+          <span key={name} class={`key ${kind}`}>
+            <b>{valueOf(values)}</b> {name}
+          </span>
+        ))}
+      </figcaption>
+      <Plot
+        label={`${title}: ${lines.map(({ name, values }) => `${valueOf(values)} ${name}`).join(', ')}`}
+        lines={lines.toReversed()}
+        height={80}
+        words={words}
+        least={least}
+        marked={marked}
+      />
+      <Times now={now} spanMs={spanMs} />
+    </figure>
+  )
+}

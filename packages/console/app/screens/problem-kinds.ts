@@ -1,0 +1,13 @@
+import type { AlertKind } from '../../src/operation-types.ts'
+
+/** The name of each kind of problem, and the page that shows more. The subject follows `href`. */
+export const KINDS: Readonly<Record<AlertKind, readonly [word: string, action: string, href: string]>> = {
+  outage: ['No answer', 'Open cluster', '/cluster#'],
+  offline: ['Offline', 'Open topic', '/topics/'],
+  replicas: ['Missing replicas', 'Open topic', '/topics/'],
+  broker: ['Broker is down', 'Open cluster', '/cluster#'],
+  disk: ['Disk almost full', 'Open cluster', '/cluster#'],
+  behind: ['Falling behind', 'Open group', '/groups/'],
+  stopped: ['Stopped', 'Open group', '/groups/'],
+  'failed-records': ['Failed records', 'Review records', '/topics/'],
+}

@@ -1,0 +1,44 @@
+import type { VNode } from 'preact'
+import type { ClientList } from '../../../src/api-types.ts'
+import { Failure } from '../../parts/notice.tsx'
+import { Silent } from '../../parts/silent.tsx'
+import { Table } from '../../parts/table.tsx'
+import { useLive } from '../../state/live.ts'
+import { clientColumns, clientKey, UnknownClients } from '../clients.tsx'
+import { TopicFrame } from './head.tsx'
+
+export function TopicProducers({ name }: { readonly name: string }): VNode {
+  return <TopicFrame name={name}>{() => <Producers topic={name} />}</TopicFrame>
+}
+
+function Producers({ topic }: { readonly topic: string }): VNode {
+  const { data, error } = useLive<ClientList>('/api/clients').value
+  if (data?.clients === null) return <UnknownClients />
+  const rows = data?.clients.filter(({ writes }) => writes.includes(topic)) ?? null
+  return (
+    <>
+      {error !== null && (
+        <section>
+          <Failure text={error} />
+        </section>
+      )}
+      {rows?.length === 0 ? (
+        <section class="empty">
+          <h2>Nobody writes this topic now</h2>
+          <p>A client appears here with its first record, and stays while it is connected.</p>
+        </section>
+      ) : (
+        <Table
+          label="Producers"
+          kind="clients"
+          columns={clientColumns(data?.time ?? 0).filter(({ id }) => id !== 'writes')}
+          rows={rows}
+          keyOf={clientKey}
+        />
+      )}
+      <p class="more">
+        <Silent brokers={data?.silent ?? []} />
+      </p>
+    </>
+  )
+}

@@ -1,0 +1,81 @@
+import type { Recent } from '../api-types.ts'
+import type { AllBrokers } from '../brokers/others.ts'
+import { ApiError, type Call, type Route } from '../http/route.ts'
+import type { BrokerSeries, Charts, OwnCharts } from '../operation-types.ts'
+import { PARTS } from '../recorders/metric-history.ts'
+import { numberOf } from '../records/starts.ts'
+import { sum } from '../watch/watcher.ts'
+import { ownBroker } from './clients.ts'
+
+const OWN_PATH = '/api/broker/charts'
+const SPANS_MS: Readonly<Record<string, number>> = {
+  '10m': 600_000,
+  '1h': 3_600_000,
+  '6h': 21_600_000,
+  '24h': 86_400_000,
+}
+const SPAN = '`10m` (the default), `1h`, `6h` or `24h`'
+/** A sum of these would mean nothing. */
+const HIGHEST: ReadonlySet<string> = new Set<keyof BrokerSeries>(['writeMs', 'slowWriteMs', 'busy'])
+
+export const chartRoutes: readonly Route[] = [
+  {
+    method: 'GET',
+    path: '/api/charts',
+    summary: 'Metrics of the brokers over time',
+    query: { span: SPAN, broker: 'Only the broker with this id' },
+    answer: 'Charts',
+    run: charts,
+  },
+  {
+    method: 'GET',
+    path: OWN_PATH,
+    summary: 'Metrics of only this broker over time',
+    query: { span: SPAN },
+    answer: 'OwnCharts',
+    run: async (call): Promise<OwnCharts> => ownCharts(...(await ownBroker(call)), SPANS_MS[spanOf(call)]!),
+  },
+]
+
+async function charts(call: Call): Promise<Charts> {
+  const { watcher, brokers, clock, query, signal } = call
+  const span = spanOf(call)
+  const spanMs = SPANS_MS[span]!
+  const { cluster } = await watcher.latest()
+  const ids = cluster.brokers.map(({ id }) => id)
+  const base = { time: clock.now(), spanMs, brokers: ids }
+  if (brokers === null) return { ...base, series: null, silent: [] }
+  const chosen = query.has('broker') ? numberOf(query.get('broker')!, 'the id of a broker') : null
+  if (chosen !== null && !ids.includes(chosen)) throw new ApiError(404, 'NOT_FOUND', `there is no broker ${chosen}`)
+  const own = ownCharts(brokers, cluster.clusterId, spanMs)
+  const { known } = await brokers.gather(cluster, `${OWN_PATH}?span=${span}`, own, signal)
+  const wanted = chosen === null ? ids : [chosen]
+  const all = known.filter(({ broker }) => wanted.includes(broker))
+  const names = Object.keys(own.series) as (keyof BrokerSeries)[]
+  const joined = names.map((name) => [
+    name,
+    together(
+      all.map(({ series }) => series[name]),
+      HIGHEST.has(name),
+    ),
+  ])
+  const silent = wanted.filter((id) => !all.some(({ broker }) => broker === id))
+  return { ...base, series: Object.fromEntries(joined) as BrokerSeries, silent }
+}
+
+function spanOf({ query }: Call): string {
+  const span = query.get('span') ?? '10m'
+  if (Object.hasOwn(SPANS_MS, span)) return span
+  throw new ApiError(400, 'INVALID_REQUEST', `\`span\` must be ${SPAN}`)
+}
+
+function ownCharts({ self: { id, history } }: AllBrokers, clusterId: string, spanMs: number): OwnCharts {
+  return { broker: id, clusterId, series: history.last(spanMs) }
+}
+
+function together(all: readonly Recent[], isHighest: boolean): Recent {
+  return Array.from({ length: PARTS }, (_, at) => {
+    const values = all.flatMap((one) => one[at] ?? [])
+    return values.length === 0 ? null : isHighest ? Math.max(...values) : sum(values)
+  })
+}

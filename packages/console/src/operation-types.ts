@@ -1,0 +1,117 @@
+/** What the API answers about charts, alerts and the audit log. This file must not import anything except other types of the API. */
+import type { Recent } from './api-types.ts'
+
+/** Metrics over time. Each series has equal parts of `spanMs`, the newest last. */
+export interface Charts {
+  readonly time: number
+  readonly spanMs: number
+  /** The metrics of the chosen broker, or of all together. null if the console is not inside a broker, or if the user may not see them. */
+  readonly series: BrokerSeries | null
+  /** Ids of all brokers. */
+  readonly brokers: readonly number[]
+  /** Ids of brokers that did not tell their metrics. */
+  readonly silent: readonly number[]
+}
+
+/** For several brokers, `writeMs`, `slowWriteMs` and `busy` are the highest values. All others are sums. */
+export interface BrokerSeries {
+  /** Per second. */
+  readonly recordsIn: Recent
+  readonly bytesIn: Recent
+  readonly bytesOut: Recent
+  /** Parts of requests that failed, per second. */
+  readonly failedWrites: Recent
+  readonly failedReads: Recent
+  /** The median and the 99th percentile of the time for the last 1,024 Produce requests. */
+  readonly writeMs: Recent
+  readonly slowWriteMs: Recent
+  /** Partitions that miss a replica, and those with fewer replicas than `min.insync.replicas`. */
+  readonly underReplicated: Recent
+  readonly underMinIsr: Recent
+  readonly connections: Recent
+  /** The part of the time in which the main thread works, from 0 to 1. */
+  readonly busy: Recent
+  /** Resident bytes of the process. */
+  readonly memory: Recent
+}
+
+export interface OwnCharts {
+  readonly broker: number
+  readonly clusterId: string
+  readonly series: BrokerSeries
+}
+
+/** The problems that the console has seen. `ottla watch` has the same rules. */
+export interface AlertList {
+  readonly time: number
+  /** When the console began to watch. */
+  readonly since: number
+  /** Only problems count that stayed for this time. */
+  readonly afterMs: number
+  readonly rules: readonly AlertRule[]
+  /** Those that are not over come first, then the newest. */
+  readonly alerts: readonly AlertRow[]
+}
+
+export type AlertKind = 'outage' | 'offline' | 'broker' | 'disk' | 'replicas' | 'behind' | 'stopped' | 'failed-records'
+
+export interface AlertRule {
+  readonly kind: AlertKind
+  readonly condition: string
+  /** Alerts that are not over. */
+  readonly active: number
+  /** All alerts since the console began to watch. */
+  readonly fired: number
+}
+
+export interface AlertRow {
+  readonly kind: AlertKind
+  /** A topic, a group or the id of a broker. Empty for a disk and for an outage. */
+  readonly subject: string
+  readonly text: string
+  readonly since: number
+  /** null if it is not over. */
+  readonly until: number | null
+}
+
+/** Who has changed the cluster, who was refused, and which logins have failed. */
+export interface AuditList {
+  readonly time: number
+  /** The newest entry is the first. null if the console is not inside a broker. */
+  readonly entries: readonly AuditEntry[] | null
+  /** The topic that has all events, also older ones. null if `ottla.audit.topic` is not set. */
+  readonly topic: string | null
+  /** Ids of brokers that did not tell their events. */
+  readonly silent: readonly number[]
+}
+
+export interface OwnAudit {
+  readonly broker: number
+  readonly clusterId: string
+  readonly entries: readonly AuditEntry[]
+}
+
+/** `checked` means that the client only asked whether the change is possible. */
+export type AuditResult = 'done' | 'checked' | 'failed' | 'refused' | 'login failed'
+
+export interface AuditEntry {
+  /** The broker that got the request. */
+  readonly broker: number
+  /** Unique for one broker until it starts again. */
+  readonly id: number
+  /** Equal requests that did not change anything are one entry. These are the times of the last and of the first one. */
+  readonly time: number
+  readonly firstTime: number
+  readonly count: number
+  /** For example `User:alice`. Empty before the login. */
+  readonly principal: string
+  readonly host: string
+  /** The name of Kafka's request, for example `CreateTopics`. */
+  readonly api: string
+  /** The first names of topics, groups, users or settings that the request is about. */
+  readonly names: readonly string[]
+  readonly result: AuditResult
+  readonly errors: readonly string[]
+  /** The request or the missing permissions as JSON, or the reason of a failed login. A long text ends with `…`. */
+  readonly details: string
+}

@@ -1,0 +1,132 @@
+/** A few metrics of a broker over the last 24 hours, in memory. */
+import type { Clock, MetricId, MetricRegistry, Timer } from '@ottla/base'
+import type { Recent } from '../api-types.ts'
+import type { BrokerSeries } from '../operation-types.ts'
+
+const STEP_MS = 5000
+const STEPS = (24 * 3_600_000) / STEP_MS
+/** The number of values in an answer. */
+export const PARTS = 120
+
+/** Returns the value for the seconds since the last call. null means unknown. */
+type Reader = (seconds: number) => number | null
+
+interface Series {
+  readonly read: Reader
+  /** How several values become one. A peak must not vanish in a mean. */
+  readonly shows: 'mean' | 'peak'
+  readonly values: Float32Array
+}
+
+export class MetricHistory {
+  readonly #clock: Clock
+  readonly #makeSeries: () => Record<keyof BrokerSeries, Series>
+  #series: readonly (readonly [name: string, series: Series])[] = []
+  /** Each place of the values has the number of its step since 1970. */
+  readonly #steps = new Uint32Array(STEPS)
+  #newest = 0
+  #readAtMs = 0
+  #timer: Timer | null = null
+
+  /** `connections` returns the number of open connections of clients. */
+  constructor(clock: Clock, metrics: MetricRegistry, connections: () => number) {
+    this.#clock = clock
+    this.#makeSeries = () => seriesOf(metrics, connections)
+  }
+
+  start(): void {
+    this.#series = Object.entries(this.#makeSeries())
+    this.#readAtMs = this.#clock.monotonic()
+    this.#schedule()
+  }
+
+  stop(): void {
+    this.#timer?.cancel()
+  }
+
+  /** The last `spanMs` in `PARTS` equal parts. The parts keep their borders, so a line does not change its shape while it moves. */
+  last(spanMs: number): BrokerSeries {
+    const width = Math.max(1, Math.round(spanMs / PARTS / STEP_MS))
+    const first = (Math.floor(this.#newest / width) - PARTS + 1) * width
+    const partsOf = ({ values, shows }: Series): Recent =>
+      Array.from({ length: PARTS }, (_, part) => {
+        let [sum, peak, known] = [0, 0, 0]
+        for (let step = first + part * width; step < first + (part + 1) * width; step++) {
+          const value = step > 0 && this.#steps[step % STEPS] === step ? values[step % STEPS]! : Number.NaN
+          if (Number.isNaN(value)) continue
+          sum += value
+          peak = Math.max(peak, value)
+          known++
+        }
+        return known === 0 ? null : Number((shows === 'peak' ? peak : sum / known).toPrecision(4))
+      })
+    return Object.fromEntries(this.#series.map(([name, series]) => [name, partsOf(series)])) as unknown as BrokerSeries
+  }
+
+  /** All brokers read at the same times of the day, so that their values can be added. */
+  #schedule(): void {
+    const now = this.#clock.now()
+    // A timer may end a moment early. The next step is then nearly two borders away.
+    const step = Math.round(now / STEP_MS) + 1
+    this.#timer = this.#clock.schedule(step * STEP_MS - now, () => {
+      this.#read(step)
+      this.#schedule()
+    })
+  }
+
+  #read(step: number): void {
+    const now = this.#clock.monotonic()
+    const seconds = (now - this.#readAtMs) / 1000
+    this.#readAtMs = now
+    this.#newest = step
+    this.#steps[step % STEPS] = step
+    for (const [, { read, values }] of this.#series) values[step % STEPS] = read(seconds) ?? Number.NaN
+  }
+}
+
+function seriesOf(metrics: MetricRegistry, connections: () => number): Record<keyof BrokerSeries, Series> {
+  const series = (shows: Series['shows'], read: Reader): Series => ({ read, shows, values: new Float32Array(STEPS) })
+  const value = (id: MetricId): number | null => metrics.sample(id)?.value ?? null
+  const ofTopics = (name: string): Series =>
+    series(
+      'mean',
+      perSecond(() => value({ group: 'kafka.server', type: 'BrokerTopicMetrics', name }) ?? 0),
+    )
+  const ofReplicas = (name: string): Series =>
+    series('peak', () => value({ group: 'kafka.server', type: 'ReplicaManager', name }))
+  const writeTime = (wanted: number): Reader => {
+    const id = { group: 'kafka.network', type: 'RequestMetrics', name: 'TotalTimeMs', tags: { request: 'Produce' } }
+    const requests = perSecond(() => value(id) ?? 0)
+    // Without new requests, the histogram still has the times of old ones.
+    return (seconds) =>
+      requests(seconds) === 0
+        ? null
+        : metrics.sample(id)!.summary!.quantiles.find(([quantile]) => quantile === wanted)![1]
+  }
+  return {
+    recordsIn: ofTopics('MessagesInPerSec'),
+    bytesIn: ofTopics('BytesInPerSec'),
+    bytesOut: ofTopics('BytesOutPerSec'),
+    failedWrites: ofTopics('FailedProduceRequestsPerSec'),
+    failedReads: ofTopics('FailedFetchRequestsPerSec'),
+    writeMs: series('mean', writeTime(0.5)),
+    slowWriteMs: series('peak', writeTime(0.99)),
+    underReplicated: ofReplicas('UnderReplicatedPartitions'),
+    underMinIsr: ofReplicas('UnderMinIsrPartitionCount'),
+    connections: series('peak', connections),
+    busy: series(
+      'peak',
+      perSecond(() => performance.eventLoopUtilization().active / 1000),
+    ),
+    memory: series('peak', () => value({ group: 'process', type: '', name: 'resident_memory_bytes' })),
+  }
+}
+
+function perSecond(total: () => number): Reader {
+  let before = total()
+  return (seconds) => {
+    const grown = total() - before
+    before += grown
+    return grown / seconds
+  }
+}

@@ -1,0 +1,63 @@
+import { type Clock, MetricRegistry } from '@ottla/base'
+import { expect, it } from 'vitest'
+import { MetricHistory, RecentAudit } from './index.ts'
+
+const DAY = 86_400_000
+
+/** Returns a history, and a function that runs its next timers. */
+function startHistory(metrics: MetricRegistry): [MetricHistory, (steps: number) => void] {
+  let now = 20_000 * DAY
+  let next = { ms: 0, run: (): void => {} }
+  const schedule = (ms: number, run: () => void): void => {
+    next = { ms, run }
+  }
+  const history = new MetricHistory(
+    { now: () => now, monotonic: () => now, schedule } as unknown as Clock,
+    metrics,
+    () => 0,
+  )
+  history.start()
+  const pass = (steps: number): void => {
+    for (let step = 0; step < steps; step++) {
+      now += next.ms
+      next.run()
+    }
+  }
+  return [history, pass]
+}
+
+it('keeps rates as means and times as peaks, and forgets them after a day', () => {
+  const metrics = new MetricRegistry()
+  const records = metrics.meter({ group: 'kafka.server', type: 'BrokerTopicMetrics', name: 'MessagesInPerSec' })
+  const tags = { request: 'Produce' }
+  const times = metrics.histogram({ group: 'kafka.network', type: 'RequestMetrics', name: 'TotalTimeMs', tags })
+  records.mark(999)
+  const [history, pass] = startHistory(metrics)
+  records.mark(50)
+  times.record(80)
+  pass(2)
+  expect(history.last(600_000).recordsIn.slice(-3)).toEqual([null, 10, 0])
+  expect(history.last(600_000).slowWriteMs.slice(-2)).toEqual([80, null])
+  expect(history.last(DAY).recordsIn.at(-1)).toBe(5)
+  expect(history.last(DAY).slowWriteMs.at(-1)).toBe(80)
+  pass(DAY / 5000)
+  expect(new Set(history.last(DAY).recordsIn)).toEqual(new Set([0]))
+})
+
+it('counts a repeated refusal as one entry, and failed logins do not push out changes', () => {
+  const audit = new RecentAudit()
+  const who = { principal: 'User:alice', host: '10.0.0.7', errors: [] }
+  const details = { topics: [{ name: 'orders', configs: [{ name: 'retention.ms' }] }] }
+  audit.add({ ...who, time: 1, event: 'change', api: 'CreateTopics', details })
+  audit.add({ ...who, time: 2, event: 'change', api: 'CreateTopics', details: { ...details, validateOnly: true } })
+  for (const time of [3, 4]) audit.add({ ...who, time, event: 'refused', api: 'Fetch', details: [{ names: ['pay'] }] })
+  for (let n = 0; n < 2000; n++) {
+    audit.add({ ...who, host: `host-${n}`, time: 5, event: 'login failed', api: 'SaslAuthenticate', details: 'wrong' })
+  }
+  expect(audit.entries()).toHaveLength(503)
+  expect(audit.entries().slice(0, 3)).toMatchObject([
+    { result: 'done', names: ['orders'] },
+    { result: 'checked' },
+    { result: 'refused', names: ['pay'], count: 2, firstTime: 3, time: 4 },
+  ])
+})

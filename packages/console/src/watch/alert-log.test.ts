@@ -1,0 +1,16 @@
+import { expect, it } from 'vitest'
+import { SettledAlerts } from './alert-log.ts'
+
+it('has only problems that stayed long enough, with their newest text and the time when they ended', () => {
+  const log = new SettledAlerts(30)
+  const behind = (subject: string, text: string) => ({ kind: 'behind', subject, text, since: 0 }) as const
+  log.update([behind('billing', '15 s'), behind('short', '15 s')], 0)
+  log.update([behind('billing', '45 s')], 30)
+  log.update([behind('billing', '55 s')], 40)
+  expect(log.list().alerts).toEqual([{ ...behind('billing', '55 s'), until: null }])
+  log.update([], 50)
+  expect(log.list().rules.find(({ kind }) => kind === 'behind')).toMatchObject({ active: 1, fired: 1 })
+  log.update([], 70)
+  expect(log.list().alerts).toEqual([{ ...behind('billing', '55 s'), until: 40 }])
+  expect(log.list().rules.find(({ kind }) => kind === 'behind')).toMatchObject({ active: 0, fired: 1 })
+})

@@ -1,0 +1,71 @@
+/** The messages that `ottla watch` would have sent since the console began to watch, for some values of its option `--after`. */
+import type { AlertKind, AlertList, AlertRow } from '../operation-types.ts'
+import { AlertChanges, type Finding, findingsOf } from './alerts.ts'
+import { CONDITIONS } from './problems.ts'
+import type { Watcher } from './watcher.ts'
+
+export const AFTER_MS: readonly number[] = [0, 30_000, 300_000]
+const MAX_OVER = 200
+
+export class AlertLog {
+  readonly #logs = new Map(AFTER_MS.map((ms) => [ms, new SettledAlerts(ms)]))
+  #since: number | null = null
+
+  /** Call it after each look of the watcher. */
+  update(watcher: Watcher, now: number): void {
+    this.#since ??= now
+    const findings = findingsOf(watcher, now)
+    for (const log of this.#logs.values()) log.update(findings, now)
+  }
+
+  /** `afterMs` is one of `AFTER_MS`. */
+  list(afterMs: number, now: number): AlertList {
+    return { time: now, since: this.#since ?? now, afterMs, ...this.#logs.get(afterMs)!.list() }
+  }
+}
+
+export class SettledAlerts {
+  readonly #changes: AlertChanges
+  readonly #active = new Map<string, { row: AlertRow; lastSeen: number }>()
+  /** The newest one is the first. */
+  readonly #over: AlertRow[] = []
+  readonly #fired = new Map<AlertKind, number>()
+
+  constructor(afterMs: number) {
+    this.#changes = new AlertChanges(afterMs)
+  }
+
+  update(findings: readonly Finding[], now: number): void {
+    for (const { isOver, ...alert } of this.#changes.after(findings, now)) {
+      if (isOver) {
+        this.#over.unshift({ ...alert, until: this.#active.get(keyOf(alert))!.lastSeen })
+        this.#active.delete(keyOf(alert))
+      } else {
+        this.#active.set(keyOf(alert), { row: { ...alert, until: null }, lastSeen: now })
+        this.#fired.set(alert.kind, (this.#fired.get(alert.kind) ?? 0) + 1)
+      }
+    }
+    this.#over.splice(MAX_OVER)
+    // The numbers in the text change while the problem lasts.
+    for (const found of findings) {
+      const row = this.#active.get(keyOf(found))?.row
+      if (row !== undefined) this.#active.set(keyOf(found), { row: { ...row, text: found.text }, lastSeen: now })
+    }
+  }
+
+  list(): Pick<AlertList, 'rules' | 'alerts'> {
+    const active = Array.from(this.#active.values(), ({ row }) => row).reverse()
+    const conditions = Object.entries({ outage: 'No broker answers', ...CONDITIONS }) as [AlertKind, string][]
+    const rules = conditions.map(([kind, condition]) => ({
+      kind,
+      condition,
+      active: active.filter((row) => row.kind === kind).length,
+      fired: this.#fired.get(kind) ?? 0,
+    }))
+    return { rules, alerts: [...active, ...this.#over] }
+  }
+}
+
+function keyOf({ kind, subject }: Finding): string {
+  return `${kind} ${subject}`
+}
