@@ -8,6 +8,7 @@ import { type Checks, runChecks } from './lib/checks.ts'
 import { logInAndOut, securedProperties } from './lib/console-login.ts'
 import { readAlerts, readAudit, readCharts } from './lib/console-operation.ts'
 import { followLive, sendBack, writeAndFind } from './lib/console-records.ts'
+import { readTopology } from './lib/console-streams.ts'
 import { type Child, startChild, stopChild, until } from './lib/process.ts'
 import { freshKafka } from './targets/kafka.ts'
 
@@ -55,6 +56,7 @@ const ottla = await startOttla(
   /"http":"([^"]+)"/,
 )
 const kafka = await freshKafka('4.4.0')
+const bootstrap = /"kafka":"([^"]+)"/.exec(ottla.child.output())![1]!
 const worker = /"connect":"([^"]+)"/.exec(ottla.child.output())![1]!
 const beside = await startOttla(
   ['console', '-b', kafka.bootstrap, '--port', '0', '--connect', worker],
@@ -85,7 +87,7 @@ const pages: readonly (readonly [path: string, text: string | RegExp])[] = [
   ['/cluster', 'Controllers'],
   ['/charts', 'written'],
   ['/alerts', 'A partition has no leader'],
-  ['/audit', /demo-orders|Nobody can ask/],
+  ['/audit', /^Done$|Nobody can ask/],
   ['/move-partitions', 'There is nothing to move'],
   ['/cluster/1', 'Comes from'],
   ['/access', 'Everybody may do everything'],
@@ -222,6 +224,7 @@ await runChecks(
     ...checks,
     'a connector is created, paused and deleted': () => connectorLife(shown.Ottla),
     'the audit log has the changes of a topic': () => readAudit(shown.Ottla.page),
+    'a streams program shows its steps': () => readTopology(shown.Ottla.page, bootstrap),
     'users see only what they may, after a login': async () =>
       await logInAndOut((await open(browser, secured.address)).page),
     'a cluster that does not answer is named, and the last numbers stay': async () => {

@@ -81,5 +81,5 @@ export async function logInAndOut(page: Page): Promise<void> {
   await page.getByRole('button', { name: 'Create topic' }).click()
   await page.getByRole('heading', { name: 'orders' }).waitFor()
   await page.goto('/audit?user=alice')
-  await page.getByRole('row', { name: /Create topics orders .*Refused/ }).waitFor()
+  await page.getByRole('row', { name: /Create topics .*orders .*Refused/ }).waitFor()
 }

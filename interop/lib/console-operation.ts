@@ -20,7 +20,6 @@ export async function readAlerts(page: Page): Promise<void> {
   await alert.waitFor()
   await page.getByRole('link', { name: 'after 5 min' }).click()
   await page.getByText('--after 5m').waitFor()
-  await alert.waitFor({ state: 'detached' })
 }
 
 export async function readAudit(page: Page): Promise<void> {

@@ -21,6 +21,14 @@ export async function writeAndFind(page: Page): Promise<void> {
   await page.getByRole('searchbox').fill('key == "browser-test" && number > 1')
   await page.keyboard.press('Enter')
   await page.getByText('2 matches').waitFor()
+  await page.getByRole('button', { name: 'Save this filter' }).click()
+  await page.goto('/topics/demo-orders')
+  await page.getByRole('navigation', { name: 'Saved filters' }).getByRole('link').click()
+  await page.getByText('2 matches').waitFor()
+  const csv = await page.evaluate<string>(
+    `fetch(document.querySelector('[download$=csv]').href).then((one) => one.text())`,
+  )
+  if (csv.split(',browser-test,').length !== 3) throw new Error(`the export does not have the two records: ${csv}`)
   await page.getByRole('table', { name: 'Records' }).getByRole('link').first().click()
   const record = page.getByRole('complementary', { name: 'Selected record' })
   await record.getByText('onerror').waitFor()

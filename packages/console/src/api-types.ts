@@ -172,6 +172,8 @@ export interface GroupPage {
   readonly parts: readonly GroupPart[]
   /** The topic for records that a share group could not process. null if it has none. */
   readonly deadLetters: string | null
+  /** True if the group is a program of `ottla/streams` that reports its steps. */
+  readonly hasTopology: boolean
   /** In how many ms the group has read everything, at its current speed. null if it does not get nearer. */
   readonly caughtUpInMs: number | null
   /** When retention removes the oldest unread record, in ms from now. null if never. */
@@ -180,6 +182,33 @@ export interface GroupPage {
   readonly behind: Recent
   readonly written: Recent
   readonly read: Recent
+}
+
+/** The steps of a streams program, with the numbers of all its threads. */
+export interface Topology {
+  /** 0 if the program does not run. Then the steps are those of its last report. */
+  readonly threads: number
+  readonly tasks: number
+  /** Parents come before their children. */
+  readonly steps: readonly Step[]
+}
+
+export interface Step {
+  readonly name: string
+  readonly type: 'source' | 'processor' | 'sink'
+  readonly subTopology: number
+  /** The names of the steps before it. */
+  readonly parents: readonly string[]
+  /** What a source reads, or a sink writes. */
+  readonly topics: readonly string[]
+  readonly stores: readonly string[]
+  /** Records that it has received since the threads began, and per second. */
+  readonly records: number
+  readonly rate: number
+  /** Late or failed records. */
+  readonly dropped: number
+  /** For a source, the records in its topics that are not processed. For other steps, the records that wait for an async function. */
+  readonly lag: number
 }
 
 export interface MemberRow {

@@ -123,6 +123,11 @@ it('plans a reset before it moves a group', async () => {
   await send('POST', `${base}/api/groups/billing/offsets`, answer as object)
   expect(await get(`${base}/api/groups/billing`)).toMatchObject({ parts: [{ committed: '1', unread: '2' }] })
   expect(await send('POST', `${base}/api/groups/billing/plan`, { to: 'nowhere' })).toMatchObject({ status: 400 })
+  await kafka.admin().groups.commit('audit', { topic: 'orders', partition: 0, offset: 2 })
+  const like = async (group: string): Promise<unknown> =>
+    await send('POST', `${base}/api/groups/billing/plan`, { topics: ['orders'], group })
+  expect(await like('audit')).toMatchObject({ answer: { offsets: [{ before: '1', offset: '2' }] } })
+  expect(await like('nobody')).toMatchObject({ status: 400 })
 })
 
 it('shows the state of a share group, and moves its positions', async () => {

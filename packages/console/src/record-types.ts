@@ -47,6 +47,8 @@ export interface Payload {
   readonly size: number
   /** null if there is no schema, or if the registry does not have it. */
   readonly decoded: SchemaText | null
+  /** Why bytes that seem to have a schema are not decoded. */
+  readonly problem: string | null
   /** The bytes in base64. Only the beginning if `size` is larger. */
   readonly base64: string
 }
@@ -76,6 +78,14 @@ export interface Volume {
   readonly barMs: number
   /** Offsets of all partitions in each bar. Compaction and transactions leave gaps, so there may be fewer records. */
   readonly bars: readonly number[]
+}
+
+export interface TopicSchema {
+  /** null if the topic has none. */
+  readonly id: number | null
+  readonly text: string
+  /** Why there is none. */
+  readonly problem: string | null
 }
 
 export interface WrittenRecords {

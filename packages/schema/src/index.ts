@@ -2,6 +2,7 @@ export { type NamedSchema, type Problem, type Schema, SchemaError, type SchemaFo
 export { formats } from './formats.ts'
 export { isObject, type JsonObject, sortedJson } from './json-text.ts'
 export { decoded, framed, misfit, namedSchema, readableText, unframe } from './serde/decode.ts'
+export { encodedText } from './serde/encode.ts'
 export { headerName, type SchemaName } from './serde/frame.ts'
 export { type KnownSchema, RegistryClient } from './serde/registry-client.ts'
 export { typeScriptOf } from './typescript.ts'

@@ -68,6 +68,7 @@ export const screens: readonly Screen[] = [
   { path: '/topics/{name}/consumers', title: 'Consumers of a topic', show: TopicConsumers },
   { path: '/topics/{name}/settings', title: 'Settings of a topic', show: TopicSettings },
   { path: '/groups/{name}', title: 'Consumer group', show: Group },
+  { path: '/groups/{name}/topology', title: 'Topology of a program', show: Group },
   { path: '/groups/{name}/move', title: 'Move a position', show: MoveGroup },
   { path: '/cluster/{name}', title: 'Broker', show: Broker },
 ]

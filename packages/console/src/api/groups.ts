@@ -2,6 +2,7 @@ import type { PlannedOffset, ResetTarget } from '@ottla/client'
 import type { GroupList, GroupPage, InFlight, ResetPlan } from '../api-types.ts'
 import { Body } from '../http/body.ts'
 import { ApiError, type Call, type Route } from '../http/route.ts'
+import { reportTopic } from '../streams/reports.ts'
 import { unreadOf } from '../watch/group-status.ts'
 import type { GroupState, Round } from '../watch/round.ts'
 import type { Watcher } from '../watch/watcher.ts'
@@ -51,12 +52,23 @@ export const groupRoutes: readonly Route[] = [
     method: 'POST',
     path: '/api/groups/{group}/plan',
     summary:
-      'Shows what a reset would change. `topics` names the topics, and one of `to` (start or end), `time` (ms), `offset` and `shift` the new position',
+      'Shows what a reset would change. `topics` names the topics, and one of `to` (start or end), `time` (ms), `offset`, `shift` and `group` (another one) the new position',
     answer: 'ResetPlan',
     run: async ({ kafka, path, body }): Promise<ResetPlan> => {
       const fields = new Body(body)
-      const plan = await kafka.admin().groups.planReset(path['group']!, fields.texts('topics'), targetOf(fields))
-      return { offsets: plan.map(inText) }
+      const { groups } = kafka.admin()
+      const [group, topics] = [path['group']!, fields.texts('topics')]
+      if (!fields.has('group'))
+        return { offsets: (await groups.planReset(group, topics, targetOf(fields))).map(inText) }
+      const other = fields.text('group')
+      const [own, theirs] = await Promise.all([group, other].map((id) => groups.planReset(id, topics, { shift: 0 })))
+      // A partition stays as it is if the other group has no position in it.
+      const plan = own!.flatMap((one) => {
+        const found = theirs!.find(({ topic, partition }) => topic === one.topic && partition === one.partition)
+        return found === undefined || found.before === null ? [] : [{ ...one, offset: found.offset }]
+      })
+      if (plan.length > 0) return { offsets: plan.map(inText) }
+      throw new ApiError(400, 'INVALID_REQUEST', `the group "${other}" has no position in ${topics.join(', ')}`)
     },
   },
   {
@@ -157,6 +169,7 @@ function groupPage(group: GroupState, round: Round, watcher: Watcher, share: Sha
       memberId: one.member?.memberId ?? null,
     })),
     deadLetters: share?.deadLetters ?? null,
+    hasTopology: round.topics.has(reportTopic(id)),
     caughtUpInMs: unread === null || gain <= 0 ? null : (unread / gain) * 1000,
     expiresInMs: expiry(group, round),
     behind: history.levels(`behind ${id}`, time, PARTS),

@@ -4,6 +4,7 @@ import { filterOf } from '../filter/filter.ts'
 import { FilterError } from '../filter/tokens.ts'
 import { ApiError, type Call, type Route } from '../http/route.ts'
 import type { FoundRecords, RecordRow, Volume, WholeRecord } from '../record-types.ts'
+import { csvLines } from '../records/csv.ts'
 import { follow } from '../records/live.ts'
 import { merge } from '../records/merge.ts'
 import { wholeRecord } from '../records/one.ts'
@@ -37,10 +38,10 @@ export const recordRoutes: readonly Route[] = [
     method: 'GET',
     path: '/api/topics/{topic}/export',
     summary: 'The records of a search with their whole key, value and headers, one in each line',
-    query: SEARCH,
+    query: { ...SEARCH, format: '`csv` for a table. Otherwise each line is JSON' },
     answer: 'RecordRow',
     isStream: true,
-    run: exported,
+    run: (call) => (call.query.get('format') === 'csv' ? csvLines(exported(call), columnNames(call)) : exported(call)),
   },
   {
     method: 'GET',
@@ -75,7 +76,8 @@ export const recordRoutes: readonly Route[] = [
   },
 ]
 
-async function* exported(call: Call): AsyncGenerator<RecordRow> {
+/** The whole records of a search. */
+export async function* exported(call: Call): AsyncGenerator<RecordRow> {
   for await (const { records } of search(call, true)) yield* records
 }
 
@@ -83,7 +85,7 @@ async function* search(call: Call, isWhole: boolean): AsyncGenerator<FoundRecord
   const { kafka, clock, watcher, thread, pace, path, query, signal } = call
   const topic = path['topic']!
   const filter = query.get('filter') ?? ''
-  const columns = (query.get('columns') ?? '').split(',').filter((column) => column !== '')
+  const columns = columnNames(call)
   checkFilter(filter, columns)
   const start = query.get('start') ?? 'newest'
   const partition = query.has('partition') ? numberOf(query.get('partition')!, 'a partition') : null
@@ -115,6 +117,10 @@ async function* search(call: Call, isWhole: boolean): AsyncGenerator<FoundRecord
   const ranges = await rangesOf(admin, watcher, wanted)
   const walks = ranges.map(({ partition: one, position, end }) => new PartitionWalk(options, one, position, end))
   yield* merge(walks, isBackwards, limit, clock)
+}
+
+function columnNames({ query }: Call): string[] {
+  return (query.get('columns') ?? '').split(',').filter((column) => column !== '')
 }
 
 function checkFilter(filter: string, columns: readonly string[]): void {

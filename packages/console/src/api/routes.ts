@@ -17,6 +17,7 @@ import { overview } from './overview.ts'
 import { recordRoutes } from './records.ts'
 import { settingRoutes } from './settings.ts'
 import { topicRoutes } from './topics.ts'
+import { topologyRoutes } from './topology.ts'
 import { writeRoutes } from './write.ts'
 
 export const routes: readonly Route[] = [
@@ -38,6 +39,7 @@ export const routes: readonly Route[] = [
   ...demoRoutes,
   ...topicRoutes,
   ...groupRoutes,
+  ...topologyRoutes,
   ...clusterRoutes,
   ...moveRoutes,
   ...clientRoutes,

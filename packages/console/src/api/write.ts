@@ -1,8 +1,9 @@
 import type { ProducerRecord } from '@ottla/client'
 import { Body } from '../http/body.ts'
 import { ApiError, type Call, type Route } from '../http/route.ts'
-import type { WrittenRecords } from '../record-types.ts'
+import type { TopicSchema, WrittenRecords } from '../record-types.ts'
 import { fillIn } from '../records/placeholders.ts'
+import { newestSchema, schemaWriter } from '../records/schema-writer.ts'
 
 const MAX_COPIES = 10_000
 
@@ -12,21 +13,37 @@ export const writeRoutes: readonly Route[] = [
     path: '/api/topics/{topic}/records',
     summary:
       'Writes a record with `key`, `value`, `headers` (a list of `name` and `value`) and `partition`, or several with `copies`. ' +
-      '`base64` lists the fields that are in base64. With `fillIn`, {{seq}}, {{now}}, {{uuid}} and {{random}} are replaced',
+      '`base64` lists the fields that are in base64. With `fillIn`, {{seq}}, {{now}}, {{uuid}} and {{random}} are replaced. ' +
+      'With `schemaId`, the value is JSON, and is written with this schema of the registry',
     answer: 'WrittenRecords',
     run: write,
   },
+  {
+    method: 'GET',
+    path: '/api/topics/{topic}/schema',
+    summary: 'The newest schema of the subject TOPIC-value',
+    answer: 'TopicSchema',
+    run: async ({ kafka, registry, path, signal }): Promise<TopicSchema> => {
+      // Only somebody who may see the topic gets its schema.
+      await kafka.admin().topics.describe(path['topic']!, { signal })
+      return await newestSchema(registry, path['topic']!)
+    },
+  },
 ]
 
-async function write({ producer, clock, logger, path, body: json, signal }: Call): Promise<WrittenRecords> {
+async function write({ producer, clock, logger, registry, path, body: json, signal }: Call): Promise<WrittenRecords> {
   const topic = path['topic']!
   const body = new Body(json)
   const copies = body.has('copies') ? body.integer('copies') : 1
   if (copies < 1 || copies > MAX_COPIES) {
     throw new ApiError(400, 'INVALID_REQUEST', `\`copies\` must be from 1 to ${MAX_COPIES}`)
   }
+  const encode = body.has('schemaId') ? await schemaWriter(registry, body.integer('schemaId')) : null
   const begin = clock.monotonic()
-  const records = Array.from({ length: copies }, (_, at) => recordOf(body, at + 1, clock.now()))
+  const records = Array.from({ length: copies }, (_, at) => {
+    const record = recordOf(body, at + 1, clock.now())
+    return encode === null || typeof record.value !== 'string' ? record : { ...record, value: encode(record.value) }
+  })
   const written = await producer.sendBatch(topic, records, { signal })
   const { partition, offset } = written[0]!
   logger.log('info', 'console: records written', { topic, records: copies })

@@ -748,6 +748,10 @@ export const schemas: Readonly<Record<string, object>> = {
         ],
         "description": "The topic for records that a share group could not process. null if it has none."
       },
+      "hasTopology": {
+        "type": "boolean",
+        "description": "True if the group is a program of `ottla/streams` that reports its steps."
+      },
       "caughtUpInMs": {
         "anyOf": [
           {
@@ -790,11 +794,108 @@ export const schemas: Readonly<Record<string, object>> = {
       "members",
       "parts",
       "deadLetters",
+      "hasTopology",
       "caughtUpInMs",
       "expiresInMs",
       "behind",
       "written",
       "read"
+    ]
+  },
+  "Topology": {
+    "type": "object",
+    "properties": {
+      "threads": {
+        "type": "number",
+        "description": "0 if the program does not run. Then the steps are those of its last report."
+      },
+      "tasks": {
+        "type": "number"
+      },
+      "steps": {
+        "type": "array",
+        "items": {
+          "$ref": "#/components/schemas/Step"
+        },
+        "description": "Parents come before their children."
+      }
+    },
+    "required": [
+      "threads",
+      "tasks",
+      "steps"
+    ],
+    "description": "The steps of a streams program, with the numbers of all its threads."
+  },
+  "Step": {
+    "type": "object",
+    "properties": {
+      "name": {
+        "type": "string"
+      },
+      "type": {
+        "anyOf": [
+          {
+            "const": "source"
+          },
+          {
+            "const": "processor"
+          },
+          {
+            "const": "sink"
+          }
+        ]
+      },
+      "subTopology": {
+        "type": "number"
+      },
+      "parents": {
+        "type": "array",
+        "items": {
+          "type": "string"
+        },
+        "description": "The names of the steps before it."
+      },
+      "topics": {
+        "type": "array",
+        "items": {
+          "type": "string"
+        },
+        "description": "What a source reads, or a sink writes."
+      },
+      "stores": {
+        "type": "array",
+        "items": {
+          "type": "string"
+        }
+      },
+      "records": {
+        "type": "number",
+        "description": "Records that it has received since the threads began, and per second."
+      },
+      "rate": {
+        "type": "number"
+      },
+      "dropped": {
+        "type": "number",
+        "description": "Late or failed records."
+      },
+      "lag": {
+        "type": "number",
+        "description": "For a source, the records in its topics that are not processed. For other steps, the records that wait for an async function."
+      }
+    },
+    "required": [
+      "name",
+      "type",
+      "subTopology",
+      "parents",
+      "topics",
+      "stores",
+      "records",
+      "rate",
+      "dropped",
+      "lag"
     ]
   },
   "MemberRow": {
@@ -2363,6 +2464,17 @@ export const schemas: Readonly<Record<string, object>> = {
         ],
         "description": "null if there is no schema, or if the registry does not have it."
       },
+      "problem": {
+        "anyOf": [
+          {
+            "type": "string"
+          },
+          {
+            "type": "null"
+          }
+        ],
+        "description": "Why bytes that seem to have a schema are not decoded."
+      },
       "base64": {
         "type": "string",
         "description": "The bytes in base64. Only the beginning if `size` is larger."
@@ -2371,6 +2483,7 @@ export const schemas: Readonly<Record<string, object>> = {
     "required": [
       "size",
       "decoded",
+      "problem",
       "base64"
     ],
     "description": "Key, value or header."
@@ -2505,6 +2618,41 @@ export const schemas: Readonly<Record<string, object>> = {
       "bars"
     ],
     "description": "How many records a topic got over time."
+  },
+  "TopicSchema": {
+    "type": "object",
+    "properties": {
+      "id": {
+        "anyOf": [
+          {
+            "type": "number"
+          },
+          {
+            "type": "null"
+          }
+        ],
+        "description": "null if the topic has none."
+      },
+      "text": {
+        "type": "string"
+      },
+      "problem": {
+        "anyOf": [
+          {
+            "type": "string"
+          },
+          {
+            "type": "null"
+          }
+        ],
+        "description": "Why there is none."
+      }
+    },
+    "required": [
+      "id",
+      "text",
+      "problem"
+    ]
   },
   "WrittenRecords": {
     "type": "object",

@@ -57,17 +57,17 @@ function send(response: ServerResponse, status: number, value: object): void {
 }
 
 /** Waits while the reader is slower than the cluster. */
-async function sendLines(response: ServerResponse, lines: AsyncIterable<object>): Promise<void> {
+async function sendLines(response: ServerResponse, lines: AsyncIterable<object | string>): Promise<void> {
   for await (const line of lines) {
     if (response.destroyed) return
     if (!response.headersSent) {
       response.writeHead(200, {
         ...SECURITY_HEADERS,
-        'content-type': 'application/x-ndjson',
+        'content-type': typeof line === 'string' ? 'text/csv; charset=utf-8' : 'application/x-ndjson',
         'cache-control': 'no-store',
       })
     }
-    if (response.write(`${JSON.stringify(line)}\n`)) continue
+    if (response.write(typeof line === 'string' ? line : `${JSON.stringify(line)}\n`)) continue
     await new Promise<void>((resolve) => {
       response.once('drain', resolve)
       response.once('close', resolve)

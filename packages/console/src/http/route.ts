@@ -42,6 +42,8 @@ export interface Call {
   readonly bootstrap: string
   /** `ottla` as the user types it. */
   readonly command: string
+  /** The URL of the schema registry. */
+  readonly registry: string
   /** The parts of the path in braces. */
   readonly path: Readonly<Record<string, string>>
   readonly query: URLSearchParams
@@ -62,8 +64,8 @@ export interface Route {
   readonly answer: string
   /** True if `run` returns an async iterable. */
   readonly isStream?: boolean
-  /** An async iterable is sent as lines of JSON, each as soon as it is there. */
-  readonly run: (call: Call) => Promise<object> | AsyncIterable<object>
+  /** An async iterable is sent as lines of JSON, each as soon as it is there. Texts in it are lines of CSV. */
+  readonly run: (call: Call) => Promise<object> | AsyncIterable<object | string>
 }
 
 /** An error that the reader can mend. The API answers with its status and message. */

@@ -2,6 +2,7 @@ import { type Engine, fetchBatches, KafkaError } from '@ottla/client'
 import { batchError, isControlBatch, lastOffsetOf, nextBatch, readRecords } from '@ottla/protocol'
 import { ApiError } from '../http/route.ts'
 import type { Payload, RecordReader, SchemaText, WholeRecord } from '../record-types.ts'
+import { internalText } from '../search/internal-topics.ts'
 import { type SchemaTexts, schemaHeader } from '../search/schema-texts.ts'
 import type { Round } from '../watch/round.ts'
 
@@ -36,7 +37,8 @@ export async function wholeRecord(
     const found = isControlBatch(bytes, at) ? undefined : records.find((record) => record.offset === offset)
     if (found === undefined) break
     const { headers } = found
-    const decoded = (part: 'key' | 'value'): SchemaText | null => texts.textOf(found[part], schemaHeader(headers, part))
+    const decoded = (part: 'key' | 'value'): SchemaText | string | null =>
+      internalText(topic, found, part) ?? texts.read(found[part], schemaHeader(headers, part))
     // The first look finds out which schemas are needed.
     do for (const part of ['key', 'value'] as const) decoded(part)
     while (await texts.load())
@@ -57,8 +59,11 @@ function missing({ topic, partition, offset }: Place): ApiError {
   return new ApiError(404, 'NOT_FOUND', `${topic} has no record ${partition}:${offset}. Maybe it has been deleted`)
 }
 
-function payload(bytes: Buffer | null, limit: number, decoded: SchemaText | null): Payload | null {
-  return bytes === null ? null : { size: bytes.length, decoded, base64: bytes.subarray(0, limit).toString('base64') }
+function payload(bytes: Buffer | null, limit: number, read: SchemaText | string | null): Payload | null {
+  const [decoded, problem] = typeof read === 'string' ? [null, read] : [read, null]
+  return bytes === null
+    ? null
+    : { size: bytes.length, decoded, problem, base64: bytes.subarray(0, limit).toString('base64') }
 }
 
 function readersOf({ groups }: Round, { topic, partition, offset }: Place): RecordReader[] {

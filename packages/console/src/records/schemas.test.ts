@@ -11,8 +11,8 @@ const ORDER = { type: 'record', name: 'Order', fields: [{ name: 'total', type: '
 /** A registry that has only the schema 7. Returns its URL. */
 async function startRegistry(): Promise<string> {
   const server = createServer(({ url }, response) => {
-    response.statusCode = url === '/schemas/ids/7' ? 200 : 404
-    response.end(JSON.stringify({ schema: JSON.stringify(ORDER) }))
+    response.statusCode = url === '/schemas/ids/7' || url === '/subjects/orders-value/versions/latest' ? 200 : 404
+    response.end(JSON.stringify({ id: 7, schema: JSON.stringify(ORDER) }))
   })
   await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve))
   onTestFinished(() => {
@@ -22,7 +22,7 @@ async function startRegistry(): Promise<string> {
   return `http://127.0.0.1:${(server.address() as AddressInfo).port}`
 }
 
-it('shows, filters and searches records with a schema as JSON', async () => {
+it('shows, filters and writes records with a schema as JSON, and also shows those of the group coordinator', async () => {
   const broker = await startKafka({ topics: ['orders'] })
   const kafka = new Kafka({ brokers: broker.brokers, logger: 'error' })
   onTestFinished(async () => {
@@ -46,6 +46,25 @@ it('shows, filters and searches records with a schema as JSON', async () => {
     size: 6,
     base64: values[0]!.toString('base64'),
     decoded: { schema: 'Avro schema 7', text: '{"total":5}' },
+    problem: null,
   })
-  expect((await whole(2)).value?.decoded).toBeNull()
+  expect((await whole(2)).value).toMatchObject({
+    decoded: null,
+    problem: 'The bytes name schema 8, but the schema registry does not have it.',
+  })
+
+  expect(await (await fetch(`${url}/api/topics/orders/schema`)).json()).toMatchObject({ id: 7 })
+  const write = async (value: string): Promise<string> => {
+    const body = JSON.stringify({ value, schemaId: 7, partition: 0, fillIn: true })
+    const headers = { 'content-type': 'application/json' }
+    return await (await fetch(`${url}/api/topics/orders/records`, { method: 'POST', headers, body })).text()
+  }
+  expect(await write('{"total":"much"}')).toContain('does not fit schema 7: total is')
+  await write('{"total":{{seq}}}')
+  expect(Buffer.from((await whole(3)).value!.base64, 'base64').toString('hex')).toBe('000000000702')
+
+  await kafka.admin().groups.commit('billing', { topic: 'orders', partition: 0, offset: 2 })
+  const commits = `${url}/api/topics/__consumer_offsets/export?filter=${encodeURIComponent('key.group == "billing"')}`
+  const { value } = JSON.parse(await (await fetch(commits)).text()) as { value: string }
+  expect(JSON.parse(value)).toMatchObject({ offset: 2 })
 })

@@ -109,7 +109,7 @@ export class PartitionWalk {
       (await fetchBatches(engine, { topic, partition }, offset, this.#readBytes, { lane: LANE, signal })).bytes
     const bytes = await (pace === null ? read() : pace.read(read))
     const isGentle = pace?.hasProducers() === true
-    const result = await search({ bytes, partition, from, to, filter, columns, isWhole, isGentle })
+    const result = await search({ bytes, topic, partition, from, to, filter, columns, isWhole, isGentle })
     this.searched += result.searched
     this.bytes += bytes.length
     this.#readBytes = Math.min(isGentle ? GENTLE_READ_BYTES : MAX_READ_BYTES, this.#readBytes * 4)

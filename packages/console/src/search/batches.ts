@@ -15,10 +15,12 @@ import { columnsOf } from '../filter/columns.ts'
 import type { Candidate } from '../filter/fields.ts'
 import { filterOf } from '../filter/filter.ts'
 import type { RecordRow } from '../record-types.ts'
+import { internalText } from './internal-topics.ts'
 import { type SchemaTexts, schemaHeader } from './schema-texts.ts'
 
 export interface SearchJob {
   readonly bytes: Uint8Array
+  readonly topic: string
   readonly partition: number
   /** Offsets from `from` on and before `to` count. */
   readonly from: number
@@ -56,7 +58,7 @@ function giveWay(): void {
 }
 
 export function searchBatches(
-  { bytes, partition, from, to, filter, columns, isWhole, isGentle }: SearchJob,
+  { bytes, topic, partition, from, to, filter, columns, isWhole, isGentle }: SearchJob,
   texts: SchemaTexts | null,
 ): SearchResult {
   const buffer = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length)
@@ -72,7 +74,7 @@ export function searchBatches(
     if (raw.offset < from || raw.offset >= to) return
     searched++
     if (isGentle && searched % RECORDS_IN_TURN === 0) giveWay()
-    const record = texts === null ? raw : withTexts(raw, texts)
+    const record = texts === null ? raw : withTexts(topic, raw, texts)
     oldest = Math.min(oldest, record.timestamp)
     newest = Math.max(newest, record.timestamp)
     if (!fits(record)) return
@@ -95,10 +97,10 @@ export function searchBatches(
 }
 
 /** Filters and columns see the decoded key and value. */
-function withTexts(record: Candidate, texts: SchemaTexts): Candidate {
+function withTexts(topic: string, record: Candidate, texts: SchemaTexts): Candidate {
   const { key, value, headers } = record
-  const keyText = texts.textOf(key, schemaHeader(headers, 'key'))
-  const valueText = texts.textOf(value, schemaHeader(headers, 'value'))
+  const keyText = internalText(topic, record, 'key') ?? texts.textOf(key, schemaHeader(headers, 'key'))
+  const valueText = internalText(topic, record, 'value') ?? texts.textOf(value, schemaHeader(headers, 'value'))
   if (keyText === null && valueText === null) return record
   return {
     ...record,

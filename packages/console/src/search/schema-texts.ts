@@ -17,6 +17,8 @@ export class SchemaTexts {
   readonly #known = new Map<string, KnownSchema | null>()
   readonly #wanted = new Map<string, SchemaName>()
   #mayHaveSchemas = false
+  /** The last failure of the registry. */
+  #failure = 'the schema registry was not asked yet'
 
   constructor(url: string) {
     this.#url = url
@@ -24,6 +26,12 @@ export class SchemaTexts {
 
   /** Returns null if the record has no schema, or one that is not loaded yet. `header` is the one that names the schema. */
   textOf(bytes: Buffer | null, header: Buffer | null | undefined): SchemaText | null {
+    const found = this.read(bytes, header)
+    return typeof found === 'string' ? null : found
+  }
+
+  /** Like `textOf`. But for bytes that only seem to have a schema, it returns the reason why they are not decoded. */
+  read(bytes: Buffer | null, header: Buffer | null | undefined): SchemaText | string | null {
     // Most records begin with a letter or a bracket.
     if (bytes === null || (header === undefined && !(bytes[0]! <= 1 && bytes.length > 4))) return null
     this.#mayHaveSchemas = true
@@ -33,13 +41,13 @@ export class SchemaTexts {
     const id = 'id' in name ? String(name.id) : name.guid
     const known = this.#known.get(id)
     if (known === undefined && this.#wanted.size < MAX_WANTED) this.#wanted.set(id, name)
-    if (known === undefined || known === null) return null
+    if (known === undefined) return `The bytes name schema ${id}, but ${this.#failure}.`
+    if (known === null) return `The bytes name schema ${id}, but the schema registry does not have it.`
     try {
       const { decoded, framed, readableText } = this.#library!
       return { schema: `${NAMES[known.schemaType]} schema ${id}`, text: readableText(decoded(framed(named, known))) }
-    } catch {
-      // These bytes only look as if they had a schema.
-      return null
+    } catch (error) {
+      return `The bytes name the ${NAMES[known.schemaType]} schema ${id}, but do not fit it: ${(error as Error).message}.`
     }
   }
 
@@ -61,6 +69,7 @@ export class SchemaTexts {
         } catch (error) {
           // If the registry does not answer, the next search asks again.
           if ((error as { readonly status?: number | null }).status === 404) this.#known.set(id, null)
+          else this.#failure = (error as Error).message
           return false
         }
       }),

@@ -23,7 +23,7 @@ export interface Frame {
 }
 
 /** The bytes before the data. */
-export function prefix({ id }: Registered, indexes: readonly number[] | null): Buffer {
+export function prefix({ id }: Pick<Registered, 'id'>, indexes: readonly number[] | null): Buffer {
   const out = new ByteWriter()
   out.byte(WITH_ID)
   out.int32(id)

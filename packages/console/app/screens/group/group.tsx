@@ -5,17 +5,20 @@ import { plural } from '../../format.ts'
 import { Action } from '../../parts/action.tsx'
 import { Failure } from '../../parts/notice.tsx'
 import { GroupState } from '../../parts/status.tsx'
+import { Tabs } from '../../parts/tabs.tsx'
 import { call } from '../../state/api.ts'
 import { useLive } from '../../state/live.ts'
-import { go } from '../../state/route.ts'
+import { address, go } from '../../state/route.ts'
 import { isShared } from './is-shared.ts'
 import { GroupLag } from './lag.tsx'
 import { Positions } from './positions.tsx'
 import { SharedWork } from './shared.tsx'
+import { Topology } from './topology.tsx'
 
 export function Group({ name: id }: { readonly name: string }): VNode {
   const path = encodeURIComponent(id)
   const { data, error } = useLive<GroupPage>(`/api/groups/${path}`).value
+  const isTopology = address.value.pathname === `/groups/${path}/topology`
   return (
     <>
       <div class="head">
@@ -30,6 +33,15 @@ export function Group({ name: id }: { readonly name: string }): VNode {
         )}
       </div>
       <Facts data={data} />
+      {(isTopology || data?.hasTopology === true) && (
+        <Tabs
+          label="Group"
+          tabs={[
+            { title: 'Lag', href: `/groups/${path}` },
+            { title: 'Topology', href: `/groups/${path}/topology` },
+          ]}
+        />
+      )}
       {error !== null && (
         <section>
           <Failure text={error}>
@@ -39,8 +51,9 @@ export function Group({ name: id }: { readonly name: string }): VNode {
           </Failure>
         </section>
       )}
-      {data !== null && <GroupLag data={data} />}
-      {data !== null && (isShared(data) ? <SharedWork data={data} /> : <Positions data={data} />)}
+      {isTopology && <Topology group={id} />}
+      {data !== null && !isTopology && <GroupLag data={data} />}
+      {data !== null && !isTopology && (isShared(data) ? <SharedWork data={data} /> : <Positions data={data} />)}
     </>
   )
 }

@@ -9,6 +9,7 @@ const TARGETS = [
   ['time', 'a time'],
   ['offset', 'an offset'],
   ['shift', 'some records forward or back'],
+  ['group', 'the position of another group'],
 ] as const
 
 function target(): string {
@@ -19,6 +20,7 @@ function target(): string {
 export function isComplete(): boolean {
   const [to, value] = [target(), query('value')]
   if (to === 'start' || to === 'end') return true
+  if (to === 'group') return value !== ''
   return to === 'time' ? !Number.isNaN(timeOfField(value)) : /^-?\d+$/.test(value)
 }
 
@@ -26,12 +28,13 @@ export function isComplete(): boolean {
 export function targetOf(): object {
   const [to, value] = [target(), query('value')]
   if (to === 'time') return { time: timeOfField(value) }
-  return to === 'offset' || to === 'shift' ? { [to]: value } : { to }
+  return to === 'offset' || to === 'shift' || to === 'group' ? { [to]: value } : { to }
 }
 
-/** The new position as an option of `ottla group reset`. */
-export function toOption(): string {
+/** The new position as an option of `ottla group reset`. null if the command has none for it. */
+export function toOption(): string | null {
   const [to, value] = [target(), query('value')]
+  if (to === 'group') return null
   if (to === 'time') return `@${new Date(timeOfField(value)).toISOString()}`
   if (to === 'shift') return value.startsWith('-') ? value : `+${value}`
   return to === 'offset' ? value : to
@@ -64,7 +67,8 @@ export function MoveForm({ topics }: { readonly topics: readonly string[] }): VN
           ))}
         </select>
       </label>
-      {to !== 'start' && to !== 'end' && (
+      {to === 'group' && <input class="field" aria-label="Name of the group" placeholder="Name of the group" value={query('value')} onInput={set('value')} />}
+      {(to === 'time' || to === 'offset' || to === 'shift') && (
         <input
           class="field"
           aria-label="Value"

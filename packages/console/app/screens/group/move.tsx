@@ -90,6 +90,7 @@ function Preview({ data: { group, members }, plan, move }: PreviewProps): VNode 
   const changed = plan.offsets.filter(({ before, offset }) => before !== offset)
   const names = [...new Set(members.map(({ clientId }) => clientId))].join(', ')
   const { command = 'ottla', bootstrap = '' } = overview.value.data ?? {}
+  const option = toOption()
   const topic = query('topic') === '' ? '' : ` --topic ${query('topic')}`
   return (
     <section>
@@ -119,8 +120,12 @@ function Preview({ data: { group, members }, plan, move }: PreviewProps): VNode 
           Cancel
         </a>
       </p>
-      <p class="soft">The same in a terminal:</p>
-      <Command text={`${command} group reset ${group.id}${topic} --to ${toOption()} -b ${bootstrap}`} />
+      {option !== null && (
+        <>
+          <p class="soft">The same in a terminal:</p>
+          <Command text={`${command} group reset ${group.id}${topic} --to ${option} -b ${bootstrap}`} />
+        </>
+      )}
     </section>
   )
 }

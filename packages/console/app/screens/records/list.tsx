@@ -132,14 +132,14 @@ function Progress({ control, isLive, file }: Omit<ListProps, 'chosen'>): VNode {
         </button>
       )}
       {!isLive && records.length > 0 && (
-        <a
-          class="button quiet small end wide"
-          href={file}
-          download="records.ndjson"
-          title="All records that fit, one in each line, at most 100,000"
-        >
-          Export
-        </a>
+        <span class="end wide" title="All records that fit, one in each line, at most 100,000">
+          <a class="button quiet small" href={file} download="records.ndjson">
+            Export JSON
+          </a>
+          <a class="button quiet small" href={`${file}&format=csv`} download="records.csv">
+            Export CSV
+          </a>
+        </span>
       )}
     </div>
   )

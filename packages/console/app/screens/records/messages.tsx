@@ -7,6 +7,7 @@ import { query } from '../../state/route.ts'
 import { RecordDetail } from './detail.tsx'
 import { RecordList } from './list.tsx'
 import { QueryBar } from './query-bar.tsx'
+import { SavedFilters } from './saved-filters.tsx'
 import { useSearch } from './search.ts'
 import { VolumeChart } from './volume.tsx'
 
@@ -38,6 +39,7 @@ export function Messages({ name }: { readonly name: string }): VNode {
   return (
     <>
       <QueryBar topic={name} />
+      <SavedFilters topic={name} />
       {error?.code === 'INVALID_FILTER' && (
         <p class="bad-text gap" role="alert">
           {error.message}

@@ -1,7 +1,7 @@
 import type { VNode } from 'preact'
 import { useMemo } from 'preact/hooks'
 import type { Payload } from '../../../src/record-types.ts'
-import { bytesOf, hexRows, schemaIdOf, textOf } from '../../bytes.ts'
+import { bytesOf, hexRows, textOf } from '../../bytes.ts'
 import { bytes as sizeInWords } from '../../format.ts'
 import { type Json, parseJson } from '../../json.ts'
 import { JsonTree } from '../../parts/json-tree.tsx'
@@ -40,7 +40,6 @@ export function PayloadView({ payload, isKey, loadAll }: PayloadProps): VNode {
   const wanted = FORMATS.find((one) => one.toLowerCase() === query('format')) ?? best
   const fits = { JSON: json !== null, Text: text !== null, Bytes: true }
   const format = fits[wanted] ? wanted : best
-  const schema = schemaIdOf(bytes)
   return (
     <>
       <p class="bar formats">
@@ -58,8 +57,8 @@ export function PayloadView({ payload, isKey, loadAll }: PayloadProps): VNode {
         <span class="dim end">{sizeInWords(payload.size)}</span>
       </p>
       {payload.decoded !== null && <p class="soft">Written with the {payload.decoded.schema}.</p>}
-      {payload.decoded === null && schema !== null && (
-        <p class="soft">This may be a record with schema {schema}, but the schema registry does not have it.</p>
+      {json === null && (text === null || bytes.length === payload.size) && (
+        <p class="soft">{whyNotJson(payload, text)}</p>
       )}
       {format === 'JSON' ? (
         <JsonTree json={json!} {...(isKey ? {} : { actions: filterActions })} />
@@ -78,6 +77,19 @@ export function PayloadView({ payload, isKey, loadAll }: PayloadProps): VNode {
       )}
     </>
   )
+}
+
+/** Returns nothing for a text that does not look like JSON. */
+function whyNotJson({ problem }: Payload, text: string | null): string | null {
+  if (problem !== null) return problem
+  if (text === null) return 'The bytes are no text in UTF-8, and they name no schema.'
+  if (!/^\s*[{[]/.test(text)) return null
+  try {
+    JSON.parse(text)
+    return null
+  } catch (error) {
+    return `This is not valid JSON: ${(error as Error).message}`
+  }
 }
 
 function filterActions(path: string, value: Json & { readonly text: string }): VNode {

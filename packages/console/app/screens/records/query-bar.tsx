@@ -1,4 +1,5 @@
 import type { VNode } from 'preact'
+import { useLayoutEffect, useRef } from 'preact/hooks'
 import type { GroupList } from '../../../src/api-types.ts'
 import { fieldTime, timeOfField } from '../../format.ts'
 import { useLive } from '../../state/live.ts'
@@ -17,6 +18,11 @@ export function QueryBar({ topic }: { readonly topic: string }): VNode {
   const start = query('start')
   const isLive = start === 'live'
   const search = (changes: Readonly<Record<string, string>>): void => go(withQuery({ record: '', ...changes }))
+  const field = useRef<HTMLInputElement>(null)
+  // A saved filter and the back button change the text, too.
+  useLayoutEffect(() => {
+    field.current!.value = query('filter')
+  }, [query('filter')])
   const submit = (event: SubmitEvent): void => {
     event.preventDefault()
     const fields = new FormData(event.currentTarget as HTMLFormElement)
@@ -44,7 +50,7 @@ export function QueryBar({ topic }: { readonly topic: string }): VNode {
         placeholder={'A text, or  status == "failed" && total > 1000'}
         spellcheck={false}
         autocomplete="off"
-        defaultValue={query('filter')}
+        ref={field}
         onChange={({ currentTarget }) => search({ filter: currentTarget.value })}
       />
       <a class="button" href={withQuery({ start: isLive ? '' : 'live', at: '', record: '' })} aria-current={isLive}>

@@ -3,11 +3,12 @@ import { useSignal } from '@preact/signals'
 import type { VNode } from 'preact'
 import { useEffect } from 'preact/hooks'
 import type { Payload, WholeRecord, WrittenRecords } from '../../../src/record-types.ts'
-import { bytesOf, textOf } from '../../bytes.ts'
+import { bytesOf, schemaIdOf, textOf } from '../../bytes.ts'
 import { count, duration } from '../../format.ts'
 import { Failure } from '../../parts/notice.tsx'
 import { call } from '../../state/api.ts'
 import { query } from '../../state/route.ts'
+import { SchemaChoice } from './schema-choice.tsx'
 
 interface Header {
   readonly name: string
@@ -22,9 +23,11 @@ interface Draft {
   readonly headers: readonly Header[]
   /** Fields whose bytes are not text, so the form has them in base64. */
   readonly base64: readonly ('key' | 'value' | 'headers')[]
+  /** For a copy whose value the form shows as JSON: its schema, and its bytes in base64. */
+  readonly decoded: { readonly id: number; readonly base64: string } | null
 }
 
-const NEW: Draft = { key: '', hasKey: false, value: '', hasValue: true, headers: [], base64: [] }
+const NEW: Draft = { key: '', hasKey: false, value: '', hasValue: true, headers: [], base64: [], decoded: null }
 
 export function WriteRecord({ name }: { readonly name: string }): VNode {
   const path = `/api/topics/${encodeURIComponent(name)}/records`
@@ -58,18 +61,31 @@ function draftOf({ key, value, headers }: WholeRecord): Draft {
   const all = headers.map((header) => header.value)
   const isBytes = (payloads: readonly (Payload | null)[]): boolean =>
     payloads.some((payload) => payload !== null && textOf(bytesOf(payload)) === null)
-  const parts = { key: [key], value: [value], headers: all }
+  const decoded = decodedOf(value)
+  const parts = { key: [key], value: decoded === null ? [value] : [], headers: all }
   const base64 = (['key', 'value', 'headers'] as const).filter((part) => isBytes(parts[part]))
   const show = (part: keyof typeof parts, payload: Payload | null): string =>
     payload === null ? '' : base64.includes(part) ? payload.base64 : textOf(bytesOf(payload))!
   return {
     key: show('key', key),
     hasKey: key !== null,
-    value: show('value', value),
+    value: decoded === null ? show('value', value) : value!.decoded!.text,
     hasValue: value !== null,
     headers: headers.map((header) => ({ name: header.name, value: show('headers', header.value) })),
     base64,
+    decoded,
   }
+}
+
+function decodedOf(value: Payload | null): Draft['decoded'] {
+  if (value === null || value.decoded === null || !value.decoded.text.startsWith('{')) return null
+  const bytes = bytesOf(value)
+  // The console can only write the first message of a Protobuf file.
+  const isOtherMessage = value.decoded.schema.startsWith('Protobuf') && bytes[5] !== 0
+  const id = schemaIdOf(bytes)
+  return id === null || isOtherMessage || !value.decoded.schema.endsWith(` schema ${id}`)
+    ? null
+    : { id, base64: value.base64 }
 }
 
 interface FormProps {
@@ -83,12 +99,16 @@ function WriteForm({ topic, path, first, isCopy }: FormProps): VNode {
   const headers = useSignal(first.headers)
   const hasValue = useSignal(first.hasValue)
   const shown = pretty(first.value, isCopy)
+  const schemaId = useSignal(first.decoded?.id ?? null)
   const isBusy = useSignal(false)
   const result = useSignal<WrittenRecords | string | null>(null)
   const submit = async (event: SubmitEvent): Promise<void> => {
     event.preventDefault()
     const fields = new FormData(event.currentTarget as HTMLFormElement)
     const text = (field: string): string => (fields.get(field) ?? '') as string
+    // A value that the user did not change keeps its bytes.
+    const same =
+      hasValue.value && text('value') === shown && first.decoded?.id === schemaId.value ? first.decoded : null
     isBusy.value = true
     try {
       result.value = await call<WrittenRecords>(path, {
@@ -100,6 +120,9 @@ function WriteForm({ topic, path, first, isCopy }: FormProps): VNode {
           value: !hasValue.value ? null : text('value') === shown ? first.value : text('value'),
           headers: headers.value.filter(({ name }) => name !== ''),
           base64: first.base64,
+          ...(same === null
+            ? { schemaId: schemaId.value }
+            : { value: same.base64, base64: [...first.base64, 'value'] }),
           ...(text('partition') === '' ? {} : { partition: text('partition') }),
           copies: text('copies'),
           ...(fields.has('fillIn') ? { fillIn: true } : {}),
@@ -129,6 +152,7 @@ function WriteForm({ topic, path, first, isCopy }: FormProps): VNode {
           defaultValue={shown}
         />
       </label>
+      {!first.base64.includes('value') && <SchemaChoice topic={topic} id={schemaId} />}
       <label class="check">
         <input
           type="checkbox"

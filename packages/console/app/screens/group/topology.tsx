@@ -1,0 +1,140 @@
+/** The steps of a streams program: how fast each one is, and where records wait. */
+import type { VNode } from 'preact'
+import type { Step, Topology as TopologyData } from '../../../src/api-types.ts'
+import { count, plural, rate, UNKNOWN } from '../../format.ts'
+import { Failure } from '../../parts/notice.tsx'
+import { useLive } from '../../state/live.ts'
+import { lanesOf } from './lanes.ts'
+
+const ROW_PX = 34
+const LANE_PX = 16
+/** More waiting records than this many seconds of work need attention. */
+const LATE_SECONDS = 15
+
+export function Topology({ group }: { readonly group: string }): VNode {
+  const { data, error } = useLive<TopologyData>(`/api/groups/${encodeURIComponent(group)}/topology`).value
+  const parts = [...new Set(data?.steps.map(({ subTopology }) => subTopology))].map((id) =>
+    data!.steps.filter(({ subTopology }) => subTopology === id),
+  )
+  const lanes = Math.max(0, ...parts.flatMap(lanesOf)) + 1
+  return (
+    <>
+      <p class="facts tools">
+        {data !== null && data.threads > 0 && (
+          <>
+            <span>{plural(data.threads, 'thread')}</span>
+            <span>{plural(data.tasks, 'task')}</span>
+            <span>{plural(data.steps.length, 'step')}</span>
+          </>
+        )}
+        {data?.threads === 0 && (
+          <span class="is idle">The program does not run{data.steps.length > 0 && '. These were its steps'}</span>
+        )}
+      </p>
+      {error !== null && <Failure text={error} />}
+      {parts.map((steps) => (
+        <Part key={steps[0]!.subTopology} steps={steps} width={(lanes + 1) * LANE_PX} isRunning={data!.threads > 0} />
+      ))}
+    </>
+  )
+}
+
+interface PartProps {
+  readonly steps: readonly Step[]
+  /** The space for the lines, in pixels. */
+  readonly width: number
+  readonly isRunning: boolean
+}
+
+function Part({ steps, width, isRunning }: PartProps): VNode {
+  const title = `Sub-topology ${steps[0]!.subTopology}`
+  const known = (text: string): string => (isRunning ? text : UNKNOWN)
+  return (
+    <section class="steps" aria-label={title} style={{ '--lanes': `${width}px` }}>
+      <h2>{title}</h2>
+      <Lines steps={steps} width={width} />
+      <table>
+        <thead>
+          <tr>
+            <th>Step</th>
+            <th class="wide">Topics and stores</th>
+            <th class="n">Per second</th>
+            <th class="n wide">Received</th>
+            <th class="n wide">Dropped</th>
+            <th class="n">Waiting</th>
+          </tr>
+        </thead>
+        <tbody>
+          {steps.map((step) => (
+            <tr key={step.name}>
+              <td title={step.name}>
+                <span class="name">{shortName(step.name)}</span>
+                {step.parents.length > 0 && <span class="hidden"> after {step.parents.map(shortName).join(', ')}</span>}
+              </td>
+              <td class="wide soft">
+                <Uses step={step} />
+              </td>
+              <td class="n">{known(rate(step.rate))}</td>
+              <td class="n wide soft">{known(count(step.records))}</td>
+              <td class={`n wide ${step.dropped > 0 ? '' : 'dim'}`}>{known(count(step.dropped))}</td>
+              <td class={`n ${step.lag > 0 ? '' : 'dim'}`}>
+                <span class={step.lag > Math.max(1, step.rate) * LATE_SECONDS ? 'is warn' : ''}>
+                  {known(count(step.lag))}
+                </span>
+              </td>
+            </tr>
+          ))}
+        </tbody>
+      </table>
+    </section>
+  )
+}
+
+/** `KSTREAM-KEY-SELECT-0000000001` becomes `key select 1`. Names of the program's author stay. */
+function shortName(name: string): string {
+  const [, kind, number] = /^K(?:STREAM|TABLE)-([A-Z-]+)-(\d{10})$/.exec(name) ?? []
+  return kind === undefined ? name : `${kind.toLowerCase().replaceAll('-', ' ')} ${Number(number)}`
+}
+
+function Uses({ step: { type, topics, stores } }: { readonly step: Step }): VNode {
+  if (topics.length === 0) return <>{stores.length > 0 && `uses the store ${stores.join(', ')}`}</>
+  return (
+    <>
+      {type === 'source' ? 'reads' : 'writes'}
+      {topics.map((topic, at) => (
+        <span key={topic}>
+          {at > 0 ? ', ' : ' '}
+          <a class="link" href={`/topics/${encodeURIComponent(topic)}`}>
+            {topic}
+          </a>
+        </span>
+      ))}
+    </>
+  )
+}
+
+/** The way of the records. A step that reads or writes a topic is a filled point. */
+function Lines({ steps, width }: Omit<PartProps, 'isRunning'>): VNode {
+  const lanes = lanesOf(steps)
+  const point = (row: number): [x: number, y: number] => [(lanes[row]! + 0.5) * LANE_PX, (row + 0.5) * ROW_PX]
+  const line = (from: number, to: number, isJoining: boolean): string => {
+    const [[x, y], [endX, endY]] = [point(from), point(to)]
+    // A branch leaves its lane at once. A line that joins another one keeps its lane to the end.
+    const top = isJoining ? endY - ROW_PX : y
+    return `M${x} ${y}V${top}C${x} ${top + ROW_PX / 2} ${endX} ${top + ROW_PX / 2} ${endX} ${top + ROW_PX}V${endY}`
+  }
+  const lines = steps.flatMap(({ parents }, to) =>
+    parents
+      .map((parent) => steps.findIndex(({ name }) => name === parent))
+      .filter((from) => from >= 0)
+      .map((from) => line(from, to, parents.length > 1)),
+  )
+  return (
+    <svg width={width} height={steps.length * ROW_PX} aria-hidden="true">
+      <path d={lines.join('')} />
+      {steps.map(({ name, type }, row) => (
+        <circle key={name} class={type} cx={point(row)[0]} cy={point(row)[1]} r="4" />
+      ))}
+    </svg>
+  )
+}

@@ -1,0 +1,34 @@
+import type { RecordRow } from '../record-types.ts'
+
+/** The lines of a table with these records. `columns` names their `fields`. */
+export async function* csvLines(records: AsyncIterable<RecordRow>, columns: readonly string[]): AsyncGenerator<string> {
+  // The head waits for the first record, so that a wrong search still gets the status of an error.
+  let head = lineOf(['partition', 'offset', 'time', 'key', ...columns, 'value', 'headers', 'problem'])
+  for await (const {
+    partition,
+    offset,
+    time,
+    key,
+    fields = columns.map(() => null),
+    value,
+    allHeaders = [],
+    problem,
+  } of records) {
+    const date = time === null ? null : (new Date(time).toJSON() ?? String(time))
+    const headers = allHeaders.length === 0 ? null : JSON.stringify(allHeaders)
+    yield head + lineOf([String(partition), offset, date, key, ...fields, value, headers, problem])
+    head = ''
+  }
+  yield head
+}
+
+function lineOf(cells: readonly (string | null)[]): string {
+  return `${cells.map(cellOf).join(',')}\r\n`
+}
+
+function cellOf(text: string | null): string {
+  if (text === null) return ''
+  // A spreadsheet would run such a text as a formula.
+  const safe = /^[=+\-@\t\r]/.test(text) && Number.isNaN(Number(text)) ? `'${text}` : text
+  return safe === '' || /[",;\t\r\n]/.test(safe) ? `"${safe.replaceAll('"', '""')}"` : safe
+}

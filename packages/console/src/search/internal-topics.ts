@@ -1,0 +1,44 @@
+/** Shows the records of Kafka's coordinators as JSON. */
+import {
+  groupRecordTypes,
+  interpret,
+  messageSchema,
+  ProtocolError,
+  printJson,
+  shareRecordTypes,
+  transactionRecordTypes,
+} from '@ottla/protocol'
+import type { SchemaText } from '../record-types.ts'
+
+interface RecordType {
+  readonly id: number
+  readonly key: { readonly name: string }
+  readonly value: { readonly name: string }
+}
+
+const TYPES = new Map<string, readonly RecordType[]>([
+  ['__consumer_offsets', Object.values(groupRecordTypes)],
+  ['__transaction_state', Object.values(transactionRecordTypes)],
+  ['__share_group_state', Object.values(shareRecordTypes)],
+])
+
+/** Returns null for other topics, and for records of a newer Kafka. The key begins with the type, and the value with its version. */
+export function internalText(
+  topic: string,
+  record: { readonly key: Buffer | null; readonly value: Buffer | null },
+  part: 'key' | 'value',
+): SchemaText | null {
+  const types = TYPES.get(topic)
+  const { key, [part]: bytes } = record
+  if (types === undefined || key === null || bytes === null || key.length < 2 || bytes.length < 2) return null
+  const name = types.find(({ id }) => id === key.readInt16BE(0))?.[part].name
+  const schema = name === undefined ? null : messageSchema(name)
+  if (schema === null) return null
+  try {
+    const { json } = interpret(schema, bytes.subarray(2), part === 'key' ? 0 : bytes.readInt16BE(0))
+    return { schema: `format ${name!} of Kafka`, text: printJson(json) }
+  } catch (error) {
+    if (error instanceof ProtocolError) return null
+    throw error
+  }
+}
