@@ -2,27 +2,35 @@
  * Measures the console: its size, how fast long lists are, and whether a search delays the broker in the same process. Writes a section of
  * docs/performance.md.
  *
- *     node_modules/.bin/node bench/console.ts [--out FILE]
+ *     node_modules/.bin/node bench/console.ts [--out FILE] [--rounds N]
  */
-import { cpus, loadavg } from 'node:os'
+import { cpus } from 'node:os'
 import { join } from 'node:path'
+import { setTimeout as sleep } from 'node:timers/promises'
 import { parseArgs } from 'node:util'
 import { gzipSync } from 'node:zlib'
-import { Kafka } from '@ottla/client'
+import { Kafka, type Producer } from '@ottla/client'
 import { launchBrowser, type Page } from '../interop/lib/browser.ts'
 import { nodeBinary } from '../interop/lib/cache.ts'
 import { startChild, stopChild, until } from '../interop/lib/process.ts'
 import { currentBundle } from '../tools/command.mjs'
-import { writeSection } from './report.ts'
+import { median, writeSection } from './report.ts'
 
 const TOPICS = 10_000
 const RECORDS = 100_000
 const LIMIT_MS = 120_000
-const ROUNDS = 10
-const ROUND_MS = 2000
-const SENDS_PER_SECOND = 500
+const ROUND_MS = 400
+/** The time in which a search gets going, or ends. */
+const SETTLE_MS = 40
+const ALONE_MS = 1100
+const ATTEMPTS = 5
+/** About one step of a mouse wheel. */
+const WHEEL_PX = 120
 
-const { values } = parseArgs({ options: { out: { type: 'string', default: 'docs/performance.md' } } })
+const { values } = parseArgs({
+  options: { out: { type: 'string', default: 'docs/performance.md' }, rounds: { type: 'string', default: '40' } },
+})
+const rounds = Number(values.rounds)
 const command = join(await currentBundle(), 'command.js')
 const node = startChild(nodeBinary, [command, 'dev', '--memory', '--json', '--kafka-port', '0', '--http-port', '0'])
 const ready = await until(
@@ -33,29 +41,35 @@ const ready = await until(
 const [bootstrap, address] = [ready[1]!, ready[2]!]
 const kafka = new Kafka({ brokers: [bootstrap], logger: 'error' })
 const browser = await launchBrowser()
-/** Other programs slow down everything that this measures. */
-const load = Math.round(loadavg()[1]!)
 
 try {
   const size = await sizeOfFirstPage()
   await writeRecords()
-  const [calm, searching] = await delays()
+  const { calm, control, searching, speed } = await delays()
+  const alone = await speedAlone()
   const page = await browser.newPage({ baseURL: address, viewport: { width: 1440, height: 1000 } })
   page.setDefaultTimeout(LIMIT_MS)
   const scrolling = await scrollRecords(page)
   const filtering = await filterTopics(page)
-  const change = (searching / calm - 1) * 100
+  const change = (ms: number): string => `${ms < calm ? '' : '+'}${((ms / calm - 1) * 100).toFixed(0)} %`
+  const verdict = (isMet: boolean): string => (isMet ? 'met' : 'missed')
+  const thousands = (count: number): string => (Math.round(count / 1000) * 1000).toLocaleString('en')
   writeSection(values.out, '## Console', [
-    'Written by `node_modules/.bin/node bench/console.ts`; do not edit. Chromium and `ottla dev --memory` on the same machine. Each number is',
-    `the best of ten attempts. The load of the machine was ${load} on ${cpus().length} processors before the start, so compare only runs on a quiet machine.`,
+    `Written by \`node_modules/.bin/node bench/console.ts\`; do not edit. Chromium without a graphics card and \`ottla dev --memory\` share ${cpus().length} processors.`,
+    `The numbers of the pages are medians of ${ATTEMPTS} attempts. For the writes, the cases take turns ${rounds} times, with a write each millisecond for ${ROUND_MS} ms.`,
     '',
     '| | result | goal |',
     '| --- | --- | --- |',
-    `| compressed JavaScript of the first page, KB | ${size.toFixed(1)} | at most 70 |`,
-    `| ${TOPICS.toLocaleString('en')} topics: from a key in the filter to the next picture, ms, the slowest key | ${filtering.toFixed(0)} | at most 50 |`,
-    `| ${RECORDS.toLocaleString('en')} records: pictures per second while scrolling | ${scrolling.perSecond.toFixed(0)} | at least 45 |`,
+    `| compressed JavaScript of the first page, KB | ${size.toFixed(1)} | at most 70: ${verdict(size <= 70)} |`,
+    `| ${thousands(TOPICS)} topics: from a key in the filter to the next picture, ms, the slowest key | ${filtering.toFixed(0)} | at most 50: ${verdict(filtering <= 50)} |`,
+    `| ${thousands(RECORDS)} records: pictures per second while scrolling fast, ${WHEEL_PX} pixels in each picture | ${scrolling.wheel.toFixed(0)} | at least 45: ${verdict(scrolling.wheel >= 45)} |`,
+    `| the same while dragging the scroll bar, so that all rows are new in each picture | ${scrolling.drag.toFixed(0)} | at least 45: ${verdict(scrolling.drag >= 45)} |`,
     `| rows in the page meanwhile | ${scrolling.rows} | - |`,
-    `| acknowledged write, 99th percentile, ms: without and with a search that never ends | ${calm.toFixed(2)}, ${searching.toFixed(2)} (${change < 0 ? '' : '+'}${change.toFixed(0)} %) | at most +5 % |`,
+    `| acknowledged write, 99th percentile, ms: without and with a search that never ends | ${calm.toFixed(2)}, ${searching.toFixed(2)} (${change(searching)}) | at most +5 %: ${verdict(searching <= calm * 1.05)} |`,
+    `| the same without a search once more, which shows the noise | ${control.toFixed(2)} (${change(control)}) | - |`,
+    `| records per second that a search with an expression reads: during these writes, and alone | ${thousands(speed)}, ${thousands(alone)} | - |`,
+    '',
+    'While the scroll bar is dragged, a profile shows that more than half of the work is the painting of pixels, which a graphics card would do.',
   ])
 } finally {
   await browser.close()
@@ -84,52 +98,81 @@ async function writeRecords(): Promise<void> {
   }
 }
 
-/** Returns the lowest 99th percentiles without and with a search. They take turns, so that other programs disturb both. */
-async function delays(): Promise<[calm: number, searching: number]> {
+interface Delays {
+  /** 99th percentiles in ms. `control` is measured like `calm`, so their difference is the noise of the machine. */
+  readonly calm: number
+  readonly control: number
+  readonly searching: number
+  /** Records per second that the search reads meanwhile. */
+  readonly speed: number
+}
+
+/** The three cases take turns in short rounds, so that other programs disturb all of them. */
+async function delays(): Promise<Delays> {
   await kafka.admin().topics.create({ name: 'writes', partitions: 1 })
-  await percentile()
-  const results: [number[], number[]] = [[], []]
-  for (let round = 0; round < ROUNDS; round++) {
-    results[0].push(await percentile())
-    const end = new AbortController()
-    const search = searchUntil(end.signal)
-    results[1].push(await percentile())
-    end.abort()
-    await search
-  }
-  return [Math.min(...results[0]), Math.min(...results[1])]
-}
-
-async function searchUntil(signal: AbortSignal): Promise<void> {
-  const filter = encodeURIComponent('total > 100000 && status == "paid"')
-  while (!signal.aborted) {
-    await fetch(`${address}/api/topics/events/records?filter=${filter}`, { signal }).then(
-      async (answer) => await answer.text().catch(() => ''),
-      () => '',
-    )
-  }
-}
-
-/** Writes at a steady rate. Returns the 99th percentile of the time until a write is acknowledged, in ms. */
-async function percentile(): Promise<number> {
   const producer = kafka.producer()
-  const times: number[] = []
-  const sent: Promise<void>[] = []
-  const begin = performance.now()
-  for (let n = 0; n < (ROUND_MS / 1000) * SENDS_PER_SECOND; n++) {
-    const due = begin + (n * 1000) / SENDS_PER_SECOND
-    while (performance.now() < due) await new Promise((resolve) => setTimeout(resolve, 1))
-    const from = performance.now()
-    sent.push(producer.send('writes', { value: 'x'.repeat(500) }).then(() => void times.push(performance.now() - from)))
+  // The compiler needs some time for the code of the broker and of the search.
+  await whileSearching(async () => await timesOfWrites(producer, 6 * ROUND_MS))
+  const [calm, control, searching]: [number[], number[], number[]] = [[], [], []]
+  let searched = 0
+  for (let round = 0; round < rounds; round++) {
+    for (const times of round % 2 === 0 ? [calm, control] : [control, calm]) {
+      times.push(...(await timesOfWrites(producer, ROUND_MS)))
+    }
+    searched += await whileSearching(async () => searching.push(...(await timesOfWrites(producer, ROUND_MS))))
   }
-  await Promise.all(sent)
-  return times.sort((a, b) => a - b)[Math.floor(times.length * 0.99)]!
+  const p99 = (times: number[]): number => times.sort((a, b) => a - b)[Math.floor(times.length * 0.99)]!
+  const speed = (searched / (rounds * (ROUND_MS + SETTLE_MS))) * 1000
+  return { calm: p99(calm), control: p99(control), searching: p99(searching), speed }
 }
 
-async function scrollRecords(page: Page): Promise<{ perSecond: number; rows: number }> {
+/** Searches for something that no record has, again and again, until `work` ends. Resolves to the number of searched records. */
+async function whileSearching(work: () => Promise<unknown>): Promise<number> {
+  const end = new AbortController()
+  const url = `${address}/api/topics/events/records?filter=${encodeURIComponent('total > 100000 && status == "paid"')}`
+  let searched = 0
+  const search = async (): Promise<void> => {
+    for (;;) {
+      const before = searched
+      const answer = await fetch(url, { signal: end.signal })
+      if (!answer.ok) throw new Error(await answer.text())
+      for await (const text of answer.body!.pipeThrough(new TextDecoderStream())) {
+        for (const [, count] of text.matchAll(/"searched":(\d+),/g)) searched = before + Number(count)
+      }
+    }
+  }
+  const searching = search().catch((error: unknown) => {
+    if (!end.signal.aborted) throw error
+  })
+  await sleep(SETTLE_MS)
+  await work()
+  end.abort()
+  await searching
+  await sleep(SETTLE_MS)
+  return searched
+}
+
+/** Writes a record each millisecond. Returns for each one the time until it is acknowledged, in ms. */
+async function timesOfWrites(producer: Producer, ms: number): Promise<number[]> {
+  const sent: Promise<number>[] = []
+  for (const end = performance.now() + ms; performance.now() < end; await sleep(1)) {
+    const from = performance.now()
+    sent.push(producer.send('writes', { value: 'x'.repeat(500) }).then(() => performance.now() - from))
+  }
+  return await Promise.all(sent)
+}
+
+/** Returns the records per second of a search while nobody writes. */
+async function speedAlone(): Promise<number> {
+  await sleep(ALONE_MS)
+  return ((await whileSearching(async () => await sleep(ALONE_MS))) / (ALONE_MS + SETTLE_MS)) * 1000
+}
+
+/** Returns the pictures per second for both speeds, and the most rows that the page had. */
+async function scrollRecords(page: Page): Promise<{ wheel: number; drag: number; rows: number }> {
   await page.goto('/topics/events')
   await page.getByRole('table', { name: 'Records' }).getByRole('link').first().waitFor()
-  return await page.evaluate(`(async () => {
+  const { wheel, drag, rows } = await page.evaluate<{ wheel: number[]; drag: number[]; rows: number }>(`(async () => {
     const frame = () => new Promise((resolve) => requestAnimationFrame(resolve))
     const loaded = () => Number(document.querySelector('table.records').getAttribute('aria-rowcount')) - 1
     while (loaded() < ${RECORDS}) {
@@ -138,19 +181,23 @@ async function scrollRecords(page: Page): Promise<{ perSecond: number; rows: num
     }
     scrollTo(0, 0)
     await frame()
-    let [perSecond, rows] = [0, 0]
-    for (let second = 0; second < 10; second++) {
-      const begin = performance.now()
-      let frames = 0
-      for (; performance.now() - begin < 1000; frames++) {
-        scrollBy(0, 1500)
-        await frame()
-        rows = Math.max(rows, document.querySelectorAll('table.records tbody tr').length)
+    const [wheel, drag] = [[], []]
+    let rows = 0
+    for (const [speeds, pixels] of [[wheel, ${WHEEL_PX}], [drag, 1500]]) {
+      while (speeds.length < ${ATTEMPTS}) {
+        const begin = performance.now()
+        let frames = 0
+        for (; performance.now() - begin < 1000; frames++) {
+          scrollBy(0, pixels)
+          await frame()
+          rows = Math.max(rows, document.querySelectorAll('table.records tbody tr').length)
+        }
+        speeds.push(frames / ((performance.now() - begin) / 1000))
       }
-      perSecond = Math.max(perSecond, frames / ((performance.now() - begin) / 1000))
     }
-    return { perSecond, rows }
+    return { wheel, drag, rows }
   })()`)
+  return { wheel: median(wheel), drag: median(drag), rows }
 }
 
 /** Returns the longest time in ms from a key to the next picture. */
@@ -162,13 +209,13 @@ async function filterTopics(page: Page): Promise<number> {
     .getByText(/10,00\d/)
     .first()
     .waitFor()
-  return await page.evaluate(`(async () => {
+  const keys = await page.evaluate<number[][]>(`(async () => {
     const field = document.querySelector('input.filter')
     const text = 'stream-9'
     const times = []
     for (let length = 1; length <= text.length; length++) {
-      let best = Infinity
-      for (let round = 0; round < 10; round++) {
+      const attempts = []
+      for (let round = 0; round < ${ATTEMPTS}; round++) {
         field.value = text.slice(0, length - 1)
         field.dispatchEvent(new Event('input', { bubbles: true }))
         await new Promise((resolve) => requestAnimationFrame(() => setTimeout(resolve)))
@@ -176,10 +223,11 @@ async function filterTopics(page: Page): Promise<number> {
         field.value = text.slice(0, length)
         field.dispatchEvent(new Event('input', { bubbles: true }))
         await new Promise((resolve) => requestAnimationFrame(() => setTimeout(resolve)))
-        best = Math.min(best, performance.now() - begin)
+        attempts.push(performance.now() - begin)
       }
-      times.push(best)
+      times.push(attempts)
     }
-    return Math.max(...times)
+    return times
   })()`)
+  return Math.max(...keys.map(median))
 }
