@@ -20,7 +20,7 @@ export function count(value: Int64 | number | null): string {
 }
 
 export function exact(value: Int64 | null): string {
-  return value === null ? 'unknown' : BigInt(value).toLocaleString('en')
+  return value === null ? 'unknown' : WHOLE.format(BigInt(value))
 }
 
 /** `9.8 GB` */

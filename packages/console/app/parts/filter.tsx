@@ -20,8 +20,10 @@ export function Filter({ placeholder }: { readonly placeholder: string }): VNode
 export function filterOfPage(): (...texts: readonly string[]) => boolean {
   const words = query('filter').toLowerCase().split(/\s+/).filter(Boolean)
   if (words.length === 0) return () => true
+  // A word has no space, so it cannot fit the end of one text and the beginning of the next.
   return (...texts) => {
-    const lower = texts.map((text) => text.toLowerCase())
-    return words.every((word) => lower.some((text) => text.includes(word)))
+    const lower = (texts.length === 1 ? texts[0]! : texts.join(' ')).toLowerCase()
+    for (const word of words) if (!lower.includes(word)) return false
+    return true
   }
 }

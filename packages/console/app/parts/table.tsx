@@ -19,7 +19,7 @@ interface TableProps<T> {
   readonly columns: readonly Column<T>[]
   /** null while they are loading. */
   readonly rows: readonly T[] | null
-  readonly keyOf: (row: T) => string
+  readonly keyOf: (row: T, index: number) => string
   /** The key of the row that another part of the page shows. */
   readonly current?: string
 }
@@ -44,9 +44,9 @@ export function Table<T>({ label, kind, columns, rows, keyOf, current }: TablePr
         <Space height={from * height} columns={columns.length} />
         {sorted.slice(from, to).map((row, at) => (
           <tr
-            key={keyOf(row)}
+            key={keyOf(row, from + at)}
             aria-rowindex={from + at + 2}
-            aria-current={current !== undefined && keyOf(row) === current ? 'true' : undefined}
+            aria-current={current !== undefined && keyOf(row, from + at) === current ? 'true' : undefined}
           >
             {columns.map(({ id, kind: classes = '', cell }) => (
               <td key={id} class={classes}>
@@ -116,6 +116,7 @@ interface Visible {
 }
 
 function useVisible(body: { readonly current: HTMLElement | null }, count: number): Visible {
+  // It is negative while the table begins below the top of the window.
   const [first, setFirst] = useState(0)
   const isLong = count > ALL_ROWS
   useEffect(() => {
@@ -123,7 +124,7 @@ function useVisible(body: { readonly current: HTMLElement | null }, count: numbe
     const update = (): void => {
       const above = -(body.current?.getBoundingClientRect().top ?? 0)
       // Redraw only after a whole block of rows, not at each pixel.
-      setFirst(Math.max(0, Math.floor(above / ROW_PX / EXTRA_ROWS) * EXTRA_ROWS))
+      setFirst(Math.floor(above / ROW_PX / EXTRA_ROWS) * EXTRA_ROWS)
     }
     update()
     window.addEventListener('scroll', update, { passive: true })
@@ -132,5 +133,5 @@ function useVisible(body: { readonly current: HTMLElement | null }, count: numbe
   if (!isLong) return { from: 0, to: count, height: ROW_PX }
   const from = Math.min(Math.max(0, first - EXTRA_ROWS), count)
   const seen = Math.ceil(window.innerHeight / ROW_PX)
-  return { from, to: Math.min(count, first + seen + 2 * EXTRA_ROWS), height: ROW_PX }
+  return { from, to: Math.min(count, Math.max(first, -EXTRA_ROWS) + seen + 2 * EXTRA_ROWS), height: ROW_PX }
 }

@@ -1,4 +1,5 @@
 import type { VNode } from 'preact'
+import { useMemo } from 'preact/hooks'
 import type { TopicList, TopicRow } from '../../src/api-types.ts'
 import { ago, bytes, count, exact, plural, rate } from '../format.ts'
 import { Choice } from '../parts/choice.tsx'
@@ -30,7 +31,7 @@ const columnsAt = (now: number): readonly Column<TopicRow>[] => [
   {
     id: 'recent',
     head: 'Last 10 min',
-    kind: 'wide',
+    kind: 'wide recent',
     cell: ({ recent }) => <Spark values={coarser(recent, 10)} width={60} height={18} />,
   },
   {
@@ -54,7 +55,7 @@ const columnsAt = (now: number): readonly Column<TopicRow>[] => [
     by: ({ partitions }) => partitions,
     cell: ({ partitions }) => partitions,
   },
-  { id: 'kept', head: 'Kept', kind: 'wide soft', cell: keptFor },
+  { id: 'kept', head: 'Kept', kind: 'wide soft kept', cell: keptFor },
   {
     id: 'last',
     head: 'Last write',
@@ -106,7 +107,12 @@ const choices: readonly Kind[] = [
 export function Topics(): VNode {
   const { data, error } = useLive<TopicList>('/api/topics').value
   const isInternalShown = query('internal') !== ''
-  const topics = data?.topics.filter(({ isInternal }) => isInternalShown || !isInternal) ?? null
+  // Each key in the filter draws the page again. This part stays the same meanwhile.
+  const topics = useMemo(
+    () => data?.topics.filter(({ isInternal }) => isInternalShown || !isInternal) ?? null,
+    [data, isInternalShown],
+  )
+  const facts = useMemo(() => <Facts topics={topics} />, [topics])
   const choice = choices.find(({ id }) => id === query('show')) ?? choices[0]!
   const isWanted = filterOfPage()
   const shown = topics?.filter((topic) => choice.fits(topic) && isWanted(topic.name)) ?? null
@@ -118,14 +124,18 @@ export function Topics(): VNode {
           Create topic
         </a>
       </div>
-      <Facts topics={topics} />
+      {facts}
       {error !== null && <Failure text={error} />}
       <div class="bar tools">
         <Filter placeholder="Filter by name" />
         <Choice
           label="Kind of topics"
           name="show"
-          options={choices.map(({ id, label, fits }) => ({ id, label, amount: topics?.filter(fits).length ?? null }))}
+          options={choices.map(({ id, label, fits }) => ({
+            id,
+            label,
+            amount: topics?.reduce((sum, topic) => (fits(topic) ? sum + 1 : sum), 0) ?? null,
+          }))}
         />
         <a class="check end wide" href={withQuery({ internal: isInternalShown ? '' : '1' })}>
           {isInternalShown ? 'Hide internal topics' : 'Show internal topics'}
@@ -136,7 +146,8 @@ export function Topics(): VNode {
         kind="topics"
         columns={columnsAt(data?.time ?? 0)}
         rows={shown}
-        keyOf={({ name }) => name}
+        // The browser changes the texts of a row much faster than it builds a new one.
+        keyOf={(_, index) => String(index)}
       />
       {shown?.length === 0 && <NothingShown all={topics!.length} />}
     </>

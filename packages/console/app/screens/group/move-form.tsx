@@ -67,7 +67,15 @@ export function MoveForm({ topics }: { readonly topics: readonly string[] }): VN
           ))}
         </select>
       </label>
-      {to === 'group' && <input class="field" aria-label="Name of the group" placeholder="Name of the group" value={query('value')} onInput={set('value')} />}
+      {to === 'group' && (
+        <input
+          class="field"
+          aria-label="Name of the group"
+          placeholder="Name of the group"
+          value={query('value')}
+          onInput={set('value')}
+        />
+      )}
       {(to === 'time' || to === 'offset' || to === 'shift') && (
         <input
           class="field"
