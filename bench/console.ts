@@ -4,7 +4,7 @@
  *
  *     node_modules/.bin/node bench/console.ts [--out FILE] [--rounds N]
  */
-import { cpus } from 'node:os'
+import { cpus, loadavg } from 'node:os'
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { parseArgs } from 'node:util'
@@ -41,6 +41,8 @@ const ready = await until(
 const [bootstrap, address] = [ready[1]!, ready[2]!]
 const kafka = new Kafka({ brokers: [bootstrap], logger: 'error' })
 const browser = await launchBrowser()
+/** Other programs slow down everything that this measures. */
+const load = Math.round(loadavg()[1]!)
 
 try {
   const size = await sizeOfFirstPage()
@@ -57,6 +59,7 @@ try {
   writeSection(values.out, '## Console', [
     `Written by \`node_modules/.bin/node bench/console.ts\`; do not edit. Chromium without a graphics card and \`ottla dev --memory\` share ${cpus().length} processors.`,
     `The numbers of the pages are medians of ${ATTEMPTS} attempts. For the writes, the cases take turns ${rounds} times, with a write each millisecond for ${ROUND_MS} ms.`,
+    `The load of the machine was ${load} before the start. Above ${cpus().length}, other programs make all results worse.`,
     '',
     '| | result | goal |',
     '| --- | --- | --- |',

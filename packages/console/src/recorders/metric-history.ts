@@ -94,6 +94,7 @@ function seriesOf(metrics: MetricRegistry, connections: () => number): Record<ke
     )
   const ofReplicas = (name: string): Series =>
     series('peak', () => value({ group: 'kafka.server', type: 'ReplicaManager', name }))
+  const working = perSecond(() => performance.eventLoopUtilization().active / 1000)
   const writeTime = (wanted: number): Reader => {
     const id = { group: 'kafka.network', type: 'RequestMetrics', name: 'TotalTimeMs', tags: { request: 'Produce' } }
     const requests = perSecond(() => value(id) ?? 0)
@@ -114,10 +115,7 @@ function seriesOf(metrics: MetricRegistry, connections: () => number): Record<ke
     underReplicated: ofReplicas('UnderReplicatedPartitions'),
     underMinIsr: ofReplicas('UnderMinIsrPartitionCount'),
     connections: series('peak', connections),
-    busy: series(
-      'peak',
-      perSecond(() => performance.eventLoopUtilization().active / 1000),
-    ),
+    busy: series('peak', (seconds) => Math.min(1, working(seconds)!)),
     memory: series('peak', () => value({ group: 'process', type: '', name: 'resident_memory_bytes' })),
   }
 }

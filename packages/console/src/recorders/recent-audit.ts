@@ -32,10 +32,15 @@ export class RecentAudit {
     const id = ++this.#lastId
     const entries = this.#entries.get(result) ?? new Map<string, OwnEntry>()
     this.#entries.set(result, entries)
-    // Clients repeat a request that fails. That is one entry. Each change has its own.
-    const key = result === 'done' ? String(id) : JSON.stringify([principal, host, api, errors, details])
+    // Clients repeat a request that fails. That is one entry. Each change has its own, except when a streams program
+    // cleans its repartition topics. It does that twice a minute, which would soon fill the list.
+    const names = namesIn(event.details, api)
+    const isCleanup =
+      api === 'DeleteRecords' && names.length > 0 && names.every((name) => name.endsWith('-repartition'))
+    const same = JSON.stringify([principal, host, api, errors, isCleanup ? names : details])
+    const key = result === 'done' && !isCleanup ? String(id) : same
     const before = entries.get(key)
-    const first = before ?? { id, firstTime: time, count: 0, names: namesIn(event.details, api) }
+    const first = before ?? { id, firstTime: time, count: 0, names }
     entries.delete(key)
     entries.set(key, { ...first, count: first.count + 1, time, principal, host, api, errors, result, details })
     if (entries.size > MAX_ENTRIES) entries.delete(entries.keys().next().value!)

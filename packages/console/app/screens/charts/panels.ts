@@ -34,7 +34,7 @@ export const brokerPanels: readonly Panel<BrokerSeries>[] = [
   {
     title: 'Time for a write',
     lines: [
-      ['slowWriteMs', '99th percentile'],
+      ['slowWriteMs', 'slowest 1 %'],
       ['writeMs', 'median'],
     ],
     ...time,

@@ -20,6 +20,7 @@ export function Topology({ group }: { readonly group: string }): VNode {
   return (
     <>
       <p class="facts tools">
+        {data === null && error === null && <span class="dim">Reading the reports of the program …</span>}
         {data !== null && data.threads > 0 && (
           <>
             <span>{plural(data.threads, 'thread')}</span>
