@@ -86,7 +86,9 @@ async function compare(work: string, pairs: number, page: string, plan: Plan): P
     for (const kind of ['kafka', 'ottla'] as const) {
       const server = await startServer(kind, join(work, `${kind}-${Date.now()}`), false)
       const drive: Drive = (command, ...args) =>
-        JSON.parse(execFileSync(program, [command, server.bootstrap, TOPIC, ...args.map(String)], { encoding: 'utf8' }))
+        JSON.parse(
+          execFileSync(program, [command, server.bootstrap, TOPIC, ...args.map(String)], { encoding: 'utf8' }),
+        ) as Record<string, number>
       servers.push({ kind, server, drive })
       await until(`${kind} serves`, 60_000, async () => (await isServing(server.bootstrap)) || undefined)
       manage(server, 'topic', 'create', TOPIC, '--partitions', `${plan.partitions}`)

@@ -114,7 +114,11 @@ async function spark(target: Target, driver: Driver): Promise<void> {
 function withDriver(check: (target: Target, driver: Driver) => Promise<void>): (target: Target) => Promise<void> {
   return async (target) => {
     const driver = clients.find((client) => client.name === 'java-4.4.0')!.start(target.bootstrap)
-    await check(target, driver).finally(() => driver.kill())
+    try {
+      await check(target, driver)
+    } finally {
+      await driver.kill()
+    }
   }
 }
 

@@ -30,7 +30,9 @@ export async function checkBothServers(
   const names: TargetName[] =
     askedServer === undefined ? ['kafka', 'ottla'] : [askedServer === 'ottla' ? 'ottla' : 'kafka']
   const named = names.flatMap((server) =>
-    Object.entries(checks).map(([name, check]) => [`${server}: ${name}`, async () => check(await serverOf(server))]),
+    Object.entries(checks).map(
+      ([name, check]) => [`${server}: ${name}`, async () => check(await serverOf(server))] as const,
+    ),
   )
   await runChecks(Object.fromEntries(named), stop)
 }
