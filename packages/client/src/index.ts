@@ -22,6 +22,7 @@ export { ClassicRounds, type RoundWork } from './consumer/group/classic-rounds.t
 export type { OffsetAndMetadata } from './consumer/group/group-offsets.ts'
 export type { MemberIdentity } from './consumer/group/membership.ts'
 export type { AssignorName, GroupOptions } from './consumer/group/options.ts'
+export type { StreamsGroupOptions, StreamsSubtopology } from './consumer/group/streams-heartbeats.ts'
 export type { ConsumerLag } from './consumer/lag.ts'
 export type { ConsumerOptions, FetchOptions, RecordOf, StartOffset, Subscription } from './consumer/options.ts'
 export { type PartitionRange, type ReadOptions, readRanges } from './consumer/read-ranges.ts'

@@ -37,10 +37,13 @@ export function devProperties({ logDir, kafkaPort, copies = 1, config = {} }: De
       // Kafka waits three seconds for more members before the first rebalance.
       'group.initial.rebalance.delay.ms': '0',
       'group.streams.initial.rebalance.delay.ms': '0',
-      // In groups with the protocol of KIP-848, members learn about a change with their next heartbeat. Kafka's default is five seconds.
+      // In groups with the protocols of KIP-848 and KIP-1071, members learn about a change with their next heartbeat. Kafka's default is five seconds.
       'group.consumer.min.heartbeat.interval.ms': '200',
       'group.consumer.heartbeat.interval.ms': '200',
       'group.consumer.assignment.interval.ms': '0',
+      'group.streams.min.heartbeat.interval.ms': '200',
+      'group.streams.heartbeat.interval.ms': '200',
+      'group.streams.assignment.interval.ms': '0',
       ...config,
     }),
   )

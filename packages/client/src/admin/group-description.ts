@@ -30,6 +30,8 @@ export interface GroupMember {
   readonly assignment: readonly TopicPartition[]
   /** The data that the member has sent to the assignor. Set with the option `userData`, for consumers with the classic protocol. */
   readonly userData?: Buffer
+  /** `host:port` where a member of a streams group answers queries, if it does. */
+  readonly applicationServer?: string
 }
 
 export interface GroupDescription {
@@ -194,6 +196,7 @@ function streamsGroup(group: StreamsGroup, counts: ReadonlyMap<string, number>):
       instanceId: member.instanceId,
       clientId: member.clientId,
       host: member.clientHost,
+      ...(member.userEndpoint && { applicationServer: `${member.userEndpoint.host}:${member.userEndpoint.port}` }),
       assignment: member.assignment.activeTasks.flatMap(({ subtopologyId, partitions }) =>
         (sources.get(subtopologyId) ?? []).flatMap((topic) =>
           partitions.filter((partition) => partition < counts.get(topic)!).map((partition) => ({ topic, partition })),

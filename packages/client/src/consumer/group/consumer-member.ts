@@ -1,32 +1,23 @@
 import { randomUuid, type Uuid } from '@ottla/base'
-import {
-  ConsumerGroupHeartbeatRequestType,
-  type ConsumerGroupHeartbeatResponse,
-  ErrorCode,
-  errorInfo,
-} from '@ottla/protocol'
+import { ErrorCode, errorInfo } from '@ottla/protocol'
 import type { TopicPartition } from '../../engine/call-leaders.ts'
 import { groupCoordinator } from '../../engine/destination.ts'
 import type { Engine } from '../../engine/engine.ts'
 import { brokerError, KafkaError } from '../../errors.ts'
 import { keyOf } from '../assigned-partition.ts'
-import { byTopic } from './member-protocol.ts'
+import { ConsumerHeartbeats } from './consumer-heartbeats.ts'
+import type { Ask, BeatAnswer, Heartbeats } from './heartbeats.ts'
 import type { Assignee, MemberIdentity, Membership, MembershipOptions } from './membership.ts'
 
-/** Returns true if the coordinator supports the version of the protocol in Kafka 4.0. Earlier versions are not for production. */
-export async function servesConsumerProtocol(engine: Engine, groupId: string): Promise<boolean> {
-  const coordinator = await engine.connect(groupCoordinator(groupId))
-  return (coordinator.versionFor(ConsumerGroupHeartbeatRequestType) ?? 0) >= 1
-}
-
 /**
- * A member of a group with the protocol of KIP-848. The broker assigns the partitions. The answers to heartbeats tell each member its
+ * A member of a group with the protocol of KIP-848 or KIP-1071. The broker assigns the partitions. The answers to heartbeats tell each member its
  * partitions. Members never wait for each other.
  */
 export class ConsumerMember implements Membership {
   readonly #engine: Engine
   readonly #options: MembershipOptions
   readonly #assignee: Assignee
+  readonly #heartbeats: Heartbeats
   readonly #memberId: Uuid
   #topics: readonly string[]
   /** The member epoch. 0 before the broker has accepted this member. */
@@ -35,16 +26,22 @@ export class ConsumerMember implements Membership {
   #target: readonly TopicPartition[] = []
   #isReconciling = false
   #reconciled: Promise<void> = Promise.resolve()
-  /** The topics in the last heartbeat that the broker has answered. null after an error. Then the next heartbeat contains all fields. */
-  #toldTopics: readonly string[] | null = null
-  #toldOwned: string | null = null
+  /** The broker's reason for the last error. */
+  #errorMessage: string | null = null
   #working: Promise<void> = Promise.resolve()
   #left = false
   /** An error while partitions were added or removed. The user's code or the request for offsets has failed. */
   #failure: Error | null = null
   #hurry: () => void = () => {}
 
-  constructor(engine: Engine, options: MembershipOptions, topics: readonly string[], assignee: Assignee) {
+  constructor(
+    engine: Engine,
+    options: MembershipOptions,
+    topics: readonly string[],
+    assignee: Assignee,
+    heartbeats: Heartbeats = new ConsumerHeartbeats(engine, options),
+  ) {
+    this.#heartbeats = heartbeats
     this.#engine = engine
     this.#options = options
     this.#topics = topics
@@ -80,16 +77,11 @@ export class ConsumerMember implements Membership {
   async #sayGoodbye(): Promise<void> {
     if (!this.#mayBeMember) return
     const { groupId, groupInstanceId } = this.#options
-    const request = ConsumerGroupHeartbeatRequestType.create({
-      groupId,
-      memberId: this.#memberId,
-      instanceId: groupInstanceId,
-      memberEpoch: groupInstanceId === null ? LEAVE : LEAVE_FOR_NOW,
-    })
+    const identity = { ...this.identity, generationId: groupInstanceId === null ? LEAVE : LEAVE_FOR_NOW }
+    const ask: Ask = (type, request) =>
+      this.#engine.call(type, request, groupCoordinator(groupId), { totalTimeoutMs: LEAVE_TIMEOUT_MS })
     // Ignore errors. Without this request, the broker only has to wait until the session of this member expires.
-    await this.#engine
-      .call(ConsumerGroupHeartbeatRequestType, request, groupCoordinator(groupId), { totalTimeoutMs: LEAVE_TIMEOUT_MS })
-      .catch(() => {})
+    await this.#heartbeats.leave(identity, ask).catch(() => {})
   }
 
   async #work(): Promise<void> {
@@ -105,8 +97,7 @@ export class ConsumerMember implements Membership {
         }
         if (this.#left) return
         const to = groupCoordinator(this.#options.groupId)
-        this.#toldTopics = null
-        this.#toldOwned = null
+        this.#heartbeats.reset()
         if (FORGOTTEN.has(errorCode)) {
           await this.#forgotten()
           continue
@@ -131,52 +122,38 @@ export class ConsumerMember implements Membership {
   /** Sends a heartbeat, and waits until the next one is due. Returns the error code of the answer. */
   async #beat(): Promise<number> {
     const { groupId, lane } = this.#options
-    const owned = this.#ownedById()
-    const ownedText = JSON.stringify(owned)
+    const { owned } = this.#assignee
     const topics = this.#topics
-    const request = this.#request(owned, ownedText)
-    let answer: ConsumerGroupHeartbeatResponse
-    // Even without an answer, the broker may have accepted this member.
-    this.#mayBeMember = true
-    try {
-      answer = await this.#engine.attempt(ConsumerGroupHeartbeatRequestType, request, groupCoordinator(groupId), {
+    const ask: Ask = async (type, request) => {
+      const answer = await this.#engine.attempt(type, request, groupCoordinator(groupId), {
         lane,
         errorOf: () => ErrorCode.NONE,
       })
+      // Commits need the new epoch at once, but the names of the assigned topics may need another request.
+      const { errorCode, memberEpoch } = answer as Pick<BeatAnswer, 'errorCode' | 'memberEpoch'>
+      if (errorCode === ErrorCode.NONE) this.#epoch = memberEpoch
+      return answer
+    }
+    let answer: BeatAnswer
+    this.#errorMessage = null
+    // Even without an answer, the broker may have accepted this member.
+    this.#mayBeMember = true
+    try {
+      answer = await this.#heartbeats.send({ identity: this.identity, topics, owned }, ask)
     } catch (error) {
       if (this.#left) return ErrorCode.NETWORK_EXCEPTION
       if (!(error instanceof KafkaError) || !error.retriable) throw error
       return error.errorCode
     }
+    this.#errorMessage = answer.errorMessage
     if (answer.errorCode !== ErrorCode.NONE) return answer.errorCode
-    this.#epoch = answer.memberEpoch
-    this.#toldTopics = topics
-    this.#toldOwned = ownedText
-    if (answer.assignment !== null) {
-      this.#target = await this.#named(answer.assignment.topicPartitions)
+    if (answer.target !== null) {
+      this.#target = answer.target
       if (!this.#isReconciling) this.#reconciled = this.#reconcile()
-      const count = answer.assignment.topicPartitions.reduce((sum, { partitions }) => sum + partitions.length, 0)
-      if (this.#target.length < count) this.#toldOwned = null
     }
-    const changed = this.#topics !== topics || JSON.stringify(this.#ownedById()) !== ownedText
+    const changed = this.#topics !== topics || JSON.stringify(this.#assignee.owned) !== JSON.stringify(owned)
     if (!this.#left && !changed) await this.#pause(answer.heartbeatIntervalMs)
     return ErrorCode.NONE
-  }
-
-  /** The first heartbeat, and the next one after an error, contain all fields. The others contain only changes. */
-  #request(owned: OwnedTopics, ownedText: string): ReturnType<typeof ConsumerGroupHeartbeatRequestType.create> {
-    const { groupId, groupInstanceId, rebalanceTimeoutMs, clientRack } = this.#options
-    const everything = this.#toldOwned === null
-    return ConsumerGroupHeartbeatRequestType.create({
-      groupId,
-      memberId: this.#memberId,
-      memberEpoch: this.#epoch,
-      instanceId: groupInstanceId,
-      rackId: everything && clientRack !== '' ? clientRack : null,
-      rebalanceTimeoutMs: everything ? rebalanceTimeoutMs : -1,
-      subscribedTopicNames: this.#toldTopics === this.#topics ? null : [...this.#topics],
-      topicPartitions: this.#toldOwned === ownedText ? null : owned,
-    })
   }
 
   /** Removes and adds partitions until this member has those that the broker has assigned. Meanwhile it still sends heartbeats. */
@@ -212,29 +189,10 @@ export class ConsumerMember implements Membership {
     this.#mayBeMember = false
   }
 
-  #ownedById(): OwnedTopics {
-    return byTopic(this.#assignee.owned).flatMap(({ topic, partitions }) => {
-      const topicId = this.#engine.metadata.topic(topic)?.id
-      return topicId === undefined ? [] : [{ topicId, partitions: partitions.sort((a, b) => a - b), unknownTags: null }]
-    })
-  }
-
-  /** Adds the names of topics. Topics that are still unknown after a refresh are left out. A later heartbeat contains them again. */
-  async #named(
-    topics: readonly { readonly topicId: Uuid; readonly partitions: readonly number[] }[],
-  ): Promise<TopicPartition[]> {
-    const { metadata } = this.#engine
-    if (topics.some(({ topicId }) => metadata.topicById(topicId) === null)) {
-      await this.#engine.refresh(this.#topics).catch(() => {})
-    }
-    return topics.flatMap(({ topicId, partitions }) => {
-      const topic = metadata.topicById(topicId)?.name
-      return topic === undefined ? [] : partitions.map((partition) => ({ topic, partition }))
-    })
-  }
-
   #refusal(errorCode: number): KafkaError {
-    return brokerError(errorCode, null, { request: `ConsumerGroupHeartbeat of group "${this.#options.groupId}"` })
+    return brokerError(errorCode, this.#errorMessage, {
+      request: `${this.#heartbeats.name} of group "${this.#options.groupId}"`,
+    })
   }
 
   #pause(delayMs: number): Promise<void> {
@@ -247,8 +205,6 @@ export class ConsumerMember implements Membership {
     })
   }
 }
-
-type OwnedTopics = { topicId: Uuid; partitions: number[]; unknownTags: null }[]
 
 const LEAVE = -1
 /** The epoch with which a static member leaves for a short time. */

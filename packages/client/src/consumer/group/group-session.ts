@@ -10,11 +10,13 @@ import type { Fetcher } from '../fetcher.ts'
 import type { FetchSettings } from '../options.ts'
 import type { ConsumerRecord } from '../record.ts'
 import { ClassicMember } from './classic-member.ts'
-import { ConsumerMember, servesConsumerProtocol } from './consumer-member.ts'
+import { servesConsumerProtocol } from './consumer-heartbeats.ts'
+import { ConsumerMember } from './consumer-member.ts'
 import { commitOffsets, fetchCommitted, isNotMember, type OffsetAndMetadata } from './group-offsets.ts'
 import type { Assignee, MemberIdentity, Membership } from './membership.ts'
 import type { GroupSettings } from './options.ts'
 import { PollWatch } from './poll-watch.ts'
+import { StreamsHeartbeats, servesStreamsProtocol } from './streams-heartbeats.ts'
 
 /** The group part of a consumer. It adds and removes partitions, and commits processed records. */
 export class GroupSession implements Assignee {
@@ -81,9 +83,9 @@ export class GroupSession implements Assignee {
   async #join(topicsNow: () => Promise<readonly string[]>): Promise<void> {
     const topics = await topicsNow()
     if (this.#closed) return
-    const { groupId, protocol } = this.#settings
-    const isNew =
-      protocol === 'consumer' || (protocol === 'auto' && (await servesConsumerProtocol(this.#engine, groupId)))
+    const { groupId, protocol, streamsGroup } = this.#settings
+    const serves = streamsGroup === null ? servesConsumerProtocol : servesStreamsProtocol
+    const isNew = protocol === 'consumer' || (protocol === 'auto' && (await serves(this.#engine, groupId)))
     if (this.#closed) return
     this.#topics = topics
     this.#start(isNew)
@@ -94,8 +96,10 @@ export class GroupSession implements Assignee {
   #start(isNew: boolean): void {
     const { lane, clientRack } = this.#fetch
     const options = { ...this.#settings, clientRack, lane: `${lane}-group` }
+    const { streamsGroup } = options
+    const heartbeats = streamsGroup === null ? undefined : new StreamsHeartbeats(this.#engine, options, streamsGroup)
     this.#membership = isNew
-      ? new ConsumerMember(this.#engine, options, this.#topics, this)
+      ? new ConsumerMember(this.#engine, options, this.#topics, this, heartbeats)
       : new ClassicMember(this.#engine, options, this.#topics, this.#settings.assignors, this)
     this.#membership.start()
     this.#watch.start()
@@ -209,13 +213,20 @@ export class GroupSession implements Assignee {
   }
 
   failed(error: Error): void {
+    // A streams group keeps its first topology. If it has no members, the classic protocol replaces it, and the offsets stay.
+    const refusesTopology =
+      this.#settings.streamsGroup !== null &&
+      error instanceof KafkaError &&
+      error.errorCode === ErrorCode.INVALID_REQUEST
     if (
       error instanceof KafkaError &&
-      NEEDS_CLASSIC.has(error.errorCode) &&
+      (NEEDS_CLASSIC.has(error.errorCode) || refusesTopology) &&
       this.#settings.protocol === 'auto' &&
       this.#membership instanceof ConsumerMember &&
       !this.#closed
     ) {
+      if (refusesTopology)
+        this.#log('warn', 'the streams group refuses this topology, so the program uses a classic group', error.message)
       this.#start(false)
       return
     }

@@ -4,6 +4,7 @@ import type { PartitionAssignor } from './assignor.ts'
 import { range } from './range.ts'
 import { kafkaJsRoundRobin, roundRobin } from './round-robin.ts'
 import { cooperativeSticky, sticky } from './sticky.ts'
+import type { StreamsGroupOptions } from './streams-heartbeats.ts'
 
 /** The built-in assignors, with their names in the protocol. `RoundRobinAssigner` is the one of KafkaJS. */
 export type AssignorName = 'range' | 'roundrobin' | 'sticky' | 'cooperative-sticky' | 'RoundRobinAssigner'
@@ -17,6 +18,11 @@ export interface GroupOptions {
    * set `partitionAssignors`.
    */
   readonly groupProtocol?: 'auto' | 'consumer' | 'classic'
+  /**
+   * For `ottla/streams`. With this, the consumer joins a streams group (KIP-1071). With `groupProtocol: 'auto'`, it uses the classic protocol if the broker or
+   * the group cannot accept that.
+   */
+  readonly streamsGroup?: StreamsGroupOptions | undefined
   /** Makes this consumer a static member. After a restart within `sessionTimeoutMs`, it gets the same partitions without a rebalance. */
   readonly groupInstanceId?: string
   /** If no heartbeat arrives within this time, other members get the partitions. In ms, default 45 s. `consumer` uses the broker's value. */
@@ -50,6 +56,7 @@ export interface GroupOptions {
 export interface GroupSettings {
   readonly groupId: string
   readonly protocol: 'auto' | 'consumer' | 'classic'
+  readonly streamsGroup: StreamsGroupOptions | null
   readonly groupInstanceId: string | null
   readonly sessionTimeoutMs: number
   readonly heartbeatIntervalMs: number
@@ -70,6 +77,7 @@ export function groupSettingsOf(options: GroupOptions): GroupSettings | null {
   return {
     groupId,
     protocol: options.groupProtocol ?? (options.partitionAssignors === undefined ? 'auto' : 'classic'),
+    streamsGroup: options.streamsGroup ?? null,
     groupInstanceId: options.groupInstanceId ?? null,
     sessionTimeoutMs: options.sessionTimeoutMs ?? 45_000,
     heartbeatIntervalMs: options.heartbeatIntervalMs ?? 3000,

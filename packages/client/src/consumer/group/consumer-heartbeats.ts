@@ -1,0 +1,85 @@
+import type { Uuid } from '@ottla/base'
+import { ConsumerGroupHeartbeatRequestType, ErrorCode } from '@ottla/protocol'
+import type { TopicPartition } from '../../engine/call-leaders.ts'
+import { groupCoordinator } from '../../engine/destination.ts'
+import type { Engine } from '../../engine/engine.ts'
+import { type Ask, type Beat, type BeatAnswer, type Heartbeats, memberFields } from './heartbeats.ts'
+import { byTopic } from './member-protocol.ts'
+import type { MemberIdentity, MembershipOptions } from './membership.ts'
+
+const type = ConsumerGroupHeartbeatRequestType
+
+/** Returns true if the coordinator supports the version of the protocol in Kafka 4.0. Earlier versions are not for production. */
+export async function servesConsumerProtocol(engine: Engine, groupId: string): Promise<boolean> {
+  const coordinator = await engine.connect(groupCoordinator(groupId))
+  return (coordinator.versionFor(type) ?? 0) >= 1
+}
+
+/** The messages of KIP-848. */
+export class ConsumerHeartbeats implements Heartbeats {
+  readonly name: string = 'ConsumerGroupHeartbeat'
+  readonly #engine: Engine
+  readonly #options: MembershipOptions
+  /** The topics in the last heartbeat that the broker has answered. null after an error. */
+  #toldTopics: readonly string[] | null = null
+  #toldOwned: string | null = null
+
+  constructor(engine: Engine, options: MembershipOptions) {
+    this.#engine = engine
+    this.#options = options
+  }
+
+  async send({ identity, topics, owned }: Beat, ask: Ask): Promise<BeatAnswer> {
+    const { rebalanceTimeoutMs, clientRack } = this.#options
+    const ownedById = this.#byId(owned)
+    const ownedText = JSON.stringify(ownedById)
+    const everything = this.#toldOwned === null
+    const request = type.create({
+      ...memberFields(identity),
+      rackId: everything && clientRack !== '' ? clientRack : null,
+      rebalanceTimeoutMs: everything ? rebalanceTimeoutMs : -1,
+      subscribedTopicNames: this.#toldTopics === topics ? null : [...topics],
+      topicPartitions: this.#toldOwned === ownedText ? null : ownedById,
+    })
+    const answer = await ask(type, request)
+    if (answer.errorCode !== ErrorCode.NONE) return { ...answer, target: null }
+    this.#toldTopics = topics
+    this.#toldOwned = ownedText
+    if (answer.assignment === null) return { ...answer, target: null }
+    const target = await this.#named(answer.assignment.topicPartitions, topics)
+    const count = answer.assignment.topicPartitions.reduce((sum, { partitions }) => sum + partitions.length, 0)
+    if (target.length < count) this.#toldOwned = null
+    return { ...answer, target }
+  }
+
+  reset(): void {
+    this.#toldTopics = null
+    this.#toldOwned = null
+  }
+
+  leave(identity: MemberIdentity, ask: Ask): Promise<unknown> {
+    return ask(type, type.create(memberFields(identity)))
+  }
+
+  #byId(owned: readonly TopicPartition[]): { topicId: Uuid; partitions: number[]; unknownTags: null }[] {
+    return byTopic(owned).flatMap(({ topic, partitions }) => {
+      const topicId = this.#engine.metadata.topic(topic)?.id
+      return topicId === undefined ? [] : [{ topicId, partitions: partitions.sort((a, b) => a - b), unknownTags: null }]
+    })
+  }
+
+  /** Adds the names of topics. Topics that are still unknown after a refresh are left out. A later heartbeat contains them again. */
+  async #named(
+    assigned: readonly { readonly topicId: Uuid; readonly partitions: readonly number[] }[],
+    topics: readonly string[],
+  ): Promise<TopicPartition[]> {
+    const { metadata } = this.#engine
+    if (assigned.some(({ topicId }) => metadata.topicById(topicId) === null)) {
+      await this.#engine.refresh(topics).catch(() => {})
+    }
+    return assigned.flatMap(({ topicId, partitions }) => {
+      const topic = metadata.topicById(topicId)?.name
+      return topic === undefined ? [] : partitions.map((partition) => ({ topic, partition }))
+    })
+  }
+}

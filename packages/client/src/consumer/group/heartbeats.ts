@@ -1,0 +1,44 @@
+import type { RequestType } from '@ottla/protocol'
+import type { TopicPartition } from '../../engine/call-leaders.ts'
+import type { MemberIdentity } from './membership.ts'
+
+/** Sends a request to the coordinator, and resolves to its answer, also if that has an error code. */
+export type Ask = <Q, R>(type: RequestType<Q, R>, request: Q) => Promise<R>
+
+export interface Beat {
+  readonly identity: MemberIdentity
+  readonly topics: readonly string[]
+  readonly owned: readonly TopicPartition[]
+}
+
+export interface BeatAnswer {
+  readonly errorCode: number
+  readonly errorMessage: string | null
+  readonly memberEpoch: number
+  /** The time until the next heartbeat. */
+  readonly heartbeatIntervalMs: number
+  /** The partitions that this member shall have. null if they have not changed. */
+  readonly target: readonly TopicPartition[] | null
+}
+
+/** The messages of a protocol in which the broker assigns the partitions. */
+export interface Heartbeats {
+  /** The name of the request, for errors. */
+  readonly name: string
+  /** The first heartbeat contains all fields. The others contain only changes. */
+  send(beat: Beat, ask: Ask): Promise<BeatAnswer>
+  /** Call it after an error. Then the next heartbeat contains all fields. */
+  reset(): void
+  /** `generationId` is the epoch that means "I leave". */
+  leave(identity: MemberIdentity, ask: Ask): Promise<unknown>
+}
+
+/** Returns the fields that all heartbeats have. */
+export function memberFields({ groupId, memberId, generationId, groupInstanceId }: MemberIdentity): {
+  groupId: string
+  memberId: string
+  memberEpoch: number
+  instanceId: string | null
+} {
+  return { groupId, memberId, memberEpoch: generationId, instanceId: groupInstanceId }
+}

@@ -1,0 +1,142 @@
+import { ErrorCode, type StreamsGroupHeartbeatRequest, StreamsGroupHeartbeatRequestType } from '@ottla/protocol'
+import type { TopicPartition } from '../../engine/call-leaders.ts'
+import { groupCoordinator } from '../../engine/destination.ts'
+import type { Engine } from '../../engine/engine.ts'
+import { KafkaError } from '../../errors.ts'
+import { type Ask, type Beat, type BeatAnswer, type Heartbeats, memberFields } from './heartbeats.ts'
+import { byTopic } from './member-protocol.ts'
+import type { MemberIdentity, MembershipOptions } from './membership.ts'
+
+const type = StreamsGroupHeartbeatRequestType
+
+export type StreamsSubtopology = NonNullable<StreamsGroupHeartbeatRequest['topology']>['subtopologies'][number]
+type Tasks = NonNullable<StreamsGroupHeartbeatRequest['activeTasks']>
+
+/** What a member of a streams group (KIP-1071) tells the broker. `ottla/streams` fills it in. */
+export interface StreamsGroupOptions {
+  readonly subtopologies: readonly StreamsSubtopology[]
+  /** Members with the same id do not get copies of each other's tasks. */
+  readonly processId: string
+  /** Where the other members can send queries. */
+  readonly userEndpoint: { readonly host: string; readonly port: number } | null
+  /** Gets the tasks of which this member shall keep a copy, each time they change. */
+  readonly onStandbyTasks: (tasks: readonly { readonly subtopologyId: string; readonly partition: number }[]) => void
+}
+
+export async function servesStreamsProtocol(engine: Engine, groupId: string): Promise<boolean> {
+  return (await engine.connect(groupCoordinator(groupId))).versionFor(type) !== null
+}
+
+/** With these statuses, the group never gives tasks to this member: a stale topology, wrong numbers of partitions, and a shutdown. */
+const FATAL_STATUSES: ReadonlySet<number> = new Set([0, 2, 4])
+/** While the group is not ready, or has not assigned tasks to a new member, the member asks after this time, in ms. */
+const SOON_MS = 200
+const EAGER_BEATS = 25
+
+/** The messages of KIP-1071. The broker assigns tasks. A task reads the same partition of all topics of a sub-topology. */
+export class StreamsHeartbeats implements Heartbeats {
+  readonly name: string = 'StreamsGroupHeartbeat'
+  readonly #engine: Engine
+  readonly #options: MembershipOptions
+  readonly #group: StreamsGroupOptions
+  /** The input topics of each sub-topology. */
+  readonly #topics: ReadonlyMap<string, readonly string[]>
+  #standby: Tasks = []
+  #warmup: Tasks = []
+  #endpointEpoch = 0
+  #told: string | null = null
+  #beatsWithoutTasks = 0
+
+  constructor(engine: Engine, options: MembershipOptions, group: StreamsGroupOptions) {
+    this.#engine = engine
+    this.#options = options
+    this.#group = group
+    this.#topics = new Map(
+      group.subtopologies.map((one) => [
+        one.subtopologyId,
+        [...one.sourceTopics, ...one.repartitionSourceTopics.map(({ name }) => name)],
+      ]),
+    )
+  }
+
+  async send({ identity, owned }: Beat, ask: Ask): Promise<BeatAnswer> {
+    const isJoining = identity.generationId === 0
+    if (isJoining) this.#keepCopies([], [])
+    const tasks = { activeTasks: this.#tasksOf(owned), standbyTasks: this.#standby, warmupTasks: this.#warmup }
+    const text = JSON.stringify(tasks)
+    const request = type.create({
+      ...memberFields(identity),
+      endpointInformationEpoch: this.#endpointEpoch,
+      ...((isJoining || text !== this.#told) && tasks),
+      ...(isJoining && this.#joinFields()),
+    })
+    const answer = await ask(type, request)
+    if (answer.errorCode !== ErrorCode.NONE) return { ...answer, target: null }
+    this.#told = text
+    this.#endpointEpoch = answer.endpointInformationEpoch
+    const fatal = answer.status?.find(({ statusCode }) => FATAL_STATUSES.has(statusCode))
+    if (fatal !== undefined) {
+      throw new KafkaError('INVALID_ARGUMENT', `the group "${identity.groupId}" cannot work: ${fatal.statusDetail}`)
+    }
+    const { activeTasks, standbyTasks, warmupTasks } = answer
+    if (activeTasks !== null) this.#keepCopies(standbyTasks ?? [], warmupTasks ?? [])
+    const isWaiting = owned.length === 0 && this.#beatsWithoutTasks++ < EAGER_BEATS
+    // After a change, the broker waits until it hears which copies this member has.
+    const heartbeatIntervalMs = Math.min(
+      answer.heartbeatIntervalMs,
+      isWaiting || activeTasks !== null ? SOON_MS : Infinity,
+    )
+    return { ...answer, heartbeatIntervalMs, target: activeTasks && (await this.#partitionsOf(activeTasks)) }
+  }
+
+  reset(): void {
+    this.#told = null
+  }
+
+  leave(identity: MemberIdentity, ask: Ask): Promise<unknown> {
+    return ask(type, type.create(memberFields(identity)))
+  }
+
+  #joinFields(): Partial<StreamsGroupHeartbeatRequest> {
+    const { rebalanceTimeoutMs, clientRack } = this.#options
+    const { subtopologies, processId, userEndpoint } = this.#group
+    return {
+      rebalanceTimeoutMs,
+      rackId: clientRack === '' ? null : clientRack,
+      topology: { epoch: 0, subtopologies: [...subtopologies], unknownTags: null },
+      processId,
+      userEndpoint: userEndpoint && { ...userEndpoint, unknownTags: null },
+      clientTags: [],
+    }
+  }
+
+  #keepCopies(standby: Tasks, warmup: Tasks): void {
+    this.#standby = standby
+    this.#warmup = warmup
+    const all = [...standby, ...warmup]
+    this.#group.onStandbyTasks(
+      all.flatMap(({ subtopologyId, partitions }) => partitions.map((partition) => ({ subtopologyId, partition }))),
+    )
+  }
+
+  #tasksOf(owned: readonly TopicPartition[]): Tasks {
+    const byName = byTopic(owned)
+    return Array.from(this.#topics).flatMap(([subtopologyId, topics]) => {
+      const numbers = new Set(byName.flatMap(({ topic, partitions }) => (topics.includes(topic) ? partitions : [])))
+      return numbers.size === 0
+        ? []
+        : { subtopologyId, partitions: [...numbers].sort((a, b) => a - b), unknownTags: null }
+    })
+  }
+
+  async #partitionsOf(tasks: Tasks): Promise<TopicPartition[]> {
+    const countOf = (topic: string): number => this.#engine.metadata.topic(topic)?.partitions.length ?? 0
+    const wanted = tasks.flatMap(({ subtopologyId, partitions }) =>
+      (this.#topics.get(subtopologyId) ?? []).flatMap((topic) => partitions.map((partition) => ({ topic, partition }))),
+    )
+    // A topic may have fewer partitions than the others of its task. But it may also have new ones.
+    const unsure = wanted.filter(({ topic, partition }) => partition >= countOf(topic))
+    if (unsure.length > 0) await this.#engine.refresh([...new Set(unsure.map(({ topic }) => topic))])
+    return wanted.filter(({ topic, partition }) => partition < countOf(topic))
+  }
+}
