@@ -27,6 +27,9 @@ const TIME_SIZE = 8
 const LENGTH_SIZE = 4
 const DIGEST_SIZE = 32
 
+/** LMDB copies each value at once, so all values can be put together in the same memory. */
+const scratch = Buffer.allocUnsafeSlow(64 * 1024)
+
 export function readRow(db: Database, id: string): Value | null {
   const stored = db.get(storedKey(id))
   return stored === undefined ? null : decode(id, stored)
@@ -77,7 +80,8 @@ function isPlain(id: string): boolean {
 
 function encode(id: string, { value, timestamp }: Value): Buffer {
   const extra = isPlain(id) ? 0 : LENGTH_SIZE + id.length
-  const bytes = Buffer.allocUnsafe(TIME_SIZE + extra + value.length)
+  const size = TIME_SIZE + extra + value.length
+  const bytes = size <= scratch.length ? scratch.subarray(0, size) : Buffer.allocUnsafe(size)
   bytes.writeDoubleBE(timestamp)
   if (extra > 0) {
     bytes.writeUInt32BE(id.length, TIME_SIZE)

@@ -1,17 +1,27 @@
 import { type Kafka, type NewTopic, partial } from '@ottla/client'
 import { StreamsError } from '../errors.ts'
 import { changelogTopic, topicName } from '../runtime/topic-names.ts'
+import type { StoreBuilder } from '../state/store.ts'
 import { copartitionedTopics } from '../topology/copartition.ts'
 import type { SubTopology } from '../topology/sub-topologies.ts'
 import type { Topology } from '../topology/topology.ts'
 import { REPORT_CONFIGS, reportTopic, topicsOf } from './reports.ts'
 
-const REPARTITION_CONFIGS = {
+export const REPARTITION_CONFIGS: Readonly<Record<string, string>> = {
   'cleanup.policy': 'delete',
   // The program deletes records after it has processed them.
   'retention.ms': '-1',
   'segment.bytes': '52428800',
   'message.timestamp.type': 'CreateTime',
+}
+
+export function storesOf(topology: Topology, { nodes }: SubTopology): StoreBuilder[] {
+  const names = new Set(nodes.flatMap((node) => (node.type === 'processor' ? [...node.stores] : [])))
+  return Array.from(names, (name) => topology.storeOf(name))
+}
+
+export function changelogConfigs({ topicConfigs }: StoreBuilder): Record<string, string> {
+  return { ...topicConfigs, 'message.timestamp.type': 'CreateTime' }
 }
 
 /**
@@ -39,10 +49,8 @@ export async function createInternalTopics(
   if (hasReports) wanted.push({ name: reportTopic(applicationId), partitions: 1, configs: REPORT_CONFIGS })
   for (const part of parts) {
     const partitions = tasksOf(part, counts)
-    const stores = new Set(part.nodes.flatMap((node) => (node.type === 'processor' ? [...node.stores] : [])))
-    for (const store of stores) {
-      const configs = { ...topology.stores.get(store)!.topicConfigs, 'message.timestamp.type': 'CreateTime' }
-      wanted.push({ name: changelogTopic(applicationId, store), partitions, configs })
+    for (const store of storesOf(topology, part)) {
+      wanted.push({ name: changelogTopic(applicationId, store.name), partitions, configs: changelogConfigs(store) })
     }
   }
   await create(kafka, wanted)

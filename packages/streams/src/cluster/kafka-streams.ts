@@ -36,6 +36,12 @@ export interface KafkaStreamsOptions extends ExceptionHandlers {
    * `host:port` where the other processes of the program reach the `queryHandler` of this one. They need it to answer queries about the keys of this process.
    */
   readonly applicationServer?: string
+  /**
+   * In a `streams` group (KIP-1071), the broker assigns the tasks. In a `classic` group, one of the processes does. The default `auto` uses a streams group if the
+   * broker offers them, and if the program has no pattern and sets neither `numStandbyReplicas` nor `sessionTimeoutMs`. In a streams group, these two are
+   * settings of the group: `streams.num.standby.replicas` and `streams.session.timeout.ms`.
+   */
+  readonly groupProtocol?: 'auto' | 'streams' | 'classic'
   /** The number of other processes that keep a copy of each task's state. If a process ends, one of them continues its tasks at once. Default 0. */
   readonly numStandbyReplicas?: number
   /** If a process dies, the others take over its work after this time, in ms. Default 45 s. */
@@ -63,6 +69,7 @@ export class KafkaStreams {
   #topology: Topology
   readonly #options: KafkaStreamsOptions
   readonly #queries: Queries
+  readonly #groupProtocol: 'auto' | 'streams' | 'classic'
   readonly #metrics: StreamsMetrics = { droppedRecords: 0, restoredRecords: 0 }
   #thread: StreamThread | null = null
   #globals: GlobalStores | null = null
@@ -76,6 +83,7 @@ export class KafkaStreams {
         `"${options.applicationId}" cannot be an applicationId: use letters, digits, and the characters . _ -`,
       )
     }
+    this.#groupProtocol = groupProtocolOf(topology, options)
     this.#topology = topology
     this.#options = options
     const { kafka, applicationId } = options
@@ -181,6 +189,7 @@ export class KafkaStreams {
           topology: this.#topology,
           ...common,
           processId,
+          groupProtocol: this.#groupProtocol,
           reportIntervalMs,
           transactionalId,
           commitIntervalMs,
@@ -206,6 +215,17 @@ export class KafkaStreams {
       }
     }
   }
+}
+
+function groupProtocolOf(topology: Topology, options: KafkaStreamsOptions): 'auto' | 'streams' | 'classic' {
+  const { groupProtocol = 'auto', numStandbyReplicas = 0, sessionTimeoutMs } = options
+  if (!topology.hasPatterns && numStandbyReplicas === 0 && sessionTimeoutMs === undefined) return groupProtocol
+  if (groupProtocol !== 'streams') return 'classic'
+  throw new StreamsError(
+    topology.hasPatterns
+      ? "a streams group cannot read topics by a pattern: use `groupProtocol: 'classic'`"
+      : 'a streams group ignores `numStandbyReplicas` and `sessionTimeoutMs`: set `streams.num.standby.replicas` and `streams.session.timeout.ms` of the group instead',
+  )
 }
 
 /** The published package does not install the database, because most programs do not need it. */

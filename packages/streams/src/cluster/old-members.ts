@@ -40,7 +40,7 @@ export class OldMembers {
       })
     } else if (now - this.#since > LIMIT_MS) {
       throw new StreamsError(
-        `the group "${applicationId}" has members that do not use ottla/streams, for example a Java program. Stop them, or choose another applicationId`,
+        `the group "${applicationId}" has members of another kind: a Java program, or one with another topology or \`groupProtocol\`. Stop them, or choose another applicationId`,
         { cause },
       )
     }

@@ -6,10 +6,14 @@ import { KafkaStreams, StreamsBuilder } from '../index.ts'
 const numbers = topic('numbers', { key: string(), value: json<number>() })
 const patience = { timeout: 30_000 }
 
-function start(kafka: Kafka) {
+function start(kafka: Kafka, type: string) {
   const builder = new StreamsBuilder()
   builder.stream(numbers).groupByKey().count({ store: 'counts' })
-  const streams = new KafkaStreams(builder.build(), { kafka, applicationId: 'app', numStandbyReplicas: 1 })
+  const streams = new KafkaStreams(builder.build(), {
+    kafka,
+    applicationId: 'app',
+    numStandbyReplicas: type === 'classic' ? 1 : 0,
+  })
   const running = streams.run()
   const close = async (): Promise<void> => {
     await streams.close()
@@ -18,31 +22,36 @@ function start(kafka: Kafka) {
   return { streams, close, [Symbol.asyncDispose]: close }
 }
 
-test('a process continues the tasks of another from its copies', async () => {
-  await using cluster = await startKafka({ topics: [{ name: 'numbers', partitions: 2 }] })
-  await using kafka = new Kafka({ brokers: cluster.brokers })
-  await using one = start(kafka)
-  await using other = start(kafka)
-  await vi.waitFor(async () => {
-    const [group] = await kafka.admin().groups.describe('app')
-    expect(group).toMatchObject({ state: 'Stable', members: [{ assignment: [{}] }, { assignment: [{}] }] })
-  }, patience)
-  const send = (count: number) =>
-    kafka.producer().sendBatch(
-      numbers,
-      Array.from({ length: count }, (_, n) => ({ key: `${n % 10}`, value: n })),
-    )
-  await send(1000)
-  const restored = () => [one, other].map(({ streams }) => streams.metrics().restoredRecords)
-  await vi.waitFor(() => expect(restored()[0]! + restored()[1]!).toBe(1000), patience)
-  const [, before] = restored()
-  expect(before).toBeGreaterThan(0)
+test.each(['classic', 'streams'])(
+  'a process of a %s group continues the tasks of another from its copies',
+  async (type) => {
+    const config = { 'group.streams.num.standby.replicas': '1' }
+    await using cluster = await startKafka({ topics: [{ name: 'numbers', partitions: 2 }], config })
+    await using kafka = new Kafka({ brokers: cluster.brokers })
+    await using one = start(kafka, type)
+    await using other = start(kafka, type)
+    await vi.waitFor(async () => {
+      const [group] = await kafka.admin().groups.describe('app')
+      expect(group).toMatchObject({ type, state: 'Stable', members: [{ assignment: [{}] }, { assignment: [{}] }] })
+    }, patience)
+    const send = (count: number) =>
+      kafka.producer().sendBatch(
+        numbers,
+        Array.from({ length: count }, (_, n) => ({ key: `${n % 10}`, value: n })),
+      )
+    await send(1000)
+    const restored = () => [one, other].map(({ streams }) => streams.metrics().restoredRecords)
+    await vi.waitFor(() => expect(restored()[0]! + restored()[1]!).toBe(1000), patience)
+    const [, before] = restored()
+    expect(before).toBeGreaterThan(0)
 
-  await one.close()
-  await send(10)
-  const counts = other.streams.store<string, number>('counts')
-  await vi.waitFor(() => {
-    expect(Array.from(counts.all(), ({ value }) => value)).toEqual(Array.from({ length: 10 }, () => 101))
-  }, patience)
-  expect(restored()[1]).toBe(before)
-}, 60_000)
+    await one.close()
+    await send(10)
+    const counts = other.streams.store<string, number>('counts')
+    await vi.waitFor(() => {
+      expect(Array.from(counts.all(), ({ value }) => value)).toEqual(Array.from({ length: 10 }, () => 101))
+    }, patience)
+    expect(restored()[1]).toBe(before)
+  },
+  60_000,
+)

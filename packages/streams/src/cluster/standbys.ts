@@ -7,6 +7,9 @@ import { follow, type RestoreOptions, restore } from './restore.ts'
 /** The time between looks at the group, in ms. */
 const INTERVAL_MS = 1000
 
+/** A broker takes a copy away shortly before it gives its task to the member. So the member keeps the copy for this time, in ms. */
+const KEEP_MS = 15_000
+
 /** The tasks of one part of the topology. */
 export interface TaskGroup {
   /** The input topics. */
@@ -47,8 +50,8 @@ class Copy {
 }
 
 /**
- * Copies of the state of other members' tasks. They follow the changelogs. If a member leaves, another one can continue its tasks at once. Each member decides for
- * itself which copies it has. All see the same group, so their choices fit together.
+ * Copies of the state of other members' tasks. They follow the changelogs. If a member leaves, another one can continue its tasks at once. In a streams group, the
+ * broker assigns the copies. In a classic group, each member decides for itself. All see the same group, so their choices fit together.
  */
 export class Standbys {
   readonly #options: RestoreOptions
@@ -57,6 +60,8 @@ export class Standbys {
   readonly #copies = new Map<string, Copy>()
   /** The tasks that this member runs itself. */
   readonly #active = new Set<string>()
+  /** The copies that the broker has assigned, each with the time until which it is kept. */
+  readonly #assigned = new Map<string, number>()
   #timer: Timer | null = null
   #isClosed = false
 
@@ -76,7 +81,7 @@ export class Standbys {
 
   /** Looks at the group again and again. `memberId` returns the id of this member. */
   start(memberId: () => string): void {
-    if (this.#replicas === 0 || this.#isClosed) return
+    if (this.#isClosed) return
     const { clock, logger } = this.#options.kafka.engine.world
     this.#timer = clock.schedule(INTERVAL_MS, () => {
       this.#update(memberId())
@@ -87,9 +92,17 @@ export class Standbys {
     })
   }
 
+  /** Call it when the broker has assigned other copies. */
+  assign(names: readonly string[]): void {
+    const end = this.#options.kafka.engine.world.clock.monotonic() + KEEP_MS
+    for (const [name, until] of this.#assigned) this.#assigned.set(name, Math.min(until, end))
+    for (const name of names) this.#assigned.set(name, Number.POSITIVE_INFINITY)
+  }
+
   /** Call it before this member begins a task. Resolves to its copy if it is complete. */
   async activate(name: string): Promise<Copy | null> {
     this.#active.add(name)
+    this.#assigned.delete(name)
     const copy = await this.#end(name)
     return copy === null || copy.hasFailed || copy.offsets === null ? null : copy
   }
@@ -114,13 +127,17 @@ export class Standbys {
 
   async #update(memberId: string): Promise<void> {
     const { kafka, applicationId } = this.#options
-    const [group] = await kafka.admin().groups.describe(applicationId)
-    if (group!.state !== 'Stable' || this.#isClosed) return
+    const [group] = this.#replicas === 0 ? [] : await kafka.admin().groups.describe(applicationId)
+    if ((group !== undefined && group.state !== 'Stable') || this.#isClosed) return
+    const now = kafka.engine.world.clock.monotonic()
     const wanted = new Map<string, () => Task>()
     for (const { topics, open } of this.#groups) {
       for (const partition of partitionsOf(kafka, topics)) {
         const name = taskName(topics, partition)
-        const isWanted = standbyMembers(group!.members, topics, partition, this.#replicas).includes(memberId)
+        const isWanted =
+          group === undefined
+            ? (this.#assigned.get(name) ?? -1) > now
+            : standbyMembers(group.members, topics, partition, this.#replicas).includes(memberId)
         if (isWanted && !this.#active.has(name)) wanted.set(name, () => open(partition))
       }
     }

@@ -20,12 +20,14 @@ import { Reports } from './reports.ts'
 import { type RestoreOptions, restore } from './restore.ts'
 import { SavedState } from './saved-state.ts'
 import { Standbys } from './standbys.ts'
+import { endpointOf, subtopologiesOf } from './streams-group.ts'
 
 export interface ThreadOptions {
   readonly kafka: Kafka
   readonly topology: Topology
   readonly applicationId: string
   readonly processId: string
+  readonly groupProtocol: 'auto' | 'streams' | 'classic'
   readonly reportIntervalMs: number
   /** Set for exactly once. */
   readonly transactionalId: string | null
@@ -107,6 +109,18 @@ export class StreamThread {
         heartbeatIntervalMs: Math.min(3000, sessionTimeoutMs / 3),
       }),
       isolationLevel: this.#isolationLevel,
+      groupProtocol: options.groupProtocol === 'streams' ? 'consumer' : options.groupProtocol,
+      streamsGroup: {
+        subtopologies: subtopologiesOf(applicationId, topology),
+        processId: options.processId,
+        userEndpoint: endpointOf(options.applicationServer),
+        onStandbyTasks: (tasks) =>
+          this.#standbys.assign(
+            tasks.map(({ subtopologyId, partition }) =>
+              this.#nameOf(this.#parts.find(({ id }) => String(id) === subtopologyId)!, partition),
+            ),
+          ),
+      },
       partitionAssignors: [
         taskAssignor(this.#topics, () => ({
           ...(options.applicationServer !== undefined && { applicationServer: options.applicationServer }),

@@ -42,10 +42,10 @@ export class KTable<K, V> {
     return this.#step.isVersioned === true
   }
 
-  /** Returns the changes as records. If a key is deleted, its value is null. */
-  toStream(options?: StepOptions): KStream<K, V>
   /** Returns the changes as records with new keys. */
   toStream<K2>(mapper: (key: K, value: V) => Awaitable<K2>, options?: KeyOptions<K2>): KStream<K2, V>
+  /** Returns the changes as records. If a key is deleted, its value is null. */
+  toStream(options?: StepOptions): KStream<K, V>
   toStream<K2>(first: StepOptions | ((key: K, value: V) => Awaitable<K2>) = {}, second: KeyOptions<K2> = {}): unknown {
     const { name } = typeof first === 'function' ? second : first
     const node = this.#add(this.#graph.name('KTABLE-TOSTREAM-', name), tableToStream())

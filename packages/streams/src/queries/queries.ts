@@ -110,7 +110,7 @@ export class Queries {
       assignment.some((one) => one.partition === partition && topics.includes(one.topic)),
     )
     if (owner === undefined) return null
-    const { applicationServer: server } = decodeMemberData(owner.userData)
+    const server = owner.applicationServer ?? decodeMemberData(owner.userData).applicationServer
     if (server === undefined) {
       throw new StreamsError(
         `another process has partition ${partition} of the store "${store}": set \`applicationServer\` in all processes, so that they can ask each other`,

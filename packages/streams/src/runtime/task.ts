@@ -1,7 +1,7 @@
 import type { Logger } from '@ottla/base'
 import type { StateTable } from '@ottla/state'
 import type { Awaitable } from '../dsl/stream-steps.ts'
-import { ProcessingError, StreamsError } from '../errors.ts'
+import { ProcessingError } from '../errors.ts'
 import { type InputRecord, NO_HEADERS, type Origin, type OutputRecord, type StreamRecord, TIMER } from '../record.ts'
 import type { Changelog, StateStore } from '../state/store.ts'
 import { MemoryTable } from '../state/table.ts'
@@ -166,9 +166,7 @@ export class Task {
     const log: Changelog = (key, value, timestamp, headers = NO_HEADERS) => {
       send({ topic, partition, key, value, timestamp: timestamp ?? undefined, headers, refused: undefined })
     }
-    const store = topology.stores.get(name)
-    if (store === undefined) throw new StreamsError(`there is no store "${name}": add it with \`addStateStore\``)
-    this.stores.set(name, store.create(topic, log, table ?? new MemoryTable()))
+    this.stores.set(name, topology.storeOf(name).create(topic, log, table ?? new MemoryTable()))
   }
 
   #addStep(node: TopologyNode): void {

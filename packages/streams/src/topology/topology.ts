@@ -178,6 +178,12 @@ export class Topology {
     return this
   }
 
+  storeOf(name: string): StoreBuilder {
+    const store = this.stores.get(name)
+    if (store !== undefined) return store
+    throw new StreamsError(`a step uses the store "${name}", which does not exist: add it with \`addStateStore\``)
+  }
+
   /** Lets a processor use the stores of others. */
   connectStores(processor: string, stores: readonly string[]): this {
     for (const store of stores) {
