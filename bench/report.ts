@@ -61,7 +61,7 @@ function keyOf(row: string): string {
   return row.split('|', 3).join('|')
 }
 
-function rowText(row: Row): string {
+export function rowText(row: Row): string {
   const ratio = median(row.ottla.map((value, index) => value / row.kafka[index]!))
   return `| ${row.what} | ${row.policy} | ${spread(row.kafka)} | ${spread(row.ottla)} | ${digits(ratio)} | ${goalText(row, ratio)} |`
 }

@@ -1,9 +1,11 @@
 // Java's Kafka Streams and `ottla/streams` take over each other's work. Both count the words of a book with the same topology on one cluster of Apache Kafka:
 // first Ottla, then Java, then Ottla again. Each continues with the offsets, the repartition topic and the changelog of the other. Each word must be counted
-// exactly once.
+// exactly once. In a streams group, both then also run at the same time, and share the tasks.
 //
-//   node interop/streams-state.ts
+//   node interop/streams-state.ts [--protocol streams|classic] [--target kafka|ottla]
+
 import { readFileSync, rmSync } from 'node:fs'
+import { parseArgs } from 'node:util'
 import { Kafka, string, topic } from '@ottla/client'
 import { KafkaStreams, StreamsBuilder, type Topology } from '@ottla/streams'
 import { bookFile } from './lib/cache.ts'
@@ -11,10 +13,15 @@ import { sleep } from './lib/process.ts'
 import { firstOf, Tally } from './lib/tally.ts'
 import { APPLICATION, INPUT, OUTPUT, startWordCount } from './lib/word-count.ts'
 import { freshKafka } from './targets/kafka.ts'
+import { freshDev } from './targets/ottla.ts'
 
-const LINES = 900
+const { values: options } = parseArgs({
+  options: { protocol: { type: 'string', default: 'streams' }, target: { type: 'string', default: 'kafka' } },
+})
+const protocol = options.protocol as 'streams' | 'classic'
+const PART_LINES = 300
 const PARTITIONS = 4
-const LIMIT_MS = 120_000
+const LIMIT_MS = 240_000
 
 const text = { key: string(), value: string() }
 const lines = topic(INPUT, text)
@@ -40,7 +47,7 @@ function wordsOf(line: string): string[] {
 }
 
 const tally = new Tally()
-const target = await freshKafka()
+const target = options.target === 'kafka' ? await freshKafka() : await freshDev()
 const kafka = new Kafka({ brokers: [target.bootstrap] })
 await kafka.admin().topics.create([
   { name: INPUT, partitions: PARTITIONS },
@@ -60,13 +67,13 @@ const reading = reader.run({
 
 const book = readFileSync(bookFile, 'latin1')
   .split(/\r?\n/)
-  .slice(200, 200 + LINES)
+  .slice(200, 200 + 4 * PART_LINES)
 const expected = new Map<string, number>()
 let words = 0
 
-/** Sends a third of the lines, and waits until their words are counted. */
-async function countThird(third: number, program: () => string | null): Promise<string | null> {
-  const part = book.slice((third * LINES) / 3, ((third + 1) * LINES) / 3)
+/** Sends the next part of the lines, and waits until their words are counted. */
+async function countPart(program: () => string | null): Promise<string | null> {
+  const part = book.splice(0, PART_LINES)
   for (const word of part.flatMap(wordsOf)) {
     if (word === '') continue
     expected.set(word, (expected.get(word) ?? 0) + 1)
@@ -86,33 +93,48 @@ async function countThird(third: number, program: () => string | null): Promise<
   return null
 }
 
-async function ours(third: number): Promise<string | null> {
+async function ours(count = countPart): Promise<string | null> {
   const streams = new KafkaStreams(wordCount(), {
     kafka,
     applicationId: APPLICATION,
     processingGuarantee: 'exactly_once_v2',
+    groupProtocol: protocol,
   })
   let problem: string | null = null
   const running = streams.run().catch((error: unknown) => {
     problem = String(error)
   })
-  const result = await countThird(third, () => problem)
+  const result = await count(() => problem)
   await streams.close()
   await running
   return result
 }
 
-async function java(third: number): Promise<string | null> {
-  const application = startWordCount(target.bootstrap, 'classic')
+async function java(count = countPart): Promise<string | null> {
+  const application = startWordCount(target.bootstrap, protocol)
   const { program } = application
-  const result = await countThird(third, () => (program.ended() ? `the program ended: ${program.output()}` : null))
+  const result = await count(() => (program.ended() ? `the program ended: ${program.output()}` : null))
   await application.stop()
   return result
 }
 
-tally.result('Ottla counts the first part', await ours(0))
-tally.result('Java continues', await java(1))
-tally.result('Ottla continues', await ours(2))
+/** Counts when the two threads of Java and the one of Ottla all have tasks. */
+async function countTogether(program: () => string | null): Promise<string | null> {
+  for (const end = Date.now() + LIMIT_MS; Date.now() < end && program() === null; await sleep(200)) {
+    const [group] = await kafka.admin().groups.describe(APPLICATION)
+    const working = group!.members.filter(({ assignment }) => assignment.length > 0)
+    if (group!.state === 'Stable' && working.length === 3) return await countPart(program)
+  }
+  return program() ?? 'not all members have tasks'
+}
+
+tally.result('Ottla counts the first part', await ours())
+tally.result('Java continues', await java())
+tally.result('Ottla continues', await ours())
+if (protocol === 'streams') {
+  const both = ours((one) => java((other) => countTogether(() => one() ?? other())))
+  tally.result('Java and Ottla share the tasks of one group', await both)
+}
 const wrong = [...expected].filter(([word, count]) => {
   const steps = found.get(word) ?? []
   return steps.length !== count || steps.some((step, at) => step !== at + 1)

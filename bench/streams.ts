@@ -1,0 +1,158 @@
+/**
+ * Measures Java's Kafka Streams and `ottla/streams` in turn, with one broker. Writes a section of docs/performance.md.
+ *
+ *     node bench/streams.ts [--only rates|restore] [--pairs 3] [--scale 0.1] [--out FILE]
+ */
+import { execFile } from 'node:child_process'
+import { mkdtempSync, rmSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { parseArgs, promisify } from 'node:util'
+import { Kafka, type ProducerRecord } from '@ottla/client'
+import { jars, nodeBinary } from '../interop/lib/cache.ts'
+import { freshStart } from '../interop/targets/ottla.ts'
+import { type Row, rowText, writeSection } from './report.ts'
+
+const { values: options } = parseArgs({
+  options: {
+    only: { type: 'string' },
+    pairs: { type: 'string', default: '3' },
+    scale: { type: 'string', default: '1' },
+    out: { type: 'string', default: join(import.meta.dirname, '..', 'docs', 'performance.md') },
+  },
+})
+const scaled = (count: number): number => Math.round(count * Number(options.scale))
+const [MANY, LEFT, RIGHT, STATE] = [scaled(2_000_000), scaled(400_000), scaled(100_000), scaled(1_000_000)]
+const KEYS = 50_000
+const STATE_BYTES = 1000
+
+interface Program extends Omit<Row, 'kafka' | 'ottla'> {
+  readonly records: number
+  /** The names of the program in `Programs.java` and in `programs.ts`. */
+  readonly names: readonly [java: string, ottla: string]
+}
+
+function rate(what: string, names: Program['names'], records: number, goal: number | null): Program {
+  const policy = names[0] === 'cached' ? 'on' : 'off'
+  return { what: `${what}, records a second`, policy, better: 'more', goal, names, records }
+}
+
+const rates = [
+  rate('filter', ['filter', 'filter'], MANY, 1),
+  rate('count by key', ['count', 'count'], LEFT, 1),
+  rate('count by key', ['cached', 'count'], LEFT, null),
+  rate('count in windows of a minute', ['window', 'window'], LEFT, 0.7),
+  rate('join of two streams', ['join', 'join'], LEFT + RIGHT, 0.7),
+]
+const restore: Program = {
+  what: `restore ${(STATE * STATE_BYTES) / 1e6} MB of state, s`,
+  policy: '-',
+  better: 'less',
+  goal: 0.5,
+  names: ['restore', 'restore'],
+  records: STATE,
+}
+
+async function fill(kafka: Kafka, topic: string, count: number, make: (n: number) => ProducerRecord): Promise<void> {
+  await kafka.admin().topics.create([{ name: topic, partitions: 1 }])
+  await using producer = kafka.producer()
+  for (let from = 0; from < count; from += 10_000) {
+    const records = Array.from({ length: Math.min(10_000, count - from) }, (_, n) => make(from + n))
+    await producer.sendBatch(topic, records)
+  }
+}
+
+/** A number that looks random. No two numbers below 2^32 get the same one. */
+function mixed(n: number): number {
+  return Math.imul(n ^ (n >>> 7), 0x9e3779b1) >>> 0
+}
+
+async function fillTopics(kafka: Kafka, programs: readonly Program[]): Promise<void> {
+  const start = Date.now() - 3_600_000
+  const event = (everyMs: number, seed: number) => (n: number) => ({
+    key: `key-${mixed(n + seed) % KEYS}`,
+    value: String(n % 10).repeat(100),
+    timestamp: start + n * everyMs,
+  })
+  for (const topic of ['out', 'empty']) await fill(kafka, topic, 0, event(1, 0))
+  if (programs.includes(restore)) {
+    const value = Buffer.from(Array.from({ length: STATE_BYTES }, (_, n) => mixed(n) >>> 24))
+    await fill(kafka, 'restore-state-changelog', STATE, (n) => ({ key: String(mixed(n)), value }))
+  }
+  if (programs.includes(rates[0]!)) {
+    await fill(kafka, 'many', MANY, event(1, 0))
+    await fill(kafka, 'left', LEFT, event(1, 0))
+    await fill(kafka, 'right', RIGHT, event(LEFT / RIGHT, MANY))
+  }
+}
+
+const work = mkdtempSync(join(tmpdir(), 'ottla-bench-'))
+const execute = promisify(execFile)
+const commands = [
+  ['java', '-Xmx2G', '-cp', `${work}:${jars('streams-4.3.1')}`, 'Programs'],
+  [nodeBinary, join(import.meta.dirname, 'streams', 'programs.ts')],
+] as const
+
+/** Runs the programs of one side in one process, and returns a figure for each. */
+async function measure(side: 0 | 1, bootstrap: string, pair: number, programs: readonly Program[]): Promise<number[]> {
+  const wanted = programs.map(({ names, records }) => `${names[side]}=${records}`)
+  const different = [...new Set(wanted)]
+  const [command, ...args] = commands[side]
+  const state = join(work, 'state')
+  const { stdout } = await execute(command, [...args, bootstrap, state, `${side}-${pair}`, ...different])
+  rmSync(state, { recursive: true })
+  const figures = stdout.trim().split('\n').map(Number)
+  console.log(`${pair + 1} ${side === 0 ? 'Java' : 'Ottla'}: ${figures.map((n) => n.toFixed(1)).join(' ')}`)
+  if (figures.some(Number.isNaN)) throw new Error(`a program has not read all records: ${stdout}`)
+  return wanted.map((one) => figures[different.indexOf(one)]!)
+}
+
+const programs = [...(options.only === 'restore' ? [] : rates), ...(options.only === 'rates' ? [] : [restore])]
+const broker = await freshStart({
+  'ottla.durability': 'os',
+  'group.initial.rebalance.delay.ms': 0,
+  'group.streams.initial.rebalance.delay.ms': 0,
+})
+try {
+  await using kafka = new Kafka({ brokers: [broker.bootstrap] })
+  const source = join(import.meta.dirname, 'streams', 'Programs.java')
+  await Promise.all([execute('javac', ['-cp', jars('streams-4.3.1'), '-d', work, source]), fillTopics(kafka, programs)])
+  const figures: [number[][], number[][]] = [[], []]
+  for (let pair = 0; pair < Number(options.pairs); pair++) {
+    for (const side of pair % 2 === 0 ? ([0, 1] as const) : ([1, 0] as const)) {
+      figures[side].push(await measure(side, broker.bootstrap, pair, programs))
+    }
+  }
+  const rows = programs.map((program, at) => {
+    const [java, ottla] = figures.map((side) => side.map((pair) => pair[at]!))
+    return { ...program, kafka: java!, ottla: ottla! }
+  })
+  const write = (heading: string, wanted: readonly Row[], text: readonly string[]): void => {
+    if (wanted.length === 0) return
+    writeSection(options.out, heading, [
+      `Written by \`node bench/streams.ts\`; do not edit. Kafka Streams 4.3.1 with RocksDB and \`ottla/streams\` with \`stateDir\`, in alternation. Pairs for each row: ${options.pairs}.`,
+      'Both have one thread and `at_least_once`, and use the same Ottla broker on this machine.',
+      ...text,
+      '',
+      "| | Java's cache | Kafka Streams | Ottla | ratio | goal |",
+      '| --- | --- | --- | --- | --- | --- |',
+      ...wanted.map(rowText),
+    ])
+  }
+  write(
+    '## Streams',
+    rows.filter(({ better }) => better === 'more'),
+    [
+      `The filter reads ${MANY} records, the counts ${LEFT}, and the join ${LEFT + RIGHT}. The first quarter is not measured. A record has 100 bytes and one of ${KEYS} keys.`,
+      'With its cache, which is its default, Java writes only some of the changes of a key. Ottla has no such cache. Without it, both write the same records.',
+    ],
+  )
+  write(
+    '## Restoring the state of streams',
+    rows.filter(({ better }) => better === 'less'),
+    [`The directory is empty, and the changelog has ${STATE} keys in random order.`],
+  )
+} finally {
+  await broker.kill()
+  for (const dir of [work, broker.dir]) rmSync(dir, { recursive: true, force: true })
+}
