@@ -62,7 +62,9 @@ export function* readRows(db: Database, from: string, to: string): Generator<Row
 
 /** Deletes the rows before a short key. */
 export function deleteRowsBefore(db: Database, id: string): void {
-  for (const key of [...db.getKeys({ end: Buffer.from(id, 'latin1') })]) db.removeSync(key)
+  // The cursor must be closed before the rows change.
+  const keys = [...db.getKeys({ end: Buffer.from(id, 'latin1') })]
+  for (const key of keys) db.removeSync(key)
 }
 
 /** LMDB refuses empty keys and long ones. They get a digest, and their value begins with the whole key. */

@@ -4,6 +4,7 @@ import { peek } from './stream-steps.ts'
 
 export function print<K, V>(name: string, options: PrintOptions<K, V>): ProcessorSupplier {
   const { label = name, mapper, write = console.log } = options
-  const text = (part: unknown): string => (typeof part === 'object' ? JSON.stringify(part) : String(part))
+  const text = (part: unknown): string =>
+    typeof part === 'string' || typeof part === 'bigint' ? String(part) : JSON.stringify(part)
   return peek((key: K, value: V) => write(`[${label}]: ${mapper?.(key, value) ?? `${text(key)}, ${text(value)}`}`))
 }

@@ -82,7 +82,7 @@ export class Task {
   constructor(options: TaskOptions) {
     this.#options = options
     this.partition = options.partition
-    this.#counts = options.counts ?? new Map()
+    this.#counts = options.counts ?? new Map<string, StepCounts>()
     for (const node of options.nodes)
       if (node.type === 'processor') for (const name of node.stores) this.#openStore(name)
     // Each step needs the steps after it, and they come later in the list.

@@ -46,7 +46,7 @@ export class GraceBuffer<K, V> implements StateStore {
   *takeDue(): Generator<StreamRecord<K, V>> {
     const due = Math.max(-1, this.#newest.value - this.#graceMs)
     const [from, to] = [this.#from, due + 1].map((time) => prefixOf(time).toString('latin1'))
-    for (const { id, value } of [...this.#table.range(from!, to!)]) {
+    for (const { id, value } of this.#table.range(from!, to!)) {
       const { timestamp, headers, origin, newValue } = decodeBuffered(value)
       this.#table.set(id, null, 0)
       this.#log(Buffer.from(id, 'latin1'), null, null)
