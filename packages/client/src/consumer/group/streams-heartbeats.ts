@@ -1,4 +1,9 @@
-import { ErrorCode, type StreamsGroupHeartbeatRequest, StreamsGroupHeartbeatRequestType } from '@ottla/protocol'
+import {
+  ErrorCode,
+  StreamsGroupDescribeRequestType,
+  type StreamsGroupHeartbeatRequest,
+  StreamsGroupHeartbeatRequestType,
+} from '@ottla/protocol'
 import type { TopicPartition } from '../../engine/call-leaders.ts'
 import { groupCoordinator } from '../../engine/destination.ts'
 import type { Engine } from '../../engine/engine.ts'
@@ -46,6 +51,8 @@ export class StreamsHeartbeats implements Heartbeats {
   #endpointEpoch = 0
   #told: string | null = null
   #beatsWithoutTasks = 0
+  /** The broker sends each assignment only once, so it may be in an answer that was lost. */
+  #mayHaveMissed = false
 
   constructor(engine: Engine, options: MembershipOptions, group: StreamsGroupOptions) {
     this.#engine = engine
@@ -78,7 +85,9 @@ export class StreamsHeartbeats implements Heartbeats {
     if (fatal !== undefined) {
       throw new KafkaError('INVALID_ARGUMENT', `the group "${identity.groupId}" cannot work: ${fatal.statusDetail}`)
     }
-    const { activeTasks, standbyTasks, warmupTasks } = answer
+    const assigned = answer.activeTasks === null && this.#mayHaveMissed ? await lookUp(identity, ask) : answer
+    const { activeTasks, standbyTasks, warmupTasks } = assigned
+    if (activeTasks !== null) this.#mayHaveMissed = false
     if (activeTasks !== null) this.#keepCopies(standbyTasks ?? [], warmupTasks ?? [])
     const isWaiting = owned.length === 0 && this.#beatsWithoutTasks++ < EAGER_BEATS
     // After a change, the broker waits until it hears which copies this member has.
@@ -91,6 +100,7 @@ export class StreamsHeartbeats implements Heartbeats {
 
   reset(): void {
     this.#told = null
+    this.#mayHaveMissed = true
   }
 
   leave(identity: MemberIdentity, ask: Ask): Promise<unknown> {
@@ -139,4 +149,15 @@ export class StreamsHeartbeats implements Heartbeats {
     if (unsure.length > 0) await this.#engine.refresh([...new Set(unsure.map(({ topic }) => topic))])
     return wanted.filter(({ topic, partition }) => partition < countOf(topic))
   }
+}
+
+/** Reads the assignment of a member from the description of its group. All lists are null if that is not possible now. */
+async function lookUp(
+  { groupId, memberId }: MemberIdentity,
+  ask: Ask,
+): Promise<Record<'activeTasks' | 'standbyTasks' | 'warmupTasks', Tasks | null>> {
+  const describe = StreamsGroupDescribeRequestType
+  const { groups } = await ask(describe, describe.create({ groupIds: [groupId] }))
+  const member = groups[0]?.members.find((one) => one.memberId === memberId)
+  return member?.assignment ?? { activeTasks: null, standbyTasks: null, warmupTasks: null }
 }
