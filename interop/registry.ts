@@ -1,11 +1,13 @@
 // Confluent's client with the schema registry: Avro, JSON Schema and Protobuf, and a schema that must be refused. First with the registry of `ottla dev`, where the
-// broker must also refuse records without a schema. Then with two registries for Apache Kafka: the second one takes over when the first one is killed. node_modules/.bin/node interop/registry.ts [PART OF A NAME]
+// broker must also refuse records without a schema, and the client exchanges records with the converters of Connect. Then with two registries for Apache Kafka: the second one takes over when the first one is killed. node_modules/.bin/node interop/registry.ts [PART OF A NAME]
 import { rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { formats } from '@ottla/schema'
-import { interopDir, nodeBinary, pythonSchemaModules, rootDir } from './lib/cache.ts'
+import { exchangeWithConverters } from './connect/converters.ts'
+import { interopDir, pythonSchemaModules } from './lib/cache.ts'
 import { runChecks } from './lib/checks.ts'
-import { type Child, killChild, runCommand, startChild, stopChild, until } from './lib/process.ts'
+import { type Child, killChild, runCommand, stopChild, until } from './lib/process.ts'
+import { startRegistry } from './lib/registry.ts'
 import { freshKafka } from './targets/kafka.ts'
 import { freshDev } from './targets/ottla.ts'
 
@@ -24,26 +26,13 @@ async function withOttla(): Promise<void> {
   const target = await freshDev()
   try {
     const banner = await until('the banner', START_MS, () => /^\{.*\}$/m.exec(target.output())?.[0])
-    await useSerializers(target.bootstrap, (JSON.parse(banner) as { registry: string }).registry, 'enforced')
+    const { registry } = JSON.parse(banner) as { registry: string }
+    await useSerializers(target.bootstrap, registry, 'enforced')
+    await exchangeWithConverters(registry)
   } finally {
     await target.kill()
     rmSync(target.dir, { recursive: true, force: true })
   }
-}
-
-interface Registry {
-  readonly child: Child
-  readonly url: string
-}
-
-async function startRegistry(bootstrap: string): Promise<Registry> {
-  const main = join(rootDir, 'packages', 'cli', 'src', 'main.ts')
-  const child = startChild(nodeBinary, [main, 'registry', '-b', bootstrap, '--port', '0'])
-  const url = await until('the registry', START_MS, () => {
-    if (child.ended()) throw new Error(`the registry ended: ${child.output()}`)
-    return /http:\/\/\S+/.exec(child.output())?.[0]
-  })
-  return { child, url }
 }
 
 async function register(url: string, subject: string, schema: string): Promise<unknown> {
@@ -62,7 +51,7 @@ async function withKafka(): Promise<void> {
     const registries = await Promise.all([startRegistry(target.bootstrap), startRegistry(target.bootstrap)])
     children.push(...registries.map(({ child }) => child))
     // The registry with the first address makes the changes.
-    const [first, second] = registries.toSorted((a, b) => (a.url < b.url ? -1 : 1)) as [Registry, Registry]
+    const [first, second] = registries.sort((a, b) => (a.url < b.url ? -1 : 1))
     await useSerializers(target.bootstrap, second.url)
     const id = await register(first.url, 'before', '"long"')
     await killChild(first.child)

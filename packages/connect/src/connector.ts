@@ -32,6 +32,8 @@ export interface TaskContext<D extends ConfigDef> {
   /** Aborted when the task must stop. */
   readonly signal: AbortSignal
   readonly logger: Logger
+  /** Shows in the status of the task why it waits for the other system. null: it works again. */
+  readonly waits: (reason: string | null) => void
 }
 
 export interface SourceContext<D extends ConfigDef> extends TaskContext<D> {

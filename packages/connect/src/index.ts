@@ -8,6 +8,7 @@ export {
   sourceConnector,
 } from './connector.ts'
 export { JsonConverter } from './converters/json.ts'
+export { converterOf } from './converters/types.ts'
 export { type Data, decimalSchema, type Schema, struct } from './data/schema.ts'
 export { plansFor } from './discover/discover.ts'
 export type { Plan } from './discover/plan.ts'

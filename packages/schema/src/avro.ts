@@ -2,8 +2,10 @@
 import { type AvroSchema, avroFormat } from './avro/avro.ts'
 import type { Avro } from './avro/types.ts'
 
-export { encodeAvro } from './avro/encode.ts'
-export type { Avro } from './avro/types.ts'
+export type { AvroSchema } from './avro/avro.ts'
+export { fromDefault } from './avro/defaults.ts'
+export { branchOf, encodeAvro } from './avro/encode.ts'
+export type { Avro, RecordType, Union } from './avro/types.ts'
 
 /** Throws SchemaError. */
 export function parseAvro(text: string): Avro {

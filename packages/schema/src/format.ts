@@ -4,8 +4,12 @@ export class SchemaError extends Error {
   /** The HTTP status, if a registry has refused. */
   readonly status: number | null
 
-  constructor(message: string, status: number | null = null) {
+  /** True if a registry is away or busy, so that a later attempt may work. */
+  readonly canPass: boolean
+
+  constructor(message: string, status: number | null = null, canPass = false) {
     super(message)
+    this.canPass = canPass
     this.status = status
   }
 }

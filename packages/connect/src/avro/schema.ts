@@ -1,12 +1,12 @@
 /** Schemas of Connect as Avro, in the form of Confluent's AvroConverter. So programs that read Avro can restore the schema of Connect. */
 import { decimalPrecision, scaleOf } from '../data/decimal.ts'
 import { LogicalType, type Schema, type SchemaType } from '../data/schema.ts'
-import { hasTextKeys, toAvro } from './value.ts'
+import { hasTextKeys, toAvro, UNION } from './value.ts'
 
 type Json = Readonly<Record<string, unknown>>
 
 const UNNAMED = 'io.confluent.connect.avro.ConnectDefault'
-const ENTRY = 'io.confluent.connect.avro.MapEntry'
+export const ENTRY = 'io.confluent.connect.avro.MapEntry'
 
 const SIMPLE: Readonly<Partial<Record<SchemaType, string>>> = {
   int8: 'int',
@@ -20,7 +20,7 @@ const SIMPLE: Readonly<Partial<Record<SchemaType, string>>> = {
   bytes: 'bytes',
 }
 
-const LOGICAL: Readonly<Record<string, string>> = {
+export const LOGICAL: Readonly<Record<string, string>> = {
   [LogicalType.decimal]: 'decimal',
   [LogicalType.date]: 'date',
   [LogicalType.time]: 'time-millis',
@@ -37,6 +37,10 @@ class Writer {
   #unnamed = 0
 
   type(schema: Schema): unknown {
+    if (schema.name === UNION) {
+      const branches = schema.fields!.map((field) => this.#required(field.schema))
+      return schema.optional === true ? ['null', ...branches] : branches
+    }
     const own = this.#required(schema)
     if (schema.optional !== true) return own
     // The default of a field must have the first type of its union.
@@ -80,7 +84,13 @@ class Writer {
 
   #entry({ keys, values }: Schema): Json {
     const fields = [this.#field('key', keys!), this.#field('value', values!)]
-    return { type: 'record', ...splitName(this.#newName(ENTRY)), fields }
+    const name = this.#newName(ENTRY)
+    return {
+      type: 'record',
+      ...splitName(name),
+      fields,
+      ...(name === ENTRY ? {} : { 'connect.internal.type': 'MapEntry' }),
+    }
   }
 
   #newName(name: string): string {
@@ -112,7 +122,7 @@ function defaultOf(schema: Schema): unknown {
   return value instanceof Uint8Array ? Buffer.from(value).toString('latin1') : value
 }
 
-function validName(name: string): string {
+export function validName(name: string): string {
   return name
     .split('.')
     .map((part) => part.replaceAll(/\W/g, '_').replace(/^(?=\d)/, '_'))

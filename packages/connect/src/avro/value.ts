@@ -1,18 +1,18 @@
 import { decimalToBytes, scaleOf } from '../data/decimal.ts'
 import { LogicalType, type Schema } from '../data/schema.ts'
-import { fieldsOf, kindOf, msOf, valueOf } from '../data/values.ts'
-import { DataError } from '../errors.ts'
+import { entriesOf, fieldsOf, itemsOf, MS_PER_DAY, msOf, valueOf } from '../data/values.ts'
 
-const MS_PER_DAY = 86_400_000
+/** Connect has no unions. A struct with this name has a field for each type, and only one of them is set. */
+export const UNION = 'io.confluent.connect.avro.Union'
 
 /** Maps with other keys than texts are lists of entries in Avro. */
 export function hasTextKeys({ keys }: Schema): boolean {
   return keys?.type === 'string' && keys.optional !== true
 }
 
-/** The value in the form that the Avro schema of `schema` needs. */
-export function toAvro(schema: Schema, given: unknown): unknown {
-  const value = given ?? schema.default ?? null
+/** The value in the form that the Avro schema of `schema` needs. With `keepsNull`, the default does not replace a null that the schema allows. */
+export function toAvro(schema: Schema, given: unknown, keepsNull = false): unknown {
+  const value = given ?? (keepsNull && schema.optional === true ? null : (schema.default ?? null))
   if (value === null) return null
   const { name } = schema
   if (name === LogicalType.decimal) return decimalToBytes(value as string, scaleOf(schema))
@@ -23,23 +23,18 @@ export function toAvro(schema: Schema, given: unknown): unknown {
   switch (schema.type) {
     case 'struct': {
       const fields = fieldsOf(value, 'a struct')
-      return Object.fromEntries(
-        schema.fields!.map((field) => [
-          field.name,
-          toAvro(field.schema, valueOf(fields, field.name, undefined, false)),
-        ]),
+      const entries = schema.fields!.map(
+        (field) =>
+          [field.name, toAvro(field.schema, valueOf(fields, field.name, undefined, false), keepsNull)] as const,
       )
+      return name === UNION ? (entries.find(([, one]) => one !== null)?.[1] ?? null) : Object.fromEntries(entries)
     }
     case 'array':
-      if (!Array.isArray(value)) throw new DataError(`the schema needs an array, and not ${kindOf(value)}`)
-      return value.map((item) => toAvro(schema.items!, item))
+      return itemsOf(value).map((item) => toAvro(schema.items!, item, keepsNull))
     case 'map': {
-      const entries =
-        value instanceof Map ? [...(value as Map<unknown, unknown>)] : Object.entries(fieldsOf(value, 'a map'))
-      if (hasTextKeys(schema)) {
-        return Object.fromEntries(entries.map(([key, one]) => [String(key), toAvro(schema.values!, one)]))
-      }
-      return entries.map(([key, one]) => ({ key: toAvro(schema.keys!, key), value: toAvro(schema.values!, one) }))
+      const entries = entriesOf(value).map(([key, one]) => [key, toAvro(schema.values!, one, keepsNull)] as const)
+      if (hasTextKeys(schema)) return Object.fromEntries(entries)
+      return entries.map(([key, one]) => ({ key: toAvro(schema.keys!, key), value: one }))
     }
     default:
       return value

@@ -2,16 +2,16 @@
 import { jsonNumber } from '@ottla/base'
 import { decimalToBytes, decimalToText, scaleOf } from '../data/decimal.ts'
 import { LogicalType, type Schema } from '../data/schema.ts'
-import { type Fields, fieldsOf, isFields, kindOf, msOf, valueOf } from '../data/values.ts'
+import { entriesOf, type Fields, fieldsOf, isFields, kindOf, MS_PER_DAY, msOf, valueOf } from '../data/values.ts'
 import { DataError } from '../errors.ts'
-
-const MS_PER_DAY = 86_400_000
 
 export interface JsonOptions {
   /** Decimals as JSON numbers (NUMERIC), or as the bytes of a large integer (BASE64). */
   readonly decimals: 'BASE64' | 'NUMERIC'
   /** Writes the default of a schema in place of null. Default: true. */
   readonly useDefaults?: boolean
+  /** If the keys of a map are not texts, each entry is `{key, value}` in place of a pair. */
+  readonly namesEntries?: boolean
 }
 
 /** A tree for `JSON.stringify`. */
@@ -78,19 +78,18 @@ function logicalToJson({ name, ...schema }: Schema, value: unknown, { decimals }
 }
 
 function mapToJson(schema: Schema, value: unknown, options: JsonOptions): unknown {
-  const entries =
-    value instanceof Map
-      ? [...(value as Map<unknown, unknown>)]
-      : Object.entries(fieldsOf(value, 'the schema of a map'))
+  const entries = entriesOf(value)
   const keys = schema.keys!
   if (keys.type === 'string' && keys.optional !== true) {
     return Object.fromEntries(entries.map(([key, one]) => [String(key), toJson(schema.values!, one, options)]))
   }
-  return entries.map(([key, one]) => [toJson(keys, key, options), toJson(schema.values!, one, options)])
+  const pairs = entries.map(([key, one]) => [toJson(keys, key, options), toJson(schema.values!, one, options)])
+  return options.namesEntries === true ? pairs.map(([key, one]) => ({ key, value: one })) : pairs
 }
 
-/** Reads a value. `json` comes from `parseJson`. */
-export function fromJson(schema: Schema | null, json: unknown): unknown {
+/** Reads a value. `json` comes from `parseJson`. With `keepsNull`, a default replaces only a missing field, and no null that the schema allows. */
+export function fromJson(schema: Schema | null, json: unknown, keepsNull = false): unknown {
+  if (json === null && keepsNull && schema?.optional === true) return null
   if (json === null || json === undefined) return nullFromJson(schema)
   if (schema === null) return json
   const logical = logicalFromJson(schema, json)
@@ -100,12 +99,12 @@ export function fromJson(schema: Schema | null, json: unknown): unknown {
     case 'struct': {
       if (!isFields(json)) throw new DataError(`a struct must be a JSON object, and not ${kindOf(json)}`)
       return Object.fromEntries(
-        schema.fields!.map((field) => [field.name, fromJson(field.schema, own(json, field.name))]),
+        schema.fields!.map((field) => [field.name, fromJson(field.schema, own(json, field.name), keepsNull)]),
       )
     }
     case 'array':
       if (!Array.isArray(json)) throw new DataError(`the schema needs an array, and not ${kindOf(json)}`)
-      return json.map((item) => fromJson(schema.items!, item))
+      return json.map((item) => fromJson(schema.items!, item, keepsNull))
     case 'map':
       return mapFromJson(schema, json)
     case 'bytes':
@@ -120,7 +119,7 @@ export function fromJson(schema: Schema | null, json: unknown): unknown {
 }
 
 function own(json: Fields, name: string): unknown {
-  return Object.hasOwn(json, name) ? json[name] : null
+  return Object.hasOwn(json, name) ? json[name] : undefined
 }
 
 function nullFromJson(schema: Schema | null): unknown {
@@ -144,10 +143,13 @@ function mapFromJson(schema: Schema, json: unknown): unknown {
   if (schema.keys!.type === 'string' && isFields(json)) {
     return Object.fromEntries(Object.entries(json).map(([key, value]) => [key, fromJson(schema.values!, value)]))
   }
-  const isPairs = Array.isArray(json) && json.every((pair) => Array.isArray(pair) && pair.length === 2)
+  const pairs = Array.isArray(json)
+    ? json.map((one: unknown) => (isFields(one) ? [one['key'], one['value']] : one))
+    : null
+  const isPairs = pairs?.every((pair) => Array.isArray(pair) && pair.length === 2) === true
   if (!isPairs) throw new DataError('a map must be a JSON object, or an array of pairs if its keys are not strings')
   return new Map(
-    (json as [unknown, unknown][]).map(([key, value]) => [
+    (pairs as [unknown, unknown][]).map(([key, value]) => [
       fromJson(schema.keys!, key),
       fromJson(schema.values!, value),
     ]),

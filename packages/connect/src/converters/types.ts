@@ -1,17 +1,14 @@
 /** The converters that configurations can name. */
 import { boolean, text } from '../config/key.ts'
-import { type ConfigDef, type Props, readConfig } from '../config/read.ts'
+import { type Props, readConfig, withPrefix } from '../config/read.ts'
 import { ConfigError } from '../errors.ts'
-import type { Converter } from './converter.ts'
+import type { Converter, ConverterType } from './converter.ts'
 import { headerConverter } from './header.ts'
 import { JsonConverter } from './json.ts'
+import { avroConverter } from './registry/avro.ts'
+import { jsonSchemaConverter } from './registry/json-schema.ts'
+import { protobufConverter } from './registry/protobuf.ts'
 import { bytesConverter, exactNumber, numberConverter, stringConverter } from './simple.ts'
-
-export interface ConverterType {
-  readonly class: string
-  readonly config: ConfigDef
-  readonly make: (props: Props) => Converter
-}
 
 const jsonConfig = {
   'schemas.enable': boolean('Whether each record contains its schema.', { default: true }),
@@ -48,6 +45,9 @@ export const converters: readonly ConverterType[] = [
       })
     },
   },
+  avroConverter,
+  jsonSchemaConverter,
+  protobufConverter,
   simple('storage.StringConverter', stringConverter),
   simple('storage.SimpleHeaderConverter', headerConverter),
   simple('converters.ByteArrayConverter', bytesConverter),
@@ -79,12 +79,12 @@ function number(type: 'int32' | 'int16' | 'float' | 'double', size: number, writ
   )
 }
 
-/** Throws a ConfigError. */
-export function converterOf(name: string, props: Props): Converter {
+/** `setting` is for example `key.converter`. The settings of the converter begin with it. Throws a ConfigError. */
+export function converterOf(name: string, setting: string, props: Props): Converter {
   const type = converters.find((one) => one.class === name)
   if (type === undefined) {
     const known = converters.map((one) => one.class.split('.').at(-1)).join(', ')
     throw new ConfigError(`Class ${name} could not be found. Known converters: ${known}`)
   }
-  return type.make(props)
+  return type.make(withPrefix(props, `${setting}.`), setting === 'key.converter' ? 'key' : 'value')
 }

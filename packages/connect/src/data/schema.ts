@@ -93,3 +93,9 @@ export function fieldOf(schema: Schema, name: string): Field | undefined {
 export function isSameSchema(a: Schema | null, b: Schema | null): boolean {
   return a === b || isDeepStrictEqual(a, b)
 }
+
+/** The schema for a type of another format, and a function that converts a value of this type. */
+export interface Typed {
+  readonly schema: Schema
+  readonly read: (value: unknown) => unknown
+}

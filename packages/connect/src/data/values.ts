@@ -1,6 +1,8 @@
 import { DataError } from '../errors.ts'
 import type { Schema } from './schema.ts'
 
+export const MS_PER_DAY = 86_400_000
+
 /** An object with fields: a struct, or a map with strings as keys. */
 export type Fields = Readonly<Record<string, unknown>>
 
@@ -13,6 +15,22 @@ export function isFields(value: unknown): value is Fields {
 export function fieldsOf(value: unknown, purpose: string): Fields {
   if (!isFields(value)) throw new DataError(`${purpose} needs an object with fields, and not ${kindOf(value)}`)
   return value
+}
+
+/** Throws unless `value` is an array. */
+export function itemsOf(value: unknown): readonly unknown[] {
+  if (!Array.isArray(value)) throw new DataError(`the schema needs an array, and not ${kindOf(value)}`)
+  return value
+}
+
+/** The keys and values of a map. Throws if `value` is none. */
+export function entriesOf(value: unknown): (readonly [key: unknown, value: unknown])[] {
+  return value instanceof Map ? [...(value as Map<unknown, unknown>)] : Object.entries(fieldsOf(value, 'a map'))
+}
+
+/** A map is an object if its keys are texts. */
+export function mapOf(keys: Schema, entries: readonly (readonly [unknown, unknown])[]): unknown {
+  return keys.type === 'string' ? Object.fromEntries(entries) : new Map(entries)
 }
 
 /** The value of a field. null if it is missing, or the default of its schema if `useDefault` is set. */

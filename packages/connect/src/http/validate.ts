@@ -96,7 +96,7 @@ async function problemsOf(connector: Connector, props: Props): Promise<Readonly<
     if (message !== null) problems[name] = message
   }
   for (const name of ['key.converter', 'value.converter', 'header.converter']) {
-    if (props[name] !== undefined) note(name, () => converterOf(props[name]!, props))
+    if (props[name] !== undefined) note(name, () => converterOf(props[name]!, name, props))
   }
   // Other errors are noted where they belong.
   if (messageOf(() => readConfig(commonConfig, props)) === null) note('transforms', () => chainOf(props))

@@ -1,6 +1,6 @@
 /** The settings that every connector has. */
 import { boolean, type ConfigKey, className, int, list, long, text } from '../config/key.ts'
-import { type ConfigDef, type ConfigDefOf, type Props, readConfig, withPrefix } from '../config/read.ts'
+import { type ConfigDef, type ConfigDefOf, type Props, readConfig } from '../config/read.ts'
 import type { Connector } from '../connector.ts'
 import type { Converter } from '../converters/converter.ts'
 import { converterOf } from '../converters/types.ts'
@@ -106,7 +106,7 @@ export function convertersOf(props: Props, worker: WorkerConfig, workerProps: Pr
   const config = readConfig(commonConfig, props)
   const one = (name: 'key.converter' | 'value.converter' | 'header.converter'): Converter => {
     const own = config[name]
-    return converterOf(own ?? worker[name], withPrefix(own === null ? workerProps : props, `${name}.`))
+    return converterOf(own ?? worker[name], name, own === null ? workerProps : props)
   }
   return { key: one('key.converter'), value: one('value.converter'), header: one('header.converter') }
 }

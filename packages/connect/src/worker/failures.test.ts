@@ -2,11 +2,16 @@ import { Kafka } from '@ottla/client'
 import { startKafka } from '@ottla/testing'
 import { expect, it, onTestFinished, vi } from 'vitest'
 import { type Connector, sinkConnector, sourceConnector } from '../connector.ts'
+import { generated } from '../connectors/generated.ts'
 import { Plugins } from './plugins.ts'
 import { Worker } from './worker.ts'
 
-/** Runs one connector, and returns the first line of the error with which its task has failed. */
-async function failureOf(connector: Connector, settings: Readonly<Record<string, string>>): Promise<string> {
+/** Runs one connector, and returns the first line of the trace that its task has in this state. */
+async function failureOf(
+  connector: Connector,
+  settings: Readonly<Record<string, string>>,
+  state = 'FAILED',
+): Promise<string> {
   const broker = await startKafka({ topics: ['t'] })
   const kafka = new Kafka({ brokers: broker.brokers, logger: 'error' })
   const props = {
@@ -27,7 +32,7 @@ async function failureOf(connector: Connector, settings: Readonly<Record<string,
   return await vi.waitFor(
     () => {
       const status = worker.host.statuses.get('c', 0)
-      expect(status?.state).toBe('FAILED')
+      expect(status?.state).toBe(state)
       return status!.trace!.split('\n')[0]!
     },
     { timeout: 30_000 },
@@ -74,4 +79,15 @@ it('a source fails if its last record cannot be stored, also if it has no furthe
     },
   })
   expect(await failureOf(source, {})).toMatch(/MESSAGE_TOO_LARGE/)
+})
+
+it('waits for a schema registry that is away, and shows it, also if bad records may be dropped', async () => {
+  const settings = {
+    'kafka.topic': 't',
+    quickstart: 'users',
+    'errors.tolerance': 'all',
+    'value.converter': 'io.confluent.connect.avro.AvroConverter',
+    'value.converter.schema.registry.url': 'http://127.0.0.1:2',
+  }
+  expect(await failureOf(generated, settings, 'RUNNING')).toMatch(/^waits and tries again: the schema registry/)
 })

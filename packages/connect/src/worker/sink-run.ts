@@ -51,7 +51,7 @@ class SinkRun {
     this.#config = readConfig(sinkConfig, task.props)
     this.#transform = chainOf(task.props)
     this.#converters = convertersOf(task.props, worker, workerProps)
-    this.#tolerance = new Tolerance(kafka, this.#config)
+    this.#tolerance = new Tolerance(kafka, this.#config, task.waits)
     this.#deadLetters = DeadLetters.of(kafka, this.#config, task.task)
     this.#committedAt = kafka.engine.world.clock.monotonic()
     this.#consumer = kafka.consumer<never>({
@@ -81,6 +81,7 @@ class SinkRun {
       name: this.#task.connector,
       signal,
       logger: this.#host.logger,
+      waits: this.#task.waits,
       reject: (record, error) => this.#reject(record, new StageError('TASK_PUT', error)),
     })
     const ended = new AbortController()
@@ -139,10 +140,11 @@ class SinkRun {
     for (let delayMs = FIRST_PAUSE_MS; ; delayMs = Math.min(delayMs * 2, MAX_PAUSE_MS)) {
       try {
         await this.#sink!.write(records)
+        this.#task.waits(null)
         return
       } catch (error) {
         if (!(error instanceof RetriableError) || this.#task.signal.aborted) throw error
-        this.#host.logger.log('warn', 'a sink tries again', { connector: this.#task.connector, error: error.message })
+        this.#task.waits(error.message)
         batch.touch()
         await pause(this.#host.kafka.engine.world.clock, delayMs, this.#task.signal)
       }
@@ -165,8 +167,8 @@ class SinkRun {
       offset,
       timestamp,
       headers,
-      key: await during('KEY_CONVERTER', () => key.fromBytes(topic, original.key)),
-      value: await during('VALUE_CONVERTER', () => value.fromBytes(topic, original.value)),
+      key: await during('KEY_CONVERTER', () => key.fromBytes(topic, original.key, original.headers)),
+      value: await during('VALUE_CONVERTER', () => value.fromBytes(topic, original.value, original.headers)),
     }
     const changed = await during('TRANSFORMATION', () => this.#transform(read))
     if (changed === null) return null

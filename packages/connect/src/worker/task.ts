@@ -23,4 +23,6 @@ export interface Task {
   readonly props: Props
   /** Aborted when the task must stop. */
   readonly signal: AbortSignal
+  /** Shows in the status of the task why it waits for another system. null: it works again. */
+  readonly waits: (reason: string | null) => void
 }

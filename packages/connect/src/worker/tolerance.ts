@@ -1,7 +1,9 @@
 /** What happens if a record cannot be converted or transformed: new attempts, then an error, or the next record. */
 import type { Kafka } from '@ottla/client'
+import { ConfigError, RetriableError } from '../errors.ts'
 import type { CommonConfig } from './connector-config.ts'
 import { pause } from './pause.ts'
+import type { Task } from './task.ts'
 
 /** Kafka's names for the steps of a record. */
 export type Stage =
@@ -13,6 +15,7 @@ export type Stage =
   | 'TASK_PUT'
 
 const FIRST_PAUSE_MS = 300
+const LONGEST_WAIT_MS = 10_000
 
 /** The step in which a record has failed. */
 export class StageError extends Error {
@@ -31,8 +34,10 @@ export class Tolerance {
   readonly #kafka: Kafka
   readonly #connector: string
   readonly #config: CommonConfig
+  readonly #waits: Task['waits']
 
-  constructor(kafka: Kafka, config: CommonConfig) {
+  constructor(kafka: Kafka, config: CommonConfig, waits: Task['waits']) {
+    this.#waits = waits
     this.#kafka = kafka
     this.#connector = config.name
     this.#config = config
@@ -52,9 +57,19 @@ export class Tolerance {
     const end = limit < 0 ? Infinity : clock.monotonic() + limit
     for (let delayMs = FIRST_PAUSE_MS; ; delayMs *= 2) {
       try {
-        return await work()
+        const result = await work()
+        if (delayMs > FIRST_PAUSE_MS) this.#waits(null)
+        return result
       } catch (error) {
         if (!(error instanceof StageError)) throw error
+        // The record is good if the schema registry is away or refuses the login, so it must not be dropped.
+        if (error.reason instanceof ConfigError) throw error
+        if (error.reason instanceof RetriableError) {
+          if (signal.aborted) throw error
+          this.#waits(error.message)
+          await pause(clock, Math.min(delayMs, LONGEST_WAIT_MS), signal)
+          continue
+        }
         if (clock.monotonic() < end && !signal.aborted) {
           await pause(clock, Math.min(delayMs, this.#config['errors.retry.delay.max.ms']), signal)
           continue

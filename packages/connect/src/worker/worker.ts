@@ -201,7 +201,15 @@ export class Worker {
 
   async #run({ name, tasks }: StoredConnector, task: number, signal: AbortSignal): Promise<void> {
     const props = tasks[task]!
-    const one = { connector: name, task, props, signal }
+    let shown: string | null = null
+    const waits = (reason: string | null): void => {
+      if (reason === shown || signal.aborted) return
+      shown = reason
+      if (reason !== null)
+        this.host.logger.log('warn', 'a connector waits and tries again', { connector: name, reason })
+      void this.#say(name, task, 'RUNNING', reason === null ? null : `waits and tries again: ${reason}`)
+    }
+    const one = { connector: name, task, props, signal, waits }
     try {
       await this.#say(name, task, 'RUNNING')
       const connector = this.plugins.connector(props['connector.class']!)
@@ -211,12 +219,12 @@ export class Worker {
     }
   }
 
-  async #say(connector: string, task: TaskNumber, state: RunState, error: Error | null = null): Promise<void> {
+  async #say(connector: string, task: TaskNumber, state: RunState, why: Error | string | null = null): Promise<void> {
     const { logger, statuses } = this.host
-    if (error !== null) {
-      logger.log('error', 'a connector has failed', { connector: partName(connector, task), error: error.message })
+    if (why instanceof Error) {
+      logger.log('error', 'a connector has failed', { connector: partName(connector, task), error: why.message })
     }
-    const trace = error === null ? {} : { trace: error.stack ?? error.message }
+    const trace = why === null ? {} : { trace: why instanceof Error ? (why.stack ?? why.message) : why }
     const version = this.#versionOf(connector)
     await statuses
       .set(connector, task, { state, worker: this.address, ...version, ...trace })

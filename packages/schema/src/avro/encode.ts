@@ -84,11 +84,17 @@ function writeRecord(type: RecordType, value: object, out: ByteWriter, path: str
   }
 }
 
+function writeUnion(type: Union, value: unknown, out: ByteWriter, path: string): void {
+  const best = branchOf(type, value, path)
+  out.long(type.branches.indexOf(best))
+  write(best, value, out, path)
+}
+
 /**
  * A value has no name of its type, so the first type that fits is taken. But a record must not add defaults if another one has exactly these fields,
  * and a `float` must not take the digits of a `double`.
  */
-function writeUnion(type: Union, value: unknown, out: ByteWriter, path: string): void {
+export function branchOf(type: Union, value: unknown, path = ''): Avro {
   const { branches } = type
   const fitting = branches.filter((branch) => fits(branch, value))
   const close = fitting.length < 2 ? fitting : fitting.filter((branch) => partsFit(branch, value))
@@ -97,8 +103,7 @@ function writeUnion(type: Union, value: unknown, out: ByteWriter, path: string):
     const records = isPlainObject(value) ? branches.filter(({ kind }) => kind === 'record') : []
     throw mismatch(records.length === 1 ? records[0]! : type, value, path)
   }
-  out.long(branches.indexOf(best))
-  write(best, value, out, path)
+  return best
 }
 
 function isExact(type: Avro, value: unknown): boolean {

@@ -7,16 +7,16 @@ import { type View, Views } from './view.ts'
 export class JsonSchema implements Schema {
   readonly view: View
   readonly text: string
-  readonly #document: JsonDocument
+  readonly document: JsonDocument
 
   constructor(document: JsonDocument) {
-    this.#document = document
+    this.document = document
     this.view = new Views().whole(document)
     this.text = JSON.stringify(document.root)
   }
 
   get normalized(): string {
-    return sortedJson(this.#document.root)
+    return sortedJson(this.document.root)
   }
 
   get identity(): string {

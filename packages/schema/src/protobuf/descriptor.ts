@@ -32,6 +32,8 @@ export interface ProtoField {
   readonly oneofIndex?: number
   readonly proto3Optional?: boolean
   readonly defaultValue?: string
+  /** From Confluent's option `field_meta`, for example the scale of a decimal. It is not a part of the descriptor. */
+  readonly params?: Readonly<Record<string, string>>
   readonly options: Options
 }
 

@@ -49,8 +49,20 @@ function fieldOf(parent: protobuf.Type, field: protobuf.Field, oneofs: readonly 
     ...(field.partOf === null ? {} : { oneofIndex: oneofs.indexOf(field.partOf) }),
     ...(isProto3Optional(field) ? { proto3Optional: true } : {}),
     ...(value === undefined ? {} : { defaultValue: String(value) }),
+    ...paramsOf(field),
     options: optionsOf(field.options),
   }
+}
+
+interface Param {
+  readonly key: string
+  readonly value: string
+}
+
+function paramsOf({ parsedOptions }: protobuf.Field): Pick<ProtoField, 'params'> {
+  const options = (parsedOptions ?? []) as readonly Record<string, { readonly params?: Param | Param[] } | undefined>[]
+  const params = options.flatMap((option) => option['(confluent.field_meta)']?.params ?? [])
+  return params.length === 0 ? {} : { params: Object.fromEntries(params.map(({ key, value }) => [key, value])) }
 }
 
 function typeOf({ type, resolvedType }: protobuf.FieldBase): Pick<ProtoField, 'type' | 'typeName'> {

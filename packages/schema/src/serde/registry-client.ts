@@ -46,6 +46,12 @@ export class RegistryClient {
     return await this.#once(`${path} ${schema}`, () => this.call<Registered>('POST', path, { schemaType, schema }))
   }
 
+  /** The id of the latest version of a subject, as it was at the first call. */
+  async latestId(subject: string): Promise<number> {
+    const path = `/subjects/${encodeURIComponent(subject)}/versions/latest`
+    return (await this.#once(path, () => this.call<Registered>('GET', path))).id
+  }
+
   async byId(id: number): Promise<KnownSchema> {
     return await this.#schema(`/schemas/ids/${id}`)
   }
@@ -58,21 +64,27 @@ export class RegistryClient {
   /** Throws SchemaError if the registry does not answer or refuses. */
   async call<T>(method: string, path: string, body?: unknown): Promise<T> {
     let answer: Response
+    let text: string
     try {
       answer = await fetch(`${this.#url}${path}`, {
         method,
         headers: this.#headers,
         ...(body === undefined ? {} : { body: JSON.stringify(body) }),
       })
+      text = await answer.text()
     } catch (error) {
       const { cause } = error as { readonly cause?: { readonly code?: string } }
-      throw new SchemaError(`the schema registry at ${this.#url} does not answer (${cause?.code ?? String(error)})`)
+      throw new SchemaError(
+        `the schema registry at ${this.#url} does not answer (${cause?.code ?? String(error)})`,
+        null,
+        true,
+      )
     }
-    const text = await answer.text()
     if (answer.ok) return JSON.parse(text) as T
     throw new SchemaError(
       `the schema registry at ${this.#url} refuses: ${reasonOf(text)} (${answer.status})`,
       answer.status,
+      answer.status >= 500 || answer.status === 408 || answer.status === 429,
     )
   }
 

@@ -1,19 +1,12 @@
 import { setTimeout as pause } from 'node:timers/promises'
-import type { Logger } from '@ottla/base'
+import type { TaskContext } from '../../connector.ts'
 
 const FIRST_PAUSE_MS = 300
 const LONGEST_PAUSE_MS = 10_000
 
-interface Context {
-  /** The name of the connector. */
-  readonly name: string
-  readonly signal: AbortSignal
-  readonly logger: Logger
-}
-
 /** Calls `read` again, after growing pauses, while its failures can pass. */
 export async function* reconnecting<T>(
-  { name, signal, logger }: Context,
+  { signal, waits }: Pick<TaskContext<never>, 'signal' | 'waits'>,
   read: () => AsyncIterable<T>,
   canPass: (error: unknown) => boolean,
 ): AsyncIterable<T> {
@@ -21,6 +14,7 @@ export async function* reconnecting<T>(
     try {
       for await (const records of read()) {
         pauseMs = FIRST_PAUSE_MS
+        waits(null)
         yield records
       }
       return
@@ -28,7 +22,7 @@ export async function* reconnecting<T>(
       if (signal.aborted) return
       const { message } = error as Error
       if (!canPass(error)) throw new Error(`the database cannot be read: ${message}`, { cause: error })
-      logger.log('warn', 'the database fails, and the connector tries again', { connector: name, error: message })
+      waits(message)
       await pause(pauseMs, undefined, { signal }).catch(() => {})
     }
   }

@@ -1,20 +1,18 @@
 import { setTimeout as pause } from 'node:timers/promises'
-import type { Logger } from '@ottla/base'
+import type { TaskContext } from '../../connector.ts'
 import type { ConnectionConfig, Database } from './database.ts'
 
-interface Context {
+interface Context extends Pick<TaskContext<never>, 'signal' | 'waits'> {
   readonly config: ConnectionConfig
-  /** The name of the connector. */
-  readonly name: string
-  readonly signal: AbortSignal
-  readonly logger: Logger
 }
 
 /** Repeats `work` with a new connection while its failure can pass. */
 export async function retrying<T>(database: Database, context: Context, work: () => Promise<T>): Promise<T> {
   for (let left = context.config['max.retries']; ; left--) {
     try {
-      return await work()
+      const result = await work()
+      context.waits(null)
+      return result
     } catch (error) {
       await waitAfter(error, database, context, left)
     }
@@ -25,14 +23,14 @@ export async function retrying<T>(database: Database, context: Context, work: ()
 export async function waitAfter(
   error: unknown,
   database: Database,
-  { config, name, signal, logger }: Context,
+  { config, signal, waits }: Context,
   left: number,
 ): Promise<void> {
   const message = error instanceof Error ? error.message : String(error)
   if (database.failure(error) !== 'passing' || left <= 0 || signal.aborted) {
     throw new Error(`the database cannot be used: ${message}`, { cause: error })
   }
-  logger.log('warn', 'the database fails, and the connector tries again', { connector: name, error: message })
+  waits(message)
   await database.close().catch(() => {})
   await pause(config['retry.backoff.ms'], undefined, { signal }).catch(() => {})
 }

@@ -29,6 +29,7 @@ async function read(
     config,
     name: 'source',
     signal: stop.signal,
+    waits: () => {},
     logger: { log: () => {} } as never,
     offsetOf: () => offset,
     onStored: () => {},

@@ -41,6 +41,7 @@ export const jdbcSource: Connector = sourceConnector({
             position.end()
           }
           left = config['max.retries']
+          context.waits(null)
         } catch (error) {
           await waitAfter(error, database, context, left--)
           continue

@@ -33,7 +33,7 @@ export const redisStreamSource: Connector = sourceConnector({
     }),
     topic: text('The topic for the entries. It may contain `${stream}`.', { default: '${stream}' }),
   },
-  async *read({ config, name, logger, offsetOf, onStored, signal }) {
+  async *read({ config, name, logger, offsetOf, onStored, signal, waits }) {
     const stream = config['redis.stream.name']
     const group = config['redis.stream.consumer.group']
     const consumer = config['redis.stream.consumer.name'].replaceAll('${task}', '0')
@@ -71,12 +71,13 @@ export const redisStreamSource: Connector = sourceConnector({
           await acknowledge((config['redis.stream.delivery'] === 'at-most-once' ? entries : old).map(([id]) => id))
         } catch (error) {
           if (!(error instanceof RetriableError)) throw error
-          logger.log('warn', 'a source tries again', { connector: name, error: error.message })
+          waits(error.message)
           await pause(RETRY_MS, undefined, { signal }).catch(() => {})
           // The lost answer may have had entries. Redis does not send them as new ones again.
           next = '0'
           continue
         }
+        waits(null)
         waiting.push(...fresh.map(([id]) => id))
         if (fresh.length === 0) continue
         yield fresh.map(([id, fields]) => ({

@@ -1,0 +1,72 @@
+/** The settings that Confluent's converters share. */
+import { boolean, type ConfigKey, className, int, list, password, text } from '../../config/key.ts'
+import type { ConfigDefOf } from '../../config/read.ts'
+import type { Schema } from '../../data/schema.ts'
+import { DataError } from '../../errors.ts'
+
+export interface RegistryConfig {
+  readonly 'schema.registry.url': readonly string[]
+  readonly 'basic.auth.credentials.source': string
+  readonly 'basic.auth.user.info': string | null
+  readonly 'schema.registry.basic.auth.user.info': string | null
+  readonly 'auto.register.schemas': boolean
+  readonly 'use.latest.version': boolean
+  readonly 'use.schema.id': number
+  readonly 'key.subject.name.strategy': string
+  readonly 'value.subject.name.strategy': string
+}
+
+const STRATEGIES = ['TopicNameStrategy', 'RecordNameStrategy', 'TopicRecordNameStrategy'].map(
+  (name) => `io.confluent.kafka.serializers.subject.${name}`,
+)
+
+const strategy = (what: string): ConfigKey<string> =>
+  className(`How the subjects of ${what} are named: by the topic, by the name of the schema, or by both.`, {
+    default: STRATEGIES[0]!,
+    oneOf: STRATEGIES,
+  })
+
+export const registryConfig: ConfigDefOf<RegistryConfig> = {
+  'schema.registry.url': list('The addresses of the schema registry.', {
+    check: (urls: readonly string[]) =>
+      urls.length > 0 && urls.every((url) => /^https?:\/\//.test(url) && URL.canParse(url))
+        ? null
+        : 'Write addresses such as http://127.0.0.1:8081',
+  }),
+  'basic.auth.credentials.source': text('Where the name and the password are.', {
+    default: 'URL',
+    oneOf: ['URL', 'USER_INFO'],
+  }),
+  'basic.auth.user.info': password('NAME:PASSWORD for the registry.', { default: null }),
+  'schema.registry.basic.auth.user.info': password('The older name of `basic.auth.user.info`.', {
+    default: null,
+    importance: 'LOW',
+  }),
+  'auto.register.schemas': boolean('Whether the converter adds new schemas to the registry.', { default: true }),
+  'use.latest.version': boolean('Without `auto.register.schemas`: writes with the latest schema of the subject.', {
+    default: false,
+  }),
+  'use.schema.id': int('Without `auto.register.schemas`: writes with the schema that has this id.', { default: -1 }),
+  'key.subject.name.strategy': strategy('keys'),
+  'value.subject.name.strategy': strategy('values'),
+}
+
+/** The addresses, with the name and the password in them. */
+export function addressesOf(config: RegistryConfig): readonly string[] {
+  const login = config['basic.auth.user.info'] ?? config['schema.registry.basic.auth.user.info']
+  if (login === null) return config['schema.registry.url']
+  const [name, ...secret] = login.split(':')
+  const both = `${encodeURIComponent(name!)}:${encodeURIComponent(secret.join(':'))}`
+  return config['schema.registry.url'].map((url) => url.replace('://', `://${both}@`))
+}
+
+export function subjectOf(config: RegistryConfig, part: 'key' | 'value', topic: string, { name }: Schema): string {
+  const chosen = STRATEGIES.indexOf(config[`${part}.subject.name.strategy`])
+  if (chosen === 0) return `${topic}-${part}`
+  if (name === undefined) {
+    throw new DataError(
+      `${part}.subject.name.strategy needs a schema with a name. The transformation SetSchemaMetadata gives it one`,
+    )
+  }
+  return chosen === 1 ? name : `${topic}-${name}`
+}

@@ -1,0 +1,142 @@
+import { createServer } from 'node:http'
+import type { AddressInfo } from 'node:net'
+import { describe, expect, it, onTestFinished } from 'vitest'
+import { dateSchema, decimalSchema, optional, struct, timeSchema, timestampSchema } from '../../data/schema.ts'
+import { ConfigError, DataError, RetriableError } from '../../errors.ts'
+import type { Converter } from '../converter.ts'
+import { converterOf } from '../types.ts'
+
+const AVRO = 'io.confluent.connect.avro.AvroConverter'
+const JSON_SCHEMA = 'io.confluent.connect.json.JsonSchemaConverter'
+const PROTOBUF = 'io.confluent.connect.protobuf.ProtobufConverter'
+
+interface Registry {
+  readonly url: string
+  /** The method, the path and the login of each request. */
+  readonly asked: string[]
+  /** The status of all answers. */
+  status: number
+}
+
+/** Keeps each schema that it gets. The real registry is in `interop/registry.ts`. */
+async function startRegistry(...schemas: object[]): Promise<Registry> {
+  const server = createServer((request, response) => {
+    void request.toArray().then((chunks) => {
+      const { method, url = '', headers } = request
+      registry.asked.push(`${method} ${url} ${atob(headers.authorization?.slice('Basic '.length) ?? '')}`.trim())
+      if (method === 'POST') schemas.push(JSON.parse(Buffer.concat(chunks).toString()) as object)
+      const answer = url.startsWith('/schemas') ? schemas[Number(url.split('/').at(-1)) - 1] : { id: schemas.length }
+      response.writeHead(registry.status).end(JSON.stringify(answer ?? {}))
+    })
+  })
+  await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve))
+  onTestFinished(() => void server.close().closeAllConnections())
+  const registry: Registry = {
+    url: `http://127.0.0.1:${(server.address() as AddressInfo).port}`,
+    asked: [],
+    status: 200,
+  }
+  return registry
+}
+
+function converter(name: string, url: string, settings: Record<string, string> = {}, part = 'value'): Converter {
+  const all = Object.entries({ 'schema.registry.url': url, ...settings })
+  return converterOf(
+    name,
+    `${part}.converter`,
+    Object.fromEntries(all.map(([key, one]) => [`${part}.converter.${key}`, one])),
+  )
+}
+
+const ROW = struct({ id: { type: 'int32' } }, { name: 'shop.Row', optional: true })
+const SCHEMA = struct(
+  {
+    tiny: { type: 'int8' },
+    large: { type: 'int64' },
+    half: { type: 'float' },
+    raw: { type: 'bytes' },
+    note: { type: 'string', optional: true, default: 'none' },
+    price: optional(decimalSchema(2)),
+    day: dateSchema,
+    clock: timeSchema,
+    at: timestampSchema,
+    before: ROW,
+    after: ROW,
+    rows: { type: 'array', items: ROW },
+    names: { type: 'map', keys: { type: 'int32' }, values: { type: 'string' } },
+  },
+  { name: 'shop.Change' },
+)
+const VALUE = {
+  tiny: -3,
+  large: 9007199254740993n,
+  half: 0.5,
+  raw: Buffer.from([0, 255]),
+  note: null,
+  price: '-0.05',
+  day: new Date('1969-12-31'),
+  clock: new Date(45_296_789),
+  at: new Date('1969-12-31T23:59:59.5Z'),
+  before: null,
+  after: { id: 1 },
+  rows: [{ id: 2 }],
+  names: new Map([[1, 'one']]),
+}
+const KEEPS_NULL = { 'ignore.default.for.nullables': 'true', 'optional.for.nullables': 'true' }
+
+describe.each([AVRO, JSON_SCHEMA, PROTOBUF])('%s', (name) => {
+  it('reads what it has written, with the same types', async () => {
+    const { url, asked } = await startRegistry()
+    const one = converter(name, url, KEEPS_NULL)
+    await one.toBytes('t', { schema: SCHEMA, value: VALUE })
+    const { schema, value } = await one.fromBytes('t', await one.toBytes('t', { schema: SCHEMA, value: VALUE }))
+    expect(value).toEqual(VALUE)
+    const types = (of: typeof schema): unknown => of!.fields!.map((field) => [field.name, field.schema.type])
+    expect(types(schema)).toEqual(types(SCHEMA))
+    if (name !== PROTOBUF) expect(schema).toEqual(SCHEMA)
+    expect(asked).toEqual(['POST /subjects/t-value/versions', 'GET /schemas/ids/1'])
+  })
+
+  it('writes a single text as a key', async () => {
+    const { url, asked } = await startRegistry()
+    const one = converter(name, url, { 'basic.auth.user.info': 'anna:p:@' }, 'key')
+    const bytes = await one.toBytes('t', { schema: { type: 'string', optional: true }, value: 'a' })
+    expect((await one.fromBytes('t', bytes)).value).toBe('a')
+    expect(asked[0]).toBe('POST /subjects/t-key/versions anna:p:@')
+  })
+})
+
+it('writes with the latest schema of a subject that has the name of the struct', async () => {
+  const fields = [
+    { name: 'more', type: 'int', default: 5 },
+    { name: 'id', type: 'long' },
+  ]
+  const { url, asked } = await startRegistry({ schema: JSON.stringify({ type: 'record', name: 'Row', fields }) })
+  const one = converter(AVRO, url, {
+    'auto.register.schemas': 'false',
+    'use.latest.version': 'true',
+    'value.subject.name.strategy': 'io.confluent.kafka.serializers.subject.TopicRecordNameStrategy',
+  })
+  expect(await one.toBytes('t', { schema: ROW, value: { id: 1 } })).toEqual(Buffer.from([0, 0, 0, 0, 1, 10, 2]))
+  expect(asked[0]).toBe('GET /subjects/t-shop.Row/versions/latest')
+})
+
+it('tells a bad record from a registry that is away, and then asks the next registry', async () => {
+  const [first, second] = [await startRegistry(), await startRegistry()]
+  const one = converter(AVRO, `${first.url},${second.url}`)
+  const write = async (): Promise<unknown> => await one.toBytes('t', { schema: ROW, value: { id: 1 } })
+  first.status = 503
+  await expect(write()).rejects.toThrow(RetriableError)
+  second.status = 409
+  await expect(write()).rejects.toThrow(DataError)
+  second.status = 401
+  await expect(write()).rejects.toThrow(ConfigError)
+  await expect(one.fromBytes('t', Buffer.from('{"id":1}'))).rejects.toThrow(/does not begin with the id of a schema/)
+})
+
+it('delivers JSON without a schema if a field may have several types', async () => {
+  const schema = JSON.stringify({ type: 'object', properties: { id: { type: ['string', 'integer'] } } })
+  const { url } = await startRegistry({ schemaType: 'JSON', schema })
+  const bytes = Buffer.from('\0\0\0\0\x01{"id":1}')
+  expect(await converter(JSON_SCHEMA, url).fromBytes('t', bytes)).toEqual({ schema: null, value: { id: 1 } })
+})

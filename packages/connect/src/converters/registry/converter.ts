@@ -1,0 +1,120 @@
+/** What Confluent's converters share: a record has the id of its schema, and the schema is in a registry. */
+import type { ConsumerRecord } from '@ottla/client'
+import {
+  type Framed,
+  framed,
+  headerName,
+  type KnownSchema,
+  namedSchema,
+  prefix,
+  RegistryClient,
+  SchemaError,
+} from '@ottla/schema'
+import { type Data, NOTHING, type Schema } from '../../data/schema.ts'
+import { ConfigError, DataError, RetriableError } from '../../errors.ts'
+import type { Converter } from '../converter.ts'
+import { addressesOf, type RegistryConfig, subjectOf } from './config.ts'
+
+/** Avro, JSON Schema or Protobuf. */
+export interface Format {
+  /** The name in the registry. */
+  readonly schemaType: string
+  /** The text for the registry. */
+  readonly textOf: (schema: Schema) => string
+  /** Returns a function that writes values of `schema` in the form of `known`. `indexes` is the path to a message of Protobuf. */
+  readonly writer: (schema: Schema, known: KnownSchema) => Writer
+  /** Returns a function that reads all values with the schema of this one. */
+  readonly reader: (first: Framed) => (value: Framed) => Data
+}
+
+interface Writer {
+  readonly indexes: readonly number[] | null
+  readonly encode: (value: unknown) => Buffer
+}
+
+type Write = (value: unknown) => Buffer
+
+export class RegistryConverter implements Converter {
+  readonly #format: Format
+  readonly #config: RegistryConfig
+  readonly #part: 'key' | 'value'
+  /** The first one has answered last. */
+  readonly #clients: RegistryClient[]
+  /** By schema and topic. */
+  readonly #writers = new WeakMap<Schema, Map<string, Write>>()
+  /** By the schema of the registry, or by its message. */
+  readonly #readers = new WeakMap<object, (value: Framed) => Data>()
+
+  constructor(format: Format, config: RegistryConfig, part: 'key' | 'value') {
+    this.#format = format
+    this.#config = config
+    this.#part = part
+    this.#clients = addressesOf(config).map((url) => new RegistryClient(url))
+  }
+
+  toBytes(topic: string, { schema, value }: Data): Buffer | null | Promise<Buffer> {
+    if ((value ?? null) === null) return null
+    if (schema === null) {
+      throw new DataError(`the ${this.#part} has no schema. For such data, use JsonConverter or StringConverter`)
+    }
+    const write = this.#writers.get(schema)?.get(topic)
+    return write?.(value) ?? this.#ask((client) => this.#writer(client, topic, schema)).then((made) => made(value))
+  }
+
+  async fromBytes(_topic: string, bytes: Buffer | null, headers: ConsumerRecord['headers'] = {}): Promise<Data> {
+    if (bytes === null) return NOTHING
+    const named = namedSchema(bytes, headers[headerName(this.#part)])
+    if (named === null) {
+      throw new DataError(
+        `the ${this.#part} does not begin with the id of a schema. Set ${this.#part}.converter to the format in which it was written`,
+      )
+    }
+    const known = await this.#ask((client) => client.schema(named.frame.schema))
+    this.#checkType(known)
+    const value = framed(named, known)
+    const key = value.message ?? known
+    const read = this.#readers.get(key) ?? this.#format.reader(value)
+    this.#readers.set(key, read)
+    return read(value)
+  }
+
+  async #writer(client: RegistryClient, topic: string, schema: Schema): Promise<Write> {
+    const id = await this.#idOf(client, subjectOf(this.#config, this.#part, topic, schema), schema)
+    const known = await client.byId(id)
+    this.#checkType(known)
+    const { indexes, encode } = this.#format.writer(schema, known)
+    const before = prefix({ id }, indexes)
+    const write: Write = (value) => Buffer.concat([before, encode(value)])
+    this.#writers.set(schema, (this.#writers.get(schema) ?? new Map<string, Write>()).set(topic, write))
+    return write
+  }
+
+  async #idOf(client: RegistryClient, subject: string, schema: Schema): Promise<number> {
+    const { 'auto.register.schemas': registers, 'use.schema.id': id, 'use.latest.version': usesLatest } = this.#config
+    if (!registers && id >= 0) return id
+    if (!registers && usesLatest) return await client.latestId(subject)
+    return (await client.register(subject, this.#format.schemaType, this.#format.textOf(schema), registers)).id
+  }
+
+  #checkType({ schemaType }: KnownSchema): void {
+    if (schemaType === this.#format.schemaType) return
+    throw new DataError(
+      `the schema has the type ${schemaType}, but ${this.#part}.converter is for ${this.#format.schemaType}`,
+    )
+  }
+
+  /** If a registry is away, the next attempt asks the next one. */
+  async #ask<T>(question: (client: RegistryClient) => Promise<T>): Promise<T> {
+    try {
+      return await question(this.#clients[0]!)
+    } catch (error) {
+      if (!(error instanceof SchemaError)) throw error
+      if (error.status === 401 || error.status === 403) {
+        throw new ConfigError(`${error.message}. Check ${this.#part}.converter.basic.auth.user.info`)
+      }
+      if (!error.canPass) throw new DataError(error.message)
+      this.#clients.push(this.#clients.shift()!)
+      throw new RetriableError(error.message)
+    }
+  }
+}

@@ -1,0 +1,50 @@
+/** Confluent's JsonSchemaConverter. */
+import { parseJson } from '@ottla/base'
+import type { JsonSchema } from '@ottla/schema'
+import { boolean, text } from '../../config/key.ts'
+import { readConfig } from '../../config/read.ts'
+import type { ConverterType } from '../converter.ts'
+import { fromJson, type JsonOptions, toJson } from '../json-value.ts'
+import { registryConfig } from './config.ts'
+import { type Format, RegistryConverter } from './converter.ts'
+import { jsonSchemaOf, schemaOfJsonSchema } from './json-schema-types.ts'
+
+const jsonSchemaConfig = {
+  ...registryConfig,
+  'decimal.format': text('Decimals as bytes (BASE64) or as numbers (NUMERIC).', {
+    default: 'BASE64',
+    oneOf: ['BASE64', 'NUMERIC', 'base64', 'numeric'],
+  }),
+  'ignore.default.for.nullables': boolean('Whether a null stays null although its field has a default.', {
+    default: false,
+  }),
+}
+
+export const jsonSchemaConverter: ConverterType = {
+  class: 'io.confluent.connect.json.JsonSchemaConverter',
+  config: jsonSchemaConfig,
+  make: (props, part) => {
+    const config = readConfig(jsonSchemaConfig, props)
+    const format = jsonFormat({
+      decimals: config['decimal.format'].toUpperCase() as JsonOptions['decimals'],
+      useDefaults: !config['ignore.default.for.nullables'],
+      namesEntries: true,
+    })
+    return new RegistryConverter(format, config, part)
+  },
+}
+
+function jsonFormat(options: JsonOptions): Format {
+  return {
+    schemaType: 'JSON',
+    textOf: (schema) => JSON.stringify(jsonSchemaOf(schema, options)),
+    writer: (schema) => ({
+      indexes: null,
+      encode: (value) => Buffer.from(JSON.stringify(toJson(schema, value, options))),
+    }),
+    reader: ({ known }) => {
+      const schema = schemaOfJsonSchema((known.schema as JsonSchema).document)
+      return ({ data }) => ({ schema, value: fromJson(schema, parseJson(data.toString()), true) })
+    },
+  }
+}
