@@ -1,12 +1,14 @@
 // The connectors to databases, with real ones.
 //
 //   node interop/databases.ts [PART OF A NAME]
+//
+// The environment variable SEED repeats the choice of the times of kills.
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { addressesAreEnough } from './connect/addresses.ts'
-import { copyTables } from './connect/copies.ts'
 import { startMariaDb } from './connect/mariadb.ts'
+import { runPipeline } from './connect/pipeline.ts'
 import { startPostgres } from './connect/postgres.ts'
 import { sameChanges } from './connect/same-changes.ts'
 import { SHORT_GROUP_SESSIONS } from './connect/workers.ts'
@@ -24,8 +26,10 @@ await runChecks(
       sameChanges(postgres, mariaDb, broker.bootstrap, dir),
     'the addresses of two databases are enough to copy a table': () =>
       addressesAreEnough(postgres, mariaDb, broker.bootstrap),
-    'tables come through topics into other tables, despite kills': () =>
-      copyTables(postgres, mariaDb, broker.bootstrap, dir),
+    'tables come through topics into other tables and into files, despite kills': () =>
+      runPipeline('ottla', postgres, mariaDb, broker.bootstrap, dir),
+    'the same pipeline with its source in a worker of Apache Kafka': () =>
+      runPipeline('kafka', postgres, mariaDb, broker.bootstrap, dir),
   },
   async () => {
     await postgres.stop()
