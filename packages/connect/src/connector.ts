@@ -83,6 +83,8 @@ export interface SinkRecord {
 }
 
 export interface SinkContext<D extends ConfigDef> extends TaskContext<D> {
+  /** All settings as the user has written them, for those whose names are not fixed. */
+  readonly props: Props
   /** Puts one bad record aside, and goes on. Rejects if the connector does not tolerate errors. */
   readonly reject: (record: SinkRecord, error: Error) => Promise<void>
 }

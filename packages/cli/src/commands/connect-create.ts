@@ -39,6 +39,7 @@ Examples:
   ottla connect create postgres://shop@localhost/shop --tables orders
   ottla connect create shop.db --tables orders,customers
   ottla connect create postgres://shop@localhost/shop --topics orders
+  ottla connect create mongodb://localhost/shop --tables orders
   ottla connect create ./access.log
   ottla connect create http://localhost:3000/orders --topics orders
   ottla connect create lines connector.class=FileStreamSource file=access.log topic=access
@@ -93,7 +94,7 @@ async function createFor(address: string, settings: Settings, options: CreateOpt
 function described({ name, config, says }: Plan): string {
   const width = Math.max(...Object.keys(config).map((key) => key.length))
   const lines = Object.entries(config).map(([key, value]) => {
-    return `    ${key.padEnd(width)}  ${/password|authorization/.test(key) ? '********' : value}\n`
+    return `    ${key.padEnd(width)}  ${/password|authorization/.test(key) ? '********' : value.replace(/(:\/\/[^:/@]*:)[^/]*@/, '$1********@')}\n`
   })
   return `${says.map((line) => `${line}\n`).join('')}\n  connector ${name}\n${lines.join('')}\n`
 }

@@ -7,6 +7,8 @@ import { generated } from './generated.ts'
 import { httpSink } from './http-sink.ts'
 import { jdbcSink } from './jdbc/sink.ts'
 import { jdbcSource } from './jdbc/source.ts'
+import { mongoSink } from './mongodb/sink.ts'
+import { mongoSource } from './mongodb/source.ts'
 import { mqttSink } from './mqtt/sink.ts'
 import { mqttSource } from './mqtt/source.ts'
 import { redisSink } from './redis/sink.ts'
@@ -24,6 +26,8 @@ export const connectors: readonly Connector[] = [
   jdbcSource,
   mariaDbChanges,
   postgresChanges,
+  mongoSink,
+  mongoSource,
   mqttSink,
   mqttSource,
   redisSink,

@@ -36,7 +36,7 @@ it.each([
       config: readConfig(sink.config, { ...others, [setting]: `http://bob:secret@${host}/x` }),
       name: 'sink',
       signal: new AbortController().signal,
-      waits: () => {},
+      props: {}, waits: () => {},
       logger: { log: () => {} } as never,
       reject: () => Promise.resolve(),
     })

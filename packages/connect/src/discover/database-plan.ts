@@ -2,6 +2,7 @@
 import type { Props } from '../config/read.ts'
 import { ConfigError } from '../errors.ts'
 import { checkLog, planForChanges } from './changes-plan.ts'
+import { chosen } from './chosen.ts'
 import { howToRead } from './how-to-read.ts'
 import { type Place, placeOf, withDatabase } from './place.ts'
 import { PLAIN_JSON, type Plan, safeName, type Wishes } from './plan.ts'
@@ -92,25 +93,4 @@ const WITHOUT_TOMBSTONES: Props = {
   'transforms.rows.predicate': 'empty',
   predicates: 'empty',
   'predicates.empty.type': 'org.apache.kafka.connect.transforms.predicates.RecordIsTombstone',
-}
-
-function chosen(tables: readonly Table[], wanted: readonly string[], place: string): readonly Table[] {
-  if (tables.length === 0) throw new ConfigError(`the database ${place} has no tables yet`)
-  const names = tables.map(({ name }) => name).join(', ')
-  if (wanted.length === 0 && tables.length > 1) {
-    throw new ConfigError(`say which tables you want, for example --tables ${tables[0]!.name}. There are: ${names}`)
-  }
-  const found =
-    wanted.length === 0 || wanted.includes('*')
-      ? tables
-      : wanted.map((name) => {
-          const table = tables.find((one) => one.name === name || `public.${one.name}` === name)
-          if (table === undefined) throw new ConfigError(`there is no table ${name} in ${place}. There are: ${names}`)
-          return table
-        })
-  const hidden = found.find(({ isReadable }) => !isReadable)
-  if (hidden === undefined) return found
-  throw new ConfigError(
-    `this user may not read the table ${hidden.name}. Run GRANT SELECT ON ${hidden.name} TO the user`,
-  )
 }

@@ -78,6 +78,7 @@ class SinkRun {
     const { signal } = this.#task
     this.#sink = await connector.open({
       config: readConfig(connector.config, this.#task.props),
+      props: this.#task.props,
       name: this.#task.connector,
       signal,
       logger: this.#host.logger,

@@ -29,7 +29,7 @@ async function openSink(props: Record<string, string>, tolerates = true): Promis
     config,
     name: 'sink',
     signal: new AbortController().signal,
-    waits: () => {},
+    props: {}, waits: () => {},
     logger: { log: () => {} } as never,
     reject: async (_record, error) => {
       if (!tolerates) throw error

@@ -1,0 +1,48 @@
+/** What the connectors to MongoDB share. Their settings are those of MongoDB's own connector. */
+import type * as mongodb from 'mongodb'
+import { type ConfigKey, password, text } from '../../config/key.ts'
+import { installed } from '../installed.ts'
+
+export type Driver = typeof mongodb
+
+/** The driver waits for so long before it says that no server answers. The address can change it. */
+const SERVER_WAIT_MS = 5000
+const ADDRESS = /^(mongodb(?:\+srv)?:\/\/)(?:.*@)?([^/?@]+)(?:\/([^?]*))?/
+
+export const uriKey: ConfigKey<string> = password('The address of the servers, maybe with a name and a password.', {
+  default: 'mongodb://localhost:27017',
+  check: (uri: string) => (ADDRESS.test(uri) ? null : 'Must be mongodb://HOST:PORT'),
+})
+
+/** A setting of MongoDB's connector that only works with its default here. Without this check, the connector would do something else than the user wants. */
+export function unsupported(instead: string, only = ''): ConfigKey<string> {
+  return text(`Not supported. ${instead}`, {
+    default: only,
+    importance: 'LOW',
+    check: (value: string) => (value.trim() === only ? null : `Ottla does not support this setting. ${instead}`),
+  })
+}
+
+/** `servers` has no name and no password. */
+export function partsOf(uri: string): { readonly servers: string; readonly database: string } {
+  const [, scheme = '', hosts = '', database = ''] = ADDRESS.exec(uri) ?? []
+  return { servers: scheme + hosts.toLowerCase(), database: decodeURIComponent(database) }
+}
+
+export async function loadDriver(): Promise<Driver> {
+  return (await installed('mongodb', 'MongoDB')) as Driver
+}
+
+/** The client connects with its first command. */
+export function clientOf({ MongoClient }: Driver, uri: string): mongodb.MongoClient {
+  return new MongoClient(uri, /serverSelectionTimeoutMS=/i.test(uri) ? {} : { serverSelectionTimeoutMS: SERVER_WAIT_MS })
+}
+
+/** True if the servers are away, or choose a new primary. */
+export function canPass({ MongoError, MongoNetworkError, MongoServerSelectionError }: Driver, error: unknown): boolean {
+  const { errorResponse } = error as { readonly errorResponse?: unknown }
+  // A write of many documents wraps the error of the network.
+  const isAway = [error, errorResponse].some((one) => one instanceof MongoNetworkError || one instanceof MongoServerSelectionError)
+  const labels = error instanceof MongoError ? error.errorLabels : []
+  return isAway || labels.includes('RetryableWriteError') || labels.includes('ResumableChangeStreamError')
+}

@@ -1,0 +1,79 @@
+import { boolean, className, type ConfigKey, list, text } from '../../config/key.ts'
+import { type ConfigDefOf, type Props, readConfig, withPrefix } from '../../config/read.ts'
+import { unsupported, uriKey } from './connection.ts'
+
+export interface MongoSinkConfig {
+  readonly 'connection.uri': string
+  readonly database: string
+  readonly collection: string
+  readonly 'document.id.strategy': string
+  readonly 'document.id.strategy.overwrite.existing': boolean
+  readonly 'document.id.strategy.partial.value.projection.type': string
+  readonly 'document.id.strategy.partial.value.projection.list': readonly string[]
+  readonly 'writemodel.strategy': string
+  readonly 'delete.on.null.values': boolean
+  readonly 'change.data.capture.handler': string
+  readonly 'delete.writemodel.strategy': string
+  readonly 'document.id.strategy.uuid.format': string
+  readonly 'post.processor.chain': string
+  readonly 'namespace.mapper': string
+  readonly 'timeseries.timefield': string
+}
+
+const SINK = 'com.mongodb.kafka.connect.sink'
+
+/** The first class is the default. */
+function choice(doc: string, space: string, names: readonly string[]): ConfigKey<string> {
+  const classes = names.map((name) => `${SINK}.${space}.${name}Strategy`)
+  return className(doc, { default: classes[0]!, oneOf: classes })
+}
+
+/** `FullKey` for `….FullKeyStrategy`. */
+export const strategyOf = (name: string): string => /(\w+)Strategy$/.exec(name)![1]!
+
+export const mongoSinkConfig: ConfigDefOf<MongoSinkConfig> = {
+  'connection.uri': uriKey,
+  database: text('The database for the documents.'),
+  collection: text('The collection for the documents. Default: the name of the topic.', { default: '' }),
+  'document.id.strategy': choice('Where the `_id` of a document comes from.', 'processor.id.strategy', [
+    'BsonOid',
+    'Uuid',
+    'KafkaMetaData',
+    'FullKey',
+    'ProvidedInKey',
+    'ProvidedInValue',
+    'PartialValue',
+  ]),
+  'document.id.strategy.overwrite.existing': boolean('Whether this id also replaces an `_id` that the value has.', { default: false }),
+  'document.id.strategy.partial.value.projection.type': text('Whether the list has the fields of the id, or the others.', {
+    default: 'AllowList',
+    oneOf: ['AllowList', 'allowlist', 'BlockList', 'blocklist'],
+  }),
+  'document.id.strategy.partial.value.projection.list': list('The fields for PartialValueStrategy.', {
+    default: [],
+    check: (names: readonly string[]) => (/[.*]/.test(names.join()) ? 'Ottla supports only names of fields here, without . and *' : null),
+  }),
+  'writemodel.strategy': choice('How a record changes its document.', 'writemodel.strategy', [
+    'DefaultWriteModel',
+    'ReplaceOneDefault',
+    'InsertOneDefault',
+    'UpdateOneDefault',
+    'UpdateOneTimestamps',
+    'ReplaceOneBusinessKey',
+  ]),
+  'delete.on.null.values': boolean('Whether a record without a value deletes the document of its key.', { default: false }),
+  'change.data.capture.handler': className('Set it if the records are the events of MongoSourceConnector.', {
+    default: '',
+    oneOf: ['', `${SINK}.cdc.mongodb.ChangeStreamHandler`],
+  }),
+  'delete.writemodel.strategy': unsupported('Put the id into the key.', `${SINK}.writemodel.strategy.DeleteOneDefaultStrategy`),
+  'document.id.strategy.uuid.format': unsupported('A uuid is a text.', 'string'),
+  'post.processor.chain': unsupported('Use transformations such as ReplaceField.', `${SINK}.processor.DocumentIdAdder`),
+  'namespace.mapper': unsupported('Use one topic for each collection.', `${SINK}.namespace.mapping.DefaultNamespaceMapper`),
+  'timeseries.timefield': unsupported('Create the collection yourself, and use InsertOneDefaultStrategy.'),
+}
+
+/** `topic.override.TOPIC.SETTING` changes a setting for one topic. Throws a ConfigError. */
+export function configOfTopic(props: Props, topic: string): MongoSinkConfig {
+  return readConfig(mongoSinkConfig, { ...props, ...withPrefix(props, `topic.override.${topic}.`) })
+}

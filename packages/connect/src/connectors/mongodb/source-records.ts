@@ -1,0 +1,72 @@
+/** Turns the events of a change stream into records. */
+import type { Document } from 'mongodb'
+import type { SourceProgress, SourceRecord } from '../../connector.ts'
+import type { Schema } from '../../data/schema.ts'
+import type { Fields } from '../../data/values.ts'
+import { type Driver, partsOf } from './connection.ts'
+import { type Formatter, jsonOf } from './json.ts'
+import { type MongoSourceConfig, namesOf } from './source-config.ts'
+
+const TEXT: Schema = { type: 'string' }
+const BYTES: Schema = { type: 'bytes' }
+
+interface Event {
+  readonly _id: Document
+  readonly ns?: { readonly db?: string; readonly coll?: string }
+  readonly documentKey?: Document
+  readonly fullDocument?: Document | null
+}
+
+export class MongoRecords {
+  /** The name of the stored offset. */
+  readonly source: Fields
+  readonly #driver: Driver
+  readonly #config: MongoSourceConfig
+  readonly #names: ReadonlyMap<string, string>
+
+  constructor(driver: Driver, config: MongoSourceConfig) {
+    const { 'connection.uri': uri, database, collection } = config
+    this.#driver = driver
+    this.#config = config
+    this.#names = new Map(Object.entries(namesOf(config)))
+    const place = `${partsOf(uri).servers}/${database}${collection === '' ? '' : `.${collection}`}`
+    this.source = { ns: config['offset.partition.name'] || place }
+  }
+
+  /** `token` says where a change stream goes on. */
+  progress(token: unknown, isCopy = false): SourceProgress {
+    const _id = jsonOf(this.#driver, token, 'DefaultJson')
+    return { source: this.source, offset: isCopy ? { _id, copy: 'true' } : { _id } }
+  }
+
+  record(document: Document, isCopy: boolean): SourceRecord | SourceProgress {
+    const { _id, ns, documentKey, fullDocument } = document as Event
+    const config = this.#config
+    const progress = this.progress(_id, isCopy)
+    const topic = this.#topicOf(ns?.db, ns?.coll)
+    const isBare = config['publish.full.document.only']
+    const isTombstone = isBare && config['publish.full.document.only.tombstone.on.delete'] && fullDocument === undefined
+    const value = isBare ? (fullDocument ?? null) : document
+    if (topic === '' || (value === null && !isTombstone)) return progress
+    const keyDocument = (config['change.stream.document.key.as.key'] ? documentKey : undefined) ?? { _id }
+    const [key, keySchema] = this.#written(keyDocument, config['output.format.key'])
+    if (value === null) return { ...progress, topic, key, keySchema, value }
+    const [written, valueSchema] = this.#written(value, config['output.format.value'])
+    return { ...progress, topic, key, keySchema, value: written, valueSchema }
+  }
+
+  #written(document: Document, format: string): readonly [unknown, Schema] {
+    if (format === 'bson') return [Buffer.from(this.#driver.BSON.serialize(document)), BYTES]
+    return [jsonOf(this.#driver, document, this.#config['output.json.formatter'].split('.').at(-1) as Formatter), TEXT]
+  }
+
+  /** Empty if the event belongs to no database. */
+  #topicOf(database = '', collection = ''): string {
+    if (database === '') return ''
+    const { 'topic.prefix': prefix, 'topic.suffix': suffix, 'topic.separator': separator } = this.#config
+    const names = this.#names
+    const whole = names.get(`${database}.${collection}`) ?? (names.has(database) ? undefined : names.get('*'))
+    const middle = whole === undefined ? [names.get(database) ?? database, collection] : [whole]
+    return [prefix, ...middle, suffix].filter((part) => part !== '').join(separator)
+  }
+}

@@ -1,0 +1,142 @@
+/** Changes of MongoDB's documents. The settings, the records and the stored offsets are those of MongoDB's own connector. */
+import type { ChangeStreamOptions, Document, MongoClient } from 'mongodb'
+import { type Connector, type SourceContext, type SourceProgress, type SourceRecord, sourceConnector } from '../../connector.ts'
+import { ConfigError } from '../../errors.ts'
+import { reconnecting } from '../debezium/reconnect.ts'
+import { canPass, clientOf, type Driver, loadDriver } from './connection.ts'
+import { documentsOf } from './json.ts'
+import { type MongoSourceConfig, mongoSourceConfig, problemsOfMongoSource } from './source-config.ts'
+import { MongoRecords } from './source-records.ts'
+
+type Records = readonly (SourceRecord | SourceProgress)[]
+
+/** Numbers and patterns keep their types. */
+const EXACT = { promoteValues: false, promoteLongs: false, bsonRegExp: true } as const
+/** A task that must stop waits for the answer of the server. */
+const LONGEST_AWAIT_MS = 1000
+const HISTORY_LOST = 286
+const OWN_DATABASES: readonly string[] = ['admin', 'config', 'local']
+
+export const NO_REPLICA_SET =
+  'MongoDB has change streams only in a replica set. Start the server with --replSet rs0, and run rs.initiate() once'
+
+export const mongoSource: Connector = sourceConnector({
+  class: 'com.mongodb.kafka.connect.MongoSourceConnector',
+  version: '1.0.0',
+  config: mongoSourceConfig,
+  validate: problemsOfMongoSource,
+  async *read(context) {
+    const driver = await loadDriver()
+    const changes = new Changes(driver, context)
+    yield* reconnecting(context, () => changes.read(), (error) => canPass(driver, error))
+  },
+})
+
+class Changes {
+  readonly #driver: Driver
+  readonly #config: MongoSourceConfig
+  readonly #signal: AbortSignal
+  readonly #records: MongoRecords
+  /** Where a new connection goes on. null: the connector has not begun, or its copy is not complete. */
+  #start: Pick<ChangeStreamOptions, 'startAfter' | 'startAtOperationTime'> | null
+
+  constructor(driver: Driver, { config, signal, offsetOf }: SourceContext<typeof mongoSourceConfig>) {
+    this.#driver = driver
+    this.#config = config
+    this.#signal = signal
+    this.#records = new MongoRecords(driver, config)
+    const offset = offsetOf(this.#records.source)
+    this.#start = offset === null || 'copy' in offset ? null : { startAfter: JSON.parse(offset['_id'] as string) as unknown }
+  }
+
+  async *read(): AsyncIterable<Records> {
+    const client = clientOf(this.#driver, this.#config['connection.uri'])
+    try {
+      if (this.#start === null) {
+        const { operationTime } = await client.db('admin').command({ hello: 1 })
+        if (!(operationTime instanceof this.#driver.Timestamp)) throw new ConfigError(NO_REPLICA_SET)
+        if (this.#config['startup.mode'] === 'copy_existing' || this.#config['copy.existing']) yield* this.#copy(client)
+        // The change with this time is in the copy already.
+        this.#start = { startAtOperationTime: new this.#driver.Timestamp({ t: operationTime.t, i: operationTime.i + 1 }) }
+      }
+      while (!this.#signal.aborted) yield* this.#follow(client)
+    } catch (error) {
+      if (Number((error as { code?: unknown }).code) !== HISTORY_LOST) throw error
+      throw new ConfigError('the server has removed the changes since the stored offset. With a new offset.partition.name, the connector begins again')
+    } finally {
+      await client.close()
+    }
+  }
+
+  /** Ends if the collection or the database is dropped. */
+  async *#follow(client: MongoClient): AsyncIterable<Records> {
+    const config = this.#config
+    const { database, collection, 'change.stream.full.document.before.change': before } = config
+    const after = config['change.stream.full.document'] || (config['publish.full.document.only'] ? 'updateLookup' : '')
+    const watched = database === '' ? client : collection === '' ? client.db(database) : client.db(database).collection(collection)
+    const stream = watched.watch<Document, Document>(this.#stages(config.pipeline), {
+      ...EXACT,
+      ...this.#start,
+      ...(after === '' ? {} : { fullDocument: after }),
+      ...(before === '' ? {} : { fullDocumentBeforeChange: before }),
+      batchSize: config['poll.max.batch.size'],
+      maxAwaitTimeMS: Math.min(config['poll.await.time.ms'], LONGEST_AWAIT_MS),
+    })
+    try {
+      while (!this.#signal.aborted && !stream.closed) {
+        const events: Document[] = []
+        do {
+          const event = await stream.tryNext()
+          if (event !== null) events.push(event)
+        } while (stream.bufferedCount() > 0)
+        // The token also moves without events, so the stored one does not become too old.
+        const token: unknown = events.at(-1)?.['_id'] ?? stream.resumeToken
+        if ((token ?? null) === null) continue
+        this.#start = { startAfter: token }
+        yield events.length === 0 ? [this.#records.progress(token)] : events.map((event) => this.#records.record(event, false))
+        if (events.at(-1)?.['operationType'] === 'invalidate') return
+      }
+    } finally {
+      await stream.close()
+    }
+  }
+
+  /** Each document becomes an event, as if it was inserted now. */
+  async *#copy(client: MongoClient): AsyncIterable<Records> {
+    const config = this.#config
+    const chosen = this.#stages(config['startup.mode.copy.existing.pipeline'] || config['copy.existing.pipeline'])
+    for (const [db, coll] of await this.#collections(client)) {
+      const event = {
+        _id: { _id: '$_id', copyingData: true },
+        operationType: 'insert',
+        documentKey: { _id: '$_id' },
+        fullDocument: '$$ROOT',
+        ns: { $literal: { db, coll } },
+      }
+      const stages = [...chosen, { $replaceRoot: { newRoot: event } }, ...this.#stages(config.pipeline)]
+      const cursor = client.db(db).collection(coll).aggregate(stages, { ...EXACT, batchSize: config['poll.max.batch.size'] })
+      while (await cursor.hasNext()) yield cursor.readBufferedDocuments().map((one) => this.#records.record(one, true))
+    }
+  }
+
+  async #collections(client: MongoClient): Promise<readonly (readonly [database: string, collection: string])[]> {
+    const { database, collection, 'copy.existing.namespace.regex': older } = this.#config
+    if (collection !== '') return [[database, collection]]
+    const pattern = new RegExp(this.#config['startup.mode.copy.existing.namespace.regex'] || older)
+    const all = database === '' ? (await client.db().admin().listDatabases({ nameOnly: true })).databases : [{ name: database }]
+    const found: [string, string][] = []
+    for (const { name: db } of all.filter(({ name }) => !OWN_DATABASES.includes(name))) {
+      for (const name of await collectionsOf(client, db)) if (pattern.test(`${db}.${name}`)) found.push([db, name])
+    }
+    return found
+  }
+
+  #stages(text: string): Document[] {
+    return documentsOf(this.#driver, text.trim() || '[]') as Document[]
+  }
+}
+
+export async function collectionsOf(client: MongoClient, database: string): Promise<readonly string[]> {
+  const all = await client.db(database).listCollections({ type: 'collection' }, { nameOnly: true, authorizedCollections: true }).toArray()
+  return all.map(({ name }) => name).filter((name) => !name.startsWith('system.')).sort()
+}
