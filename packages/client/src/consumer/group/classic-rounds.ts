@@ -217,6 +217,8 @@ export class ClassicRounds {
     const options = { lane, timeoutMs: rebalanceTimeoutMs + ANSWER_MS, errorOf: () => ErrorCode.NONE }
     for (let delayMs = RETRY_MS; ; delayMs = Math.min(2 * delayMs, MAX_RETRY_MS)) {
       let errorCode: number
+      // The client also retries some errors that Kafka's table does not mark, for example if the coordinator is fenced.
+      let isRetriable = false
       try {
         const answer = await this.#engine.attempt(type, body, to, options)
         errorCode = errorOf(answer)
@@ -225,11 +227,13 @@ export class ClassicRounds {
         if (this.#left) return 'again'
         if (!(error instanceof KafkaError) || !error.retriable) throw error
         errorCode = error.errorCode
+        isRetriable = true
       }
       if (this.#left || errorCode === ErrorCode.REBALANCE_IN_PROGRESS) return 'again'
       if (errorCode === ErrorCode.UNKNOWN_MEMBER_ID || errorCode === ErrorCode.ILLEGAL_GENERATION)
         return 'as a new member'
-      if (!errorInfo(errorCode).retriable) throw this.#refusal(errorCode, type.name.replace(/Request$/, ''))
+      if (!isRetriable && !errorInfo(errorCode).retriable)
+        throw this.#refusal(errorCode, type.name.replace(/Request$/, ''))
       this.#engine.forget(to, errorCode)
       await this.#pause(delayMs)
       if (this.#left) return 'again'

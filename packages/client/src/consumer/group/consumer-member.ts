@@ -105,7 +105,9 @@ export class ConsumerMember implements Membership {
         // If a member crashes, its instance id stays in use until its session expires.
         const waited = this.#engine.world.clock.monotonic() - firstTry
         const occupied = errorCode === ErrorCode.UNRELEASED_INSTANCE_ID && waited < OCCUPIED_MS
-        if (!errorInfo(errorCode).retriable && !occupied) throw this.#refusal(errorCode)
+        // The coordinator is missing among the brokers while it is fenced.
+        const canPass = errorInfo(errorCode).retriable || errorCode === ErrorCode.BROKER_NOT_AVAILABLE
+        if (!canPass && !occupied) throw this.#refusal(errorCode)
         this.#engine.forget(to, errorCode)
         await this.#pause(delayMs)
         delayMs = Math.min(2 * delayMs, MAX_RETRY_MS)
