@@ -28,7 +28,7 @@ export function addCreate(parent: Command): void {
     .argument('[key=value...]', 'settings of the connector')
     .option('--tables <names>', 'tables of the database, with commas between them; * means all', names, [])
     .option('--topics <names>', 'topics to send to the address; without them, the connector reads from it', names, [])
-    .option('--changes', 'follow the log of the database, which also has deleted rows (PostgreSQL)')
+    .option('--changes', 'follow the log of the database, which also has deleted rows (PostgreSQL, MySQL, MariaDB)')
     .option('--name <name>', 'the name of the connector, if the address should not decide it')
     .option('--dry-run', 'print the configuration as JSON, and create nothing')
     .option('-f, --file <file>', 'a JSON file with settings, as for the HTTP interface')

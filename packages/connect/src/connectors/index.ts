@@ -1,10 +1,11 @@
 import type { Connector } from '../connector.ts'
-import { mariaDbChanges } from './debezium/mariadb.ts'
+import { mariaDbChanges, mySqlChanges } from './debezium/mysql.ts'
 import { postgresChanges } from './debezium/postgres.ts'
 import { elasticsearchSink } from './elasticsearch/sink.ts'
 import { fileSink, fileSource } from './file.ts'
 import { generated } from './generated.ts'
 import { httpSink } from './http-sink.ts'
+import { httpSource } from './http-source.ts'
 import { jdbcSink } from './jdbc/sink.ts'
 import { jdbcSource } from './jdbc/source.ts'
 import { mongoSink } from './mongodb/sink.ts'
@@ -22,9 +23,11 @@ export const connectors: readonly Connector[] = [
   fileSink,
   generated,
   httpSink,
+  httpSource,
   jdbcSink,
   jdbcSource,
   mariaDbChanges,
+  mySqlChanges,
   postgresChanges,
   mongoSink,
   mongoSource,

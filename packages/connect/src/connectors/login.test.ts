@@ -36,7 +36,8 @@ it.each([
       config: readConfig(sink.config, { ...others, [setting]: `http://bob:secret@${host}/x` }),
       name: 'sink',
       signal: new AbortController().signal,
-      props: {}, waits: () => {},
+      props: {},
+      waits: () => {},
       logger: { log: () => {} } as never,
       reject: () => Promise.resolve(),
     })

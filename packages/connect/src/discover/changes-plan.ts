@@ -1,4 +1,7 @@
-/** Settings for a connector that follows the log of PostgreSQL, so that it also sees deleted rows. */
+/** Settings for a connector that follows the log of a database, so that it also sees deleted rows. */
+import { crc32 } from 'node:zlib'
+import type { Props } from '../config/read.ts'
+import { serverOf } from '../connectors/debezium/mysql-server.ts'
 import type { Database } from '../connectors/jdbc/database.ts'
 import { ConfigError } from '../errors.ts'
 import type { Place } from './place.ts'
@@ -9,7 +12,11 @@ const MAX_SLOT_NAME = 63
 
 /** Throws a ConfigError if the database does not allow it. */
 export async function checkLog(database: Database, { kind, connection }: Place): Promise<void> {
-  if (kind !== 'postgres') throw new ConfigError('--changes is only for PostgreSQL')
+  if (kind === 'sqlite') throw new ConfigError('--changes is only for PostgreSQL, MySQL and MariaDB')
+  if (kind === 'mysql') {
+    await serverOf(database)
+    return
+  }
   const [facts] = await database.query(
     `SELECT current_setting('wal_level') AS level, rolsuper OR rolreplication AS may FROM pg_roles WHERE rolname = current_user`,
   )
@@ -23,10 +30,13 @@ export async function checkLog(database: Database, { kind, connection }: Place):
   throw new ConfigError(`the user ${user} may not read the log of the database. Run ALTER ROLE "${user}" REPLICATION`)
 }
 
-export function planForChanges({ name: database, connection }: Place, tables: readonly Table[]): Plan {
+export function planForChanges({ kind, name: database, connection }: Place, tables: readonly Table[]): Plan {
   const { hostname, port, searchParams } = new URL(connection['connection.url']!.replace(/^jdbc:/, ''))
   const prefix = safeName(database)
-  const fullNames = tables.map(({ name }) => (name.includes('.') ? name : `public.${name}`))
+  const isPostgres = kind === 'postgres'
+  const fullNames = tables.map(({ name }) =>
+    name.includes('.') ? name : `${isPostgres ? 'public' : database}.${name}`,
+  )
   const topics = fullNames.map((name) => `${prefix}.${name}`)
   const name = tables.length === 1 ? `${topics[0]}-changes` : `${prefix}-changes`
   const slot = name
@@ -34,6 +44,22 @@ export function planForChanges({ name: database, connection }: Place, tables: re
     .replaceAll(/[^a-z0-9]+/g, '_')
     .slice(0, MAX_SLOT_NAME)
   const sslmode = searchParams.get('sslmode')
+  const own: Props = isPostgres
+    ? {
+        'connector.class': 'io.debezium.connector.postgresql.PostgresConnector',
+        'plugin.name': 'pgoutput',
+        'database.dbname': database,
+        ...(sslmode === null ? {} : { 'database.sslmode': sslmode }),
+        'slot.name': slot,
+        'publication.name': slot,
+        'publication.autocreate.mode': 'filtered',
+      }
+    : {
+        'connector.class': 'io.debezium.connector.mysql.MySqlConnector',
+        // Each client of the log needs a number of its own. Servers have small ones.
+        'database.server.id': String(1_000_000 + (crc32(name) % 1_000_000_000)),
+      }
+  const afterwards = `The database keeps its log for this connector. After you delete it, run: SELECT pg_drop_replication_slot('${slot}')`
   const password = connection['connection.password']
   return {
     name,
@@ -42,21 +68,15 @@ export function planForChanges({ name: database, connection }: Place, tables: re
       (table, at) =>
         `table ${table.name} → topic ${topics[at]}   all rows, and then every change. A deleted row is a record without a value`,
     ),
-    afterwards: `The database keeps its log for this connector. After you delete it, run: SELECT pg_drop_replication_slot('${slot}')`,
+    ...(isPostgres ? { afterwards } : {}),
     config: {
-      'connector.class': 'io.debezium.connector.postgresql.PostgresConnector',
-      'plugin.name': 'pgoutput',
+      ...own,
       'database.hostname': hostname,
-      'database.port': port === '' ? '5432' : port,
-      'database.dbname': database,
+      'database.port': port || (isPostgres ? '5432' : '3306'),
       'database.user': connection['connection.user']!,
       ...(password === undefined ? {} : { 'database.password': password }),
-      ...(sslmode === null ? {} : { 'database.sslmode': sslmode }),
       'topic.prefix': prefix,
       'table.include.list': fullNames.map((one) => one.replaceAll(/[^\w]/g, '\\$&')).join(','),
-      'slot.name': slot,
-      'publication.name': slot,
-      'publication.autocreate.mode': 'filtered',
       'time.precision.mode': 'connect',
       transforms: 'row',
       'transforms.row.type': 'io.debezium.transforms.ExtractNewRecordState',

@@ -2,7 +2,11 @@ import { ConfigError } from '../errors.ts'
 import type { Table } from './tables.ts'
 
 /** The tables that `--tables` names. Throws a ConfigError that lists the tables of the database. */
-export function chosen<T extends Pick<Table, 'name' | 'isReadable'>>(tables: readonly T[], wanted: readonly string[], place: string): readonly T[] {
+export function chosen<T extends Pick<Table, 'name' | 'isReadable'>>(
+  tables: readonly T[],
+  wanted: readonly string[],
+  place: string,
+): readonly T[] {
   if (tables.length === 0) throw new ConfigError(`the database ${place} has no tables yet`)
   const names = tables.map(({ name }) => name).join(', ')
   if (wanted.length === 0 && tables.length > 1) {

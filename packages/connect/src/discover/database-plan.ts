@@ -30,7 +30,7 @@ function planForRows(place: Place, tables: readonly Table[]): readonly Plan[] {
     else groups.set(id, { tables: [table], reading })
   }
   const prefix = `${safeName(place.name)}-`
-  const more = place.kind === 'postgres' ? '. With --changes, every change is seen' : ''
+  const more = place.kind !== 'sqlite' ? '. With --changes, every change is seen' : ''
   return Array.from(groups.values(), ({ tables: group, reading }) => {
     const topics = group.map(({ name }) => prefix + name.slice(name.lastIndexOf('.') + 1))
     return {

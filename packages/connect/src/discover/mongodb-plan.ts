@@ -14,11 +14,14 @@ export async function planForMongoDb(uri: string, { topics, tables }: Wishes): P
   const { collections, isReplicaSet } = await factsOf(uri)
   const common = { 'connection.uri': uri, database, ...AS_TEXT }
   if (topics.length > 0) {
-    if (tables.length > 0 && tables.length !== topics.length) throw new ConfigError('name one collection for each topic, in the same order')
+    if (tables.length > 0 && tables.length !== topics.length)
+      throw new ConfigError('name one collection for each topic, in the same order')
     return topics.map((topic, at) => ({
       name: safeName(`${topic}-to-${database}`),
       topics: [],
-      says: [`topic ${topic} → collection ${tables[at] ?? topic}   a document for each record. A record with an _id replaces its document`],
+      says: [
+        `topic ${topic} → collection ${tables[at] ?? topic}   a document for each record. A record with an _id replaces its document`,
+      ],
       config: {
         'connector.class': `${CONNECTOR}.MongoSinkConnector`,
         ...common,
@@ -30,12 +33,18 @@ export async function planForMongoDb(uri: string, { topics, tables }: Wishes): P
     }))
   }
   if (!isReplicaSet) throw new ConfigError(NO_REPLICA_SET)
-  return chosen(collections.map((name) => ({ name, isReadable: true })), tables, database).map(({ name }) => {
+  return chosen(
+    collections.map((name) => ({ name, isReadable: true })),
+    tables,
+    database,
+  ).map(({ name }) => {
     const topic = safeName(`${database}.${name}`)
     return {
       name: topic,
       topics: [topic],
-      says: [`collection ${name} → topic ${topic}   all documents, and then every change. A deleted document is a record without a value`],
+      says: [
+        `collection ${name} → topic ${topic}   all documents, and then every change. A deleted document is a record without a value`,
+      ],
       config: {
         'connector.class': `${CONNECTOR}.MongoSourceConnector`,
         ...common,
@@ -50,7 +59,9 @@ export async function planForMongoDb(uri: string, { topics, tables }: Wishes): P
   })
 }
 
-async function factsOf(uri: string): Promise<{ readonly collections: readonly string[]; readonly isReplicaSet: boolean }> {
+async function factsOf(
+  uri: string,
+): Promise<{ readonly collections: readonly string[]; readonly isReplicaSet: boolean }> {
   const { servers, database } = partsOf(uri)
   const driver = await loadDriver()
   try {
@@ -62,6 +73,8 @@ async function factsOf(uri: string): Promise<{ readonly collections: readonly st
       await client.close()
     }
   } catch (error) {
-    throw new ConfigError(`${servers} cannot be used: ${(error as Error).message}. Start the server, or correct the address, the name or the password`)
+    throw new ConfigError(
+      `${servers} cannot be used: ${(error as Error).message}. Start the server, or correct the address, the name or the password`,
+    )
   }
 }

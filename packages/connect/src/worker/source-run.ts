@@ -107,8 +107,10 @@ class SourceRun {
       )
       if (one !== null) sent.push(one)
     }
-    for (const [topic] of sent) await this.#prepareTopic(topic)
-    const offsets = records.map(({ source, offset }) => ({ partition: source, offset }))
+    for (const [topic] of sent) if (!this.#topics.has(topic)) await this.#prepareTopic(topic)
+    // Only the last offset of a part counts.
+    const lasts = records.filter(({ source }, at) => source !== records[at + 1]?.source)
+    const offsets = lasts.map(({ source, offset }) => ({ partition: source, offset }))
     if (this.#isExactlyOnce) await this.#sendTogether(sent, offsets)
     else {
       const stored = Promise.all(sent.map((one) => this.#sendOne(one)))
@@ -162,7 +164,6 @@ class SourceRun {
 
   /** Creates a missing topic with the settings of the connector. Without the permission for that, the topic must exist. */
   async #prepareTopic(topic: string): Promise<void> {
-    if (this.#topics.has(topic)) return
     this.#topics.add(topic)
     const { kafka, statuses, worker } = this.#host
     const partitions = this.#config['topic.creation.default.partitions']

@@ -1,16 +1,21 @@
-/** Follows MariaDB's binary log. */
+/** Follows the binary log of MySQL or MariaDB. */
 import type { Socket } from 'node:net'
 import type { Connection } from 'mysql2'
 import { RetriableError } from '../../errors.ts'
 import { type BinlogEvent, BinlogReader } from './binlog.ts'
+import { Gtids } from './gtids.ts'
 import { type Flow, Inbox } from './inbox.ts'
 
 const BINLOG_DUMP = 0x12
+const BINLOG_DUMP_GTID = 0x1e
+const THROUGH_GTID = 4
 const END = 0xfe
 
 export interface BinlogPosition {
   readonly file: string
   readonly position: number
+  /** If it is not empty, MySQL sends all other transactions, and the file does not count. */
+  readonly gtids: string
 }
 
 /** What `mysql2` gives to a command that reads the messages of the server itself. */
@@ -84,13 +89,7 @@ export class BinlogStream {
   }
 
   #request(): object {
-    const { file, position } = this.#start
-    const name = Buffer.from(file)
-    const buffer = Buffer.alloc(15 + name.length)
-    buffer.writeUInt8(BINLOG_DUMP, 4)
-    buffer.writeUInt32LE(position, 5)
-    buffer.writeUInt32LE(this.#server, 11)
-    name.copy(buffer, 15)
+    const buffer = this.#start.gtids === '' ? this.#fromFile() : this.#afterGtids()
     return {
       buffer,
       length: () => buffer.length,
@@ -99,5 +98,25 @@ export class BinlogStream {
         buffer.writeUInt8(sequence, 3)
       },
     }
+  }
+
+  #fromFile(): Buffer {
+    const head = Buffer.alloc(15)
+    head.writeUInt8(BINLOG_DUMP, 4)
+    head.writeUInt32LE(this.#start.position, 5)
+    head.writeUInt32LE(this.#server, 11)
+    return Buffer.concat([head, Buffer.from(this.#start.file)])
+  }
+
+  /** The request has no file, and the first position. */
+  #afterGtids(): Buffer {
+    const { bytes } = new Gtids(this.#start.gtids)
+    const head = Buffer.alloc(27)
+    head.writeUInt8(BINLOG_DUMP_GTID, 4)
+    head.writeUInt16LE(THROUGH_GTID, 5)
+    head.writeUInt32LE(this.#server, 7)
+    head.writeUInt32LE(4, 15)
+    head.writeUInt32LE(bytes.length, 23)
+    return Buffer.concat([head, bytes])
   }
 }

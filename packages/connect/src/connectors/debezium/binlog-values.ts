@@ -1,6 +1,7 @@
 /** The values of rows in the binary log. They become the texts that a SELECT returns. Bytes become texts with one character for each byte (latin1). */
 import { DataError } from '../../errors.ts'
-import type { BinlogCursor } from './binlog-cursor.ts'
+import { BinlogCursor } from './binlog-cursor.ts'
+import { binaryJsonText } from './binlog-json.ts'
 
 export interface ColumnFormat {
   readonly type: number
@@ -14,9 +15,12 @@ const Type = {
   long: 3,
   float: 4,
   double: 5,
+  timestamp: 7,
   longLong: 8,
   int24: 9,
   date: 10,
+  time: 11,
+  dateTime: 12,
   year: 13,
   varchar: 15,
   bit: 16,
@@ -102,9 +106,23 @@ export function readValue({ type, meta }: ColumnFormat, from: BinlogCursor): str
     case Type.blob:
     case Type.geometry:
       return from.bytes(from.uint(meta)).toString('latin1')
+    case Type.json:
+      return Buffer.from(binaryJsonText(from.bytes(from.uint(meta)), opaque)).toString('latin1')
     default:
       throw new DataError(`the binary log has a column of the type ${type}, which this connector cannot read`)
   }
+}
+
+/** Decimals and times inside JSON. A time is one number, with the microseconds in its lowest 24 bits. */
+function opaque(type: number, bytes: Buffer): string | null {
+  if (type === Type.decimal) return decimal(bytes[0]!, bytes[1]!, new BinlogCursor(bytes.subarray(2)))
+  if (type !== Type.date && type !== Type.time && type !== Type.dateTime && type !== Type.timestamp) return null
+  const packed = bytes.readBigInt64LE()
+  const size = packed < 0n ? -packed : packed
+  const [bits, micros] = [Number(size >> 24n), Number(size & 0xff_ffffn)]
+  const rest = micros === 0 ? '' : `.${pad(micros, 6).replace(/0+$/, '')}`
+  if (type === Type.time) return `"${packed < 0n ? '-' : ''}${clock(bits)}${rest}"`
+  return `"${type === Type.date ? dateTimeText(bits).slice(0, 10) : dateTimeText(bits) + rest}"`
 }
 
 const pad = (number: number, digits: number = 2): string => String(number).padStart(digits, '0')
@@ -118,11 +136,14 @@ function fraction(digits: number, from: BinlogCursor): string {
 }
 
 function dateTime(digits: number, from: BinlogCursor): string {
-  const bits = from.uintBE(5) - 0x80_0000_0000
+  return dateTimeText(from.uintBE(5) - 0x80_0000_0000) + fraction(digits, from)
+}
+
+function dateTimeText(bits: number): string {
   const [days, seconds] = [Math.floor(bits / 2 ** 17), bits % 2 ** 17]
   const months = days >> 5
   const date = dateText(Math.floor(months / 13), months % 13, days & 31)
-  return `${date} ${clock(seconds)}${fraction(digits, from)}`
+  return `${date} ${clock(seconds)}`
 }
 
 /** A negative time is stored as a complement, together with its fraction. */

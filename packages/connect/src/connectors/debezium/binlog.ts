@@ -1,9 +1,11 @@
-/** Reads the events of MariaDB's binary log. */
+/** Reads the events of the binary log of MySQL and MariaDB. */
 
 import { inflateSync } from 'node:zlib'
+import { ConfigError } from '../../errors.ts'
 import { BinlogCursor } from './binlog-cursor.ts'
 import { type ColumnFormat, readFormats, readValue } from './binlog-values.ts'
 import type { TextRow } from './envelope.ts'
+import { NO_TAGS } from './gtids.ts'
 
 export interface TableMap {
   readonly kind: 'table'
@@ -22,7 +24,10 @@ export interface RowsEvent {
 export type BinlogBody =
   /** The next events are in this file. */
   | { readonly kind: 'rotate'; readonly file: string }
-  | { readonly kind: 'begin'; readonly gtid: string }
+  /** `micros` is the time of the commit, in microseconds since 1970. */
+  | { readonly kind: 'begin'; readonly gtid: string | null; readonly micros?: bigint }
+  /** In MySQL, the statement BEGIN follows. */
+  | { readonly kind: 'thread'; readonly thread: number }
   | TableMap
   | RowsEvent
 
@@ -39,6 +44,18 @@ const ROWS: Readonly<Record<number, RowsEvent['kind']>> = {
   23: 'insert',
   24: 'update',
   25: 'delete',
+  30: 'insert',
+  31: 'update',
+  32: 'delete',
+}
+/** From this type on, the rows follow data that the connector does not need. MySQL uses these types. */
+const FIRST_WITH_EXTRA = 30
+
+/** A session can ask for these events of MySQL, although the server does not. They have changes, so they must not be skipped. */
+const UNREADABLE: Readonly<Record<number, string>> = {
+  39: 'the log has only a part of a JSON value, because a client has set binlog_row_value_options',
+  40: 'the log has a compressed transaction, because a client has set binlog_transaction_compression',
+  42: NO_TAGS,
 }
 
 /** With `log_bin_compress`, large events have these types. */
@@ -71,10 +88,19 @@ export class BinlogReader {
 
   #body(type: number, server: number, from: BinlogCursor): BinlogBody | null {
     const kind = ROWS[type]
-    if (kind !== undefined) return this.#rows(kind, from, false)
+    if (kind !== undefined) return this.#rows(kind, from, type >= FIRST_WITH_EXTRA ? 'extra' : 'plain')
     const compressed = COMPRESSED_ROWS[type]
-    if (compressed !== undefined) return this.#rows(compressed, from, true)
+    if (compressed !== undefined) return this.#rows(compressed, from, 'compressed')
+    if (type in UNREADABLE) throw new ConfigError(UNREADABLE[type])
     switch (type) {
+      case 2: {
+        const thread = from.uint(4)
+        return from.rest().subarray(-6).toString() === '\0BEGIN' ? { kind: 'thread', thread } : null
+      }
+      case 33:
+        return mySqlGtid(from)
+      case 34:
+        return { kind: 'begin', gtid: null }
       case 4:
         from.skip(8)
         return { kind: 'rotate', file: from.rest().toString() }
@@ -99,16 +125,17 @@ export class BinlogReader {
     return { kind: 'table', id, schema, table, formats }
   }
 
-  #rows(kind: RowsEvent['kind'], from: BinlogCursor, isCompressed: boolean): RowsEvent {
+  #rows(kind: RowsEvent['kind'], from: BinlogCursor, form: 'plain' | 'extra' | 'compressed'): RowsEvent {
     const table = from.uint(6)
     from.skip(2)
+    if (form === 'extra') from.skip(from.uint(2) - 2)
     const formats = this.#formats.get(table)
     if (formats === undefined) throw new Error('the binary log has a change of an unknown table')
     const mask = Math.ceil(from.length() / 8)
     const present = from.bytes(mask)
     const presentAfter = kind === 'update' ? from.bytes(mask) : present
     const changes: RowsEvent['changes'][number][] = []
-    const rows = isCompressed ? new BinlogCursor(decompressed(from)) : from
+    const rows = form === 'compressed' ? new BinlogCursor(decompressed(from)) : from
     while (!rows.isAtEnd) {
       const first = row(formats, present, rows)
       if (kind === 'update') changes.push({ before: first, after: row(formats, presentAfter, rows) })
@@ -116,6 +143,21 @@ export class BinlogReader {
     }
     return { kind, table, changes }
   }
+}
+
+function mySqlGtid(from: BinlogCursor): BinlogBody {
+  from.skip(1)
+  const server = from
+    .bytes(16)
+    .toString('hex')
+    .replace(/^(.{8})(.{4})(.{4})(.{4})/, '$1-$2-$3-$4-')
+  const gtid = `${server}:${from.uint(8)}`
+  from.skip(17)
+  // MySQL 5.7 does not log the time. The highest bit says that the time on the first server follows.
+  if (from.isAtEnd) return { kind: 'begin', gtid }
+  const time = (): bigint => BigInt(from.uint(6)) + (BigInt(from.uint(1)) << 48n)
+  const here = time()
+  return { kind: 'begin', gtid, micros: here >> 55n === 0n ? here : time() }
 }
 
 /** The lowest three bits of the first byte say how many bytes the length has. zlib does not need the length. */

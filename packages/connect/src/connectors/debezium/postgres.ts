@@ -3,6 +3,7 @@ import { type Connector, type SourceContext, type SourceRecord, sourceConnector 
 import type { Fields } from '../../data/values.ts'
 import { ConfigError } from '../../errors.ts'
 import { failureOf } from '../jdbc/postgres-errors.ts'
+import { reconnecting } from '../reconnect.ts'
 import { type PostgresConfig, postgresConfig, problemsOfPostgres } from './postgres-config.ts'
 import { PostgresConnection } from './postgres-connection.ts'
 import { PostgresLog } from './postgres-log.ts'
@@ -11,7 +12,6 @@ import { createSlot, dropTemporarySlot, preparePublication, slotState, temporary
 import { readSnapshot } from './postgres-snapshot.ts'
 import { VERSION } from './postgres-source.ts'
 import { PostgresTables } from './postgres-tables.ts'
-import { reconnecting } from './reconnect.ts'
 import { Replication } from './replication.ts'
 
 type Context = SourceContext<typeof postgresConfig>

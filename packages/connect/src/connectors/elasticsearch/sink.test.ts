@@ -42,7 +42,8 @@ async function openSink(answers: readonly (readonly object[])[]) {
     config: readConfig(sink.config, { 'connection.url': url }),
     name: 'sink',
     signal: new AbortController().signal,
-    props: {}, waits: () => {},
+    props: {},
+    waits: () => {},
     logger: { log: () => {} } as never,
     reject: async (_record, { message }) => void rejected.push(message),
   })

@@ -29,7 +29,8 @@ async function openSink(props: Record<string, string>, tolerates = true): Promis
     config,
     name: 'sink',
     signal: new AbortController().signal,
-    props: {}, waits: () => {},
+    props: {},
+    waits: () => {},
     logger: { log: () => {} } as never,
     reject: async (_record, error) => {
       if (!tolerates) throw error

@@ -35,14 +35,19 @@ export async function loadDriver(): Promise<Driver> {
 
 /** The client connects with its first command. */
 export function clientOf({ MongoClient }: Driver, uri: string): mongodb.MongoClient {
-  return new MongoClient(uri, /serverSelectionTimeoutMS=/i.test(uri) ? {} : { serverSelectionTimeoutMS: SERVER_WAIT_MS })
+  return new MongoClient(
+    uri,
+    /serverSelectionTimeoutMS=/i.test(uri) ? {} : { serverSelectionTimeoutMS: SERVER_WAIT_MS },
+  )
 }
 
 /** True if the servers are away, or choose a new primary. */
 export function canPass({ MongoError, MongoNetworkError, MongoServerSelectionError }: Driver, error: unknown): boolean {
   const { errorResponse } = error as { readonly errorResponse?: unknown }
   // A write of many documents wraps the error of the network.
-  const isAway = [error, errorResponse].some((one) => one instanceof MongoNetworkError || one instanceof MongoServerSelectionError)
+  const isAway = [error, errorResponse].some(
+    (one) => one instanceof MongoNetworkError || one instanceof MongoServerSelectionError,
+  )
   const labels = error instanceof MongoError ? error.errorLabels : []
   return isAway || labels.includes('RetryableWriteError') || labels.includes('ResumableChangeStreamError')
 }

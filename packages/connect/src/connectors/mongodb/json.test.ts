@@ -5,7 +5,13 @@ import { documentsOf, jsonOf } from './json.ts'
 const { Binary, Decimal128, Double, Int32, Long, ObjectId, Timestamp } = driver
 const DOCUMENT = {
   _id: new ObjectId('65f000000000000000000001'),
-  numbers: [new Int32(1), Long.fromString('9007199254740993'), new Double(1), new Double(-1e10), Decimal128.fromString('1.50')],
+  numbers: [
+    new Int32(1),
+    Long.fromString('9007199254740993'),
+    new Double(1),
+    new Double(-1e10),
+    Decimal128.fromString('1.50'),
+  ],
   at: new Date(1500),
   raw: new Binary(Buffer.from([255])),
   time: new Timestamp({ t: 2 ** 31, i: 2 }),

@@ -20,7 +20,9 @@ export function jsonOf(driver: Driver, value: unknown, formatter: Formatter): st
     if (short !== null) return short
   }
   const fields = isOwn ? driver.BSON.EJSON.serialize(value, { relaxed: false }) : value
-  return `{${Object.entries(fields).map(([name, one]) => `${JSON.stringify(name)}: ${inner(one)}`).join(', ')}}`
+  return `{${Object.entries(fields)
+    .map(([name, one]) => `${JSON.stringify(name)}: ${inner(one)}`)
+    .join(', ')}}`
 }
 
 /** null: the value has the form of Extended JSON. */

@@ -1,4 +1,4 @@
-import { boolean, className, type ConfigKey, list, text } from '../../config/key.ts'
+import { boolean, type ConfigKey, className, list, text } from '../../config/key.ts'
 import { type ConfigDefOf, type Props, readConfig, withPrefix } from '../../config/read.ts'
 import { unsupported, uriKey } from './connection.ts'
 
@@ -44,14 +44,20 @@ export const mongoSinkConfig: ConfigDefOf<MongoSinkConfig> = {
     'ProvidedInValue',
     'PartialValue',
   ]),
-  'document.id.strategy.overwrite.existing': boolean('Whether this id also replaces an `_id` that the value has.', { default: false }),
-  'document.id.strategy.partial.value.projection.type': text('Whether the list has the fields of the id, or the others.', {
-    default: 'AllowList',
-    oneOf: ['AllowList', 'allowlist', 'BlockList', 'blocklist'],
+  'document.id.strategy.overwrite.existing': boolean('Whether this id also replaces an `_id` that the value has.', {
+    default: false,
   }),
+  'document.id.strategy.partial.value.projection.type': text(
+    'Whether the list has the fields of the id, or the others.',
+    {
+      default: 'AllowList',
+      oneOf: ['AllowList', 'allowlist', 'BlockList', 'blocklist'],
+    },
+  ),
   'document.id.strategy.partial.value.projection.list': list('The fields for PartialValueStrategy.', {
     default: [],
-    check: (names: readonly string[]) => (/[.*]/.test(names.join()) ? 'Ottla supports only names of fields here, without . and *' : null),
+    check: (names: readonly string[]) =>
+      /[.*]/.test(names.join()) ? 'Ottla supports only names of fields here, without . and *' : null,
   }),
   'writemodel.strategy': choice('How a record changes its document.', 'writemodel.strategy', [
     'DefaultWriteModel',
@@ -61,15 +67,23 @@ export const mongoSinkConfig: ConfigDefOf<MongoSinkConfig> = {
     'UpdateOneTimestamps',
     'ReplaceOneBusinessKey',
   ]),
-  'delete.on.null.values': boolean('Whether a record without a value deletes the document of its key.', { default: false }),
+  'delete.on.null.values': boolean('Whether a record without a value deletes the document of its key.', {
+    default: false,
+  }),
   'change.data.capture.handler': className('Set it if the records are the events of MongoSourceConnector.', {
     default: '',
     oneOf: ['', `${SINK}.cdc.mongodb.ChangeStreamHandler`],
   }),
-  'delete.writemodel.strategy': unsupported('Put the id into the key.', `${SINK}.writemodel.strategy.DeleteOneDefaultStrategy`),
+  'delete.writemodel.strategy': unsupported(
+    'Put the id into the key.',
+    `${SINK}.writemodel.strategy.DeleteOneDefaultStrategy`,
+  ),
   'document.id.strategy.uuid.format': unsupported('A uuid is a text.', 'string'),
   'post.processor.chain': unsupported('Use transformations such as ReplaceField.', `${SINK}.processor.DocumentIdAdder`),
-  'namespace.mapper': unsupported('Use one topic for each collection.', `${SINK}.namespace.mapping.DefaultNamespaceMapper`),
+  'namespace.mapper': unsupported(
+    'Use one topic for each collection.',
+    `${SINK}.namespace.mapping.DefaultNamespaceMapper`,
+  ),
   'timeseries.timefield': unsupported('Create the collection yourself, and use InsertOneDefaultStrategy.'),
 }
 

@@ -35,11 +35,19 @@ export function writeOf(driver: Driver, config: MongoSinkConfig, record: SinkRec
       return { updateOne: { filter, update: { $set: fields }, upsert: true } }
     case 'UpdateOneTimestamps': {
       const now = new Date()
-      return { updateOne: { filter, update: { $set: { ...fields, _modifiedTS: now }, $setOnInsert: { _insertedTS: now } }, upsert: true } }
+      return {
+        updateOne: {
+          filter,
+          update: { $set: { ...fields, _modifiedTS: now }, $setOnInsert: { _insertedTS: now } },
+          upsert: true,
+        },
+      }
     }
     case 'ReplaceOneBusinessKey':
       if (!isFields(_id) || _id instanceof driver.BSON.BSONValue) {
-        throw new DataError('ReplaceOneBusinessKeyStrategy needs an id with fields. Use PartialValueStrategy, and set document.id.strategy.overwrite.existing')
+        throw new DataError(
+          'ReplaceOneBusinessKeyStrategy needs an id with fields. Use PartialValueStrategy, and set document.id.strategy.overwrite.existing',
+        )
       }
       return { replaceOne: { filter: exactly(_id), replacement: fields, upsert: true } }
     default:
@@ -52,7 +60,13 @@ function exactly(fields: Document): Document {
   return Object.fromEntries(Object.entries(fields).map(([name, value]: [string, unknown]) => [name, { $eq: value }]))
 }
 
-function idOf(driver: Driver, config: MongoSinkConfig, record: SinkRecord, key: () => Document, value: Document): unknown {
+function idOf(
+  driver: Driver,
+  config: MongoSinkConfig,
+  record: SinkRecord,
+  key: () => Document,
+  value: Document,
+): unknown {
   const provided = ({ _id }: Document, part: string): unknown => {
     if ((_id ?? null) === null) throw new DataError(`document.id.strategy needs the field _id in the ${part}`)
     return _id
@@ -95,7 +109,8 @@ interface Event {
 /** Repeats a change of another collection. */
 function writeOfEvent(event: Document): Write | null {
   const { operationType, documentKey, fullDocument, updateDescription } = event as Event
-  if (operationType === undefined) throw new DataError('the value is not an event of a change stream, because it has no operationType')
+  if (operationType === undefined)
+    throw new DataError('the value is not an event of a change stream, because it has no operationType')
   if (!['insert', 'replace', 'update', 'delete'].includes(operationType)) return null
   if (!('_id' in documentKey)) throw new DataError('the event has no documentKey with an _id')
   const filter = exactly(documentKey)
@@ -103,9 +118,16 @@ function writeOfEvent(event: Document): Write | null {
   if (isFields(fullDocument)) return { replaceOne: { filter, replacement: fullDocument, upsert: true } }
   const { updatedFields, removedFields, truncatedArrays = [] } = updateDescription
   if (truncatedArrays.length > 0) {
-    throw new DataError('the update has shortened an array. Set change.stream.full.document=updateLookup for the source')
+    throw new DataError(
+      'the update has shortened an array. Set change.stream.full.document=updateLookup for the source',
+    )
   }
-  return { updateOne: { filter, update: { $set: updatedFields, $unset: Object.fromEntries(removedFields.map((name) => [name, ''])) } } }
+  return {
+    updateOne: {
+      filter,
+      update: { $set: updatedFields, $unset: Object.fromEntries(removedFields.map((name) => [name, ''])) },
+    },
+  }
 }
 
 /** A text is JSON, and bytes are BSON. */
@@ -113,7 +135,9 @@ function documentOf(driver: Driver, value: unknown, schema: Schema | null, part:
   if (value instanceof Uint8Array) return driver.BSON.deserialize(value, { promoteValues: false, bsonRegExp: true })
   const document = typeof value === 'string' ? documentsOf(driver, value) : bsonOf(driver, value, schema ?? undefined)
   if (isFields(document) && !(document instanceof driver.BSON.BSONValue)) return document
-  throw new DataError(`the ${part} must have fields, but it is ${kindOf(value)}. The transformation HoistField puts it into a field`)
+  throw new DataError(
+    `the ${part} must have fields, but it is ${kindOf(value)}. The transformation HoistField puts it into a field`,
+  )
 }
 
 function bsonOf(driver: Driver, value: unknown, schema: Schema | undefined): unknown {
@@ -122,10 +146,16 @@ function bsonOf(driver: Driver, value: unknown, schema: Schema | undefined): unk
   if (typeof value === 'bigint') return driver.Long.fromBigInt(value)
   if (typeof value === 'number') {
     const type = schema?.type ?? (Number.isSafeInteger(value) ? 'int64' : 'double')
-    return type === 'int64' ? driver.Long.fromNumber(value) : type.startsWith('int') ? new driver.Int32(value) : new driver.Double(value)
+    return type === 'int64'
+      ? driver.Long.fromNumber(value)
+      : type.startsWith('int')
+        ? new driver.Int32(value)
+        : new driver.Double(value)
   }
   if (Array.isArray(value)) return value.map((item) => bsonOf(driver, item, schema?.items))
   if (!isFields(value) && !(value instanceof Map)) return value
   const inner = (name: string): Schema | undefined => schema?.values ?? (schema && fieldOf(schema, name)?.schema)
-  return Object.fromEntries(entriesOf(value).map(([name, one]) => [String(name), bsonOf(driver, one, inner(String(name)))]))
+  return Object.fromEntries(
+    entriesOf(value).map(([name, one]) => [String(name), bsonOf(driver, one, inner(String(name)))]),
+  )
 }

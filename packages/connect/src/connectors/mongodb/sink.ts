@@ -42,13 +42,19 @@ export const mongoSink: Connector = sinkConnector({
 })
 
 /** The server writes in order, and stops at the first document that it refuses. */
-async function writeAll(driver: Driver, collection: Collection, planned: readonly Planned[], reject: Reject): Promise<void> {
+async function writeAll(
+  driver: Driver,
+  collection: Collection,
+  planned: readonly Planned[],
+  reject: Reject,
+): Promise<void> {
   for (let rest = planned; rest.length > 0; ) {
     try {
       await collection.bulkWrite(rest.map(({ write }) => write))
       return
     } catch (error) {
-      if (canPass(driver, error)) throw new RetriableError(`MongoDB cannot be used: ${(error as Error).message}`, { cause: error })
+      if (canPass(driver, error))
+        throw new RetriableError(`MongoDB cannot be used: ${(error as Error).message}`, { cause: error })
       const [refused] = error instanceof driver.MongoBulkWriteError ? ([error.writeErrors].flat() as WriteError[]) : []
       if (refused === undefined) throw error
       await reject(rest[refused.index]!.record, new Error(`MongoDB refuses the document: ${refused.errmsg}`))

@@ -1,4 +1,4 @@
-import { boolean, className, type ConfigKey, int, long, text } from '../../config/key.ts'
+import { boolean, type ConfigKey, className, int, long, text } from '../../config/key.ts'
 import type { ConfigDefOf } from '../../config/read.ts'
 import { unsupported, uriKey } from './connection.ts'
 import { FORMATTERS } from './json.ts'
@@ -57,7 +57,9 @@ export const mongoSourceConfig: ConfigDefOf<MongoSourceConfig> = {
   database: text('The database to follow. Default: all.', { default: '' }),
   collection: text('The collection to follow. Default: all.', { default: '' }),
   pipeline: json('Stages that filter or change the events, such as `[{"$match": {"operationType": "insert"}}]`.', '['),
-  'topic.prefix': text('The first part of the names of topics. The database and the collection follow.', { default: '' }),
+  'topic.prefix': text('The first part of the names of topics. The database and the collection follow.', {
+    default: '',
+  }),
   'topic.suffix': text('The last part of the names of topics.', { default: '' }),
   'topic.separator': text('The text between these parts.', { default: '.' }),
   'topic.namespace.map': json('Other names for databases and collections, such as `{"shop.orders": "orders"}`.', '{'),
@@ -67,9 +69,13 @@ export const mongoSourceConfig: ConfigDefOf<MongoSourceConfig> = {
   }),
   'copy.existing': boolean('The older form of `startup.mode=copy_existing`.', { default: false, importance: 'LOW' }),
   'startup.mode.copy.existing.pipeline': json('Stages that choose the documents to copy.', '['),
-  'startup.mode.copy.existing.namespace.regex': text('A pattern for the collections to copy, with their database.', { default: '' }),
+  'startup.mode.copy.existing.namespace.regex': text('A pattern for the collections to copy, with their database.', {
+    default: '',
+  }),
   'copy.existing.pipeline': json('The older name of `startup.mode.copy.existing.pipeline`.', '['),
-  'copy.existing.namespace.regex': text('The older name of `startup.mode.copy.existing.namespace.regex`.', { default: '' }),
+  'copy.existing.namespace.regex': text('The older name of `startup.mode.copy.existing.namespace.regex`.', {
+    default: '',
+  }),
   'change.stream.full.document': text('Whether the event of an update has the whole document.', {
     default: '',
     oneOf: ['', 'default', 'updateLookup', 'whenAvailable', 'required'],
@@ -78,17 +84,33 @@ export const mongoSourceConfig: ConfigDefOf<MongoSourceConfig> = {
     default: '',
     oneOf: ['', 'off', 'whenAvailable', 'required'],
   }),
-  'change.stream.document.key.as.key': boolean('Whether the key is that of the document, and not that of the event.', { default: true }),
-  'publish.full.document.only': boolean('Whether the value is the document, and not the whole event.', { default: false }),
-  'publish.full.document.only.tombstone.on.delete': boolean('Whether a deleted document is a record without a value.', { default: false }),
+  'change.stream.document.key.as.key': boolean('Whether the key is that of the document, and not that of the event.', {
+    default: true,
+  }),
+  'publish.full.document.only': boolean('Whether the value is the document, and not the whole event.', {
+    default: false,
+  }),
+  'publish.full.document.only.tombstone.on.delete': boolean('Whether a deleted document is a record without a value.', {
+    default: false,
+  }),
   'output.format.key': format('keys'),
   'output.format.value': format('values'),
-  'output.json.formatter': className('How JSON shows types such as dates and ids.', { default: FORMATTER_CLASSES[0]!, oneOf: FORMATTER_CLASSES }),
+  'output.json.formatter': className('How JSON shows types such as dates and ids.', {
+    default: FORMATTER_CLASSES[0]!,
+    oneOf: FORMATTER_CLASSES,
+  }),
   'poll.max.batch.size': int('The number of documents that are read at once.', { default: 1000 }),
-  'poll.await.time.ms': long('The time that the server waits for the next change before it answers.', { default: 5000 }),
-  'offset.partition.name': text('The name of the stored offset. With a new name, the connector begins again.', { default: '' }),
+  'poll.await.time.ms': long('The time that the server waits for the next change before it answers.', {
+    default: 5000,
+  }),
+  'offset.partition.name': text('The name of the stored offset. With a new name, the connector begins again.', {
+    default: '',
+  }),
   collation: unsupported('Compare texts exactly in `pipeline`.'),
-  'topic.mapper': unsupported('Use the transformation RegexRouter.', 'com.mongodb.kafka.connect.source.topic.mapping.DefaultTopicMapper'),
+  'topic.mapper': unsupported(
+    'Use the transformation RegexRouter.',
+    'com.mongodb.kafka.connect.source.topic.mapping.DefaultTopicMapper',
+  ),
 }
 
 /** The keys of `topic.namespace.map` are names. Patterns are not supported. */

@@ -1,8 +1,14 @@
 /** Changes of MongoDB's documents. The settings, the records and the stored offsets are those of MongoDB's own connector. */
 import type { ChangeStreamOptions, Document, MongoClient } from 'mongodb'
-import { type Connector, type SourceContext, type SourceProgress, type SourceRecord, sourceConnector } from '../../connector.ts'
+import {
+  type Connector,
+  type SourceContext,
+  type SourceProgress,
+  type SourceRecord,
+  sourceConnector,
+} from '../../connector.ts'
 import { ConfigError } from '../../errors.ts'
-import { reconnecting } from '../debezium/reconnect.ts'
+import { reconnecting } from '../reconnect.ts'
 import { canPass, clientOf, type Driver, loadDriver } from './connection.ts'
 import { documentsOf } from './json.ts'
 import { type MongoSourceConfig, mongoSourceConfig, problemsOfMongoSource } from './source-config.ts'
@@ -28,7 +34,11 @@ export const mongoSource: Connector = sourceConnector({
   async *read(context) {
     const driver = await loadDriver()
     const changes = new Changes(driver, context)
-    yield* reconnecting(context, () => changes.read(), (error) => canPass(driver, error))
+    yield* reconnecting(
+      context,
+      () => changes.read(),
+      (error) => canPass(driver, error),
+    )
   },
 })
 
@@ -46,7 +56,8 @@ class Changes {
     this.#signal = signal
     this.#records = new MongoRecords(driver, config)
     const offset = offsetOf(this.#records.source)
-    this.#start = offset === null || 'copy' in offset ? null : { startAfter: JSON.parse(offset['_id'] as string) as unknown }
+    this.#start =
+      offset === null || 'copy' in offset ? null : { startAfter: JSON.parse(offset['_id'] as string) as unknown }
   }
 
   async *read(): AsyncIterable<Records> {
@@ -57,12 +68,16 @@ class Changes {
         if (!(operationTime instanceof this.#driver.Timestamp)) throw new ConfigError(NO_REPLICA_SET)
         if (this.#config['startup.mode'] === 'copy_existing' || this.#config['copy.existing']) yield* this.#copy(client)
         // The change with this time is in the copy already.
-        this.#start = { startAtOperationTime: new this.#driver.Timestamp({ t: operationTime.t, i: operationTime.i + 1 }) }
+        this.#start = {
+          startAtOperationTime: new this.#driver.Timestamp({ t: operationTime.t, i: operationTime.i + 1 }),
+        }
       }
       while (!this.#signal.aborted) yield* this.#follow(client)
     } catch (error) {
       if (Number((error as { code?: unknown }).code) !== HISTORY_LOST) throw error
-      throw new ConfigError('the server has removed the changes since the stored offset. With a new offset.partition.name, the connector begins again')
+      throw new ConfigError(
+        'the server has removed the changes since the stored offset. With a new offset.partition.name, the connector begins again',
+      )
     } finally {
       await client.close()
     }
@@ -73,7 +88,8 @@ class Changes {
     const config = this.#config
     const { database, collection, 'change.stream.full.document.before.change': before } = config
     const after = config['change.stream.full.document'] || (config['publish.full.document.only'] ? 'updateLookup' : '')
-    const watched = database === '' ? client : collection === '' ? client.db(database) : client.db(database).collection(collection)
+    const watched =
+      database === '' ? client : collection === '' ? client.db(database) : client.db(database).collection(collection)
     const stream = watched.watch<Document, Document>(this.#stages(config.pipeline), {
       ...EXACT,
       ...this.#start,
@@ -93,7 +109,9 @@ class Changes {
         const token: unknown = events.at(-1)?.['_id'] ?? stream.resumeToken
         if ((token ?? null) === null) continue
         this.#start = { startAfter: token }
-        yield events.length === 0 ? [this.#records.progress(token)] : events.map((event) => this.#records.record(event, false))
+        yield events.length === 0
+          ? [this.#records.progress(token)]
+          : events.map((event) => this.#records.record(event, false))
         if (events.at(-1)?.['operationType'] === 'invalidate') return
       }
     } finally {
@@ -114,7 +132,10 @@ class Changes {
         ns: { $literal: { db, coll } },
       }
       const stages = [...chosen, { $replaceRoot: { newRoot: event } }, ...this.#stages(config.pipeline)]
-      const cursor = client.db(db).collection(coll).aggregate(stages, { ...EXACT, batchSize: config['poll.max.batch.size'] })
+      const cursor = client
+        .db(db)
+        .collection(coll)
+        .aggregate(stages, { ...EXACT, batchSize: config['poll.max.batch.size'] })
       while (await cursor.hasNext()) yield cursor.readBufferedDocuments().map((one) => this.#records.record(one, true))
     }
   }
@@ -123,7 +144,8 @@ class Changes {
     const { database, collection, 'copy.existing.namespace.regex': older } = this.#config
     if (collection !== '') return [[database, collection]]
     const pattern = new RegExp(this.#config['startup.mode.copy.existing.namespace.regex'] || older)
-    const all = database === '' ? (await client.db().admin().listDatabases({ nameOnly: true })).databases : [{ name: database }]
+    const all =
+      database === '' ? (await client.db().admin().listDatabases({ nameOnly: true })).databases : [{ name: database }]
     const found: [string, string][] = []
     for (const { name: db } of all.filter(({ name }) => !OWN_DATABASES.includes(name))) {
       for (const name of await collectionsOf(client, db)) if (pattern.test(`${db}.${name}`)) found.push([db, name])
@@ -137,6 +159,12 @@ class Changes {
 }
 
 export async function collectionsOf(client: MongoClient, database: string): Promise<readonly string[]> {
-  const all = await client.db(database).listCollections({ type: 'collection' }, { nameOnly: true, authorizedCollections: true }).toArray()
-  return all.map(({ name }) => name).filter((name) => !name.startsWith('system.')).sort()
+  const all = await client
+    .db(database)
+    .listCollections({ type: 'collection' }, { nameOnly: true, authorizedCollections: true })
+    .toArray()
+  return all
+    .map(({ name }) => name)
+    .filter((name) => !name.startsWith('system.'))
+    .sort()
 }

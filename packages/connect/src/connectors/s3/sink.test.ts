@@ -52,7 +52,8 @@ async function openSink(store: Store, props: Record<string, string>): Promise<Si
     config,
     name: 'sink',
     signal: new AbortController().signal,
-    props: {}, waits: () => {},
+    props: {},
+    waits: () => {},
     logger: { log: () => {} } as never,
     reject: async (_record, error) => {
       throw error

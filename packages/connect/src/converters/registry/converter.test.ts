@@ -30,7 +30,7 @@ async function startRegistry(...schemas: object[]): Promise<Registry> {
     })
   })
   await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve))
-  onTestFinished(() => void server.close().closeAllConnections())
+  onTestFinished(() => server.close().closeAllConnections())
   const registry: Registry = {
     url: `http://127.0.0.1:${(server.address() as AddressInfo).port}`,
     asked: [],

@@ -5,6 +5,7 @@ const KINDS: readonly (readonly [pattern: RegExp, explanation: string])[] = [
   [/^JdbcSource$/, 'New rows of tables, from PostgreSQL, SQLite and other databases'],
   [/^JdbcSink$/, 'Rows in tables, in PostgreSQL, SQLite and other databases'],
   [/^HttpSink$/, 'Requests to a web address'],
+  [/^HttpSource$/, 'JSON from a web address, again and again'],
   [/^Datagen$/, 'Made-up records, to try something'],
   [/^Postgres/, 'Every change of tables in PostgreSQL, also deleted rows'],
   [/^(MySql|MariaDb)/i, 'Every change of tables in MySQL or MariaDB, also deleted rows'],

@@ -1,11 +1,11 @@
 /** The stored offsets of Debezium's connector: how far the binary log was read. */
 import type { Fields } from '../../data/values.ts'
 
-export interface MariaDbPosition {
+export interface MySqlPosition {
   readonly file: string
   /** Where the transaction begins. */
   readonly position: number
-  /** The last earlier transaction of each domain. */
+  /** The earlier transactions, as a text for `Gtids`. */
   readonly gtids: string
   /** The number of the last event of the transaction whose rows were sent, and how many of its rows. */
   readonly event: number
@@ -13,7 +13,7 @@ export interface MariaDbPosition {
 }
 
 /** null: no snapshot was completed. */
-export function mariaDbPositionOf(offset: Fields | null): MariaDbPosition | null {
+export function mySqlPositionOf(offset: Fields | null): MySqlPosition | null {
   if (offset === null || (offset['snapshot'] ?? null) !== null) return null
   return {
     file: String(offset['file']),
@@ -24,7 +24,7 @@ export function mariaDbPositionOf(offset: Fields | null): MariaDbPosition | null
   }
 }
 
-export function mariaDbOffsetOf({ file, position, gtids, event, row }: MariaDbPosition, second: number): Fields {
+export function mySqlOffsetOf({ file, position, gtids, event, row }: MySqlPosition, second: number): Fields {
   return {
     ts_sec: second,
     file,

@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest'
 import { BinlogCursor } from './binlog-cursor.ts'
 import { readValue } from './binlog-values.ts'
-import { typeOf } from './mariadb-types.ts'
+import { typeOf } from './mysql-types.ts'
 
 const MODES = { 'decimal.handling.mode': 'precise', 'time.precision.mode': 'adaptive' }
 const NONE = { name: 'value', size: null, precision: null, scale: null, digits: null }

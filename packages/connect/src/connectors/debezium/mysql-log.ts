@@ -1,30 +1,37 @@
-/** Turns the events of MariaDB's log into records. */
+/** Turns the events of the binary log into records. */
 import type { SourceProgress, SourceRecord } from '../../connector.ts'
 import type { Fields } from '../../data/values.ts'
 import type { BinlogEvent, RowsEvent } from './binlog.ts'
 import { times } from './envelope.ts'
-import type { MariaDbConfig } from './mariadb-config.ts'
-import { type MariaDbPosition, mariaDbOffsetOf } from './mariadb-position.ts'
-import type { MariaDbTable, MariaDbTables, TableName } from './mariadb-tables.ts'
+import { Gtids } from './gtids.ts'
+import type { MySqlConfig } from './mysql-config.ts'
+import { type MySqlPosition, mySqlOffsetOf } from './mysql-position.ts'
+import type { MySqlTable, MySqlTables } from './mysql-tables.ts'
 
-export const MARIADB_VERSION = '1.0.0'
+export const MYSQL_VERSION = '1.0.0'
 
-export interface MariaDbOrigin {
+export interface MySqlOrigin {
   readonly snapshot: string
-  readonly second: number
+  /** In microseconds since 1970. */
+  readonly micros: bigint
   readonly server: number
+  readonly thread: number | null
   readonly gtid: string | null
   readonly file: string
   readonly position: number
   readonly row: number
 }
 
-export function mariaDbSource(config: MariaDbConfig, { database, table }: TableName, origin: MariaDbOrigin): Fields {
+export function mySqlSource(
+  config: MySqlConfig,
+  { connector, database, table }: MySqlTable,
+  origin: MySqlOrigin,
+): Fields {
   return {
-    version: MARIADB_VERSION,
-    connector: 'mariadb',
+    version: MYSQL_VERSION,
+    connector,
     name: config['topic.prefix'],
-    ...times(BigInt(origin.second) * 1_000_000n),
+    ...times(origin.micros),
     snapshot: origin.snapshot,
     db: database,
     sequence: null,
@@ -34,7 +41,7 @@ export function mariaDbSource(config: MariaDbConfig, { database, table }: TableN
     file: origin.file,
     pos: origin.position,
     row: origin.row,
-    thread: null,
+    thread: origin.thread,
     query: null,
   }
 }
@@ -44,28 +51,25 @@ const FIRST_POSITION = 4
 
 const OPERATIONS = { insert: 'c', update: 'u', delete: 'd' } as const
 
-export class MariaDbLog {
-  readonly #config: MariaDbConfig
-  readonly #tables: MariaDbTables
+export class MySqlLog {
+  readonly #config: MySqlConfig
+  readonly #tables: MySqlTables
   /** null: the connector does not read this table. */
-  readonly #known = new Map<number, MariaDbTable | null>()
-  /** The last transaction of each domain. */
-  readonly #gtids: Map<string, string>
+  readonly #known = new Map<number, MySqlTable | null>()
+  /** The transactions before the current one. */
+  readonly #gtids: Gtids
   #gtid: string | null = null
+  #micros: bigint | null = null
+  #thread: number | null = null
   /** The number of the event in its transaction. */
   #event = 0
-  #position: MariaDbPosition
+  #position: MySqlPosition
 
-  constructor(config: MariaDbConfig, tables: MariaDbTables, start: MariaDbPosition) {
+  constructor(config: MySqlConfig, tables: MySqlTables, start: MySqlPosition) {
     this.#config = config
     this.#tables = tables
     this.#position = start
-    this.#gtids = new Map(
-      start.gtids
-        .split(',')
-        .filter(Boolean)
-        .map((gtid) => [gtid.split('-')[0]!, gtid]),
-    )
+    this.#gtids = new Gtids(start.gtids)
   }
 
   get #source(): Fields {
@@ -73,7 +77,7 @@ export class MariaDbLog {
   }
 
   /** Where a new connection must go on. */
-  get position(): MariaDbPosition {
+  get position(): MySqlPosition {
     return this.#position
   }
 
@@ -88,9 +92,15 @@ export class MariaDbLog {
         this.#end()
         this.#moveTo(body.file, FIRST_POSITION)
         // The server may remove the earlier file before one of the chosen tables changes.
-        return [{ source: this.#source, offset: mariaDbOffsetOf(this.#position, second) }]
+        return [{ source: this.#source, offset: mySqlOffsetOf(this.#position, second) }]
       case 'begin':
         this.#begin(position, body.gtid)
+        this.#micros = body.micros ?? null
+        return []
+      case 'thread':
+        this.#thread = body.thread
+        // Debezium counts the events from here.
+        this.#event = 0
         return []
       case 'table': {
         const name = { database: body.schema, table: body.table }
@@ -104,7 +114,7 @@ export class MariaDbLog {
     }
   }
 
-  #begin(position: number, gtid: string): void {
+  #begin(position: number, gtid: string | null): void {
     this.#end()
     this.#gtid = gtid
     this.#event = 0
@@ -115,12 +125,12 @@ export class MariaDbLog {
 
   /** The last transaction has ended. */
   #end(): void {
-    if (this.#gtid !== null) this.#gtids.set(this.#gtid.split('-')[0]!, this.#gtid)
+    if (this.#gtid !== null) this.#gtids.add(this.#gtid)
     this.#gtid = null
   }
 
   #moveTo(file: string, position: number): void {
-    this.#position = { file, position, gtids: [...this.#gtids.values()].join(','), event: 0, row: 0 }
+    this.#position = { file, position, gtids: this.#gtids.text, event: 0, row: 0 }
   }
 
   #changed(
@@ -131,14 +141,15 @@ export class MariaDbLog {
     if (table === undefined) throw new Error('the binary log has a change of an unknown table')
     if (table === null || this.#event < this.#position.event) return []
     const sent = this.#event === this.#position.event ? this.#position.row : 0
+    const micros = this.#micros ?? BigInt(second) * 1_000_000n
+    const common = { snapshot: 'false', micros, server, thread: this.#thread, gtid: this.#gtid, position }
     return changes.slice(sent).flatMap(({ before, after }, at) => {
       const row = sent + at
       this.#position = { ...this.#position, event: this.#event, row: row + 1 }
-      const origin = { snapshot: 'false', second, server, gtid: this.#gtid, file: this.#position.file, position, row }
-      const source = mariaDbSource(this.#config, table, origin)
+      const source = mySqlSource(this.#config, table, { ...common, file: this.#position.file, row })
       return table.captured.records(
         { op: OPERATIONS[kind], before, after, source },
-        { source: this.#source, offset: mariaDbOffsetOf(this.#position, second) },
+        { source: this.#source, offset: mySqlOffsetOf(this.#position, second) },
       )
     })
   }

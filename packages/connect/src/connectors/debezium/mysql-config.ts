@@ -2,7 +2,7 @@ import { int, password, text } from '../../config/key.ts'
 import type { ConfigDefOf } from '../../config/read.ts'
 import { type CaptureConfig, captureConfig, patterns, problemsOfLists } from './config.ts'
 
-export interface MariaDbConfig extends CaptureConfig {
+export interface MySqlConfig extends CaptureConfig {
   readonly 'database.hostname': string
   readonly 'database.port': number
   readonly 'database.user': string
@@ -13,7 +13,7 @@ export interface MariaDbConfig extends CaptureConfig {
   readonly 'snapshot.mode': string
 }
 
-export const mariaDbConfig: ConfigDefOf<MariaDbConfig> = {
+export const mySqlConfig: ConfigDefOf<MySqlConfig> = {
   ...captureConfig,
   'database.hostname': text('The address of the server.'),
   'database.port': int('The port of the server.', { default: 3306 }),
@@ -28,6 +28,6 @@ export const mariaDbConfig: ConfigDefOf<MariaDbConfig> = {
   ),
 }
 
-export function problemsOfMariaDb(config: MariaDbConfig): Readonly<Record<string, string>> {
+export function problemsOfMySql(config: MySqlConfig): Readonly<Record<string, string>> {
   return problemsOfLists({ ...config }, ['database', 'table', 'column'])
 }

@@ -1,43 +1,50 @@
-/** Asks MariaDB for its tables. */
+/** Asks MySQL or MariaDB for its tables. */
 import { type Schema, struct } from '../../data/schema.ts'
 import { ConfigError } from '../../errors.ts'
 import type { MySql } from '../jdbc/mysql.ts'
 import { chooser, placeOf } from './config.ts'
 import { type CapturedColumn, CapturedTable, COMMON_SOURCE } from './envelope.ts'
 import { BINARY_TEXTS } from './mariadb-binary-texts.ts'
-import type { MariaDbConfig } from './mariadb-config.ts'
-import { type MariaDbColumn, typeOf } from './mariadb-types.ts'
+import type { MySqlConfig } from './mysql-config.ts'
+import type { Server } from './mysql-server.ts'
+import { type MySqlColumn, typeOf } from './mysql-types.ts'
 import type { ColumnType } from './types.ts'
 
-export const MARIADB_SOURCE: Schema = struct(
-  {
-    ...COMMON_SOURCE,
-    table: { type: 'string', optional: true },
-    server_id: { type: 'int64' },
-    gtid: { type: 'string', optional: true },
-    file: { type: 'string' },
-    pos: { type: 'int64' },
-    row: { type: 'int32' },
-    thread: { type: 'int64', optional: true },
-    query: { type: 'string', optional: true },
-  },
-  { name: 'io.debezium.connector.mariadb.Source', version: 1 },
-)
+/** Which of Debezium's two connectors the user has named. Both work with both servers. */
+export type ConnectorName = 'mysql' | 'mariadb'
 
-export interface TableName {
+export const sourceSchemaOf = (connector: ConnectorName): Schema =>
+  struct(
+    {
+      ...COMMON_SOURCE,
+      table: { type: 'string', optional: true },
+      server_id: { type: 'int64' },
+      gtid: { type: 'string', optional: true },
+      file: { type: 'string' },
+      pos: { type: 'int64' },
+      row: { type: 'int32' },
+      thread: { type: 'int64', optional: true },
+      query: { type: 'string', optional: true },
+    },
+    { name: `io.debezium.connector.${connector}.Source`, version: 1 },
+  )
+
+interface TableName {
   readonly database: string
   readonly table: string
 }
 
-export interface MariaDbTable extends TableName {
+export interface MySqlTable extends TableName {
+  readonly connector: ConnectorName
   /** What a SELECT must ask for to get the same values as those of the log. */
   readonly selected: readonly string[]
   readonly captured: CapturedTable
 }
 
-interface ColumnRow extends MariaDbColumn {
+interface ColumnRow extends MySqlColumn {
   readonly isOptional: number
   readonly default: string | null
+  readonly extra: string
 }
 
 const TABLES = `
@@ -46,7 +53,8 @@ SELECT table_schema AS "database", table_name AS "table" FROM information_schema
 
 const COLUMNS = `
 SELECT column_name AS name, data_type AS type, column_type AS "full", character_set_name AS charset, character_maximum_length AS size,
-  numeric_precision AS "precision", numeric_scale AS scale, datetime_precision AS digits, is_nullable = 'YES' AS "isOptional", column_default AS "default"
+  numeric_precision AS "precision", numeric_scale AS scale, datetime_precision AS digits, is_nullable = 'YES' AS "isOptional", column_default AS "default",
+  extra AS extra
 FROM information_schema.columns WHERE table_schema = $1 AND table_name = $2 ORDER BY ordinal_position`
 
 /** Without a primary key, a unique index takes its place. */
@@ -54,13 +62,17 @@ const KEYS = `
 SELECT index_name AS "index", column_name AS name FROM information_schema.statistics WHERE table_schema = $1 AND table_name = $2 AND non_unique = 0
 ORDER BY index_name <> 'PRIMARY', index_name, seq_in_index`
 
-export class MariaDbTables {
+export class MySqlTables {
   readonly #database: MySql
-  readonly #config: MariaDbConfig
+  readonly #server: Server
+  readonly #connector: ConnectorName
+  readonly #config: MySqlConfig
   readonly #isWanted: (name: TableName) => boolean
   readonly #isWantedColumn: (name: string) => boolean
 
-  constructor(database: MySql, config: MariaDbConfig) {
+  constructor(database: MySql, server: Server, connector: ConnectorName, config: MySqlConfig) {
+    this.#server = server
+    this.#connector = connector
     this.#database = database
     this.#config = config
     const databases = chooser(config['database.include.list'], config['database.exclude.list'])
@@ -77,7 +89,7 @@ export class MariaDbTables {
   }
 
   /** null: the connector does not read this table. `count` is the number of columns in the log. */
-  async table(name: TableName, count: number | null): Promise<MariaDbTable | null> {
+  async table(name: TableName, count: number | null): Promise<MySqlTable | null> {
     if (!this.#isWanted(name)) return null
     const fullName = `${name.database}.${name.table}`
     const place = [name.database, name.table]
@@ -94,15 +106,15 @@ export class MariaDbTables {
       `${this.#config['topic.prefix']}.${fullName}`.replaceAll(/[^\w.-]/g, '_'),
       columns.map((column) => (this.#isWantedColumn(`${fullName}.${column.name}`) ? this.#captured(column) : null)),
       keys.filter((key) => key['index'] === keys[0]!['index']).map((key) => String(key['name'])),
-      MARIADB_SOURCE,
+      sourceSchemaOf(this.#connector),
       this.#config['tombstones.on.delete'],
     )
-    return { ...name, captured, selected: columns.map(selected) }
+    return { ...name, connector: this.#connector, captured, selected: columns.map(selected) }
   }
 
   #captured(column: ColumnRow): CapturedColumn {
     const type = typeOf(column, this.#config)
-    const fallback = defaultOf(column, type)
+    const fallback = defaultOf(this.#server.isMariaDb ? column : withQuotes(column), type)
     const schema: Schema = {
       ...type.schema,
       ...(Number(column.isOptional) === 1 ? { optional: true } : {}),
@@ -117,6 +129,13 @@ function selected({ name, type }: ColumnRow): string {
   const binary = BINARY_TEXTS[type]
   if (binary !== undefined) return `CAST(${quoted} AS BINARY(${binary.size}))`
   return type === 'enum' || type === 'set' ? `${quoted} + 0` : quoted
+}
+
+/** MySQL shows a default without quotes, and says elsewhere whether it is an expression. */
+function withQuotes(column: ColumnRow): ColumnRow {
+  const { default: text, extra, type } = column
+  const isExpression = extra.includes('DEFAULT_GENERATED') || type === 'bit' || type.endsWith('binary')
+  return text === null || isExpression ? column : { ...column, default: `'${text.replaceAll("'", "''")}'` }
 }
 
 const EPOCH = '1970-01-01 00:00:00'

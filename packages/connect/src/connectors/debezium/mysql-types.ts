@@ -1,4 +1,4 @@
-/** The types of MariaDB, with the schemas and values that Debezium gives them. */
+/** The types of MySQL and MariaDB, with the schemas and values that Debezium gives them. */
 import { exactNumber } from '../../converters/simple.ts'
 import { decimalSchema, LogicalType, type Schema } from '../../data/schema.ts'
 import { ConfigError } from '../../errors.ts'
@@ -6,7 +6,7 @@ import { BINARY_TEXTS } from './mariadb-binary-texts.ts'
 import { dayOf, microsOf, timeUs } from './times.ts'
 import type { ColumnType, TypeModes } from './types.ts'
 
-export interface MariaDbColumn {
+export interface MySqlColumn {
   readonly name: string
   /** Such as `int`. */
   readonly type: string
@@ -61,7 +61,7 @@ const named = (type: Schema['type'], name: string): Schema => ({ type, name, ver
 const bytesOf = (text: string): Buffer => Buffer.from(text, 'latin1')
 
 /** Values are texts with one character for each byte. */
-export function typeOf(column: MariaDbColumn, modes: TypeModes): ColumnType {
+export function typeOf(column: MySqlColumn, modes: TypeModes): ColumnType {
   const { type, full, charset, size, digits } = column
   const integer = INTEGERS[type]
   if (integer !== undefined) return integerOf(integer, full.includes('unsigned'))
@@ -88,6 +88,8 @@ export function typeOf(column: MariaDbColumn, modes: TypeModes): ColumnType {
       return labelled('io.debezium.data.EnumSet', full, (labels, text) =>
         labels.filter((_label, at) => ((BigInt(text) >> BigInt(at)) & 1n) === 1n).join(','),
       )
+    case 'json':
+      return { schema: named('string', 'io.debezium.data.Json'), read: (text) => bytesOf(text).toString() }
     case 'bit':
       return bits(column.precision ?? 1)
     default:
@@ -119,14 +121,14 @@ function integerOf([bits, signed, unsigned]: (typeof INTEGERS)[string], isUnsign
   return { schema: { type: isUnsigned ? unsigned : signed }, read }
 }
 
-function decimal({ precision, scale }: MariaDbColumn, mode: string): ColumnType {
+function decimal({ precision, scale }: MySqlColumn, mode: string): ColumnType {
   if (mode === 'string') return { schema: { type: 'string' }, read: String }
   if (mode === 'double') return { schema: { type: 'double' }, read: Number }
   const parameters = { scale: String(scale), 'connect.decimal.precision': String(precision) }
   return { schema: { ...decimalSchema(scale ?? 0), parameters }, read: String }
 }
 
-/** MariaDB allows the date 0000-00-00, which becomes null. */
+/** The servers allow the date 0000-00-00, which becomes null. */
 const orNull =
   (read: (text: string) => unknown) =>
   (text: string): unknown =>

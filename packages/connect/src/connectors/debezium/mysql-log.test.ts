@@ -3,19 +3,20 @@ import type { SourceProgress, SourceRecord } from '../../connector.ts'
 import type { Fields } from '../../data/values.ts'
 import type { BinlogBody, BinlogEvent } from './binlog.ts'
 import { CapturedTable } from './envelope.ts'
-import type { MariaDbConfig } from './mariadb-config.ts'
-import { MariaDbLog } from './mariadb-log.ts'
-import { mariaDbPositionOf } from './mariadb-position.ts'
-import { MARIADB_SOURCE, type MariaDbTables } from './mariadb-tables.ts'
+import { Gtids } from './gtids.ts'
+import type { MySqlConfig } from './mysql-config.ts'
+import { MySqlLog } from './mysql-log.ts'
+import { mySqlPositionOf } from './mysql-position.ts'
+import { type MySqlTables, sourceSchemaOf } from './mysql-tables.ts'
 
 const column = { name: 'id', schema: { type: 'string' }, read: String, unavailable: null, empty: '' } as const
 const tables = {
   table: async () => ({
     database: 'shop',
     table: 'goods',
-    captured: new CapturedTable('goods', [column], ['id'], MARIADB_SOURCE, true),
+    captured: new CapturedTable('goods', [column], ['id'], sourceSchemaOf('mariadb'), true),
   }),
-} as unknown as MariaDbTables
+} as unknown as MySqlTables
 
 const event = (position: number, body: BinlogBody | null): BinlogEvent => ({ second: 1, server: 1, position, body })
 const insert = (position: number, ...ids: string[]): BinlogEvent =>
@@ -36,8 +37,8 @@ const LOG: readonly BinlogEvent[] = [
 
 /** Reads as the server sends it: from the transaction of the offset on. */
 async function read(offset: Fields): Promise<(SourceRecord | SourceProgress)[]> {
-  const start = mariaDbPositionOf(offset)!
-  const log = new MariaDbLog({ 'topic.prefix': 'shop' } as MariaDbConfig, tables, start)
+  const start = mySqlPositionOf(offset)!
+  const log = new MySqlLog({ 'topic.prefix': 'shop' } as MySqlConfig, tables, start)
   const found: (SourceRecord | SourceProgress)[] = []
   const isAfter = LOG.findIndex(({ position }) => position === start.position)
   await log.records(LOG[1]!)
@@ -59,4 +60,10 @@ it('goes on after each stored offset without a loss or a double', async () => {
     { ts_sec: 1, file: 'log.2', pos: 4, gtids: '0-1-6' },
     { ts_sec: 1, file: 'log.2', pos: 10, gtids: '0-1-6', event: 1, row: 1 },
   ])
+})
+
+it("joins the ranges of MySQL's transactions, and keeps their gaps", () => {
+  const gtids = new Gtids('a:1-5:9,\nb:1')
+  for (const gtid of ['a:7', 'a:6', 'b:2']) gtids.add(gtid)
+  expect(gtids.text).toBe('a:1-7:9-9,b:1-2')
 })

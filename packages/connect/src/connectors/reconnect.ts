@@ -1,5 +1,5 @@
 import { setTimeout as pause } from 'node:timers/promises'
-import type { TaskContext } from '../../connector.ts'
+import type { TaskContext } from '../connector.ts'
 
 const FIRST_PAUSE_MS = 300
 const LONGEST_PAUSE_MS = 10_000
@@ -9,6 +9,7 @@ export async function* reconnecting<T>(
   { signal, waits }: Pick<TaskContext<never>, 'signal' | 'waits'>,
   read: () => AsyncIterable<T>,
   canPass: (error: unknown) => boolean,
+  system = 'the database',
 ): AsyncIterable<T> {
   for (let pauseMs = FIRST_PAUSE_MS; !signal.aborted; pauseMs = Math.min(pauseMs * 2, LONGEST_PAUSE_MS)) {
     try {
@@ -21,7 +22,7 @@ export async function* reconnecting<T>(
     } catch (error) {
       if (signal.aborted) return
       const { message } = error as Error
-      if (!canPass(error)) throw new Error(`the database cannot be read: ${message}`, { cause: error })
+      if (!canPass(error)) throw new Error(`${system} cannot be read: ${message}`, { cause: error })
       waits(message)
       await pause(pauseMs, undefined, { signal }).catch(() => {})
     }

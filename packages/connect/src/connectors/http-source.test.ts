@@ -1,0 +1,47 @@
+import { createServer } from 'node:http'
+import type { AddressInfo } from 'node:net'
+import { expect, it, onTestFinished } from 'vitest'
+import { readConfig } from '../config/read.ts'
+import type { SourceConnector, SourceRecord } from '../connector.ts'
+import { httpSource } from './http-source.ts'
+
+it('goes on after the stored offset, waits for a busy server, and fails if the server refuses', async () => {
+  const answers: [number, number[]][] = [
+    [200, [8, 9]],
+    [503, []],
+    [200, [9, 10]],
+    [403, []],
+  ]
+  const asked: string[] = []
+  const server = createServer((request, response) => {
+    asked.push(request.url!)
+    const [status, ids] = answers.shift()!
+    response.writeHead(status).end(JSON.stringify({ data: { orders: ids.map((id) => ({ id })) } }))
+  })
+  await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve))
+  onTestFinished(() => server.close().closeAllConnections())
+  const host = `127.0.0.1:${(server.address() as AddressInfo).port}`
+  const props = {
+    'http.url': `http://${host}/?after=\${offset}`,
+    topic: 't',
+    'items.field': 'data.orders',
+    'key.field': 'id',
+    'offset.field': 'id',
+  }
+  const seen: unknown[] = []
+  const chunks = (httpSource as SourceConnector).read({
+    config: readConfig(httpSource.config, props),
+    name: 'web',
+    signal: new AbortController().signal,
+    logger: null as never,
+    waits: (reason) => reason !== null && seen.push(reason),
+    offsetOf: () => ({ offset: '7' }),
+    onStored: () => {},
+  })
+  const readAll = async (): Promise<void> => {
+    for await (const records of chunks) seen.push(...(records as SourceRecord[]).map(({ key }) => key))
+  }
+  await expect(readAll()).rejects.toThrow(`the web server cannot be read: ${host} answered with 403`)
+  expect(seen).toEqual(['8', '9', `${host} answered with 503`, '10'])
+  expect(asked).toEqual(['/?after=7', '/?after=9', '/?after=9', '/?after=10'])
+})

@@ -1,0 +1,95 @@
+/** Asks an HTTP address for JSON again and again, and sends each item of the answer. */
+import { setTimeout as pause } from 'node:timers/promises'
+import { parseJson, webAddress } from '@ottla/base'
+import { int, long, password, text } from '../config/key.ts'
+import type { Config } from '../config/read.ts'
+import { type Connector, type SourceRecord, sourceConnector } from '../connector.ts'
+import { isFields, kindOf } from '../data/values.ts'
+import { DataError, RetriableError } from '../errors.ts'
+import { reconnecting } from './reconnect.ts'
+
+const OFFSET = '${offset}'
+
+const config = {
+  'http.url': text(`The address that returns JSON. ${OFFSET} in it becomes the offset of the last item.`, {
+    check: (url: string) => (/^https?:\/\//.test(url) && URL.canParse(url) ? null : 'Not a URL'),
+  }),
+  'http.headers.authorization': password('The header `authorization`.', { default: null }),
+  'http.timeout': int('The time for an answer, in seconds.', { default: 30 }),
+  topic: text('The topic for the items.'),
+  'items.field': text(
+    'The field of the answer that has the list of items, such as `data.orders`. Default: the whole answer.',
+    { default: '' },
+  ),
+  'key.field': text('The field of an item that becomes the key.', { default: '' }),
+  'offset.field': text(`The field of an item for ${OFFSET}, such as its id.`, { default: '' }),
+  'offset.initial': text(`The text for ${OFFSET} in the first request.`, { default: '0' }),
+  'poll.interval.ms': long('The pause after an answer that has not moved the offset.', { default: 10_000 }),
+}
+
+type Settings = Config<typeof config>
+
+export const httpSource: Connector = sourceConnector({
+  class: 'HttpSourceConnector',
+  version: '1.0.0',
+  config,
+  validate: ({ 'http.url': url, 'offset.field': field }) =>
+    url.includes(OFFSET) === (field !== '')
+      ? {}
+      : { 'offset.field': `Set both this field and ${OFFSET} in http.url, or none of them` },
+  read: (context) => {
+    const { config: settings, signal } = context
+    // The address may contain a password, so it is not stored.
+    const source = { topic: settings.topic }
+    let offset = (context.offsetOf(source)?.['offset'] as string | undefined) ?? settings['offset.initial']
+    async function* read(): AsyncIterable<readonly SourceRecord[]> {
+      while (!signal.aborted) {
+        const asked = offset
+        const records = (await itemsAfter(settings, asked, signal)).map((value) => {
+          if (settings['offset.field'] !== '') offset = textAt(value, settings['offset.field'])
+          const key = settings['key.field'] === '' ? null : textAt(value, settings['key.field'])
+          return { topic: settings.topic, key, value, source, offset: { offset } }
+        })
+        // Some servers also return the item with the offset of the request.
+        yield settings['offset.field'] === '' ? records : records.filter((record) => record.offset.offset !== asked)
+        if (offset === asked) await pause(settings['poll.interval.ms'], undefined, { signal }).catch(() => {})
+      }
+    }
+    return reconnecting(context, read, (error) => error instanceof RetriableError, 'the web server')
+  },
+})
+
+async function itemsAfter(settings: Settings, offset: string, signal: AbortSignal): Promise<readonly unknown[]> {
+  const {
+    url,
+    host,
+    authorization: login,
+  } = webAddress(settings['http.url'].replaceAll(OFFSET, encodeURIComponent(offset)))
+  const authorization = settings['http.headers.authorization'] ?? login
+  const headers = { accept: 'application/json', ...(authorization === null ? {} : { authorization }) }
+  const limit = AbortSignal.any([signal, AbortSignal.timeout(settings['http.timeout'] * 1000)])
+  const [status, body] = await fetch(url, { headers, signal: limit })
+    .then(async (response) => [response.status, await response.text()] as const)
+    .catch((error: unknown) => {
+      throw new RetriableError(`${host} does not answer`, { cause: error })
+    })
+  if (status >= 300)
+    throw new (status >= 500 || status === 429 ? RetriableError : Error)(`${host} answered with ${status}`)
+  if (body === '') return []
+  const answer = parseJson(body)
+  const items = settings['items.field'] === '' ? answer : fieldAt(answer, settings['items.field'])
+  return Array.isArray(items) ? (items as unknown[]) : [items]
+}
+
+function fieldAt(json: unknown, path: string): unknown {
+  const found = path.split('.').reduce((outer, name) => (isFields(outer) ? outer[name] : undefined), json)
+  if (found === undefined) throw new DataError(`the answer has no field ${path}`)
+  return found
+}
+
+function textAt(item: unknown, path: string): string {
+  const found = fieldAt(item, path)
+  if (typeof found === 'object')
+    throw new DataError(`the field ${path} must be a text or a number, and not ${kindOf(found)}`)
+  return String(found as string | number | bigint)
+}
