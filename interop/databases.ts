@@ -7,10 +7,11 @@ import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { addressesAreEnough } from './connect/addresses.ts'
+import { copyTables } from './connect/copies.ts'
 import { startMariaDb } from './connect/mariadb.ts'
 import { runPipeline } from './connect/pipeline.ts'
 import { startPostgres } from './connect/postgres.ts'
-import { sameChanges } from './connect/same-changes.ts'
+import { inMariaDb, inPostgres, sameChanges } from './connect/same-changes.ts'
 import { SHORT_GROUP_SESSIONS } from './connect/workers.ts'
 import { runChecks } from './lib/checks.ts'
 import { freshStart } from './targets/ottla.ts'
@@ -23,10 +24,17 @@ const dir = mkdtempSync(join(tmpdir(), 'interop-databases-'))
 await runChecks(
   {
     'the changes of tables have the same records as with Debezium': () =>
-      sameChanges(postgres, mariaDb, broker.bootstrap, dir),
+      sameChanges(
+        [inPostgres(postgres), inMariaDb(mariaDb, broker.bootstrap)],
+        'debezium-3.7.1',
+        broker.bootstrap,
+        dir,
+      ),
     'the addresses of two databases are enough to copy a table': () =>
       addressesAreEnough(postgres, mariaDb, broker.bootstrap),
-    'tables come through topics into other tables and into files, despite kills': () =>
+    'tables come through topics into other tables, despite kills': () =>
+      copyTables(postgres, mariaDb, broker.bootstrap, dir),
+    'a pipeline into another database and into files survives five kills': () =>
       runPipeline('ottla', postgres, mariaDb, broker.bootstrap, dir),
     'the same pipeline with its source in a worker of Apache Kafka': () =>
       runPipeline('kafka', postgres, mariaDb, broker.bootstrap, dir),

@@ -39,8 +39,12 @@ function once(name, pins, work) {
 /** Large sets of jars, which only their own tests need: `node interop/install.mjs flink spark`. Each has one Java program. */
 const LARGE_JARS = { flink: 'FlinkJob', spark: 'SparkReader' }
 
+/** Connectors that are installed only with their large server. */
+const JARS_OF_SERVERS = { 'debezium-mysql-3.7.1': 'mysql-server', 'mongo-kafka-2.0.1': 'mongodb' }
+
 function installJars() {
   for (const set of readdirSync(join(here, 'jars'))) {
+    if (set in JARS_OF_SERVERS && !process.argv.includes(JARS_OF_SERVERS[set])) continue
     if (set in LARGE_JARS && !process.argv.includes(set)) continue
     const pom = join(here, 'jars', set, 'pom.xml')
     once(`jars-${set}`, [pom], () => {
@@ -152,8 +156,8 @@ function installPrograms() {
 
 /** Servers that Debian does not have, from conda-forge. Each gets a folder of its own, because their libraries may differ. */
 const SERVERS = { 'minio-server': '2025.01.20.14.49.07' }
-/** Large servers, which only their own tests need: `node interop/install.mjs opensearch`. */
-const LARGE_SERVERS = { opensearch: '3.5.0' }
+/** Large servers, which only their own tests need: `node interop/install.mjs opensearch mongodb mysql-server`. */
+const LARGE_SERVERS = { opensearch: '3.5.0', mongodb: '8.0.23', 'mysql-server': '8.4.2' }
 
 function installServers() {
   const asked = Object.entries(LARGE_SERVERS).filter(([name]) => process.argv.includes(name))

@@ -29,9 +29,11 @@ export async function addressesAreEnough(postgres: Postgres, mariaDb: MariaDb, b
     )
     await create(from, '--tables', 'visits', '--changes')
     await postgres.sql('DELETE FROM visits WHERE id = 1')
-    const keys = (): Promise<string> =>
-      runOttla(['consume', 'postgres.public.visits', '-e', '-b', bootstrap, '-f', '%k\\n'])
-    await untilSame('the deleted row in the topic', '{"id":1}\n{"id":2}\n{"id":1}\n', keys)
+    const keys = (topic: string) => (): Promise<string> =>
+      runOttla(['consume', topic, '-e', '-b', bootstrap, '-f', '%k\\n'])
+    await untilSame('the deleted row in the topic', '{"id":1}\n{"id":2}\n{"id":1}\n', keys('postgres.public.visits'))
+    await create(to, '--tables', 'visits', '--changes')
+    await untilSame('the rows of the other database', '{"id":1}\n{"id":2}\n', keys('shop.shop.visits'))
   } finally {
     worker.process.kill('SIGTERM')
     await worker.exited
@@ -41,7 +43,8 @@ export async function addressesAreEnough(postgres: Postgres, mariaDb: MariaDb, b
 async function untilSame(what: string, wanted: string, look: () => Promise<string>): Promise<void> {
   let last = ''
   const compare = async (): Promise<true | undefined> => {
-    last = await look()
+    // The topic does not exist before the first record.
+    last = await look().catch(String)
     return last === wanted ? true : undefined
   }
   await until(what, LIMIT_MS, compare, () => last)

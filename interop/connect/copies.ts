@@ -1,13 +1,14 @@
-// Tables that are copied through topics into other tables, beside the pipeline of `pipeline.ts`. In the end, both tables must be equal.
+// Tables are copied through topics into other tables, while the worker is killed again and again. In the end, both tables must be equal.
 import { until } from '../lib/process.ts'
 import type { MariaDb } from './mariadb.ts'
 import { PASSWORD, type Postgres, USER } from './postgres.ts'
-import type { ConnectWorker } from './workers.ts'
+import { type ConnectWorker, createConnector, SHORT_SESSIONS, startWorker } from './workers.ts'
 
 const LIMIT_MS = 120_000
-const ROWS = 300
+const KILLS = 2
+const ROWS = 600
 
-export interface Copy {
+interface Copy {
   /** The database of both tables. */
   readonly sql: (text: string) => Promise<string>
   readonly from: string
@@ -39,15 +40,20 @@ const SINK = {
   'batch.size': '100',
 }
 
-const FOLLOWING = {
+export const FOLLOWING: Readonly<Record<string, string>> = {
   ...SOURCE,
   ...JSON_KEYS,
   transforms: 'unwrap',
   'transforms.unwrap.type': 'io.debezium.transforms.ExtractNewRecordState',
 }
-export const SINK_OF_LOG = { ...SINK, ...JSON_KEYS, 'pk.mode': 'record_key', 'delete.enabled': 'true' }
+export const SINK_OF_LOG: Readonly<Record<string, string>> = {
+  ...SINK,
+  ...JSON_KEYS,
+  'pk.mode': 'record_key',
+  'delete.enabled': 'true',
+}
 
-export function copiesOf(postgres: Postgres, mariaDb: MariaDb): readonly Copy[] {
+function copiesOf(postgres: Postgres, mariaDb: MariaDb): readonly Copy[] {
   const login = { 'connection.user': USER, 'connection.password': PASSWORD }
   const inPostgres = { ...login, 'connection.url': `jdbc:postgresql://127.0.0.1:${postgres.port}/postgres` }
   const inMariaDb = { ...login, 'connection.url': `jdbc:mariadb://127.0.0.1:${mariaDb.port}/shop` }
@@ -115,13 +121,32 @@ export function copiesOf(postgres: Postgres, mariaDb: MariaDb): readonly Copy[] 
   ]
 }
 
-export async function hasNewRows({ sql, to }: Copy, { output }: ConnectWorker, round: number): Promise<void> {
+/** Before each round, rows change while no worker runs. Each worker but the last dies in the middle of its work. */
+export async function copyTables(postgres: Postgres, mariaDb: MariaDb, bootstrap: string, dir: string): Promise<void> {
+  const copies = copiesOf(postgres, mariaDb)
+  for (const { sql, create } of copies) await sql(create)
+  for (let round = 0; round <= KILLS; round++) {
+    for (const { sql, change } of copies) await sql(change(round))
+    const worker = await startWorker('ottla', 'copy', bootstrap, dir, SHORT_SESSIONS)
+    if (round === 0) {
+      for (const [at, { source, sink, to }] of copies.entries()) {
+        await createConnector(worker, `source-${at}`, source)
+        await createConnector(worker, `sink-${at}`, { ...sink, 'table.name.format': to })
+      }
+    }
+    for (const copy of copies) await (round === KILLS ? isEqual(copy, worker) : hasNewRows(copy, worker, round))
+    if (worker.output().includes(PASSWORD)) throw new Error('the worker has logged the password')
+    await (round === KILLS ? worker.stop() : worker.kill())
+  }
+}
+
+async function hasNewRows({ sql, to }: Copy, { output }: ConnectWorker, round: number): Promise<void> {
   // The table does not exist before the first record.
   const look = (): Promise<string> => sql(`SELECT count(*) FROM ${to} WHERE id >= ${round * ROWS}`).catch(() => '0')
   await until(`${to} has new rows`, LIMIT_MS, async () => ((await look()) === '0' ? undefined : true), output)
 }
 
-export async function isEqual({ sql, from, to }: Copy, { output }: ConnectWorker): Promise<void> {
+async function isEqual({ sql, from, to }: Copy, { output }: ConnectWorker): Promise<void> {
   const missing = (one: string, other: string): string => `(SELECT * FROM ${one} EXCEPT SELECT * FROM ${other})`
   const different = `SELECT count(*) FROM (${missing(from, to)} UNION ALL ${missing(to, from)}) AS different`
   await until(

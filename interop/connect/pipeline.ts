@@ -7,7 +7,7 @@ import { Seeded } from '../faults/schedule.ts'
 import { stopChild, until } from '../lib/process.ts'
 import { startRegistry } from '../lib/registry.ts'
 import { CONVERTERS } from './converters.ts'
-import { type Copy, copiesOf, hasNewRows, isEqual, SINK_OF_LOG } from './copies.ts'
+import { SINK_OF_LOG } from './copies.ts'
 import type { MariaDb } from './mariadb.ts'
 import { BUCKET, KEY, type Minio, SECRET, startMinio } from './minio.ts'
 import { PASSWORD, type Postgres, USER } from './postgres.ts'
@@ -16,7 +16,7 @@ import { type ConnectWorker, createConnector, SHORT_SESSIONS, startWorker } from
 
 const KILLS = 5
 const LONGEST_LIFE_MS = 600
-const ROWS = 20
+const ROWS = 10
 
 type Kind = 'kafka' | 'ottla'
 type Settings = Readonly<Record<string, string>>
@@ -44,7 +44,6 @@ export async function runPipeline(
   const [store, registry] = await Promise.all([startMinio(), startRegistry(bootstrap)])
   const pipeline = { postgres, mariaDb, store, table: `orders_${kind}` }
   const connectors = connectorsOf(pipeline, kind === 'ottla' ? registry.url : null)
-  const copies = kind === 'ottla' ? copiesOf(postgres, mariaDb) : []
   const random = new Seeded(seed)
   const ended = new AbortController()
   let workers: ConnectWorker[] = []
@@ -52,10 +51,8 @@ export async function runPipeline(
     await postgres.sql(
       `CREATE TABLE ${pipeline.table} (id bigint PRIMARY KEY, name text, price numeric(10, 2), day date, count int NOT NULL)`,
     )
-    for (const { sql, create } of copies) await sql(create)
     let changing = Promise.resolve()
     for (let round = 0; round <= KILLS; round++) {
-      for (const { sql, change } of copies) await sql(change(round))
       const once = { ...SHORT_SESSIONS, 'exactly.once.source.support': 'enabled' }
       const [source, sink] = await Promise.all([
         startWorker(kind, `${pipeline.table}-source`, bootstrap, dir, once, ['debezium-3.7.1']),
@@ -63,22 +60,21 @@ export async function runPipeline(
       ])
       workers = [source, sink]
       if (round === 0) {
-        await createAll(pipeline, connectors, copies, source, sink)
+        await createAll(pipeline, connectors, source, sink)
         changing = keepChanging(pipeline, ended.signal)
       }
       if (round === KILLS) break
       await hasNewOrders(pipeline, workers)
-      if (copies.length > 0) await hasNewRows(copies[random.between(0, copies.length - 1)]!, sink, round)
       await Promise.all(workers.map((worker) => pause(random.between(0, LONGEST_LIFE_MS)).then(worker.kill)))
       if (outputOf(workers.slice(kind === 'ottla' ? 0 : 1)).includes(PASSWORD))
         throw new Error('a worker has logged the password')
     }
     ended.abort()
     await changing
-    for (const copy of copies) await isEqual(copy, workers[1]!)
     await endsAreEqual(pipeline, workers)
   } catch (error) {
-    throw new Error(`with SEED=${seed}: ${(error as Error).message}`, { cause: error })
+    const states = await Promise.allSettled(workers.map((worker) => worker.ask('GET', '/connectors?expand=status')))
+    throw new Error(`with SEED=${seed}: ${(error as Error).message}\n${JSON.stringify(states)}`, { cause: error })
   } finally {
     ended.abort()
     await Promise.all([...workers.map((worker) => worker.stop()), stopChild(registry.child), store.stop()])
@@ -144,17 +140,12 @@ function connectorsOf(
 async function createAll(
   { postgres, table }: Pipeline,
   connectors: ReturnType<typeof connectorsOf>,
-  copies: readonly Copy[],
   source: ConnectWorker,
   sink: ConnectWorker,
 ): Promise<void> {
   await createConnector(source, table, connectors.source)
   await createConnector(sink, `${table}-table`, connectors.table)
   await createConnector(sink, `${table}-files`, connectors.files)
-  for (const [at, copy] of copies.entries()) {
-    await createConnector(sink, `source-${at}`, copy.source)
-    await createConnector(sink, `sink-${at}`, { ...copy.sink, 'table.name.format': copy.to })
-  }
   // A snapshot that is interrupted begins again, so its rows could be there twice.
   const follows = `SELECT count(*) FROM pg_replication_slots WHERE active AND slot_name = '${table}'`
   await until(
@@ -174,7 +165,7 @@ async function keepChanging({ postgres, table }: Pipeline, signal: AbortSignal):
         FROM generate_series(${first}, ${first + ROWS - 1}) AS id;
       UPDATE ${table} SET count = count + 1, price = -price WHERE id > ${first - 10 * ROWS} AND id % 7 = ${step % 7};
       DELETE FROM ${table} WHERE id > ${first - 5 * ROWS} AND id % 31 = ${step % 31}`)
-    await pause(200)
+    await pause(400)
   }
 }
 

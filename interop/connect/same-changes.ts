@@ -15,7 +15,7 @@ const JSON_CONVERTER = 'org.apache.kafka.connect.json.JsonConverter'
 const OWN_TIMES = ['ts_ms', 'ts_us', 'ts_ns']
 const OWN_SNAPSHOT = [...OWN_TIMES, 'txId', 'lsn', 'sequence']
 
-interface Database {
+export interface Database {
   readonly name: string
   readonly sql: (text: string) => Promise<string>
   readonly before: string
@@ -28,40 +28,46 @@ interface Database {
   readonly settings: (kind: string, at: number) => Readonly<Record<string, string>>
 }
 
-function databasesOf(postgres: Postgres, mariaDb: MariaDb, bootstrap: string): readonly Database[] {
-  return [
-    {
-      name: 'postgres',
-      sql: postgres.sql,
-      before: CREATE + BEFORE,
-      changes: CHANGES,
-      tables: TABLES.map((table) => `public.${table}`),
-      followers: 'SELECT count(*) FROM pg_replication_slots WHERE active AND NOT temporary',
-      settings: (kind) => ({ ...postgres.changes, 'slot.name': kind, 'publication.name': kind }),
-    },
-    {
-      name: 'mariadb',
-      sql: mariaDb.sql,
-      before: MARIADB_BEFORE,
-      changes: MARIADB_CHANGES,
-      tables: MARIADB_TABLES.map((table) => `shop.${table}`),
-      followers: `SELECT count(*) FROM information_schema.processlist WHERE command = 'Binlog Dump'`,
-      settings: (kind, at) => ({
-        ...mariaDb.changes,
-        'database.server.id': String(100 + at),
-        'schema.history.internal.kafka.bootstrap.servers': bootstrap,
-        'schema.history.internal.kafka.topic': `history-${kind}`,
-      }),
-    },
-  ]
+export function inPostgres(postgres: Postgres): Database {
+  return {
+    name: 'postgres',
+    sql: postgres.sql,
+    before: CREATE + BEFORE,
+    changes: CHANGES,
+    tables: TABLES.map((table) => `public.${table}`),
+    followers: 'SELECT count(*) FROM pg_replication_slots WHERE active AND NOT temporary',
+    settings: (kind) => ({ ...postgres.changes, 'slot.name': kind, 'publication.name': kind }),
+  }
 }
 
-/** Each record must have the same fields, schemas and headers. */
-export async function sameChanges(postgres: Postgres, mariaDb: MariaDb, bootstrap: string, dir: string): Promise<void> {
-  const databases = databasesOf(postgres, mariaDb, bootstrap)
+/** Also for MySQL. */
+export function inMariaDb(mariaDb: MariaDb, bootstrap: string): Database {
+  return {
+    name: 'binlog',
+    sql: mariaDb.sql,
+    before: MARIADB_BEFORE,
+    changes: MARIADB_CHANGES,
+    tables: MARIADB_TABLES.map((table) => `shop.${table}`),
+    followers: `SELECT count(*) FROM information_schema.processlist WHERE command LIKE 'Binlog Dump%'`,
+    settings: (kind, at) => ({
+      ...mariaDb.changes,
+      'database.server.id': String(100 + at),
+      'schema.history.internal.kafka.bootstrap.servers': bootstrap,
+      'schema.history.internal.kafka.topic': `history-${kind}`,
+    }),
+  }
+}
+
+/** Each record must have the same fields, schemas and headers. `jars` has Debezium's connectors. */
+export async function sameChanges(
+  databases: readonly Database[],
+  jars: string,
+  bootstrap: string,
+  dir: string,
+): Promise<void> {
   for (const { sql, before } of databases) await sql(before)
   const workers = await Promise.all(
-    KINDS.map((kind) => startWorker(kind, `changes-${kind}`, bootstrap, dir, {}, ['debezium-3.7.1'])),
+    KINDS.map((kind) => startWorker(kind, `changes-${kind}`, bootstrap, dir, {}, [jars])),
   )
   const output = (): string => workers.map((worker) => worker.output()).join('\n')
   for (const { name, tables, settings } of databases) {
@@ -84,12 +90,14 @@ export async function sameChanges(postgres: Postgres, mariaDb: MariaDb, bootstra
   }
   for (const { sql, changes } of databases) for (const change of changes) await sql(`BEGIN; ${change}; COMMIT`)
   await using kafka = new Kafka({ brokers: [bootstrap], logger: 'error' })
+  const differences: string[] = []
   for (const table of databases.flatMap(({ tables }) => tables)) {
     const [wanted, got] = await Promise.all(KINDS.map((kind) => recordsOf(kafka, `by-${kind}`, table)))
     const at = wanted!.findIndex((record, place) => !isDeepStrictEqual(record, got![place]))
-    if (at >= 0) throw new Error(differenceText(table, got![at], wanted![at]))
+    if (at >= 0) differences.push(differenceText(table, got![at], wanted![at]))
   }
   await Promise.all(workers.map((worker) => worker.stop()))
+  if (differences.length > 0) throw new Error(differences.join('\n'))
 }
 
 function differenceText(table: string, got: unknown, wanted: unknown): string {

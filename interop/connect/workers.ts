@@ -3,11 +3,11 @@ import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { freePort } from '../../tools/free-port.mjs'
 import { jars, nodeBinary, rootDir } from '../lib/cache.ts'
-import { type Child, killChild, startChild, stopChild, until } from '../lib/process.ts'
+import { killChild, startChild, stopChild, until } from '../lib/process.ts'
 import { JVM } from '../targets/kafka.ts'
 
-/** A worker that was killed is replaced after this time. */
-const SESSION_MS = 3000
+/** A worker that was killed is replaced after this time. A busy machine needs a longer one. */
+const SESSION_MS = Number(process.env['CONNECT_SESSION_MS'] ?? 3000)
 /** For workers. */
 export const SHORT_SESSIONS: Readonly<Record<string, string>> = {
   'session.timeout.ms': String(SESSION_MS),
@@ -22,9 +22,12 @@ export const SHORT_GROUP_SESSIONS: Readonly<Record<string, number>> = {
   'group.consumer.heartbeat.interval.ms': 500,
 }
 
+type Command = readonly [string, ...string[]]
+
 export type Answer = readonly [status: number, body: unknown]
 
 export interface ConnectWorker {
+  readonly url: string
   readonly ask: (method: string, path: string, body?: unknown) => Promise<Answer>
   readonly output: () => string
   readonly stop: () => Promise<void>
@@ -33,10 +36,10 @@ export interface ConnectWorker {
 
 /**
  * Workers with the same `name` have the same topics. `settings` adds and replaces properties. `plugins` are jars with connectors for Apache Kafka's
- * worker.
+ * worker. A command in place of `kind` gets the file with the properties as its last argument.
  */
 export async function startWorker(
-  kind: 'kafka' | 'ottla',
+  kind: 'kafka' | 'ottla' | Command,
   name: string,
   bootstrap: string,
   dir: string,
@@ -45,24 +48,15 @@ export async function startWorker(
 ): Promise<ConnectWorker> {
   const port = await freePort()
   const properties = { ...propertiesOf(name, bootstrap, port), ...settings }
-  const file = join(dir, `${kind}-${name}.properties`)
+  const file = join(dir, `${name}-${port}.properties`)
   writeFileSync(
     file,
     Object.entries(properties)
       .map(([key, value]) => `${key}=${value}\n`)
       .join(''),
   )
-  const main = join(rootDir, 'packages', 'cli', 'src', 'main.ts')
-  const child: Child =
-    kind === 'kafka'
-      ? startChild('java', [
-          ...JVM,
-          '-cp',
-          ['connect-4.3.1', ...plugins].map(jars).join(':'),
-          'org.apache.kafka.connect.cli.ConnectDistributed',
-          file,
-        ])
-      : startChild(nodeBinary, [main, 'connect', 'start', '--config', file])
+  const [command, ...args] = typeof kind === 'string' ? commandOf(kind, plugins) : kind
+  const child = startChild(command, [...args, file])
   const ask = async (method: string, path: string, body?: unknown): Promise<Answer> => {
     const sent = body === undefined ? {} : { body: JSON.stringify(body) }
     const response = await fetch(`http://127.0.0.1:${port}${path}`, {
@@ -74,10 +68,10 @@ export async function startWorker(
     return [response.status, text === '' ? null : (JSON.parse(text) as unknown)]
   }
   await until(
-    `the worker of ${kind} answers`,
+    `the worker ${name} answers`,
     120_000,
     async () => {
-      if (child.ended()) throw new Error(`the worker of ${kind} has ended: ${child.output()}`)
+      if (child.ended()) throw new Error(`the worker ${name} has ended: ${child.output()}`)
       return await ask('GET', '/connectors').then(
         ([status]) => (status === 200 ? true : undefined),
         () => undefined,
@@ -86,11 +80,24 @@ export async function startWorker(
     () => child.output(),
   )
   return {
+    url: `http://127.0.0.1:${port}`,
     ask,
     output: () => child.output(),
     stop: async () => void (await stopChild(child, 60_000)),
     kill: () => killChild(child),
   }
+}
+
+function commandOf(kind: 'kafka' | 'ottla', plugins: readonly string[]): Command {
+  if (kind === 'ottla')
+    return [nodeBinary, join(rootDir, 'packages', 'cli', 'src', 'main.ts'), 'connect', 'start', '--config']
+  return [
+    'java',
+    ...JVM,
+    '-cp',
+    ['connect-4.3.1', ...plugins].map(jars).join(':'),
+    'org.apache.kafka.connect.cli.ConnectDistributed',
+  ]
 }
 
 export async function createConnector(
