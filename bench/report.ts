@@ -72,7 +72,7 @@ function goalText({ goal, better }: Row, ratio: number): string {
   return `${better === 'more' ? 'at least' : 'at most'} ${digits(goal)}: ${met ? 'met' : 'missed'}`
 }
 
-function spread(values: readonly number[]): string {
+export function spread(values: readonly number[]): string {
   return `${digits(median(values))} [${digits(Math.min(...values))}..${digits(Math.max(...values))}]`
 }
 

@@ -13,6 +13,7 @@ import { join } from 'node:path'
 import { parseArgs } from 'node:util'
 import { compactedPerSecond } from './compaction.ts'
 import { compressed } from './compressed.ts'
+import { connect as measureConnect } from './connect.ts'
 import { manyConnections } from './connections.ts'
 import { largeGroups, transactions } from './coordinators.ts'
 import { failover } from './failover.ts'
@@ -168,6 +169,7 @@ async function main(): Promise<void> {
   if (wanted('partitions')) rows.push(...(await manyPartitions(work, PAIRS)))
   for (const scenario of scenarios) if (wanted(scenario.name)) rows.push(...(await compare(scenario)))
   if (wanted('compressed')) rows.push(...(await compressed(work, PAIRS)))
+  if (wanted('connect')) await measureConnect(work, PAIRS, options.out)
   if (wanted('tls')) rows.push(...(await produceOverTls(work, PAIRS, drive)))
   if (wanted('failover')) rows.push(await failover(work, PAIRS))
   if (wanted('replication')) rows.push(...(await replication(work, PAIRS, drive)))

@@ -25,7 +25,7 @@ const cache =
   join(process.env['XDG_CACHE_HOME'] ?? join(homedir(), '.cache'), 'ottla-interop')
 const CLUSTER_ID = 'MkU3OEVBNTcwNTJENDM2Qg'
 /** The options that kafka-server-start.sh and kafka-run-class.sh pass. */
-const JVM = [
+export const JVM: readonly string[] = [
   '-Xmx1G',
   '-Xms1G',
   '-server',
@@ -77,7 +77,7 @@ export function manage(server: RunningServer, ...args: readonly string[]): void 
 }
 
 /** The command in the package that `npm run build` writes. */
-function ottlaCommand(): string[] {
+export function ottlaCommand(): string[] {
   const manifest = join(root, 'dist', 'npm', 'ottla', 'package.json')
   if (!existsSync(manifest)) throw new Error('there is no package to measure: run `npm run build` first')
   const { bin } = JSON.parse(readFileSync(manifest, 'utf8')) as { bin: string | Record<string, string> }

@@ -1,0 +1,162 @@
+/** Measures the workers of Kafka Connect with the connectors for files, and the look-ups of the schema registry. */
+import { statSync, writeFileSync } from 'node:fs'
+import { Agent, get } from 'node:http'
+import { join } from 'node:path'
+import { setTimeout as pause } from 'node:timers/promises'
+import { Kafka } from '@ottla/client'
+import { type ConnectWorker, createConnector, startWorker } from '../interop/connect/workers.ts'
+import { jars, nodeBinary } from '../interop/lib/cache.ts'
+import { type Child, startChild, stopChild, until } from '../interop/lib/process.ts'
+import { digits, median, spread, writeSection } from './report.ts'
+import { JVM, ottlaCommand, type ServerKind, startServer } from './servers.ts'
+
+const LINES = 300_000
+const LINE_BYTES = 100
+const LIMIT_MS = 120_000
+const POLL_MS = 20
+const CONNECTIONS = 16
+const LOOKING_MS = 1500
+const SCHEMAS = 100
+const TEXT = { 'value.converter': 'org.apache.kafka.connect.storage.StringConverter' }
+
+/** Writes the section about Connect into the page `out`. */
+export async function connect(work: string, pairs: number, out: string): Promise<void> {
+  const broker = await startServer('ottla', join(work, 'connect'), false)
+  try {
+    await using kafka = new Kafka({ brokers: [broker.bootstrap], logger: 'error' })
+    const lines = join(work, 'lines.txt')
+    writeFileSync(
+      lines,
+      Array.from({ length: LINES }, (_, at) => `${String(at).padEnd(LINE_BYTES - 1, 'x')}\n`).join(''),
+    )
+    const rates: Record<ServerKind, (readonly number[])[]> = { kafka: [], ottla: [] }
+    for (let pair = 0; pair < pairs; pair++) {
+      for (const kind of ['kafka', 'ottla'] as const) {
+        const name = `${kind}-${pair}`
+        const worker = await startWorker(commandOf(kind), name, broker.bootstrap, work, {
+          'offset.flush.interval.ms': '60000',
+        })
+        try {
+          await copy(kafka, worker, lines, `${name}-warm`)
+          rates[kind].push(await copy(kafka, worker, lines, name))
+        } finally {
+          await worker.kill()
+        }
+        console.log(`connect ${pair + 1}/${pairs} ${kind}: ${rates[kind].at(-1)!.map(digits).join(' ')}`)
+      }
+    }
+    const row = (what: string, at: number): string =>
+      rowOf(
+        what,
+        rates.kafka.map((one) => one[at]!),
+        rates.ottla.map((one) => one[at]!),
+      )
+    writeSection(out, '## Connect and schema registry', [
+      `Written by \`npm run bench -- --only connect\`; do not edit. The worker of Apache Kafka 4.3.1 and that of Ottla in alternation, ${pairs} pairs, with the same broker of Ottla.`,
+      `Each copies ${LINES.toLocaleString('en')} lines of ${LINE_BYTES} bytes with \`StringConverter\`, after a first copy that does not count.`,
+      '',
+      '| thousand records a second | Apache Kafka | Ottla | ratio |',
+      '| --- | --- | --- | --- |',
+      row('from a file into a topic', 0),
+      row('from a topic into a file', 1),
+      '',
+      `Apache Kafka has no schema registry. So the comparison is a server of Node that only sends a fixed answer. One program asks on ${CONNECTIONS} connections.`,
+      '',
+      '| thousand look-ups a second | fixed answer | Ottla | ratio |',
+      '| --- | --- | --- | --- |',
+      await lookUps(broker.bootstrap, pairs),
+    ])
+  } finally {
+    await broker.stop()
+  }
+}
+
+function rowOf(what: string, others: readonly number[], ours: readonly number[]): string {
+  return `| ${what} | ${spread(others)} | ${spread(ours)} | ${digits(median(ours.map((one, at) => one / others[at]!)))} |`
+}
+
+function commandOf(kind: ServerKind): readonly [string, ...string[]] {
+  if (kind === 'ottla') return [nodeBinary, ...ottlaCommand(), 'connect', 'start', '--config']
+  return ['java', ...JVM, '-cp', jars('connect-4.3.1'), 'org.apache.kafka.connect.cli.ConnectDistributed']
+}
+
+/** Returns the rates of the source and of the sink. One runs after the other. */
+async function copy(kafka: Kafka, worker: ConnectWorker, lines: string, topic: string): Promise<readonly number[]> {
+  const admin = kafka.admin()
+  await admin.topics.create({ name: topic, partitions: 1 })
+  await createConnector(worker, `${topic}-source`, {
+    ...TEXT,
+    'connector.class': 'FileStreamSource',
+    file: lines,
+    topic,
+  })
+  const source = await rateOf(async () => (await admin.offsets.list(topic, 'end'))[0]!.offset)
+  const file = `${lines}.${topic}`
+  await createConnector(worker, `${topic}-sink`, { ...TEXT, 'connector.class': 'FileStreamSink', file, topics: topic })
+  const sink = await rateOf(() => (statSync(file, { throwIfNoEntry: false })?.size ?? 0) / LINE_BYTES)
+  await admin.topics.delete(topic)
+  return [source, sink]
+}
+
+/** In thousands a second. The time begins with the first records, so the start of the connector does not count. */
+async function rateOf(count: () => number | Promise<number>): Promise<number> {
+  let first: { readonly done: number; readonly at: number } | null = null
+  for (const end = performance.now() + LIMIT_MS; performance.now() < end; await pause(POLL_MS)) {
+    const done = await count()
+    if (done > 0) first ??= { done, at: performance.now() }
+    if (done >= LINES) return (done - first!.done) / (performance.now() - first!.at)
+  }
+  throw new Error(`the connector has not copied ${LINES} lines after ${LIMIT_MS / 1000} s`)
+}
+
+async function lookUps(bootstrap: string, pairs: number): Promise<string> {
+  const urlOf = (child: Child): Promise<string> =>
+    until('the server', LIMIT_MS, () => /http:\/\/[\d.:]+/.exec(child.output())?.[0])
+  const children = [startChild(nodeBinary, [...ottlaCommand(), 'registry', '-b', bootstrap, '--port', '0'])]
+  try {
+    const registry = await urlOf(children[0]!)
+    for (let at = 0; at < SCHEMAS; at++) {
+      const fields = Array.from({ length: 10 }, (_, field) => ({ name: `field${field}`, type: 'string' }))
+      const body = JSON.stringify({ schema: JSON.stringify({ type: 'record', name: `Record${at}`, fields }) })
+      await fetch(`${registry}/subjects/s${at}/versions`, {
+        method: 'POST',
+        headers: { 'content-type': 'application/json' },
+        body,
+      })
+    }
+    const answer = await (await fetch(`${registry}/schemas/ids/1`)).text()
+    const program = `const server = require('http').createServer((_, response) => response.end(process.argv[1]))
+      server.listen(0, '127.0.0.1', () => console.log('http://127.0.0.1:' + server.address().port))`
+    children.push(startChild(nodeBinary, ['-e', program, answer]))
+    const fixed = await urlOf(children[1]!)
+    const [others, ours]: [number[], number[]] = [[], []]
+    for (let pair = 0; pair <= pairs; pair++) {
+      others.push(await askMany(fixed))
+      ours.push(await askMany(registry))
+    }
+    // The first pair only warms up.
+    return rowOf('a schema by its id, over HTTP', others.slice(1), ours.slice(1))
+  } finally {
+    await Promise.all(children.map((child) => stopChild(child)))
+  }
+}
+
+/** Returns thousands of answers a second. */
+async function askMany(url: string): Promise<number> {
+  const agent = new Agent({ keepAlive: true })
+  const ask = (id: number): Promise<void> =>
+    new Promise((resolve, reject) => {
+      get(`${url}/schemas/ids/${id}`, { agent }, (response) => {
+        if (response.statusCode === 200) response.resume().on('end', resolve)
+        else reject(new Error(`${url} answered with ${response.statusCode}`))
+      }).on('error', reject)
+    })
+  const start = performance.now()
+  let count = 0
+  const keepAsking = async (): Promise<void> => {
+    while (performance.now() - start < LOOKING_MS) await ask(1 + (count++ % SCHEMAS))
+  }
+  await Promise.all(Array.from({ length: CONNECTIONS }, keepAsking))
+  agent.destroy()
+  return count / (performance.now() - start)
+}
