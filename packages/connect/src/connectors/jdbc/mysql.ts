@@ -43,6 +43,7 @@ export class MySql implements Database {
   readonly #user: string | null
   readonly #password: string | null
   #connection: Connection | null = null
+  #usesTls = false
 
   constructor(url: URL, user: string | null, password: string | null) {
     this.#url = url
@@ -151,11 +152,22 @@ export class MySql implements Database {
       database: decodeURIComponent(pathname.slice(1)),
       connectTimeout: CONNECT_LIMIT_MS,
       charset: 'utf8mb4',
+      // MySQL makes its own certificate. As with its driver for Java, nobody checks that unless the address asks for it.
+      ...(this.#usesTls ? { ssl: { rejectUnauthorized: /^verify/i.test(searchParams.get('sslMode') ?? '') } } : {}),
     })
     // Without a listener, a lost connection would end the worker. The next statement fails, and its caller opens a new connection.
     connection.on('error', () => {})
     this.#connection = connection
-    await this.query(SETTINGS)
+    try {
+      await this.query(SETTINGS)
+    } catch (error) {
+      // The first login with this method needs TLS.
+      if (this.#usesTls || !(error as Error).message.includes('caching_sha2_password')) throw error
+      this.#usesTls = true
+      this.#connection = null
+      connection.destroy()
+      return await this.connected()
+    }
     return connection
   }
 }
