@@ -11,13 +11,15 @@ interface Fate {
   readonly deliveries: { readonly op: Op<DeliverOp>; readonly count: number }[]
   /** The verdicts that the broker has accepted. */
   readonly verdicts: { readonly op: Op<AcknowledgeOp>; readonly verdict: Verdict }[]
+  /** The requests that may have finished the record. */
+  readonly endings: Op<AcknowledgeOp>[]
 }
 
 function fatesOf(history: History): Map<string, Fate> {
   const fates = new Map<string, Fate>()
   const fateOf = (op: Op<DeliverOp | AcknowledgeOp>, offset: number): Fate => {
     const key = `${keyOf(op.at)}/${offset}`
-    const fate = fates.get(key) ?? { deliveries: [], verdicts: [] }
+    const fate = fates.get(key) ?? { deliveries: [], verdicts: [], endings: [] }
     fates.set(key, fate)
     return fate
   }
@@ -25,8 +27,11 @@ function fatesOf(history: History): Map<string, Fate> {
     for (const { offset, count } of op.deliveries) fateOf(op, offset).deliveries.push({ op, count })
   }
   for (const op of history.of('acknowledge')) {
-    if (op.outcome !== 'ok') continue
-    for (const [offset, verdict] of op.verdicts) fateOf(op, offset).verdicts.push({ op, verdict })
+    if (op.outcome === 'refused') continue
+    for (const [offset, verdict] of op.verdicts) {
+      if (op.outcome === 'ok') fateOf(op, offset).verdicts.push({ op, verdict })
+      if (FINAL.has(verdict)) fateOf(op, offset).endings.push(op)
+    }
   }
   return fates
 }
@@ -43,15 +48,17 @@ const isFinishedOnce = checker('finished-records-stay-finished', ({ deliveries, 
   const ends = verdicts.filter(({ verdict }) => FINAL.has(verdict))
   const [first] = ends.map(({ op }) => op).sort((a, b) => a.completed - b.completed)
   if (first === undefined) return []
-  if (ends.length > 1) return [`${record} was finished ${ends.length} times`]
   const again = deliveries.find(
     ({ op }) => op.invoked > first.completed && (op.broker === first.broker || !history.hasSeveralBrokers),
   )
   return again === undefined ? [] : [`${again.op.client} gets ${record} again, which ${first.client} has finished`]
 })
 
-const hasOneWorker = checker('one-worker-per-record', ({ deliveries, verdicts }, record) =>
+const hasOneWorker = checker('one-worker-per-record', ({ deliveries, verdicts, endings }, record) =>
   verdicts.flatMap(({ op, verdict }) => {
+    // As in Kafka, a verdict about a record that the group has left behind has no effect and gets no error.
+    if (endings.some((ending) => ending !== op && ending.invoked < op.completed)) return []
+    if (deliveries.some(({ count }) => count === MAX_DELIVERIES)) return []
     const own = deliveries.filter((delivery) => delivery.op.client === op.client && delivery.op.completed < op.invoked)
     const last = Math.max(-1, ...own.map((delivery) => delivery.op.completed))
     const other = deliveries.find(
