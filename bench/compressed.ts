@@ -15,8 +15,9 @@ import {
   Writer,
   writeRequestFrame,
 } from '@ottla/protocol'
+import { inTurn } from './in-turn.ts'
 import type { Row } from './report.ts'
-import { type RunningServer, type ServerKind, startServer } from './servers.ts'
+import { type RunningServer, startServer } from './servers.ts'
 
 const RECORD_BYTES = 1000
 const BATCH_RECORDS = 900
@@ -32,25 +33,13 @@ interface Figures {
 }
 
 export async function compressed(work: string, pairs: number): Promise<Row[]> {
-  const results: Record<ServerKind, Record<CodecName, Figures>[]> = { kafka: [], ottla: [] }
-  for (let pair = 0; pair < pairs; pair++) {
-    for (const kind of pair % 2 === 0 ? (['kafka', 'ottla'] as const) : (['ottla', 'kafka'] as const)) {
-      const server = await startServer(kind, `${work}/compressed-${kind}-${pair}`, false)
-      try {
-        results[kind].push({
-          none: await measure(server, 'none'),
-          lz4: await measure(server, 'lz4'),
-          zstd: await measure(server, 'zstd'),
-        })
-      } finally {
-        await server.stop()
-      }
-      console.log(`compressed ${pair + 1}/${pairs} ${kind}: ${JSON.stringify(results[kind].at(-1))}`)
+  const both = await inTurn('compressed', pairs, async (kind, run): Promise<Record<CodecName, Figures>> => {
+    const server = await startServer(kind, `${work}/${run}`, false)
+    try {
+      return { none: await measure(server, 'none'), lz4: await measure(server, 'lz4'), zstd: await measure(server, 'zstd') }
+    } finally {
+      await server.stop()
     }
-  }
-  const both = (pick: (figures: Record<CodecName, Figures>) => number): Pick<Row, ServerKind> => ({
-    kafka: results.kafka.map(pick),
-    ottla: results.ottla.map(pick),
   })
   const policy = 'os on both sides'
   return CODECS.flatMap((codec): Row[] => [

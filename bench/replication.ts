@@ -7,6 +7,7 @@ import { join } from 'node:path'
 import { Kafka } from '@ottla/client'
 import { type LocalNode, localNodes } from '../interop/lib/local-nodes.ts'
 import { sleep, until } from '../interop/lib/process.ts'
+import { inTurn } from './in-turn.ts'
 import type { Row } from './report.ts'
 import { programOf, type ServerKind } from './servers.ts'
 
@@ -31,18 +32,7 @@ interface Figures {
 }
 
 export async function replication(work: string, pairs: number, drive: Drive): Promise<Row[]> {
-  const results: Record<ServerKind, Figures[]> = { kafka: [], ottla: [] }
-  for (let pair = 0; pair < pairs; pair++) {
-    for (const kind of pair % 2 === 0 ? (['kafka', 'ottla'] as const) : (['ottla', 'kafka'] as const)) {
-      const figures = await measure(kind, join(work, `replication-${kind}-${pair}`), drive)
-      results[kind].push(figures)
-      console.log(`replication ${pair + 1}/${pairs} ${kind}: ${JSON.stringify(figures)}`)
-    }
-  }
-  const both = (pick: (figures: Figures) => number | readonly number[]): Pick<Row, ServerKind> => ({
-    kafka: results.kafka.flatMap(pick),
-    ottla: results.ottla.flatMap(pick),
-  })
+  const both = await inTurn('replication', pairs, (kind, run) => measure(kind, join(work, run), drive))
   return [
     {
       what: 'three copies: produce, 1 KiB records, one partition, acks=all, MB/s',
@@ -52,7 +42,7 @@ export async function replication(work: string, pairs: number, drive: Drive): Pr
       ...both(({ rate }) => rate),
     },
     {
-      what: 'processor seconds of the three nodes for each GB of that',
+      what: 'three copies: processor seconds of the nodes for each GB',
       policy: POLICY,
       better: 'less',
       goal: 0.5,

@@ -13,32 +13,33 @@ export interface Row {
 }
 
 /** Writes the section about the broker. With `keepOthers`, rows of earlier runs stay if `rows` does not replace them. */
-export function performancePage(file: string, rows: readonly Row[], pairs: number, keepOthers: boolean): void {
+export function performancePage(file: string, rows: readonly Row[], keepOthers: boolean): void {
   const before = sectionsOf(file).find((section) => section.startsWith(`${BROKER}\n`)) ?? ''
   const table = new Map(keepOthers ? rowsOf(before) : [])
   for (const row of rows) table.set(keyOf(rowText(row)), rowText(row))
   writeSection(file, BROKER, [
     'Written by `npm run bench`; do not edit. Apache Kafka 4.4.0 (1 GiB heap, its own defaults) and Ottla in alternation on one',
-    `machine (${cpus().length} processors, ${Math.round(totalmem() / 2 ** 30)} GiB), ${pairs} pairs a row, both used by the same librdkafka program. Median, with minimum and maximum in`,
+    `machine (${cpus().length} processors, ${Math.round(totalmem() / 2 ** 30)} GiB), both used by the same client. Median of the runs, with minimum and maximum in`,
     'brackets. The ratio is Ottla to Kafka, the median of the pairs. Compare the ratios: the other numbers depend on the machine.',
+    'Rows can be from different days, so do not compare the numbers of two rows. `npm run bench -- --only NAME` measures a part of them again.',
     '',
     ...TABLE_HEAD,
     ...table.values(),
   ])
 }
 
-const TABLE_HEAD = ['| | flush policy | Apache Kafka | Ottla | ratio | goal |', '| --- | --- | --- | --- | --- | --- |']
+const TABLE_HEAD = ['| | flush policy | Apache Kafka | Ottla | ratio | goal | runs |', '| --- | --- | --- | --- | --- | --- | --- |']
 
 /** Writes a section with the same columns as the one about the broker, for rows that need an explanation. */
 export function writeRows(file: string, heading: string, text: readonly string[], rows: readonly Row[]): void {
-  const origin = `Written by \`npm run bench\`; do not edit. ${rows[0]?.kafka.length} pairs a row. The servers and the columns are as under "Broker".`
+  const origin = `Written by \`npm run bench\`; do not edit. The servers and the columns are as under "Broker".`
   writeSection(file, heading, [origin, ...text, '', ...TABLE_HEAD, ...rows.map(rowText)])
 }
 
 const BROKER = '## Broker'
 
 /** The title of the page, and then each section with its heading. */
-function sectionsOf(file: string): string[] {
+export function sectionsOf(file: string): string[] {
   const page = existsSync(file) ? readFileSync(file, 'utf8') : '# Performance'
   return page.trimEnd().split(/\n+(?=## )/)
 }
@@ -63,7 +64,7 @@ function keyOf(row: string): string {
 
 export function rowText(row: Row): string {
   const ratio = median(row.ottla.map((value, index) => value / row.kafka[index]!))
-  return `| ${row.what} | ${row.policy} | ${spread(row.kafka)} | ${spread(row.ottla)} | ${digits(ratio)} | ${goalText(row, ratio)} |`
+  return `| ${row.what} | ${row.policy} | ${spread(row.kafka)} | ${spread(row.ottla)} | ${digits(ratio)} | ${goalText(row, ratio)} | ${row.ottla.length} |`
 }
 
 function goalText({ goal, better }: Row, ratio: number): string {

@@ -17,11 +17,13 @@ import { connect as measureConnect } from './connect.ts'
 import { manyConnections } from './connections.ts'
 import { largeGroups, transactions } from './coordinators.ts'
 import { failover } from './failover.ts'
+import { inTurn } from './in-turn.ts'
 import { latency } from './latency.ts'
 import { manyPartitions } from './partitions.ts'
 import { replication } from './replication.ts'
-import { performancePage, type Row } from './report.ts'
-import { type RunningServer, type ServerKind, startServer, touchMemory } from './servers.ts'
+import { median, performancePage, type Row } from './report.ts'
+import { type RunningServer, startServer, touchMemory } from './servers.ts'
+import { writeSummary } from './summary.ts'
 import { produceOverTls } from './tls.ts'
 
 const { values: options } = parseArgs({
@@ -174,9 +176,10 @@ async function main(): Promise<void> {
   if (wanted('failover')) rows.push(await failover(work, PAIRS))
   if (wanted('replication')) rows.push(...(await replication(work, PAIRS, drive)))
   mkdirSync(join(options.out, '..'), { recursive: true })
-  if (rows.length > 0) performancePage(options.out, rows, PAIRS, options.only !== undefined)
+  if (rows.length > 0) performancePage(options.out, rows, options.only !== undefined)
   if (wanted('transactions')) await transactions(work, PAIRS, options.out)
   if (wanted('groups')) await largeGroups(work, PAIRS, options.out)
+  writeSummary(options.out)
   rmSync(work, { recursive: true, force: true })
 }
 
@@ -187,68 +190,44 @@ function build(): void {
   execFileSync('cc', ['-O2', '-o', driver, join(import.meta.dirname, 'driver.c'), '-lrdkafka', '-lpthread'])
 }
 
-function start(kind: ServerKind, flushEachBatch: boolean): Promise<RunningServer> {
-  return startServer(kind, join(work, `${kind}-${Date.now()}`), flushEachBatch)
-}
-
 async function compare(scenario: Scenario): Promise<Row[]> {
-  const results: Record<ServerKind, (readonly number[])[]> = { kafka: [], ottla: [] }
-  for (let pair = 0; pair < PAIRS; pair++) {
-    for (const kind of pair % 2 === 0 ? (['kafka', 'ottla'] as const) : (['ottla', 'kafka'] as const)) {
-      const server = await start(kind, scenario.flushEachBatch)
-      try {
-        await untilAccepting(server.bootstrap)
-        results[kind].push(scenario.measure(server))
-      } finally {
-        await server.stop()
-      }
-      console.log(
-        `${scenario.name} ${pair + 1}/${PAIRS} ${kind}: ${results[kind]
-          .at(-1)!
-          .map((n) => n.toFixed(2))
-          .join(' ')}`,
-      )
+  const both = await inTurn(scenario.name, PAIRS, async (kind, run) => {
+    const server = await startServer(kind, join(work, run), scenario.flushEachBatch)
+    try {
+      return scenario.measure(server)
+    } finally {
+      await server.stop()
     }
-  }
-  const column = (kind: ServerKind, at: number): number[] => results[kind].map((figures) => figures[at]!)
-  return scenario.rows.map((row, at) => ({ ...row, kafka: column('kafka', at), ottla: column('ottla', at) }))
+  })
+  return scenario.rows.map((row, at) => ({ ...row, ...both((figures) => figures[at]!) }))
 }
 
 /** Seconds from the start of the process to the first acknowledged record, and the memory ten seconds later. */
 async function startAndMemory(): Promise<Row[]> {
-  const seconds: Record<ServerKind, number[]> = { kafka: [], ottla: [] }
-  const megabytes: Record<ServerKind, number[]> = { kafka: [], ottla: [] }
-  for (let pair = 0; pair < PAIRS; pair++) {
-    for (const kind of ['kafka', 'ottla'] as const) {
-      const began = performance.now()
-      let formatMs = 0
-      const server = await start(kind, false)
-      formatMs = server.formatMs
-      try {
-        await untilAccepting(server.bootstrap)
-        const ack = spawn(driver, ['first-ack', server.bootstrap, 'first', '60000'], { stdio: 'ignore' })
-        const code = await new Promise((resolve) => ack.on('exit', resolve))
-        if (code !== 0) throw new Error(`${kind} acknowledged nothing`)
-        seconds[kind].push((performance.now() - began - formatMs) / 1000)
-        await new Promise((resolve) => setTimeout(resolve, 10_000))
-        megabytes[kind].push(server.memoryMegabytes())
-      } finally {
-        await server.stop()
-      }
-      console.log(
-        `start ${pair + 1}/${PAIRS} ${kind}: ${seconds[kind].at(-1)!.toFixed(3)} s, ${megabytes[kind].at(-1)!.toFixed(0)} MB`,
-      )
+  const both = await inTurn('start', PAIRS, async (kind, run) => {
+    const began = performance.now()
+    const server = await startServer(kind, join(work, run), false)
+    try {
+      await untilAccepting(server.bootstrap)
+      const ack = spawn(driver, ['first-ack', server.bootstrap, 'first', '60000'], { stdio: 'ignore' })
+      const code = await new Promise((resolve) => ack.on('exit', resolve))
+      if (code !== 0) throw new Error(`${kind} acknowledged nothing`)
+      const seconds = (performance.now() - began - server.formatMs) / 1000
+      await new Promise((resolve) => setTimeout(resolve, 10_000))
+      return { seconds, megabytes: server.memoryMegabytes() }
+    } finally {
+      await server.stop()
     }
-  }
+  })
   return [
     {
       what: 'start of the process to first acknowledged record, s',
       policy: 'formatted before',
       better: 'less',
       goal: 1 / 5,
-      ...seconds,
+      ...both(({ seconds }) => seconds),
     },
-    { what: 'memory ten seconds after that, MB', policy: '-', better: 'less', goal: 1 / 4, ...megabytes },
+    { what: 'memory ten seconds after that, MB', policy: '-', better: 'less', goal: 1 / 4, ...both(({ megabytes }) => megabytes) },
   ]
 }
 
@@ -264,10 +243,6 @@ async function untilAccepting(bootstrap: string): Promise<void> {
     if (accepted) return
     await new Promise((resolve) => setTimeout(resolve, 5))
   }
-}
-
-function median(values: readonly number[]): number {
-  return values.toSorted((a, b) => a - b)[Math.floor(values.length / 2)]!
 }
 
 await main()

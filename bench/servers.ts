@@ -5,6 +5,7 @@ import { homedir } from 'node:os'
 import { join } from 'node:path'
 import type { Program } from '../interop/lib/local-nodes.ts'
 import { freePort } from '../tools/free-port.mjs'
+import { memoryMegabytes } from './usage.ts'
 
 export type ServerKind = 'kafka' | 'ottla'
 
@@ -113,7 +114,7 @@ function running(child: ChildProcess, dir: string, port: number, formatMs: numbe
     bootstrap: `127.0.0.1:${port}`,
     logDir: join(dir, 'kafka'),
     formatMs,
-    memoryMegabytes: () => Number(/VmRSS:\s+(\d+)/.exec(proc('status'))![1]) / 1024,
+    memoryMegabytes: () => memoryMegabytes(child.pid!),
     cpuSeconds: () => {
       const fields = proc('stat')
         .slice(proc('stat').lastIndexOf(')') + 2)

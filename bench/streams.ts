@@ -130,12 +130,12 @@ try {
   const write = (heading: string, wanted: readonly Row[], text: readonly string[]): void => {
     if (wanted.length === 0) return
     writeSection(options.out, heading, [
-      `Written by \`node bench/streams.ts\`; do not edit. Kafka Streams 4.3.1 with RocksDB and \`ottla/streams\` with \`stateDir\`, in alternation. Pairs for each row: ${options.pairs}.`,
+      `Written by \`node bench/streams.ts\`; do not edit. Kafka Streams 4.3.1 with RocksDB and \`ottla/streams\` with \`stateDir\`, in alternation.`,
       'Both have one thread and `at_least_once`, and use the same Ottla broker on this machine.',
       ...text,
       '',
-      "| | Java's cache | Kafka Streams | Ottla | ratio | goal |",
-      '| --- | --- | --- | --- | --- | --- |',
+      "| | Java's cache | Kafka Streams | Ottla | ratio | goal | runs |",
+      '| --- | --- | --- | --- | --- | --- | --- |',
       ...wanted.map(rowText),
     ])
   }

@@ -1,6 +1,8 @@
 /** Produce over TLS 1.3. Both servers have the same certificate, and choose their cipher suite as they do by default. */
 import { rmSync } from 'node:fs'
 import { join } from 'node:path'
+import { inTurn } from './in-turn.ts'
+import type { Drive } from './replication.ts'
 import type { Row } from './report.ts'
 import { type ServerKind, startServer, touchMemory } from './servers.ts'
 
@@ -18,26 +20,16 @@ const SETTINGS = [
   `ssl.truststore.location=${CA}`,
 ]
 
-type Drive = (...args: readonly (string | number)[]) => Record<string, number>
-
 interface Figures {
   readonly rate: number
   readonly cpu: number
 }
 
 export async function produceOverTls(work: string, pairs: number, drive: Drive): Promise<Row[]> {
-  const results: Record<ServerKind, Figures[]> = { kafka: [], ottla: [] }
-  for (let pair = 0; pair < pairs; pair++) {
-    for (const kind of pair % 2 === 0 ? (['kafka', 'ottla'] as const) : (['ottla', 'kafka'] as const)) {
-      const figures = await measure(kind, join(work, `tls-${kind}-${pair}`), drive)
-      results[kind].push(figures)
-      console.log(`tls ${pair + 1}/${pairs} ${kind}: ${figures.rate} MB/s, ${figures.cpu.toFixed(2)} s for each GB`)
-    }
-  }
+  const both = await inTurn('tls', pairs, (kind, run) => measure(kind, join(work, run), drive))
   const columns = (name: keyof Figures): Pick<Row, 'policy' | ServerKind> => ({
     policy: 'os on both sides',
-    kafka: results.kafka.map((one) => one[name]),
-    ottla: results.ottla.map((one) => one[name]),
+    ...both((one) => one[name]),
   })
   return [
     { what: 'produce over TLS, 1 KiB records, one partition, MB/s', better: 'more', goal: 1.2, ...columns('rate') },
