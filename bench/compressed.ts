@@ -36,7 +36,11 @@ export async function compressed(work: string, pairs: number): Promise<Row[]> {
   const both = await inTurn('compressed', pairs, async (kind, run): Promise<Record<CodecName, Figures>> => {
     const server = await startServer(kind, `${work}/${run}`, false)
     try {
-      return { none: await measure(server, 'none'), lz4: await measure(server, 'lz4'), zstd: await measure(server, 'zstd') }
+      return {
+        none: await measure(server, 'none'),
+        lz4: await measure(server, 'lz4'),
+        zstd: await measure(server, 'zstd'),
+      }
     } finally {
       await server.stop()
     }

@@ -28,7 +28,10 @@ export function performancePage(file: string, rows: readonly Row[], keepOthers: 
   ])
 }
 
-const TABLE_HEAD = ['| | flush policy | Apache Kafka | Ottla | ratio | goal | runs |', '| --- | --- | --- | --- | --- | --- | --- |']
+const TABLE_HEAD = [
+  '| | flush policy | Apache Kafka | Ottla | ratio | goal | runs |',
+  '| --- | --- | --- | --- | --- | --- | --- |',
+]
 
 /** Writes a section with the same columns as the one about the broker, for rows that need an explanation. */
 export function writeRows(file: string, heading: string, text: readonly string[], rows: readonly Row[]): void {

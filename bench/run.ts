@@ -227,7 +227,13 @@ async function startAndMemory(): Promise<Row[]> {
       goal: 1 / 5,
       ...both(({ seconds }) => seconds),
     },
-    { what: 'memory ten seconds after that, MB', policy: '-', better: 'less', goal: 1 / 4, ...both(({ megabytes }) => megabytes) },
+    {
+      what: 'memory ten seconds after that, MB',
+      policy: '-',
+      better: 'less',
+      goal: 1 / 4,
+      ...both(({ megabytes }) => megabytes),
+    },
   ]
 }
 
