@@ -52,7 +52,7 @@ export class TopicLog {
     const { topic } = options
     await prepare(kafka, options)
     const log = new TopicLog(kafka, options)
-    const [described] = await kafka.admin().topics.describe(topic)
+    const [described] = await untilKnown(kafka, () => kafka.admin().topics.describe(topic))
     const partitions = described!.partitions.map(({ index }) => index)
     log.#consumer.assign(partitions.map((partition) => ({ topic, partition, offset: 'earliest' })))
     log.#consumer.run({ eachBatch: ({ records }) => log.#applyAll(records) }).then(
@@ -139,13 +139,17 @@ async function prepare(kafka: Kafka, { topic, partitions = 1, ...options }: Topi
 }
 
 async function cleanupPolicyOf(kafka: Kafka, topic: string): Promise<string | null> {
+  const about = { type: 'topic', name: topic } as const
+  const [described] = await untilKnown(kafka, () => kafka.admin().configs.describe(about, { keys: ['cleanup.policy'] }))
+  return described!.entries[0]!.value
+}
+
+/** Repeats a question about a topic. The topic may be so new that the broker which answers does not know it yet. */
+async function untilKnown<T>(kafka: Kafka, ask: () => Promise<T>): Promise<T> {
   for (let triesLeft = NEW_TOPIC_TRIES; ; triesLeft--) {
     try {
-      const about = { type: 'topic', name: topic } as const
-      const [described] = await kafka.admin().configs.describe(about, { keys: ['cleanup.policy'] })
-      return described!.entries[0]!.value
+      return await ask()
     } catch (error) {
-      // Another program may have created the topic a moment ago, and this broker does not know it yet.
       const isNew = error instanceof KafkaError && error.code === 'UNKNOWN_TOPIC_OR_PARTITION'
       if (!isNew || triesLeft === 0) throw error
       await sleep(kafka.engine.world.clock, NEW_TOPIC_PAUSE_MS)
