@@ -69,7 +69,7 @@ export class TransactionRules {
   /** A batch of a transaction is committed in a partition. */
   written(name: string, batch: Written): void {
     const { producerId, producerEpoch, marker } = batch
-    const partition = this.#partitions.get(name) ?? { writers: new Map(), open: new Map() }
+    const partition: Partition = this.#partitions.get(name) ?? { writers: new Map(), open: new Map() }
     this.#partitions.set(name, partition)
     const writer: Writer = partition.writers.get(producerId) ?? { epoch: -1, coordinatorEpoch: -1 }
     partition.writers.set(producerId, writer)
