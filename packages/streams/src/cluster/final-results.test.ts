@@ -5,8 +5,9 @@ import { KafkaStreams, StreamsBuilder, TimeWindows } from '../index.ts'
 
 const clicks = topic('clicks', { key: string(), value: string() })
 const totals = topic('totals', { key: string(), value: json<number>() })
+const WEEKEND_MS = 2 * 24 * 3_600_000
 
-test('each window has one final result, also after a restart', async () => {
+test('each window has one final result, also after a restart and after a long pause', async () => {
   await using server = await startKafka({ topics: ['clicks', 'totals'] })
   await using kafka = new Kafka({ brokers: server.brokers })
   const builder = new StreamsBuilder()
@@ -26,6 +27,8 @@ test('each window has one final result, also after a restart', async () => {
   for (const [times, last] of [
     [[5, 6, 15, 25], 'a@10'],
     [[35, 45], 'a@30'],
+    // The next record comes after a weekend.
+    [[WEEKEND_MS, WEEKEND_MS + 10], `a@${WEEKEND_MS}`],
   ] as const) {
     const options = { kafka, applicationId: 'final-counts', processingGuarantee: 'exactly_once_v2' } as const
     await using streams = new KafkaStreams(builder.build(), options)
@@ -39,5 +42,5 @@ test('each window has one final result, also after a restart', async () => {
     await running
   }
   await results.close()
-  expect(found).toEqual(['a@0', 'a@10', 'a@20', 'a@30'])
+  expect(found).toEqual(['a@0', 'a@10', 'a@20', 'a@30', 'a@40', `a@${WEEKEND_MS}`])
 })

@@ -36,8 +36,8 @@ export function layoutOf(kind: string, { retentionMs, byTime = false }: TimedOpt
  *     segment "t" time extra key    is empty, and exists only with `byTime`
  */
 export class TimedTable {
-  /** Rows with this time or a later one stay for up to a day, also if they are old. */
-  keepFrom: number = Number.POSITIVE_INFINITY
+  #keepFrom = Number.POSITIVE_INFINITY
+  #keepMs = DAY_MS
   readonly #table: Table
   readonly #retentionMs: number
   readonly #segmentMs: number
@@ -52,6 +52,12 @@ export class TimedTable {
     this.#segmentMs = Math.max(retentionMs, MIN_SEGMENT_MS)
     this.#byTime = byTime
     this.#newest = new KeptNumber(table, 'newest', -1)
+  }
+
+  /** Rows with the time `from` or a later one stay for up to `extraMs` after they have become old. */
+  keep(from: number, extraMs: number): void {
+    this.#keepFrom = from
+    this.#keepMs = extraMs
   }
 
   isOld(time: number): boolean {
@@ -88,7 +94,7 @@ export class TimedTable {
     return rows
   }
 
-  /** Returns the rows of all keys between two times, both included, sorted by `time`, `extra` and `key`. Old ones are there only if `keepFrom` says so. */
+  /** Returns the rows of all keys between two times, both included, sorted by `time`, `extra` and `key`. Old ones are there only if `keep` says so. */
   between(from: number, to: number): TimedRow[] {
     const rows: TimedRow[] = []
     const end = Math.min(to, this.#newest.value) + 1
@@ -112,7 +118,7 @@ export class TimedTable {
   #advance(newest: number): void {
     this.#newest.value = newest
     const oldest = newest - this.#retentionMs
-    const first = this.#segmentOf(Math.min(oldest, Math.max(this.keepFrom, oldest - DAY_MS)))
+    const first = this.#segmentOf(Math.min(oldest, Math.max(this.#keepFrom, oldest - this.#keepMs)))
     if (first <= this.#firstSegment) return
     this.#firstSegment = first
     this.#table.deleteBefore(timeId(first))
