@@ -6,6 +6,8 @@ import { fillIn } from '../records/placeholders.ts'
 import { newestSchema, schemaWriter } from '../records/schema-writer.ts'
 
 const MAX_COPIES = 10_000
+/** The console may run inside a broker. It makes all copies before the cluster checks any permission. */
+const MAX_BYTES = 32 * 1024 * 1024
 
 export const writeRoutes: readonly Route[] = [
   {
@@ -38,6 +40,10 @@ async function write({ producer, clock, logger, registry, path, body: json, sign
   if (copies < 1 || copies > MAX_COPIES) {
     throw new ApiError(400, 'INVALID_REQUEST', `\`copies\` must be from 1 to ${MAX_COPIES}`)
   }
+  const fitting = Math.floor(MAX_BYTES / JSON.stringify(json).length)
+  if (copies > fitting) {
+    throw new ApiError(400, 'INVALID_REQUEST', `a record of this size can have at most ${fitting} copies`)
+  }
   const encode = body.has('schemaId') ? await schemaWriter(registry, body.integer('schemaId')) : null
   const begin = clock.monotonic()
   const records = Array.from({ length: copies }, (_, at) => {
@@ -51,12 +57,12 @@ async function write({ producer, clock, logger, registry, path, body: json, sign
 }
 
 function recordOf(body: Body, number: number, now: number): ProducerRecord {
-  const encoded = body.texts('base64')
+  const encoded = new Set(body.texts('base64'))
   const isFilled = body.has('fillIn')
   const bytes = (field: string, from: Body, name: string): Buffer | string | null => {
     if (!from.has(name)) return null
     const text = from.text(name)
-    if (encoded.includes(field)) return Buffer.from(text, 'base64')
+    if (encoded.has(field)) return Buffer.from(text, 'base64')
     return isFilled ? fillIn(text, number, now) : text
   }
   // An object without a prototype allows all names, also `__proto__`.

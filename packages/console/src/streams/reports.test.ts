@@ -27,3 +27,14 @@ it('adds the newest reports of the threads that still run', async () => {
     steps: [{ name: 'read', rate: 0 }],
   })
 })
+
+it('leaves out reports whose numbers are no numbers', async () => {
+  const records = [report('a', 99, 'text' as unknown as number), report('b', 98, 1)]
+  expect(await topologyOf(Readable.from(records), 100)).toMatchObject({ threads: 1, steps: [{ rate: 1 }] })
+})
+
+it('reads only a limited amount of text', async () => {
+  const value = (report('a', 99, 1) as { value: string }).value.padEnd(1024 * 1024)
+  const records = Array.from({ length: 100 }, (_, at) => ({ key: String(at), time: 99, value }))
+  expect(await topologyOf(Readable.from(records), 100)).toMatchObject({ threads: 16 })
+})

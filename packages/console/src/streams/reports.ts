@@ -15,6 +15,8 @@ interface Report {
 /** A thread counts as dead after it has missed so many reports. */
 const MISSED_REPORTS = 3
 const MAX_RECORDS = 500
+/** For all reports together. The console may run inside a broker, and a small compressed record can have a long text. */
+const MAX_CHARACTERS = 16 * 1024 * 1024
 
 /** `records` has the newest record first. This function reads only as many as it needs. */
 export async function topologyOf(records: AsyncIterable<RecordRow>, now: number): Promise<Topology> {
@@ -22,7 +24,10 @@ export async function topologyOf(records: AsyncIterable<RecordRow>, now: number)
   const running: Report[] = []
   let newest: Report | null = null
   let count = 0
+  let characters = 0
   for await (const { key, value, time } of records) {
+    characters += value?.length ?? 0
+    if (characters > MAX_CHARACTERS) break
     const report = reportOf(value)
     newest ??= report
     if (++count > MAX_RECORDS || (report !== null && now - (time ?? 0) > MISSED_REPORTS * report.intervalMs)) break
@@ -43,7 +48,8 @@ export async function topologyOf(records: AsyncIterable<RecordRow>, now: number)
 function reportOf(value: string | null): Report | null {
   try {
     const report = JSON.parse(value ?? '') as Report & { readonly version: unknown }
-    const isStep = ({ name, parents, topics, stores }: Step): boolean =>
+    const isStep = ({ name, parents, topics, stores, records, rate, dropped, lag }: Step): boolean =>
+      [records, rate, dropped, lag].every(Number.isFinite) &&
       [name, ...parents, ...topics, ...stores].every((text) => typeof text === 'string') &&
       [parents, topics, stores].every(Array.isArray)
     return report.version === 1 && Array.isArray(report.tasks) && report.steps.every(isStep) ? report : null
