@@ -26,3 +26,10 @@ it('SimplifiedJson is for programs that do not know MongoDB', () => {
     '{"_id": "65f000000000000000000001", "numbers": [1, 9007199254740993, 1.0, -1.0E10, "1.50"], "at": "1970-01-01T00:00:01.5Z", "raw": "/w==", "time": {"$timestamp": {"t": 2147483648, "i": 2}}}',
   )
 })
+
+it('a whole number that is too large for 64 bits keeps its size and its sign', () => {
+  expect(documentsOf(driver, '[18446744073709551615, 9223372036854775807]')).toEqual([
+    new Double(2 ** 64),
+    Long.MAX_VALUE,
+  ])
+})

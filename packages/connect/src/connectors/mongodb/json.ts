@@ -57,7 +57,10 @@ export function documentsOf(driver: Driver, text: string): unknown {
   try {
     const json = parseJsonNumbers(text, (value, source) => {
       if (!/^-?\d+$/.test(source)) return new Double(value)
-      return (value | 0) === value ? new Int32(value) : Long.fromString(source)
+      if ((value | 0) === value) return new Int32(value)
+      // A Long drops the bits that do not fit.
+      const long = Long.fromString(source)
+      return long.toString() === source ? long : new Double(value)
     })
     return typed(driver, json)
   } catch (error) {
