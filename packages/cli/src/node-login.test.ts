@@ -46,6 +46,8 @@ it('S57 S59 S61: shows each user what this user may see', async () => {
     { principal: 'User:alice', result: 'refused', names: ['orders'] },
     { principal: 'User:admin', result: 'done', names: ['orders'] },
   ])
+  // The wrong password of alice.
+  expect(entries.filter(({ api }) => api === 'HTTP')).toHaveLength(1)
 
   const other = { cookie, origin: 'http://127.0.0.1:1' }
   expect((await send('/api/session', { method: 'DELETE', headers: other })).status).toBe(403)

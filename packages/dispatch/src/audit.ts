@@ -110,6 +110,13 @@ export class AuditLog {
     } else if (CHANGES.has(apiKey)) this.#add({ ...common, event: 'change', details: withoutSecrets(request) })
   }
 
+  /** Call it for a wrong password on the HTTP port. The event has no name of a user, because people sometimes type their password there. */
+  httpLoginFailed(host: string): void {
+    const details = 'the name or the password is wrong'
+    const errors = ['SASL_AUTHENTICATION_FAILED']
+    this.#add({ time: this.#clock.now(), event: 'login failed', principal: '', host, api: 'HTTP', errors, details })
+  }
+
   #add(event: AuditEvent): void {
     this.#publish?.(event)
     const { time: _, event: kind, details, errors, ...who } = event

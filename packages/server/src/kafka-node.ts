@@ -146,10 +146,13 @@ export class KafkaNode {
 function usersOf({ config, world }: KafkaNodeOptions, { listeners, metadata }: Opened): NodeUsers | null {
   if (world.security === undefined) return null
   const image = (): MetadataImage => metadata.loader.image
-  const logins = new Map<string | null, SaslServer>(listeners.logins(config.isBroker ? 'broker' : 'controller'))
+  const kind = config.isBroker ? 'broker' : 'controller'
+  const logins = new Map<string | null, SaslServer>(listeners.logins(kind))
   // A node that is only a controller has no listener for clients, but it knows their passwords.
   if (!config.isBroker) logins.set(null, scramUsers(config, world, image))
-  return logins.size === 0 ? null : new NodeUsers(logins, authorizerOf(config, image), world)
+  return logins.size === 0
+    ? null
+    : new NodeUsers(logins, authorizerOf(config, image), listeners.audits.get(kind) ?? null, world)
 }
 
 async function open(context: NodeContext): Promise<Opened> {

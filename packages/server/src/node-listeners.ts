@@ -59,6 +59,8 @@ export interface Serving {
 export class NodeListeners {
   /** The actual addresses, by the name of the listener. */
   readonly addresses: ReadonlyMap<string, Address>
+  /** The audit log of each kind of listener that is served and has one. */
+  readonly audits: Map<ListenerKind, AuditLog> = new Map()
   readonly #bound: readonly Bound[]
   readonly #metadata: CurrentMetadata
   readonly #pool = new BufferPool()
@@ -100,11 +102,13 @@ export class NodeListeners {
     const configs = serving.broker?.metadata.configs ?? staticConfigs(config)
     const clientListeners = this.#bound.filter((one) => one.kind === 'broker').length
     const rates = (this.#rates ??= new ConnectionRates(config, world.clock))
+    const audit = auditOf(kind, serving)
+    if (audit !== null) this.audits.set(kind, audit)
     for (const one of this.#bound) {
       if (one.kind !== kind) continue
       const { name } = one.config
       const isForBrokers = name === config.interBrokerListenerName && clientListeners > 1
-      const handler = dispatcherOf(kind, serving, limits.maxRequestBytes, one.authentication)
+      const handler = dispatcherOf(kind, serving, limits.maxRequestBytes, one.authentication, audit)
       one.listener = await ServerListener.listen<ConnectionContext>({
         name,
         network: one.port.asNetwork(),
@@ -173,16 +177,7 @@ export class NodeListeners {
   }
 }
 
-/** Each kind of listener has its own handlers. */
-function dispatcherOf(
-  listenerKind: ListenerKind,
-  { config, image, node, events, broker, controller, world, metrics }: Serving,
-  maxRequestBytes: number,
-  authentication: Authentication,
-): ConnectionHandler<ConnectionContext> {
-  const logger = world.logger.child('requests')
-  const { clock } = world
-  const authorizer = authorizerOf(config, image)
+function auditOf(listenerKind: ListenerKind, { config, events, broker, world }: Serving): AuditLog | null {
   const topic = config.properties.get('ottla.audit.topic') ?? ''
   const auditTopic = topic === '' || broker === null ? null : new AuditTopic(broker, topic)
   const publish = (event: AuditEvent): void => {
@@ -193,8 +188,22 @@ function dispatcherOf(
   // Without users, a line in the log could not say who it was.
   const auditLogger = knowsItsClients(config) ? world.logger.child('audit') : silentLogger
   const isAudited = knowsItsClients(config) || auditTopic !== null || events.audited !== undefined
+  return isAudited ? new AuditLog(world.clock, auditLogger, publish) : null
+}
+
+/** Each kind of listener has its own handlers. */
+function dispatcherOf(
+  listenerKind: ListenerKind,
+  { config, image, node, events, broker, controller, world, metrics }: Serving,
+  maxRequestBytes: number,
+  authentication: Authentication,
+  audit: AuditLog | null,
+): ConnectionHandler<ConnectionContext> {
+  const logger = world.logger.child('requests')
+  const { clock } = world
+  const authorizer = authorizerOf(config, image)
   const common = {
-    audit: isAudited ? new AuditLog(clock, auditLogger, publish) : null,
+    audit,
     node,
     listenerKind,
     authorizer,

@@ -1,7 +1,14 @@
 /** The users of a node with their passwords and rights, for its HTTP interfaces. They are the same as for Kafka clients. */
 import { type Address, sleep } from '@ottla/base'
 import { type SaslOptions, saslExchange } from '@ottla/client/sasl'
-import { type Authorizer, CLUSTER_NAME, SaslError, type SaslMechanism, type SaslServer } from '@ottla/dispatch'
+import {
+  type AuditLog,
+  type Authorizer,
+  CLUSTER_NAME,
+  SaslError,
+  type SaslMechanism,
+  type SaslServer,
+} from '@ottla/dispatch'
 import type { NodeWorld } from './node-options.ts'
 
 export interface KnownUser {
@@ -15,14 +22,21 @@ export interface KnownUser {
 export class NodeUsers {
   readonly #servers: ReadonlyMap<string | null, SaslServer>
   readonly #authorizer: Authorizer
+  readonly #audit: AuditLog | null
   readonly #world: NodeWorld
   /** The last check of a password. A check uses a thread that Node also needs for files, so there is only one at a time. */
   #lastCheck: Promise<unknown> = Promise.resolve()
 
   /** `servers` has the logins by the name of their listener. */
-  constructor(servers: ReadonlyMap<string | null, SaslServer>, authorizer: Authorizer, world: NodeWorld) {
+  constructor(
+    servers: ReadonlyMap<string | null, SaslServer>,
+    authorizer: Authorizer,
+    audit: AuditLog | null,
+    world: NodeWorld,
+  ) {
     this.#servers = servers
     this.#authorizer = authorizer
+    this.#audit = audit
     this.#world = world
   }
 
@@ -46,6 +60,7 @@ export class NodeUsers {
     this.#lastCheck = check.catch(() => {})
     const user = await check
     if (user !== null) return user
+    this.#audit?.httpLoginFailed(clientHost)
     const [server] = this.#servers.values()
     await sleep(this.#world.clock, server!.failedLogins.delayMs(clientHost))
     return null
