@@ -5,8 +5,8 @@ export default defineConfig({
     include: ['packages/*/{src,app}/**/*.test.ts', 'tools/**/*.test.ts', 'examples/**/*.test.ts'],
     globalSetup: ['tools/test-setup.mjs'],
     // A hang guard, at least ten times what the slowest test expects; never an assertion about speed.
-    testTimeout: 60_000,
-    hookTimeout: 60_000,
+    testTimeout: 180_000,
+    hookTimeout: 180_000,
     maxWorkers: 2,
   },
 })
