@@ -43,6 +43,13 @@ export const allowed: readonly Allowed[] = [
     reason: 'Apache Kafka answers UNKNOWN_SERVER_ERROR. Ottla says that the configuration is static.',
   },
   {
+    request: 'IncrementalAlterConfigs: a password as the config of a broker',
+    label: /^IncrementalAlterConfigs v1 broker sasl\.jaas\.config=/,
+    path: /\.errorCode$/,
+    reason:
+      'Apache Kafka writes the password into the metadata log in the clear. Ottla refuses it: write it into server.properties.',
+  },
+  {
     request: 'DescribeAcls with a filter of the type UNKNOWN',
     label: /^DescribeAcls v\d defaults$/,
     reason: 'Apache Kafka closes the connection. Ottla answers with an error.',

@@ -50,9 +50,13 @@ describe('real disk', () => {
 
   it('says that a file system is read-only when a new directory needs a new parent there', async () => {
     const mkdir = fs.mkdir
-    const readOnly = vi.spyOn(fs, 'mkdir').mockImplementation(((path: string, done: fs.NoParamCallback) => {
+    const readOnly = vi.spyOn(fs, 'mkdir').mockImplementation(((
+      path: string,
+      mode: number,
+      done: fs.NoParamCallback,
+    ) => {
       if (path === join(dir, 'new')) done(Object.assign(new Error('read-only'), { code: 'EROFS' }))
-      else mkdir(path, done)
+      else mkdir(path, mode, done)
     }) as never)
     try {
       await expect(new NodeDisk().makeDir(join(dir, 'new', 'kafka'))).rejects.toMatchObject({
