@@ -192,7 +192,7 @@ export const PLANTS: Readonly<Record<string, Plant>> = {
   /** A member that the group has removed can still commit offsets in a transaction. */
   'former-members-accepted': { swarm: MOVES, misbehave: acceptsFormerMembers },
   /** The next member gets the old offsets while the transaction of the last one is ending. */
-  'unstable-offsets-told': { swarm: MOVES, misbehave: tellsUnstableOffsets },
+  'unstable-offsets-told': { swarm: TRANSACTIONS, misbehave: tellsUnstableOffsets },
   /** A share group reports a record as finished before this is flushed. */
   'finished-work-not-flushed': {
     swarm: { ...POWER_CUTS, extraLoad: 'share-group', thinkMs: 20 },
