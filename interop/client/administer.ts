@@ -9,8 +9,13 @@ async function createdTopics({ kafka }: Server): Promise<void> {
   await topics.create({ name: 'orders', partitions: 2, configs: { 'retention.ms': '86400000' } })
   await refused(topics.create('orders'), 'TOPIC_ALREADY_EXISTS')
   await topics.addPartitions('orders', 3)
+  // Apache Kafka answers before its brokers have applied a change.
+  const partitionCount = async (): Promise<number> =>
+    (await topics.list()).find(({ name }) => name === 'orders')?.partitions.length ?? 0
+  await until('the topic has grown', 30_000, async () => (await partitionCount()) === 3 || undefined)
   expect(await topics.describe('orders'), [{ name: 'orders', partitions: [{ index: 0 }, { index: 1 }, { index: 2 }] }])
   expect(await topics.delete('orders'), ['orders'])
+  await until('the topic is gone', 30_000, async () => (await partitionCount()) === 0 || undefined)
   await refused(topics.describe('orders'), 'UNKNOWN_TOPIC_OR_PARTITION')
 }
 

@@ -84,7 +84,7 @@ export async function runCommand(
   child.process.stdout.on('data', (chunk: Buffer) => out.push(chunk))
   child.process.stderr.on('data', (chunk: Buffer) => err.push(chunk))
   child.process.stdin.end(options.stdin ?? '')
-  const timer = setTimeout(() => child.process.kill('SIGKILL'), options.timeoutMs ?? 60_000)
+  const timer = setTimeout(() => child.process.kill('SIGKILL'), options.timeoutMs ?? 180_000)
   const closed = new Promise<void>((resolve) => child.process.on('close', () => resolve()))
   const code = await child.exited
   await closed

@@ -19,6 +19,8 @@ const MANY = 10_000
 
 it('ten thousand topics are created by Metadata and deleted', async () => {
   const stage = await HostileStage.start()
+  // The broker closes a connection that sends nothing in its first seconds, and a slow machine needs longer for the topics.
+  expect(await stage.isHealthy()).toBe(true)
   const names = Array.from({ length: MANY }, (_, index) => `x${index}`)
   const metrics = (): number => [...stage.metrics.samples()].length
   const before = metrics()
