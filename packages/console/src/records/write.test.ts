@@ -35,5 +35,7 @@ it('writes records with headers and placeholders, and the same bytes again', asy
   expect(await read('0/2')).toMatchObject({ value: null })
   expect(await write({ value: 'a', copies: 1_000_000 })).toMatchObject({ error: { code: 'INVALID_REQUEST' } })
   const large = { value: 'a'.repeat(1_000_000), base64: ['value'], copies: 10_000 }
-  expect(await write(large)).toMatchObject({ error: { message: expect.stringContaining('at most 33 copies') } })
+  expect(await write(large)).toMatchObject({
+    error: { message: expect.stringContaining('at most 33 copies') as string },
+  })
 })
