@@ -48,7 +48,7 @@ function rowOf({ label, lead, goal, isMet }: Bar, y: number): string {
     `<text x="${LABEL_WIDTH - 12}" y="${y + 15}" text-anchor="end">${escaped}</text>`,
     `<rect class="${isMet ? 'met' : 'missed'}" x="${left}" y="${y + 4}" width="${right - left}" height="14"/>`,
     `<line class="goal" x1="${x(goal)}" x2="${x(goal)}" y1="${y + 2}" y2="${y + 20}" stroke-width="2"/>`,
-    `<text x="${Math.max(right, x(goal)) + 6}" y="${y + 15}">${lead.toFixed(lead < 1 ? 2 : 1)}×</text>`,
+    `<text x="${Math.max(right, x(goal)) + 6}" y="${y + 15}">${lead.toFixed(lead < 2 ? 2 : 1)}×</text>`,
   ].join('')
 }
 

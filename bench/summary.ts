@@ -30,6 +30,7 @@ export function writeSummary(page: string): void {
 
 function barOf([, what, policy, ratio, direction, goal, verdict]: RegExpExecArray): Bar {
   const asLead = (text: string): number => (direction === 'least' ? Number(text) : 1 / Number(text))
-  const label = policy!.includes('flush') ? `${what}, with flush` : what!
+  const name = what!.replace(/ \(.*\)$/, '')
+  const label = policy!.includes('flush') ? `${name}, with flush` : name
   return { label, lead: asLead(ratio!), goal: asLead(goal!), isMet: verdict === 'met' }
 }
