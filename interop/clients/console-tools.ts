@@ -2,7 +2,7 @@
 import { createHash } from 'node:crypto'
 import { jars } from '../lib/cache.ts'
 import { CallError, type CallName, type Calls, type Driver, type RecordIn, type RecordOut } from '../lib/driver.ts'
-import { type Child, killChild, sleep, startChild, stopChild } from '../lib/process.ts'
+import { type Child, killChild, startChild, stopChild, until } from '../lib/process.ts'
 import { CONFIGS, TOOL_JVM, TOPICS, Tools } from '../lib/tools.ts'
 
 export const GROUPS = 'org.apache.kafka.tools.consumer.group.ConsumerGroupCommand'
@@ -202,12 +202,12 @@ export class ConsoleTools implements Driver {
   async #consumeLater(params: Calls['consume'][0], args: readonly string[]): Promise<Calls['consume'][1]> {
     const path = jars('server-4.3.1')
     const all = ['--bootstrap-server', this.#bootstrap, ...args]
-    const child = startChild('java', [...TOOL_JVM, '-cp', path, CONSUMER, ...all])
+    const child = startChild('java', [...TOOL_JVM, '-Dpositions=info', '-cp', path, CONSUMER, ...all])
     const out: Buffer[] = []
     child.process.stdout.on('data', (chunk: Buffer) => out.push(chunk))
     const drained = new Promise<void>((resolve) => child.process.stdout.on('close', () => resolve()))
-    // The consumer prints nothing when it is ready. It starts in about a second, so wait five.
-    await sleep(5_000)
+    const isReady = (): true | undefined => child.output().includes('Resetting offset for partition') || undefined
+    await until('the consumer has its position', 90_000, isReady, () => child.output())
     await this.#produce({ topic: params.topic, records: params.later ?? [] })
     const code = await child.exited
     await drained

@@ -13,7 +13,8 @@ const base = {
   bootstrapBrokers: [bootstrap],
   timeout: 20_000,
   requestTimeout: 20_000,
-  retries: 40,
+  // Apache Kafka can need half a minute for a restart on a slow machine.
+  retries: 200,
   retryDelay: 200,
   metadataMaxAge: 1_000,
 }
