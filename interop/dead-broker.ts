@@ -66,7 +66,10 @@ async function makeLeader(): Promise<LocalNode> {
   const node = nodes.find(({ id }) => id !== leaderId)!
   const partition = { topic: TOPIC, partition: 0 }
   await until('all replicas are in sync', LIMIT_MS, async () =>
-    (await admin.topics.describe(TOPIC))[0]!.partitions[0]!.isr.length === IDS.length ? true : undefined,
+    // The broker that answers may not know the new topic yet.
+    (await admin.topics.list()).find(({ name }) => name === TOPIC)?.partitions[0]!.isr.length === IDS.length
+      ? true
+      : undefined,
   )
   await admin.replicas.reassign({ ...partition, replicas: [node.id, ...IDS.filter((id) => id !== node.id)] })
   await admin.replicas.electLeaders('preferred', partition)
