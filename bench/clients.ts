@@ -9,7 +9,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { parseArgs } from 'node:util'
 import { npmModules } from '../interop/lib/cache.ts'
-import { digits, median, writeSection } from './report.ts'
+import { digits, median, sectionsOf, writeSection } from './report.ts'
 import { startServer } from './servers.ts'
 
 const { values: options } = parseArgs({
@@ -95,11 +95,16 @@ function ratio(ours: readonly Measured[], theirs: readonly Measured[]): string {
 const dir = mkdtempSync(join(tmpdir(), 'ottla-bench-'))
 const server = await startServer(options.server === 'kafka' ? 'kafka' : 'ottla', join(dir, 'server'), false)
 const rows: string[] = []
+/** With `--only`, the other rows stay as they are. */
+const earlier = sectionsOf(options.out).flatMap((section) => section.split('\n'))
 try {
   // This topic has the records to read.
   measure(clients[0], server.bootstrap, 'hundred', 'filled', READ_COUNT)
   for (const { task, what, count, codec } of tasks) {
-    if (options.only !== undefined && !options.only.includes(codec ?? task)) continue
+    if (options.only !== undefined && !options.only.includes(codec ?? task)) {
+      rows.push(...earlier.filter((row) => row.startsWith(`| ${what} |`)))
+      continue
+    }
     if (codec !== undefined && task === 'eachMessage') {
       measure(clients[0], server.bootstrap, 'hundred', `filled-${codec}`, count, codec)
     }
@@ -136,6 +141,7 @@ writeSection(options.out, '## Client', [
   `${broker}. Records have 100 bytes, all settings are the defaults. Median of ${options.rounds} rounds, in thousand records a second. In brackets: processor time of the`,
   'client for each record in µs. The last columns are the ratios of `ottla` to KafkaJS (goal: 2.5) and to `@platformatic/kafka` (goal: 1.2).',
   'In the first two rows each client waits for the broker most of the time. A bare socket, which repeats the same bytes, shows the limit for every client.',
+  'Rows can be from different days, so compare only the numbers in one row.',
   '',
   `| | ${clients.map(([name]) => `\`${name}\``).join(' | ')} | to KafkaJS | to platformatic |`,
   `| --- |${' --- |'.repeat(clients.length + 2)}`,
