@@ -139,6 +139,8 @@ const scenarios: readonly Scenario[] = [
     flushEachBatch: false,
     measure: (server) => {
       const compact = (recordBytes: number): number => compactedPerSecond(server, recordBytes, drive)
+      // This waits until the server has started.
+      newTopic(server)
       compact(100)
       return [compact(100), compact(RECORD_BYTES)]
     },
