@@ -15,6 +15,14 @@ export interface GroupMemberInfo {
   readonly userData: Buffer | null
 }
 
+/** The partitions of a member, with additional data for its `onAssignment`. */
+export interface MemberShare {
+  readonly partitions: readonly TopicPartition[]
+  readonly userData: Buffer | null
+}
+
+type Shares = ReadonlyMap<string, readonly TopicPartition[] | MemberShare>
+
 /**
  * Assigns the partitions of the group's topics to its members. The broker chooses an assignor whose `name` all members support, and one member,
  * the leader, calls `assign`. Members in other languages need an assignor with the same name and the same data format.
@@ -35,7 +43,12 @@ export interface PartitionAssignor {
   readonly assign: (
     members: readonly GroupMemberInfo[],
     partitions: ReadonlyMap<string, number>,
-  ) => ReadonlyMap<string, readonly TopicPartition[]> | Promise<ReadonlyMap<string, readonly TopicPartition[]>>
+  ) => Shares | Promise<Shares>
+  /**
+   * Gets the leader's additional data for this member, before its partitions change. Returns the time at which this member begins another rebalance, in ms
+   * since 1970, or null. If it throws, the consumer fails with this error.
+   */
+  readonly onAssignment?: (userData: Buffer | null) => number | null
 }
 
 /** Sorts members like Kafka's assignors: first static members by instance id, then the others by member id. */

@@ -23,8 +23,11 @@ const member = (
   rack: null,
   userData: null,
 })
+/** The built-in assignors send no additional data. */
+const assign = async (assignor: PartitionAssignor, members: GroupMemberInfo[], partitions: Map<string, number>) =>
+  (await assignor.assign(members, partitions)) as Shares
 const show = async (assignor: PartitionAssignor, members: GroupMemberInfo[], partitions: Record<string, number>) => {
-  const shares = await assignor.assign(members, new Map(Object.entries(partitions)))
+  const shares = await assign(assignor, members, new Map(Object.entries(partitions)))
   return Object.fromEntries(
     Array.from(shares, ([id, list]) => [id, list.map(({ topic, partition }) => `${topic}${partition}`).join(' ')]),
   )
@@ -53,7 +56,8 @@ describe('assignors', () => {
         if (!settled) ids = random.float() < 0.5 && ids.length > 1 ? ids.slice(1) : [...ids, `m${round}`]
         const before = shares
         const members = ids.map((id) => member(id, ['t', 'u'], before.get(id) ?? [], before.has(id) ? round : -1))
-        shares = await assignor.assign(
+        shares = await assign(
+          assignor,
           members,
           new Map([
             ['t', 17],
@@ -85,7 +89,8 @@ describe('assignors', () => {
 
   it('give members only partitions of their topics', async () => {
     const members = [member('a', ['t']), member('b', ['t', 'u']), member('c', ['u'])]
-    const shares = await sticky.assign(
+    const shares = await assign(
+      sticky,
       members,
       new Map([
         ['t', 4],
@@ -104,7 +109,8 @@ describe('assignors', () => {
     expect(decodeSubscription(encodeSubscription(subscription))).toEqual(subscription)
     // Version 0, one topic "t", one byte of user data.
     expect(encodeSubscription(subscription, 0).toString('hex')).toBe('00000000000100017400000001' + '78')
-    expect(decodeAssignment(encodeAssignment(owned, 0))).toEqual(owned)
-    expect(decodeAssignment(Buffer.alloc(0))).toEqual([])
+    const share = { partitions: owned, userData: Buffer.from('y') }
+    expect(decodeAssignment(encodeAssignment(share, 0))).toEqual(share)
+    expect(decodeAssignment(Buffer.alloc(0))).toEqual({ partitions: [], userData: null })
   })
 })

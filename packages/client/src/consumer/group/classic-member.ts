@@ -1,3 +1,4 @@
+import type { Timer } from '@ottla/base'
 import type { JoinGroupRequest, JoinGroupResponse, SyncGroupRequest } from '@ottla/protocol'
 import type { TopicPartition } from '../../engine/call-leaders.ts'
 import type { Engine } from '../../engine/engine.ts'
@@ -11,6 +12,7 @@ import type { Assignee, MemberIdentity, Membership, MembershipOptions } from './
 /** A consumer in a group with the classic protocol. One of the members assigns the partitions. */
 export class ClassicMember implements Membership, RoundWork {
   readonly protocolType: string = 'consumer'
+  readonly #engine: Engine
   readonly #options: MembershipOptions
   readonly #assignors: readonly PartitionAssignor[]
   readonly #assignee: Assignee
@@ -21,6 +23,8 @@ export class ClassicMember implements Membership, RoundWork {
   #topics: readonly string[]
   /** The last assignment of this member. null before the first one. */
   #lastAssignment: readonly TopicPartition[] | null = null
+  /** Begins the round that the assignor has asked for. */
+  #nextRound: Timer | null = null
 
   constructor(
     engine: Engine,
@@ -29,6 +33,7 @@ export class ClassicMember implements Membership, RoundWork {
     assignors: readonly PartitionAssignor[],
     assignee: Assignee,
   ) {
+    this.#engine = engine
     this.#options = options
     this.#topics = topics
     this.#assignors = assignors
@@ -54,6 +59,7 @@ export class ClassicMember implements Membership, RoundWork {
   async leave(): Promise<void> {
     this.#leader.stop()
     await this.#rounds.leave()
+    this.#nextRound?.cancel()
   }
 
   async prepare(): Promise<void> {
@@ -86,8 +92,10 @@ export class ClassicMember implements Membership, RoundWork {
 
   /** If partitions leave this member, another round is needed to give them to others. */
   async take(assignment: Buffer): Promise<boolean> {
+    const { partitions, userData } = decodeAssignment(assignment)
+    this.#tellAssignor(userData)
     // KafkaJS gives each member partitions of all topics, also of those that the member has not subscribed to.
-    const assigned = decodeAssignment(assignment).filter(({ topic }) => this.#topics.includes(topic))
+    const assigned = partitions.filter(({ topic }) => this.#topics.includes(topic))
     const { owned } = this.#assignee
     const wanted = new Set(assigned.map(({ topic, partition }) => keyOf(topic, partition)))
     const had = new Set(owned.map(({ topic, partition }) => keyOf(topic, partition)))
@@ -109,6 +117,15 @@ export class ClassicMember implements Membership, RoundWork {
 
   failed(error: Error): void {
     this.#leader.stop()
+    this.#nextRound?.cancel()
     this.#assignee.failed(error)
+  }
+
+  #tellAssignor(userData: Buffer | null): void {
+    const { clock } = this.#engine.world
+    const assignor = this.#assignors.find(({ name }) => name === this.identity.assignor)
+    const time = assignor?.onAssignment?.(userData) ?? null
+    this.#nextRound?.cancel()
+    if (time !== null) this.#nextRound = clock.schedule(Math.max(0, time - clock.now()), () => this.#rounds.rejoin())
   }
 }

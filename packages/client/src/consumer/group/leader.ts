@@ -50,11 +50,11 @@ export class GroupLeader {
     if (answer.skipAssignment) return []
     const shares = await assignor.assign(members, partitions)
     const version = Math.min(assignor.subscriptionVersion ?? ASSIGNMENT_VERSION, ASSIGNMENT_VERSION)
-    return members.map(({ memberId }) => ({
-      memberId,
-      assignment: encodeAssignment(shares.get(memberId) ?? [], version),
-      unknownTags: null,
-    }))
+    return members.map(({ memberId }) => {
+      const share = shares.get(memberId) ?? []
+      const assignment = encodeAssignment('userData' in share ? share : { partitions: share, userData: null }, version)
+      return { memberId, assignment, unknownTags: null }
+    })
   }
 
   /** Returns the number of partitions of each topic, without topics that do not exist. */

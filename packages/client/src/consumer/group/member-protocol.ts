@@ -8,7 +8,7 @@ import {
   encodeConsumerMessage,
 } from '@ottla/protocol'
 import type { TopicPartition } from '../../engine/call-leaders.ts'
-import type { GroupMemberInfo } from './assignor.ts'
+import type { GroupMemberInfo, MemberShare } from './assignor.ts'
 
 const NEWEST_VERSION = 3
 
@@ -39,16 +39,17 @@ export function decodeSubscription(bytes: Buffer): Omit<GroupMemberInfo, 'member
   }
 }
 
-export function encodeAssignment(partitions: readonly TopicPartition[], version: number): Buffer {
+export function encodeAssignment({ partitions, userData }: MemberShare, version: number): Buffer {
   const assignedPartitions = byTopic(partitions).map((one) => ({ ...one, unknownTags: null }))
-  const message = createConsumerProtocolAssignment({ assignedPartitions })
+  const message = createConsumerProtocolAssignment({ assignedPartitions, userData })
   return encodeConsumerMessage(ConsumerProtocolAssignmentType, message, version)
 }
 
 /** If a member gets no partitions, the assignment may be empty. Throws ProtocolError. */
-export function decodeAssignment(bytes: Buffer): TopicPartition[] {
-  if (bytes.length < 2) return []
-  return flat(decodeConsumerMessage(ConsumerProtocolAssignmentType, bytes).assignedPartitions)
+export function decodeAssignment(bytes: Buffer): MemberShare {
+  if (bytes.length < 2) return { partitions: [], userData: null }
+  const { assignedPartitions, userData } = decodeConsumerMessage(ConsumerProtocolAssignmentType, bytes)
+  return { partitions: flat(assignedPartitions), userData: userData as Buffer | null }
 }
 
 export function byTopic(partitions: readonly TopicPartition[]): { topic: string; partitions: number[] }[] {
