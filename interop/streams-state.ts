@@ -1,6 +1,6 @@
 // Java's Kafka Streams and `ottla/streams` take over each other's work. Both count the words of a book with the same topology on one cluster of Apache Kafka:
 // first Ottla, then Java, then Ottla again. Each continues with the offsets, the repartition topic and the changelog of the other. Each word must be counted
-// exactly once. In a streams group, both then also run at the same time, and share the tasks.
+// exactly once. Then both run at the same time, and share the tasks. In a classic group they do this twice, so that each of them is the leader once.
 //
 //   node interop/streams-state.ts [--protocol streams|classic] [--target kafka|ottla]
 
@@ -67,12 +67,15 @@ const reading = reader.run({
 
 const book = readFileSync(bookFile, 'latin1')
   .split(/\r?\n/)
-  .slice(200, 200 + 4 * PART_LINES)
+  .slice(200, 200 + 7 * PART_LINES)
 const expected = new Map<string, number>()
 let words = 0
 
+/** Returns the problem of the running programs, or null. */
+type Watch = () => string | null
+
 /** Sends the next part of the lines, and waits until their words are counted. */
-async function countPart(program: () => string | null): Promise<string | null> {
+async function countPart(program: Watch): Promise<string | null> {
   const part = book.splice(0, PART_LINES)
   for (const word of part.flatMap(wordsOf)) {
     if (word === '') continue
@@ -93,47 +96,87 @@ async function countPart(program: () => string | null): Promise<string | null> {
   return null
 }
 
-async function ours(count = countPart): Promise<string | null> {
+/** The work while a program runs. Resolves to a problem, or null. */
+type Work = (program: Watch) => Promise<string | null>
+
+/** The changelog records that the last program of Ottla has read. */
+let restored = (): number => 0
+
+async function ours(work: Work, numStandbyReplicas = 0): Promise<string | null> {
   const streams = new KafkaStreams(wordCount(), {
     kafka,
     applicationId: APPLICATION,
     processingGuarantee: 'exactly_once_v2',
     groupProtocol: protocol,
+    applicationServer: '127.0.0.1:7071',
+    numStandbyReplicas,
   })
+  restored = () => streams.metrics().restoredRecords
   let problem: string | null = null
   const running = streams.run().catch((error: unknown) => {
     problem = String(error)
   })
-  const result = await count(() => problem)
+  const result = await work(() => problem)
   await streams.close()
   await running
   return result
 }
 
-async function java(count = countPart): Promise<string | null> {
-  const application = startWordCount(target.bootstrap, protocol)
+async function java(work: Work, standbys = 0): Promise<string | null> {
+  // Java does not leave a classic group when it closes. So the next program waits until this session ends.
+  const classic = ['session.timeout.ms=15000', `num.standby.replicas=${standbys}`]
+  const settings = ['application.server=127.0.0.1:7072', ...(protocol === 'classic' ? classic : [])]
+  const application = startWordCount(target.bootstrap, protocol, settings)
   const { program } = application
-  const result = await count(() => (program.ended() ? `the program ended: ${program.output()}` : null))
+  const hasFailed = (): boolean => program.ended() || program.output().includes('a thread is replaced')
+  const result = await work(() => (hasFailed() ? `Java has failed: ${program.output()}` : null))
   await application.stop()
   return result
 }
 
-/** Counts when the two threads of Java and the one of Ottla all have tasks. */
-async function countTogether(program: () => string | null): Promise<string | null> {
+/** Waits until the group has this number of threads, and all of them have tasks. Java has two threads, and Ottla has one. */
+async function untilWorking(threads: number, program: Watch): Promise<string | null> {
+  const tasks = 2 * PARTITIONS
   for (const end = Date.now() + LIMIT_MS; Date.now() < end && program() === null; await sleep(200)) {
     const [group] = await kafka.admin().groups.describe(APPLICATION)
-    const working = group!.members.filter(({ assignment }) => assignment.length > 0)
-    if (group!.state === 'Stable' && working.length === 3) return await countPart(program)
+    const shares = group!.members.map(({ assignment }) => assignment.length)
+    const isShared = shares.length === threads && !shares.includes(0) && shares.reduce((a, b) => a + b) === tasks
+    if (group!.state === 'Stable' && isShared) return null
   }
   return program() ?? 'not all members have tasks'
 }
 
-tally.result('Ottla counts the first part', await ours())
-tally.result('Java continues', await java())
-tally.result('Ottla continues', await ours())
-if (protocol === 'streams') {
-  const both = ours((one) => java((other) => countTogether(() => one() ?? other())))
-  tally.result('Java and Ottla share the tasks of one group', await both)
+/**
+ * Starts one program after the other, and counts with both. In a classic group, the first one is the leader. Only this one asks for standby copies, so
+ * Ottla's copies show that it has assigned the tasks.
+ */
+function together(first: typeof ours, second: typeof ours): Promise<string | null> {
+  const standbys = protocol === 'classic' ? 1 : 0
+  const count: Work = async (both) => {
+    const problem = await untilWorking(3, both)
+    return problem ?? (await countPart(both)) ?? (standbys === 0 ? null : await untilCopied(both))
+  }
+  return first(
+    async (one) =>
+      (await untilWorking(first === java ? 2 : 1, one)) ?? (await second((other) => count(() => one() ?? other()))),
+    standbys,
+  )
+}
+
+/** Counts one more part. No task moves now, so only standby copies read the changelog. */
+async function untilCopied(program: Watch): Promise<string | null> {
+  const before = restored()
+  const problem = await countPart(program)
+  for (const end = Date.now() + 30_000; restored() === before && Date.now() < end; ) await sleep(50)
+  return problem ?? (restored() > before ? null : 'Ottla has no standby copy')
+}
+
+tally.result('Ottla counts the first part', await ours(countPart))
+tally.result('Java continues', await java(countPart))
+tally.result('Ottla continues', await ours(countPart))
+tally.result('Java joins the group of Ottla, and they share the tasks', await together(ours, java))
+if (protocol === 'classic') {
+  tally.result('Ottla joins the group of Java, and they share the tasks', await together(java, ours))
 }
 const wrong = [...expected].filter(([word, count]) => {
   const steps = found.get(word) ?? []

@@ -73,7 +73,7 @@ export const layers: Readonly<Record<string, Layer>> = {
   streams: {
     level: 4,
     pure: true,
-    imports: below('base', 'http', 'client', 'state'),
+    imports: below('base', 'http', 'protocol', 'client', 'state'),
     tests: below('testing'),
     entryPoints: ['/testing'],
   },

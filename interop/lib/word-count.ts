@@ -17,10 +17,12 @@ export interface WordCount {
   stop(): Promise<void>
 }
 
-export function startWordCount(bootstrap: string, protocol: string): WordCount {
+/** Each of the `settings` is `key=value`. */
+export function startWordCount(bootstrap: string, protocol: string, settings: readonly string[] = []): WordCount {
   const state = mkdtempSync(join(tmpdir(), 'interop-streams-'))
   const path = `${classes('streams-4.3.1')}:${jars('streams-4.3.1')}`
-  const program = startChild('java', [...JVM, '-cp', path, 'WordCount', bootstrap, INPUT, OUTPUT, state, protocol])
+  const args = [bootstrap, INPUT, OUTPUT, state, protocol, ...settings]
+  const program = startChild('java', [...JVM, '-cp', path, 'WordCount', ...args])
   return {
     program,
     stop: async () => {

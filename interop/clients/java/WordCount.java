@@ -11,7 +11,7 @@ import org.apache.kafka.streams.kstream.Produced;
 
 /**
  * Counts the words of the lines in one topic, and writes each new count to another topic. Exactly once: each word has the
- * counts 1, 2, 3 and so on, each of them a single time. Run with: java WordCount BOOTSTRAP INPUT OUTPUT STATE_DIRECTORY PROTOCOL
+ * counts 1, 2, 3 and so on, each of them a single time. Run with: java WordCount BOOTSTRAP INPUT OUTPUT STATE_DIRECTORY PROTOCOL [KEY=VALUE...]
  */
 public final class WordCount {
   public static void main(String[] args) throws Exception {
@@ -27,6 +27,7 @@ public final class WordCount {
     // Without a cache, each word gives a record.
     conf.put(StreamsConfig.STATESTORE_CACHE_MAX_BYTES_CONFIG, 0);
     conf.put("auto.offset.reset", "earliest");
+    for (int at = 5; at < args.length; at++) conf.put(args[at].split("=")[0], args[at].split("=")[1]);
 
     StreamsBuilder builder = new StreamsBuilder();
     builder.stream(args[1], Consumed.with(Serdes.String(), Serdes.String()))

@@ -57,7 +57,12 @@ export class StateDir {
 
   /** Opens a table, or creates it. */
   table(name: string): StateTable {
-    return new StateTable(name, this.#root.openDB({ name, ...BYTES }), this.#marks.get(name) ?? null)
+    return new StateTable(name, this.#root.openDB({ name, ...BYTES }), this.markOf(name))
+  }
+
+  /** Returns the mark of a table on disk, or null if nothing was written yet. */
+  markOf(name: string): Mark | null {
+    return this.#marks.get(name) ?? null
   }
 
   /**

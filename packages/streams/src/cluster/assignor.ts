@@ -1,70 +1,55 @@
-import { shareOut } from '@ottla/base'
-import type { GroupMemberInfo, PartitionAssignor, TopicPartition } from '@ottla/client'
-import { decodeMemberData, encodeMemberData, type MemberData, taskName } from './member-data.ts'
+import type { PartitionAssignor } from '@ottla/client'
+import { StreamsError } from '../errors.ts'
+import {
+  decodeAssignmentInfo,
+  encodeSubscriptionInfo,
+  SHUTDOWN_REQUESTED,
+  type SubscriptionInfo,
+} from './member-info.ts'
+import { type Part, shareTasks } from './share-tasks.ts'
 
-/** A part of the topology for one partition number. All its input partitions must be at the same member. */
-interface TaskPartitions {
-  readonly name: string
-  readonly partitions: readonly TopicPartition[]
-  /** The member that has the task now. */
-  readonly owner: string | null
+export interface AssignorOptions extends Pick<SubscriptionInfo, 'processId' | 'applicationServer'> {
+  readonly parts: readonly Part[]
+  /** Counts only while this member is the leader. */
+  readonly numStandbyReplicas: number
+  readonly offsetSums: () => SubscriptionInfo['offsetSums']
+  readonly onStandbyTasks: (tasks: readonly string[]) => void
 }
 
-/**
- * Gives each task to one member of the group. `sources` has the input topics of each sub-topology. Tasks stay at their member if possible, because it
- * has their state. If its member is gone, a task goes to one with a standby copy.
- */
-export function taskAssignor(sources: readonly (readonly string[])[], data: () => MemberData): PartitionAssignor {
+/** The meaning of the error codes in an assignment. */
+const PROBLEMS: ReadonlyMap<number, string> = new Map([
+  [1, 'the leader of the group does not find all input topics: create them, and start the program again'],
+  [SHUTDOWN_REQUESTED, 'a Java member of the group has failed, and has asked all members to stop: look at its log'],
+])
+
+/** The assignor for classic groups. It has the name and the messages of Java's, so Java's programs can be in the same group. */
+export function taskAssignor(options: AssignorOptions): PartitionAssignor {
+  const { processId, applicationServer } = options
+  let unique = 0
   return {
-    name: 'ottla-streams',
+    name: 'stream',
     cooperative: true,
-    userData: () => encodeMemberData(data()),
-    assign(members, counts) {
-      const owners = currentOwners(members)
-      const tasks = sources.flatMap((topics) => tasksOf(topics, counts, owners))
-      const standbys = new Map(
-        members.flatMap(({ memberId, userData }) =>
-          (decodeMemberData(userData).standbyTasks ?? []).map((task) => [task, memberId] as const),
-        ),
-      )
-      const ids = members.map(({ memberId }) => memberId).sort()
-      const takers = [...ids.keys()]
-      const taken = shareOut(
-        tasks.map(({ name, owner }) => ({ takers, owner: ids.indexOf(owner ?? standbys.get(name) ?? '') })),
-        ids.length,
-      )
-      const shares = new Map<string, TopicPartition[]>(ids.map((id) => [id, []]))
-      for (const [at, { partitions, owner }] of tasks.entries()) {
-        const id = ids[taken[at]!]!
-        // Another member still has this task. The new one gets it in the next round.
-        if (owner === null || owner === id) shares.get(id)!.push(...partitions)
+    userData: () =>
+      encodeSubscriptionInfo({
+        processId,
+        applicationServer,
+        offsetSums: options.offsetSums(),
+        unique: ++unique,
+        errorCode: 0,
+      }),
+    assign: (members, counts) => shareTasks(options.parts, counts, members, options.numStandbyReplicas),
+    onAssignment(userData) {
+      // The broker sends an empty assignment if the leader has none for this member.
+      if (userData === null) return null
+      const { errorCode, standbyTasks, nextRebalance } = decodeAssignmentInfo(userData)
+      if (errorCode !== 0) {
+        throw new StreamsError(
+          PROBLEMS.get(errorCode) ??
+            `the leader of the group cannot assign the tasks (error ${errorCode}): look at its log`,
+        )
       }
-      return shares
+      options.onStandbyTasks(standbyTasks)
+      return nextRebalance
     },
   }
-}
-
-function tasksOf(
-  topics: readonly string[],
-  counts: ReadonlyMap<string, number>,
-  owners: ReadonlyMap<string, string>,
-): TaskPartitions[] {
-  const count = Math.max(0, ...topics.map((topic) => counts.get(topic) ?? 0))
-  return Array.from({ length: count }, (_, partition) => {
-    const partitions = topics
-      .filter((topic) => partition < (counts.get(topic) ?? 0))
-      .map((topic) => ({ topic, partition }))
-    const owner = partitions.map(({ topic }) => owners.get(`${topic}/${partition}`)).find((id) => id !== undefined)
-    return { name: taskName(topics, partition), partitions, owner: owner ?? null }
-  })
-}
-
-/** A member that missed a rebalance may name partitions that others have now. So the member with the latest generation counts. */
-function currentOwners(members: readonly GroupMemberInfo[]): Map<string, string> {
-  const owners = new Map<string, string>()
-  const oldestFirst = [...members].sort((a, b) => a.generation - b.generation)
-  for (const { memberId, owned } of oldestFirst) {
-    for (const { topic, partition } of owned) owners.set(`${topic}/${partition}`, memberId)
-  }
-  return owners
 }

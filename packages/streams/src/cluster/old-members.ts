@@ -2,14 +2,11 @@ import { type Clock, type Logger, sleep } from '@ottla/base'
 import { KafkaError } from '@ottla/client'
 import { StreamsError } from '../errors.ts'
 
-/** Java's members stay for 45 s after their program has closed, if it does not change `session.timeout.ms`. */
+/** A member stays for 45 s after its process has died, if the program does not change the session timeout. */
 const LIMIT_MS = 60_000
 const PAUSE_MS = 1000
 
-/**
- * Waits until the group has no members of another kind. Java's Kafka Streams does not leave its group when it closes, so its members stay until their
- * session ends.
- */
+/** Waits until the group has no members of another kind, for example members with the other group protocol. */
 export class OldMembers {
   readonly #clock: Clock
   readonly #logger: Logger
@@ -35,12 +32,12 @@ export class OldMembers {
       this.#since = now
       this.#logger.log('warn', 'the program waits for the old members of its group', {
         applicationId,
-        reason: 'Java programs do not leave the group when they close, so their session must end first',
+        reason: 'they have another topology or another group protocol, so they must leave first',
         limitMs: LIMIT_MS,
       })
     } else if (now - this.#since > LIMIT_MS) {
       throw new StreamsError(
-        `the group "${applicationId}" has members of another kind: a Java program, or one with another topology or \`groupProtocol\`. Stop them, or choose another applicationId`,
+        `the group "${applicationId}" has members of another kind: plain consumers, or a program with another topology or \`groupProtocol\`. Stop them, or choose another applicationId`,
         { cause },
       )
     }

@@ -4,6 +4,7 @@ import { StreamsError } from '../errors.ts'
 import type { Task } from '../runtime/task.ts'
 import { changelogTopic } from '../runtime/topic-names.ts'
 import type { StoreBuilder } from '../state/store.ts'
+import { taskId } from './member-info.ts'
 
 /** A write to the disk takes some milliseconds, so it does not happen at each commit. */
 const INTERVAL_MS = 1000
@@ -41,6 +42,18 @@ export class SavedState {
     this.#offsets.delete(`${changelogTopic(this.#applicationId, name)}/${partition}`)
     this.#layouts.set(changelogTopic(this.#applicationId, name), layout)
     return this.#dir.table(`${name}/${partition}`)
+  }
+
+  /** Returns the sum of the changelog offsets for each task of a sub-topology whose stores are all on disk. */
+  offsetSums(subTopology: number, stores: readonly StoreBuilder[]): [id: string, sum: number][] {
+    const changelogs = stores.map(({ name }) =>
+      this.#kafka.engine.metadata.topic(changelogTopic(this.#applicationId, name)),
+    )
+    return (changelogs[0]?.partitions ?? []).flatMap((_, partition) => {
+      const marks = stores.map(({ name }) => this.#dir.markOf(`${name}/${partition}`))
+      if (marks.some((mark, at) => mark === null || mark.topicId !== changelogs[at]?.id)) return []
+      return [[taskId(subTopology, partition), marks.reduce((sum, mark) => sum + mark!.offset, 0)]]
+    })
   }
 
   /** Returns the part of the changelog that the table does not have. If the table does not fit the changelog, it starts again with all records. */

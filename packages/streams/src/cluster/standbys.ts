@@ -1,21 +1,12 @@
 import type { Timer } from '@ottla/base'
-import type { GroupMember, Kafka } from '@ottla/client'
 import type { Task } from '../runtime/task.ts'
-import { taskName } from './member-data.ts'
 import { follow, type RestoreOptions, restore } from './restore.ts'
 
-/** The time between looks at the group, in ms. */
+/** The time between looks at the assigned copies, in ms. */
 const INTERVAL_MS = 1000
 
-/** A broker takes a copy away shortly before it gives its task to the member. So the member keeps the copy for this time, in ms. */
+/** A group takes a copy away shortly before it gives its task to the member. So the member keeps the copy for this time, in ms. */
 const KEEP_MS = 15_000
-
-/** The tasks of one part of the topology. */
-export interface TaskGroup {
-  /** The input topics. */
-  readonly topics: readonly string[]
-  readonly open: (partition: number) => Task
-}
 
 class Copy {
   readonly task: Task
@@ -49,120 +40,79 @@ class Copy {
   }
 }
 
-/**
- * Copies of the state of other members' tasks. They follow the changelogs. If a member leaves, another one can continue its tasks at once. In a streams group, the
- * broker assigns the copies. In a classic group, each member decides for itself. All see the same group, so their choices fit together.
- */
+/** Copies of the state of other members' tasks. They follow the changelogs. If a member leaves, another one can continue its tasks at once. */
 export class Standbys {
   readonly #options: RestoreOptions
-  readonly #replicas: number
-  readonly #groups: readonly TaskGroup[]
+  readonly #open: (id: string) => Task | null
   readonly #copies = new Map<string, Copy>()
   /** The tasks that this member runs itself. */
   readonly #active = new Set<string>()
-  /** The copies that the broker has assigned, each with the time until which it is kept. */
+  /** The copies that the group has assigned, each with the time until which it is kept. */
   readonly #assigned = new Map<string, number>()
   #timer: Timer | null = null
-  #isClosed = false
 
-  constructor(replicas: number, groups: readonly TaskGroup[], options: RestoreOptions) {
+  /** `open` makes the task with an id. It returns null if the program has no such task. */
+  constructor(open: (id: string) => Task | null, options: RestoreOptions) {
+    this.#open = open
     this.#options = options
-    this.#replicas = replicas
-    this.#groups = groups
-  }
-
-  get names(): string[] {
-    return [...this.#copies.keys()]
   }
 
   get tasks(): Task[] {
     return Array.from(this.#copies.values(), ({ task }) => task)
   }
 
-  /** Looks at the group again and again. `memberId` returns the id of this member. */
-  start(memberId: () => string): void {
-    if (this.#isClosed) return
-    const { clock, logger } = this.#options.kafka.engine.world
-    this.#timer = clock.schedule(INTERVAL_MS, () => {
-      this.#update(memberId())
-        .catch((error: unknown) =>
-          logger.log('warn', 'the group cannot be read; trying again', { reason: String(error) }),
-        )
-        .finally(() => this.start(memberId))
-    })
+  /** Returns the sum of the changelog offsets of each complete copy. */
+  offsetSums(): [id: string, sum: number][] {
+    return [...this.#copies].flatMap(([id, { offsets }]) =>
+      offsets === null ? [] : [[id, [...offsets.values()].reduce((sum, offset) => sum + offset, 0)]],
+    )
   }
 
-  /** Call it when the broker has assigned other copies. */
-  assign(names: readonly string[]): void {
+  /** Begins and ends copies until `close`. */
+  start(): void {
+    this.#update()
+    this.#timer = this.#options.kafka.engine.world.clock.schedule(INTERVAL_MS, () => this.start())
+  }
+
+  /** Call it when the group has assigned other copies. */
+  assign(ids: readonly string[]): void {
     const end = this.#options.kafka.engine.world.clock.monotonic() + KEEP_MS
-    for (const [name, until] of this.#assigned) this.#assigned.set(name, Math.min(until, end))
-    for (const name of names) this.#assigned.set(name, Number.POSITIVE_INFINITY)
+    for (const [id, until] of this.#assigned) this.#assigned.set(id, Math.min(until, end))
+    for (const id of ids) this.#assigned.set(id, Number.POSITIVE_INFINITY)
   }
 
   /** Call it before this member begins a task. Resolves to its copy if it is complete. */
-  async activate(name: string): Promise<Copy | null> {
-    this.#active.add(name)
-    this.#assigned.delete(name)
-    const copy = await this.#end(name)
+  async activate(id: string): Promise<Copy | null> {
+    this.#active.add(id)
+    this.#assigned.delete(id)
+    const copy = await this.#end(id)
     return copy === null || copy.hasFailed || copy.offsets === null ? null : copy
   }
 
   /** Call it when this member has ended a task. */
-  deactivate(name: string): void {
-    this.#active.delete(name)
+  deactivate(id: string): void {
+    this.#active.delete(id)
   }
 
   async close(): Promise<void> {
-    this.#isClosed = true
     this.#timer?.cancel()
-    await Promise.all(this.names.map((name) => this.#end(name)))
+    await Promise.all([...this.#copies.keys()].map((id) => this.#end(id)))
   }
 
-  async #end(name: string): Promise<Copy | null> {
-    const copy = this.#copies.get(name)
-    this.#copies.delete(name)
+  async #end(id: string): Promise<Copy | null> {
+    const copy = this.#copies.get(id)
+    this.#copies.delete(id)
     await copy?.end()
     return copy ?? null
   }
 
-  async #update(memberId: string): Promise<void> {
-    const { kafka, applicationId } = this.#options
-    const [group] = this.#replicas === 0 ? [] : await kafka.admin().groups.describe(applicationId)
-    if ((group !== undefined && group.state !== 'Stable') || this.#isClosed) return
-    const now = kafka.engine.world.clock.monotonic()
-    const wanted = new Map<string, () => Task>()
-    for (const { topics, open } of this.#groups) {
-      for (const partition of partitionsOf(kafka, topics)) {
-        const name = taskName(topics, partition)
-        const isWanted =
-          group === undefined
-            ? (this.#assigned.get(name) ?? -1) > now
-            : standbyMembers(group.members, topics, partition, this.#replicas).includes(memberId)
-        if (isWanted && !this.#active.has(name)) wanted.set(name, () => open(partition))
-      }
+  #update(): void {
+    const now = this.#options.kafka.engine.world.clock.monotonic()
+    for (const [id, until] of this.#assigned) if (until <= now) this.#assigned.delete(id)
+    for (const [id, { hasFailed }] of this.#copies) if (hasFailed || !this.#assigned.has(id)) void this.#end(id)
+    for (const id of this.#assigned.keys()) {
+      const task = this.#copies.has(id) || this.#active.has(id) ? null : this.#open(id)
+      if (task !== null) this.#copies.set(id, new Copy(task, this.#options))
     }
-    for (const [name, { hasFailed }] of this.#copies) if (hasFailed || !wanted.has(name)) void this.#end(name)
-    for (const [name, open] of wanted)
-      if (!this.#copies.has(name)) this.#copies.set(name, new Copy(open(), this.#options))
   }
-}
-
-function partitionsOf({ engine }: Kafka, topics: readonly string[]): number[] {
-  const counts = topics.map((topic) => engine.metadata.topic(topic)?.partitions.length ?? 0)
-  return [...Array(Math.max(0, ...counts)).keys()]
-}
-
-/** The members after the owner of the task, beginning at a place that depends on the partition. So each member gets about the same number of copies. */
-function standbyMembers(
-  members: readonly GroupMember[],
-  topics: readonly string[],
-  partition: number,
-  replicas: number,
-): string[] {
-  const isOwner = ({ assignment }: GroupMember): boolean =>
-    assignment.some((one) => one.partition === partition && topics.includes(one.topic))
-  const others = members.filter((member) => !isOwner(member)).map(({ memberId }) => memberId)
-  if (others.length === members.length) return []
-  others.sort()
-  return Array.from({ length: Math.min(replicas, others.length) }, (_, n) => others[(partition + n) % others.length]!)
 }

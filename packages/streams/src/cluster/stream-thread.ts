@@ -10,7 +10,8 @@ import { ActiveTask } from './active-task.ts'
 import { taskAssignor } from './assignor.ts'
 import type { GlobalStores } from './global-stores.ts'
 import { Input } from './input.ts'
-import { taskName } from './member-data.ts'
+import { storesOf } from './internal-topics.ts'
+import { RUNNING, taskId } from './member-info.ts'
 import { decodeMetadata } from './offset-metadata.ts'
 import { resetOffsets } from './offset-reset.ts'
 import { Outbox } from './outbox.ts'
@@ -19,6 +20,7 @@ import { RepartitionPurge } from './repartition-purge.ts'
 import { Reports } from './reports.ts'
 import { type RestoreOptions, restore } from './restore.ts'
 import { SavedState } from './saved-state.ts'
+import type { Part } from './share-tasks.ts'
 import { Standbys } from './standbys.ts'
 import { endpointOf, subtopologiesOf } from './streams-group.ts'
 
@@ -61,9 +63,7 @@ export class StreamThread {
   readonly #saved: SavedState | null
   readonly #restoring: RestoreOptions
   readonly #standbys: Standbys
-  readonly #parts: readonly SubTopology[]
-  /** The real names of each part's input topics. */
-  readonly #topics: readonly (readonly string[])[]
+  readonly #parts: readonly (SubTopology & Part)[]
   readonly #purge: RepartitionPurge
   readonly #inputs = new Map<string, Input>()
   readonly #counts = new Map<string, StepCounts>()
@@ -82,26 +82,23 @@ export class StreamThread {
     const { kafka, topology, applicationId, transactionalId, sessionTimeoutMs } = options
     this.#options = options
     this.#clock = kafka.engine.world.clock
-    this.#parts = topology.subTopologies()
-    this.#topics = this.#parts.map((part) => sourceTopics(applicationId, topology, part))
+    this.#parts = topology.subTopologies().map((part) => ({
+      ...part,
+      topics: sourceTopics(applicationId, topology, part),
+      hasState: storesOf(topology, part).length > 0,
+    }))
     this.#producer = kafka.producer(transactionalId === null ? {} : { transactionalId })
     this.#saved = options.stateDir && new SavedState(kafka, applicationId, options.stateDir)
     const { metrics } = options
     this.#restoring = { kafka, applicationId, isolationLevel: this.#isolationLevel, saved: this.#saved, metrics }
-    const withState = this.#parts.flatMap((part, at) => {
-      const hasStores = part.nodes.some((node) => node.type === 'processor' && node.stores.size > 0)
-      return hasStores
-        ? [{ topics: this.#topics[at]!, open: (partition: number) => this.#newTask(part, partition) }]
-        : []
-    })
-    this.#standbys = new Standbys(options.numStandbyReplicas, withState, this.#restoring)
+    this.#standbys = new Standbys((id) => this.#newStandby(id), this.#restoring)
     this.#outbox = new Outbox(this.#producer, (results) => this.#saved?.stored(results))
     const repartitions = Array.from(topology.internalTopics, (name) => topicName(applicationId, topology, name))
     this.#purge = new RepartitionPurge(kafka, new Set(repartitions), options.purgeIntervalMs)
     this.#nextCommit = this.#clock.monotonic() + options.commitIntervalMs
     this.#consumer = kafka.consumer({
       groupId: applicationId,
-      topics: this.#topics.flat(),
+      topics: this.#topics,
       autoOffsetReset: 'earliest',
       autoCommit: false,
       ...(sessionTimeoutMs !== undefined && {
@@ -115,17 +112,16 @@ export class StreamThread {
         processId: options.processId,
         userEndpoint: endpointOf(options.applicationServer),
         onStandbyTasks: (tasks) =>
-          this.#standbys.assign(
-            tasks.map(({ subtopologyId, partition }) =>
-              this.#nameOf(this.#parts.find(({ id }) => String(id) === subtopologyId)!, partition),
-            ),
-          ),
+          this.#standbys.assign(tasks.map(({ subtopologyId, partition }) => taskId(subtopologyId, partition))),
       },
       partitionAssignors: [
-        taskAssignor(this.#topics, () => ({
-          ...(options.applicationServer !== undefined && { applicationServer: options.applicationServer }),
-          standbyTasks: this.#standbys.names,
-        })),
+        taskAssignor({
+          ...options,
+          parts: this.#parts,
+          applicationServer: options.applicationServer ?? '',
+          offsetSums: () => this.#offsetSums(),
+          onStandbyTasks: (tasks) => this.#standbys.assign(tasks),
+        }),
       ],
       onPartitionsAssigned: (partitions) => this.#open(partitions),
       onPartitionsRevoked: (partitions) => this.#alone(() => this.#giveUp(partitions)),
@@ -144,13 +140,13 @@ export class StreamThread {
   /** Processes records until `close`. Rejects if that fails. Then another thread can continue at the last commit. */
   async run(): Promise<void> {
     const { metadata } = this.#options.kafka.engine
-    const partitions = this.#topics.flat().map((topic) => metadata.topic(topic)?.partitions.length ?? 1)
+    const partitions = this.#topics.map((topic) => metadata.topic(topic)?.partitions.length ?? 1)
     const reading = this.#consumer.run({
       eachBatch: (batch) => this.#take(batch),
       autoResolve: false,
       concurrency: partitions.reduce((sum, count) => sum + count, 0),
     })
-    this.#standbys.start(() => this.#consumer.groupMetadata.memberId ?? '')
+    this.#standbys.start()
     this.#reports.start()
     reading.catch((error: unknown) => this.#fail(error))
     try {
@@ -175,6 +171,10 @@ export class StreamThread {
     await this.#consumer.close()
     this.#isClosed = true
     this.#wake()
+  }
+
+  get #topics(): string[] {
+    return this.#parts.flatMap(({ topics }) => topics)
   }
 
   get #isolationLevel(): 'read_committed' | 'read_uncommitted' {
@@ -275,8 +275,8 @@ export class StreamThread {
   async #open(partitions: readonly TopicPartition[]): Promise<void> {
     // This ends a transaction that an earlier process with the same id has left open. Otherwise, reading the changelogs would wait for its timeout.
     await this.#alone(() => this.#begin())
-    const opened = this.#parts.flatMap((part, at) => {
-      const own = partitions.filter(({ topic }) => this.#topics[at]!.includes(topic))
+    const opened = this.#parts.flatMap((part) => {
+      const own = partitions.filter(({ topic }) => part.topics.includes(topic))
       return [...new Set(own.map(({ partition }) => partition))].map((number) =>
         this.#openTask(
           part,
@@ -288,14 +288,26 @@ export class StreamThread {
     await Promise.all(opened)
   }
 
-  #nameOf(part: SubTopology, partition: number): string {
-    return taskName(this.#topics[this.#parts.indexOf(part)]!, partition)
+  /** Tells the leader of a classic group how much of each task's state this member has. */
+  #offsetSums(): Map<string, number> {
+    const running = [...this.tasks].filter(([, { task }]) => task.stores.size > 0).map(([id]) => [id, RUNNING] as const)
+    const saved = this.#parts.flatMap(
+      (part) => this.#saved?.offsetSums(part.id, storesOf(this.#options.topology, part)) ?? [],
+    )
+    return new Map([...saved, ...this.#standbys.offsetSums(), ...running])
+  }
+
+  #newStandby(id: string): Task | null {
+    const [subTopology, partition] = id.split('_').map(Number)
+    // During an update of the program, the leader of a classic group may have another topology.
+    const part = this.#parts.find((one) => one.id === subTopology)
+    return part === undefined ? null : this.#newTask(part, partition!)
   }
 
   #newTask(part: SubTopology, partition: number): Task {
     const { kafka, topology, applicationId, handlers, metrics } = this.#options
     const saved = this.#saved
-    const name = this.#nameOf(part, partition)
+    const id = taskId(part.id, partition)
     const task = new Task({
       topology,
       nodes: part.nodes,
@@ -313,7 +325,7 @@ export class StreamThread {
       openTable: saved === null ? undefined : (store) => saved.open(topology.stores.get(store)!, partition),
       send: (record) => {
         // Async functions may end after the task has moved away.
-        if (this.tasks.get(name)?.task === task) this.#outbox.add(record)
+        if (this.tasks.get(id)?.task === task) this.#outbox.add(record)
       },
       wake: () => this.#wake(),
     })
@@ -321,8 +333,8 @@ export class StreamThread {
   }
 
   async #openTask(part: SubTopology, partition: number, partitions: readonly TopicPartition[]): Promise<void> {
-    const name = this.#nameOf(part, partition)
-    const copy = await this.#standbys.activate(name)
+    const id = taskId(part.id, partition)
+    const copy = await this.#standbys.activate(id)
     const task = copy?.task ?? this.#newTask(part, partition)
     await restore(task, this.#restoring, copy?.offsets)
     if (this.#options.topology.needsOffsetMetadata) {
@@ -333,7 +345,7 @@ export class StreamThread {
     await resetOffsets(this.#consumer, part, partitions, this.#clock.now())
     const inputs = partitions.map(({ topic }) => new Input(topic, partition))
     for (const input of inputs) this.#inputs.set(`${input.topic}/${partition}`, input)
-    this.tasks.set(name, new ActiveTask(`${part.id}_${partition}`, task, inputs))
+    this.tasks.set(id, new ActiveTask(id, task, inputs))
   }
 
   /** Partitions move to another member. */

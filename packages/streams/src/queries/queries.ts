@@ -1,7 +1,7 @@
 import { sleep } from '@ottla/base'
 import { type GroupDescription, type Kafka, KafkaError, partitionOfKey } from '@ottla/client'
 import { ask } from '@ottla/http'
-import { decodeMemberData } from '../cluster/member-data.ts'
+import { decodeSubscriptionInfo } from '../cluster/member-info.ts'
 import { StreamsError } from '../errors.ts'
 import { changelogTopic, sourceTopics } from '../runtime/topic-names.ts'
 import type { KeyValueStore } from '../state/key-value-store.ts'
@@ -110,8 +110,9 @@ export class Queries {
       assignment.some((one) => one.partition === partition && topics.includes(one.topic)),
     )
     if (owner === undefined) return null
-    const server = owner.applicationServer ?? decodeMemberData(owner.userData).applicationServer
-    if (server === undefined) {
+    const server =
+      owner.applicationServer ?? (owner.userData && decodeSubscriptionInfo(owner.userData)?.applicationServer)
+    if (!server) {
       throw new StreamsError(
         `another process has partition ${partition} of the store "${store}": set \`applicationServer\` in all processes, so that they can ask each other`,
       )

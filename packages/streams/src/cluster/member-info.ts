@@ -1,0 +1,188 @@
+// What the members of a classic group tell each other. The bytes are those of Java's `SubscriptionInfo` and `AssignmentInfo`.
+import type { Uuid } from '@ottla/base'
+import type { TopicPartition } from '@ottla/client'
+import { Reader, Writer } from '@ottla/protocol'
+import { StreamsError } from '../errors.ts'
+
+/** Kafka Streams has this version since 3.2. A member with a later one gets an answer in this version, and then uses it too. */
+const VERSION = 11
+/** Java's largest number. As a time, it means never. */
+const NEVER = 2n ** 63n - 1n
+
+/** The offset sum of a task that the member runs now. */
+export const RUNNING = -2
+/** The error code with which a Java program asks all members to stop. */
+export const SHUTDOWN_REQUESTED = 4
+
+/** Returns the id of a task, for example `0_2`. It is the same in all processes. */
+export function taskId(subTopology: number | string, partition: number): string {
+  return `${subTopology}_${partition}`
+}
+
+export interface SubscriptionInfo {
+  /** All threads of a process have the same one. */
+  readonly processId: Uuid
+  /** `host:port` for queries, or empty. */
+  readonly applicationServer: string
+  /** For each task whose state the member has: the sum of the offsets of its changelogs, or `RUNNING`. */
+  readonly offsetSums: ReadonlyMap<string, number>
+  /** The broker begins a round only if the bytes of a member have changed. So this number changes with each request. */
+  readonly unique: number
+  readonly errorCode: number
+}
+
+export function encodeSubscriptionInfo(info: SubscriptionInfo): Buffer {
+  const writer = new Writer()
+  writeVersions(writer)
+  writer.uuid(info.processId)
+  writer.bytes(Buffer.from(info.applicationServer))
+  writeList(writer, [...info.offsetSums], ([task, sum]) => {
+    writeTaskId(writer, task)
+    writer.int64(sum)
+    // The name of the topology.
+    writer.nullableString(null)
+  })
+  writer.int8((info.unique << 24) >> 24)
+  writer.int32(info.errorCode)
+  // The tags of the client.
+  writer.count(0)
+  return writer.toBuffer()
+}
+
+/** Returns null for a later version. Throws for an earlier one. */
+export function decodeSubscriptionInfo(bytes: Buffer): SubscriptionInfo | null {
+  const reader = new Reader(bytes)
+  if (readVersion(reader) > VERSION) return null
+  const processId = reader.uuid()
+  const applicationServer = reader.bytes().toString()
+  const offsetSums = readList(reader, () => {
+    const entry = [taskId(reader.int32(), reader.int32()), reader.int64()] as const
+    reader.nullableString()
+    return entry
+  })
+  const unique = reader.int8()
+  return { processId, applicationServer, offsetSums: new Map(offsetSums), unique, errorCode: reader.int32() }
+}
+
+export interface TaskPartitions {
+  readonly id: string
+  readonly partitions: readonly TopicPartition[]
+}
+
+/** The tasks of a process that answers queries. */
+export interface HostTasks {
+  readonly host: string
+  readonly port: number
+  readonly active: readonly TaskPartitions[]
+  readonly standby: readonly TaskPartitions[]
+}
+
+export interface AssignmentInfo {
+  readonly active: readonly TaskPartitions[]
+  readonly standby: readonly TaskPartitions[]
+  readonly hosts: readonly HostTasks[]
+  readonly errorCode: number
+}
+
+export function encodeAssignmentInfo({ active, standby, hosts, errorCode }: AssignmentInfo): Buffer {
+  const writer = new Writer()
+  const writeTask = (id: string): void => {
+    writeTaskId(writer, id)
+    // The length of the topology's name.
+    writer.int32(0)
+  }
+  writeVersions(writer)
+  // Java sorts the partitions of its assignment, and expects the task of each partition at the same place.
+  const inputs = active.flatMap(({ id, partitions }) => partitions.map((one) => ({ id, ...one })))
+  inputs.sort((a, b) => (a.topic === b.topic ? a.partition - b.partition : a.topic < b.topic ? -1 : 1))
+  writeList(writer, inputs, ({ id }) => writeTask(id))
+  writeList(writer, standby, ({ id, partitions }) => {
+    writeTask(id)
+    writeList(writer, partitions, ({ topic, partition }) => {
+      writer.string(topic)
+      writer.int32(partition)
+    })
+  })
+  writeHosts(writer, hosts)
+  writer.int32(errorCode)
+  writer.bigint64(NEVER)
+  return writer.toBuffer()
+}
+
+/** The part of an assignment that a member needs. It finds its active tasks by their partitions. */
+export interface Assigned {
+  readonly standbyTasks: readonly string[]
+  readonly errorCode: number
+  /** The member must begin the next round at this time, in ms since 1970. */
+  readonly nextRebalance: number | null
+}
+
+/** Throws for an earlier version. */
+export function decodeAssignmentInfo(bytes: Buffer): Assigned {
+  const reader = new Reader(bytes)
+  const readTask = (): string => {
+    const id = taskId(reader.int32(), reader.int32())
+    reader.view(2 * reader.int32())
+    return id
+  }
+  readVersion(reader)
+  readList(reader, readTask)
+  const standbyTasks = readList(reader, () => {
+    const id = readTask()
+    readList(reader, () => [reader.string(), reader.int32()])
+    return id
+  })
+  // The hosts come next. The two last fields have 12 bytes.
+  const last = new Reader(bytes, bytes.length - 12)
+  const [errorCode, next] = [last.int32(), last.bigint64()]
+  return { standbyTasks, errorCode, nextRebalance: next === NEVER ? null : Number(next) }
+}
+
+/** Each topic gets a number first. Then come the active partitions of all hosts, and then those of their standby copies. */
+function writeHosts(writer: Writer, hosts: readonly HostTasks[]): void {
+  const partitionsOf = (tasks: readonly TaskPartitions[]): TopicPartition[] => tasks.flatMap((one) => one.partitions)
+  const all = hosts.flatMap(({ active, standby }) => partitionsOf([...active, ...standby]))
+  const topics = [...new Set(all.map(({ topic }) => topic))]
+  writeList(writer, [...topics.entries()], ([number, topic]) => {
+    writer.int32(number)
+    writer.string(topic)
+  })
+  for (const kind of ['active', 'standby'] as const) {
+    writeList(writer, hosts, (one) => {
+      writer.string(one.host)
+      writer.int32(one.port)
+      writeList(writer, partitionsOf(one[kind]), ({ topic, partition }) => {
+        writer.int32(topics.indexOf(topic))
+        writer.int32(partition)
+      })
+    })
+  }
+}
+
+/** The version of these bytes, and the latest one that the writer supports. */
+function writeVersions(writer: Writer): void {
+  writer.int32(VERSION)
+  writer.int32(VERSION)
+}
+
+function readVersion(reader: Reader): number {
+  const version = reader.int32()
+  if (version < VERSION) {
+    throw new StreamsError('a member of the group uses Kafka Streams 3.1 or earlier: stop it, or update it first')
+  }
+  reader.int32()
+  return version
+}
+
+function writeTaskId(writer: Writer, id: string): void {
+  for (const number of id.split('_')) writer.int32(Number(number))
+}
+
+function writeList<T>(writer: Writer, list: readonly T[], write: (one: T) => void): void {
+  writer.count(list.length)
+  for (const one of list) write(one)
+}
+
+function readList<T>(reader: Reader, read: () => T): T[] {
+  return Array.from({ length: reader.count(1) }, read)
+}

@@ -1,0 +1,135 @@
+// The work of the leader in a classic group.
+import { shareOut } from '@ottla/base'
+import type { GroupMemberInfo, MemberShare } from '@ottla/client'
+import {
+  decodeSubscriptionInfo,
+  encodeAssignmentInfo,
+  type HostTasks,
+  RUNNING,
+  SHUTDOWN_REQUESTED,
+  type SubscriptionInfo,
+  type TaskPartitions,
+  taskId,
+} from './member-info.ts'
+import { endpointOf } from './streams-group.ts'
+
+/** A sub-topology. It has a task for each partition number of its input. */
+export interface Part {
+  readonly id: number
+  /** The real names of its input topics. */
+  readonly topics: readonly string[]
+  readonly hasState: boolean
+}
+
+interface Task extends TaskPartitions {
+  readonly hasState: boolean
+  /** The member that has the task now. */
+  readonly owner: Member | undefined
+}
+
+interface Member extends GroupMemberInfo {
+  /** null: the member uses a later version. It joins again with ours. */
+  readonly info: SubscriptionInfo | null
+  readonly active: Task[]
+  readonly standby: Task[]
+}
+
+/**
+ * Gives each task to one member, and its `replicas` standby copies to members in other processes. Tasks stay at their member if possible, because it has their
+ * state. If its member is gone, a task goes to the member with the newest copy. `counts` has the number of partitions of each topic.
+ */
+export function shareTasks(
+  parts: readonly Part[],
+  counts: ReadonlyMap<string, number>,
+  group: readonly GroupMemberInfo[],
+  replicas: number,
+): Map<string, MemberShare> {
+  const members = group
+    .toSorted((a, b) => (a.memberId < b.memberId ? -1 : 1))
+    .map((one): Member => ({ ...one, info: decodeSubscriptionInfo(one.userData!), active: [], standby: [] }))
+  const errorCode = members.some(({ info }) => info?.errorCode === SHUTDOWN_REQUESTED) ? SHUTDOWN_REQUESTED : 0
+  if (errorCode === 0) place(tasksOf(parts, counts, members), members, replicas)
+  const hosts = hostsOf(members)
+  return new Map(
+    members.map(({ memberId, active, standby }) => [
+      memberId,
+      {
+        partitions: active.flatMap(({ partitions }) => partitions),
+        userData: encodeAssignmentInfo({ active, standby, hosts, errorCode }),
+      },
+    ]),
+  )
+}
+
+/** `shareOut` moves the last tasks first. So those without an owner come last, and the parts take turns. */
+function tasksOf(parts: readonly Part[], counts: ReadonlyMap<string, number>, members: readonly Member[]): Task[] {
+  const owners = new Map<string, Member>()
+  // A member that missed a rebalance may name partitions that others have now. So the member with the latest generation counts.
+  for (const member of members.toSorted((a, b) => a.generation - b.generation)) {
+    for (const { topic, partition } of member.owned) owners.set(`${topic}/${partition}`, member)
+  }
+  const tasks: Task[] = []
+  for (let partition = 0, end = Math.max(0, ...counts.values()); partition < end; partition++) {
+    for (const { id, topics, hasState } of parts) {
+      const inputs = topics.filter((topic) => partition < (counts.get(topic) ?? 0))
+      const owner = inputs.map((topic) => owners.get(`${topic}/${partition}`)).find((one) => one !== undefined)
+      const partitions = inputs.map((topic) => ({ topic, partition }))
+      if (inputs.length > 0) tasks.push({ id: taskId(id, partition), partitions, hasState, owner })
+    }
+  }
+  return tasks.sort((a, b) => Number(a.owner === undefined) - Number(b.owner === undefined))
+}
+
+/** Fills `active` and `standby` of the members. */
+function place(tasks: readonly Task[], members: readonly Member[], replicas: number): void {
+  /** The processes that have each task or a copy of it. */
+  const holders = new Map(tasks.map((task) => [task, new Set<string>()]))
+  const share = (wanted: readonly Task[], give: (task: Task, member: Member) => void): void => {
+    const items = wanted.map((task) => {
+      const free = members.filter((member) => !holders.get(task)!.has(processOf(member)))
+      const best = free.find((member) => member === task.owner) ?? withNewestState(free, task)
+      return { takers: free.map((member) => members.indexOf(member)), owner: members.indexOf(best!) }
+    })
+    for (const [at, taker] of shareOut(items, members.length).entries()) {
+      if (taker === -1) continue
+      holders.get(wanted[at]!)!.add(processOf(members[taker]!))
+      give(wanted[at]!, members[taker]!)
+    }
+  }
+  share(tasks, (task, member) => {
+    // If another member still has the task, the new one gets it in the next round.
+    if ((task.owner ?? member) === member) member.active.push(task)
+  })
+  const withState = tasks.filter(({ hasState }) => hasState)
+  for (let copy = 0; copy < Math.min(replicas, members.length - 1); copy++) {
+    share(withState, (task, member) => void member.standby.push(task))
+  }
+}
+
+function processOf({ info, memberId }: Member): string {
+  return info?.processId ?? memberId
+}
+
+function withNewestState(members: readonly Member[], { id }: Task): Member | undefined {
+  const sumOf = ({ info }: Member): number => {
+    const sum = info?.offsetSums.get(id) ?? -1
+    return sum === RUNNING ? Number.MAX_SAFE_INTEGER : sum
+  }
+  return members.filter((member) => sumOf(member) >= 0).sort((a, b) => sumOf(b) - sumOf(a))[0]
+}
+
+/** Java's members need this list for their queries. They begin a new round if their own address is not in it. */
+function hostsOf(members: readonly Member[]): HostTasks[] {
+  const servers = new Set(members.flatMap(({ info }) => info?.applicationServer || []))
+  return Array.from(servers, (server) => {
+    const threads = members.filter(({ info }) => info?.applicationServer === server)
+    const { host, port } = endpointOf(server)!
+    return {
+      // Java leaves out the scheme of a URL, and the brackets of an IPv6 address.
+      host: host.replaceAll(/^.*:\/\/|[[\]]/g, ''),
+      port,
+      active: threads.flatMap(({ active }) => active),
+      standby: threads.flatMap(({ standby }) => standby),
+    }
+  })
+}
