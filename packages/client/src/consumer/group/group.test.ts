@@ -1,7 +1,7 @@
 import { silentLogger } from '@ottla/base'
-import { LeaveGroupRequestType } from '@ottla/protocol'
+import { ErrorCode, LeaveGroupRequestType } from '@ottla/protocol'
 import { type RunningKafka, startKafka } from '@ottla/testing'
-import { afterAll, beforeAll, describe, expect, it } from 'vitest'
+import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest'
 import {
   type AssignorName,
   type Consumer,
@@ -10,7 +10,7 @@ import {
   groupCoordinator,
   json,
   Kafka,
-  type KafkaError,
+  KafkaError,
   type TopicPartition,
   topic,
 } from '../../index.ts'
@@ -57,6 +57,30 @@ describe('a group', () => {
     const request = LeaveGroupRequestType.create({ groupId, members })
     await kafka.engine.call(LeaveGroupRequestType, request, groupCoordinator(groupId))
   }
+
+  it.each([
+    ['classic', ['JoinGroupRequest', 'SyncGroupRequest']],
+    ['consumer', ['ConsumerGroupHeartbeatRequest']],
+  ] as const)('keeps a member while its coordinator is missing among the brokers: %s', async (groupProtocol, names) => {
+    const name = `fenced-${groupProtocol}`
+    await server.createTopics({ name, partitions: 1 })
+    await send(name, 1, 1)
+    const failing = new Set<string>(names)
+    const attempt = kafka.engine.attempt.bind(kafka.engine)
+    const spy = vi.spyOn(kafka.engine, 'attempt').mockImplementation(async (type, ...rest) => {
+      if (!failing.delete(type.name)) return await attempt(type, ...rest)
+      const errorCode = ErrorCode.BROKER_NOT_AVAILABLE
+      throw new KafkaError('BROKER_NOT_AVAILABLE', 'the cluster has no broker 1', { errorCode, retriable: true })
+    })
+    onTestFinished(() => spy.mockRestore())
+    await using consumer = member(name, { groupProtocol })
+    const values: string[] = []
+    for await (const { value } of consumer) {
+      values.push(String(value))
+      break
+    }
+    expect([values, failing.size]).toEqual([['0'], 0])
+  })
 
   it.each<AssignorName[]>([
     ['cooperative-sticky'],
