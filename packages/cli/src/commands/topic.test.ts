@@ -68,4 +68,10 @@ PARTITION  LEADER  REPLICAS  IN-SYNC  START  END  RECORDS
     expect(await output('config', 'topic', 'set')).toContain('cleanup.policy       compact  topic\n')
     expect(await output('config', 'broker', '1', '--all', '-o', 'csv')).toContain('\nnode.id,1,static-broker\n')
   })
+
+  it('accepts a new key for the defaults of all brokers, after another one was set', async () => {
+    await output('config', 'broker', 'default', 'log.cleaner.backoff.ms=1000')
+    await output('config', 'broker', 'default', 'log.cleaner.threads=2')
+    expect(await output('config', 'broker', 'default', '-o', 'csv')).toContain('\nlog.cleaner.threads,2,')
+  })
 })
