@@ -28,7 +28,7 @@ export function secure(command: Command): void {
 A host can have a port and more names: kafka-1.example.com:9092,10.0.0.1. Nodes use this port and the next two.
 
 Examples:
-  ottla secure init                             one node, with a certificate for localhost
+  ottla secure init                             one node, only for clients on this machine
   ottla secure init kafka.example.com           one node, for clients on all machines
   ottla secure init kafka-1 kafka-2 kafka-3     three nodes on three machines`,
     )

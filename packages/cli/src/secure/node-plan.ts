@@ -1,5 +1,6 @@
 /** The nodes of a new cluster, and the server.properties of each. */
 import { isIP } from 'node:net'
+import { isLoopback } from '@ottla/server'
 import { CliError } from '../cli-error.ts'
 
 export interface PlannedNode {
@@ -57,14 +58,17 @@ export function serverProperties(node: PlannedNode, nodes: readonly PlannedNode[
   const innerAddress = (one: PlannedNode, more: number): string =>
     addressOf(isAlone ? { ...one, host: 'localhost' } : one, more)
   const controllers = nodes.filter(({ isController }) => isController)
-  const bind = isAlone ? 'localhost' : ''
+  // A node whose names all mean this machine listens only there.
+  const isLocal = [node.host, ...node.aliases].every(isLoopback)
+  const listener = (more: number): string => (isLocal ? addressOf(node, more) : `:${node.port + more}`)
+  const innerListener = (more: number): string => (isAlone ? innerAddress(node, more) : listener(more))
   return `process.roles=${node.isController ? 'broker,controller' : 'broker'}
 node.id=${node.id}
 log.dirs=data
 controller.quorum.bootstrap.servers=${controllers.map((one) => innerAddress(one, 1)).join()}
 
 # Clients use CLIENTS and log in with a password. Nodes use NODES and CONTROLLER, and know each other by their certificates.
-listeners=CLIENTS://:${node.port},NODES://${bind}:${node.port + 2}${node.isController ? `,CONTROLLER://${bind}:${node.port + 1}` : ''}
+listeners=CLIENTS://${listener(0)},NODES://${innerListener(2)}${node.isController ? `,CONTROLLER://${innerListener(1)}` : ''}
 advertised.listeners=CLIENTS://${addressOf(node)},NODES://${innerAddress(node, 2)}${node.isController ? `,CONTROLLER://${innerAddress(node, 1)}` : ''}
 listener.security.protocol.map=CLIENTS:SASL_SSL,NODES:SSL,CONTROLLER:SSL
 inter.broker.listener.name=NODES

@@ -35,6 +35,16 @@ it('gives more than two nodes three controllers, and two nodes one', () => {
   expect(controllersOf('a', 'b', 'c', '[::1]:19092')).toEqual([3, 3, 3, 3])
 })
 
+it.each([
+  [['localhost'], 'CLIENTS://localhost:9092,NODES://localhost:9094,CONTROLLER://localhost:9093'],
+  [['[::1]:1000', '[::1]:2000'], 'CLIENTS://[::1]:1000,NODES://[::1]:1002,CONTROLLER://[::1]:1001'],
+  [['localhost,10.0.0.1'], 'CLIENTS://:9092,NODES://localhost:9094,CONTROLLER://localhost:9093'],
+  [['a', 'b'], 'CLIENTS://:9092,NODES://:9094,CONTROLLER://:9093'],
+])('S1: listens for other machines only if they can use a name of %j', (hosts, listeners) => {
+  const nodes = planNodes(hosts)
+  expect(parseProperties(serverProperties(nodes[0]!, nodes, 'admin')).get('listeners')).toBe(listeners)
+})
+
 it('S6: keeps secrets for the owner, and overwrites nothing', async () => {
   const dir = join(scratchDir(), 'secure')
   await output('secure', 'init', '--dir', dir)
