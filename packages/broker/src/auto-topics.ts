@@ -4,6 +4,7 @@
  * topics of the application, and do not wait.
  */
 import { settledWithin } from '@ottla/base'
+import type { BaseCall } from '@ottla/dispatch'
 import {
   CreateTopicsRequestType,
   createCreateTopicsRequest,
@@ -28,6 +29,9 @@ const RETRY_MS = 10_000
 
 type NewTopic = ReturnType<typeof createCreateTopicsRequestCreatableTopic>
 
+/** The request that needs the topics. null for the broker's own topics. */
+type Cause = Pick<BaseCall, 'createdTopic'> | null
+
 interface Failure {
   readonly reason: string
   /** In ms of the monotonic clock. */
@@ -45,8 +49,8 @@ export class AutoTopics {
   }
 
   /** Resolves when clients can see the topics, when creating them has failed, or after WAIT_MS. */
-  async create(names: readonly string[]): Promise<void> {
-    this.#start(names, (name) => this.#topic(name))
+  async create(names: readonly string[], cause: Cause = null): Promise<void> {
+    this.#start(names, (name) => this.#topic(name), cause)
     await settledWithin(
       this.#broker.clock,
       WAIT_MS,
@@ -55,7 +59,7 @@ export class AutoTopics {
   }
 
   /** Begins to create the topics, and does not wait. Returns texts about topics that could not be created a short time ago. */
-  begin(topics: readonly NewTopic[]): string[] {
+  begin(topics: readonly NewTopic[], cause: Cause): string[] {
     const now = this.#broker.clock.monotonic()
     const failed = topics.flatMap(({ name }) => {
       const failure = this.#failures.get(name)
@@ -63,7 +67,7 @@ export class AutoTopics {
     })
     const wanted = new Map(topics.map((topic) => [topic.name, topic]))
     for (const { name } of failed) wanted.delete(name)
-    this.#start([...wanted.keys()], (name) => wanted.get(name)!)
+    this.#start([...wanted.keys()], (name) => wanted.get(name)!, cause)
     return failed.map(({ name, reason }) => `${name} (${reason})`)
   }
 
@@ -71,10 +75,10 @@ export class AutoTopics {
     return this.#inFlight.has(name)
   }
 
-  #start(names: readonly string[], describe: (name: string) => NewTopic): void {
+  #start(names: readonly string[], describe: (name: string) => NewTopic, cause: Cause): void {
     const wanted = names.filter((name) => !this.#inFlight.has(name)).slice(0, MAX_IN_FLIGHT - this.#inFlight.size)
     if (wanted.length === 0) return
-    const work = Promise.resolve().then(() => this.#makeAll(wanted, describe))
+    const work = Promise.resolve().then(() => this.#makeAll(wanted, describe, cause))
     for (const name of wanted) this.#inFlight.set(name, work)
   }
 
@@ -82,12 +86,14 @@ export class AutoTopics {
    * Creates the topics in several parts, so that other requests are served in between. A small request can contain thousands of
    * topics.
    */
-  async #makeAll(names: readonly string[], describe: (name: string) => NewTopic): Promise<void> {
-    for (let at = 0; at < names.length; at += MAX_AT_ONCE) await this.#make(names.slice(at, at + MAX_AT_ONCE), describe)
+  async #makeAll(names: readonly string[], describe: (name: string) => NewTopic, cause: Cause): Promise<void> {
+    for (let at = 0; at < names.length; at += MAX_AT_ONCE) {
+      await this.#make(names.slice(at, at + MAX_AT_ONCE), describe, cause)
+    }
   }
 
   /** Never rejects. */
-  async #make(names: readonly string[], describe: (name: string) => NewTopic): Promise<void> {
+  async #make(names: readonly string[], describe: (name: string) => NewTopic, cause: Cause): Promise<void> {
     const { controller, events, logger } = this.#broker
     try {
       const topics = names.map(describe)
@@ -97,6 +103,7 @@ export class AutoTopics {
         if (errorCode === ErrorCode.NONE) {
           this.#failures.delete(name)
           events.topicCreated?.({ name, partitions: numPartitions, automatic: true })
+          cause?.createdTopic(name)
         } else if (errorCode !== ErrorCode.TOPIC_ALREADY_EXISTS) this.#report(name, errorCode, errorMessage)
       }
       await this.#broker.metadata.caughtUp()

@@ -257,6 +257,7 @@ export class TestNode {
       // Produce uses the frame for its memory and to allow the next request. Tests have no frame.
       frame: { allowNext: () => {}, buffer: null } as never,
       onSent: () => {},
+      createdTopic: () => {},
       refuse: (detail) => {
         throw new Error(`refused: ${detail}`)
       },

@@ -1,7 +1,7 @@
 import type { Clock } from '@ottla/base'
 import type { RequestFrame } from '@ottla/net'
 import type { ApiVersionsResponseApiVersion } from '@ottla/protocol'
-import type { Denial } from './audit.ts'
+import type { AuditLog, Denial } from './audit.ts'
 import type { AllowedNames, Authorizer, Operation, ResourceKind } from './authorization.ts'
 import type { ClientEvents, NotServed } from './client-events.ts'
 import { type ConnectionContext, clientOf } from './connection-context.ts'
@@ -15,8 +15,8 @@ export interface CallSurroundings {
   readonly authorizer: Authorizer
   readonly events: ClientEvents
   readonly apis: readonly ApiVersionsResponseApiVersion[]
-  /** True if calls must remember which permissions the client does not have. */
-  readonly isAudited: boolean
+  /** With an audit log, calls remember which permissions the client does not have. */
+  readonly audit: AuditLog | null
 }
 
 const NONE: Denial[] = []
@@ -74,9 +74,9 @@ export class ActiveCall implements BaseCall {
   }
 
   authorize(operation: Operation, kind: ResourceKind, names: readonly string[]): AllowedNames {
-    const { authorizer, isAudited } = this.#surroundings
+    const { authorizer, audit } = this.#surroundings
     const allowed = authorizer.authorize(this, operation, kind, names)
-    if (isAudited) {
+    if (audit !== null) {
       const denied = names.filter((name) => !allowed.has(name))
       if (denied.length > 0) this.#denials = [...this.#denials, { operation, kind, names: denied }]
     }
@@ -89,6 +89,10 @@ export class ActiveCall implements BaseCall {
 
   notServed(what: NotServed): void {
     this.#surroundings.events.requestNotServed?.({ ...clientOf(this.connection, this.clientId), ...what })
+  }
+
+  createdTopic(name: string): void {
+    this.#surroundings.audit?.createdAutomatically(name, this.principal, this.clientHost)
   }
 
   onSent(release: () => void): void {

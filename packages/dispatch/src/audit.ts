@@ -8,7 +8,7 @@ export interface AuditEvent {
   /** Milliseconds since 1970. */
   readonly time: number
   readonly event: 'change' | 'refused' | 'login failed'
-  /** For example `User:alice`. Empty before the login. */
+  /** For example `User:alice`. For `login failed`: the user whose password was wrong, or empty if there is no such user. */
   readonly principal: string
   /** The address of the client. */
   readonly host: string
@@ -110,11 +110,18 @@ export class AuditLog {
     } else if (CHANGES.has(apiKey)) this.#add({ ...common, event: 'change', details: withoutSecrets(request) })
   }
 
-  /** Call it for a wrong password on the HTTP port. The event has no name of a user, because people sometimes type their password there. */
-  httpLoginFailed(host: string): void {
+  /** Call it for a topic that a client has created by using it. The event looks like that of a CreateTopics request. */
+  createdAutomatically(name: string, principal: string, host: string): void {
+    const details = { topics: [{ name }], automatic: true }
+    this.#add({ time: this.#clock.now(), event: 'change', principal, host, api: 'CreateTopics', errors: [], details })
+  }
+
+  /** Call it for a wrong password on the HTTP port. `user` is null if there is no such user. */
+  httpLoginFailed(user: string | null, host: string): void {
+    const principal = user === null ? '' : `User:${user}`
     const details = 'the name or the password is wrong'
     const errors = ['SASL_AUTHENTICATION_FAILED']
-    this.#add({ time: this.#clock.now(), event: 'login failed', principal: '', host, api: 'HTTP', errors, details })
+    this.#add({ time: this.#clock.now(), event: 'login failed', principal, host, api: 'HTTP', errors, details })
   }
 
   #add(event: AuditEvent): void {

@@ -71,7 +71,7 @@ export class Dispatcher<Services extends object> implements ConnectionHandler<Co
     this.#options = options
     const { node, clock, authorizer, events } = options
     const apis = offeredApis(options.handlers, options.listenerKind)
-    this.#surroundings = { node, clock, authorizer, events, apis, isAudited: (options.audit ?? null) !== null }
+    this.#surroundings = { node, clock, authorizer, events, apis, audit: options.audit ?? null }
     for (const { apiKey } of apis) this.#rows.set(apiKey, this.#row(apiKey, options.handlers.get(apiKey)!))
   }
 
@@ -190,8 +190,10 @@ export class Dispatcher<Services extends object> implements ConnectionHandler<Co
   #audit(row: Row<Services>, request: object, response: object, call: ActiveCall): void {
     const { audit } = this.#options
     if (audit === undefined || audit === null) return
-    const { principal, clientHost, denials, frame } = call
+    const { clientHost, denials, frame } = call
     if (denials.length === 0 && !AUDITED_APIS.has(frame.apiKey)) return
+    const failedUser = call.connection.sasl?.failedUser ?? null
+    const principal = failedUser === null ? call.principal : `User:${failedUser}`
     audit.answered({ apiKey: frame.apiKey, api: row.name, request, response, principal, host: clientHost, denials })
   }
 

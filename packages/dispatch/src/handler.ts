@@ -30,6 +30,8 @@ export interface BaseCall extends RequestContext {
   onSent(release: () => void): void
   /** Reports in the log that the client has requested a feature that this server does not have yet. The request still needs an answer. */
   notServed(what: NotServed): void
+  /** Tells the audit log that the broker has created a topic because this request named it. The call may come after the answer. */
+  createdTopic(name: string): void
   /** Closes the connection without an answer. This is the only way to report an error to a producer with acks=0. */
   refuse(detail: string): void
 }

@@ -58,28 +58,30 @@ export class NodeUsers {
   async find(username: string, password: string, clientHost: string): Promise<KnownUser | null> {
     const check = this.#lastCheck.then(() => this.#check(username, password))
     this.#lastCheck = check.catch(() => {})
-    const user = await check
-    if (user !== null) return user
-    this.#audit?.httpLoginFailed(clientHost)
+    const found = await check
+    if ('principal' in found) return found
+    this.#audit?.httpLoginFailed(found.exists ? username : null, clientHost)
     const [server] = this.#servers.values()
     await sleep(this.#world.clock, server!.failedLogins.delayMs(clientHost))
     return null
   }
 
-  async #check(username: string, password: string): Promise<KnownUser | null> {
+  async #check(username: string, password: string): Promise<KnownUser | { readonly exists: boolean }> {
+    let exists = false
     for (const [listener, { mechanisms }] of this.#servers) {
       for (const [name, mechanism] of mechanisms) {
         // Its clients have a token and no password.
         if (name === 'OAUTHBEARER') continue
         const sasl = { mechanism: name.toLowerCase(), username, password } as SaslOptions
         const user = await this.#logIn(mechanism, sasl)
-        if (user !== null) return { principal: `User:${user}`, listener, sasl }
+        if (user instanceof SaslError) exists ||= user.user !== null
+        else if (user !== null) return { principal: `User:${user}`, listener, sasl }
       }
     }
-    return null
+    return { exists }
   }
 
-  async #logIn(mechanism: SaslMechanism, sasl: SaslOptions): Promise<string | null> {
+  async #logIn(mechanism: SaslMechanism, sasl: SaslOptions): Promise<string | SaslError | null> {
     const { random, security } = this.#world
     const exchange = mechanism()
     let known: string | null = null
@@ -92,7 +94,7 @@ export class NodeUsers {
       await saslExchange(sasl, { random, cryptography: security!.cryptography }, send, HERE)
       return known
     } catch (error) {
-      if (error instanceof SaslError) return null
+      if (error instanceof SaslError) return error
       throw error
     }
   }

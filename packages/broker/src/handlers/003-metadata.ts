@@ -54,7 +54,7 @@ export const metadataHandler: AnyHandler = handler<MetadataRequest, MetadataResp
 function metadata(request: MetadataRequest, call: Call): MetadataResponse | Promise<MetadataResponse> {
   const names = namesToCreate(request, call)
   if (names.length === 0) return answer(request, call)
-  return call.broker.autoTopics.create(names).then(() => answer(request, call))
+  return call.broker.autoTopics.create(names, call).then(() => answer(request, call))
 }
 
 /** The missing topics that this request creates. */

@@ -97,6 +97,7 @@ function createTopics(missing: MissingTopics, call: Call): string | null {
         ),
       }),
     ),
+    call,
   )
   return failed.length === 0 ? null : `Creation failed: ${failed.join(', ')}.`
 }

@@ -11,11 +11,15 @@ export function plainMechanism(cryptography: Cryptography, passwords: ReadonlyMa
       // The hashes have the same length, so the time does not depend on the length of the password.
       const isCorrect = isSameSecret(hash(password), hash(expected ?? '')) && expected !== undefined
       if (!isCorrect || user === '' || password === '' || rest.length > 0) {
-        return Promise.reject(new SaslError('Authentication failed: Invalid username or password'))
+        const known = expected === undefined ? null : user
+        return Promise.reject(new SaslError('Authentication failed: Invalid username or password', known))
       }
       if (authorizationId !== '' && authorizationId !== user) {
         return Promise.reject(
-          new SaslError('Authentication failed: Client requested an authorization id that is different from username'),
+          new SaslError(
+            'Authentication failed: Client requested an authorization id that is different from username',
+            user,
+          ),
         )
       }
       return Promise.resolve({ answer: Buffer.alloc(0), user })

@@ -75,8 +75,10 @@ class ScramExchange implements SaslExchange {
     const text = message.toString()
     const result = this.#begun === null ? await this.#first(text) : this.#final(text, this.#begun)
     if (result !== null) return result
+    const { user = null, token = null, credential = null } = this.#begun ?? {}
     throw new SaslError(
       `Authentication failed during authentication due to invalid credentials with SASL mechanism ${this.#options.name}`,
+      credential === null ? null : (token?.owner ?? user),
     )
   }
 

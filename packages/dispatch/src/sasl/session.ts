@@ -31,6 +31,7 @@ export class SaslSession {
   #endsAtMs = Infinity
   #renewableAtMs = Infinity
   #isByToken = false
+  #failedUser: string | null = null
 
   constructor(server: SaslServer, clientHost: string) {
     this.#server = server
@@ -40,6 +41,11 @@ export class SaslSession {
   /** True if the client has logged in with a delegation token. */
   get isByToken(): boolean {
     return this.#isByToken
+  }
+
+  /** The user whose login has failed. null if none has failed, or if there is no such user. */
+  get failedUser(): string | null {
+    return this.#failedUser
   }
 
   get mechanisms(): string[] {
@@ -97,6 +103,7 @@ export class SaslSession {
       return { answer, user, sessionMs }
     } catch (error) {
       if (!(error instanceof SaslError)) throw error
+      this.#failedUser = error.user
       await sleep(clock, failedLogins.delayMs(this.#clientHost))
       return { error: error.message }
     }
