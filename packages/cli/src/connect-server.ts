@@ -55,7 +55,7 @@ function withLogin(handle: Service['handle'], login: ServiceLogin): Service['han
     if (user === null) return
     const isReading = request.method === 'GET'
     if (isReading ? user.mayRead : user.mayChange) return await handle(request, response)
-    const message = `${user.principal} needs the permission ${isReading ? 'READ' : 'WRITE'} for the topic ${login.topic}`
+    const message = login.refusal(user, isReading ? 'READ' : 'WRITE')
     response.writeHead(403, { 'content-type': 'application/json' }).end(JSON.stringify({ error_code: 403, message }))
   }
 }

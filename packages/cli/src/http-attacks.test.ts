@@ -48,7 +48,7 @@ it('S51 S52 S54 S55: Kafka Connect has the users of the cluster, and a request c
     connect: async () => new Kafka(options),
     connectors: [],
     props: { 'offset.storage.partitions': '1', 'status.storage.partitions': '1' },
-    login: ServiceLogin.for(options, 'connect-configs'),
+    login: await ServiceLogin.for(options, 'connect-configs'),
   })
   // The worker needs the broker to stop, and this runs before the end of the broker.
   onTestFinished(() => worker.close())

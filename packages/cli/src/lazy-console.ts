@@ -8,6 +8,7 @@ import { MetricHistory, RecentAudit } from '@ottla/console/recorders'
 import type { ConnectedClient } from '@ottla/dispatch'
 import {
   authorizerSettings,
+  isLoopback,
   type KafkaNode,
   type KnownUser,
   NodeRandom,
@@ -146,9 +147,9 @@ export class LazyConsole {
       logger: user === null ? logger : withUser(logger, user.principal),
       bootstrap,
       command: ottlaCommand(),
-      registry: this.registry,
-      // Connect does not know users, and can read the files of its machine. So with a login, the operator must name the worker.
-      worker: user === null || process.env['OTTLA_CONNECT'] !== undefined ? this.worker : null,
+      registry: isNamed('OTTLA_REGISTRY') ? withLogin(this.registry, user) : this.registry,
+      // A worker may have no login, and can read the files of its machine. So with a login, the operator must name the worker.
+      worker: user === null || isNamed('OTTLA_CONNECT') ? withLogin(this.worker, user) : null,
       ...(user === null ? {} : { user: user.principal }),
       authorizer: authorizerSettings(node.config),
       own: {
@@ -175,6 +176,21 @@ function inFlight(metrics: MetricRegistry): { group: string; topic: string; part
 function basicHeader({ sasl }: KnownUser): string {
   const { username, password } = sasl as { readonly username: string; readonly password: string }
   return `Basic ${Buffer.from(`${username}:${password}`).toString('base64')}`
+}
+
+/** Any program of this machine could listen at a default address, so only an address that the operator has named gets passwords. */
+function isNamed(variable: string): boolean {
+  return process.env[variable] !== undefined
+}
+
+/** The address of a service, with the login of the user. It stays as it is if it has a login, or if the password would cross the network without TLS. */
+function withLogin(address: string, user: KnownUser | null): string {
+  const url = URL.parse(address)
+  if (user === null || url === null || url.username !== '' || !('password' in user.sasl)) return address
+  if (url.protocol !== 'https:' && !isLoopback(url.hostname.replace(/^\[(.*)\]$/, '$1'))) return address
+  url.username = encodeURIComponent(user.sasl.username)
+  url.password = encodeURIComponent(user.sasl.password)
+  return url.href
 }
 
 function hostPort({ host, port }: Address): string {

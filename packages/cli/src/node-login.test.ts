@@ -1,5 +1,8 @@
 /** The HTTP port of nodes whose users have passwords. */
-import { expect, it } from 'vitest'
+import { once } from 'node:events'
+import { createServer } from 'node:http'
+import type { AddressInfo } from 'node:net'
+import { expect, it, onTestFinished, vi } from 'vitest'
 import { ADMIN, ALICE, basic, start, startBroker, USERS } from './users.test-support.ts'
 
 /** Resolves to the address of its HTTP port. */
@@ -46,8 +49,7 @@ it('S57 S59 S61: shows each user what this user may see', async () => {
     { principal: 'User:alice', result: 'refused', names: ['orders'] },
     { principal: 'User:admin', result: 'done', names: ['orders'] },
   ])
-  // The wrong password of alice.
-  expect(entries.filter(({ api }) => api === 'HTTP')).toHaveLength(1)
+  expect(entries.filter(({ api }) => api === 'HTTP')).toMatchObject([{ principal: 'User:alice' }])
 
   const other = { cookie, origin: 'http://127.0.0.1:1' }
   expect((await send('/api/session', { method: 'DELETE', headers: other })).status).toBe(403)
@@ -103,3 +105,26 @@ it.each([{}, { 'authorizer.class.name': '' }])(
     expect(await status(ADMIN)).toBe(200)
   },
 )
+
+it('S61: logs in to the registry and to Kafka Connect as its user', async () => {
+  const logins: unknown[] = []
+  const service = createServer(({ headers }, response) => {
+    logins.push(headers.authorization)
+    response.writeHead(403).end('{}')
+  })
+  await once(service.listen(0, '127.0.0.1'), 'listening')
+  onTestFinished(() => {
+    vi.unstubAllEnvs()
+    service.close()
+  })
+  for (const name of ['OTTLA_REGISTRY', 'OTTLA_CONNECT']) {
+    vi.stubEnv(name, `http://127.0.0.1:${(service.address() as AddressInfo).port}`)
+  }
+  const url = await serve()
+  const headers = { ...ADMIN, 'content-type': 'application/json' }
+  await fetch(`${url}/api/topics`, { method: 'POST', headers, body: JSON.stringify({ name: 'orders', partitions: 1 }) })
+  for (const path of ['/api/topics/orders/schema', '/api/connectors']) {
+    expect(await (await fetch(url + path, { headers })).text()).not.toContain('admin-secret')
+    expect(new Set(logins.splice(0)), path).toEqual(new Set([ADMIN.authorization]))
+  }
+})

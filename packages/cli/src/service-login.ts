@@ -1,16 +1,14 @@
 /**
  * Logins for `ottla registry` and `ottla connect start`. Their users are those of the cluster: the service logs in to the cluster with their name and password.
  * Who may read the topic of the service may read from the service, and who may write the topic may change things.
+ * A cluster that knows its clients by their certificates cannot check passwords. Then the users are in a file.
  */
 import type { IncomingMessage, ServerResponse } from 'node:http'
 import { anyBroker, Kafka, KafkaError, type KafkaOptions } from '@ottla/client'
 import { createMetadataRequestTopic, MetadataRequestType } from '@ottla/protocol'
-import { HttpLogin, type HttpUser, NodeClock, NodeRandom } from '@ottla/server'
-
-export interface ServiceUser extends HttpUser {
-  readonly mayRead: boolean
-  readonly mayChange: boolean
-}
+import { HttpLogin, NodeClock, NodeRandom } from '@ottla/server'
+import { CliError } from './cli-error.ts'
+import { type FindUser, findAmong, hasCredentials, readUsers, type ServiceUser } from './listed-users.ts'
 
 /** The first version of Metadata that contains permissions. */
 const WITH_PERMISSIONS = 8
@@ -19,23 +17,34 @@ const READ = 1 << 3
 const WRITE = 1 << 4
 
 export class ServiceLogin {
-  /** The ACLs of this topic decide. */
-  readonly topic: string
+  /** The ACLs of this topic decide. null if the users are in a file. */
+  readonly #topic: string | null
   readonly #login: HttpLogin<ServiceUser>
 
-  private constructor(options: KafkaOptions, sasl: PasswordOptions, topic: string) {
-    this.topic = topic
-    this.#login = new HttpLogin({
-      find: async (username, password) => await userOf({ ...options, sasl: { ...sasl, username, password } }, topic),
-      clock: new NodeClock(),
-      random: new NodeRandom(),
-    })
+  private constructor(find: FindUser, topic: string | null) {
+    this.#topic = topic
+    this.#login = new HttpLogin({ find, clock: new NodeClock(), random: new NodeRandom() })
   }
 
-  /** Returns null if the users of the cluster have no passwords. */
-  static for(options: KafkaOptions, topic: string): ServiceLogin | null {
+  /** Resolves to null if the service itself needs no credentials. Rejects with CliError if it has some, and cannot check those of its users. */
+  static async for(options: KafkaOptions, topic: string, usersFile?: string): Promise<ServiceLogin | null> {
+    if (usersFile !== undefined) return new ServiceLogin(findAmong(await readUsers(usersFile), new NodeClock()), null)
+    if (!hasCredentials(options)) return null
     const { sasl } = options
-    return sasl !== undefined && 'password' in sasl ? new ServiceLogin(options, sasl, topic) : null
+    if (sasl === undefined || !('password' in sasl)) {
+      throw new CliError(
+        'the cluster knows this service by its certificate, and everybody who reaches its port would have its rights: write a line NAME=PASSWORD for each user into a file, and name it with --users',
+        { exitCode: 2 },
+      )
+    }
+    const find: FindUser = (username, password) => userOf({ ...options, sasl: { ...sasl, username, password } }, topic)
+    return new ServiceLogin(find, topic)
+  }
+
+  /** Says why the user may not do something. */
+  refusal({ principal }: ServiceUser, operation: 'READ' | 'WRITE'): string {
+    if (this.#topic === null) return `${principal} may only read, because the file of the users says so`
+    return `${principal} needs the permission ${operation} for the topic ${this.#topic}`
   }
 
   /** Resolves to the user who has sent the request. Resolves to null after it has refused the request. */

@@ -10,6 +10,7 @@ import { StopWish } from '../stop-wish.ts'
 
 export interface ConnectStartOptions extends ClusterOptions {
   readonly port?: number
+  readonly users?: string
   readonly connector: readonly string[]
 }
 
@@ -24,11 +25,12 @@ export async function connectStart(options: ConnectStartOptions): Promise<void> 
   const addresses = brokers as readonly string[]
   const cluster = { ...client, brokers: addresses.length === 0 ? [DEFAULT_CLUSTER] : addresses }
   const wanted = options.port ?? portOf(all.get('listeners'))
+  const topic = all.get('config.storage.topic') ?? CONNECTORS_TOPIC
   const service = await startConnect({
     host: HOST,
     port: wanted,
     connect: async () => new Kafka({ clientId: 'ottla-connect', logger: 'info', ...cluster }),
-    login: ServiceLogin.for({ ...cluster, logger: 'error' }, all.get('config.storage.topic') ?? CONNECTORS_TOPIC),
+    login: await ServiceLogin.for({ ...cluster, logger: 'error' }, topic, options.users),
     connectors: options.connector,
     props: Object.fromEntries(all),
   })

@@ -1,4 +1,5 @@
 /** `ottla console`: the console for any Kafka cluster. */
+import type { IncomingMessage, ServerResponse } from 'node:http'
 import { MetricRegistry } from '@ottla/base'
 import { Kafka } from '@ottla/client'
 import { Console } from '@ottla/console'
@@ -6,6 +7,8 @@ import { lineLogger, NodeClock, startHttp } from '@ottla/server'
 import type { Command } from 'commander'
 import { type ClusterOptions, clusterOf, withCluster, withKafka } from '../client/cluster.ts'
 import { defaultConnect } from '../connect-server.ts'
+import { ConsoleLogin } from '../console-login.ts'
+import { hasCredentials } from '../listed-users.ts'
 import { ottlaCommand } from '../own-command.ts'
 import { port } from '../port.ts'
 import { defaultRegistry } from '../registry-server.ts'
@@ -28,7 +31,8 @@ export function webConsole(command: Command): void {
     .addHelpText(
       'after',
       `
-The console is only for this machine. \`ottla dev\` has its own console.
+The console is only for this machine. If the client has a password or a certificate, the console asks for a login.
+\`ottla dev\` has its own console.
 
 Example:
   ottla console -b kafka-1:9092`,
@@ -42,6 +46,7 @@ async function show(options: ConsoleOptions): Promise<void> {
   const cluster = await clusterOf(options)
   const [bootstrap] = cluster.options.brokers as readonly [string]
   const clock = new NodeClock()
+  const login = hasCredentials(cluster.options) ? new ConsoleLogin(cluster.options, clock) : null
   const shown = new Console({
     connect: (clientId) => new Kafka({ ...cluster.options, clientId }),
     clock,
@@ -50,20 +55,26 @@ async function show(options: ConsoleOptions): Promise<void> {
     command: ottlaCommand(),
     registry: options.registry ?? defaultRegistry(),
     worker: options.connect ?? defaultConnect(),
+    ...(login === null ? {} : { user: login.principal }),
   })
+  const answer = async (request: IncomingMessage, response: ServerResponse): Promise<void> => {
+    if (login === null || (await login.admits(request, response))) await shown.handle(request, response)
+  }
   const http = await startHttp({
     host: HOST,
     port: options.port,
     metrics: new MetricRegistry(),
     notReady: () => null,
-    others: (request, response) => void shown.handle(request, response),
+    others: (request, response) => void answer(request, response).catch(() => response.destroy()),
   })
   const { port: actual } = http.address
   const note = options.port === 0 || actual === options.port ? '' : `   (port ${options.port} is in use)`
   process.stdout.write(`console of ${bootstrap}: http://${HOST}:${actual}${note}\n`)
+  if (login !== null) process.stdout.write(`${login.advice}\n`)
   const stop = new StopWish()
   await stop.wanted
   stop.close()
+  login?.close()
   await shown.close()
   await http.close()
 }

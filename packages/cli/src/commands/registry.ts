@@ -16,6 +16,7 @@ interface RegistryOptions extends ClusterOptions {
   readonly group: string
   readonly host: string
   readonly certificate?: string
+  readonly users?: string
   readonly allowPlaintext?: boolean
 }
 
@@ -32,6 +33,7 @@ export function registry(command: Command): void {
     .option('--group <id>', 'the group of all registries with this topic', 'schema-registry')
     .option('--host <address>', 'the address of the registry for its clients', '127.0.0.1')
     .option('--certificate <file>', 'a PEM file with the certificate and its private key: the registry has HTTPS')
+    .option('--users <file>', 'who may use the registry: lines NAME=PASSWORD or NAME=PASSWORD,read')
     .option('--allow-plaintext', 'other machines may use the registry without TLS')
     .addHelpText(
       'after',
@@ -60,7 +62,7 @@ async function run(options: RegistryOptions): Promise<void> {
   const server = await startRegistry({
     host,
     port: options.port,
-    login: ServiceLogin.for(cluster.options, options.topic),
+    login: await ServiceLogin.for(cluster.options, options.topic, options.users),
     ...(certificate === undefined ? {} : { tls: await tlsOf(certificate, cluster.options) }),
     connect: async () => new Kafka({ ...cluster.options, clientId: 'ottla-registry' }),
     topic: options.topic,

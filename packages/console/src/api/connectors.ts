@@ -125,8 +125,8 @@ function workerOf({ connectWorker, isAdministrator }: Call): ConnectWorker {
   if (connectWorker !== null && isAdministrator) return connectWorker
   const message =
     connectWorker === null
-      ? 'Kafka Connect does not know users. To let administrators manage connectors here, start the broker with the URL of a worker in OTTLA_CONNECT'
-      : 'Kafka Connect does not know users, so connectors need the permission ALTER for the cluster'
+      ? 'Connectors can read the files of their machine. To let administrators manage connectors here, start the broker with the URL of a worker in OTTLA_CONNECT'
+      : 'Connectors can read the files of their machine, so they need the permission ALTER for the cluster'
   throw new ApiError(403, 'NO_CONNECT', message)
 }
 
