@@ -4,17 +4,10 @@
  * A cluster that knows its clients by their certificates cannot check passwords. Then the users are in a file.
  */
 import type { IncomingMessage, ServerResponse } from 'node:http'
-import { anyBroker, Kafka, KafkaError, type KafkaOptions } from '@ottla/client'
-import { createMetadataRequestTopic, MetadataRequestType } from '@ottla/protocol'
+import { Kafka, KafkaError, type KafkaOptions, topicRights } from '@ottla/client'
 import { HttpLogin, NodeClock, NodeRandom } from '@ottla/server'
 import { CliError } from './cli-error.ts'
 import { type FindUser, findAmong, hasCredentials, readUsers, type ServiceUser } from './listed-users.ts'
-
-/** The first version of Metadata that contains permissions. */
-const WITH_PERMISSIONS = 8
-/** The bits of Kafka's operations. */
-const READ = 1 << 3
-const WRITE = 1 << 4
 
 export class ServiceLogin {
   /** The ACLs of this topic decide. null if the users are in a file. */
@@ -63,20 +56,9 @@ type PasswordOptions = Extract<NonNullable<KafkaOptions['sasl']>, { readonly pas
 async function userOf(options: KafkaOptions, topic: string): Promise<ServiceUser | null> {
   const kafka = new Kafka(options)
   try {
-    const body = MetadataRequestType.create({
-      topics: [createMetadataRequestTopic({ name: topic })],
-      allowAutoTopicCreation: false,
-      includeTopicAuthorizedOperations: true,
-    })
-    const type = { ...MetadataRequestType, minVersion: WITH_PERMISSIONS }
-    const { topics } = await kafka.engine.attempt(type, body, anyBroker)
-    const operations = Math.max(0, topics[0]?.topicAuthorizedOperations ?? 0)
+    const { mayRead, mayWrite } = await topicRights(kafka.engine, topic)
     const { username } = options.sasl as PasswordOptions
-    return {
-      principal: `User:${username}`,
-      mayRead: (operations & READ) !== 0,
-      mayChange: (operations & WRITE) !== 0,
-    }
+    return { principal: `User:${username}`, mayRead, mayChange: mayWrite }
   } catch (error) {
     if (error instanceof KafkaError && error.code === 'SASL_AUTHENTICATION_FAILED') return null
     throw error
