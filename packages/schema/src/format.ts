@@ -7,8 +7,12 @@ export class SchemaError extends Error {
   /** True if a registry is away or busy, so that a later attempt may work. */
   readonly canPass: boolean
 
-  constructor(message: string, status: number | null = null, canPass = false) {
+  /** The words of the registry, if it has refused. Otherwise the message. */
+  readonly reason: string
+
+  constructor(message: string, status: number | null = null, canPass = false, reason: string = message) {
     super(message)
+    this.reason = reason
     this.canPass = canPass
     this.status = status
   }

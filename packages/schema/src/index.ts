@@ -1,3 +1,4 @@
+export { lineDiff, readableSchema } from './diff.ts'
 export { type NamedSchema, type Problem, type Schema, SchemaError, type SchemaFormat } from './format.ts'
 export { formats } from './formats.ts'
 export type { JsonDocument } from './json/document.ts'
@@ -11,4 +12,4 @@ export { decoded, type Framed, framed, misfit, namedSchema, readableText, unfram
 export { encodedText } from './serde/encode.ts'
 export { headerName, prefix, type SchemaName } from './serde/frame.ts'
 export { type KnownSchema, RegistryClient } from './serde/registry-client.ts'
-export { typeScriptOf } from './typescript.ts'
+export { typeNameOf, typeScriptOf } from './typescript.ts'

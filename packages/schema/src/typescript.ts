@@ -15,6 +15,12 @@ export function typeScriptOf(schema: Schema, name: string): string {
   return isJson(schema) ? jsonTypes(schema, name) : ''
 }
 
+/** `orders-value` -> `OrdersValue` */
+export function typeNameOf(subject: string): string {
+  const words = subject.split(/\W+/).filter((word) => word !== '')
+  return words.map((word) => word[0]!.toUpperCase() + word.slice(1)).join('')
+}
+
 function interfaceText(name: string, doc: string | null, fields: readonly string[]): string {
   const comment = doc === null ? '' : `/** ${doc.replaceAll('*/', '* /')} */\n`
   return `${comment}export interface ${name} {\n${fields.map((field) => `  ${field}\n`).join('')}}\n`

@@ -1,11 +1,10 @@
 /** `ottla schema`: the schemas in a registry, of Ottla or of Confluent. */
 import { readFile } from 'node:fs/promises'
 import { extname } from 'node:path'
-import { type RegistryClient, typeScriptOf } from '@ottla/schema'
+import { lineDiff, type RegistryClient, readableSchema, typeNameOf, typeScriptOf } from '@ottla/schema'
 import { Argument, type Command } from 'commander'
 import { CliError } from '../cli-error.ts'
 import { confirm } from '../client/confirm.ts'
-import { lineDiff } from '../client/line-diff.ts'
 import { counted, type OutputOptions, print, printRows, withOutput } from '../client/print.ts'
 import { type RegistryOption, registryOf, withRegistry } from '../client/registry-options.ts'
 
@@ -28,6 +27,7 @@ const ENFORCEMENT: Readonly<Record<string, string>> = {
 
 /** The type of a schema by the end of its file's name. */
 const TYPES: Readonly<Record<string, string>> = { '.avsc': 'AVRO', '.json': 'JSON', '.proto': 'PROTOBUF' }
+const SIGNS = { same: ' ', removed: '-', added: '+' }
 const FILE_HELP = 'a file that ends with .avsc (Avro), .json (JSON Schema) or .proto'
 
 export function schema(command: Command): void {
@@ -70,16 +70,15 @@ function addReading(command: Command): void {
       const old = await versionOf(registry, subject, from ?? (await versionBefore(registry, now)))
       print(
         lineDiff(readable(old), readable(now))
-          .map((line) => `${line}\n`)
+          .map(({ change, text }) => `${SIGNS[change]} ${text}\n`)
           .join(''),
       )
     })
   withRegistry(command.command('types').description('prints types of TypeScript for a schema').argument('<subject>'))
     .argument('[version]')
     .action(async (subject: string, version: string | undefined, options: RegistryOption) => {
-      const registry = registryOf(options)
-      const { id } = await versionOf(registry, subject, version)
-      print(typeScriptOf((await registry.byId(id)).schema, typeName(subject)))
+      const known = await registryOf(options).byVersion(subject, version ?? 'latest')
+      print(typeScriptOf(known.schema, typeNameOf(subject)))
     })
 }
 
@@ -167,13 +166,6 @@ function typeOf({ schemaType = 'AVRO' }: Version): string {
   return schemaType
 }
 
-/** Registries store JSON without spaces. */
 function readable(version: Version): string {
-  return typeOf(version) === 'PROTOBUF' ? version.schema.trimEnd() : JSON.stringify(JSON.parse(version.schema), null, 2)
-}
-
-/** `orders-value` -> `OrdersValue` */
-function typeName(subject: string): string {
-  const words = subject.split(/\W+/).filter((word) => word !== '')
-  return words.map((word) => word[0]!.toUpperCase() + word.slice(1)).join('')
+  return readableSchema(typeOf(version), version.schema)
 }

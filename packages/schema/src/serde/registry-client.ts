@@ -56,6 +56,11 @@ export class RegistryClient {
     return await this.#schema(`/schemas/ids/${id}`)
   }
 
+  /** `version` is a number or `latest`. */
+  async byVersion(subject: string, version: number | string): Promise<KnownSchema> {
+    return await this.#schema(`/subjects/${encodeURIComponent(subject)}/versions/${encodeURIComponent(version)}`)
+  }
+
   /** Finds the schema that a record names. */
   async schema(name: SchemaName): Promise<KnownSchema> {
     return 'id' in name ? await this.byId(name.id) : await this.#schema(`/schemas/guids/${name.guid}`)
@@ -85,11 +90,13 @@ export class RegistryClient {
       `the schema registry at ${this.#url} refuses: ${reasonOf(text)} (${answer.status})`,
       answer.status,
       answer.status >= 500 || answer.status === 408 || answer.status === 429,
+      reasonOf(text),
     )
   }
 
   async #schema(path: string): Promise<KnownSchema> {
-    return await this.#once(path, async () => {
+    // Other functions keep the answer for the same path as it is.
+    return await this.#once(`parsed ${path}`, async () => {
       const { schema, schemaType = 'AVRO', references = [] } = await this.call<Stored>('GET', path)
       const format = formats[schemaType]
       if (format === undefined) throw new SchemaError(`schemas of the type ${schemaType} are not supported`)

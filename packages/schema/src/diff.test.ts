@@ -1,0 +1,22 @@
+import { expect, it } from 'vitest'
+import { lineDiff, readableSchema } from './diff.ts'
+
+const short = (before: string, after: string): string =>
+  lineDiff(before.replaceAll(' ', '\n'), after.replaceAll(' ', '\n'))
+    .map(({ change, text }) => ({ same: '', removed: '-', added: '+' })[change] + text)
+    .join(' ')
+
+it('marks only the lines that have changed', () => {
+  expect(short('a b c d e', 'a x c e f')).toBe('a -b +x c -d e +f')
+  expect(short('a a', 'a a a')).toBe('a a +a')
+})
+
+it('gives up the comparison of very long texts, and keeps all lines', () => {
+  const middle = 'm '.repeat(3000)
+  const replaced = `-b ${'-m '.repeat(3000)}-c +x ${'+m '.repeat(3000)}+y`
+  expect(short(`a b ${middle}c d`, `a x ${middle}y d`)).toBe(`a ${replaced} d`)
+})
+
+it('keeps all digits of a default', () => {
+  expect(readableSchema('AVRO', '{"default":9007199254740993}')).toBe('{\n  "default": 9007199254740993\n}')
+})
