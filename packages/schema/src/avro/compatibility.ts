@@ -81,7 +81,7 @@ class Comparison {
         .find((one) => one !== undefined)
       if (written !== undefined) return this.compare(field.type, written.type, `${path}/fields/${at}/type`)
       if (field.default !== undefined) return []
-      const message = `the field "${field.name}" is new and has no default`
+      const message = `the field "${field.name}" is not in the data and has no default`
       return [problem('READER_FIELD_MISSING_DEFAULT_VALUE', `${path}/fields/${at}`, message)]
     })
   }
