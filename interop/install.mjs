@@ -37,7 +37,7 @@ function once(name, pins, work) {
 }
 
 /** Large sets of jars, which only their own tests need: `node interop/install.mjs flink spark`. Each has one Java program. */
-const LARGE_JARS = { flink: 'FlinkJob', spark: 'SparkReader' }
+const LARGE_JARS = { flink: 'FlinkJob', spark: 'SparkReader', apicurio: 'Apicurio' }
 
 /** Connectors that are installed only with their large server. */
 const JARS_OF_SERVERS = { 'debezium-mysql-3.7.1': 'mysql-server', 'mongo-kafka-2.0.1': 'mongodb' }

@@ -14,6 +14,8 @@ export interface Route {
   readonly path: string
   /** True if only the primary registry may answer. */
   readonly changes?: boolean
+  /** True if the body is a schema without JSON around it. Then `Call.body` is its text. */
+  readonly isText?: boolean
   /** Returns the JSON of the answer, `PlainText`, or undefined for an empty answer. */
   readonly run: (call: Call) => unknown
 }

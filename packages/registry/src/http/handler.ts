@@ -6,6 +6,7 @@ import { RegistryError } from '../errors.ts'
 import type { Registry } from '../registry.ts'
 import type { Rights } from '../schema-registry.ts'
 import { DEFAULT_CONTEXT, subjectIn } from '../subject-name.ts'
+import { APICURIO, apicurioRoutes } from './apicurio-routes.ts'
 import { PlainText, type Route } from './call.ts'
 import { forward } from './forward.ts'
 import { answerType, bodyText } from './media-types.ts'
@@ -22,6 +23,7 @@ const routes: readonly Route[] = [
   ...subjectRoutes,
   ...schemaRoutes,
   ...settingRoutes,
+  ...apicurioRoutes,
 ]
 
 interface Others {
@@ -52,13 +54,16 @@ export async function answer(
       sendText(response, status, type, text)
       return
     }
-    const body = bodyOf(request, bytes)
+    const body = route.isText === true ? bytes.toString() : bodyOf(request, bytes)
     if (query.has('subject')) query.set('subject', subjectIn(path['context']!, query.get('subject')!))
     const result = await route.run({ registry, path, query, body })
     sendText(response, 200, type, result instanceof PlainText ? result.text : JSON.stringify(result))
   } catch (error) {
     const { status, code, message } = failureOf(error)
-    if (!response.headersSent) sendText(response, status, ERROR_TYPE, JSON.stringify({ error_code: code, message }))
+    const body = request.url!.startsWith(APICURIO)
+      ? { status, title: message, detail: message }
+      : { error_code: code, message }
+    if (!response.headersSent) sendText(response, status, ERROR_TYPE, JSON.stringify(body))
   }
 }
 

@@ -1,0 +1,110 @@
+/**
+ * The calls that the serializers of Apicurio Registry 3 make. They use the same subjects and ids as all other clients. An artifact is a subject. Both the
+ * content id and the global id are the id of the schema.
+ */
+import { isObject, type JsonObject } from '@ottla/schema'
+import type { Version } from '../entities.ts'
+import { noSchema, RegistryError } from '../errors.ts'
+import { schemaRequest } from '../requests.ts'
+import { type Call, flag, PlainText, type Route } from './call.ts'
+
+export const APICURIO = '/apis/registry/v3'
+const DEFAULT_GROUP = 'default'
+const LATEST = 'branch=latest'
+
+const VERSION = `${APICURIO}/groups/{group}/artifacts/{artifact}/versions/{version}`
+
+export const apicurioRoutes: readonly Route[] = [
+  { method: 'POST', changes: true, path: `${APICURIO}/groups/{group}/artifacts`, run: register },
+  { method: 'POST', isText: true, path: `${APICURIO}/search/versions`, run: search },
+  { method: 'GET', path: VERSION, run: (call) => shown(named(call), call.path['group'], call.path['artifact']) },
+  ...textAndReferences(`${VERSION}/content`, `${VERSION}/references`, named),
+  ...['contentIds', 'globalIds'].flatMap((kind) =>
+    textAndReferences(`${APICURIO}/ids/${kind}/{id}`, `${APICURIO}/ids/${kind}/{id}/references`, withId),
+  ),
+]
+
+function textAndReferences(textPath: string, referencesPath: string, find: (call: Call) => Version): Route[] {
+  const text = (call: Call): PlainText => {
+    const found = find(call)
+    if (call.query.get('references') === 'DEREFERENCE' && found.references.length > 0) {
+      throw new RegistryError(
+        400,
+        'this registry does not resolve references: remove apicurio.registry.dereference-schema',
+      )
+    }
+    return new PlainText(found.schema)
+  }
+  const references = (call: Call): object[] =>
+    find(call).references.map(({ name, subject, version }) => ({
+      name,
+      groupId: DEFAULT_GROUP,
+      artifactId: subject,
+      version: String(version),
+    }))
+  return [
+    { method: 'GET', path: textPath, run: text },
+    { method: 'GET', path: referencesPath, run: references },
+  ]
+}
+
+/** Apicurio's group is often the namespace of a record. Then the subject is the same as with Confluent's RecordNameStrategy. */
+function subjectOf(group: unknown, artifact: unknown): string {
+  if (typeof artifact !== 'string') throw new RegistryError(400, 'the request needs an artifactId')
+  return typeof group !== 'string' || group === DEFAULT_GROUP ? artifact : `${group}.${artifact}`
+}
+
+function named({ registry, path }: Call): Version {
+  const version = path['version'] === LATEST ? 'latest' : path['version']!
+  return registry.catalog.version(subjectOf(path['group'], path['artifact']), version)
+}
+
+function withId({ registry, path }: Call): Version {
+  if (!/^\d+$/.test(path['id']!)) throw noSchema(`${path['id']} `)
+  return registry.catalog.byId(Number(path['id']), null)[0]!
+}
+
+function shown({ id, version, schemaType }: Version, groupId: unknown, artifactId: unknown): object {
+  const ids = { globalId: id, contentId: id }
+  return { groupId, artifactId, version: String(version), ...ids, artifactType: schemaType, state: 'ENABLED' }
+}
+
+async function register({ registry, path, query, body }: Call): Promise<object> {
+  if (query.get('ifExists') !== 'FIND_OR_CREATE_VERSION') {
+    throw new RegistryError(400, 'this registry has only the value FIND_OR_CREATE_VERSION for auto-register.if-exists')
+  }
+  const { artifactId, artifactType, firstVersion } = objectOf(body)
+  const { version, content } = objectOf(firstVersion)
+  if (version != null) throw new RegistryError(400, 'this registry counts the versions itself, so do not name one')
+  const { content: schema, references } = objectOf(content)
+  const request = schemaRequest({
+    schema,
+    schemaType: artifactType,
+    references: (Array.isArray(references) ? references : []).map(objectOf).map((one) => ({
+      name: one['name'],
+      subject: subjectOf(one['groupId'], one['artifactId']),
+      version: Number(one['version']),
+    })),
+  })
+  const found = await registry.register(subjectOf(path['group'], artifactId), request, false)
+  return { version: shown(found, path['group'], artifactId) }
+}
+
+/** Finds the version of an artifact that has the text in the body. */
+function search(call: Call): object {
+  const { registry, query, body } = call
+  const [group, artifact] = [query.get('groupId'), query.get('artifactId')]
+  const subject = subjectOf(group, artifact)
+  // The request has no references, and the text cannot be parsed without them.
+  const references = registry.catalog.versions(subject).at(-1)?.references
+  const request = schemaRequest({ schema: body, schemaType: query.get('artifactType'), references })
+  const options = { normalize: flag(call, 'canonical'), deleted: false }
+  const found = registry.catalog.same(subject, request, options)
+  const versions = found === null ? [] : [shown(found, group, artifact)]
+  return { count: versions.length, versions }
+}
+
+function objectOf(value: unknown): JsonObject {
+  if (isObject(value)) return value
+  throw new RegistryError(400, 'the body must be an artifact with `firstVersion` and its `content`')
+}
