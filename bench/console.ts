@@ -82,7 +82,7 @@ try {
 
 async function sizeOfFirstPage(): Promise<number> {
   const html = await (await fetch(address)).text()
-  const scripts = Array.from(html.matchAll(/src="([^"]+\.js)"/g), ([, path]) => path!)
+  const scripts = Array.from(html.matchAll(/(?:src|href)="([^"]+\.js)"/g), ([, path]) => path!)
   const sizes = await Promise.all(
     scripts.map(async (path) => gzipSync(Buffer.from(await (await fetch(address + path)).arrayBuffer())).length),
   )

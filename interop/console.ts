@@ -8,6 +8,7 @@ import { type Checks, runChecks } from './lib/checks.ts'
 import { logInAndOut, securedProperties } from './lib/console-login.ts'
 import { readAlerts, readAudit, readCharts } from './lib/console-operation.ts'
 import { followLive, sendBack, writeAndFind } from './lib/console-records.ts'
+import { schemaLife } from './lib/console-schemas.ts'
 import { readTopology } from './lib/console-streams.ts'
 import { type Child, startChild, stopChild, until } from './lib/process.ts'
 import { freshKafka } from './targets/kafka.ts'
@@ -58,8 +59,9 @@ const ottla = await startOttla(
 const kafka = await freshKafka('4.4.0')
 const bootstrap = /"kafka":"([^"]+)"/.exec(ottla.child.output())![1]!
 const worker = /"connect":"([^"]+)"/.exec(ottla.child.output())![1]!
+const registry = /"registry":"([^"]+)"/.exec(ottla.child.output())![1]!
 const beside = await startOttla(
-  ['console', '-b', kafka.bootstrap, '--port', '0', '--connect', worker],
+  ['console', '-b', kafka.bootstrap, '--port', '0', '--connect', worker, '--registry', registry],
   /(http:\/\/\S+)/,
 )
 
@@ -81,6 +83,8 @@ const pages: readonly (readonly [path: string, text: string | RegExp])[] = [
   ['/groups/demo-billing', 'Records per second'],
   ['/groups/demo-billing/move', 'Stop the consumers first'],
   ['/flow', 'demo-analytics'],
+  ['/schemas', 'No schemas yet'],
+  ['/create-schema', 'The schema needs a subject'],
   ['/connectors', 'No connectors yet'],
   ['/create-connector', 'A record for each line of a file'],
   ['/clients', 'Clients'],
@@ -223,6 +227,7 @@ await runChecks(
   {
     ...checks,
     'a connector is created, paused and deleted': () => connectorLife(shown.Ottla),
+    'a schema is registered, refused, compared and deleted': () => schemaLife(shown.Ottla.page),
     'the audit log has the changes of a topic': () => readAudit(shown.Ottla.page),
     'a streams program shows its steps': () => readTopology(shown.Ottla.page, bootstrap),
     'users see only what they may, after a login': async () =>

@@ -68,6 +68,8 @@ export async function logInAndOut(page: Page): Promise<void> {
   await page.getByText('You may not see users and permissions').waitFor()
   await page.goto('/audit')
   await page.getByText('You may not see the audit log').waitFor()
+  await page.goto('/schemas')
+  await page.getByText('You may not see schemas').waitFor()
   await page.goto('/create-topic?name=orders')
   await page.getByRole('button', { name: 'Create topic' }).click()
   await page

@@ -28,10 +28,15 @@ export async function bundleConsole(outdir) {
     logLevel: 'error',
   })
   let page = readFileSync(join(app, 'index.html'), 'utf8')
-  for (const [path, { entryPoint }] of Object.entries(metafile.outputs)) {
+  for (const [path, { entryPoint, imports }] of Object.entries(metafile.outputs)) {
     if (entryPoint === undefined) continue
     const name = basename(entryPoint).replace(/\.tsx?$/, '.js')
     page = page.replace(`/assets/${name}"`, `/assets/${basename(path)}"`)
+    if (name !== 'main.js') continue
+    // Code that other pages share with the first one is in files of its own. The browser should get all of them at once.
+    const shared = imports.filter(({ kind }) => kind === 'import-statement')
+    const links = shared.map((one) => `  <link rel="modulepreload" href="/assets/${basename(one.path)}" />\n  `)
+    page = page.replace('</head>', `${links.join('')}</head>`)
   }
   writeFileSync(join(outdir, 'index.html'), page)
   copyFileSync(join(app, 'icon.svg'), join(outdir, 'icon.svg'))

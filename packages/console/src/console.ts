@@ -44,7 +44,7 @@ export interface ConsoleOptions {
 interface Rights {
   /** For the clients and the metrics of the brokers. */
   readonly maySeeCluster: boolean
-  /** For the audit log and for connectors. */
+  /** For the audit log and for connectors. An administrator may also read and change all schemas. */
   readonly isAdministrator: boolean
 }
 

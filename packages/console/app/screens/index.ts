@@ -1,5 +1,6 @@
 /** All pages. The frame finds the first one whose path fits the address. */
 import type { ComponentType } from 'preact'
+import { lazy } from '../parts/lazy.tsx'
 import { AddRules } from './access/add.tsx'
 import { CheckAccess } from './access/check.tsx'
 import { Rules } from './access/rules.tsx'
@@ -21,6 +22,7 @@ import { Groups } from './groups.tsx'
 import { PlanMoves } from './moves/plan.tsx'
 import { Overview } from './overview.tsx'
 import { WriteRecord } from './records/write.tsx'
+import type * as SchemaPages from './schemas/index.ts'
 import { TopicConsumers } from './topic/consumers.tsx'
 import { TopicFailures } from './topic/failures.tsx'
 import { TopicMessages } from './topic/messages.tsx'
@@ -40,11 +42,15 @@ export interface Screen {
   readonly within?: string
 }
 
+const schemaPage = (name: keyof typeof SchemaPages): Screen['show'] =>
+  lazy(async () => (await import('./schemas/index.ts'))[name])
+
 export const screens: readonly Screen[] = [
   { path: '/', title: 'Overview', show: Overview, key: 'o' },
   { path: '/topics', title: 'Topics', show: Topics, key: 't' },
   { path: '/groups', title: 'Consumers', show: Groups, key: 'c' },
   { path: '/flow', title: 'Flow', show: Flow, key: 'f' },
+  { path: '/schemas', title: 'Schemas', show: schemaPage('Subjects'), key: 's' },
   { path: '/connectors', title: 'Connect', show: Connectors, key: 'n' },
   { path: '/clients', title: 'Clients', show: Clients, key: 'l' },
   { path: '/cluster', title: 'Cluster', show: Cluster, key: 'b' },
@@ -58,6 +64,11 @@ export const screens: readonly Screen[] = [
   { path: '/move-partitions', title: 'Move partitions', show: PlanMoves, within: '/cluster' },
   { path: '/create-topic', title: 'Create a topic', show: CreateTopic, within: '/topics' },
   { path: '/create-connector', title: 'Create a connector', show: CreateConnector, within: '/connectors' },
+  { path: '/create-schema', title: 'Register a schema', show: schemaPage('NewSubject'), within: '/schemas' },
+  { path: '/schemas/{name}', title: 'Schema', show: schemaPage('SchemaText') },
+  { path: '/schemas/{name}/changes', title: 'Changes of a schema', show: schemaPage('SchemaChangesPage') },
+  { path: '/schemas/{name}/types', title: 'Types of a schema', show: schemaPage('SchemaTypes') },
+  { path: '/schemas/{name}/new', title: 'New version of a schema', show: schemaPage('NewVersion') },
   { path: '/connectors/{name}', title: 'Connector', show: ConnectorTasks },
   { path: '/connectors/{name}/settings', title: 'Settings of a connector', show: ConnectorSettings },
   { path: '/topics/{name}', title: 'Topic', show: TopicMessages },

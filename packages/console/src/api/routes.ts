@@ -15,6 +15,7 @@ import { moveRoutes } from './moves.ts'
 import { openApi } from './openapi.ts'
 import { overview } from './overview.ts'
 import { recordRoutes } from './records.ts'
+import { schemaRoutes } from './schemas.ts'
 import { settingRoutes } from './settings.ts'
 import { topicRoutes } from './topics.ts'
 import { topologyRoutes } from './topology.ts'
@@ -49,6 +50,7 @@ export const routes: readonly Route[] = [
   ...accessRoutes,
   ...settingRoutes,
   ...connectorRoutes,
+  ...schemaRoutes,
   ...recordRoutes,
   ...failureRoutes,
   ...writeRoutes,

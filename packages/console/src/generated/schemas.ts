@@ -3171,5 +3171,325 @@ export const schemas: Readonly<Record<string, object>> = {
       "errors",
       "details"
     ]
+  },
+  "SchemaType": {
+    "anyOf": [
+      {
+        "const": "AVRO"
+      },
+      {
+        "const": "JSON"
+      },
+      {
+        "const": "PROTOBUF"
+      }
+    ],
+    "description": "What the API answers about the schemas in a registry. This file must not import anything except other types of the API."
+  },
+  "SubjectList": {
+    "type": "object",
+    "properties": {
+      "defaultLevel": {
+        "type": "string",
+        "description": "The compatibility level of subjects that have none of their own, for example BACKWARD."
+      },
+      "mayChange": {
+        "type": "boolean",
+        "description": "False if the user may only read."
+      },
+      "subjects": {
+        "type": "array",
+        "items": {
+          "$ref": "#/components/schemas/SubjectRow"
+        }
+      }
+    },
+    "required": [
+      "defaultLevel",
+      "mayChange",
+      "subjects"
+    ]
+  },
+  "SubjectRow": {
+    "type": "object",
+    "properties": {
+      "name": {
+        "type": "string"
+      },
+      "type": {
+        "$ref": "#/components/schemas/SchemaType"
+      },
+      "version": {
+        "type": "number"
+      },
+      "id": {
+        "type": "number"
+      },
+      "topic": {
+        "anyOf": [
+          {
+            "type": "string"
+          },
+          {
+            "type": "null"
+          }
+        ],
+        "description": "The topic to which the name belongs: `orders` for `orders-value`. null if the cluster has no such topic."
+      },
+      "isEnforced": {
+        "type": "boolean",
+        "description": "True if brokers of Ottla refuse records without this schema."
+      }
+    },
+    "required": [
+      "name",
+      "type",
+      "version",
+      "id",
+      "topic",
+      "isEnforced"
+    ],
+    "description": "A subject with its newest version."
+  },
+  "SubjectPage": {
+    "type": "object",
+    "properties": {
+      "subject": {
+        "$ref": "#/components/schemas/SubjectRow"
+      },
+      "versions": {
+        "type": "array",
+        "items": {
+          "type": "number"
+        },
+        "description": "The oldest first."
+      },
+      "ownLevel": {
+        "anyOf": [
+          {
+            "type": "string"
+          },
+          {
+            "type": "null"
+          }
+        ],
+        "description": "The compatibility level. null if the subject uses `defaultLevel`."
+      },
+      "defaultLevel": {
+        "type": "string"
+      },
+      "mayChange": {
+        "type": "boolean",
+        "description": "False if the user may only read."
+      }
+    },
+    "required": [
+      "subject",
+      "versions",
+      "ownLevel",
+      "defaultLevel",
+      "mayChange"
+    ]
+  },
+  "SchemaVersion": {
+    "type": "object",
+    "properties": {
+      "version": {
+        "type": "number"
+      },
+      "id": {
+        "type": "number"
+      },
+      "type": {
+        "$ref": "#/components/schemas/SchemaType"
+      },
+      "text": {
+        "type": "string",
+        "description": "With lines and indentation."
+      },
+      "references": {
+        "type": "array",
+        "items": {
+          "$ref": "#/components/schemas/SchemaReference"
+        },
+        "description": "The schemas that this one uses."
+      }
+    },
+    "required": [
+      "version",
+      "id",
+      "type",
+      "text",
+      "references"
+    ]
+  },
+  "SchemaReference": {
+    "type": "object",
+    "properties": {
+      "name": {
+        "type": "string",
+        "description": "The name of a type or of a file in the text."
+      },
+      "subject": {
+        "type": "string"
+      },
+      "version": {
+        "type": "number"
+      }
+    },
+    "required": [
+      "name",
+      "subject",
+      "version"
+    ]
+  },
+  "SchemaTypeScript": {
+    "type": "object",
+    "properties": {
+      "text": {
+        "type": "string"
+      }
+    },
+    "required": [
+      "text"
+    ]
+  },
+  "SchemaProblem": {
+    "type": "object",
+    "properties": {
+      "message": {
+        "type": "string"
+      },
+      "rule": {
+        "anyOf": [
+          {
+            "type": "string"
+          },
+          {
+            "type": "null"
+          }
+        ],
+        "description": "For example READER_FIELD_MISSING_DEFAULT_VALUE. null if only the message has it, as with Confluent's registry."
+      },
+      "path": {
+        "anyOf": [
+          {
+            "type": "string"
+          },
+          {
+            "type": "null"
+          }
+        ],
+        "description": "The place in the schema: a JSON pointer, or the name of a message and field. null like `rule`."
+      }
+    },
+    "required": [
+      "message",
+      "rule",
+      "path"
+    ],
+    "description": "A change that breaks a rule of compatibility."
+  },
+  "SchemaChanges": {
+    "type": "object",
+    "properties": {
+      "from": {
+        "type": "number"
+      },
+      "to": {
+        "type": "number"
+      },
+      "lines": {
+        "type": "array",
+        "items": {
+          "$ref": "#/components/schemas/SchemaLine"
+        }
+      },
+      "backward": {
+        "type": "array",
+        "items": {
+          "$ref": "#/components/schemas/SchemaProblem"
+        },
+        "description": "Why a consumer with `to` cannot read records that were written with `from`. Empty if it can."
+      },
+      "forward": {
+        "type": "array",
+        "items": {
+          "$ref": "#/components/schemas/SchemaProblem"
+        },
+        "description": "Why a consumer with `from` cannot read records that were written with `to`. Empty if it can."
+      }
+    },
+    "required": [
+      "from",
+      "to",
+      "lines",
+      "backward",
+      "forward"
+    ]
+  },
+  "SchemaLine": {
+    "type": "object",
+    "properties": {
+      "change": {
+        "anyOf": [
+          {
+            "const": "same"
+          },
+          {
+            "const": "removed"
+          },
+          {
+            "const": "added"
+          }
+        ]
+      },
+      "text": {
+        "type": "string"
+      }
+    },
+    "required": [
+      "change",
+      "text"
+    ]
+  },
+  "SchemaVerdict": {
+    "type": "object",
+    "properties": {
+      "mistake": {
+        "anyOf": [
+          {
+            "type": "string"
+          },
+          {
+            "type": "null"
+          }
+        ],
+        "description": "Why the text is not a schema. null if it is one."
+      },
+      "problems": {
+        "type": "array",
+        "items": {
+          "$ref": "#/components/schemas/SchemaProblem"
+        },
+        "description": "Why the compatibility level forbids it."
+      },
+      "sameAs": {
+        "anyOf": [
+          {
+            "type": "number"
+          },
+          {
+            "type": "null"
+          }
+        ],
+        "description": "The version that has this schema already. null if it is new."
+      }
+    },
+    "required": [
+      "mistake",
+      "problems",
+      "sameAs"
+    ]
   }
 }

@@ -60,7 +60,7 @@ export interface Route {
   readonly summary: string
   /** The parameters after the question mark, each with its meaning. */
   readonly query?: Readonly<Record<string, string>>
-  /** The name of the type in api-types.ts, record-types.ts or operation-types.ts that it returns. */
+  /** The name of the type that it returns, from api-types.ts or another file whose name ends with -types.ts. */
   readonly answer: string
   /** True if `run` returns an async iterable. */
   readonly isStream?: boolean

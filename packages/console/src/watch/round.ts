@@ -54,6 +54,8 @@ export const CALL = { totalTimeoutMs: 10_000 } as const
 const SLOW_MS = 10_000
 /** The schema registry and Kafka Connect keep their state in these topics. For Kafka, they are like all others. */
 const SERVICE_TOPIC = /^(_schemas|connect-(configs|offsets|status))$/
+/** Registries and workers of Kafka Connect find each other in groups with these protocols. They are not consumers. */
+const SERVICE_GROUPS: ReadonlySet<string> = new Set(['sr', 'connect'])
 const TOPICS_IN_REQUEST = 500
 const GROUPS_AT_ONCE = 8
 
@@ -120,7 +122,7 @@ async function offsetsOf(admin: Admin, infos: readonly TopicInfo[]): Promise<(to
 }
 
 async function groupsOf(admin: Admin): Promise<Map<string, GroupState>> {
-  const listed = await admin.groups.list(CALL)
+  const listed = (await admin.groups.list(CALL)).filter(({ protocolType }) => !SERVICE_GROUPS.has(protocolType))
   const groups = new Map<string, GroupState>()
   for (let at = 0; at < listed.length; at += GROUPS_AT_ONCE) {
     const some = await Promise.all(listed.slice(at, at + GROUPS_AT_ONCE).map((group) => stateOf(admin, group)))

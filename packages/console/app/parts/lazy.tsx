@@ -1,0 +1,20 @@
+import { signal } from '@preact/signals'
+import type { ComponentType, VNode } from 'preact'
+import { useEffect } from 'preact/hooks'
+import { Failure } from './notice.tsx'
+
+type Page = ComponentType<{ readonly name: string }>
+
+/** A page whose code is loaded when somebody opens it, so that the first page stays small. */
+export function lazy(load: () => Promise<Page>): Page {
+  const loaded = signal<Page | 'failed' | null>(null)
+  const start = async (): Promise<void> => {
+    loaded.value = await load().catch(() => 'failed' as const)
+  }
+  return function Lazy({ name }): VNode | null {
+    useEffect(() => void start(), [])
+    const Shown = loaded.value
+    if (Shown === 'failed') return <Failure text="The code of this page did not arrive. Load the page again." />
+    return Shown === null ? null : <Shown name={name} />
+  }
+}

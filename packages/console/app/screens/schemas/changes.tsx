@@ -1,0 +1,86 @@
+/** Two versions of a subject: who can read whose records, and the lines that differ. */
+import type { VNode } from 'preact'
+import type { SchemaChanges, SchemaLine, SchemaProblem, SubjectPage } from '../../../src/schema-types.ts'
+import { plural } from '../../format.ts'
+import { Failure } from '../../parts/notice.tsx'
+import { useLive } from '../../state/live.ts'
+import { query } from '../../state/route.ts'
+import { SubjectFrame } from './head.tsx'
+import { Problems } from './problems.tsx'
+import { chosenVersion, VersionChoice, versionPath } from './version.tsx'
+
+/** So many unchanged lines are shown before and after a change. */
+const NEAR_LINES = 6
+
+export function SchemaChangesPage({ name }: { readonly name: string }): VNode {
+  return (
+    <SubjectFrame name={name}>
+      {(page) =>
+        page.versions.length > 1 ? <Changes page={page} /> : <p class="more">This subject has only one version.</p>
+      }
+    </SubjectFrame>
+  )
+}
+
+function Changes({ page }: { readonly page: SubjectPage }): VNode {
+  const { versions } = page
+  const to = chosenVersion(page)
+  const from = Number(query('from')) || (versions.findLast((one) => one < to) ?? to)
+  const { data, error } = useLive<SchemaChanges>(`${versionPath(page)}/changes?from=${from}`).value
+  return (
+    <>
+      <div class="bar tools">
+        <VersionChoice label="From" name="from" value={from} versions={versions} />
+        to
+        <VersionChoice label="To" name="version" value={to} versions={versions} />
+      </div>
+      {error !== null && <Failure text={error} />}
+      {error === null && data !== null && (
+        <>
+          <Reading direction="Backward" reader={data.to} writer={data.from} problems={data.backward} />
+          <Reading direction="Forward" reader={data.from} writer={data.to} problems={data.forward} />
+          <Lines lines={data.lines} />
+        </>
+      )}
+    </>
+  )
+}
+
+interface ReadingProps {
+  readonly direction: string
+  readonly reader: number
+  readonly writer: number
+  readonly problems: readonly SchemaProblem[]
+}
+
+function Reading({ direction, reader, writer, problems }: ReadingProps): VNode {
+  const canRead = problems.length === 0
+  return (
+    <div class="verdict">
+      <p class={`is ${canRead ? 'ok' : 'warn'}`}>
+        {direction}: version {reader} {canRead ? 'can' : 'cannot'} read the records of version {writer}
+      </p>
+      {!canRead && <Problems problems={problems} />}
+    </div>
+  )
+}
+
+function Lines({ lines }: { readonly lines: readonly SchemaLine[] }): VNode {
+  const isChanged = ({ change }: SchemaLine): boolean => change !== 'same'
+  if (!lines.some(isChanged)) return <p class="more">Both have the same text.</p>
+  const shown: VNode[] = []
+  let skipped = 0
+  const endGap = (): void => {
+    if (skipped > 0) shown.push(<span class="gap">{plural(skipped, 'unchanged line')}</span>)
+    skipped = 0
+  }
+  for (const [at, { change, text }] of lines.entries()) {
+    if (lines.slice(Math.max(0, at - NEAR_LINES), at + NEAR_LINES + 1).some(isChanged)) {
+      endGap()
+      const Line = ({ same: 'span', removed: 'del', added: 'ins' } as const)[change]
+      shown.push(<Line>{text || ' '}</Line>)
+    } else skipped++
+  }
+  endGap()
+  return <pre class="data source diff">{shown}</pre>
+}

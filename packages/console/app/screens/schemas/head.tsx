@@ -1,0 +1,106 @@
+/** The head of all pages about one subject. */
+import type { ComponentChildren, VNode } from 'preact'
+import type { SubjectPage } from '../../../src/schema-types.ts'
+import { plural } from '../../format.ts'
+import { Action } from '../../parts/action.tsx'
+import { Tabs } from '../../parts/tabs.tsx'
+import { call } from '../../state/api.ts'
+import { useLive } from '../../state/live.ts'
+import { go } from '../../state/route.ts'
+import { RegistryFailure } from './problems.tsx'
+import { LEVELS, subjectPath, TYPES } from './words.ts'
+
+interface FrameProps {
+  readonly name: string
+  readonly children: (page: SubjectPage) => ComponentChildren
+}
+
+export function SubjectFrame({ name, children }: FrameProps): VNode {
+  const path = subjectPath(name)
+  const { data, error } = useLive<SubjectPage>(`/api${path}`).value
+  return (
+    <>
+      <div class="head subject">
+        <h1>{name}</h1>
+        <span class="end" />
+        {data?.mayChange === true && <Actions of={data} />}
+      </div>
+      {data === null ? <p class="facts" /> : <Facts of={data} />}
+      <Tabs
+        label="Subject"
+        tabs={[
+          { title: 'Schema', href: path },
+          { title: 'Changes', href: `${path}/changes` },
+          { title: 'TypeScript', href: `${path}/types` },
+          { title: 'New version', href: `${path}/new` },
+        ]}
+      />
+      {error !== null && (
+        <section>
+          <RegistryFailure text={error} />
+        </section>
+      )}
+      {data !== null && children(data)}
+    </>
+  )
+}
+
+function Facts({ of: { subject, versions, ownLevel, defaultLevel } }: { readonly of: SubjectPage }): VNode {
+  const { type, topic, isEnforced } = subject
+  return (
+    <p class="facts">
+      <span>
+        <b>{TYPES[type]}</b>
+      </span>
+      <span>{plural(versions.length, 'version')}</span>
+      <span title={LEVELS[ownLevel ?? defaultLevel]}>
+        compatibility: <b>{ownLevel ?? defaultLevel}</b>
+        {ownLevel === null && ' by default'}
+      </span>
+      {topic !== null && (
+        <span>
+          for the topic{' '}
+          <a class="link" href={`/topics/${encodeURIComponent(topic)}`}>
+            {topic}
+          </a>
+        </span>
+      )}
+      {isEnforced && <span>brokers refuse other records</span>}
+    </p>
+  )
+}
+
+function Actions({ of: { subject, ownLevel, defaultLevel } }: { readonly of: SubjectPage }): VNode {
+  const { name, isEnforced } = subject
+  const path = `/api${subjectPath(name)}`
+  const setLevel = async (fields: FormData): Promise<void> => {
+    await call(path, { method: 'PATCH', body: { level: fields.get('level') || null } })
+  }
+  const remove = async (): Promise<void> => {
+    await call(path, { method: 'DELETE', body: {} })
+    go('/schemas')
+  }
+  const options = [['', `The level of the registry, now ${defaultLevel}.`] as const, ...Object.entries(LEVELS)]
+  return (
+    <span class="bar">
+      <Action label="Set compatibility" title={`Set the compatibility of ${name}`} run={setLevel}>
+        <fieldset class="levels">
+          <legend class="soft">The level applies to new versions only.</legend>
+          {options.map(([level, explanation]) => (
+            <label key={level} class="option">
+              <input type="radio" name="level" value={level} defaultChecked={level === (ownLevel ?? '')} />
+              <b>{level || 'Default'}</b>
+              <span class="soft">{explanation}</span>
+            </label>
+          ))}
+        </fieldset>
+      </Action>
+      <Action label="Delete" title={`Delete the subject ${name}`} typed={name} run={remove}>
+        <p>
+          Consumers can still read old records. But the next schema of this subject is not compared with the old ones.
+          {isEnforced && ' Brokers accept all records again.'}
+        </p>
+      </Action>
+    </span>
+  )
+}

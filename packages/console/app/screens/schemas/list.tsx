@@ -1,0 +1,83 @@
+/** All subjects of the registry. */
+import type { VNode } from 'preact'
+import type { SubjectList, SubjectRow } from '../../../src/schema-types.ts'
+import { plural } from '../../format.ts'
+import { Filter, filterOfPage } from '../../parts/filter.tsx'
+import { type Column, Table } from '../../parts/table.tsx'
+import { useLive } from '../../state/live.ts'
+import { RegistryFailure } from './problems.tsx'
+import { subjectPath, TYPES } from './words.ts'
+
+const columns: readonly Column<SubjectRow>[] = [
+  {
+    id: 'name',
+    head: 'Subject',
+    by: ({ name }) => name,
+    cell: ({ name }) => (
+      <a class="name" href={subjectPath(name)}>
+        {name}
+      </a>
+    ),
+  },
+  { id: 'type', head: 'Type', by: ({ type }) => type, cell: ({ type }) => TYPES[type] },
+  {
+    id: 'topic',
+    head: 'Topic',
+    kind: 'wide',
+    by: ({ topic }) => topic,
+    cell: ({ topic, isEnforced }) => (
+      <>
+        {topic !== null && <a href={`/topics/${encodeURIComponent(topic)}`}>{topic}</a>}
+        {isEnforced && <span class="dim"> refuses other records</span>}
+      </>
+    ),
+  },
+  { id: 'version', head: 'Version', kind: 'n', by: ({ version }) => version, cell: ({ version }) => version },
+  { id: 'id', head: 'Id', kind: 'n wide soft', by: ({ id }) => id, cell: ({ id }) => id },
+]
+
+export function Subjects(): VNode {
+  const { data, error } = useLive<SubjectList>('/api/schemas').value
+  const isWanted = filterOfPage()
+  const shown = data?.subjects.filter(({ name, type }) => isWanted(name, TYPES[type])) ?? null
+  const hasTable = data === null ? error === null : data.subjects.length > 0
+  return (
+    <>
+      <div class="head">
+        <h1>Schemas</h1>
+        <span class="end" />
+        {data?.mayChange === true && (
+          <a class="button main" href="/create-schema">
+            Register a schema
+          </a>
+        )}
+      </div>
+      <p class="facts">
+        {data !== null && (
+          <>
+            <span>{plural(data.subjects.length, 'subject')}</span>
+            <span>
+              compatibility by default: <b>{data.defaultLevel}</b>
+            </span>
+          </>
+        )}
+      </p>
+      {error !== null && <RegistryFailure text={error} />}
+      {data?.subjects.length === 0 && (
+        <section class="empty">
+          <h2>No schemas yet</h2>
+          <p>A schema describes the records of a topic. The registry refuses a change that would break consumers.</p>
+        </section>
+      )}
+      {hasTable && (
+        <>
+          <div class="bar tools">
+            <Filter placeholder="Filter by subject or type" />
+          </div>
+          <Table label="Subjects" kind="subjects" columns={columns} rows={shown} keyOf={({ name }) => name} />
+          {shown?.length === 0 && <p class="more">No subject matches the filter.</p>}
+        </>
+      )}
+    </>
+  )
+}

@@ -1,0 +1,45 @@
+/** What the pages about schemas show if something is wrong. */
+import type { VNode } from 'preact'
+import type { SchemaProblem } from '../../../src/schema-types.ts'
+import { Command } from '../../parts/command.tsx'
+import { Failure } from '../../parts/notice.tsx'
+import { overview } from '../../state/overview.ts'
+
+/** The broken rules of compatibility, each with its place. */
+export function Problems({ problems }: { readonly problems: readonly SchemaProblem[] }): VNode {
+  return (
+    <ul class="problems">
+      {problems.map(({ message, rule, path }) => (
+        <li key={`${message} ${path}`}>
+          <p>{message.slice(0, 1).toUpperCase() + message.slice(1)}</p>
+          {rule !== null && (
+            <p class="data soft">
+              {rule} at {path}
+            </p>
+          )}
+        </li>
+      ))}
+    </ul>
+  )
+}
+
+/** Without a registry, the page says how to start one. */
+export function RegistryFailure({ text }: { readonly text: string }): VNode {
+  const { command = 'ottla', bootstrap = '' } = overview.value.data ?? {}
+  if (text.startsWith('You need the permission')) {
+    return (
+      <section class="empty">
+        <h2>You may not see schemas</h2>
+        <p>{text}.</p>
+      </section>
+    )
+  }
+  if (!/^the schema registry .* does not answer/.test(text)) return <Failure text={text} />
+  return (
+    <section class="empty">
+      <h2>No schema registry answers</h2>
+      <p>T{text.slice(1)}. This command starts one:</p>
+      <Command text={`${command} registry -b ${bootstrap}`} />
+    </section>
+  )
+}

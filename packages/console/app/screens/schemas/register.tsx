@@ -1,0 +1,186 @@
+/** Writes a schema. The registry checks it while the user types. */
+import { useSignal } from '@preact/signals'
+import type { ComponentChildren, VNode } from 'preact'
+import { useEffect } from 'preact/hooks'
+import type {
+  SchemaReference,
+  SchemaType,
+  SchemaVerdict,
+  SchemaVersion,
+  SubjectPage,
+} from '../../../src/schema-types.ts'
+import { Failure } from '../../parts/notice.tsx'
+import { call, connect } from '../../state/api.ts'
+import { useLive } from '../../state/live.ts'
+import { go, query, withQuery } from '../../state/route.ts'
+import { SubjectFrame } from './head.tsx'
+import { Problems } from './problems.tsx'
+import { chosenVersion, versionPath } from './version.tsx'
+import { LEVELS, subjectPath, TYPES } from './words.ts'
+
+const TYPING_MS = 300
+
+const EXAMPLES: Readonly<Record<SchemaType, string>> = {
+  AVRO: JSON.stringify({ type: 'record', name: 'Order', fields: [{ name: 'id', type: 'string' }] }, null, 2),
+  JSON: JSON.stringify(
+    { type: 'object', properties: { id: { type: 'string' } }, additionalProperties: false },
+    null,
+    2,
+  ),
+  PROTOBUF: 'syntax = "proto3";\n\nmessage Order {\n  string id = 1;\n}',
+}
+
+export function NewSubject(): VNode {
+  const type = Object.hasOwn(TYPES, query('type')) ? (query('type') as SchemaType) : 'AVRO'
+  const set = ({ currentTarget: { name, value } }: { currentTarget: HTMLInputElement | HTMLSelectElement }): void =>
+    go(withQuery({ [name]: value }), true)
+  return (
+    <>
+      <div class="head">
+        <h1>Register a schema</h1>
+      </div>
+      <div class="form">
+        <label class="line">
+          Subject
+          <input
+            class="field"
+            name="subject"
+            autocomplete="off"
+            spellcheck={false}
+            value={query('subject')}
+            onInput={set}
+          />
+          <span class="soft">Clients look for the values of the topic orders under orders-value.</span>
+        </label>
+        <label class="line">
+          Type
+          <select name="type" value={type} onChange={set}>
+            {Object.entries(TYPES).map(([id, words]) => (
+              <option key={id} value={id}>
+                {words}
+              </option>
+            ))}
+          </select>
+        </label>
+      </div>
+      <Editor subject={query('subject').trim()} type={type} start={EXAMPLES[type]} references={[]} mayChange />
+    </>
+  )
+}
+
+export function NewVersion({ name }: { readonly name: string }): VNode {
+  return <SubjectFrame name={name}>{(page) => <FromVersion page={page} />}</SubjectFrame>
+}
+
+function FromVersion({ page }: { readonly page: SubjectPage }): VNode | null {
+  const { data, error } = useLive<SchemaVersion>(versionPath(page)).value
+  if (data === null) return error === null ? null : <Failure text={error} />
+  const level = page.ownLevel ?? page.defaultLevel
+  const { type, text, references } = data
+  return (
+    <Editor
+      subject={page.subject.name}
+      type={type}
+      start={text}
+      references={references}
+      mayChange={page.mayChange}
+      rules={`${level} ${chosenVersion(page)}`}
+    >
+      <p class="soft">
+        {level}: {LEVELS[level]}
+      </p>
+    </Editor>
+  )
+}
+
+interface EditorProps {
+  readonly subject: string
+  readonly type: SchemaType
+  /** The text until the user changes it. */
+  readonly start: string
+  readonly references: readonly SchemaReference[]
+  readonly mayChange: boolean
+  /** If this changes, the registry may have another verdict about the same text. */
+  readonly rules?: string
+  readonly children?: ComponentChildren
+}
+
+function Editor({ subject, type, start, references, mayChange, rules = '', children }: EditorProps): VNode {
+  const typed = useSignal<string | null>(null)
+  const error = useSignal<string | null>(null)
+  const verdict = useSignal<SchemaVerdict | null>(null)
+  const body = { type, text: typed.value ?? start, references }
+  const path = `/api${subjectPath(subject)}`
+  useEffect(() => {
+    const end = new AbortController()
+    const check = async (): Promise<void> => {
+      try {
+        // `call` would load the whole page again, as after a change.
+        const answer = await connect(`${path}/check`, { method: 'POST', body, signal: end.signal })
+        verdict.value = (await answer.json()) as SchemaVerdict
+        error.value = null
+      } catch (failure) {
+        if (!end.signal.aborted) error.value = (failure as Error).message
+      }
+    }
+    if (subject === '') verdict.value = null
+    const timer = subject === '' ? undefined : setTimeout(() => void check(), TYPING_MS)
+    return () => {
+      clearTimeout(timer)
+      end.abort()
+    }
+  }, [subject, type, body.text, rules])
+  const register = async (event: Event): Promise<void> => {
+    event.preventDefault()
+    try {
+      await call(`${path}/versions`, { method: 'POST', body })
+      go(subjectPath(subject))
+    } catch (failure) {
+      error.value = (failure as Error).message
+    }
+  }
+  const { mistake = null, problems = [], sameAs = null } = verdict.value ?? {}
+  const isAccepted = verdict.value !== null && mistake === null && problems.length === 0 && sameAs === null
+  return (
+    <form class="editor" onSubmit={(event) => void register(event)}>
+      <label class="line">
+        Schema
+        <textarea
+          class="field data"
+          rows={20}
+          spellcheck={false}
+          value={body.text}
+          onInput={({ currentTarget }) => {
+            typed.value = currentTarget.value
+          }}
+        />
+      </label>
+      <div>
+        {children}
+        <div class="verdict" role="status">
+          {subject === '' && <p class="is idle">The schema needs a subject</p>}
+          {verdict.value !== null && <Verdict of={verdict.value} />}
+        </div>
+        {error.value !== null && <Failure text={error.value} />}
+        {mayChange ? (
+          <button class="button main" disabled={!isAccepted}>
+            Register
+          </button>
+        ) : (
+          <p class="soft">You may try changes here, but not register them.</p>
+        )}
+      </div>
+    </form>
+  )
+}
+
+function Verdict({ of: { mistake, problems, sameAs } }: { readonly of: SchemaVerdict }): VNode {
+  if (sameAs !== null) return <p class="is idle">This is version {sameAs}. Change the text</p>
+  if (mistake === null && problems.length === 0) return <p class="is ok">The registry accepts this schema</p>
+  return (
+    <>
+      <p class="is bad">{mistake === null ? 'This change is not compatible' : 'This is not a valid schema'}</p>
+      <Problems problems={mistake === null ? problems : [{ message: mistake, rule: null, path: null }]} />
+    </>
+  )
+}

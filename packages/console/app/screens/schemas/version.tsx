@@ -1,0 +1,93 @@
+/** One version of a subject: its text, or its types for TypeScript. */
+import type { ComponentChildren, VNode } from 'preact'
+import type { SchemaTypeScript, SchemaVersion, SubjectPage } from '../../../src/schema-types.ts'
+import { Copy } from '../../parts/copy.tsx'
+import { Failure } from '../../parts/notice.tsx'
+import { useLive } from '../../state/live.ts'
+import { go, query, withQuery } from '../../state/route.ts'
+import { SubjectFrame } from './head.tsx'
+import { subjectPath } from './words.ts'
+
+export function SchemaText({ name }: { readonly name: string }): VNode {
+  return <SubjectFrame name={name}>{(page) => <Text page={page} />}</SubjectFrame>
+}
+
+export function SchemaTypes({ name }: { readonly name: string }): VNode {
+  return <SubjectFrame name={name}>{(page) => <Types page={page} />}</SubjectFrame>
+}
+
+/** The version in the address, or the newest one. */
+export function chosenVersion({ subject }: SubjectPage): number {
+  return Number(query('version')) || subject.version
+}
+
+export function versionPath(page: SubjectPage): string {
+  return `/api${subjectPath(page.subject.name)}/versions/${chosenVersion(page)}`
+}
+
+interface ChoiceProps {
+  readonly label: string
+  /** The parameter of the address that holds the choice. */
+  readonly name: string
+  readonly value: number
+  readonly versions: readonly number[]
+}
+
+export function VersionChoice({ label, name, value, versions }: ChoiceProps): VNode {
+  return (
+    <select
+      aria-label={label}
+      value={value}
+      onChange={({ currentTarget }) => go(withQuery({ [name]: currentTarget.value }))}
+    >
+      {versions.toReversed().map((version, at) => (
+        <option key={version} value={version}>
+          Version {version}
+          {at === 0 && ', the newest'}
+        </option>
+      ))}
+    </select>
+  )
+}
+
+function Text({ page }: { readonly page: SubjectPage }): VNode {
+  const { data, error } = useLive<SchemaVersion>(versionPath(page)).value
+  return (
+    <Source page={page} text={data?.text ?? null} error={error}>
+      {data !== null && <span class="soft">id {data.id}</span>}
+      {data?.references.map(({ name, subject, version }) => (
+        <span key={name} class="soft">
+          uses{' '}
+          <a class="link" href={`${subjectPath(subject)}?version=${version}`}>
+            {name}
+          </a>
+        </span>
+      ))}
+    </Source>
+  )
+}
+
+function Types({ page }: { readonly page: SubjectPage }): VNode {
+  const { data, error } = useLive<SchemaTypeScript>(`${versionPath(page)}/types`).value
+  return <Source page={page} text={data?.text ?? null} error={error} />
+}
+
+interface SourceProps {
+  readonly page: SubjectPage
+  readonly text: string | null
+  readonly error: string | null
+  readonly children?: ComponentChildren
+}
+
+function Source({ page, text, error, children }: SourceProps): VNode {
+  return (
+    <>
+      <div class="bar tools">
+        <VersionChoice label="Version" name="version" value={chosenVersion(page)} versions={page.versions} />
+        {error === null && children}
+        {error === null && text !== null && <Copy label="Copy" kind="quiet" text={() => text} />}
+      </div>
+      {error === null ? <pre class="data source">{text}</pre> : <Failure text={error} />}
+    </>
+  )
+}

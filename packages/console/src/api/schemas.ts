@@ -1,0 +1,129 @@
+/** The calls about the schemas in a registry. */
+import { topicRights } from '@ottla/client'
+import { Body } from '../http/body.ts'
+import { ApiError, type Call, type Route } from '../http/route.ts'
+import type { SchemaTypeScript, SubjectList, SubjectPage } from '../schema-types.ts'
+import type { NewSchema, Subjects } from '../schemas/subjects.ts'
+import { done } from './topics.ts'
+
+/** Its ACLs say who may read and change schemas, as in `ottla registry`. */
+const TOPIC = '_schemas'
+const NEW_SCHEMA = 'the schema `text` with the `type` AVRO, JSON or PROTOBUF, and maybe with `references`'
+
+export const schemaRoutes: readonly Route[] = [
+  {
+    method: 'GET',
+    path: '/api/schemas',
+    summary: 'All subjects of the schema registry, each with its newest version',
+    answer: 'SubjectList',
+    run: needing('READ', async (subjects, _, mayChange): Promise<SubjectList> => {
+      const [rows, defaultLevel] = await Promise.all([subjects.list(), subjects.defaultLevel()])
+      return { subjects: rows, defaultLevel, mayChange }
+    }),
+  },
+  {
+    method: 'GET',
+    path: '/api/schemas/{subject}',
+    summary: 'One subject with its versions and its compatibility level',
+    answer: 'SubjectPage',
+    run: needing('READ', async (subjects, { path }, mayChange): Promise<SubjectPage> => {
+      return { ...(await subjects.page(path['subject']!)), mayChange }
+    }),
+  },
+  {
+    method: 'PATCH',
+    path: '/api/schemas/{subject}',
+    summary: 'Sets the compatibility `level` of a subject. With null, it gets the level of the registry',
+    answer: 'Done',
+    run: needing('WRITE', async (subjects, call) => {
+      const [subject, level] = [call.path['subject']!, new Body(call.body).optional('level')]
+      await subjects.setLevel(subject, level)
+      return await done(call, 'compatibility changed', { subject, level: level ?? 'default' })
+    }),
+  },
+  {
+    method: 'DELETE',
+    path: '/api/schemas/{subject}',
+    summary: 'Deletes all versions of a subject. Their ids stay, so consumers can still read old records',
+    answer: 'Done',
+    run: needing('WRITE', async (subjects, call) => {
+      await subjects.delete(call.path['subject']!)
+      return await done(call, 'subject deleted', { subject: call.path['subject']! })
+    }),
+  },
+  {
+    method: 'POST',
+    path: '/api/schemas/{subject}/check',
+    summary: `Says whether the registry would accept ${NEW_SCHEMA}. Nothing changes`,
+    answer: 'SchemaVerdict',
+    run: needing('READ', (subjects, { path, body }) => subjects.check(path['subject']!, newSchema(body))),
+  },
+  {
+    method: 'POST',
+    path: '/api/schemas/{subject}/versions',
+    summary: `Registers ${NEW_SCHEMA}`,
+    answer: 'Done',
+    run: needing('WRITE', async (subjects, call) => {
+      await subjects.register(call.path['subject']!, newSchema(call.body))
+      return await done(call, 'schema registered', { subject: call.path['subject']! })
+    }),
+  },
+  {
+    method: 'GET',
+    path: '/api/schemas/{subject}/versions/{version}',
+    summary: 'One version of a subject. `version` is a number or `latest`',
+    answer: 'SchemaVersion',
+    run: needing('READ', (subjects, { path }) => subjects.version(path['subject']!, path['version']!)),
+  },
+  {
+    method: 'GET',
+    path: '/api/schemas/{subject}/versions/{version}/types',
+    summary: 'A version as types of TypeScript',
+    answer: 'SchemaTypeScript',
+    run: needing('READ', async (subjects, { path }): Promise<SchemaTypeScript> => {
+      return { text: await subjects.typeScript(path['subject']!, path['version']!) }
+    }),
+  },
+  {
+    method: 'GET',
+    path: '/api/schemas/{subject}/versions/{version}/changes',
+    summary: 'Compares a version with another one: their lines, and whether each can read the records of the other',
+    query: { from: 'The other version. Default: the one before' },
+    answer: 'SchemaChanges',
+    run: needing('READ', (subjects, { path, query }) =>
+      subjects.changes(path['subject']!, query.get('from'), path['version']!),
+    ),
+  },
+]
+
+/** The registry does not know who looks at the console. So the console asks a broker for the permission of this user. */
+function needing(
+  permission: 'READ' | 'WRITE',
+  run: (subjects: Subjects, call: Call, mayChange: boolean) => Promise<object>,
+): Route['run'] {
+  return async (call) => {
+    const { mayRead, mayWrite } = call.isAdministrator
+      ? { mayRead: true, mayWrite: true }
+      : await topicRights(call.kafka.engine, TOPIC)
+    if (!(permission === 'READ' ? mayRead : mayWrite)) {
+      throw new ApiError(403, 'NO_SCHEMAS', `You need the permission ${permission} for the topic ${TOPIC}`)
+    }
+    // The parsers of schemas are large, and most consoles never need them.
+    const [library, { topics }] = await Promise.all([import('../schemas/subjects.ts'), call.watcher.latest()])
+    try {
+      return await run(new library.Subjects(call.registry, (name) => topics.has(name)), call, mayWrite)
+    } catch (error) {
+      throw library.asApiError(error)
+    }
+  }
+}
+
+function newSchema(json: unknown): NewSchema {
+  const body = new Body(json)
+  const references = (body.has('references') ? body.objects('references') : []).map((one) => ({
+    name: one.text('name'),
+    subject: one.text('subject'),
+    version: one.integer('version'),
+  }))
+  return { schemaType: body.text('type'), schema: body.text('text'), references }
+}

@@ -1,0 +1,174 @@
+/** Reads and changes the subjects of a schema registry: of Ottla, or of Confluent. */
+import { lineDiff, RegistryClient, readableSchema, SchemaError, typeNameOf, typeScriptOf } from '@ottla/schema'
+import { ApiError } from '../http/route.ts'
+import type {
+  SchemaChanges,
+  SchemaProblem,
+  SchemaReference,
+  SchemaType,
+  SchemaVerdict,
+  SchemaVersion,
+  SubjectPage,
+  SubjectRow,
+} from '../schema-types.ts'
+
+interface Stored {
+  readonly subject: string
+  readonly version: number
+  readonly id: number
+  readonly schemaType?: SchemaType
+  readonly schema: string
+  readonly references?: readonly SchemaReference[]
+  readonly metadata?: { readonly properties?: Readonly<Record<string, string>> }
+}
+
+export interface NewSchema {
+  readonly schemaType: string
+  readonly schema: string
+  readonly references: readonly SchemaReference[]
+}
+
+const NOT_FOUND = 404
+const INVALID = 422
+
+/** Use it for one request only, because it keeps the schemas that it has parsed. All methods may reject with a SchemaError. */
+export class Subjects {
+  readonly #registry: RegistryClient
+  readonly #hasTopic: (name: string) => boolean
+
+  constructor(url: string, hasTopic: (name: string) => boolean) {
+    this.#registry = new RegistryClient(url)
+    this.#hasTopic = hasTopic
+  }
+
+  async list(): Promise<SubjectRow[]> {
+    const newest = await this.#registry.call<Stored[]>('GET', '/schemas?latestOnly=true')
+    return newest.map((one) => this.#row(one)).sort((a, b) => (a.name < b.name ? -1 : 1))
+  }
+
+  async defaultLevel(): Promise<string> {
+    return (await this.#registry.call<{ compatibilityLevel: string }>('GET', '/config')).compatibilityLevel
+  }
+
+  async page(subject: string): Promise<Omit<SubjectPage, 'mayChange'>> {
+    const [newest, versions, own, defaultLevel] = await Promise.all([
+      this.#stored(subject, 'latest'),
+      this.#versions(subject),
+      this.#find<{ compatibilityLevel?: string }>('GET', `/config/${encodeURIComponent(subject)}`),
+      this.defaultLevel(),
+    ])
+    return { subject: this.#row(newest), versions, ownLevel: own?.compatibilityLevel ?? null, defaultLevel }
+  }
+
+  /** `wanted` is a number or `latest`. */
+  async version(subject: string, wanted: string): Promise<SchemaVersion> {
+    const { version, id, schemaType: type = 'AVRO', schema, references = [] } = await this.#stored(subject, wanted)
+    return { version, id, type, text: readableSchema(type, schema), references }
+  }
+
+  async typeScript(subject: string, version: string): Promise<string> {
+    return typeScriptOf((await this.#registry.byVersion(subject, version)).schema, typeNameOf(subject))
+  }
+
+  /** Without `from`, it takes the version before `to`. The first version is compared with itself. */
+  async changes(subject: string, from: string | null, to: string): Promise<SchemaChanges> {
+    const now = await this.version(subject, to)
+    const before = from ?? (await this.#versions(subject)).findLast((one) => one < now.version) ?? now.version
+    const old = await this.version(subject, String(before))
+    const [backward, forward] = await Promise.all([this.#reading(subject, now, old), this.#reading(subject, old, now)])
+    return { from: old.version, to: now.version, lines: lineDiff(old.text, now.text), backward, forward }
+  }
+
+  /** The registry decides, because it also decides about the registration. */
+  async check(subject: string, schema: NewSchema): Promise<SchemaVerdict> {
+    try {
+      const same = await this.#find<Stored>('POST', pathOf(subject), schema)
+      if (same !== null) return { mistake: null, problems: [], sameAs: same.version }
+      const path = `/compatibility${pathOf(subject)}/versions?verbose=true`
+      const answer = await this.#registry.call<{ is_compatible: boolean; messages?: string[] }>('POST', path, schema)
+      const messages = answer.is_compatible ? [] : (answer.messages ?? ['the registry does not say why'])
+      return { mistake: null, problems: messages.map(problemOf), sameAs: null }
+    } catch (error) {
+      if (!(error instanceof SchemaError) || error.status !== INVALID) throw error
+      return { mistake: error.reason, problems: [], sameAs: null }
+    }
+  }
+
+  async register(subject: string, schema: NewSchema): Promise<void> {
+    await this.#registry.call('POST', `${pathOf(subject)}/versions`, schema)
+  }
+
+  /** With null, the subject gets the level of the registry. Its other settings stay. */
+  async setLevel(subject: string, level: string | null): Promise<void> {
+    const path = `/config/${encodeURIComponent(subject)}`
+    if (level !== null) return void (await this.#registry.call('PUT', path, { compatibility: level }))
+    const { compatibilityLevel, ...others } = (await this.#find<{ compatibilityLevel?: string }>('GET', path)) ?? {}
+    if (compatibilityLevel === undefined) return
+    // A registry can only delete all settings of a subject.
+    await this.#registry.call('DELETE', path)
+    if (Object.keys(others).length > 0) await this.#registry.call('PUT', path, others)
+  }
+
+  async delete(subject: string): Promise<void> {
+    await this.#registry.call('DELETE', pathOf(subject))
+  }
+
+  async #reading(subject: string, reader: SchemaVersion, writer: SchemaVersion): Promise<readonly SchemaProblem[]> {
+    if (reader.type !== writer.type) return [problemOf(`${reader.type} cannot read ${writer.type}`)]
+    const parsed = async ({ version }: SchemaVersion) => (await this.#registry.byVersion(subject, version)).schema
+    return (await parsed(reader)).problemsReading(await parsed(writer))
+  }
+
+  async #stored(subject: string, version: string): Promise<Stored> {
+    return await this.#registry.call('GET', `${pathOf(subject)}/versions/${encodeURIComponent(version)}`)
+  }
+
+  async #versions(subject: string): Promise<number[]> {
+    return await this.#registry.call('GET', `${pathOf(subject)}/versions`)
+  }
+
+  /** Resolves to null if the registry does not have it. */
+  async #find<T>(method: string, path: string, body?: object): Promise<T | null> {
+    try {
+      return await this.#registry.call<T>(method, path, body)
+    } catch (error) {
+      if (error instanceof SchemaError && error.status === NOT_FOUND) return null
+      throw error
+    }
+  }
+
+  #row({ subject, schemaType = 'AVRO', version, id, metadata }: Stored): SubjectRow {
+    const topic = /^(.+)-(?:key|value)$/.exec(subject)?.[1]
+    return {
+      name: subject,
+      type: schemaType,
+      version,
+      id,
+      topic: topic !== undefined && this.#hasTopic(topic) ? topic : null,
+      isEnforced: (metadata?.properties?.['ottla.enforce'] ?? 'off') !== 'off',
+    }
+  }
+}
+
+/** Turns a failure of the registry into one of the API. */
+export function asApiError(error: unknown): unknown {
+  if (!(error instanceof SchemaError)) return error
+  if (error.canPass) return new ApiError(502, 'NO_REGISTRY', error.message)
+  if (error.status === NOT_FOUND) return new ApiError(404, 'NOT_FOUND', error.reason)
+  if (error.status !== 401) return new ApiError(400, 'REGISTRY_REFUSES', error.reason)
+  return new ApiError(
+    502,
+    'REGISTRY_REFUSES',
+    `${error.message}. Put a name and a password into its URL in OTTLA_REGISTRY`,
+  )
+}
+
+function pathOf(subject: string): string {
+  return `/subjects/${encodeURIComponent(subject)}`
+}
+
+/** The sentences of Ottla's registry end with `(RULE at PATH)`. */
+function problemOf(sentence: string): SchemaProblem {
+  const [, message = sentence, rule = null, path = null] = /^(.*) \(([A-Z_]+) at (.*)\)$/s.exec(sentence) ?? []
+  return { message, rule, path }
+}
