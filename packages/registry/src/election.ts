@@ -47,6 +47,8 @@ export class Election implements RoundWork {
   #chosen: Assignment | null = null
   #waiting: (() => void)[] = []
   #isClosed = false
+  /** Why this registry could not join its group. null after it has joined. */
+  #failure: string | null = null
 
   constructor(kafka: Kafka, groupId: string, { host, port, scheme }: Identity & { readonly scheme: string }) {
     this.#kafka = kafka
@@ -65,8 +67,11 @@ export class Election implements RoundWork {
     const endMs = clock.monotonic() + WAIT_MS
     while (this.#chosen?.master_identity == null) {
       const leftMs = endMs - clock.monotonic()
-      if (leftMs <= 0 || this.#isClosed)
-        throw new RegistryError(50004, 'no registry of this cluster can make changes now')
+      if (leftMs <= 0 || this.#isClosed) {
+        const reason =
+          this.#failure === null ? '' : `. This one cannot join the group ${this.#groupId}: ${this.#failure}`
+        throw new RegistryError(50004, `no registry of this cluster can make changes now${reason}`)
+      }
       await new Promise<void>((resolve) => {
         const timer = clock.schedule(leftMs, resolve)
         this.#waiting.push(() => {
@@ -98,6 +103,7 @@ export class Election implements RoundWork {
   }
 
   async take(assignment: Buffer): Promise<boolean> {
+    this.#failure = null
     this.#choose(JSON.parse(assignment.toString()) as Assignment)
     return false
   }
@@ -113,6 +119,7 @@ export class Election implements RoundWork {
   /** The registry still answers questions, and tries to join again. */
   failed(error: Error): void {
     const { clock, logger } = this.#kafka.engine.world
+    this.#failure = error.message
     logger.log('warn', 'the registry cannot join its group', { error: error.message })
     clock.schedule(RETRY_MS, () => {
       if (this.#isClosed) return
