@@ -65,19 +65,6 @@ function problemOfPattern(pattern: string): string | null {
   }
 }
 
-function patternOf(pattern: string): RegExp {
+export function patternOf(pattern: string): RegExp {
   return new RegExp(`^(?:${pattern})$`, 'i')
-}
-
-/** Tells whether a setting `X.include.list` or `X.exclude.list` chooses a name. */
-export function chooser(included: readonly string[], excluded: readonly string[]): (name: string) => boolean {
-  const [wanted, unwanted] = [included.map(patternOf), excluded.map(patternOf)]
-  return (name) =>
-    (wanted.length === 0 || wanted.some((pattern) => pattern.test(name))) &&
-    !unwanted.some((pattern) => pattern.test(name))
-}
-
-/** The place of a table in `table.include.list`. */
-export function placeOf(config: CaptureConfig, name: string): number {
-  return config['table.include.list'].findIndex((pattern) => patternOf(pattern).test(name))
 }

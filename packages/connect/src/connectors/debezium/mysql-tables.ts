@@ -2,8 +2,8 @@
 import { type Schema, struct } from '../../data/schema.ts'
 import { ConfigError } from '../../errors.ts'
 import type { MySql } from '../jdbc/mysql.ts'
-import { chooser, placeOf } from './config.ts'
-import { type CapturedColumn, CapturedTable, COMMON_SOURCE } from './envelope.ts'
+import { ChosenTables } from './chosen-tables.ts'
+import { type CapturedColumn, type CapturedTable, COMMON_SOURCE } from './envelope.ts'
 import { BINARY_TEXTS } from './mariadb-binary-texts.ts'
 import type { MySqlConfig } from './mysql-config.ts'
 import type { Server } from './mysql-server.ts'
@@ -67,48 +67,38 @@ export class MySqlTables {
   readonly #server: Server
   readonly #connector: ConnectorName
   readonly #config: MySqlConfig
-  readonly #isWanted: (name: TableName) => boolean
-  readonly #isWantedColumn: (name: string) => boolean
+  readonly #chosen: ChosenTables
 
   constructor(database: MySql, server: Server, connector: ConnectorName, config: MySqlConfig) {
     this.#server = server
     this.#connector = connector
     this.#database = database
     this.#config = config
-    const databases = chooser(config['database.include.list'], config['database.exclude.list'])
-    const tables = chooser(config['table.include.list'], config['table.exclude.list'])
-    this.#isWanted = (name) => databases(name.database) && tables(`${name.database}.${name.table}`)
-    this.#isWantedColumn = chooser(config['column.include.list'], config['column.exclude.list'])
+    const source = sourceSchemaOf(connector)
+    this.#chosen = new ChosenTables(config, source, config['database.include.list'], config['database.exclude.list'])
   }
 
   /** The chosen tables, in the order of `table.include.list`. */
   async names(): Promise<readonly TableName[]> {
     const names = (await this.#database.query(TABLES)) as unknown as readonly TableName[]
-    const place = ({ database, table }: TableName): number => placeOf(this.#config, `${database}.${table}`)
-    return names.filter(this.#isWanted).sort((a, b) => place(a) - place(b))
+    return this.#chosen.among(names, ({ database, table }) => [database, table])
   }
 
   /** null: the connector does not read this table. `count` is the number of columns in the log. */
   async table(name: TableName, count: number | null): Promise<MySqlTable | null> {
-    if (!this.#isWanted(name)) return null
-    const fullName = `${name.database}.${name.table}`
-    const place = [name.database, name.table]
+    const place = [name.database, name.table] as const
+    if (!this.#chosen.has(place)) return null
     const all = (await this.#database.query(COLUMNS, place)) as unknown as readonly ColumnRow[]
     if (count !== null && all.length < count) {
       throw new ConfigError(
-        `${fullName} has fewer columns than the log. Set snapshot.mode=always once to read it again`,
+        `${place.join('.')} has fewer columns than the log. Set snapshot.mode=always once to read it again`,
       )
     }
     // New columns are normally at the end, so an older log has the first ones.
     const columns = all.slice(0, count ?? all.length)
     const keys = await this.#database.query(KEYS, place)
-    const captured = new CapturedTable(
-      `${this.#config['topic.prefix']}.${fullName}`.replaceAll(/[^\w.-]/g, '_'),
-      columns.map((column) => (this.#isWantedColumn(`${fullName}.${column.name}`) ? this.#captured(column) : null)),
-      keys.filter((key) => key['index'] === keys[0]!['index']).map((key) => String(key['name'])),
-      sourceSchemaOf(this.#connector),
-      this.#config['tombstones.on.delete'],
-    )
+    const names = keys.filter((key) => key['index'] === keys[0]!['index']).map((key) => String(key['name']))
+    const captured = this.#chosen.capture(place, columns, names, (column) => this.#captured(column))
     return { ...name, connector: this.#connector, captured, selected: columns.map(selected) }
   }
 

@@ -1,7 +1,7 @@
 /** Asks PostgreSQL for its tables. */
 import type { Schema, SchemaType } from '../../data/schema.ts'
-import { chooser, placeOf } from './config.ts'
-import { type CapturedColumn, CapturedTable } from './envelope.ts'
+import { ChosenTables } from './chosen-tables.ts'
+import type { CapturedColumn, CapturedTable } from './envelope.ts'
 import type { RelationColumn } from './pgoutput.ts'
 import type { PostgresConfig } from './postgres-config.ts'
 import type { PostgresConnection } from './postgres-connection.ts'
@@ -55,16 +55,12 @@ export interface TableName {
 export class PostgresTables {
   readonly #connection: PostgresConnection
   readonly #config: PostgresConfig
-  readonly #isWanted: (name: TableName) => boolean
-  readonly #isWantedColumn: (name: string) => boolean
+  readonly #chosen: ChosenTables
 
   constructor(connection: PostgresConnection, config: PostgresConfig) {
     this.#connection = connection
     this.#config = config
-    const schemas = chooser(config['schema.include.list'], config['schema.exclude.list'])
-    const tables = chooser(config['table.include.list'], config['table.exclude.list'])
-    this.#isWanted = ({ schema, table }) => schemas(schema) && tables(`${schema}.${table}`)
-    this.#isWantedColumn = chooser(config['column.include.list'], config['column.exclude.list'])
+    this.#chosen = new ChosenTables(config, SOURCE_SCHEMA, config['schema.include.list'], config['schema.exclude.list'])
   }
 
   /** The chosen tables, in the order of `table.include.list`. With a publication, those whose changes it has. */
@@ -72,30 +68,22 @@ export class PostgresTables {
     const names = await this.#connection.query<TableName>(publication === null ? ALL_TABLES : PUBLISHED_TABLES, [
       publication,
     ])
-    const place = ({ schema, table }: TableName): number => placeOf(this.#config, `${schema}.${table}`)
-    return names.filter(this.#isWanted).sort((a, b) => place(a) - place(b))
+    return this.#chosen.among(names, ({ schema, table }) => [schema, table])
   }
 
   /** null: the connector does not read this table. */
   async table(name: TableName, from: readonly RelationColumn[]): Promise<PostgresTable | null> {
-    if (!this.#isWanted(name)) return null
-    const fullName = `${name.schema}.${name.table}`
+    const place = [name.schema, name.table] as const
+    if (!this.#chosen.has(place)) return null
     const columns = await this.#connection.query<ColumnRow>(COLUMNS, [
       sqlName(name),
       from.map((column) => column.name),
       from.map(({ type }) => type),
       from.map(({ modifier }) => modifier),
     ])
-    const isWanted = columns.map((column) => this.#isWantedColumn(`${fullName}.${column.name}`))
     const keys = columns.filter(({ key }) => key !== null).sort((a, b) => a.key! - b.key!)
-    const captured = new CapturedTable(
-      `${this.#config['topic.prefix']}.${fullName}`.replaceAll(/[^\w.-]/g, '_'),
-      columns.map((column, at) => (isWanted[at] === true ? this.#captured(column) : null)),
-      keys.map((key) => key.name),
-      SOURCE_SCHEMA,
-      this.#config['tombstones.on.delete'],
-    )
-    return { ...name, captured }
+    const names = keys.map((key) => key.name)
+    return { ...name, captured: this.#chosen.capture(place, columns, names, (column) => this.#captured(column)) }
   }
 
   #captured(column: ColumnRow): CapturedColumn {
