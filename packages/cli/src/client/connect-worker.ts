@@ -28,6 +28,11 @@ export function withWorker(command: Command): Command {
   )
 }
 
+/** A command for the same worker that the user can copy. It does not show a password. */
+export function hint({ url }: WorkerOptions, words: string): string {
+  return `ottla connect ${words}${url === undefined ? '' : ` -u ${url.replace(/\/\/.*@/, '//NAME:PASSWORD@')}`}`
+}
+
 export async function ask(
   { url: given = defaultConnect() }: WorkerOptions,
   method: string,

@@ -33,9 +33,9 @@ it('the address of a database is enough to bring its rows into a topic', async (
   const plan = JSON.parse(await output('connect', 'create', file, '--dry-run')) as { name: string; config: object }
   expect(plan).toMatchObject({ name: 'shop-orders', config: { 'table.whitelist': 'orders' } })
   expect(await output('connect', 'ls', '-o', 'json')).toBe('[]\n')
-  const said = await output('connect', 'create', file)
+  const said = await output('connect', 'create', file, '-u', service.url)
   expect(said).toContain('table orders → topic shop-orders   new rows, found by id.')
-  expect(said).toContain('ottla connect delete shop-orders')
+  expect(said).toContain(`ottla connect delete shop-orders -u ${service.url} `)
   expect(await output('consume', 'shop-orders', '-c', '1', '-f', '%k %v\\n')).toBe('7 {"id":7,"item":"tea"}\n')
   expect(await output('connect', 'delete', 'shop-orders')).toBe('deleted shop-orders\n')
 })

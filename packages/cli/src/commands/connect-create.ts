@@ -4,7 +4,7 @@ import { readFile } from 'node:fs/promises'
 import type { Plan } from '@ottla/connect'
 import type { Command } from 'commander'
 import { CliError } from '../cli-error.ts'
-import { ask, type ConnectorStatus, type WorkerOptions, withWorker } from '../client/connect-worker.ts'
+import { ask, type ConnectorStatus, hint, type WorkerOptions, withWorker } from '../client/connect-worker.ts'
 import { print } from '../client/print.ts'
 import { asTyped, helpAsTyped } from '../own-command.ts'
 
@@ -70,7 +70,7 @@ async function createNamed(name: string, settings: Settings, options: CreateOpti
     return
   }
   await put(name, config, options)
-  print(asTyped(`created ${name}. \`ottla connect status ${name}\` shows whether it works\n`))
+  print(asTyped(`created ${name}. \`${hint(options, `status ${name}`)}\` shows whether it works\n`))
 }
 
 async function createFor(address: string, settings: Settings, options: CreateOptions): Promise<void> {
@@ -88,7 +88,7 @@ async function createFor(address: string, settings: Settings, options: CreateOpt
   for (const plan of plans) print(described(plan))
   for (const { name, config } of plans) await put(name, config, options)
   for (const { name } of plans) await untilStarted(name, options)
-  print(helpAsTyped(nextSteps(plans)))
+  print(helpAsTyped(nextSteps(plans, options)))
 }
 
 function described({ name, config, says }: Plan): string {
@@ -99,16 +99,16 @@ function described({ name, config, says }: Plan): string {
   return `${says.map((line) => `${line}\n`).join('')}\n  connector ${name}\n${lines.join('')}\n`
 }
 
-function nextSteps(plans: readonly Plan[]): string {
+function nextSteps(plans: readonly Plan[], options: WorkerOptions): string {
   const { name, topics } = plans[0]!
   const isOne = plans.length === 1
   const lines = [
     isOne
-      ? [`ottla connect status ${name}`, 'shows whether it works']
-      : ['ottla connect ls', 'shows whether they work'],
+      ? [hint(options, `status ${name}`), 'shows whether it works']
+      : [hint(options, 'ls'), 'shows whether they work'],
     ...topics.slice(0, 1).map((topic) => [`ottla consume ${topic}`, 'shows the records']),
     [
-      `ottla connect delete ${name}`,
+      hint(options, `delete ${name}`),
       `ends ${isOne ? 'it' : 'the first one'}${topics.length === 0 ? '' : '. The topic stays'}`,
     ],
   ]
@@ -128,13 +128,15 @@ async function untilStarted(name: string, options: WorkerOptions): Promise<void>
     const failed = parts.find(({ state }) => state === 'FAILED')
     if (failed !== undefined) {
       throw new CliError(
-        `${name} was created, but it has failed: ${failed.trace?.split('\n')[0] ?? 'no reason'}. Correct this, and run \`ottla connect restart ${name}\``,
+        `${name} was created, but it has failed: ${failed.trace?.split('\n')[0] ?? 'no reason'}. Correct this, and run \`${hint(options, `restart ${name}`)}\``,
       )
     }
     if (parts.length > 1 && parts.every(({ state }) => state === 'RUNNING')) return
     await new Promise((next) => setTimeout(next, LOOK_MS))
   }
-  throw new CliError(`${name} was created, but it does not run yet. \`ottla connect status ${name}\` shows its state`)
+  throw new CliError(
+    `${name} was created, but it does not run yet. \`${hint(options, `status ${name}`)}\` shows its state`,
+  )
 }
 
 async function put(name: string, config: object, options: WorkerOptions): Promise<void> {
