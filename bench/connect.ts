@@ -4,8 +4,8 @@ import { Agent, get } from 'node:http'
 import { join } from 'node:path'
 import { setTimeout as pause } from 'node:timers/promises'
 import { Kafka } from '@ottla/client'
-import { type ConnectWorker, createConnector, startWorker } from '../interop/connect/workers.ts'
-import { jars, nodeBinary } from '../interop/lib/cache.ts'
+import { type ConnectWorker, createConnector, kafkaWorker, startWorker } from '../interop/connect/workers.ts'
+import { nodeBinary } from '../interop/lib/cache.ts'
 import { type Child, startChild, stopChild, until } from '../interop/lib/process.ts'
 import { digits, median, spread, writeSection } from './report.ts'
 import { JVM, ottlaCommand, type ServerKind, startServer } from './servers.ts'
@@ -77,7 +77,7 @@ function rowOf(what: string, others: readonly number[], ours: readonly number[])
 
 function commandOf(kind: ServerKind): readonly [string, ...string[]] {
   if (kind === 'ottla') return [nodeBinary, ...ottlaCommand(), 'connect', 'start', '--config']
-  return ['java', ...JVM, '-cp', jars('connect-4.3.1'), 'org.apache.kafka.connect.cli.ConnectDistributed']
+  return ['java', ...JVM, ...kafkaWorker()]
 }
 
 /** Returns the rates of the source and of the sink. One runs after the other. */

@@ -4,6 +4,7 @@
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { addressOfMySqlIsEnough } from './connect/addresses.ts'
 import { FOLLOWING, SINK_OF_LOG } from './connect/copies.ts'
 import { startMariaDb } from './connect/mariadb.ts'
 import { PASSWORD, USER } from './connect/postgres.ts'
@@ -85,6 +86,7 @@ await runChecks(
   {
     'the changes of tables have the same records as with Debezium': sameAsDebezium,
     'a table is copied despite kills and a log with new files': copyDespiteKills,
+    'the address of a database is enough': () => addressOfMySqlIsEnough(mySql, broker.bootstrap),
   },
   async () => {
     await Promise.all([mySql.stop(), other.stop(), broker.kill()])

@@ -15,7 +15,8 @@ export const SHORT_SESSIONS: Readonly<Record<string, string>> = {
 }
 /** For the broker. */
 export const SHORT_GROUP_SESSIONS: Readonly<Record<string, number>> = {
-  'group.min.session.timeout.ms': SESSION_MS,
+  // The session of a registry does not grow with SESSION_MS.
+  'group.min.session.timeout.ms': Math.min(SESSION_MS, 3000),
   'group.consumer.min.session.timeout.ms': SESSION_MS,
   'group.consumer.session.timeout.ms': SESSION_MS,
   'group.consumer.min.heartbeat.interval.ms': 500,
@@ -91,9 +92,13 @@ export async function startWorker(
 function commandOf(kind: 'kafka' | 'ottla', plugins: readonly string[]): Command {
   if (kind === 'ottla')
     return [nodeBinary, join(rootDir, 'packages', 'cli', 'src', 'main.ts'), 'connect', 'start', '--config']
+  return ['java', ...JVM, ...kafkaWorker(plugins)]
+}
+
+/** The arguments of Java that start the worker of Apache Kafka. It prints only errors. */
+export function kafkaWorker(plugins: readonly string[] = []): string[] {
   return [
-    'java',
-    ...JVM,
+    '-Dorg.slf4j.simpleLogger.defaultLogLevel=error',
     '-cp',
     ['connect-4.3.1', ...plugins].map(jars).join(':'),
     'org.apache.kafka.connect.cli.ConnectDistributed',

@@ -27,5 +27,11 @@
       <artifactId>connect-file</artifactId>
       <version>4.3.1</version>
     </dependency>
+    <!-- Without a logger, a worker does not say why it fails. -->
+    <dependency>
+      <groupId>org.slf4j</groupId>
+      <artifactId>slf4j-simple</artifactId>
+      <version>1.7.36</version>
+    </dependency>
   </dependencies>
 </project>
