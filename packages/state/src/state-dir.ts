@@ -1,15 +1,13 @@
 import { threadId } from 'node:worker_threads'
 import { type Database, open, type RootDatabase } from 'lmdb'
-import { type Mark, StateTable, type TableChanges } from './state-table.ts'
+import { loadTable } from './load-table.ts'
+import { isOvertaken, type TableMark } from './marks.ts'
+import { SortedRuns } from './sorted-runs.ts'
+import { type Mark, StateTable } from './state-table.ts'
 
 /** The database reserves some memory for each of them. */
 const MAX_TABLES = 2000
 const BYTES = { encoding: 'binary', keyEncoding: 'binary' } as const
-
-export interface TableMark {
-  readonly table: StateTable
-  readonly mark: Mark
-}
 
 /** The ids of the programs inside this thread. */
 const taken = new Set<string>()
@@ -31,11 +29,6 @@ function isAlive({ pid, threadId: thread }: Owner): boolean {
   }
 }
 
-/** True if the table was cleared because this stored state did not fit its changelog. */
-function replaces({ mark }: StateTable, { isCleared }: TableChanges, stored: Mark): boolean {
-  return isCleared && mark?.offset === stored.offset && mark.savedAt === stored.savedAt
-}
-
 /** The tables of one program. */
 export class StateDir {
   readonly #root: RootDatabase<Buffer, Buffer>
@@ -43,8 +36,12 @@ export class StateDir {
   /** The ids of programs, with their threads. */
   readonly #processes: Database<Owner, string>
   readonly #ids: string[] = []
+  readonly #path: string
+  /** The rows of the tables that are loaded. */
+  readonly #runs = new Map<StateTable, SortedRuns>()
 
   constructor(path: string) {
+    this.#path = path
     try {
       this.#root = open({ path, maxDbs: MAX_TABLES, ...BYTES })
     } catch (cause) {
@@ -71,14 +68,14 @@ export class StateDir {
    */
   async write(tables: readonly TableMark[]): Promise<StateTable[]> {
     // The tables may change before the transaction begins, but the marks belong to their state now.
-    const batches = tables.map(({ table, mark }) => ({ table, mark, batch: table.changes() }))
+    const batches = tables.flatMap(({ table, mark }) => (table.isLoading ? [] : { table, mark, batch: table.changes() }))
+    for (const { table } of tables) if (table.isLoading) await this.#putAside(table)
+    if (batches.length === 0) return []
     const refused: StateTable[] = []
     await this.#root.transaction(() => {
       for (const { table, mark, batch } of batches) {
-        const stored = this.#marks.get(table.name)
-        if (stored?.topicId === mark.topicId && stored.offset > mark.offset && !replaces(table, batch, stored)) {
-          refused.push(table)
-        } else {
+        if (isOvertaken({ table, mark }, batch.isCleared, this.markOf(table.name))) refused.push(table)
+        else {
           table.write(batch)
           void this.#marks.put(table.name, mark)
         }
@@ -86,6 +83,41 @@ export class StateDir {
     })
     for (const { table, batch } of batches) table.written(batch)
     return refused
+  }
+
+  /**
+   * Clears a table, and prepares it for many rows in any order. Nobody may read it until `endLoad`. Meanwhile, `write` only moves its changes to a temporary
+   * file. LMDB would copy a whole page for each such row, but it is fast if all rows come sorted.
+   */
+  beginLoad(table: StateTable): void {
+    table.clear()
+    table.isLoading = true
+  }
+
+  /** Resolves when the table can be read. If its rows were not all in memory, they are on disk now, with this mark. Then other processes may be further. */
+  async endLoad({ table, mark }: TableMark): Promise<void> {
+    if (this.#runs.has(table)) {
+      const runs = await this.#putAside(table)
+      await runs.written()
+      const db = this.#root.openDB({ name: table.name, ...BYTES })
+      await loadTable({ root: this.#root, marks: this.#marks, db }, { table, mark }, runs)
+      table.written({ isCleared: true, floor: '', values: new Map() })
+    }
+    table.isLoading = false
+    this.dropLoad(table)
+  }
+
+  /** Deletes the temporary file of a load that has failed. */
+  dropLoad(table: StateTable): void {
+    this.#runs.get(table)?.close()
+    this.#runs.delete(table)
+  }
+
+  async #putAside(table: StateTable): Promise<SortedRuns> {
+    const runs = this.#runs.get(table) ?? (await SortedRuns.open(this.#path))
+    this.#runs.set(table, runs)
+    await runs.add(table.takeChanges())
+    return runs
   }
 
   /**

@@ -1,4 +1,4 @@
-import { SortedMap } from '@ottla/base'
+import { assert, SortedMap } from '@ottla/base'
 import { type Database, deleteRowsBefore, type Row, readRow, readRows, type Value, writeRow } from './stored-rows.ts'
 
 /** The place in the changelog up to which a table is complete. */
@@ -31,6 +31,8 @@ export class StateTable {
   readonly mark: Mark | null
   /** About the memory for the changes since the last write began. */
   changedBytes = 0
+  /** True from `StateDir.beginLoad` until `endLoad`. */
+  isLoading = false
   readonly #db: Database
   /** null: the key is deleted. */
   #changes = new SortedMap<Value | null>()
@@ -49,6 +51,7 @@ export class StateTable {
   }
 
   get(id: string): Value | null {
+    assert(!this.isLoading, 'a table cannot be read while it is loaded')
     const changed = this.#changes.get(id)
     if (changed !== undefined) return changed
     return this.#isCleared || id < this.#floor ? null : readRow(this.#db, id)
@@ -75,6 +78,7 @@ export class StateTable {
 
   /** Returns the rows from `from` on and before `to`, in the order of their keys. The table may change meanwhile. */
   *range(from: string, to: string): Generator<Row, undefined> {
+    assert(!this.isLoading, 'a table cannot be read while it is loaded')
     const changes = this.#changes
     const changed = changes.keys(from, to)
     let id = changed.next().value
@@ -96,6 +100,14 @@ export class StateTable {
   changes(): TableChanges {
     this.changedBytes = 0
     return { isCleared: this.#isCleared, floor: this.#floor, values: new Map(this.#changes.entries()) }
+  }
+
+  /** Returns the changes that are not written yet, and forgets them. */
+  takeChanges(): Iterable<[string, Value | null]> {
+    const changes = this.#changes
+    this.#changes = new SortedMap()
+    this.changedBytes = 0
+    return changes.entries()
   }
 
   /** Called inside a transaction of the directory. */

@@ -67,6 +67,11 @@ export function deleteRowsBefore(db: Database, id: string): void {
   for (const key of keys) db.removeSync(key)
 }
 
+/** Returns the key that LMDB has for a row, with one character for each byte. */
+export function sortKey(id: string): string {
+  return isPlain(id) ? id : storedKey(id).toString('latin1')
+}
+
 /** LMDB refuses empty keys and long ones. They get a digest, and their value begins with the whole key. */
 function storedKey(id: string): Buffer {
   const key = Buffer.from(id, 'latin1')
@@ -80,17 +85,27 @@ function isPlain(id: string): boolean {
   return id.length > 0 && id.length <= MAX_KEY
 }
 
-function encode(id: string, { value, timestamp }: Value): Buffer {
-  const extra = isPlain(id) ? 0 : LENGTH_SIZE + id.length
-  const size = TIME_SIZE + extra + value.length
+function encode(id: string, row: Value): Buffer {
+  const size = storedSize(id, row)
   const bytes = size <= scratch.length ? scratch.subarray(0, size) : Buffer.allocUnsafe(size)
-  bytes.writeDoubleBE(timestamp)
-  if (extra > 0) {
-    bytes.writeUInt32BE(id.length, TIME_SIZE)
-    bytes.write(id, TIME_SIZE + LENGTH_SIZE, 'latin1')
-  }
-  bytes.set(value, TIME_SIZE + extra)
+  writeStored(bytes, 0, id, row)
   return bytes
+}
+
+/** Returns the length of the value that LMDB has for a row. */
+export function storedSize(id: string, { value }: Value): number {
+  return TIME_SIZE + (isPlain(id) ? 0 : LENGTH_SIZE + id.length) + value.length
+}
+
+/** Writes the value that LMDB has for a row. Returns the place after it. */
+export function writeStored(bytes: Buffer, start: number, id: string, { value, timestamp }: Value): number {
+  let at = bytes.writeDoubleBE(timestamp, start)
+  if (!isPlain(id)) {
+    at = bytes.writeUInt32BE(id.length, at)
+    at += bytes.write(id, at, 'latin1')
+  }
+  bytes.set(value, at)
+  return at + value.length
 }
 
 function decode(id: string, bytes: Buffer): Row {

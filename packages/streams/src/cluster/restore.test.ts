@@ -15,6 +15,7 @@ test('waits for the end of a transaction that has written to the changelog', asy
   const saved = {
     restored: (_topic: string, _partition: number, offset: number) => void marks.push(offset),
     saveRestored: () => {},
+    endRestore: () => {},
   }
   const store = { restore: ({ value }: { readonly value: Buffer | null }) => void found.push(String(value)) }
   const restoreAll = () =>

@@ -53,7 +53,13 @@ export async function restore(
   // The marker of a transaction also has an offset. The task that writes the changelog does not count it, so copies must not count it either.
   const next = new Map(ranges.map(({ topic, from }) => [topic, from]))
   for (const [topic, offset] of next) saved?.restored(topic, partition, offset)
-  await readRanges(kafka, ranges, applyTo(task, options, next), { isolationLevel, maxPartitionFetchBytes: FETCH_BYTES })
+  try {
+    await readRanges(kafka, ranges, applyTo(task, options, next), { isolationLevel, maxPartitionFetchBytes: FETCH_BYTES })
+    await saved?.endRestore(task)
+  } catch (error) {
+    saved?.dropRestore(task)
+    throw error
+  }
   return next
 }
 

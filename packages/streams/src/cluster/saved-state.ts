@@ -1,5 +1,5 @@
 import type { Kafka, RecordMetadata } from '@ottla/client'
-import type { StateDir, StateTable } from '@ottla/state'
+import type { StateDir, StateTable, TableMark } from '@ottla/state'
 import { StreamsError } from '../errors.ts'
 import type { Task } from '../runtime/task.ts'
 import { changelogTopic } from '../runtime/topic-names.ts'
@@ -28,7 +28,8 @@ export class SavedState {
   readonly #dir: StateDir
   /** The next offset of each changelog partition. null: not known, because the broker did not return it. */
   readonly #offsets = new Map<string, number | null>()
-  readonly #layouts = new Map<string, string | undefined>()
+  /** The store of each changelog. */
+  readonly #stores = new Map<string, StoreBuilder>()
   #next = 0
 
   constructor(kafka: Kafka, applicationId: string, dir: StateDir) {
@@ -37,10 +38,11 @@ export class SavedState {
     this.#dir = dir
   }
 
-  open({ name, layout }: StoreBuilder, partition: number): StateTable {
+  open(store: StoreBuilder, partition: number): StateTable {
+    const { name } = store
     // An earlier task may have left its offset. The new table must not be saved before it is complete.
     this.#offsets.delete(`${changelogTopic(this.#applicationId, name)}/${partition}`)
-    this.#layouts.set(changelogTopic(this.#applicationId, name), layout)
+    this.#stores.set(changelogTopic(this.#applicationId, name), store)
     return this.#dir.table(`${name}/${partition}`)
   }
 
@@ -60,10 +62,12 @@ export class SavedState {
   missing(table: StateTable, topic: string, { from, to }: Range): number {
     const { mark } = table
     const { clock } = this.#kafka.engine.world
-    const isSame = mark !== null && mark.topicId === this.#idOf(topic) && mark.layout === this.#layouts.get(topic)
+    const { layout, restoreOnlyWrites } = this.#stores.get(topic)!
+    const isSame = mark !== null && mark.topicId === this.#idOf(topic) && mark.layout === layout
     const fits = isSame && mark.offset >= from && mark.offset <= to
     if (fits && (mark.offset === to || clock.now() - mark.savedAt < MAX_AGE_MS)) return mark.offset
-    table.clear()
+    if (restoreOnlyWrites) this.#dir.beginLoad(table)
+    else table.clear()
     return from
   }
 
@@ -94,6 +98,16 @@ export class SavedState {
     if (this.isFull([task])) await this.#write([task])
   }
 
+  /** Call it when a task has read its changelogs. Then its tables can be read. */
+  async endRestore(task: SavedTask): Promise<void> {
+    for (const one of this.#marksOf([task])) if (one.table.isLoading) await this.#dir.endLoad(one)
+  }
+
+  /** Call it when a task cannot read its changelogs. */
+  dropRestore({ tables }: SavedTask): void {
+    for (const table of tables.values()) this.#dir.dropLoad(table)
+  }
+
   /** Writes the changes since the last time. Call it when everything is committed. `isLast`: the tasks go to another member. */
   async save(active: readonly Task[], standby: readonly Task[], isLast: boolean): Promise<void> {
     const { clock } = this.#kafka.engine.world
@@ -107,20 +121,23 @@ export class SavedState {
   }
 
   async #write(tasks: readonly SavedTask[]): Promise<StateTable[]> {
+    const changed = this.#marksOf(tasks).filter(({ table }) => table.hasChanges)
+    // Otherwise changes without an offset would ask for a write again and again.
+    for (const { tables } of tasks) for (const table of tables.values()) table.changedBytes = 0
+    return await this.#dir.write(changed)
+  }
+
+  /** Returns the tables whose offsets are known. */
+  #marksOf(tasks: readonly SavedTask[]): TableMark[] {
     const savedAt = this.#kafka.engine.world.clock.now()
-    const changed = tasks.flatMap(({ tables, partition }) =>
+    return tasks.flatMap(({ tables, partition }) =>
       Array.from(tables).flatMap(([store, table]) => {
         const topic = changelogTopic(this.#applicationId, store)
         const offset = this.#offsets.get(`${topic}/${partition}`) ?? null
-        if (offset !== null && table.hasChanges) {
-          return { table, mark: { topicId: this.#idOf(topic), offset, savedAt, layout: this.#layouts.get(topic) } }
-        }
-        // Otherwise these changes would ask for a write again and again.
-        table.changedBytes = 0
-        return []
+        const { layout } = this.#stores.get(topic)!
+        return offset === null ? [] : { table, mark: { topicId: this.#idOf(topic), offset, savedAt, layout } }
       }),
     )
-    return changed.length === 0 ? [] : await this.#dir.write(changed)
   }
 
   #idOf(topic: string): string {

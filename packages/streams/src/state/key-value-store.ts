@@ -64,6 +64,7 @@ export function keyValueStore<K, V>(name: string, form: Form<K, V>): StoreBuilde
   return {
     name,
     form: form as unknown as Form<unknown, unknown>,
+    restoreOnlyWrites: true,
     topicConfigs: { 'cleanup.policy': 'compact' },
     create: (topic, log, table) => new KeyValueStore(form, topic, log, table),
   }

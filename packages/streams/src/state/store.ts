@@ -21,6 +21,8 @@ export interface StoreBuilder<S extends StateStore = StateStore> {
   readonly form?: Form<unknown, unknown>
   /** Says how the store makes the keys of its table. A table on disk with another layout is filled again from the changelog. */
   readonly layout?: string
+  /** True if `restore` never reads the table. Then an empty table on disk can be filled much faster. */
+  readonly restoreOnlyWrites?: boolean
   /** The configuration of the changelog topic. */
   readonly topicConfigs: Readonly<Record<string, string>>
   /** `topic` is the changelog. Serdes get its name. `table` keeps the state, in memory or on disk. */

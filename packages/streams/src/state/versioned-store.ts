@@ -71,6 +71,7 @@ export function tableStore<K, V>(
   if (!(historyMs >= 0)) throw new StreamsError(`\`historyRetentionMs\` is ${historyMs}: it must not be negative`)
   return {
     ...plain,
+    restoreOnlyWrites: false,
     layout: `versions, ${historyMs} ms`,
     topicConfigs: { ...plain.topicConfigs, 'min.compaction.lag.ms': String(historyMs + DAY_MS) },
     create: (topic, log, table) => new VersionedStore(form, historyMs, topic, log, table),

@@ -1,0 +1,61 @@
+import { assert } from '@ottla/base'
+import type { Database, RootDatabase } from 'lmdb'
+import { isOvertaken, isSame, NO_TOPIC, type TableMark } from './marks.ts'
+import type { SortedRuns } from './sorted-runs.ts'
+import type { Mark } from './state-table.ts'
+
+/** One transaction writes about this number of bytes. The program can do other work between them. */
+const STEP_BYTES = 32 * 1024 * 1024
+const APPEND = { append: true }
+
+interface Databases {
+  readonly root: RootDatabase<Buffer, Buffer>
+  readonly marks: Database<Mark, string>
+  /** The rows of the table. */
+  readonly db: Database
+}
+
+/** Replaces all rows of a table by those of the runs. Keeps the stored rows if another process has written a later state. */
+export async function loadTable(databases: Databases, wanted: TableMark, runs: SortedRuns): Promise<void> {
+  if (await loadInSteps(databases, wanted, runs)) return
+  // The other process may read the table, so it must change in one transaction.
+  const { root, marks, db } = databases
+  await root.childTransaction(() => {
+    if (isOvertaken(wanted, true, marks.get(wanted.table.name) ?? null)) return
+    db.clearSync()
+    append(db, runs.merged(), Number.POSITIVE_INFINITY)
+    marks.putSync(wanted.table.name, wanted.mark)
+  })
+}
+
+/** Resolves to false if another process has written the table since it was opened. */
+async function loadInSteps({ root, marks, db }: Databases, { table, mark }: TableMark, runs: SortedRuns): Promise<boolean> {
+  const rows = runs.merged()
+  // After a crash, this mark shows that the table is not complete. The random number shows whose load it is.
+  const loading: Mark = { topicId: NO_TOPIC, offset: Math.random(), savedAt: mark.savedAt }
+  let last = table.mark
+  const step = (): boolean => {
+    if (!isSame(marks.get(table.name) ?? null, last)) return false
+    if (last !== loading) {
+      // The mark comes first, because LMDB also commits a transaction that throws.
+      marks.putSync(table.name, loading)
+      db.clearSync()
+    }
+    last = append(db, rows, STEP_BYTES) ? mark : loading
+    if (last === mark) marks.putSync(table.name, mark)
+    return true
+  }
+  while (await root.transaction(step)) if (last === mark) return true
+  return false
+}
+
+/** Writes sorted rows at the end of a table, but only about `limit` bytes. Returns true if no row is left. */
+function append(db: Database, rows: ReturnType<SortedRuns['merged']>, limit: number): boolean {
+  for (let bytes = 0; bytes < limit; ) {
+    const row = rows.next().value
+    if (row === undefined) return true
+    assert(db.putSync(row[0], row[1], APPEND), 'the rows of a load are sorted')
+    bytes += row[0].length + row[1].length
+  }
+  return false
+}

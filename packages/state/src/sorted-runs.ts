@@ -1,0 +1,155 @@
+import { randomUUID } from 'node:crypto'
+import { readSync } from 'node:fs'
+import { type FileHandle, open, unlink } from 'node:fs/promises'
+import { Heap } from '@ottla/base'
+import { sortKey, storedSize, type Value, writeStored } from './stored-rows.ts'
+
+/** Each row begins with the length of its key (2 bytes) and that of its value (4 bytes, -1 for a deleted key). */
+const HEAD = 6
+/** Each run has a buffer of this size while the runs are merged. */
+const READ_BYTES = 128 * 1024
+
+interface Change {
+  readonly key: string
+  readonly id: string
+  readonly value: Value | null
+}
+
+/**
+ * Sorts more rows than fit in the memory. Each `add` writes a sorted run to a file, and `merged` reads all runs side by side. The file has no name, so the
+ * system deletes it also after a crash.
+ */
+export class SortedRuns {
+  readonly #file: FileHandle
+  /** The end of each run in the file. */
+  readonly #ends: number[] = []
+  /** All runs are put together in the same memory. */
+  #buffer = Buffer.alloc(0)
+  #writing: Promise<void> = Promise.resolve()
+
+  private constructor(file: FileHandle) {
+    this.#file = file
+  }
+
+  /** The name of the file begins with `prefix`. */
+  static async open(prefix: string): Promise<SortedRuns> {
+    const path = `${prefix}-${randomUUID()}.tmp`
+    const file = await open(path, 'wx+', 0o600)
+    await unlink(path)
+    return new SortedRuns(file)
+  }
+
+  /** A value null deletes its key from the earlier runs. Resolves before the run is written, so the caller can collect the next one meanwhile. */
+  async add(changes: Iterable<readonly [id: string, value: Value | null]>): Promise<void> {
+    const rows: Change[] = []
+    let size = 0
+    for (const [id, value] of changes) {
+      const key = sortKey(id)
+      rows.push({ key, id, value })
+      size += HEAD + key.length + (value === null ? 0 : storedSize(id, value))
+    }
+    rows.sort((a, b) => (a.key < b.key ? -1 : 1))
+    await this.written()
+    if (size > this.#buffer.length) this.#buffer = Buffer.allocUnsafeSlow(Math.ceil(size * 1.1))
+    const buffer = this.#buffer
+    let at = 0
+    for (const { key, id, value } of rows) {
+      buffer.writeUInt16BE(key.length, at)
+      buffer.writeInt32BE(value === null ? -1 : storedSize(id, value), at + 2)
+      at += HEAD + buffer.write(key, at + HEAD, 'latin1')
+      if (value !== null) at = writeStored(buffer, at, id, value)
+    }
+    this.#ends.push((this.#ends.at(-1) ?? 0) + size)
+    this.#writing = this.#append(buffer.subarray(0, size))
+    // The caller of `written` gets the error.
+    this.#writing.catch(() => {})
+  }
+
+  /** Resolves when the file has all runs. Wait for it before `merged`. */
+  written(): Promise<void> {
+    return this.#writing
+  }
+
+  async #append(bytes: Buffer): Promise<void> {
+    // `writeFile` would write small pieces, and each of them would wait for the event loop.
+    for (let at = 0; at < bytes.length; ) at += (await this.#file.write(bytes, at)).bytesWritten
+  }
+
+  /** Returns the newest value of each key as LMDB stores them, in its order. The bytes of a row are valid until the next row. */
+  *merged(): Generator<readonly [key: Buffer, value: Buffer], undefined> {
+    const heap = new Heap<RunReader>((a, b) => (a.key === b.key ? a.end > b.end : a.key < b.key))
+    for (const [at, end] of this.#ends.entries()) {
+      const run = new RunReader(this.#file.fd, this.#ends[at - 1] ?? 0, end)
+      if (run.next()) heap.push(run)
+    }
+    let last: string | null = null
+    for (let run = heap.pop(); run !== undefined; run = heap.pop()) {
+      const row = run.key === last ? null : run.row()
+      if (row !== null) yield row
+      last = run.key
+      if (run.next()) heap.push(run)
+    }
+  }
+
+  /** The system needs some time to free a large file, so this function does not wait for it. */
+  close(): void {
+    this.#file.close().catch(() => {})
+  }
+}
+
+class RunReader {
+  /** The key of the current row. */
+  key = ''
+  /** The end of the run in the file. A later run has a later end. */
+  readonly end: number
+  readonly #file: number
+  /** The place in the file of the first byte that is not read yet. */
+  #position: number
+  #buffer = Buffer.allocUnsafeSlow(READ_BYTES)
+  #filled = 0
+  /** The place of the current row in the buffer. */
+  #at = 0
+  #size = 0
+
+  constructor(file: number, start: number, end: number) {
+    this.#file = file
+    this.#position = start
+    this.end = end
+  }
+
+  /** Goes to the next row. Returns false if there is none. */
+  next(): boolean {
+    this.#at += this.#size
+    if (this.#at === this.#filled && this.#position === this.end) return false
+    this.#need(HEAD)
+    const keyLength = this.#buffer.readUInt16BE(this.#at)
+    this.#size = HEAD + keyLength + Math.max(0, this.#buffer.readInt32BE(this.#at + 2))
+    this.#need(this.#size)
+    this.key = this.#buffer.toString('latin1', this.#at + HEAD, this.#at + HEAD + keyLength)
+    return true
+  }
+
+  /** Returns null if the key is deleted. */
+  row(): readonly [key: Buffer, value: Buffer] | null {
+    const buffer = this.#buffer
+    if (buffer.readInt32BE(this.#at + 2) === -1) return null
+    const split = this.#at + HEAD + this.key.length
+    return [buffer.subarray(this.#at + HEAD, split), buffer.subarray(split, this.#at + this.#size)]
+  }
+
+  /** Reads until the buffer has this number of bytes of the current row. */
+  #need(size: number): void {
+    if (this.#at + size <= this.#filled) return
+    const buffer = size > this.#buffer.length ? Buffer.allocUnsafeSlow(size) : this.#buffer
+    this.#filled = this.#buffer.copy(buffer, 0, this.#at, this.#filled)
+    this.#buffer = buffer
+    this.#at = 0
+    while (this.#filled < size) {
+      const wanted = Math.min(buffer.length - this.#filled, this.end - this.#position)
+      const count = readSync(this.#file, buffer, this.#filled, wanted, this.#position)
+      if (count === 0) throw new Error('a temporary file of the state is shorter than it was written')
+      this.#filled += count
+      this.#position += count
+    }
+  }
+}
