@@ -11,7 +11,9 @@ import { parseArgs, promisify } from 'node:util'
 import { Kafka, type ProducerRecord } from '@ottla/client'
 import { jars, nodeBinary } from '../interop/lib/cache.ts'
 import { freshStart } from '../interop/targets/ottla.ts'
+import { inTurn } from './in-turn.ts'
 import { type Row, rowText, writeSection } from './report.ts'
+import type { ServerKind } from './servers.ts'
 
 const { values: options } = parseArgs({
   options: {
@@ -88,21 +90,20 @@ async function fillTopics(kafka: Kafka, programs: readonly Program[]): Promise<v
 
 const work = mkdtempSync(join(tmpdir(), 'ottla-bench-'))
 const execute = promisify(execFile)
-const commands = [
-  ['java', '-Xmx2G', '-cp', `${work}:${jars('streams-4.3.1')}`, 'Programs'],
-  [nodeBinary, join(import.meta.dirname, 'streams', 'programs.ts')],
-] as const
+const commands = {
+  kafka: ['java', '-Xmx2G', '-cp', `${work}:${jars('streams-4.3.1')}`, 'Programs'],
+  ottla: [nodeBinary, join(import.meta.dirname, 'streams', 'programs.ts')],
+} as const
 
 /** Runs the programs of one side in one process, and returns a figure for each. */
-async function measure(side: 0 | 1, bootstrap: string, pair: number, programs: readonly Program[]): Promise<number[]> {
-  const wanted = programs.map(({ names, records }) => `${names[side]}=${records}`)
+async function measure(side: ServerKind, bootstrap: string, run: string, programs: readonly Program[]): Promise<number[]> {
+  const wanted = programs.map(({ names, records }) => `${names[side === 'kafka' ? 0 : 1]}=${records}`)
   const different = [...new Set(wanted)]
   const [command, ...args] = commands[side]
   const state = join(work, 'state')
-  const { stdout } = await execute(command, [...args, bootstrap, state, `${side}-${pair}`, ...different])
+  const { stdout } = await execute(command, [...args, bootstrap, state, run, ...different])
   rmSync(state, { recursive: true })
   const figures = stdout.trim().split('\n').map(Number)
-  console.log(`${pair + 1} ${side === 0 ? 'Java' : 'Ottla'}: ${figures.map((n) => n.toFixed(1)).join(' ')}`)
   if (figures.some(Number.isNaN)) throw new Error(`a program has not read all records: ${stdout}`)
   return wanted.map((one) => figures[different.indexOf(one)]!)
 }
@@ -117,16 +118,8 @@ try {
   await using kafka = new Kafka({ brokers: [broker.bootstrap] })
   const source = join(import.meta.dirname, 'streams', 'Programs.java')
   await Promise.all([execute('javac', ['-cp', jars('streams-4.3.1'), '-d', work, source]), fillTopics(kafka, programs)])
-  const figures: [number[][], number[][]] = [[], []]
-  for (let pair = 0; pair < Number(options.pairs); pair++) {
-    for (const side of pair % 2 === 0 ? ([0, 1] as const) : ([1, 0] as const)) {
-      figures[side].push(await measure(side, broker.bootstrap, pair, programs))
-    }
-  }
-  const rows = programs.map((program, at) => {
-    const [java, ottla] = figures.map((side) => side.map((pair) => pair[at]!))
-    return { ...program, kafka: java!, ottla: ottla! }
-  })
+  const both = await inTurn('streams', Number(options.pairs), (side, run) => measure(side, broker.bootstrap, run, programs))
+  const rows = programs.map((program, at) => ({ ...program, ...both((figures) => figures[at]!) }))
   const write = (heading: string, wanted: readonly Row[], text: readonly string[]): void => {
     if (wanted.length === 0) return
     writeSection(options.out, heading, [
