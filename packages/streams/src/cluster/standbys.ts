@@ -8,6 +8,13 @@ const INTERVAL_MS = 1000
 /** A group takes a copy away shortly before it gives its task to the member. So the member keeps the copy for this time, in ms. */
 const KEEP_MS = 15_000
 
+interface StandbyOptions extends RestoreOptions {
+  /** Makes the task with an id. Returns null if the program has no such task. */
+  readonly open: (id: string) => Task | null
+  /** Tells a task which final results its owner has committed, so that it can forget their windows. */
+  readonly readCommittedTimes: (task: Task) => Promise<void>
+}
+
 class Copy {
   readonly task: Task
   /** The next offset of each changelog. null while the copy is not complete yet. */
@@ -15,6 +22,7 @@ class Copy {
   hasFailed = false
   readonly #stop = new AbortController()
   readonly #following: Promise<void>
+  #reading: Promise<void> | null = null
 
   constructor(task: Task, options: RestoreOptions) {
     this.task = task
@@ -34,16 +42,26 @@ class Copy {
     if (!this.#stop.signal.aborted) await follow(this.task, options, offsets, this.#stop.signal)
   }
 
+  readCommittedTimes(options: StandbyOptions): void {
+    if (this.#stop.signal.aborted) return
+    this.#reading ??= options
+      .readCommittedTimes(this.task)
+      // After an error, the copy only keeps some old windows until the next call.
+      .catch(() => {})
+      .finally(() => {
+        this.#reading = null
+      })
+  }
+
   async end(): Promise<void> {
     this.#stop.abort()
-    await this.#following
+    await Promise.all([this.#following, this.#reading])
   }
 }
 
 /** Copies of the state of other members' tasks. They follow the changelogs. If a member leaves, another one can continue its tasks at once. */
 export class Standbys {
-  readonly #options: RestoreOptions
-  readonly #open: (id: string) => Task | null
+  readonly #options: StandbyOptions
   readonly #copies = new Map<string, Copy>()
   /** The tasks that this member runs itself. */
   readonly #active = new Set<string>()
@@ -51,14 +69,13 @@ export class Standbys {
   readonly #assigned = new Map<string, number>()
   #timer: Timer | null = null
 
-  /** `open` makes the task with an id. It returns null if the program has no such task. */
-  constructor(open: (id: string) => Task | null, options: RestoreOptions) {
-    this.#open = open
+  constructor(options: StandbyOptions) {
     this.#options = options
   }
 
+  /** The tasks of the complete copies. */
   get tasks(): Task[] {
-    return Array.from(this.#copies.values(), ({ task }) => task)
+    return [...this.#copies.values()].flatMap(({ task, offsets }) => (offsets === null ? [] : task))
   }
 
   /** Returns the sum of the changelog offsets of each complete copy. */
@@ -101,8 +118,9 @@ export class Standbys {
 
   async #end(id: string): Promise<Copy | null> {
     const copy = this.#copies.get(id)
-    this.#copies.delete(id)
+    // Until it has ended, no other copy or task may begin to write the same tables.
     await copy?.end()
+    if (this.#copies.get(id) === copy) this.#copies.delete(id)
     return copy ?? null
   }
 
@@ -111,8 +129,9 @@ export class Standbys {
     for (const [id, until] of this.#assigned) if (until <= now) this.#assigned.delete(id)
     for (const [id, { hasFailed }] of this.#copies) if (hasFailed || !this.#assigned.has(id)) void this.#end(id)
     for (const id of this.#assigned.keys()) {
-      const task = this.#copies.has(id) || this.#active.has(id) ? null : this.#open(id)
+      const task = this.#copies.has(id) || this.#active.has(id) ? null : this.#options.open(id)
       if (task !== null) this.#copies.set(id, new Copy(task, this.#options))
     }
+    for (const copy of this.#copies.values()) copy.readCommittedTimes(this.#options)
   }
 }

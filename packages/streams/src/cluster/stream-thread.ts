@@ -91,7 +91,11 @@ export class StreamThread {
     this.#saved = options.stateDir && new SavedState(kafka, applicationId, options.stateDir)
     const { metrics } = options
     this.#restoring = { kafka, applicationId, isolationLevel: this.#isolationLevel, saved: this.#saved, metrics }
-    this.#standbys = new Standbys((id) => this.#newStandby(id), this.#restoring)
+    this.#standbys = new Standbys({
+      ...this.#restoring,
+      open: (id) => this.#newStandby(id),
+      readCommittedTimes: (task) => this.#readCommittedTimes(task),
+    })
     this.#outbox = new Outbox(this.#producer, (results) => this.#saved?.stored(results))
     const repartitions = Array.from(topology.internalTopics, (name) => topicName(applicationId, topology, name))
     this.#purge = new RepartitionPurge(kafka, new Set(repartitions), options.purgeIntervalMs)
@@ -246,6 +250,9 @@ export class StreamThread {
 
   /** Stores the offsets of all tasks. Before that, all their output must be stored. */
   async #commit(isLast = false): Promise<void> {
+    for (const { task } of this.tasks.values()) await task.finishCalls()
+    // `suppress` deletes its results from the changelog next. Without a transaction, a crash would lose those that are not stored before.
+    if (this.#transaction === null) await this.#outbox.flush(null)
     for (const { task } of this.tasks.values()) await task.settle()
     await this.#outbox.flush(this.#transaction)
     this.#nextCommit = this.#clock.monotonic() + this.#options.commitIntervalMs
@@ -336,16 +343,22 @@ export class StreamThread {
     const id = taskId(part.id, partition)
     const copy = await this.#standbys.activate(id)
     const task = copy?.task ?? this.#newTask(part, partition)
+    await this.#readCommittedTimes(task)
     await restore(task, this.#restoring, copy?.offsets)
-    if (this.#options.topology.needsOffsetMetadata) {
-      const times = decodeMetadata(await this.#consumer.committed(partitions))
-      for (const [name, time] of times) task.offsetMetadata.set(name, time)
-      task.offsetMetadata.noteCommitted()
-    }
     await resetOffsets(this.#consumer, part, partitions, this.#clock.now())
     const inputs = partitions.map(({ topic }) => new Input(topic, partition))
     for (const input of inputs) this.#inputs.set(`${input.topic}/${partition}`, input)
     this.tasks.set(id, new ActiveTask(id, task, inputs))
+  }
+
+  /** These times say which final results are passed on. The stores keep the windows of all others. */
+  async #readCommittedTimes({ topics, partition, offsetMetadata }: Task): Promise<void> {
+    if (!this.#options.topology.needsOffsetMetadata) return
+    const { metadata } = this.#options.kafka.engine
+    const inputs = topics.filter((topic) => partition < (metadata.topic(topic)?.partitions.length ?? 0))
+    const committed = await this.#consumer.committed(inputs.map((topic) => ({ topic, partition })))
+    for (const [name, time] of decodeMetadata(committed)) offsetMetadata.set(name, time)
+    offsetMetadata.noteCommitted()
   }
 
   /** Partitions move to another member. */

@@ -1,7 +1,6 @@
 import type { StreamRecord } from '../record.ts'
 import type { ProcessorSupplier } from '../runtime/processor.ts'
 import type { StateStore } from '../state/store.ts'
-import { DAY_MS } from '../state/timed-table.ts'
 import type { Windowed } from '../windows.ts'
 
 interface FinalResult {
@@ -18,8 +17,8 @@ export interface Closing {
   readonly counts: (record: StreamRecord) => boolean
   /** Returns the results of the windows that closed after `from`, up to `to`. The first one to close comes first. */
   readonly find: (store: StateStore, from: number, to: number) => Iterable<FinalResult>
-  /** Lets the store forget the windows that closed at this time or earlier. It keeps the others for up to `extraMs` after their retention. */
-  readonly forget: (store: StateStore, closed: number, extraMs: number) => void
+  /** Lets the store forget the windows that closed at this time or earlier. It keeps the others, also after their retention. */
+  readonly forget: (store: StateStore, closed: number) => void
 }
 
 /** Passes on only the final results of an aggregation by window. */
@@ -32,13 +31,10 @@ export function emitFinal(
     const step = aggregate({ ...context, forward: () => {} })
     const store = context.store(storeName)
     let newestTime = -1
-    // After a failure, the results since the last commit are passed on again.
-    const forgetCommitted = (): void => forget(store, context.offsetMetadata.committed(storeName) ?? -1, Infinity)
-    // A standby does not learn which results are committed, so it needs a limit.
-    forget(store, -1, DAY_MS)
+    // After a failure, the results since the last commit are passed on again. So their windows must stay, also while the store is restored.
+    forget(store, -1)
+    context.offsetMetadata.onCommit(() => forget(store, context.offsetMetadata.get(storeName) ?? -1))
     return (record) => {
-      // This record may come days after the last one. The windows that it closes must stay until they are passed on.
-      if (newestTime === -1) forgetCommitted()
       step(record)
       if (!counts(record) || record.timestamp <= newestTime) return
       newestTime = record.timestamp
@@ -54,7 +50,6 @@ export function emitFinal(
             context.forward({ ...record, key, value: { newValue: value, oldValue: null }, timestamp })
           }
           context.offsetMetadata.set(storeName, closed)
-          forgetCommitted()
         },
       )
     }

@@ -54,8 +54,8 @@ export function timeWindowParts<K, V, A>(
           yield { key: { key, window: { start, end: start + sizeMs } }, ...result }
         }
       },
-      forget: (results, closed, extraMs) => {
-        ;(results as WindowStore<K, A>).rows.keep(closed - closesAfterMs + 1, extraMs)
+      forget: (results, closed) => {
+        ;(results as WindowStore<K, A>).rows.keep(closed - closesAfterMs + 1)
       },
     },
   }
@@ -82,8 +82,8 @@ export function sessionParts<K, V, A>(
           yield { key: { key, window }, value, timestamp: window.end }
         }
       },
-      forget: (results, closed, extraMs) => {
-        ;(results as SessionStore<K, A>).rows.keep(closed, extraMs)
+      forget: (results, closed) => {
+        ;(results as SessionStore<K, A>).rows.keep(closed)
       },
     },
   }

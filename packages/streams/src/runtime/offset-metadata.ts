@@ -1,7 +1,7 @@
 /** Times of processors that are stored together with the offsets of the input. Each has the name of a store. */
 export class OffsetMetadata {
   readonly current: Map<string, number> = new Map()
-  #committed: ReadonlyMap<string, number> = new Map()
+  readonly #listeners: (() => void)[] = []
 
   get(name: string): number | undefined {
     return this.current.get(name)
@@ -11,13 +11,13 @@ export class OffsetMetadata {
     this.current.set(name, time)
   }
 
-  /** Returns the time in the last commit. */
-  committed(name: string): number | undefined {
-    return this.#committed.get(name)
+  /** Calls the function whenever the current times are committed. */
+  onCommit(listener: () => void): void {
+    this.#listeners.push(listener)
   }
 
-  /** Call it after each commit. */
+  /** Call it after each commit, and after you have set the times of the last commit. */
   noteCommitted(): void {
-    this.#committed = new Map(this.current)
+    for (const listener of this.#listeners) listener()
   }
 }

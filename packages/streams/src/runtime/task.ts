@@ -144,9 +144,14 @@ export class Task {
 
   /** Call it before a commit. Resolves when no async function runs any more, and all output was sent. Rejects if a function has failed. */
   async settle(): Promise<void> {
+    await this.finishCalls()
+    for (const store of this.stores.values()) store.flush?.()
+  }
+
+  /** Resolves when no async function runs any more. Rejects if a function has failed. */
+  async finishCalls(): Promise<void> {
     if (this.#open > 0 && this.#error === null) await new Promise<void>((resolve) => this.#waiting.push(resolve))
     if (this.#error !== null) throw this.#error
-    for (const store of this.stores.values()) store.flush?.()
   }
 
   #advance(time: number): void {

@@ -37,7 +37,6 @@ export function layoutOf(kind: string, { retentionMs, byTime = false }: TimedOpt
  */
 export class TimedTable {
   #keepFrom = Number.POSITIVE_INFINITY
-  #keepMs = DAY_MS
   readonly #table: Table
   readonly #retentionMs: number
   readonly #segmentMs: number
@@ -54,10 +53,9 @@ export class TimedTable {
     this.#newest = new KeptNumber(table, 'newest', -1)
   }
 
-  /** Rows with the time `from` or a later one stay for up to `extraMs` after they have become old. */
-  keep(from: number, extraMs: number): void {
+  /** Rows with the time `from` or a later one stay, also after they have become old. */
+  keep(from: number): void {
     this.#keepFrom = from
-    this.#keepMs = extraMs
   }
 
   isOld(time: number): boolean {
@@ -117,8 +115,7 @@ export class TimedTable {
 
   #advance(newest: number): void {
     this.#newest.value = newest
-    const oldest = newest - this.#retentionMs
-    const first = this.#segmentOf(Math.min(oldest, Math.max(this.#keepFrom, oldest - this.#keepMs)))
+    const first = this.#segmentOf(Math.min(newest - this.#retentionMs, this.#keepFrom))
     if (first <= this.#firstSegment) return
     this.#firstSegment = first
     this.#table.deleteBefore(timeId(first))
