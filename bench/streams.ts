@@ -96,7 +96,12 @@ const commands = {
 } as const
 
 /** Runs the programs of one side in one process, and returns a figure for each. */
-async function measure(side: ServerKind, bootstrap: string, run: string, programs: readonly Program[]): Promise<number[]> {
+async function measure(
+  side: ServerKind,
+  bootstrap: string,
+  run: string,
+  programs: readonly Program[],
+): Promise<number[]> {
   const wanted = programs.map(({ names, records }) => `${names[side === 'kafka' ? 0 : 1]}=${records}`)
   const different = [...new Set(wanted)]
   const [command, ...args] = commands[side]
@@ -118,7 +123,9 @@ try {
   await using kafka = new Kafka({ brokers: [broker.bootstrap] })
   const source = join(import.meta.dirname, 'streams', 'Programs.java')
   await Promise.all([execute('javac', ['-cp', jars('streams-4.3.1'), '-d', work, source]), fillTopics(kafka, programs)])
-  const both = await inTurn('streams', Number(options.pairs), (side, run) => measure(side, broker.bootstrap, run, programs))
+  const both = await inTurn('streams', Number(options.pairs), (side, run) =>
+    measure(side, broker.bootstrap, run, programs),
+  )
   const rows = programs.map((program, at) => ({ ...program, ...both((figures) => figures[at]!) }))
   const write = (heading: string, wanted: readonly Row[], text: readonly string[]): void => {
     if (wanted.length === 0) return

@@ -69,7 +69,7 @@ export const layers: Readonly<Record<string, Layer>> = {
     tests: below('testing', 'server'),
     entryPoints: ['/recorders'],
   },
-  // Streams programs are clients: they work with every Kafka cluster. Pure except for the directory of the state and queries over HTTP.
+  // Streams programs are clients: they work with every Kafka cluster. Pure except for the directory of the state, threads, and queries over HTTP.
   streams: {
     level: 4,
     pure: true,

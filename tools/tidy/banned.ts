@@ -30,6 +30,7 @@ const everywhere: readonly Ban[] = [
 const exempt: Readonly<Record<string, string>> = {
   'packages/protocol/src/compression/zlib.ts': 'zlib, synchronous: a pure function of its input',
   'packages/client/src/kafkajs/surroundings.ts': 'programs written for KafkaJS expect its log on the console',
+  'packages/streams/src/cluster/threads.ts': 'only programs with `numStreamThreads` start worker threads',
   'packages/streams/src/dsl/print.ts': 'the step `print` writes to the console, as in Java',
 }
 

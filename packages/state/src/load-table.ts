@@ -29,7 +29,11 @@ export async function loadTable(databases: Databases, wanted: TableMark, runs: S
 }
 
 /** Resolves to false if another process has written the table since it was opened. */
-async function loadInSteps({ root, marks, db }: Databases, { table, mark }: TableMark, runs: SortedRuns): Promise<boolean> {
+async function loadInSteps(
+  { root, marks, db }: Databases,
+  { table, mark }: TableMark,
+  runs: SortedRuns,
+): Promise<boolean> {
   const rows = runs.merged()
   // After a crash, this mark shows that the table is not complete. The random number shows whose load it is.
   const loading: Mark = { topicId: NO_TOPIC, offset: Math.random(), savedAt: mark.savedAt }

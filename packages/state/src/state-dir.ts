@@ -68,7 +68,9 @@ export class StateDir {
    */
   async write(tables: readonly TableMark[]): Promise<StateTable[]> {
     // The tables may change before the transaction begins, but the marks belong to their state now.
-    const batches = tables.flatMap(({ table, mark }) => (table.isLoading ? [] : { table, mark, batch: table.changes() }))
+    const batches = tables.flatMap(({ table, mark }) =>
+      table.isLoading ? [] : { table, mark, batch: table.changes() },
+    )
     for (const { table } of tables) if (table.isLoading) await this.#putAside(table)
     if (batches.length === 0) return []
     const refused: StateTable[] = []

@@ -1,4 +1,5 @@
-export { KafkaStreams, type KafkaStreamsOptions } from './cluster/kafka-streams.ts'
+export { KafkaStreams } from './cluster/kafka-streams.ts'
+export type { KafkaStreamsOptions } from './cluster/options.ts'
 export type { ReadOnlyStore } from './cluster/read-only-store.ts'
 export { StreamsBuilder } from './dsl/builder.ts'
 export type {

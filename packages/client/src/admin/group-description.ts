@@ -32,6 +32,8 @@ export interface GroupMember {
   readonly userData?: Buffer
   /** `host:port` where a member of a streams group answers queries, if it does. */
   readonly applicationServer?: string
+  /** Set in a streams group. The threads of one process have the same id. */
+  readonly processId?: string
 }
 
 export interface GroupDescription {
@@ -196,6 +198,7 @@ function streamsGroup(group: StreamsGroup, counts: ReadonlyMap<string, number>):
       instanceId: member.instanceId,
       clientId: member.clientId,
       host: member.clientHost,
+      processId: member.processId,
       ...(member.userEndpoint && { applicationServer: `${member.userEndpoint.host}:${member.userEndpoint.port}` }),
       assignment: member.assignment.activeTasks.flatMap(({ subtopologyId, partitions }) =>
         (sources.get(subtopologyId) ?? []).flatMap((topic) =>

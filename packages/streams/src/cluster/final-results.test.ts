@@ -46,46 +46,53 @@ test('each window has one final result, also after a restart and after a long pa
   expect(found).toEqual(['a@0', 'a@10', 'a@20', 'a@30', 'a@40', `a@${WEEKEND_MS}`])
 })
 
-test.each(['a restart', 'a standby copy'])('with at_least_once, %s finds the windows that were closed just before a crash', async (how) => {
-  const config = { 'group.streams.num.standby.replicas': '1' }
-  await using server = await startKafka({ topics: ['clicks'], config })
-  await using kafka = new Kafka({ brokers: server.brokers })
-  const found: string[] = []
-  const builder = new StreamsBuilder()
-  builder
-    .stream(clicks)
-    .groupByKey()
-    .windowedBy(new TimeWindows({ sizeMs: 10 }))
-    .emitStrategy('onWindowClose')
-    .count({ store: 'counts' })
-    .toStream()
-    .forEach(({ key, window }, count) => found.push(`${key}@${window.start}: ${count}`))
-  const start = (): KafkaStreams => {
-    const streams = new KafkaStreams(builder.build(), { kafka, applicationId: 'app' })
-    void streams.run()
-    return streams
-  }
-  const patience = { timeout: 30_000 }
-  const producer = kafka.producer()
-  const click = (timestamp: number) => producer.send(clicks, { key: 'a', value: 'x', timestamp })
-  await using first = start()
-  await Promise.all([5, 15, 16].map(click))
-  await vi.waitFor(() => expect(found).toEqual(['a@0: 1']), patience)
-  await using copy = how === 'a restart' ? null : start()
-  const untilCopied = (records: number) =>
-    vi.waitFor(() => expect(copy?.metrics().restoredRecords ?? records).toBe(records), patience)
-  await untilCopied(3)
-  const changelog = { topic: 'app-counts-changelog', partition: 0 }
-  await vi.waitFor(async () => expect(await kafka.admin().offsets.list([changelog], 'end')).toMatchObject([{ offset: 3 }]), patience)
+test.each(['a restart', 'a standby copy'])(
+  'with at_least_once, %s finds the windows that were closed just before a crash',
+  async (how) => {
+    const config = { 'group.streams.num.standby.replicas': '1' }
+    await using server = await startKafka({ topics: ['clicks'], config })
+    await using kafka = new Kafka({ brokers: server.brokers })
+    const found: string[] = []
+    const builder = new StreamsBuilder()
+    builder
+      .stream(clicks)
+      .groupByKey()
+      .windowedBy(new TimeWindows({ sizeMs: 10 }))
+      .emitStrategy('onWindowClose')
+      .count({ store: 'counts' })
+      .toStream()
+      .forEach(({ key, window }, count) => found.push(`${key}@${window.start}: ${count}`))
+    const start = (): KafkaStreams => {
+      const streams = new KafkaStreams(builder.build(), { kafka, applicationId: 'app' })
+      void streams.run()
+      return streams
+    }
+    const patience = { timeout: 30_000 }
+    const producer = kafka.producer()
+    const click = (timestamp: number) => producer.send(clicks, { key: 'a', value: 'x', timestamp })
+    await using first = start()
+    await Promise.all([5, 15, 16].map(click))
+    await vi.waitFor(() => expect(found).toEqual(['a@0: 1']), patience)
+    await using copy = how === 'a restart' ? null : start()
+    const untilCopied = (records: number) =>
+      vi.waitFor(() => expect(copy?.metrics().restoredRecords ?? records).toBe(records), patience)
+    await untilCopied(3)
+    const changelog = { topic: 'app-counts-changelog', partition: 0 }
+    await vi.waitFor(
+      async () => expect(await kafka.admin().offsets.list([changelog], 'end')).toMatchObject([{ offset: 3 }]),
+      patience,
+    )
 
-  // The program has read a click after a weekend. It crashes when its changelog record is stored, but not the result of the old window.
-  const key = windowKey(Buffer.from('a'), WEEKEND_MS, 0)
-  await producer.send(changelog.topic, { key, value: Buffer.from('0000000000000001', 'hex'), timestamp: WEEKEND_MS })
-  await untilCopied(4)
-  await first.close()
-  await click(WEEKEND_MS)
-  await using _ = copy ?? start()
-  await click(WEEKEND_MS + 10)
-  await vi.waitFor(() => expect(found.at(-1)).toMatch(`a@${WEEKEND_MS}`), patience)
-  expect(found.slice(0, -1)).toEqual(['a@0: 1', 'a@10: 2'])
-}, 60_000)
+    // The program has read a click after a weekend. It crashes when its changelog record is stored, but not the result of the old window.
+    const key = windowKey(Buffer.from('a'), WEEKEND_MS, 0)
+    await producer.send(changelog.topic, { key, value: Buffer.from('0000000000000001', 'hex'), timestamp: WEEKEND_MS })
+    await untilCopied(4)
+    await first.close()
+    await click(WEEKEND_MS)
+    await using _ = copy ?? start()
+    await click(WEEKEND_MS + 10)
+    await vi.waitFor(() => expect(found.at(-1)).toMatch(`a@${WEEKEND_MS}`), patience)
+    expect(found.slice(0, -1)).toEqual(['a@0: 1', 'a@10: 2'])
+  },
+  60_000,
+)

@@ -1,59 +1,20 @@
 import { randomUuid, sleep } from '@ottla/base'
-import type { Kafka } from '@ottla/client'
 import type { StateDir } from '@ottla/state'
 import { StreamsError } from '../errors.ts'
 import { type QueryHandler, queryHandler } from '../queries/handler.ts'
 import { type Parts, Queries } from '../queries/queries.ts'
-import type { ExceptionHandlers } from '../runtime/exception-handlers.ts'
 import type { StreamsMetrics } from '../runtime/task.ts'
 import type { KeyValueStore } from '../state/key-value-store.ts'
 import type { Topology } from '../topology/topology.ts'
 import { GlobalStores } from './global-stores.ts'
 import { createInternalTopics } from './internal-topics.ts'
 import { OldMembers } from './old-members.ts'
+import { checkOptions, groupProtocolOf, type KafkaStreamsOptions } from './options.ts'
 import { canStartAgain } from './passing-errors.ts'
 import { Patterns } from './patterns.ts'
 import { ReadOnlyStore } from './read-only-store.ts'
 import { StreamThread } from './stream-thread.ts'
-
-export interface KafkaStreamsOptions extends ExceptionHandlers {
-  readonly kafka: Kafka
-  /** The name of the program. All processes with the same id share the work. The names of internal topics begin with it. */
-  readonly applicationId: string
-  /**
-   * With `exactly_once_v2`, results, state and progress are stored together: after a failure, no record is missing or counted twice. Read the results
-   * with `isolationLevel: 'read_committed'`. The default is `at_least_once`, which is faster.
-   */
-  readonly processingGuarantee?: 'at_least_once' | 'exactly_once_v2'
-  /** The time between commits, in ms. Default 30 s, and 100 ms with `exactly_once_v2`. */
-  readonly commitIntervalMs?: number
-  /**
-   * A directory for the state. After a restart, the program reads only the changes that it does not have. Without a directory, the state is in memory, and the
-   * program reads all of it from the changelog topics.
-   */
-  readonly stateDir?: string
-  /**
-   * `host:port` where the other processes of the program reach the `queryHandler` of this one. They need it to answer queries about the keys of this process.
-   */
-  readonly applicationServer?: string
-  /**
-   * In a `streams` group (KIP-1071), the broker assigns the tasks. In a `classic` group, one of the processes does. The default `auto` uses a streams group if the
-   * broker offers them, and if the program has no pattern and sets neither `numStandbyReplicas` nor `sessionTimeoutMs`. In a streams group, these two are
-   * settings of the group: `streams.num.standby.replicas` and `streams.session.timeout.ms`.
-   */
-  readonly groupProtocol?: 'auto' | 'streams' | 'classic'
-  /** The number of other processes that keep a copy of each task's state. If a process ends, one of them continues its tasks at once. Default 0. */
-  readonly numStandbyReplicas?: number
-  /** If a process dies, the others take over its work after this time, in ms. Default 45 s. */
-  readonly sessionTimeoutMs?: number
-  /** The time after which processed records are deleted from repartition topics, in ms. Default 30 s. */
-  readonly repartitionPurgeIntervalMs?: number
-  /**
-   * The time between reports for the console, in ms. They have the topology with the numbers of each step, and go to the topic
-   * `<applicationId>-topology-reports`. Default 5 s. With 0, there are no reports and no such topic.
-   */
-  readonly reportIntervalMs?: number
-}
+import { joinFirstThread, OtherThread } from './threads.ts'
 
 /** After a failure that may pass, the work goes on after this time, in ms. */
 const PAUSE_MS = 500
@@ -70,19 +31,18 @@ export class KafkaStreams {
   readonly #options: KafkaStreamsOptions
   readonly #queries: Queries
   readonly #groupProtocol: 'auto' | 'streams' | 'classic'
-  readonly #metrics: StreamsMetrics = { droppedRecords: 0, restoredRecords: 0 }
+  #metrics: StreamsMetrics = { droppedRecords: 0, restoredRecords: 0 }
   #thread: StreamThread | null = null
+  /** Only the first thread of a process has others. */
+  #others: readonly OtherThread[] = []
+  #processId: string | null = null
   #globals: GlobalStores | null = null
   #stateDir: StateDir | null = null
   #running: Promise<void> | null = null
   #isClosed = false
 
   constructor(topology: Topology, options: KafkaStreamsOptions) {
-    if (!/^[\w.-]+$/.test(options.applicationId)) {
-      throw new StreamsError(
-        `"${options.applicationId}" cannot be an applicationId: use letters, digits, and the characters . _ -`,
-      )
-    }
+    checkOptions(options)
     this.#groupProtocol = groupProtocolOf(topology, options)
     this.#topology = topology
     this.#options = options
@@ -92,12 +52,16 @@ export class KafkaStreams {
       applicationId,
       topology: () => this.#topology,
       partsOf: (store) => this.#partsOf(store),
+      processId: () => this.#processId,
+      threads: () => this.#others,
     })
   }
 
   /** The numbers of this process since its start. */
   metrics(): Readonly<StreamsMetrics> {
-    return { ...this.#metrics }
+    const all = [this.#metrics, ...this.#others.map(({ metrics }) => metrics)]
+    const sum = (name: keyof StreamsMetrics): number => all.reduce((total, one) => total + one[name], 0)
+    return { droppedRecords: sum('droppedRecords'), restoredRecords: sum('restoredRecords') }
   }
 
   /** Processes records until `close`. Rejects if a step fails. If only a broker fails, the work goes on as soon as possible. */
@@ -108,8 +72,7 @@ export class KafkaStreams {
 
   /** Finishes the current records, commits, and lets other processes take over. */
   async close(): Promise<void> {
-    this.#isClosed = true
-    await this.#thread?.close()
+    await this.#stop()
     // The caller of `run` gets its error.
     await this.#running?.catch(() => {})
     await this.#globals?.close()
@@ -120,16 +83,20 @@ export class KafkaStreams {
     await this.close()
   }
 
-  /** Returns the state in this process. With several processes, each has a part of the keys. */
+  /** Returns the state in this process. With several processes, each has a part of the keys. Throws if the process has several threads. */
   store<K, V>(name: string): ReadOnlyStore<K, V> {
     if (!this.#topology.stores.has(name)) {
       const names = [...this.#topology.stores.keys()].join(', ')
       throw new StreamsError(`there is no store "${name}": the program has ${names === '' ? 'none' : names}`)
     }
+    const isGlobal = [...this.#topology.globalStores.values()].includes(name)
+    if ((this.#options.numStreamThreads ?? 1) > 1 && !isGlobal) {
+      throw new StreamsError(`other threads have a part of the store "${name}": use \`query\` or \`queryHandler\``)
+    }
     return new ReadOnlyStore(() => [...this.#partsOf(name).values()] as unknown as KeyValueStore<K, V>[])
   }
 
-  /** Finds the newest value of a key, also if another process has it. Resolves to null if there is none. Needs `applicationServer` in all processes. */
+  /** Finds the newest value of a key, also if another process has it. Resolves to null if there is none. Several processes need `applicationServer`. */
   async query<K, V>(store: string, key: K): Promise<V | null> {
     const codec = this.#queries.codecOf(store)
     const stored = await this.#queries.find(store, codec.encodeKey(key))
@@ -153,20 +120,53 @@ export class KafkaStreams {
     )
   }
 
+  async #stop(): Promise<void> {
+    this.#isClosed = true
+    for (const other of this.#others) other.close()
+    await this.#thread?.close()
+  }
+
   async #run(): Promise<void> {
-    const { kafka, applicationId, stateDir, processingGuarantee = 'at_least_once' } = this.#options
-    const { clock, logger, random } = kafka.engine.world
-    const isExact = processingGuarantee === 'exactly_once_v2'
-    const commitIntervalMs = this.#options.commitIntervalMs ?? (isExact ? 100 : 30_000)
-    const purgeIntervalMs = this.#options.repartitionPurgeIntervalMs ?? 30_000
-    const oldMembers = new OldMembers(clock, logger, applicationId)
+    const { kafka, applicationId, stateDir, numStreamThreads = 1, threadModule } = this.#options
+    const stop = (): void => void this.#stop()
+    const role = joinFirstThread({ applicationId, answer: (one) => this.#queries.answerInThread(one), close: stop })
     if (stateDir !== undefined) {
       // Only programs with a `stateDir` load the native database.
       const state = await import('@ottla/state').catch(withAdvice)
       this.#stateDir = new state.StateDir(`${stateDir}/${applicationId}`)
     }
-    const processId = this.#stateDir?.processId(randomUuid(random)) ?? randomUuid(random)
-    const transactionalId = isExact ? `${applicationId}-${processId}-1` : null
+    if (role !== null) {
+      this.#metrics = role.metrics
+      return await this.#work(role.processId, role.number)
+    }
+    const newId = randomUuid(kafka.engine.world.random)
+    const processId = this.#stateDir?.processId(newId) ?? newId
+    this.#others = Array.from(
+      { length: numStreamThreads - 1 },
+      (_, at) => new OtherThread(threadModule!, { applicationId, processId, number: at + 2 }),
+    )
+    // If one thread ends, all of them end.
+    const ends = Promise.all(this.#others.map(({ ended }) => ended.finally(stop)))
+    try {
+      await this.#work(processId, 1)
+    } finally {
+      for (const other of this.#others) other.close()
+      await ends
+    }
+    for (const error of await ends) if (error !== null) throw error
+  }
+
+  /** The work of this thread. The first thread of a process has the number 1. */
+  async #work(processId: string, number: number): Promise<void> {
+    this.#processId = processId
+    const threadId = `${processId}-${number}`
+    const { kafka, applicationId, processingGuarantee = 'at_least_once' } = this.#options
+    const { clock, logger } = kafka.engine.world
+    const isExact = processingGuarantee === 'exactly_once_v2'
+    const commitIntervalMs = this.#options.commitIntervalMs ?? (isExact ? 100 : 30_000)
+    const purgeIntervalMs = this.#options.repartitionPurgeIntervalMs ?? 30_000
+    const oldMembers = new OldMembers(clock, logger, applicationId)
+    const transactionalId = isExact ? `${applicationId}-${threadId}` : null
     const { reportIntervalMs = 5000, errorsDeadLetterQueueTopicName: deadLetterTopic } = this.#options
     const patterns = new Patterns(kafka, applicationId, this.#topology)
     const common = { applicationId, handlers: this.#options, metrics: this.#metrics }
@@ -189,6 +189,7 @@ export class KafkaStreams {
           topology: this.#topology,
           ...common,
           processId,
+          threadId,
           groupProtocol: this.#groupProtocol,
           reportIntervalMs,
           transactionalId,
@@ -215,17 +216,6 @@ export class KafkaStreams {
       }
     }
   }
-}
-
-function groupProtocolOf(topology: Topology, options: KafkaStreamsOptions): 'auto' | 'streams' | 'classic' {
-  const { groupProtocol = 'auto', numStandbyReplicas = 0, sessionTimeoutMs } = options
-  if (!topology.hasPatterns && numStandbyReplicas === 0 && sessionTimeoutMs === undefined) return groupProtocol
-  if (groupProtocol !== 'streams') return 'classic'
-  throw new StreamsError(
-    topology.hasPatterns
-      ? "a streams group cannot read topics by a pattern: use `groupProtocol: 'classic'`"
-      : 'a streams group ignores `numStandbyReplicas` and `sessionTimeoutMs`: set `streams.num.standby.replicas` and `streams.session.timeout.ms` of the group instead',
-  )
 }
 
 /** The published package does not install the database, because most programs do not need it. */

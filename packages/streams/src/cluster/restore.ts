@@ -54,7 +54,10 @@ export async function restore(
   const next = new Map(ranges.map(({ topic, from }) => [topic, from]))
   for (const [topic, offset] of next) saved?.restored(topic, partition, offset)
   try {
-    await readRanges(kafka, ranges, applyTo(task, options, next), { isolationLevel, maxPartitionFetchBytes: FETCH_BYTES })
+    await readRanges(kafka, ranges, applyTo(task, options, next), {
+      isolationLevel,
+      maxPartitionFetchBytes: FETCH_BYTES,
+    })
     await saved?.endRestore(task)
   } catch (error) {
     saved?.dropRestore(task)

@@ -29,6 +29,7 @@ export interface ThreadOptions {
   readonly topology: Topology
   readonly applicationId: string
   readonly processId: string
+  readonly threadId: string
   readonly groupProtocol: 'auto' | 'streams' | 'classic'
   readonly reportIntervalMs: number
   /** Set for exactly once. */
@@ -133,7 +134,6 @@ export class StreamThread {
     })
     this.#reports = new Reports({
       ...options,
-      threadId: options.processId,
       intervalMs: options.reportIntervalMs,
       counts: this.#counts,
       tasks: () => Array.from(this.tasks.values(), ({ id, task }) => ({ id, waiting: (step) => task.waiting(step) })),

@@ -1,7 +1,7 @@
 import { findRoute, HttpError, type RoutePattern, sendText } from '@ottla/http'
 import { StreamsError } from '../errors.ts'
-import { firstOf, type Queries } from './queries.ts'
-import { sendEntries, sendStored } from './sent.ts'
+import type { Queries } from './queries.ts'
+import type { SentAnswer } from './sent.ts'
 
 type Response = Parameters<typeof sendText>[0]
 
@@ -52,19 +52,23 @@ const routes: readonly Route[] = [
   {
     method: 'GET',
     path: '/stores/{store}/partitions/{partition}',
-    run: (call) => sendEntries(firstOf(partOf(call), call.limit)),
+    run: (call) => answerOf(call, { limit: call.limit }),
   },
   {
     method: 'GET',
     path: '/stores/{store}/partitions/{partition}/{key}',
-    run: (call) => sendStored(partOf(call).getBytes(Buffer.from(call.path['key']!, 'base64url'))),
+    run: (call) => answerOf(call, { key: call.path['key']! }),
   },
 ]
 
-function partOf({ queries, path }: Call): NonNullable<ReturnType<Queries['partOf']>> {
-  const part = queries.partOf(path['store']!, Number(path['partition']))
-  if (part === undefined) throw new HttpError(421, 'this process does not have the partition')
-  return part
+async function answerOf({ queries, path }: Call, wanted: { key: string } | { limit: number }): Promise<SentAnswer> {
+  const answer = await queries.answerInProcess({
+    store: path['store']!,
+    partition: Number(path['partition']),
+    ...wanted,
+  })
+  if (answer === undefined) throw new HttpError(421, 'this process does not have the partition')
+  return answer
 }
 
 export function queryHandler(queries: Queries): QueryHandler {

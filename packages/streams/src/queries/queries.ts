@@ -2,19 +2,20 @@ import { sleep } from '@ottla/base'
 import { type GroupDescription, type Kafka, KafkaError, partitionOfKey } from '@ottla/client'
 import { ask } from '@ottla/http'
 import { decodeSubscriptionInfo } from '../cluster/member-info.ts'
+import type { OtherThread } from '../cluster/threads.ts'
 import { StreamsError } from '../errors.ts'
 import { changelogTopic, sourceTopics } from '../runtime/topic-names.ts'
 import type { KeyValueStore } from '../state/key-value-store.ts'
 import type { Stored } from '../state/store.ts'
 import { StoreCodec } from '../state/store-codec.ts'
 import type { Topology } from '../topology/topology.ts'
-import { type Entry, readEntries, readStored } from './sent.ts'
+import { type Entry, type Question, readEntries, readStored, type SentAnswer, sendEntries, sendStored } from './sent.ts'
 
 /** While tasks move, a query waits for their new process. */
 const LIMIT_MS = 10_000
 const PAUSE_MS = 200
 
-/** The parts of a store in this process, by their partitions. */
+/** The parts of a store in this thread, by their partitions. */
 export type Parts = ReadonlyMap<number, KeyValueStore<unknown, unknown>>
 
 export interface QueryOptions {
@@ -23,6 +24,9 @@ export interface QueryOptions {
   /** The topics of patterns can change. */
   readonly topology: () => Topology
   readonly partsOf: (store: string) => Parts
+  /** null before the program runs. */
+  readonly processId: () => string | null
+  readonly threads: () => readonly OtherThread[]
 }
 
 /** Finds values in the processes of a program. Each process has some partitions of a store. The processes ask each other over HTTP. */
@@ -47,33 +51,32 @@ export class Queries {
     throw new StreamsError(`there is no store "${store}" for queries: there are ${this.stores.join(', ') || 'none'}`)
   }
 
-  /** Returns the part of a store in this process, or undefined if another process has it. */
-  partOf(store: string, partition: number): KeyValueStore<unknown, unknown> | undefined {
-    return this.#options.partsOf(store).get(partition)
+  /** Returns undefined if this thread does not have the partition. */
+  answerInThread(question: Question): SentAnswer | undefined {
+    const part = this.#options.partsOf(question.store).get(question.partition)
+    if (part === undefined) return undefined
+    if ('key' in question) return sendStored(part.getBytes(Buffer.from(question.key, 'base64url')))
+    return sendEntries(firstOf(part, question.limit))
+  }
+
+  /** Resolves to undefined if no thread of this process has the partition. */
+  async answerInProcess(question: Question): Promise<SentAnswer | undefined> {
+    const own = this.answerInThread(question)
+    if (own !== undefined) return own
+    const answers = await Promise.all(this.#options.threads().map((thread) => thread.ask(question)))
+    return answers.find((answer) => answer !== undefined)
   }
 
   async find(store: string, key: Buffer): Promise<Stored | null> {
     const partition = partitionOfKey(key, await this.#countOf(store))
-    return await this.#untilFound(store, partition, async () => {
-      const part = this.partOf(store, partition)
-      if (part !== undefined) return { result: part.getBytes(key) }
-      const text = await this.#ask(store, partition, `/${partition}/${key.toString('base64url')}`)
-      return text === null ? null : { result: readStored(text) }
-    })
+    return readStored(await this.#answer({ store, partition, key: key.toString('base64url') }))
   }
 
   /** Resolves to the entries of all processes, but at most `limit` of each partition. */
   async entries(store: string, limit: number): Promise<Entry[]> {
     const count = await this.#countOf(store)
-    const parts = Array.from({ length: count }, (_, partition) =>
-      this.#untilFound(store, partition, async () => {
-        const part = this.partOf(store, partition)
-        if (part !== undefined) return { result: firstOf(part, limit) }
-        const text = await this.#ask(store, partition, `/${partition}?limit=${limit}`)
-        return text === null ? null : { result: readEntries(text) }
-      }),
-    )
-    return (await Promise.all(parts)).flat()
+    const parts = Array.from({ length: count }, (_, partition) => this.#answer({ store, partition, limit }))
+    return (await Promise.all(parts)).flatMap(readEntries)
   }
 
   async #countOf(store: string): Promise<number> {
@@ -84,12 +87,14 @@ export class Queries {
     return changelog!.partitions.length
   }
 
-  async #untilFound<T>(store: string, partition: number, look: () => Promise<{ result: T } | null>): Promise<T> {
+  async #answer(question: Question): Promise<SentAnswer> {
+    const { store, partition } = question
     const { clock } = this.#options.kafka.engine.world
     const end = clock.monotonic() + LIMIT_MS
     for (;;) {
-      const found = await look()
-      if (found !== null) return found.result
+      let answer = await this.answerInProcess(question)
+      if (answer === undefined) answer = await this.#ask(question)
+      if (answer !== undefined) return answer
       this.#members = null
       if (clock.monotonic() > end) {
         throw new StreamsError(`no process has partition ${partition} of the store "${store}" now: try again later`)
@@ -98,8 +103,9 @@ export class Queries {
     }
   }
 
-  /** Asks the process that has the partition. Resolves to null if it has it no more, or not yet. */
-  async #ask(store: string, partition: number, path: string): Promise<string | null> {
+  /** Asks the process that has the partition. Resolves to undefined if it has it no more, or not yet. */
+  async #ask(question: Question): Promise<SentAnswer | undefined> {
+    const { store, partition } = question
     const { applicationId, topology } = this.#options
     this.#members ??= await this.#describeMembers()
     const part = topology()
@@ -109,16 +115,19 @@ export class Queries {
     const owner = this.#members.find(({ assignment }) =>
       assignment.some((one) => one.partition === partition && topics.includes(one.topic)),
     )
-    if (owner === undefined) return null
-    const server =
-      owner.applicationServer ?? (owner.userData && decodeSubscriptionInfo(owner.userData)?.applicationServer)
+    if (owner === undefined) return undefined
+    const info = owner.userData && decodeSubscriptionInfo(owner.userData)
+    // A thread of this process still reads the changelog.
+    if ((owner.processId ?? info?.processId) === this.#options.processId()) return undefined
+    const server = owner.applicationServer ?? info?.applicationServer
     if (!server) {
       throw new StreamsError(
         `another process has partition ${partition} of the store "${store}": set \`applicationServer\` in all processes, so that they can ask each other`,
       )
     }
-    const answer = await ask(`http://${server}/stores/${encodeURIComponent(store)}/partitions${path}`)
-    return answer?.status === 200 ? answer.text : null
+    const rest = 'key' in question ? `/${question.key}` : `?limit=${question.limit}`
+    const answer = await ask(`http://${server}/stores/${encodeURIComponent(store)}/partitions/${partition}${rest}`)
+    return answer?.status === 200 ? (JSON.parse(answer.text) as SentAnswer) : undefined
   }
 
   async #describeMembers(): Promise<GroupDescription['members']> {
@@ -133,7 +142,7 @@ export class Queries {
   }
 }
 
-export function firstOf(store: KeyValueStore<unknown, unknown>, limit: number): Entry[] {
+function firstOf(store: KeyValueStore<unknown, unknown>, limit: number): Entry[] {
   const entries: Entry[] = []
   for (const entry of store.entries()) {
     if (entries.length === limit) break

@@ -1,0 +1,78 @@
+import type { Kafka } from '@ottla/client'
+import { StreamsError } from '../errors.ts'
+import type { ExceptionHandlers } from '../runtime/exception-handlers.ts'
+import type { Topology } from '../topology/topology.ts'
+
+export interface KafkaStreamsOptions extends ExceptionHandlers {
+  readonly kafka: Kafka
+  /** The name of the program. All processes with the same id share the work. The names of internal topics begin with it. */
+  readonly applicationId: string
+  /**
+   * With `exactly_once_v2`, results, state and progress are stored together: after a failure, no record is missing or counted twice. Read the results
+   * with `isolationLevel: 'read_committed'`. The default is `at_least_once`, which is faster.
+   */
+  readonly processingGuarantee?: 'at_least_once' | 'exactly_once_v2'
+  /** The time between commits, in ms. Default 30 s, and 100 ms with `exactly_once_v2`. */
+  readonly commitIntervalMs?: number
+  /**
+   * A directory for the state. After a restart, the program reads only the changes that it does not have. Without a directory, the state is in memory, and the
+   * program reads all of it from the changelog topics.
+   */
+  readonly stateDir?: string
+  /**
+   * `host:port` where the other processes of the program reach the `queryHandler` of this one. They need it to answer queries about the keys of this process.
+   */
+  readonly applicationServer?: string
+  /**
+   * In a `streams` group (KIP-1071), the broker assigns the tasks. In a `classic` group, one of the processes does. The default `auto` uses a streams group if the
+   * broker offers them, and if the program has no pattern and sets neither `numStandbyReplicas` nor `sessionTimeoutMs`. In a streams group, these two are
+   * settings of the group: `streams.num.standby.replicas` and `streams.session.timeout.ms`.
+   */
+  readonly groupProtocol?: 'auto' | 'streams' | 'classic'
+  /** The number of threads in this process that work on tasks. Default 1. More need `threadModule`. */
+  readonly numStreamThreads?: number
+  /**
+   * The path or `file:` URL of a module, for example `import.meta.url`. Each further thread loads it, and calls its default export. This function must return
+   * a new `KafkaStreams` with the same topology and options, and must not run it.
+   */
+  readonly threadModule?: string | URL
+  /** The number of other processes that keep a copy of each task's state. If a process ends, one of them continues its tasks at once. Default 0. */
+  readonly numStandbyReplicas?: number
+  /** If a process dies, the others take over its work after this time, in ms. Default 45 s. */
+  readonly sessionTimeoutMs?: number
+  /** The time after which processed records are deleted from repartition topics, in ms. Default 30 s. */
+  readonly repartitionPurgeIntervalMs?: number
+  /**
+   * The time between reports for the console, in ms. They have the topology with the numbers of each step, and go to the topic
+   * `<applicationId>-topology-reports`. Default 5 s. With 0, there are no reports and no such topic.
+   */
+  readonly reportIntervalMs?: number
+}
+
+/** Throws an error that says what to change. */
+export function checkOptions({ applicationId, numStreamThreads = 1, threadModule }: KafkaStreamsOptions): void {
+  if (!/^[\w.-]+$/.test(applicationId)) {
+    throw new StreamsError(
+      `"${applicationId}" cannot be an applicationId: use letters, digits, and the characters . _ -`,
+    )
+  }
+  if (!Number.isInteger(numStreamThreads) || numStreamThreads < 1) {
+    throw new StreamsError(`\`numStreamThreads\` is ${numStreamThreads}: it must be a whole number, and at least 1`)
+  }
+  if (numStreamThreads > 1 && threadModule === undefined) {
+    throw new StreamsError(
+      'functions cannot move to other threads: set `threadModule` to a file whose default export is a function that returns this KafkaStreams',
+    )
+  }
+}
+
+export function groupProtocolOf(topology: Topology, options: KafkaStreamsOptions): 'auto' | 'streams' | 'classic' {
+  const { groupProtocol = 'auto', numStandbyReplicas = 0, sessionTimeoutMs } = options
+  if (!topology.hasPatterns && numStandbyReplicas === 0 && sessionTimeoutMs === undefined) return groupProtocol
+  if (groupProtocol !== 'streams') return 'classic'
+  throw new StreamsError(
+    topology.hasPatterns
+      ? "a streams group cannot read topics by a pattern: use `groupProtocol: 'classic'`"
+      : 'a streams group ignores `numStandbyReplicas` and `sessionTimeoutMs`: set `streams.num.standby.replicas` and `streams.session.timeout.ms` of the group instead',
+  )
+}

@@ -1,0 +1,142 @@
+// The other threads of a process. Functions cannot move between threads, so each thread loads the module of the program and builds its own topology.
+import { pathToFileURL } from 'node:url'
+import { parentPort, Worker, workerData } from 'node:worker_threads'
+import { StreamsError } from '../errors.ts'
+import type { Question, SentAnswer } from '../queries/sent.ts'
+import type { StreamsMetrics } from '../runtime/task.ts'
+
+/** What a thread gets from the first one. */
+interface Setup {
+  readonly module: string
+  readonly applicationId: string
+  readonly processId: string
+  /** The first thread has the number 1. */
+  readonly number: number
+  /** Both threads see this memory. */
+  readonly counters: Float64Array
+  /** The code of the thread sets it before it calls `run`. */
+  readonly isLoaded?: true
+}
+
+type Request = 'close' | { readonly id: number; readonly question: Question }
+
+interface Reply {
+  readonly id: number
+  readonly answer: SentAnswer | undefined
+}
+
+/** This is text, so that it also works after a bundler has moved this file. `process.exit` ends only the thread. */
+const CODE = `
+import('node:worker_threads').then(async ({ workerData: { streamsThread: setup } }) => {
+  const { default: create } = await import(setup.module)
+  const streams = typeof create === 'function' ? await create() : null
+  if (typeof streams?.run !== 'function') throw new Error('its default export must be a function that returns the KafkaStreams')
+  setup.isLoaded = true
+  await streams.run().finally(() => streams.close())
+  process.exit()
+}).catch((error) => process.nextTick(() => { throw error }))`
+
+/** The first thread uses it to start, ask and stop one of the others. */
+export class OtherThread {
+  readonly metrics: Readonly<StreamsMetrics>
+  /** Resolves to the error of the thread, or to null after `close`. */
+  readonly ended: Promise<Error | null>
+  readonly #worker: Worker
+  readonly #waiting = new Map<number, (answer: SentAnswer | undefined) => void>()
+  #nextId = 0
+  /** False while the thread loads its module, and after its end. */
+  #isListening = false
+  #isClosed = false
+
+  constructor(module: string | URL, identity: Pick<Setup, 'applicationId' | 'processId' | 'number'>) {
+    const url = String(module).startsWith('file:') ? String(module) : pathToFileURL(String(module)).href
+    const counters = new Float64Array(new SharedArrayBuffer(16))
+    const streamsThread: Setup = { ...identity, module: url, counters }
+    this.metrics = metricsIn(counters)
+    this.#worker = new Worker(CODE, { eval: true, argv: process.argv.slice(2), workerData: { streamsThread } })
+    this.#worker.on('message', (reply: Reply | 'listening') => {
+      if (reply === 'listening') this.#isListening = true
+      else this.#answer(reply)
+    })
+    let cause: unknown = null
+    this.#worker.on('error', (error) => {
+      cause = error
+    })
+    this.ended = new Promise((resolve) => {
+      this.#worker.on('exit', () => {
+        this.#isListening = false
+        for (const id of this.#waiting.keys()) this.#answer({ id, answer: undefined })
+        const reason = cause instanceof Error ? cause.message : 'it has ended by itself'
+        const message = `thread ${identity.number} with the \`threadModule\` ${url} has failed: ${reason}`
+        resolve(cause === null && this.#isClosed ? null : new StreamsError(message, { cause }))
+      })
+    })
+  }
+
+  /** Resolves to undefined if the thread does not have the partition. */
+  async ask(question: Question): Promise<SentAnswer | undefined> {
+    if (!this.#isListening) return undefined
+    const id = this.#nextId++
+    this.#send({ id, question })
+    return await new Promise((resolve) => this.#waiting.set(id, resolve))
+  }
+
+  /** The thread commits, leaves the group, and ends. */
+  close(): void {
+    this.#isClosed = true
+    this.#send('close')
+  }
+
+  #send(request: Request): void {
+    this.#worker.postMessage(request)
+  }
+
+  #answer({ id, answer }: Reply): void {
+    this.#waiting.get(id)!(answer)
+    this.#waiting.delete(id)
+  }
+}
+
+interface Program {
+  readonly applicationId: string
+  readonly answer: (question: Question) => SentAnswer | undefined
+  readonly close: () => void
+}
+
+export interface ThreadRole extends Pick<Setup, 'processId' | 'number'> {
+  readonly metrics: StreamsMetrics
+}
+
+/** If an `OtherThread` has started this thread, the program takes its requests from now on. Otherwise the result is null. */
+export function joinFirstThread({ applicationId, answer, close }: Program): ThreadRole | null {
+  const setup = (workerData as { readonly streamsThread?: Setup } | null)?.streamsThread
+  if (setup === undefined) return null
+  if (!setup.isLoaded) throw new StreamsError('it must not call `run`: move this call to another file')
+  if (applicationId !== setup.applicationId) {
+    throw new StreamsError(`it returns the program "${applicationId}", but it must return "${setup.applicationId}"`)
+  }
+  const port = parentPort!
+  port.on('message', (request: Request) => {
+    if (request === 'close') close()
+    else port.postMessage({ id: request.id, answer: answer(request.question) } satisfies Reply)
+  })
+  port.postMessage('listening')
+  return { processId: setup.processId, number: setup.number, metrics: metricsIn(setup.counters) }
+}
+
+function metricsIn(counters: Float64Array): StreamsMetrics {
+  return {
+    get droppedRecords() {
+      return counters[0]!
+    },
+    set droppedRecords(count) {
+      counters[0] = count
+    },
+    get restoredRecords() {
+      return counters[1]!
+    },
+    set restoredRecords(count) {
+      counters[1] = count
+    },
+  }
+}
