@@ -87,3 +87,25 @@ test('timers run without new records, and their results are part of transactions
   await streams.close()
   await running
 })
+
+test('a processor starts when its store is restored, and its timers run without any record', async () => {
+  await using server = await startKafka({ topics: ['clicks', 'starts-counts-changelog'] })
+  await using kafka = new Kafka({ brokers: server.brokers })
+  await kafka
+    .producer()
+    .send(topic('starts-counts-changelog', { key: string(), value: long() }), { key: 'a', value: 7 })
+  const { promise: found, resolve } = Promise.withResolvers<number | null>()
+  const look: Processor<string, string, string, number> = (context) => {
+    const atStart = context.getStateStore(counts).get('a')
+    context.schedule(1, 'WALL_CLOCK_TIME', () => resolve(atStart))
+    return () => {}
+  }
+  const builder = new StreamsBuilder()
+  builder.stream(clicks).process(look, { stores: [counts] })
+  await using streams = new KafkaStreams(builder.build(), {
+    kafka,
+    applicationId: 'starts',
+    commitIntervalMs: 3_600_000,
+  })
+  expect(await Promise.race([found, streams.run()])).toBe(7)
+})

@@ -9,7 +9,7 @@ import type { Cancellable } from './runtime/punctuations.ts'
 import type { KeyValueStore } from './state/key-value-store.ts'
 import type { StoreBuilder } from './state/store.ts'
 
-/** Creates the function that gets each record. Each task calls it once. */
+/** Creates the function that gets each record. Each task calls it once, when its stores have their state. */
 export type Processor<K, V, K2, V2> = (
   context: ProcessingContext<K2, V2>,
 ) => (record: StreamRecord<K, V>) => Awaitable<void>
@@ -63,7 +63,7 @@ export function processorStep<K, V, K2, V2>(processor: Processor<K, V, K2, V2>, 
       }
       context.call({ ...record, key: null }, start, () => {})
     }
-    const process = processor({
+    const tools: ProcessingContext<K2, V2> = {
       forward: ({ key, value, timestamp = current.timestamp, headers = current.headers }, to) => {
         if (keepsKey && identityOf(key) !== identityOf(current.key)) {
           throw new StreamsError('`processValues` cannot forward a record with another key: use `process`')
@@ -80,6 +80,10 @@ export function processorStep<K, V, K2, V2>(processor: Processor<K, V, K2, V2>, 
       },
       currentStreamTimeMs: context.streamTime,
       currentSystemTimeMs: context.now,
+    }
+    let process: ReturnType<typeof processor>
+    context.onStart(() => {
+      process = processor(tools)
     })
     return (record) => inOrder(record, () => process(record as StreamRecord<K, V>))
   }
@@ -95,10 +99,13 @@ export function openTransformer<K, V, V2>(
   context: ProcessorContext,
 ): (record: StreamRecord<K, V | null>) => Awaitable<V2 | null> {
   let current: StreamRecord = NO_RECORD
-  const transform = transformer({
-    getStateStore: (store) => accessTo(context, store, () => current),
-    currentStreamTimeMs: context.streamTime,
-    currentSystemTimeMs: context.now,
+  let transform: ReturnType<typeof transformer>
+  context.onStart(() => {
+    transform = transformer({
+      getStateStore: (store) => accessTo(context, store, () => current),
+      currentStreamTimeMs: context.streamTime,
+      currentSystemTimeMs: context.now,
+    })
   })
   return (record) => {
     current = record

@@ -202,6 +202,8 @@ export class StreamThread {
     this.#options.globals.check()
     const now = this.#clock.monotonic()
     const tasks = [...this.tasks.values()]
+    // Processors may write records when they start, and only a round begins a transaction for them.
+    for (const { task } of tasks) task.start()
     this.#nextTimer = Math.min(...tasks.map(({ task }) => task.punctuate() ?? Number.POSITIVE_INFINITY))
     for (const input of this.#inputs.values()) input.giveBackIfStale()
     const hasWork = !this.#outbox.isEmpty || tasks.some(({ isWaiting }) => isWaiting)
@@ -334,6 +336,7 @@ export class StreamThread {
         // Async functions may end after the task has moved away.
         if (this.tasks.get(id)?.task === task) this.#outbox.add(record)
       },
+      startsLater: true,
       wake: () => this.#wake(),
     })
     return task
@@ -349,6 +352,7 @@ export class StreamThread {
     const inputs = partitions.map(({ topic }) => new Input(topic, partition))
     for (const input of inputs) this.#inputs.set(`${input.topic}/${partition}`, input)
     this.tasks.set(id, new ActiveTask(id, task, inputs))
+    this.#wake()
   }
 
   /** These times say which final results are passed on. The stores keep the windows of all others. */

@@ -35,6 +35,8 @@ export interface TaskOptions {
   readonly openTable?: ((store: string) => StateTable) | undefined
   /** Gets the output and the changes of the stores, in their order. */
   readonly send: (record: OutputRecord) => void
+  /** True if the owner restores the stores first, and then calls `start`. */
+  readonly startsLater?: boolean
   /** Called when an async function has ended. */
   readonly wake?: () => void
 }
@@ -78,6 +80,7 @@ export class Task {
   #open = 0
   #error: Error | null = null
   readonly #waiting: (() => void)[] = []
+  readonly #starts: (() => void)[] = []
 
   constructor(options: TaskOptions) {
     this.#options = options
@@ -87,6 +90,12 @@ export class Task {
       if (node.type === 'processor') for (const name of node.stores) this.#openStore(name)
     // Each step needs the steps after it, and they come later in the list.
     for (const node of options.nodes.toReversed()) this.#addStep(node)
+    if (!options.startsLater) this.start()
+  }
+
+  /** Creates the processors of the user, which may read their stores at once. Further calls do nothing. */
+  start(): void {
+    for (const run of this.#starts.splice(0)) run()
   }
 
   /** The number of records that wait for an async function. */
@@ -220,6 +229,7 @@ export class Task {
       call: (record, run, use) => calls.call(record, run, use),
       store: <S extends StateStore>(name: string) =>
         (this.stores.get(name) ?? this.#options.globalStores.get(name)) as S,
+      onStart: (run) => void this.#starts.push(run),
       schedule: (type, intervalMs, run) => {
         const punctuate = this.#guarded(node, run, () => TIMER, { records: 0 })
         if (type === 'STREAM_TIME') return this.#byStreamTime.schedule(0, intervalMs, punctuate)
