@@ -1,6 +1,8 @@
 import { Kafka } from '@ottla/client'
 import { startKafka } from '@ottla/testing'
 import { expect, test } from 'vitest'
+import { KafkaStreams, StreamsBuilder, TimeWindows } from '../index.ts'
+import { windowKey } from '../state/window-store.ts'
 import { restore } from './restore.ts'
 import type { SavedState } from './saved-state.ts'
 
@@ -39,4 +41,34 @@ test('waits for the end of a transaction that has written to the changelog', asy
   // Now the changelog also has the marker of the transaction, with the offset 1.
   await restoreAll()
   expect(marks).toEqual([0, 1, 0, 1])
+})
+
+test('says what to change if the program no longer fits its changelogs', async () => {
+  await using server = await startKafka({
+    topics: [
+      'clicks',
+      'windows-counts-changelog',
+      'format-counts-changelog',
+      { name: 'wide-counts-changelog', partitions: 2 },
+    ],
+  })
+  await using kafka = new Kafka({ brokers: server.brokers })
+  // The store had no windows before.
+  await kafka.producer().send('windows-counts-changelog', { key: 'EU', value: '7' })
+  const builder = new StreamsBuilder()
+  builder
+    .stream('clicks')
+    .groupByKey()
+    .windowedBy(new TimeWindows({ sizeMs: 10 }))
+    .count({ store: 'counts' })
+  const run = async (applicationId: string): Promise<void> => {
+    await using streams = new KafkaStreams(builder.build(), { kafka, applicationId })
+    await streams.run()
+  }
+  await expect(run('windows')).rejects.toThrow(/"windows-counts-changelog" do not fit .* Give the store a new name/)
+  // The store had another format before.
+  await kafka.producer().send('format-counts-changelog', { key: windowKey(Buffer.from('EU'), 0, 0), value: '7' })
+  await kafka.producer().send('clicks', { key: 'EU', value: '1', timestamp: 5 })
+  await expect(run('format')).rejects.toThrow('If you have changed the format of the store, give it a new name')
+  await expect(run('wide')).rejects.toThrow(/has 2 partitions, but the program needs 1/)
 })

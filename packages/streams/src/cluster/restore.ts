@@ -1,4 +1,5 @@
 import { type ConsumerRecord, type Kafka, readRanges } from '@ottla/client'
+import { StreamsError } from '../errors.ts'
 import type { StreamsMetrics, Task } from '../runtime/task.ts'
 import { changelogTopic } from '../runtime/topic-names.ts'
 import type { SavedState } from './saved-state.ts'
@@ -91,7 +92,14 @@ function applyTo(
   return async (records) => {
     const { topic, offset } = records.at(-1)!
     const store = byTopic.get(topic)!
-    for (const record of records) store.restore(record)
+    try {
+      for (const record of records) store.restore(record)
+    } catch (cause) {
+      throw new StreamsError(
+        `the records of "${topic}" do not fit their store. Probably an earlier version of the program had another kind of store with this name. Give the store a new name, or use another \`applicationId\``,
+        { cause },
+      )
+    }
     metrics.restoredRecords += records.length
     offsets.set(topic, offset + 1)
     saved?.restored(topic, task.partition, offset + 1)

@@ -1,4 +1,5 @@
 import type { Serde, SerdeContext } from '@ottla/client'
+import { StreamsError } from '../errors.ts'
 import { decode, encode, type Form } from '../serdes.ts'
 import type { Stored, ValueAndTimestamp } from './store.ts'
 
@@ -34,7 +35,15 @@ export class StoreCodec<K, V> {
   }
 
   read({ value, timestamp }: Stored): ValueAndTimestamp<V> {
-    return { value: this.decodeValue(value)!, timestamp }
+    try {
+      return { value: this.decodeValue(value)!, timestamp }
+    } catch (cause) {
+      const reason = cause instanceof Error ? cause.message : String(cause)
+      throw new StreamsError(
+        `a value of "${this.keyContext.topic}" does not fit its store (${reason}). If you have changed the format of the store, give it a new name, or use another \`applicationId\``,
+        { cause },
+      )
+    }
   }
 
   encodeValue(value: V | null | undefined): Buffer | null {
