@@ -191,7 +191,7 @@ async function onlyKeys({ page }: Shown): Promise<void> {
   await page.keyboard.press('/')
   await page.keyboard.type('order')
   await page.getByRole('link', { name: 'demo-shipments' }).waitFor({ state: 'detached' })
-  if (!page.url().endsWith('?filter=order')) throw new Error(`the filter is not in the address: ${page.url()}`)
+  await until('the filter is in the address', LIMIT_MS, () => page.url().endsWith('?filter=order') || undefined)
   await page.keyboard.press('Control+k')
   await page.keyboard.type('demo-ship')
   await page.getByRole('option', { name: /demo-shipping/ }).waitFor()

@@ -19,17 +19,22 @@ interface TableProps<T> {
   readonly columns: readonly Column<T>[]
   /** null while they are loading. */
   readonly rows: readonly T[] | null
-  readonly keyOf: (row: T, index: number) => string
+  readonly keyOf: (row: T) => string
+  /**
+   * In a long list, the browser changes the texts of a row much faster than it builds a new one. So a row that leaves the window
+   * can show the one that enters. Use it only if the cells have no state.
+   */
+  readonly reusesRows?: boolean
   /** The key of the row that another part of the page shows. */
   readonly current?: string
 }
 
 const LOADING_ROWS = 8
 
-export function Table<T>({ label, kind, columns, rows, keyOf, current }: TableProps<T>): VNode {
+export function Table<T>({ label, kind, columns, rows, keyOf, reusesRows = false, current }: TableProps<T>): VNode {
   const body = useRef<HTMLTableSectionElement>(null)
   const sorted = rows === null ? [] : sortRows(rows, columns, query('sort'))
-  const { from, to, height } = useVisible(body, sorted.length)
+  const { from, to, height, most } = useVisible(body, sorted.length)
   return (
     <table class={kind} aria-label={label} aria-rowcount={sorted.length + 1} aria-busy={rows === null}>
       <thead>
@@ -44,9 +49,9 @@ export function Table<T>({ label, kind, columns, rows, keyOf, current }: TablePr
         <Space height={from * height} columns={columns.length} />
         {sorted.slice(from, to).map((row, at) => (
           <tr
-            key={keyOf(row, from + at)}
+            key={reusesRows ? (from + at) % most : keyOf(row)}
             aria-rowindex={from + at + 2}
-            aria-current={current !== undefined && keyOf(row, from + at) === current ? 'true' : undefined}
+            aria-current={current !== undefined && keyOf(row) === current ? 'true' : undefined}
           >
             {columns.map(({ id, kind: classes = '', cell }) => (
               <td key={id} class={classes}>
@@ -113,6 +118,8 @@ interface Visible {
   readonly from: number
   readonly to: number
   readonly height: number
+  /** The most rows that are drawn at a time. */
+  readonly most: number
 }
 
 function useVisible(body: { readonly current: HTMLElement | null }, count: number): Visible {
@@ -130,8 +137,8 @@ function useVisible(body: { readonly current: HTMLElement | null }, count: numbe
     window.addEventListener('scroll', update, { passive: true })
     return () => window.removeEventListener('scroll', update)
   }, [isLong])
-  if (!isLong) return { from: 0, to: count, height: ROW_PX }
+  if (!isLong) return { from: 0, to: count, height: ROW_PX, most: ALL_ROWS }
   const from = Math.min(Math.max(0, first - EXTRA_ROWS), count)
-  const seen = Math.ceil(window.innerHeight / ROW_PX)
-  return { from, to: Math.min(count, Math.max(first, -EXTRA_ROWS) + seen + 2 * EXTRA_ROWS), height: ROW_PX }
+  const most = Math.ceil(window.innerHeight / ROW_PX) + 3 * EXTRA_ROWS
+  return { from, to: Math.min(count, Math.max(first, -EXTRA_ROWS) - EXTRA_ROWS + most), most, height: ROW_PX }
 }

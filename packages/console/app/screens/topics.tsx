@@ -83,7 +83,7 @@ const columnsAt = (now: number): readonly Column<TopicRow>[] => [
 function Name({ topic: { name, health } }: { readonly topic: TopicRow }): VNode {
   return (
     <>
-      <a class="name" href={`/topics/${encodeURIComponent(name)}`}>
+      <a class="name" title={name} href={`/topics/${encodeURIComponent(name)}`}>
         {name}
       </a>
       {health !== 'ok' && <small class={`is ${health === 'offline' ? 'bad' : 'warn'}`}>{health}</small>}
@@ -107,12 +107,13 @@ const choices: readonly Kind[] = [
 export function Topics(): VNode {
   const { data, error } = useLive<TopicList>('/api/topics').value
   const isInternalShown = query('internal') !== ''
-  // Each key in the filter draws the page again. This part stays the same meanwhile.
+  // Each key in the filter draws the page again. These parts stay the same meanwhile.
   const topics = useMemo(
     () => data?.topics.filter(({ isInternal }) => isInternalShown || !isInternal) ?? null,
     [data, isInternalShown],
   )
   const facts = useMemo(() => <Facts topics={topics} />, [topics])
+  const kinds = useMemo(() => <Kinds topics={topics} />, [topics])
   const choice = choices.find(({ id }) => id === query('show')) ?? choices[0]!
   const isWanted = filterOfPage()
   const shown = topics?.filter((topic) => choice.fits(topic) && isWanted(topic.name)) ?? null
@@ -128,15 +129,7 @@ export function Topics(): VNode {
       {error !== null && <Failure text={error} />}
       <div class="bar tools">
         <Filter placeholder="Filter by name" />
-        <Choice
-          label="Kind of topics"
-          name="show"
-          options={choices.map(({ id, label, fits }) => ({
-            id,
-            label,
-            amount: topics?.reduce((sum, topic) => (fits(topic) ? sum + 1 : sum), 0) ?? null,
-          }))}
-        />
+        {kinds}
         <a class="check end wide" href={withQuery({ internal: isInternalShown ? '' : '1' })}>
           {isInternalShown ? 'Hide internal topics' : 'Show internal topics'}
         </a>
@@ -146,12 +139,17 @@ export function Topics(): VNode {
         kind="topics"
         columns={columnsAt(data?.time ?? 0)}
         rows={shown}
-        // The browser changes the texts of a row much faster than it builds a new one.
-        keyOf={(_, index) => String(index)}
+        keyOf={({ name }) => name}
+        reusesRows
       />
       {shown?.length === 0 && <NothingShown all={topics!.length} />}
     </>
   )
+}
+
+function Kinds({ topics }: { readonly topics: readonly TopicRow[] | null }): VNode {
+  const options = choices.map(({ id, label, fits }) => ({ id, label, amount: topics?.filter(fits).length ?? null }))
+  return <Choice label="Kind of topics" name="show" options={options} />
 }
 
 function Facts({ topics }: { readonly topics: readonly TopicRow[] | null }): VNode {

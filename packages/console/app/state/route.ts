@@ -3,12 +3,28 @@ import { type Signal, signal } from '@preact/signals'
 
 export const address: Signal<URL> = signal(new URL(window.location.href))
 
+/** A change of the browser's history takes longer than drawing the page. So while the user types, it waits for a pause of this length in ms. */
+const PAUSE_MS = 300
+let waiting: ReturnType<typeof setTimeout> | undefined
+
+function writeAddress(): void {
+  clearTimeout(waiting)
+  if (waiting !== undefined) window.history.replaceState(null, '', address.value)
+  waiting = undefined
+}
+
 /** Shows another address of the console. `replace` keeps the back button short, for example while the user types. */
 export function go(href: string, replace = false): void {
   const next = new URL(href, address.value)
   if (next.href === address.value.href) return
-  window.history[replace ? 'replaceState' : 'pushState'](null, '', next)
   const isNewPage = next.pathname !== address.value.pathname
+  if (replace && !isNewPage) {
+    clearTimeout(waiting)
+    waiting = setTimeout(writeAddress, PAUSE_MS)
+  } else {
+    writeAddress()
+    window.history[replace ? 'replaceState' : 'pushState'](null, '', next)
+  }
   address.value = next
   if (!isNewPage) return
   window.scrollTo(0, 0)

@@ -117,7 +117,7 @@ function Content({ record, loadAll }: { readonly record: WholeRecord; readonly l
       )}
       <p class="bar">
         {value !== null && <Copy label="Copy value" text={() => readable(bytesOf(value))} />}
-        <Copy label="Copy link" text={() => window.location.href} />
+        <Copy label="Copy link" text={() => address.value.href} />
         <a class="button" href={`${address.value.pathname}/write?from=${record.partition}:${record.offset}`}>
           Edit and resend
         </a>

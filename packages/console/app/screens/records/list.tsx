@@ -11,7 +11,7 @@ export function placeOf({ partition, offset }: RecordRow): string {
   return `${partition}:${offset}`
 }
 
-const columns = (): readonly Column<RecordRow>[] => [
+const columns = (letters: number): readonly Column<RecordRow>[] => [
   {
     id: 'time',
     head: 'Time',
@@ -29,7 +29,7 @@ const columns = (): readonly Column<RecordRow>[] => [
     cell: ({ key }) => key || <span class="dim">{key === null ? 'none' : 'empty'}</span>,
   },
   ...fieldColumns(),
-  { id: 'value', head: 'Value', kind: 'value cut', cell: (record) => <Value record={record} /> },
+  { id: 'value', head: 'Value', kind: 'value cut', cell: (record) => <Value record={record} letters={letters} /> },
 ]
 
 /** Fields of the value that the user has chosen. */
@@ -46,21 +46,26 @@ function fieldColumns(): Column<RecordRow>[] {
   }))
 }
 
-/** The browser also lays out the text that a cell hides, which slows down scrolling. */
 const NARROWEST_LETTER_PX = 7
+/** The least space that the frame and the other columns take, on a phone and on a wider screen. */
+const OTHER_PX = { narrow: 200, wide: 620 }
 
-function Value({ record: { value, problem } }: { readonly record: RecordRow }): VNode {
+/** The browser also lays out the text that a cell hides, which slows down scrolling. So a value ends soon after its cell. */
+function lettersInCell(): number {
+  const width = window.innerWidth
+  return Math.ceil((width - (width > 760 ? OTHER_PX.wide : OTHER_PX.narrow)) / NARROWEST_LETTER_PX)
+}
+
+function Value({
+  record: { value, problem },
+  letters,
+}: {
+  readonly record: RecordRow
+  readonly letters: number
+}): VNode {
   if (problem !== null) return <span class="is bad">{problem}</span>
   if (value === null) return <span class="dim">deletes the key</span>
-  return (
-    <>
-      {value === '' ? (
-        <span class="dim">empty</span>
-      ) : (
-        inOneLine(value).slice(0, Math.ceil(window.innerWidth / NARROWEST_LETTER_PX))
-      )}
-    </>
-  )
+  return <>{value === '' ? <span class="dim">empty</span> : inOneLine(value).slice(0, letters)}</>
 }
 
 interface ListProps {
@@ -88,9 +93,10 @@ export function RecordList({ control, isLive, chosen, file }: ListProps): VNode 
         <Table
           label="Records"
           kind="records data"
-          columns={columns()}
+          columns={columns(lettersInCell())}
           rows={isLoading ? null : records}
           keyOf={placeOf}
+          reusesRows={!isLive}
           current={chosen}
         />
       )}
