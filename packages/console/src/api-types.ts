@@ -111,6 +111,8 @@ export interface GroupRow {
   readonly unread: Int64 | null
   /** The age of the oldest unread record. null if unknown. */
   readonly behindMs: number | null
+  /** The group counts as behind from this age of its oldest unread record on. Groups that commit seldom get more time. */
+  readonly lateMs: number
   /** Seconds behind. */
   readonly recent: Recent
 }

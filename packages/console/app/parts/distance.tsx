@@ -3,16 +3,21 @@ import type { VNode } from 'preact'
 import { duration } from '../format.ts'
 
 const FARTHEST_S = 400
-/** From this time on, a reader is late. The server uses the same limit. */
-export const LATE_MS = 15_000
+/** From this time on, a reader is late, unless its group has a limit of its own. */
+const LATE_MS = 15_000
+
+interface DistanceProps {
+  readonly ms: number | null
+  readonly lateMs?: number
+}
 
 function percent(ms: number): string {
   const share = Math.log(1 + (3 * ms) / 1000) / Math.log(1 + 3 * FARTHEST_S)
   return `${Math.min(100, share * 100).toFixed(1)}%`
 }
 
-export function Distance({ ms }: { readonly ms: number | null }): VNode | null {
-  return ms === null ? null : <i class={ms >= LATE_MS ? 'late' : ''} style={{ '--at': percent(ms) }} />
+export function Distance({ ms, lateMs = LATE_MS }: DistanceProps): VNode | null {
+  return ms === null ? null : <i class={ms >= lateMs ? 'late' : ''} style={{ '--at': percent(ms) }} />
 }
 
 /** `marks` in ms. */
@@ -29,6 +34,6 @@ export function Axis({ marks }: { readonly marks: readonly number[] }): VNode {
   )
 }
 
-export function Behind({ ms }: { readonly ms: number | null }): VNode {
-  return <span class={ms !== null && ms >= LATE_MS ? 'warn-text' : ''}>{duration(ms)}</span>
+export function Behind({ ms, lateMs = LATE_MS }: DistanceProps): VNode {
+  return <span class={ms !== null && ms >= lateMs ? 'warn-text' : ''}>{duration(ms)}</span>
 }

@@ -1,4 +1,5 @@
 import type { VNode } from 'preact'
+import { useEffect, useRef } from 'preact/hooks'
 import { address } from '../state/route.ts'
 
 interface TabsProps {
@@ -8,8 +9,14 @@ interface TabsProps {
 
 /** The parts of one thing. Each is a page of its own. */
 export function Tabs({ label, tabs }: TabsProps): VNode {
+  const links = useRef<HTMLElement>(null)
+  // On a phone, the tabs do not all fit.
+  useEffect(() => {
+    const current = links.current!.querySelector<HTMLElement>('[aria-current]')
+    links.current!.scrollLeft = (current?.offsetLeft ?? 0) - window.innerWidth / 2
+  }, [tabs.length])
   return (
-    <nav class="tabs" aria-label={label}>
+    <nav ref={links} class="tabs" aria-label={label}>
       {tabs.map(({ title, href }) => (
         <a key={href} href={href} aria-current={address.value.pathname === href ? 'page' : undefined}>
           {title}

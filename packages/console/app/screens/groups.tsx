@@ -24,7 +24,7 @@ export const groupColumns: readonly Column<GroupRow>[] = [
   },
   { id: 'status', head: 'Status', by: ({ status }) => status, cell: ({ status }) => <GroupState status={status} /> },
   { id: 'members', head: 'Members', kind: 'n wide', by: ({ members }) => members, cell: ({ members }) => members },
-  { id: 'reads', head: 'Reads', kind: 'soft wide', cell: ({ topics }) => topicsInWords(topics) },
+  { id: 'reads', head: 'Reads', kind: 'soft wide cut', cell: ({ topics }) => topicsInWords(topics) },
   {
     id: 'records',
     head: 'Records',
@@ -37,13 +37,13 @@ export const groupColumns: readonly Column<GroupRow>[] = [
     head: 'Behind',
     kind: 'n',
     by: ({ behindMs }) => behindMs,
-    cell: ({ behindMs }) => <Behind ms={behindMs} />,
+    cell: ({ behindMs, lateMs }) => <Behind ms={behindMs} lateMs={lateMs} />,
   },
   {
     id: 'distance',
     head: <Axis marks={MARKS} />,
     kind: 'dist wide',
-    cell: ({ behindMs, members }) => <Distance ms={members === 0 ? null : behindMs} />,
+    cell: ({ behindMs, lateMs, members }) => <Distance ms={members === 0 ? null : behindMs} lateMs={lateMs} />,
   },
 ]
 

@@ -140,9 +140,9 @@ const readerColumns: readonly Column<GroupRow>[] = [
     id: 'distance',
     head: <Axis marks={MARKS} />,
     kind: 'dist',
-    cell: ({ behindMs, members }) => <Distance ms={members === 0 ? null : behindMs} />,
+    cell: ({ behindMs, lateMs, members }) => <Distance ms={members === 0 ? null : behindMs} lateMs={lateMs} />,
   },
-  { id: 'behind', head: 'Behind', kind: 'n', cell: ({ behindMs }) => <Behind ms={behindMs} /> },
+  { id: 'behind', head: 'Behind', kind: 'n', cell: ({ behindMs, lateMs }) => <Behind ms={behindMs} lateMs={lateMs} /> },
   {
     id: 'records',
     head: 'Records',
@@ -152,7 +152,12 @@ const readerColumns: readonly Column<GroupRow>[] = [
 ]
 
 export function topicsInWords(topics: readonly string[]): string {
-  const shown = topics.slice(0, 2).join(', ')
+  // The user knows their own topics better than those that a streams program has made.
+  const isMade = (name: string): number => Number(name.endsWith('-repartition'))
+  const shown = topics
+    .toSorted((a, b) => isMade(a) - isMade(b))
+    .slice(0, 2)
+    .join(', ')
   return topics.length > 2 ? `${shown}, ${topics.length - 2} more` : shown
 }
 
@@ -183,6 +188,8 @@ function Readers({ data }: { readonly data: OverviewData | null }): VNode {
   )
 }
 
+const EVENT_KINDS = { broker: 'Broker', topic: 'Topic', group: 'Group' } as const
+
 function Events({ events }: { readonly events: readonly ClusterEvent[] | null }): VNode {
   return (
     <section aria-labelledby="recent">
@@ -193,8 +200,7 @@ function Events({ events }: { readonly events: readonly ClusterEvent[] | null })
           <li key={`${time} ${kind} ${subject} ${text}`}>
             <time class="dim">{timeOfDay(time)}</time>
             <span>
-              {kind === 'broker' && 'Broker '}
-              <span class="name">{subject}</span> {text}
+              {EVENT_KINDS[kind]} <span class="name">{subject}</span> {text}
             </span>
           </li>
         ))}

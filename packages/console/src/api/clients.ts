@@ -5,6 +5,9 @@ import { ApiError, type Call, type Route } from '../http/route.ts'
 import { behindOf, statusOf } from '../watch/group-status.ts'
 import type { Round } from '../watch/round.ts'
 
+/** A streams program writes these topics for itself. They would hide the way of the records. */
+const OF_STREAMS = /-(changelog|repartition|topology-reports)$/
+
 export const clientRoutes: readonly Route[] = [
   {
     method: 'GET',
@@ -76,7 +79,9 @@ async function flow({ watcher, brokers, signal }: Call): Promise<Flow> {
   const round = await watcher.latest()
   const facts = (await brokers?.ask(round.cluster, signal)) ?? null
   const rows = facts === null ? null : clientRows(facts.known, round)
-  const topics = Array.from(round.topics.values(), ({ info }) => info).filter(({ isInternal }) => !isInternal)
+  const topics = Array.from(round.topics.values(), ({ info }) => info).filter(
+    ({ name, isInternal }) => !isInternal && !OF_STREAMS.test(name),
+  )
   const isShown = new Set(topics.map(({ name }) => name))
   const shown = (names: readonly string[]): string[] => names.filter((name) => isShown.has(name))
   return {

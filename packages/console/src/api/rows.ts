@@ -1,7 +1,7 @@
 /** Turns what the watcher has seen into the rows of tables. */
 import type { GroupRow, TopicRow } from '../api-types.ts'
 import { isDeadLetterTopic } from '../failures/headers.ts'
-import { behindOf, statusOf, unreadOf } from '../watch/group-status.ts'
+import { behindOf, lateMsOf, statusOf, unreadOf } from '../watch/group-status.ts'
 import type { GroupState, Round, TopicState } from '../watch/round.ts'
 import { sum, type Watcher } from '../watch/watcher.ts'
 
@@ -103,6 +103,7 @@ export function groupRow(group: GroupState, { time }: Round, { history, active }
     topics: [...new Set((lag ?? []).map(({ topic }) => topic))],
     unread: unread === null ? null : String(unread),
     behindMs: behindOf(group),
+    lateMs: lateMsOf(group),
     recent: history.levels(`behind ${id}`, time),
   }
 }

@@ -485,6 +485,10 @@ export const schemas: Readonly<Record<string, object>> = {
         ],
         "description": "The age of the oldest unread record. null if unknown."
       },
+      "lateMs": {
+        "type": "number",
+        "description": "The group counts as behind from this age of its oldest unread record on. Groups that commit seldom get more time."
+      },
       "recent": {
         "$ref": "#/components/schemas/Recent",
         "description": "Seconds behind."
@@ -498,6 +502,7 @@ export const schemas: Readonly<Record<string, object>> = {
       "topics",
       "unread",
       "behindMs",
+      "lateMs",
       "recent"
     ]
   },

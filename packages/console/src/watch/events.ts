@@ -1,6 +1,6 @@
 /** Finds out what has happened between two rounds. */
 import type { ClusterEvent } from '../api-types.ts'
-import { behindOf, LATE_MS } from './group-status.ts'
+import { behindOf, lateMsOf } from './group-status.ts'
 import type { GroupState, Round } from './round.ts'
 
 export function eventsBetween(before: Round, after: Round): ClusterEvent[] {
@@ -36,7 +36,7 @@ function groupChange(old: GroupState | undefined, group: GroupState): string | n
   if (old === undefined) return count === 0 ? 'appeared' : `began with ${members}`
   if (old.members.length > 0 && count === 0) return 'lost its last member'
   if (old.members.length !== count) return `now has ${members}`
-  const [wasLate, isLate] = [old, group].map((one) => (behindOf(one) ?? 0) >= LATE_MS)
+  const [wasLate, isLate] = [old, group].map((one) => (behindOf(one) ?? 0) >= lateMsOf(group))
   if (isLate && !wasLate) return 'fell behind'
   return wasLate && !isLate ? 'caught up' : null
 }

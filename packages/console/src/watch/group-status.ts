@@ -5,6 +5,12 @@ import type { GroupState } from './round.ts'
 /** Many consumers commit every five seconds, so a healthy group can be some seconds behind. */
 export const LATE_MS = 15_000
 
+/** Streams programs commit every 30 seconds, and sinks of Kafka Connect once a minute. They get this time on top. */
+export function lateMsOf({ groupId, type, assignor }: Pick<GroupState, 'groupId' | 'type' | 'assignor'>): number {
+  if (type === 'streams' || assignor === 'stream') return LATE_MS + 30_000
+  return groupId.startsWith('connect-') ? LATE_MS + 60_000 : LATE_MS
+}
+
 /** The number of records that the group has not read. null if the broker does not know it. */
 export function unreadOf({ lag }: GroupState): number | null {
   return lag === null ? null : lag.reduce((sum, one) => sum + one.lag, 0)
@@ -21,5 +27,5 @@ export function statusOf(group: GroupState, hadMembers: boolean): GroupStatus {
   if (group.lag === null) return 'unknown'
   if (/Rebalance|Assigning|Reconciling/.test(group.state)) return 'rebalancing'
   if (group.members.length === 0) return hadMembers && unreadOf(group)! > 0 ? 'stopped' : 'no members'
-  return (behindOf(group) ?? 0) >= LATE_MS ? 'behind' : 'keeps up'
+  return (behindOf(group) ?? 0) >= lateMsOf(group) ? 'behind' : 'keeps up'
 }

@@ -1,7 +1,7 @@
 /** Decides what a person should look at. */
 import type { Problem } from '../api-types.ts'
 import { isDeadLetterTopic } from '../failures/headers.ts'
-import { behindOf, LATE_MS, statusOf, unreadOf } from './group-status.ts'
+import { behindOf, LATE_MS, lateMsOf, statusOf, unreadOf } from './group-status.ts'
 import type { GroupState, Round, TopicState } from './round.ts'
 import { fullestDisk, type Watcher } from './watcher.ts'
 
@@ -13,7 +13,7 @@ export const CONDITIONS: Readonly<Record<Problem['kind'], string>> = {
   offline: 'A partition has no leader',
   replicas: 'A replica of a partition is not in sync',
   disk: `A disk is ${FULL_DISK * 100} % full`,
-  behind: `The oldest unread record of a group is ${LATE_MS / 1000} s old`,
+  behind: `The oldest unread record of a group is ${LATE_MS / 1000} s old. Streams and Connect get more time`,
   stopped: 'A group has lost its last member and has unread records',
   'failed-records': 'A dead letter topic got records in the last 10 minutes',
 }
@@ -73,5 +73,11 @@ function groupProblem(group: GroupState, { active, history }: Watcher): Problem 
   if (status !== 'behind') return null
   const slowest = group.lag!.reduce((most, one) => ((one.lagMs ?? 0) > (most.lagMs ?? 0) ? one : most))
   const text = `is ${Math.round(behindOf(group)! / 1000)} s behind on ${slowest.topic}.`
-  return { kind: 'behind', isBad: false, subject, text, since: history.aboveSince(`behind ${subject}`, LATE_MS / 1000) }
+  return {
+    kind: 'behind',
+    isBad: false,
+    subject,
+    text,
+    since: history.aboveSince(`behind ${subject}`, lateMsOf(group) / 1000),
+  }
 }

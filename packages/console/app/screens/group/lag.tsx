@@ -1,14 +1,13 @@
 import type { VNode } from 'preact'
 import type { GroupPage } from '../../../src/api-types.ts'
 import { count, duration, exact, rate, UNKNOWN } from '../../format.ts'
-import { LATE_MS } from '../../parts/distance.tsx'
 import { Plot, Times } from '../../parts/plot.tsx'
 
 /** The answer in one number, and how it came to that. */
 export function GroupLag({ data }: { readonly data: GroupPage }): VNode {
   const { group, behind, written, read, time } = data
   const [number, ...unit] = duration(group.behindMs).split(' ')
-  const isLate = group.behindMs !== null && group.behindMs >= LATE_MS && group.members > 0
+  const isLate = group.behindMs !== null && group.behindMs >= group.lateMs && group.members > 0
   return (
     <div class="answer">
       <dl>
@@ -65,9 +64,9 @@ function last(values: GroupPage['read']): number | null {
   return values.findLast((value) => value !== null) ?? null
 }
 
-function caughtUp({ group: { unread, members, behindMs }, caughtUpInMs }: GroupPage): string {
+function caughtUp({ group: { unread, members, behindMs, lateMs }, caughtUpInMs }: GroupPage): string {
   if (unread === null) return UNKNOWN
-  if (unread === '0' || (members > 0 && behindMs !== null && behindMs < LATE_MS)) return 'now'
+  if (unread === '0' || (members > 0 && behindMs !== null && behindMs < lateMs)) return 'now'
   if (members === 0) return 'when it has members'
   return caughtUpInMs === null ? 'never at this speed' : `in ${duration(caughtUpInMs)}`
 }

@@ -1,15 +1,32 @@
 /** Puts steps side by side like the branches in a picture of commits. Each step has a row of its own. */
 import type { Step } from '../../../src/api-types.ts'
 
-/** Returns the lane of each step. The first child stays in the lane of its parent. All others get a new one. */
+/** Keeps the steps of each branch together. A step that joins branches follows the last of them. `steps` has parents before their children. */
+export function inBranches<T extends Pick<Step, 'name' | 'parents'>>(steps: readonly T[]): T[] {
+  const waiting = new Map(steps.map((step) => [step.name, step]))
+  const ordered: T[] = []
+  const visit = (step: T): void => {
+    if (step.parents.some((parent) => waiting.has(parent)) || !waiting.delete(step.name)) return
+    ordered.push(step)
+    for (const child of steps) if (child.parents.includes(step.name)) visit(child)
+  }
+  for (const step of steps) visit(step)
+  return ordered
+}
+
+/** Returns the lane of each step. The last child stays in the lane of its parent, and all others turn off to the right. */
 export function lanesOf(steps: readonly Pick<Step, 'name' | 'parents'>[]): number[] {
-  const open = new Map<string, number>()
-  let count = 0
-  return steps.map(({ name, parents }) => {
-    const parent = parents.find((one) => open.has(one))
-    const lane = parent === undefined ? count++ : open.get(parent)!
-    if (parent !== undefined) open.delete(parent)
-    open.set(name, lane)
+  const lastChild = new Map(steps.flatMap(({ parents }, row) => parents.map((parent) => [parent, row] as const)))
+  const lanes = new Map<string, number>()
+  /** For each lane, the last row that a line in it reaches. */
+  const usedUntil: number[] = []
+  return steps.map(({ name, parents }, row) => {
+    const known = parents.filter((parent) => lanes.has(parent))
+    const ending = known.filter((parent) => lastChild.get(parent) === row).map((parent) => lanes.get(parent)!)
+    let lane = ending.length > 0 ? Math.min(...ending) : Math.max(-1, ...known.map((parent) => lanes.get(parent)!)) + 1
+    while (ending.length === 0 && (usedUntil[lane] ?? -1) >= row) lane++
+    lanes.set(name, lane)
+    usedUntil[lane] = lastChild.get(name) ?? row
     return lane
   })
 }

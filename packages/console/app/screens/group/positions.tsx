@@ -2,7 +2,7 @@
 import type { VNode } from 'preact'
 import type { GroupPage, GroupPart, MemberRow } from '../../../src/api-types.ts'
 import { count, plural, UNKNOWN } from '../../format.ts'
-import { Axis, Behind, Distance, LATE_MS } from '../../parts/distance.tsx'
+import { Axis, Behind, Distance } from '../../parts/distance.tsx'
 
 const MARKS = [300_000, 60_000, 10_000, 1000]
 
@@ -38,13 +38,14 @@ interface TopicProps {
 
 function Topic({ topic, data }: TopicProps): VNode {
   const { parts, members } = data
+  const { lateMs } = data.group
   const here = parts.filter((part) => part.topic === topic)
   const readers = [...new Set(here.map(({ memberId }) => memberId))]
   return (
     <section aria-label={topic}>
       <div class="bar">
         <h2>{topic}</h2>
-        <span class="soft">{summary(here, members)}</span>
+        <span class="soft">{summary(here, members, lateMs)}</span>
       </div>
       <table class="parts">
         <thead>
@@ -63,6 +64,7 @@ function Topic({ topic, data }: TopicProps): VNode {
         {readers.map((id) => (
           <Reader
             key={id}
+            lateMs={lateMs}
             member={members.find((one) => one.id === id) ?? null}
             parts={here.filter(({ memberId }) => memberId === id)}
           />
@@ -73,8 +75,8 @@ function Topic({ topic, data }: TopicProps): VNode {
 }
 
 /** Says where most of the lag is, if it is with one member. */
-function summary(parts: readonly GroupPart[], members: readonly MemberRow[]): string {
-  const late = parts.filter(({ behindMs }) => behindMs !== null && behindMs >= LATE_MS)
+function summary(parts: readonly GroupPart[], members: readonly MemberRow[], lateMs: number): string {
+  const late = parts.filter(({ behindMs }) => behindMs !== null && behindMs >= lateMs)
   const unread = parts.reduce((sum, one) => sum + Number(one.unread), 0)
   if (late.length === 0) return `${plural(parts.length, 'partition')}, ${plural(unread, 'record')} to read`
   const guilty = new Set(late.map(({ memberId }) => memberId))
@@ -86,11 +88,12 @@ function summary(parts: readonly GroupPart[], members: readonly MemberRow[]): st
 }
 
 interface ReaderProps {
+  readonly lateMs: number
   readonly member: MemberRow | null
   readonly parts: readonly GroupPart[]
 }
 
-function Reader({ member, parts }: ReaderProps): VNode {
+function Reader({ member, parts, lateMs }: ReaderProps): VNode {
   return (
     <tbody>
       {parts.map(({ partition, committed, end, unread, behindMs }, at) => (
@@ -106,10 +109,10 @@ function Reader({ member, parts }: ReaderProps): VNode {
           <td class="n data wide">{end}</td>
           <td class="n">{count(unread)}</td>
           <td class="n">
-            <Behind ms={behindMs} />
+            <Behind ms={behindMs} lateMs={lateMs} />
           </td>
           <td class="dist wide">
-            <Distance ms={behindMs} />
+            <Distance ms={behindMs} lateMs={lateMs} />
           </td>
         </tr>
       ))}

@@ -4,7 +4,8 @@ import type { Step, Topology as TopologyData } from '../../../src/api-types.ts'
 import { count, plural, rate, UNKNOWN } from '../../format.ts'
 import { Failure } from '../../parts/notice.tsx'
 import { useLive } from '../../state/live.ts'
-import { lanesOf } from './lanes.ts'
+import { inBranches, lanesOf } from './lanes.ts'
+import { stepName } from './step-name.ts'
 
 const ROW_PX = 34
 const LANE_PX = 16
@@ -14,7 +15,7 @@ const LATE_SECONDS = 15
 export function Topology({ group }: { readonly group: string }): VNode {
   const { data, error } = useLive<TopologyData>(`/api/groups/${encodeURIComponent(group)}/topology`).value
   const parts = [...new Set(data?.steps.map(({ subTopology }) => subTopology))].map((id) =>
-    data!.steps.filter(({ subTopology }) => subTopology === id),
+    inBranches(data!.steps.filter(({ subTopology }) => subTopology === id)),
   )
   const lanes = Math.max(0, ...parts.flatMap(lanesOf)) + 1
   return (
@@ -32,6 +33,13 @@ export function Topology({ group }: { readonly group: string }): VNode {
           <span class="is idle">The program does not run{data.steps.length > 0 && '. These were its steps'}</span>
         )}
       </p>
+      {parts.length > 0 && (
+        <p class="soft">
+          Records go from top to bottom.
+          {parts.length > 1 && ' A sub-topology hands them to the next one through a topic.'} A step shows your own name
+          if you give it one: <code>{"{ name: 'large-orders' }"}</code>.
+        </p>
+      )}
       {error !== null && <Failure text={error} />}
       {parts.map((steps) => (
         <Part key={steps[0]!.subTopology} steps={steps} width={(lanes + 1) * LANE_PX} isRunning={data!.threads > 0} />
@@ -69,8 +77,8 @@ function Part({ steps, width, isRunning }: PartProps): VNode {
           {steps.map((step) => (
             <tr key={step.name}>
               <td title={step.name}>
-                <span class="name">{shortName(step.name)}</span>
-                {step.parents.length > 0 && <span class="hidden"> after {step.parents.map(shortName).join(', ')}</span>}
+                <span class="name">{stepName(step.name)}</span>
+                {step.parents.length > 0 && <span class="hidden"> after {step.parents.map(stepName).join(', ')}</span>}
               </td>
               <td class="wide soft">
                 <Uses step={step} />
@@ -89,12 +97,6 @@ function Part({ steps, width, isRunning }: PartProps): VNode {
       </table>
     </section>
   )
-}
-
-/** `KSTREAM-KEY-SELECT-0000000001` becomes `key select 1`. Names of the program's author stay. */
-function shortName(name: string): string {
-  const [, kind, number] = /^K(?:STREAM|TABLE)-([A-Z-]+)-(\d{10})$/.exec(name) ?? []
-  return kind === undefined ? name : `${kind.toLowerCase().replaceAll('-', ' ')} ${Number(number)}`
 }
 
 function Uses({ step: { type, topics, stores } }: { readonly step: Step }): VNode {
@@ -118,17 +120,17 @@ function Uses({ step: { type, topics, stores } }: { readonly step: Step }): VNod
 function Lines({ steps, width }: Omit<PartProps, 'isRunning'>): VNode {
   const lanes = lanesOf(steps)
   const point = (row: number): [x: number, y: number] => [(lanes[row]! + 0.5) * LANE_PX, (row + 0.5) * ROW_PX]
-  const line = (from: number, to: number, isJoining: boolean): string => {
+  const line = (from: number, to: number): string => {
     const [[x, y], [endX, endY]] = [point(from), point(to)]
-    // A branch leaves its lane at once. A line that joins another one keeps its lane to the end.
-    const top = isJoining ? endY - ROW_PX : y
-    return `M${x} ${y}V${top}C${x} ${top + ROW_PX / 2} ${endX} ${top + ROW_PX / 2} ${endX} ${top + ROW_PX}V${endY}`
+    // A line keeps the lane of its parent, and turns into the child in the last row.
+    const top = endY - ROW_PX
+    return `M${x} ${y}V${top}C${x} ${top + ROW_PX / 2} ${endX} ${top + ROW_PX / 2} ${endX} ${endY}`
   }
   const lines = steps.flatMap(({ parents }, to) =>
     parents
       .map((parent) => steps.findIndex(({ name }) => name === parent))
       .filter((from) => from >= 0)
-      .map((from) => line(from, to, parents.length > 1)),
+      .map((from) => line(from, to)),
   )
   return (
     <svg width={width} height={steps.length * ROW_PX} aria-hidden="true">
