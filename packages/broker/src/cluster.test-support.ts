@@ -225,7 +225,8 @@ export class TestCluster {
 
   /** Sends one record to a broker, and resolves to the error code. The simulated time does not move, so the caller must do that. */
   async produce(id: number, topic: string, value: string, options: ProduceOptions = {}): Promise<number> {
-    const { acks = -1, timeoutMs = 1000 } = options
+    const { acks = -1, timeoutMs = 1000, copies = 1 } = options
+    const records = batch(Array.from({ length: copies }, () => value))
     const answer = await this.#channel(id).request(
       ProduceRequestType,
       createProduceRequest({
@@ -234,7 +235,7 @@ export class TestCluster {
         topicData: [
           createProduceRequestTopicProduceData({
             topicId: this.#image.image.topics.topic(topic)!.id,
-            partitionData: [createProduceRequestPartitionProduceData({ index: 0, records: batch([value]) })],
+            partitionData: [createProduceRequestPartitionProduceData({ index: 0, records })],
           }),
         ],
       }),
@@ -472,6 +473,8 @@ export class TestCluster {
 }
 
 export interface ProduceOptions {
+  /** The batch has the record so many times. */
+  readonly copies?: number
   readonly acks?: number
   readonly timeoutMs?: number
 }

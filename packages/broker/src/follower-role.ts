@@ -3,7 +3,7 @@
  * object. After `end` it ignores everything, because a response of an old leader may still arrive.
  */
 import type { PartitionLog } from '@ottla/log'
-import { ErrorCode } from '@ottla/protocol'
+import { batchBaseOffset, ErrorCode } from '@ottla/protocol'
 import { isServing } from './leader-role.ts'
 
 export class FollowerRole {
@@ -81,6 +81,15 @@ export class FollowerRole {
   /** The leader has deleted the next records. Removes all records; the next one gets `offset`. */
   startAt(offset: number): Promise<void> {
     return this.#exclusively(() => this.#log.truncateFullyAndStartAt(offset))
+  }
+
+  /**
+   * The leader's log can start in the middle of a batch, and the leader sends the whole batch. An empty log must then start at the first
+   * offset of this batch, or it would refuse the batch for ever. `followLogStart` hides the deleted records afterwards.
+   */
+  startsTooLateFor(records: Buffer): boolean {
+    const { logStartOffset, endOffset } = this.#log
+    return logStartOffset === endOffset && records.length >= 8 && batchBaseOffset(records, 0) < endOffset
   }
 
   /** Call it when the leader has deleted the records below `offset`. Deletes them here, too. */

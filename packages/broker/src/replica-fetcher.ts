@@ -10,6 +10,7 @@ import { type Address, type Clock, type Logger, type Network, type Random, sleep
 import type { BrokerConfig } from '@ottla/metadata'
 import { type Authenticate, Channel } from '@ottla/net'
 import {
+  batchBaseOffset,
   createFetchRequest,
   createFetchRequestReplicaState,
   createListOffsetsRequest,
@@ -214,6 +215,7 @@ export class ReplicaFetcher {
     }
     const bytes = records === null ? Buffer.alloc(0) : inOnePiece(records)
     this.#options.quota.copied(asked.followed.partition, this.#options.brokerId, bytes.length)
+    if (role.startsTooLateFor(bytes)) await role.startAt(batchBaseOffset(bytes, 0))
     const appended = role.append(bytes, currentLeaderEpoch, highWatermark)
     if (appended !== ErrorCode.NONE) return appended
     await role.stored()

@@ -141,4 +141,17 @@ describe('replication', () => {
     await cluster.until('both are in sync', () => cluster.registration('orders').isr.length === 2)
     expect([cluster.log(2, 'orders').logStartOffset, cluster.log(2, 'orders').endOffset]).toEqual([2, 3])
   })
+
+  it('a replica catches up if the leader’s log starts in the middle of a batch', async () => {
+    const cluster = await TestCluster.start(2, QUICK)
+    await cluster.createTopic('orders', [1, 2])
+    cluster.kill(2)
+    await cluster.until('the ISR shrinks', () => cluster.registration('orders').isr.length === 1)
+    for (const value of ['a', 'b', 'c']) expect(await cluster.produced(1, 'orders', value, { copies: 3 })).toBe(0)
+    expect(await cluster.clock.drive(cluster.partition(1, 'orders').deleteRecordsTo(4))).toBe(0)
+    await cluster.startBroker(2)
+    await cluster.until('both are in sync', () => cluster.registration('orders').isr.length === 2)
+    expect([cluster.log(2, 'orders').logStartOffset, cluster.log(2, 'orders').endOffset]).toEqual([4, 9])
+    await expectEqualLogs(cluster, 'orders', [1, 2])
+  })
 })

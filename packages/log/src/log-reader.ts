@@ -227,13 +227,14 @@ export class LogReader {
     return segment.firstTimestamp
   }
 
-  /** The position of the batch that contains `offset`, or the end of the written data. */
-  async positionOf(segment: Segment, offset: number): Promise<number> {
+  /** The position and the first offset of the batch that contains `offset`, or the end of the written data. */
+  async cutOf(segment: Segment, offset: number): Promise<{ readonly position: number; readonly offset: number }> {
     const file = await this.#fileOf(segment)
-    let found = segment.writtenSize
+    let found = { position: segment.writtenSize, offset }
     const scan = scanOf(segment, await this.#startOf(segment, file, offset))
     await scanBatches(file, scan, (buffer, at, position) => {
-      if (lastOffsetOf(buffer, at) >= offset && position < found) found = position
+      if (lastOffsetOf(buffer, at) < offset || position >= found.position) return
+      found = { position, offset: Math.min(offset, batchBaseOffset(buffer, at)) }
     })
     return found
   }

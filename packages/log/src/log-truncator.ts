@@ -2,6 +2,7 @@
  * Truncates a log. The order is: memory, so that no reader sees removed records; then the files, newest first; then the producer
  * state.
  */
+import { batchBaseOffset } from '@ottla/protocol'
 import { LOG_SUFFIX, TXN_INDEX_SUFFIX } from './format.ts'
 import type { LogCore } from './log-core.ts'
 import { Segment } from './segment.ts'
@@ -14,16 +15,18 @@ export class LogTruncator {
     this.#log = log
   }
 
-  /** Removes all records at and above `offset`, which must be the first offset of a batch or the end. */
-  async truncateTo(offset: number): Promise<void> {
+  /** Removes all records at and above `from`. If `from` is in the middle of a batch, the whole batch goes, as in Kafka. */
+  async truncateTo(from: number): Promise<void> {
     const log = this.#log
     log.truncating = true
     log.fileChanges++
-    let at = log.segmentOf(offset)
+    let at = log.segmentOf(from)
     // The last segment may have no file yet. Then the segment before it gets the next records.
     if (at > 0 && log.segments[at]!.file === null && !log.segments[at]!.finished) at--
     const segment = log.segments[at]!
-    const position = await this.#positionOf(segment, offset)
+    const { position, offset } = await this.#cutOf(segment, from)
+    // The batch began below the start of the log, so no record is left.
+    if (offset < log.logStartOffset) return await this.startAt(log.logStartOffset)
     const dropped = log.segments.splice(at + 1)
     const lowersRecoveryPoint = offset < log.recoveryPoint
     if (segment.offsetIndex === null) {
@@ -99,17 +102,18 @@ export class LogTruncator {
     await disk.syncDir(dir)
   }
 
-  /** The position of the batch at `offset` in its segment, or the end of the written data. */
-  async #positionOf(segment: Segment, offset: number): Promise<number> {
+  /** Where the segment ends without the batch that contains `offset`, and without all later batches. */
+  async #cutOf(segment: Segment, offset: number): Promise<{ readonly position: number; readonly offset: number }> {
     const { tail, writtenOffset, reader } = this.#log
-    if (offset >= segment.nextOffset) return segment.size
-    if (offset === writtenOffset) return segment.writtenSize
+    if (offset >= segment.nextOffset) return { position: segment.size, offset }
+    if (offset === writtenOffset) return { position: segment.writtenSize, offset }
     const chunk = tail.chunkOf(offset)
     if (chunk >= 0 && tail.chunks[chunk]!.segment === segment) {
       const holder = tail.chunks[chunk]!
-      return holder.position + holder.find(offset)
+      const at = holder.find(offset)
+      return { position: holder.position + at, offset: Math.min(offset, batchBaseOffset(holder.bytes, at)) }
     }
-    return await reader.positionOf(segment, offset)
+    return await reader.cutOf(segment, offset)
   }
 
   /** Rebuilds the producer state from the newest snapshot and the batches after it. */

@@ -455,8 +455,8 @@ export class PartitionLog {
   }
 
   /**
-   * Removes all records at and above `offset`, which must be the first offset of a batch or the end. Resolves when the files are
-   * truncated.
+   * Removes all records at and above `offset`. If `offset` is in the middle of a batch, the whole batch goes, so the log can end below
+   * `offset`. Resolves when the files are truncated.
    */
   async truncateTo(offset: number): Promise<void> {
     if (offset >= this.#log.endOffset) {

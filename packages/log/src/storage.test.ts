@@ -500,6 +500,28 @@ describe('truncation', () => {
     },
   )
 
+  it.each([
+    { where: 'in memory', reopened: false, logStart: 0, end: 2, kept: ['a', 'b'] },
+    { where: 'in the file', reopened: true, logStart: 0, end: 2, kept: ['a', 'b'] },
+    { where: 'that holds the start of the log', reopened: false, logStart: 3, end: 3, kept: [] },
+  ])('in the middle of a batch $where removes the whole batch', async ({ reopened, logStart, end, kept }) => {
+    const world = makeWorld()
+    let log = await openLog(world)
+    for (const values of [['a', 'b'], ['c', 'd', 'e'], ['f']]) log.append(batch(values), CLIENT)
+    await world.clock.settle()
+    if (reopened) {
+      world.sim.kill()
+      log = await restart({ ...world, disk: world.sim.mount() })
+    }
+    log.updateHighWatermark(6)
+    await world.clock.drive(log.deleteRecordsTo(logStart))
+    await world.clock.drive(log.truncateTo(4))
+    expect([log.logStartOffset, log.endOffset]).toEqual([logStart, end])
+    expect(log.append(batch(['new']), CLIENT).baseOffset).toBe(end)
+    await world.clock.settle()
+    expect(await readValues(log)).toEqual([...kept, 'new'])
+  })
+
   it('fully, to start elsewhere', async () => {
     const world = makeWorld()
     const log = await openLog(world, { config: config({ segmentBytes: 300 }) })

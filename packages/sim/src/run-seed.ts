@@ -91,7 +91,10 @@ export async function runSeed(options: RunOptions): Promise<SeedResult> {
     const prepared = (): void => {
       for (const { disk } of cluster.nodes) disk.lying = plant.lyingDisk ?? false
     }
-    const work = runAll({ cluster, workload, extra, nemesis, swarm, prepared }).finally(() => {
+    const healed = async (): Promise<void> => {
+      if (history.isReplicated) await replicas.healed(world)
+    }
+    const work = runAll({ cluster, workload, extra, nemesis, swarm, prepared, healed }).finally(() => {
       quorum.finish()
       replicas.finish()
     })
@@ -125,9 +128,11 @@ interface Parts {
   readonly swarm: Swarm
   /** Called when the first topics exist. */
   readonly prepared: () => void
+  /** Resolves when all replicas have caught up, or when it is clear that they do not. */
+  readonly healed: () => Promise<void>
 }
 
-async function runAll({ cluster, workload, extra, nemesis, swarm, prepared }: Parts): Promise<void> {
+async function runAll({ cluster, workload, extra, nemesis, swarm, prepared, healed }: Parts): Promise<void> {
   await cluster.format()
   await cluster.start()
   await workload.prepare()
@@ -143,5 +148,6 @@ async function runAll({ cluster, workload, extra, nemesis, swarm, prepared }: Pa
   await nemesis.inflict(last ?? 'clean-restart', cluster.nodes)
   await workload.readAll()
   await extra?.readAll()
+  await healed()
   await cluster.stop()
 }

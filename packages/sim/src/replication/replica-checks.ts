@@ -21,6 +21,8 @@ import { RoleChecks } from './role-checks.ts'
 const EVERY_MS = 500
 /** The metadata of the brokers is large, so it is compared only every few times. */
 const METADATA_EVERY = 4
+/** After the last fault, all replicas must be in the ISR within this time in ms. */
+const HEAL_LIMIT_MS = 60_000
 
 export class ReplicaChecks {
   readonly #cluster: Cluster
@@ -68,6 +70,24 @@ export class ReplicaChecks {
       await sleep(clock, EVERY_MS)
       this.#check()
     }
+  }
+
+  /** Call this after the last fault. Waits until all replicas are in the ISR again, which must happen without help. */
+  async healed({ clock }: World): Promise<void> {
+    const until = clock.monotonic() + HEAL_LIMIT_MS
+    while (this.#lagging() !== null && clock.monotonic() < until) await sleep(clock, EVERY_MS)
+    const lagging = this.#lagging()
+    this.#rules.must('replicas-catch-up', lagging === null, () => lagging!)
+  }
+
+  /** Describes the first partition whose ISR lacks a replica. */
+  #lagging(): string | null {
+    for (const { name, partitions } of this.#quorum.image.topics.topicsById.values()) {
+      for (const [partition, { isr, replicas }] of partitions) {
+        if (isr.length < replicas.length) return `${name}-${partition} has the ISR ${isr.join()} of ${replicas.join()}`
+      }
+    }
+    return null
   }
 
   finish(): void {

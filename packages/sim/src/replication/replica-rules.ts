@@ -15,6 +15,7 @@ export const REPLICA_RULES = {
   I13: 'the metadata of every broker is a prefix of the committed log',
   I14: 'the controller elects only replicas from the ISR or the ELR. If both are empty, it elects the last known leader',
   I15: 'every committed record is on some replica',
+  'replicas-catch-up': 'after the last fault, every replica returns to the ISR without help',
 } as const
 
 export type ReplicaRules = BrokenRules<keyof typeof REPLICA_RULES>
