@@ -32,7 +32,8 @@ const clients = [
   ['a bare socket', 'socket', join(packed, 'index.js')],
 ] as const
 
-const READ_COUNT = 400_000
+/** With fewer records, a fast client is done before its code is compiled. */
+const READ_COUNT = 1_000_000
 const CODECS = ['gzip', 'snappy', 'lz4', 'zstd'] as const
 
 interface Task {
@@ -57,7 +58,7 @@ const tasks: readonly Task[] = [
   ...CODECS.map((codec) => ({
     task: 'eachMessage',
     what: `read record by record with ${codec}`,
-    count: 200_000,
+    count: READ_COUNT,
     codec,
   })),
 ]

@@ -4,6 +4,7 @@
  */
 import * as zlib from 'node:zlib'
 import { type Codec, CompressionError } from './codec.ts'
+import { ReusedDecoder } from './reused-decoder.ts'
 
 /**
  * Refuse frames that need a window above 2^27 bytes. Kafka's own readers have the same limit, and Java's writer announces this
@@ -12,10 +13,6 @@ import { type Codec, CompressionError } from './codec.ts'
 const ZSTD_MAX_WINDOW_LOG = 27
 /** The maximum number of frames in one stream. Writers make one, and each frame needs a new decoder. */
 const ZSTD_MAX_FRAMES = 64
-const ZSTD_MAX_HEADER_BYTES = 18
-/** The smallest `chunkSize` of node:zlib. */
-const SMALLEST_CHUNK = 64
-const MAX_TRUSTED_RATIO = 16
 /** The magic number of skippable frames without its last four bits, which can have any value. */
 const ZSTD_SKIPPABLE_MAGIC = 0x184d2a5
 /** Magic and length. */
@@ -38,15 +35,20 @@ const GZIP_MAX_MEMBERS = 64
 const GZIP_DEFAULT_LEVEL = -1
 const ZSTD_DEFAULT_LEVEL = 3
 
+const gzipDecoder = new ReusedDecoder(() => zlib.createGunzip(), zlib.constants.Z_FINISH)
+// A reset of the decoder forgets its parameters. The default limit of zstd for the window is the same as ours.
+const zstdDecoder = new ReusedDecoder(() => zlib.createZstdDecompress(), zlib.constants.ZSTD_e_end)
+
 export const gzip: Codec = {
   compress(bytes, level = GZIP_DEFAULT_LEVEL) {
     return zlib.gzipSync(bytes, { level })
   },
   decompress(bytes, maxOutput) {
     if (bytes.length === 0) throw new CompressionError('gzip: no bytes')
+    const usual = gzipDecoder.decode(bytes, maxOutput)
+    if (usual !== null) return usual
     try {
-      const options = { maxOutputLength: Math.max(1, maxOutput), ...chunkOf(gzipContentSize(bytes), bytes.length) }
-      return guarded('gzip', maxOutput, () => zlib.gunzipSync(bytes, options))
+      return guarded('gzip', maxOutput, () => zlib.gunzipSync(bytes, { maxOutputLength: Math.max(1, maxOutput) }))
     } catch (error) {
       // Only this error of zlib can mean that other bytes follow the last member. All other errors mean that the data is damaged.
       if (!BAD_GZIP_HEADER.test((error as Error).message)) throw error
@@ -62,6 +64,8 @@ export const zstd: Codec = {
   },
   decompress(bytes, maxOutput) {
     requireZstd()
+    const usual = zstdDecoder.decode(bytes, maxOutput)
+    if (usual !== null) return usual
     // Empty input has no frames. Java's reader accepts it too, and then reports that records are missing.
     const frames: Buffer[] = []
     let room = maxOutput
@@ -163,7 +167,6 @@ function zstdFrame(bytes: Buffer, maxOutput: number): { readonly output: Buffer;
     const result = zlib.zstdDecompressSync(bytes, {
       maxOutputLength: Math.max(1, maxOutput),
       params: { [zlib.constants.ZSTD_d_windowLogMax]: ZSTD_MAX_WINDOW_LOG },
-      ...chunkOf(zstdContentSize(bytes), bytes.length),
       info: true,
     }) as unknown as Informed
     consumed = result.engine.bytesWritten
@@ -171,39 +174,6 @@ function zstdFrame(bytes: Buffer, maxOutput: number): { readonly output: Buffer;
   })
   if (!(consumed > 0)) throw new CompressionError('zstd: no frame')
   return { output, consumed }
-}
-
-/**
- * The output buffer for a stream that claims to have `size` bytes of content. With one buffer of this size, node:zlib is up to twice as fast as with its many
- * small ones. An impossible size is ignored, so that a few bytes cannot reserve much memory.
- */
-function chunkOf(size: number, compressed: number): { readonly chunkSize?: number } {
-  // With one more byte, node:zlib sees that the output is complete.
-  return size > SMALLEST_CHUNK && size <= MAX_TRUSTED_RATIO * compressed ? { chunkSize: size + 1 } : {}
-}
-
-/** The size in the trailer. It is the one of the last member. */
-function gzipContentSize(bytes: Buffer): number {
-  return bytes.length < GZIP_HEADER_BYTES + GZIP_TRAILER_BYTES ? 0 : bytes.readUInt32LE(bytes.length - 4)
-}
-
-/** The size in the header of a frame (RFC 8878, 3.1.1.1). 0 if it is missing, as in the frames of Java clients. */
-function zstdContentSize(bytes: Buffer): number {
-  if (bytes.length < ZSTD_MAX_HEADER_BYTES) return 0
-  const descriptor = bytes[4] as number
-  const isSingleSegment = (descriptor & 0x20) !== 0
-  const dictionaryBytes = [0, 1, 2, 4][descriptor & 3] as number
-  const at = (isSingleSegment ? 5 : 6) + dictionaryBytes
-  switch (descriptor >>> 6) {
-    case 0:
-      return isSingleSegment ? (bytes[at] as number) : 0
-    case 1:
-      return bytes.readUInt16LE(at) + 256
-    case 2:
-      return bytes.readUInt32LE(at)
-  }
-  // Larger sizes are above every limit.
-  return 0
 }
 
 function requireZstd(): void {

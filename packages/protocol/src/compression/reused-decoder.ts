@@ -1,0 +1,61 @@
+/**
+ * A decoder of node:zlib that is used for many batches. `gunzipSync` and `zstdDecompressSync` make a new stream and a new decoder in
+ * each call. For a batch of 10 KB, that takes as long as the decoding.
+ *
+ * Node has no public way to use a decoder again without waiting. This class uses the two members of a stream that Node's own
+ * functions use. They are the same in Node 20 to 24. If a stream lacks them, or if the input is unusual in any way, `decode` returns
+ * null. The caller then uses the public function, which also gives the error.
+ */
+import type { Transform } from 'node:stream'
+
+interface Internals {
+  readonly _handle?: {
+    writeSync?(flush: number, from: Buffer, at: number, length: number, to: Buffer, toAt: number, room: number): void
+    reset?(): void
+  } | null
+  /** After a call: the unused bytes of the output, and those of the input. */
+  readonly _writeState?: Uint32Array
+}
+
+/** Decoders write here first, so that the result can have exactly its size. It grows with the batches. */
+let kept: Buffer = Buffer.allocUnsafeSlow(16 * 1024)
+const MAX_KEPT_BYTES = 4 << 20
+
+export class ReusedDecoder {
+  readonly #create: () => Transform
+  readonly #finish: number
+  #stream: (Transform & Internals) | null = null
+
+  /** `finish` is the flush mode which says that no more input comes. */
+  constructor(create: () => Transform, finish: number) {
+    this.#create = create
+    this.#finish = finish
+  }
+
+  /** Returns null if `bytes` is damaged, has more bytes after its end, or gives more than `maxOutput` bytes. */
+  decode(bytes: Buffer, maxOutput: number): Buffer | null {
+    // An error destroys the stream. The public function reports the same error later, so nobody needs the event.
+    if (this.#stream?.destroyed !== false) this.#stream = this.#create().on('error', () => {})
+    const stream = this.#stream
+    const { _handle: handle, _writeState: unused } = stream
+    if (handle?.writeSync === undefined || handle.reset === undefined || unused === undefined) return null
+    let output = kept
+    let written = 0
+    let left = bytes.length
+    for (;;) {
+      handle.writeSync(this.#finish, bytes, bytes.length - left, left, output, written, output.length - written)
+      if (stream.destroyed) return null
+      written = output.length - (unused[0] as number)
+      left = unused[1] as number
+      if (written < output.length || written > maxOutput) break
+      const larger = Buffer.allocUnsafeSlow(Math.min(2 * written, maxOutput + 1))
+      output.copy(larger)
+      output = larger
+      if (output.length <= MAX_KEPT_BYTES) kept = output
+    }
+    handle.reset()
+    if (left > 0 || written > maxOutput) return null
+    const result = output.subarray(0, written)
+    return output === kept ? Buffer.from(result) : result
+  }
+}
