@@ -49,12 +49,15 @@ export class ShareWorker {
   readonly #history: History
   readonly #group: string
   readonly #at: PartitionRef
+  readonly #assigned: Set<number>
   #memberId: string
   #memberEpoch = 0
   /** 0 if there is no session. */
   #sessionEpoch = 0
 
-  constructor(client: Client, history: History, group: string, at: PartitionRef) {
+  /** All workers share `assigned`. It has the partitions that the group has ever assigned to one of them. */
+  constructor(client: Client, history: History, group: string, at: PartitionRef, assigned: Set<number>) {
+    this.#assigned = assigned
     this.#client = client
     this.#history = history
     this.#group = group
@@ -74,6 +77,9 @@ export class ShareWorker {
       const to = await this.#client.coordinator(this.#group)
       const { answer } = await this.#client.call(types, 1, () => request, to)
       this.#client.heard(answer.errorCode)
+      for (const { partitions } of answer.assignment?.topicPartitions ?? []) {
+        for (const partition of partitions) this.#assigned.add(partition)
+      }
       if (answer.errorCode === ErrorCode.NONE) this.#memberEpoch = answer.memberEpoch
       else if (!errorInfo(answer.errorCode).retriable) this.#memberEpoch = 0
     } catch (error) {
@@ -84,6 +90,8 @@ export class ShareWorker {
   /** Returns the records that the worker has got. */
   async fetch(): Promise<readonly Delivery[]> {
     const { topicId, partition } = this.#at
+    // Before the first assignment, the group may initialize the state of the partition again, as in Kafka. Real clients do not fetch so early.
+    if (!this.#assigned.has(partition)) return []
     const op = this.#history.begin<DeliverOp>(this.#client.name, {
       kind: 'deliver',
       at: this.#at,

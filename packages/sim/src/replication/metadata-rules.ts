@@ -26,8 +26,11 @@ export class MetadataRules {
   changed(before: MetadataImage, after: MetadataImage): void {
     const unclean = this.#backUncleanly(before, after)
     for (const broker of unclean) this.#mustBeOut(after, broker)
+    const back = this.#cluster.brokers
+      .map(({ id }) => id)
+      .filter((id) => before.cluster.broker(id)?.epoch !== after.cluster.broker(id)?.epoch)
     for (const change of changesOf(before, after)) {
-      this.#checkElection(change, unclean)
+      this.#checkElection(change, unclean, back)
       this.#checkJoins(after, change)
     }
   }
@@ -53,12 +56,13 @@ export class MetadataRules {
     }
   }
 
-  #checkElection({ name, before, after }: Change, unclean: readonly number[]): void {
+  /** `back` are the brokers that register in this change. A stop can fail, so each of them may have stopped uncleanly. */
+  #checkElection({ name, before, after }: Change, unclean: readonly number[], back: readonly number[]): void {
     const { leader } = after
     if (leader === before.leader || leader === LEADER_NONE) return
     const eligible = [...before.isr, ...before.elr].filter((broker) => !unclean.includes(broker))
     const isLastKnown =
-      eligible.length === 0 &&
+      eligible.every((broker) => back.includes(broker)) &&
       before.lastKnownElr.join() === String(leader) &&
       after.leaderRecoveryState === LEADER_RECOVERING
     const text = (): string => `${name} gets the leader ${leader}, but the brokers ${eligible.join()} are eligible`

@@ -28,6 +28,7 @@ export class ShareGroup implements ExtraLoad {
   readonly #thinkMs: number
   readonly #sent = new Set<string>()
   readonly #unsure = new Set<string>()
+  readonly #assigned = new Set<number>()
   #partitions: readonly PartitionRef[] = []
   #over = false
 
@@ -65,7 +66,7 @@ export class ShareGroup implements ExtraLoad {
     await Promise.all(
       this.#partitions.map(async (at) => {
         const client = new Client(this.#world, `last-worker-${at.partition}`, PATIENT_MS)
-        const worker = new ShareWorker(client, this.#history, GROUP, at)
+        const worker = new ShareWorker(client, this.#history, GROUP, at, this.#assigned)
         while (!isOver()) {
           await worker.heartbeat()
           const got = await worker.fetch()
@@ -95,7 +96,7 @@ export class ShareGroup implements ExtraLoad {
 
   async #work(name: string, n: number): Promise<void> {
     const client = new Client(this.#world, name)
-    const worker = new ShareWorker(client, this.#history, GROUP, this.#partitions[n % PARTITIONS]!)
+    const worker = new ShareWorker(client, this.#history, GROUP, this.#partitions[n % PARTITIONS]!, this.#assigned)
     while (!this.#over) {
       await worker.heartbeat()
       const got = await worker.fetch()
