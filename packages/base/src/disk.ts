@@ -93,13 +93,15 @@ export class DiskError extends Error {
 
 /** The whole content of a file, or null if it is missing. For small files: checkpoints, properties, snapshots. */
 export async function readWhole(disk: Disk, path: string): Promise<Buffer | null> {
-  const stat = await disk.stat(path)
-  if (stat === null) return null
+  return (await disk.stat(path)) === null ? null : await readExisting(disk, path)
+}
+
+/** Like `readWhole`, for a file that is known to exist. It saves one call. */
+export async function readExisting(disk: Disk, path: string): Promise<Buffer> {
   const file = await disk.open(path, 'read')
   try {
     const bytes = Buffer.alloc(file.openedSize)
-    const length = await file.read(bytes, 0)
-    return bytes.subarray(0, length)
+    return bytes.length === 0 ? bytes : bytes.subarray(0, await file.read(bytes, 0))
   } finally {
     await file.close()
   }

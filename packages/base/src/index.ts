@@ -13,6 +13,7 @@ export {
   type DiskStat,
   type OpenMode,
   parentOf,
+  readExisting,
   readWhole,
   replaceWhole,
 } from './disk.ts'

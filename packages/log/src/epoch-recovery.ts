@@ -1,5 +1,5 @@
 /** Loads the leader epochs at a start, and checks the checkpoint against every batch that the start reads. */
-import { readWhole, replaceWhole } from '@ottla/base'
+import { replaceWhole } from '@ottla/base'
 import { batchBaseOffset, batchLeaderEpoch, batchMagic } from '@ottla/protocol'
 import { parseEpochCheckpoint } from './checkpoint-file.ts'
 import { LEADER_EPOCH_FILE, LOG_SUFFIX } from './format.ts'
@@ -24,7 +24,7 @@ export class EpochRecovery {
 
   /** `isNew` means that the log has no segment yet, so a missing checkpoint is correct. */
   static async load(files: PartitionFiles, isNew: boolean, logStartOffset: number): Promise<EpochRecovery> {
-    const bytes = await readWhole(files.disk, files.path(LEADER_EPOCH_FILE))
+    const bytes = await files.read(LEADER_EPOCH_FILE)
     const entries = bytes === null ? null : parseEpochCheckpoint(bytes.toString('utf8'))
     const epochs = entries === null ? (isNew ? new LeaderEpochs([]) : null) : new LeaderEpochs(entries)
     return new EpochRecovery(epochs, logStartOffset)

@@ -1,5 +1,4 @@
 /** The segments in a partition's directory, from the names and sizes of the files. Their content is not read yet. */
-import { readWhole } from '@ottla/base'
 import { LOG_SUFFIX, segmentFileName, TXN_INDEX_SUFFIX } from './format.ts'
 import type { PartitionFiles } from './partition-files.ts'
 import { Segment } from './segment.ts'
@@ -41,9 +40,9 @@ function seal(segment: Segment, nextOffset: number): void {
 
 /** Returns false if the transaction index is damaged. */
 async function loadAborted(files: PartitionFiles, segment: Segment): Promise<boolean> {
-  if (!files.has(segment.baseOffset, TXN_INDEX_SUFFIX)) return true
-  const bytes = await readWhole(files.disk, segment.path(files.dir, TXN_INDEX_SUFFIX))
-  const entries = bytes === null ? [] : decodeAborted(bytes)
+  const bytes = await files.read(segmentFileName(segment.baseOffset, TXN_INDEX_SUFFIX))
+  if (bytes === null) return true
+  const entries = decodeAborted(bytes)
   const end = segment.sealed ? segment.nextOffset : Infinity
   if (entries === null || entries.some(({ lastOffset }) => lastOffset < segment.baseOffset || lastOffset >= end)) {
     return false

@@ -2,7 +2,7 @@
  * Opens a partition's directory. `loadLog` shows all steps in order. A crash may interrupt any step: the next start repeats it
  * with the same result.
  */
-import { readWhole, replaceWhole, type Uuid } from '@ottla/base'
+import type { Uuid } from '@ottla/base'
 import { EpochRecovery } from './epoch-recovery.ts'
 import { CORRUPT_SUFFIX, INDEX_SUFFIX, LOG_SUFFIX, PARTITION_METADATA_FILE, TIME_INDEX_SUFFIX } from './format.ts'
 import { type FoundSegments, findSegments } from './found-segments.ts'
@@ -82,13 +82,13 @@ function refuseIfSetAside(files: PartitionFiles): void {
 
 async function loadTopicId(files: PartitionFiles, expected: Uuid | null): Promise<Uuid | null> {
   const path = files.path(PARTITION_METADATA_FILE)
-  const bytes = await readWhole(files.disk, path)
+  const bytes = await files.read(PARTITION_METADATA_FILE)
   if (bytes !== null) {
     const known = parsePartitionMetadata(bytes.toString('utf8'))
     if (known !== null) return known
     if (expected === null) throw new CorruptLogError(`${path} is damaged`)
   }
-  if (expected !== null) await replaceWhole(files.disk, path, Buffer.from(formatPartitionMetadata(expected)))
+  if (expected !== null) await files.add(PARTITION_METADATA_FILE, Buffer.from(formatPartitionMetadata(expected)))
   return expected
 }
 
@@ -175,7 +175,6 @@ async function startAtCheckpoint(
   const segment = new Segment(logStartOffset, world.clock.now())
   await files.emptyIndexes(logStartOffset)
   segment.file = await files.disk.open(segment.path(files.dir, LOG_SUFFIX), 'replace')
-  await segment.file.sync()
   return [segment]
 }
 

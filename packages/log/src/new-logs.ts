@@ -6,7 +6,8 @@ import type { Disk } from '@ottla/base'
 import { FlushGate } from './flush-gate.ts'
 import type { LogDir } from './log-dir.ts'
 
-const CONCURRENT = 8
+/** The file system joins flushes that wait at the same time. A node has 16 threads for files, and some stay free for other logs. */
+const CONCURRENT = 12
 
 interface Burst {
   /** The number of partitions whose files do not exist yet. */

@@ -1,14 +1,16 @@
 /** The files in a partition's directory during a start. */
-import type { Disk } from '@ottla/base'
+import { type Disk, readExisting } from '@ottla/base'
 import {
   CORRUPT_SUFFIX,
   INDEX_SUFFIX,
   LOG_SUFFIX,
   offsetOfFileName,
   segmentFileName,
+  TEMPORARY_SUFFIX,
   TIME_INDEX_SUFFIX,
   TXN_INDEX_SUFFIX,
 } from './format.ts'
+import { writeFlushed } from './segment-files.ts'
 
 /** Stored bytes are damaged or missing. The partition stays offline until an operator decides. */
 export class CorruptLogError extends Error {
@@ -73,12 +75,23 @@ export class PartitionFiles {
     }
   }
 
+  /** The content of a small file, or null if it is missing. */
+  async read(name: string): Promise<Buffer | null> {
+    return this.names.has(name) ? await readExisting(this.disk, this.path(name)) : null
+  }
+
   /** Empties both index files of the segment. They stay empty while the segment is active. */
   async emptyIndexes(baseOffset: number): Promise<void> {
     for (const suffix of [INDEX_SUFFIX, TIME_INDEX_SUFFIX]) {
       await (await this.disk.open(this.path(segmentFileName(baseOffset, suffix)), 'replace')).close()
     }
     this.#isChanged = true
+  }
+
+  /** Writes a file so that it is never incomplete. A power cut can still take the whole file, until `flushNames` is called. */
+  async add(name: string, content: Uint8Array): Promise<void> {
+    await writeFlushed(this.disk, this.path(name + TEMPORARY_SUFFIX), content)
+    await this.rename(name + TEMPORARY_SUFFIX, name)
   }
 
   /** Call this after you created or removed files without this class. */

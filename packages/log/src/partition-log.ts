@@ -213,11 +213,12 @@ export class PartitionLog {
     return this.#appender.appendEndTxnMarker(marker)
   }
 
-  /** Begins a new leader epoch at the current end of the log (`becomeLeader`). */
+  /**
+   * Begins a new leader epoch at the current end of the log (`becomeLeader`). The checkpoint gets it with the first records, or at the stop.
+   * An epoch without records may be lost in a crash, and nothing depends on it. So a failover of many partitions needs no flush.
+   */
   assignLeaderEpoch(epoch: number): void {
-    const { epochs, endOffset, state } = this.#log
-    epochs.assign(epoch, endOffset)
-    if (epochs.dirty && state === 'online') this.#writer.schedule()
+    this.#log.epochs.assign(epoch, this.#log.endOffset)
   }
 
   /** Moves the high watermark forward, at most to the end of the log. Returns its new value. */

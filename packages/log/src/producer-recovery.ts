@@ -1,5 +1,4 @@
 /** Loads the producer state at a start from the newest valid snapshot and the batches after it. */
-import { readWhole } from '@ottla/base'
 import { batchBaseOffset, batchMagic } from '@ottla/protocol'
 import { SNAPSHOT_SUFFIX, segmentFileName } from './format.ts'
 import type { PartitionFiles } from './partition-files.ts'
@@ -20,11 +19,10 @@ export class ProducerRecovery {
 
   /** Loads the newest snapshot at or below `limit`, and removes damaged ones. */
   async load(limit: number, { config, world }: OpenLogOptions): Promise<void> {
-    const { disk } = this.#files
     for (const offset of this.#files.offsetsOf(SNAPSHOT_SUFFIX).reverse()) {
       if (offset > limit) continue
       const name = segmentFileName(offset, SNAPSHOT_SUFFIX)
-      const bytes = await readWhole(disk, this.#files.path(name))
+      const bytes = await this.#files.read(name)
       const entries = bytes === null ? null : decodeProducerSnapshot(bytes)
       if (entries !== null) {
         this.producers.load(entries, world.clock.now(), config.producerIdExpirationMs)

@@ -1,9 +1,8 @@
 /**
  * Opens the active segment after a clean stop. Its index files are valid, and only the batches after their last entries are read.
  */
-import { readWhole } from '@ottla/base'
 import type { EpochRecovery } from './epoch-recovery.ts'
-import { INDEX_SUFFIX, LOG_SUFFIX, TIME_INDEX_SUFFIX } from './format.ts'
+import { INDEX_SUFFIX, LOG_SUFFIX, segmentFileName, TIME_INDEX_SUFFIX } from './format.ts'
 import { OffsetIndex } from './offset-index.ts'
 import type { PartitionFiles } from './partition-files.ts'
 import { scanBatches, scanOf } from './scan.ts'
@@ -12,18 +11,14 @@ import { latestOf } from './segment-indexes.ts'
 import { TimeIndex } from './time-index.ts'
 
 /** Makes the segment ready for appends. Returns false if an index or a batch is damaged. Then the segment has to be scanned. */
-export async function resumeSegment(
-  { disk, dir }: PartitionFiles,
-  active: Segment,
-  epochs: EpochRecovery,
-): Promise<boolean> {
-  const offsetBytes = await readWhole(disk, active.path(dir, INDEX_SUFFIX))
-  const timeBytes = await readWhole(disk, active.path(dir, TIME_INDEX_SUFFIX))
+export async function resumeSegment(files: PartitionFiles, active: Segment, epochs: EpochRecovery): Promise<boolean> {
+  const offsetBytes = await files.read(segmentFileName(active.baseOffset, INDEX_SUFFIX))
+  const timeBytes = await files.read(segmentFileName(active.baseOffset, TIME_INDEX_SUFFIX))
   const offsetIndex = offsetBytes && OffsetIndex.parse(offsetBytes, active.baseOffset, active.size, Infinity)
   const timeIndex = timeBytes && TimeIndex.parse(timeBytes, active.baseOffset, Infinity)
   if (!offsetIndex || !timeIndex) return false
   const from = offsetIndex.lookup(Infinity)
-  const file = await disk.open(active.path(dir, LOG_SUFFIX), 'write')
+  const file = await files.disk.open(active.path(files.dir, LOG_SUFFIX), 'write')
   active.file = file
   active.offsetIndex = offsetIndex
   active.timeIndex = timeIndex
