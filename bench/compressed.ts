@@ -3,6 +3,7 @@
  * compressed batches. All numbers are for the uncompressed size.
  */
 import { once } from 'node:events'
+import { rmSync } from 'node:fs'
 import { connect, type Socket } from 'node:net'
 import { Kafka } from '@ottla/client'
 import {
@@ -16,37 +17,43 @@ import {
   writeRequestFrame,
 } from '@ottla/protocol'
 import { inTurn } from './in-turn.ts'
-import type { Row } from './report.ts'
+import { digits, median, type Row, writeRows } from './report.ts'
 import { type RunningServer, startServer } from './servers.ts'
 
 const RECORD_BYTES = 1000
 const BATCH_RECORDS = 900
 const IN_FLIGHT = 5
-const WARM_UP_BATCHES = 1_500
-const BATCHES = 2_000
+const WARM_UP_BATCHES = 1_000
+const BATCHES = 1_200
 const CODECS = ['none', 'lz4', 'zstd'] as const
 type CodecName = (typeof CODECS)[number]
 
 interface Figures {
   readonly rate: number
   readonly cpu: number
+  /** The part of `cpu` that the first thread has used. */
+  readonly loop: number
 }
 
-export async function compressed(work: string, pairs: number): Promise<Row[]> {
-  const both = await inTurn('compressed', pairs, async (kind, run): Promise<Record<CodecName, Figures>> => {
+/** Writes a section of `file`. */
+export async function compressed(work: string, pairs: number, file: string): Promise<void> {
+  const both = await inTurn('compressed', pairs, async (kind, run) => {
     const server = await startServer(kind, `${work}/${run}`, false)
     try {
-      return {
+      const all = {
         none: await measure(server, 'none'),
         lz4: await measure(server, 'lz4'),
         zstd: await measure(server, 'zstd'),
       }
+      server.pin('0')
+      return { ...all, pinned: await measure(server, 'zstd', 'pinned') }
     } finally {
       await server.stop()
+      rmSync(`${work}/${run}`, { recursive: true, force: true })
     }
   })
   const policy = 'os on both sides'
-  return CODECS.flatMap((codec): Row[] => [
+  const rows = CODECS.flatMap((codec): Row[] => [
     {
       what: `replayed batches of 900 KB, ${codec}: MB/s`,
       policy,
@@ -58,14 +65,21 @@ export async function compressed(work: string, pairs: number): Promise<Row[]> {
       what: `replayed batches of 900 KB, ${codec}: processor seconds of the server for each GB`,
       policy,
       better: 'less',
-      goal: codec === 'zstd' ? 1 : 0.8,
+      goal: { none: 0.5, lz4: 0.8, zstd: 1 }[codec],
       ...both((figures) => figures[codec].cpu),
     },
   ])
+  const what = 'replayed batches of 900 KB, zstd, the server on one processor: MB/s'
+  rows.push({ what, policy, better: 'more', goal: null, ...both(({ pinned }) => pinned.rate) })
+  const loop = CODECS.map((codec) => `${digits(median(both((figures) => figures[codec].loop).ottla))} s with ${codec}`)
+  const text = [
+    'The client repeats prepared batches, so it needs nearly no processor time. All numbers are for the uncompressed size.',
+    `Other threads check compressed batches. For each GB, the event loop of Ottla works ${loop.join(', ')}.`,
+  ]
+  writeRows(file, '## Compressed batches', text, rows)
 }
 
-async function measure(server: RunningServer, codec: CodecName): Promise<Figures> {
-  const topic = `replayed-${codec}`
+async function measure(server: RunningServer, codec: CodecName, topic: string = codec): Promise<Figures> {
   const kafka = new Kafka({ brokers: [server.bootstrap] })
   await kafka.admin().topics.create(topic)
   await kafka.close()
@@ -74,12 +88,16 @@ async function measure(server: RunningServer, codec: CodecName): Promise<Figures
   await once(socket, 'connect')
   const frame = requestFrame(topic, codec)
   await replay(socket, frame, WARM_UP_BATCHES)
-  const [began, cpuBefore] = [performance.now(), server.cpuSeconds()]
+  const [began, cpuBefore, loopBefore] = [performance.now(), server.cpuSeconds(), server.mainThreadSeconds()]
   await replay(socket, frame, BATCHES)
   const seconds = (performance.now() - began) / 1000
   socket.destroy()
   const megabytes = (BATCHES * BATCH_RECORDS * RECORD_BYTES) / 1e6
-  return { rate: megabytes / seconds, cpu: (server.cpuSeconds() - cpuBefore) / (megabytes / 1000) }
+  return {
+    rate: megabytes / seconds,
+    cpu: (server.cpuSeconds() - cpuBefore) / (megabytes / 1000),
+    loop: (server.mainThreadSeconds() - loopBefore) / (megabytes / 1000),
+  }
 }
 
 /** Text that compresses to about a quarter, as JSON does. */

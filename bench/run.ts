@@ -19,11 +19,14 @@ import { largeGroups, transactions } from './coordinators.ts'
 import { failover } from './failover.ts'
 import { inTurn } from './in-turn.ts'
 import { latency } from './latency.ts'
+import { overload } from './overload.ts'
 import { manyPartitions } from './partitions.ts'
 import { replication } from './replication.ts'
-import { median, performancePage, type Row } from './report.ts'
+import { performancePage, type Row } from './report.ts'
 import { type RunningServer, startServer, touchMemory } from './servers.ts'
+import { severalBrokers } from './several-brokers.ts'
 import { writeSummary } from './summary.ts'
+import { throughput } from './throughput.ts'
 import { produceOverTls } from './tls.ts'
 
 const { values: options } = parseArgs({
@@ -35,14 +38,7 @@ const { values: options } = parseArgs({
 })
 const PAIRS = Number(options.pairs)
 const RECORD_BYTES = 1024
-/** The number of 1 KiB records in one produce run. The warm-up has as many, so that the JVM can compile. */
-const PRODUCE_COUNT = 400_000
-const WARM_UP_COUNT = 1_000_000
 const FSYNC_COUNT = 150_000
-/** These records fit into the memory that Ottla keeps for the newest data, so a read directly after the write needs no file. */
-const TAIL_COUNT = 24_000
-const TAIL_RUNS = 5
-const LATENCY_COUNT = 5_000
 
 const work = mkdtempSync(join(tmpdir(), 'ottla-bench-'))
 const driver = join(work, 'driver')
@@ -65,45 +61,6 @@ let topics = 0
 
 const scenarios: readonly Scenario[] = [
   {
-    name: 'os',
-    rows: [
-      { what: 'produce, 1 KiB records, one partition, MB/s', policy: 'os on both sides', better: 'more', goal: 1 },
-      {
-        what: 'processor seconds of the server for each GB of that',
-        policy: 'os on both sides',
-        better: 'less',
-        goal: null,
-      },
-      {
-        what: `consume ${TAIL_COUNT / 1000} MB that were just written, MB/s`,
-        policy: 'os on both sides',
-        better: 'more',
-        goal: 1,
-      },
-      { what: 'consume 400 MB from the files, MB/s', policy: 'os on both sides', better: 'more', goal: null },
-      {
-        what: 'end to end at 1,000 records a second, median, µs',
-        policy: 'os on both sides',
-        better: 'less',
-        goal: null,
-      },
-    ],
-    flushEachBatch: false,
-    measure: (server) => {
-      produce(server, WARM_UP_COUNT)
-      touchMemory()
-      const before = server.cpuSeconds()
-      const written = produce(server, PRODUCE_COUNT)
-      const seconds = (server.cpuSeconds() - before) / ((PRODUCE_COUNT * RECORD_BYTES) / 1e9)
-      const file = Array.from({ length: 3 }, () => consume(server, written.topic, PRODUCE_COUNT))
-      const tail = Array.from({ length: TAIL_RUNS }, () =>
-        consume(server, produce(server, TAIL_COUNT).topic, TAIL_COUNT),
-      )
-      const latency = drive('latency', server.bootstrap, newTopic(server), LATENCY_COUNT, 1000)['p50Us']!
-      return [written.rate, seconds, median(tail), median(file), latency]
-    },
-  },
-  {
     name: 'fsync',
     rows: [
       {
@@ -117,7 +74,7 @@ const scenarios: readonly Scenario[] = [
     measure: (server) => {
       produce(server, FSYNC_COUNT)
       touchMemory()
-      return [produce(server, FSYNC_COUNT).rate]
+      return [produce(server, FSYNC_COUNT)]
     },
   },
   {
@@ -154,13 +111,9 @@ function newTopic(server: RunningServer): string {
   return topic
 }
 
-function produce(server: RunningServer, count: number): { readonly topic: string; readonly rate: number } {
-  const topic = newTopic(server)
-  return { topic, rate: drive('produce', server.bootstrap, topic, count, RECORD_BYTES)['mbPerSecond']! }
-}
-
-function consume(server: RunningServer, topic: string, count: number): number {
-  return drive('consume', server.bootstrap, topic, count)['mbPerSecond']!
+/** Returns MB/s. */
+function produce(server: RunningServer, count: number): number {
+  return drive('produce', server.bootstrap, newTopic(server), count, RECORD_BYTES)['mbPerSecond']!
 }
 
 async function main(): Promise<void> {
@@ -168,17 +121,20 @@ async function main(): Promise<void> {
   const rows: Row[] = []
   const wanted = (name: string): boolean => options.only === undefined || options.only.includes(name)
   if (wanted('start')) rows.push(...(await startAndMemory()))
+  if (wanted('throughput')) rows.push(...(await throughput(work, PAIRS, drive)))
+  if (wanted('brokers')) rows.push(...(await severalBrokers(work, PAIRS, drive)))
+  if (wanted('overload')) rows.push(...(await overload(work, PAIRS, drive, driver)))
   if (wanted('latency')) rows.push(...(await latency(work, PAIRS, drive)))
   if (wanted('connections')) rows.push(...(await manyConnections(work, PAIRS)))
   if (wanted('partitions')) rows.push(...(await manyPartitions(work, PAIRS)))
   for (const scenario of scenarios) if (wanted(scenario.name)) rows.push(...(await compare(scenario)))
-  if (wanted('compressed')) rows.push(...(await compressed(work, PAIRS)))
   if (wanted('connect')) await measureConnect(work, PAIRS, options.out)
   if (wanted('tls')) rows.push(...(await produceOverTls(work, PAIRS, drive)))
   if (wanted('failover')) rows.push(await failover(work, PAIRS))
   if (wanted('replication')) rows.push(...(await replication(work, PAIRS, drive)))
   mkdirSync(join(options.out, '..'), { recursive: true })
   if (rows.length > 0) performancePage(options.out, rows, options.only !== undefined)
+  if (wanted('compressed')) await compressed(work, PAIRS, options.out)
   if (wanted('transactions')) await transactions(work, PAIRS, options.out)
   if (wanted('groups')) await largeGroups(work, PAIRS, options.out)
   writeSummary(options.out)

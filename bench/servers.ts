@@ -1,5 +1,5 @@
 /** The two servers, started like their users start them: Kafka with the options of its start script, Ottla from its package. */
-import { type ChildProcess, spawn, spawnSync } from 'node:child_process'
+import { type ChildProcess, execFileSync, spawn, spawnSync } from 'node:child_process'
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { homedir } from 'node:os'
 import { join } from 'node:path'
@@ -17,6 +17,10 @@ export interface RunningServer {
   readonly formatMs: number
   memoryMegabytes(): number
   cpuSeconds(): number
+  /** The part of `cpuSeconds` that the first thread has used. In Ottla, this is the event loop. */
+  mainThreadSeconds(): number
+  /** Lets all threads run only on these processors, for example `0` or `0-1`. */
+  pin(processors: string): void
   stop(): Promise<void>
 }
 
@@ -109,19 +113,21 @@ async function writeProperties(dir: string, more: readonly string[]): Promise<{ 
 
 function running(child: ChildProcess, dir: string, port: number, formatMs: number): RunningServer {
   const ended = new Promise<void>((resolve) => child.on('exit', () => resolve()))
-  const proc = (name: string): string => readFileSync(`/proc/${child.pid}/${name}`, 'utf8')
+  const seconds = (file: string): number => {
+    const stat = readFileSync(`/proc/${child.pid}/${file}`, 'utf8')
+    const fields = stat.slice(stat.lastIndexOf(')') + 2).split(' ')
+    // utime and stime, in clock ticks of 10 ms.
+    return (Number(fields[11]) + Number(fields[12])) / 100
+  }
   return {
     bootstrap: `127.0.0.1:${port}`,
     logDir: join(dir, 'kafka'),
     formatMs,
     memoryMegabytes: () => memoryMegabytes(child.pid!),
-    cpuSeconds: () => {
-      const fields = proc('stat')
-        .slice(proc('stat').lastIndexOf(')') + 2)
-        .split(' ')
-      // utime and stime, in clock ticks of 10 ms.
-      return (Number(fields[11]) + Number(fields[12])) / 100
-    },
+    cpuSeconds: () => seconds('stat'),
+    mainThreadSeconds: () => seconds(`task/${child.pid}/stat`),
+    pin: (processors) =>
+      void execFileSync('taskset', ['--all-tasks', '--pid', '--cpu-list', processors, `${child.pid}`]),
     stop: async () => {
       child.kill('SIGTERM')
       const timer = setTimeout(() => child.kill('SIGKILL'), 30_000)

@@ -91,9 +91,7 @@ export async function runSeed(options: RunOptions): Promise<SeedResult> {
     const prepared = (): void => {
       for (const { disk } of cluster.nodes) disk.lying = plant.lyingDisk ?? false
     }
-    const healed = async (): Promise<void> => {
-      if (history.isReplicated) await replicas.healed(world)
-    }
+    const healed = (): Promise<void> => replicas.healed(world)
     const work = runAll({ cluster, workload, extra, nemesis, swarm, prepared, healed }).finally(() => {
       quorum.finish()
       replicas.finish()

@@ -6,9 +6,11 @@
  * functions use. They are the same in Node 20 to 24. If a stream lacks them, or if the input is unusual in any way, `decode` returns
  * null. The caller then uses the public function, which also gives the error.
  */
-import type { Transform } from 'node:stream'
 
-interface Internals {
+/** A stream of node:zlib. */
+interface Stream {
+  readonly destroyed: boolean
+  on(event: 'error', listener: () => void): this
   readonly _handle?: {
     writeSync?(flush: number, from: Buffer, at: number, length: number, to: Buffer, toAt: number, room: number): void
     reset?(): void
@@ -22,12 +24,12 @@ let kept: Buffer = Buffer.allocUnsafeSlow(16 * 1024)
 const MAX_KEPT_BYTES = 4 << 20
 
 export class ReusedDecoder {
-  readonly #create: () => Transform
+  readonly #create: () => Stream
   readonly #finish: number
-  #stream: (Transform & Internals) | null = null
+  #stream: Stream | null = null
 
   /** `finish` is the flush mode which says that no more input comes. */
-  constructor(create: () => Transform, finish: number) {
+  constructor(create: () => Stream, finish: number) {
     this.#create = create
     this.#finish = finish
   }
