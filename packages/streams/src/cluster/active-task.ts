@@ -1,4 +1,4 @@
-import type { Consumer, OffsetAndMetadata } from '@ottla/client'
+import { type Consumer, KafkaError, type OffsetAndMetadata } from '@ottla/client'
 import type { Task } from '../runtime/task.ts'
 import type { Input } from './input.ts'
 import { encodeMetadata } from './offset-metadata.ts'
@@ -39,12 +39,19 @@ export class ActiveTask {
     return count
   }
 
-  /** Returns the offsets that have changed since the last commit. */
+  /** Returns the offsets that have changed since the last commit. Throws if the group has just taken the task away. The program then continues at this commit. */
   uncommitted(consumer: Consumer): OffsetAndMetadata[] {
+    const { assignment } = consumer
     const changed: OffsetAndMetadata[] = []
     const metadata = encodeMetadata(this.task.offsetMetadata.current)
     for (const input of this.inputs) {
       const { topic, partition, head } = input
+      if (!assignment.some((one) => one.topic === topic && one.partition === partition)) {
+        throw new KafkaError(
+          'UNKNOWN_MEMBER_ID',
+          `the group has removed this member, so it cannot commit the task ${this.id}`,
+        )
+      }
       const offset = head?.offset ?? consumer.position(input)
       if (offset !== null && offset !== this.#committed.get(input)) {
         changed.push({ topic, partition, offset, metadata })
