@@ -4,6 +4,7 @@
  *
  *     node_modules/.bin/node bench/console.ts [--out FILE] [--rounds N]
  */
+import { readFileSync } from 'node:fs'
 import { cpus, loadavg } from 'node:os'
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
@@ -47,7 +48,7 @@ const load = Math.round(loadavg()[1]!)
 try {
   const size = await sizeOfFirstPage()
   await writeRecords()
-  const { calm, control, searching, speed } = await delays()
+  const { calm, control, searching, speed, busy } = await delays()
   const alone = await speedAlone()
   const page = await browser.newPage({ baseURL: address, viewport: { width: 1440, height: 1000 } })
   page.setDefaultTimeout(LIMIT_MS)
@@ -70,9 +71,14 @@ try {
     `| rows in the page meanwhile | ${scrolling.rows} | - |`,
     `| acknowledged write, 99th percentile, ms: without and with a search that never ends | ${calm.toFixed(2)}, ${searching.toFixed(2)} (${change(searching)}) | at most +5 %: ${verdict(searching <= calm * 1.05)} |`,
     `| the same without a search once more, which shows the noise | ${control.toFixed(2)} (${change(control)}) | - |`,
+    `| share of the time in which the broker's main thread works: without and with the search | ${(busy.calm * 100).toFixed(0)} %, ${(busy.searching * 100).toFixed(0)} % | - |`,
     `| records per second that a search with an expression reads: during these writes, and alone | ${thousands(speed)}, ${thousands(alone)} | - |`,
     '',
-    'While the scroll bar is dragged, a profile shows that more than half of the work is the painting of pixels, which a graphics card would do.',
+    'While the scroll bar is dragged, a profile shows that the code of the console takes less than a tenth of the work. The browser needs the rest to lay out',
+    'the new text and to paint it. A graphics card would do the painting.',
+    '',
+    "A search decodes and filters in a thread with a low priority. But the broker's main thread still answers its fetches and receives their bytes, and a write that",
+    'comes meanwhile waits. `ottla console` runs in a process of its own, so there the broker only answers the fetches.',
   ])
 } finally {
   await browser.close()
@@ -108,6 +114,8 @@ interface Delays {
   readonly searching: number
   /** Records per second that the search reads meanwhile. */
   readonly speed: number
+  /** The share of the time in which the broker's main thread runs, from 0 to 1. */
+  readonly busy: { readonly calm: number; readonly searching: number }
 }
 
 /** The three cases take turns in short rounds, so that other programs disturb all of them. */
@@ -118,15 +126,26 @@ async function delays(): Promise<Delays> {
   await whileSearching(async () => await timesOfWrites(producer, 6 * ROUND_MS))
   const [calm, control, searching]: [number[], number[], number[]] = [[], [], []]
   let searched = 0
-  for (let round = 0; round < rounds; round++) {
-    for (const times of round % 2 === 0 ? [calm, control] : [control, calm]) {
-      times.push(...(await timesOfWrites(producer, ROUND_MS)))
-    }
-    searched += await whileSearching(async () => searching.push(...(await timesOfWrites(producer, ROUND_MS))))
+  const busyMs = new Map<number[], number>()
+  const measure = async (times: number[]): Promise<void> => {
+    const before = mainThreadMs()
+    times.push(...(await timesOfWrites(producer, ROUND_MS)))
+    busyMs.set(times, (busyMs.get(times) ?? 0) + mainThreadMs() - before)
   }
+  for (let round = 0; round < rounds; round++) {
+    for (const times of round % 2 === 0 ? [calm, control] : [control, calm]) await measure(times)
+    searched += await whileSearching(() => measure(searching))
+  }
+  const share = (times: number[]): number => busyMs.get(times)! / (rounds * ROUND_MS)
+  const busy = { calm: share(calm), searching: share(searching) }
   const p99 = (times: number[]): number => times.sort((a, b) => a - b)[Math.floor(times.length * 0.99)]!
   const speed = (searched / (rounds * (ROUND_MS + SETTLE_MS))) * 1000
-  return { calm: p99(calm), control: p99(control), searching: p99(searching), speed }
+  return { calm: p99(calm), control: p99(control), searching: p99(searching), speed, busy }
+}
+
+/** The processor time of the broker's main thread so far, in ms. Linux only. */
+function mainThreadMs(): number {
+  return Number.parseInt(readFileSync(`/proc/${node.process.pid!}/schedstat`, 'utf8'), 10) / 1e6
 }
 
 /** Searches for something that no record has, again and again, until `work` ends. Resolves to the number of searched records. */
