@@ -4,17 +4,21 @@ import { readConfig } from '../config/read.ts'
 import type { SinkConnector, SinkRecord, SinkTask, TopicOffset } from '../connector.ts'
 import type { Data } from '../data/schema.ts'
 import { ConfigError, RetriableError } from '../errors.ts'
-import type { ConnectRecord, Header } from '../record.ts'
+import type { ConnectRecord } from '../record.ts'
 import type { Transform } from '../transforms/transformation.ts'
 import { chainOf } from './chain.ts'
 import { type Converters, convertersOf, type SinkConfig, sinkConfig } from './connector-config.ts'
 import { DeadLetters } from './dead-letters.ts'
 import { pause } from './pause.ts'
+import { ReadRecord } from './read-record.ts'
 import type { Task, TaskHost } from './task.ts'
 import { during, StageError, Tolerance } from './tolerance.ts'
 
 const FIRST_PAUSE_MS = 100
 const MAX_PAUSE_MS = 10_000
+
+/** null if a transformation has dropped the record. A promise if a converter has to wait, or if a step has failed. */
+type Converted = SinkRecord | null | Promise<SinkRecord | null>
 
 /** Resolves after `signal`. Rejects if the task has failed. */
 export async function runSink(host: TaskHost, connector: SinkConnector, task: Task): Promise<void> {
@@ -35,8 +39,6 @@ class SinkRun {
   readonly #tolerance: Tolerance
   readonly #deadLetters: DeadLetters | null
   readonly #consumer: Consumer
-  /** The original of each record that the connector may reject. Rejected ones are removed. */
-  readonly #originals = new WeakMap<SinkRecord, ConsumerRecord>()
   #sink: SinkTask | null = null
   /** The offsets after the last written records. */
   readonly #written = new Map<string, TopicOffset>()
@@ -110,8 +112,8 @@ class SinkRun {
   async #process(batch: RecordBatch): Promise<void> {
     const records: SinkRecord[] = []
     for (const original of batch.records) {
-      const { topic, partition, offset } = original
-      const record = await this.#attempt(original, { topic, partition, offset })
+      const first = this.#converted(original)
+      const record = first instanceof Promise ? await this.#attempt(original, first) : first
       if (record !== null) records.push(record)
     }
     await this.#write(records, batch)
@@ -121,10 +123,14 @@ class SinkRun {
     if (clock.monotonic() - this.#committedAt >= this.#host.worker['offset.flush.interval.ms']) await this.#commitNow()
   }
 
-  async #attempt(original: ConsumerRecord, where: object): Promise<SinkRecord | null> {
+  /** `first` is the result of the first attempt. */
+  async #attempt(original: ConsumerRecord, first: Converted): Promise<SinkRecord | null> {
+    const { topic, partition, offset } = original
+    const where = { topic, partition, offset }
+    let attempts = 0
     try {
       return await this.#tolerance.attempt(
-        () => this.#converted(original),
+        () => (attempts++ === 0 ? first : this.#converted(original)),
         where,
         this.#task.signal,
         async (error) => await this.#deadLetters?.add(original, error),
@@ -152,40 +158,41 @@ class SinkRun {
     }
   }
 
-  /** null if a transformation has dropped the record. */
-  async #converted(original: ConsumerRecord): Promise<SinkRecord | null> {
-    const { topic, partition, offset, timestamp } = original
+  #converted(original: ConsumerRecord): Converted {
+    const { topic } = original
     const { key, value, header } = this.#converters
-    const headers: Header[] = []
+    const parts = [
+      during('KEY_CONVERTER', () => key.fromBytes(topic, original.key, original.headers)),
+      during('VALUE_CONVERTER', () => value.fromBytes(topic, original.value, original.headers)),
+    ]
+    const names: string[] = []
     for (const [name, values] of Object.entries(original.headers)) {
       for (const one of Array.isArray(values) ? (values as readonly (Buffer | null)[]) : [values as Buffer | null]) {
-        headers.push({ key: name, data: await during('HEADER_CONVERTER', () => header.fromBytes(topic, one)) })
+        names.push(name)
+        parts.push(during('HEADER_CONVERTER', () => header.fromBytes(topic, one)))
       }
     }
-    const read: ConnectRecord = {
-      topic,
-      partition,
-      offset,
-      timestamp,
-      headers,
-      key: await during('KEY_CONVERTER', () => key.fromBytes(topic, original.key, original.headers)),
-      value: await during('VALUE_CONVERTER', () => value.fromBytes(topic, original.value, original.headers)),
-    }
-    const changed = await during('TRANSFORMATION', () => this.#transform(read))
-    if (changed === null) return null
-    const record = sinkRecordOf(changed, original)
-    this.#originals.set(record, original)
-    return record
+    if (!parts.some((part) => part instanceof Promise)) return this.#transformed(original, parts as Data[], names)
+    return Promise.all(parts.map(async (part) => await part)).then((all) => this.#transformed(original, all, names))
+  }
+
+  /** `parts` has the key, the value, and a header for each of `names`. */
+  #transformed(original: ConsumerRecord, parts: readonly Data[], names: readonly string[]): Converted {
+    const { topic, partition, offset, timestamp } = original
+    const headers = names.map((key, at) => ({ key, data: parts[2 + at]! }))
+    const read: ConnectRecord = { topic, partition, offset, timestamp, headers, key: parts[0]!, value: parts[1]! }
+    return during('TRANSFORMATION', () => {
+      const changed = this.#transform(read)
+      return changed === null ? null : new ReadRecord(changed, original)
+    })
   }
 
   async #reject(record: SinkRecord, error: StageError): Promise<void> {
-    const original = this.#originals.get(record)
-    // If a sink writes the same records again, it also rejects the same ones again.
-    if (original === undefined) return
-    const { topic, partition, offset } = original
-    this.#tolerance.drop(error, { topic, partition, offset })
-    await this.#deadLetters?.add(original, error)
-    this.#originals.delete(record)
+    await ReadRecord.reject(record, async (original) => {
+      const { topic, partition, offset } = original
+      this.#tolerance.drop(error, { topic, partition, offset })
+      await this.#deadLetters?.add(original, error)
+    })
   }
 
   /** Without new records, nothing else commits the last ones. */
@@ -246,22 +253,4 @@ function topicsOf(config: SinkConfig): readonly (string | RegExp)[] {
     throw new ConfigError('Must configure one of topics or topics.regex')
   }
   return pattern === '' ? config.topics : [new RegExp(`^(?:${pattern})$`)]
-}
-
-function sinkRecordOf(
-  { topic, key, value, headers }: ConnectRecord,
-  { partition, offset, timestamp }: ConsumerRecord,
-): SinkRecord {
-  const valueOf = (data: Data): unknown => data.value ?? null
-  return {
-    topic,
-    partition,
-    offset,
-    timestamp,
-    key: valueOf(key),
-    keySchema: key.schema,
-    value: valueOf(value),
-    valueSchema: value.schema,
-    headers: headers.map((header) => ({ key: header.key, value: valueOf(header.data) })),
-  }
 }

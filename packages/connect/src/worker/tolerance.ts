@@ -97,11 +97,16 @@ export class Tolerance {
   }
 }
 
-/** Names the step in the error. */
-export async function during<T>(stage: Stage, work: () => T | Promise<T>): Promise<T> {
+/** Names the step in the error. Returns a promise only if the work does, or if it fails, because a promise for each step of each record is slow. */
+export function during<T>(stage: Stage, work: () => T | Promise<T>): T | Promise<T> {
   try {
-    return await work()
+    const result = work()
+    return result instanceof Promise ? result.catch((error: unknown) => failedIn(stage, error)) : result
   } catch (error) {
-    throw error instanceof StageError ? error : new StageError(stage, error as Error)
+    return failedIn(stage, error)
   }
+}
+
+function failedIn(stage: Stage, error: unknown): Promise<never> {
+  return Promise.reject(error instanceof StageError ? error : new StageError(stage, error as Error))
 }

@@ -1,0 +1,38 @@
+import type { ConsumerRecord } from '@ottla/client'
+import type { SinkRecord } from '../connector.ts'
+import type { ConnectRecord } from '../record.ts'
+
+/** A record for a sink. It keeps its original for the dead letter topic. A WeakMap for the originals made the garbage collector slow. */
+export class ReadRecord implements SinkRecord {
+  readonly topic: string
+  readonly partition: number
+  readonly offset: number
+  readonly timestamp: SinkRecord['timestamp']
+  readonly key: unknown
+  readonly keySchema: SinkRecord['keySchema']
+  readonly value: unknown
+  readonly valueSchema: SinkRecord['valueSchema']
+  readonly headers: SinkRecord['headers']
+  /** null after the sink has rejected the record. */
+  #original: ConsumerRecord | null
+
+  constructor({ topic, key, value, headers }: ConnectRecord, original: ConsumerRecord) {
+    this.topic = topic
+    this.partition = original.partition
+    this.offset = original.offset
+    this.timestamp = original.timestamp
+    this.key = key.value ?? null
+    this.keySchema = key.schema
+    this.value = value.value ?? null
+    this.valueSchema = value.schema
+    this.headers = headers.map((header) => ({ key: header.key, value: header.data.value ?? null }))
+    this.#original = original
+  }
+
+  /** Calls `drop` with the original, unless an earlier call has succeeded. If a sink writes the same records again, it also rejects the same ones again. */
+  static async reject(record: SinkRecord, drop: (original: ConsumerRecord) => Promise<void>): Promise<void> {
+    if (!(#original in record) || record.#original === null) return
+    await drop(record.#original)
+    record.#original = null
+  }
+}
