@@ -80,6 +80,12 @@ describe('Protobuf', () => {
     expect(protobufFormat.parse(parsed.textAs('serialized')!, []).text).toBe(text)
   })
 
+  it('normalizes the order of options', () => {
+    const options = ['option java_package = "shop";', 'option go_package = "shop";']
+    const normalized = (lines: string[]): string => protobufFormat.parse(file(lines.join('')), []).normalized
+    expect(normalized(options)).toBe(normalized(options.toReversed()))
+  })
+
   it.each([
     ['message A {', 'not a valid .proto file'],
     [order('Bill a = 1;'), 'no such Type or Enum'],

@@ -115,15 +115,16 @@ function optionLines(options: Options): string[] {
   return optionPairs(options).map(([name, value]) => `option ${name} = ${value};`)
 }
 
-/** Leaves out options that are messages: only the program that defined them knows their meaning. */
+/** Sorted by name, so that their order does not make a new schema. Leaves out options that are messages: only the program that defined them knows their meaning. */
 function optionPairs(options: Options): [string, string][] {
-  return Object.entries(options ?? {}).flatMap(([key, value]): [string, string][] => {
+  const pairs = Object.entries(options ?? {}).flatMap(([key, value]): [string, string][] => {
     const name = key.replaceAll(/[A-Z]/g, (letter) => `_${letter.toLowerCase()}`)
     if (name === 'optimize_for') return [[name, OPTIMIZE_MODES[Number(value)] ?? 'SPEED']]
     if (name === 'map_entry') return []
     if (typeof value === 'string') return [[name, JSON.stringify(value)]]
     return typeof value === 'boolean' || typeof value === 'number' ? [[name, String(value)]] : []
   })
+  return pairs.sort(([a], [b]) => (a < b ? -1 : 1))
 }
 
 function block(title: string, lines: readonly string[]): string[] {
