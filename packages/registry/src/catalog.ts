@@ -112,12 +112,12 @@ export class Catalog {
     return found
   }
 
-  /** The live versions that refer to this one. */
-  referencing(version: Version): Version[] {
+  /** The versions that refer to this one. */
+  referencing(version: Version, wanted: Deleted = {}): Version[] {
     return [...this.state.subjects.values()].flatMap((versions) =>
       [...versions.values()].filter(
         (one) =>
-          !one.deleted &&
+          isWanted(one, wanted) &&
           one.references.some(
             (reference) =>
               reference.version === version.version && this.#targetName(reference.subject, one) === version.subject,

@@ -103,7 +103,7 @@ export class Registry {
       const all = this.catalog.versions(subject, { deleted: true })
       const live = all.filter(({ deleted }) => !deleted)
       if (all.length === 0) throw noSubject(subject)
-      for (const one of isPermanent ? all : live) this.#checkUnused(one)
+      for (const one of isPermanent ? all : live) this.#checkUnused(one, isPermanent)
       if (isPermanent) {
         if (live.length > 0) {
           throw new RegistryError(40405, `Subject '${subject}' was not deleted first before being permanently deleted`)
@@ -145,7 +145,7 @@ export class Registry {
           `Subject '${subject}' Version ${version} was soft deleted. Set permanent=true to delete permanently`,
         )
       }
-      this.#checkUnused(found)
+      this.#checkUnused(found, isPermanent)
       await this.#log.append([
         isPermanent ? { key: schemaKey(subject, version), value: null } : schemaRecord({ ...found, deleted: true }),
       ])
@@ -283,8 +283,9 @@ export class Registry {
     throw new RegistryError(42207, `the id ${wanted} belongs to another schema, of "${other.subject}"`)
   }
 
-  #checkUnused(version: Version): void {
-    const [user] = this.catalog.referencing(version)
+  /** Consumers can still get a deleted version by its id. So its references must stay until it is deleted permanently. */
+  #checkUnused(version: Version, isPermanent: boolean): void {
+    const [user] = this.catalog.referencing(version, { deleted: isPermanent })
     if (user === undefined) return
     throw new RegistryError(
       42206,

@@ -77,6 +77,7 @@ describe('the registry', () => {
     expect(await call('DELETE', '/subjects/id/versions/latest')).toEqual({ status: 200, body: 1 })
     expect(await call('GET', '/subjects')).toEqual({ status: 200, body: [] })
     expect(await call('GET', '/subjects?deleted=true')).toEqual({ status: 200, body: ['id', 'order'] })
+    expect(await call('DELETE', '/subjects/id?permanent=true')).toMatchObject({ body: { error_code: 42206 } })
     expect(await call('DELETE', '/subjects/order?permanent=true')).toEqual({ status: 200, body: [1] })
     expect(await call('GET', '/subjects?deleted=true')).toEqual({ status: 200, body: ['id'] })
   })
