@@ -60,7 +60,7 @@ async function untilEqual(from: Documents, to: Documents, worker: ConnectWorker)
   await until(`${to.namespace} is equal to ${from.namespace}`, LIMIT_MS, look, worker.output)
 }
 
-/** The keys and values up to the first value with this text. */
+/** The keys and values up to the first value with this text. A task that starts again may repeat its copy, so equal records count once. */
 async function recordsOf(topic: string, last: string): Promise<string[]> {
   const found: string[] = []
   await using consumer = kafka.consumer({
@@ -70,7 +70,7 @@ async function recordsOf(topic: string, last: string): Promise<string[]> {
   })
   for await (const { key, value } of consumer) {
     found.push(`${String(key)} ${String(value)}`)
-    if (value?.includes(last) === true) return found
+    if (value?.includes(last) === true) return [...new Set(found)]
   }
   throw new Error(`${topic} has no record with ${last}: ${found.join('\n')}`)
 }
@@ -148,6 +148,15 @@ const SINKS = {
   },
 }
 
+/** Without `delete.on.null.values`, MongoDB's connector fails at a record that has no value. That of Ottla skips it. */
+const WITHOUT_TOMBSTONES = {
+  transforms: 'drop',
+  'transforms.drop.type': 'org.apache.kafka.connect.transforms.Filter',
+  'transforms.drop.predicate': 'empty',
+  predicates: 'empty',
+  'predicates.empty.type': 'org.apache.kafka.connect.transforms.predicates.RecordIsTombstone',
+}
+
 async function sameDocuments(workers: readonly ConnectWorker[]): Promise<void> {
   await kafka.admin().topics.create({ name: 'people', partitions: 1 })
   await kafka.producer().sendBatch('people', [
@@ -162,6 +171,7 @@ async function sameDocuments(workers: readonly ConnectWorker[]): Promise<void> {
       await createConnector(workers[at]!, `${kind}-${name}`, {
         ...SINK,
         ...settings,
+        ...(kind === 'kafka' && name !== 'keyed' ? WITHOUT_TOMBSTONES : {}),
         topics: 'people',
         database: kind,
         collection: name,
