@@ -35,6 +35,8 @@ export async function connect(work: string, pairs: number, out: string): Promise
         const name = `${kind}-${pair}`
         const worker = await startWorker(commandOf(kind), name, broker.bootstrap, work, {
           'offset.flush.interval.ms': '60000',
+          // Otherwise the worker of Apache Kafka reads all its jars at each start.
+          'plugin.discovery': 'service_load',
         })
         try {
           await copy(kafka, worker, lines, `${name}-warm`)
