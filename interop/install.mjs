@@ -87,10 +87,10 @@ function installFranzGo() {
   })
 }
 
-function installNpm() {
-  const pins = ['package.json', 'package-lock.json'].map((name) => join(here, 'npm', name))
-  once('npm', pins, () => {
-    const into = join(cache, 'npm')
+function installNpm(folder) {
+  const pins = ['package.json', 'package-lock.json'].map((name) => join(here, folder, name))
+  once(folder, pins, () => {
+    const into = join(cache, folder)
     mkdirSync(into, { recursive: true })
     for (const pin of pins) cpSync(pin, join(into, pin.slice(pin.lastIndexOf('/') + 1)))
     run('npm', ['ci', '--no-audit', '--no-fund', '--ignore-scripts', '--prefix', into], { cwd: into })
@@ -174,7 +174,9 @@ function installServers() {
 mkdirSync(cache, { recursive: true })
 installPrograms()
 installServers()
-installNpm()
+installNpm('npm')
+// These serializers bring the libraries of three clouds with them.
+if (process.argv.includes('confluent-node')) installNpm('npm-schemas')
 installPython('python', 'requirements.txt')
 installPython('python-schemas', 'schemas.txt')
 installPython('python-files', 'files.txt')
