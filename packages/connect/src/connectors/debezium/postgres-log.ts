@@ -53,7 +53,7 @@ export class PostgresLog {
         this.#position = { ...this.#position, commit: message.end }
         return []
       case 'relation':
-        this.#known.set(message.id, await this.#tables.table(message, message.columns))
+        this.#known.set(message.id, await this.#tables.table(message, message.columns, this.#transaction))
         return []
       case 'truncate':
         return []

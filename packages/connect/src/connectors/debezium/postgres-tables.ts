@@ -1,4 +1,5 @@
 /** Asks PostgreSQL for its tables. */
+import { setTimeout as pause } from 'node:timers/promises'
 import type { Schema, SchemaType } from '../../data/schema.ts'
 import { ChosenTables } from './chosen-tables.ts'
 import type { CapturedColumn, CapturedTable } from './envelope.ts'
@@ -47,6 +48,12 @@ const ALL_TABLES = `
 SELECT nspname AS schema, relname AS table FROM pg_class c JOIN pg_namespace n ON n.oid = relnamespace
 WHERE $1::text IS NULL AND relkind = 'r' AND relpersistence = 'p' AND nspname !~ '^pg_' AND nspname <> 'information_schema' ORDER BY 1, 2`
 
+/** A transaction holds this lock until other connections see its changes. */
+const IS_RUNNING = `SELECT 1 FROM pg_locks WHERE locktype = 'transactionid' AND granted AND transactionid::text = $1`
+const LOOK_MS = 20
+/** With synchronous replication, the transaction may wait for this connector. So the connector gives up. */
+const MAX_LOOKS = 250
+
 export interface TableName {
   readonly schema: string
   readonly table: string
@@ -71,10 +78,11 @@ export class PostgresTables {
     return this.#chosen.among(names, ({ schema, table }) => [schema, table])
   }
 
-  /** null: the connector does not read this table. */
-  async table(name: TableName, from: readonly RelationColumn[]): Promise<PostgresTable | null> {
+  /** null: the connector does not read this table. `transaction` is the one in the log that has named these columns. */
+  async table(name: TableName, from: readonly RelationColumn[], transaction?: number): Promise<PostgresTable | null> {
     const place = [name.schema, name.table] as const
     if (!this.#chosen.has(place)) return null
+    if (transaction !== undefined) await this.#untilVisible(transaction)
     const columns = await this.#connection.query<ColumnRow>(COLUMNS, [
       sqlName(name),
       from.map((column) => column.name),
@@ -84,6 +92,14 @@ export class PostgresTables {
     const keys = columns.filter(({ key }) => key !== null).sort((a, b) => a.key! - b.key!)
     const names = keys.map((key) => key.name)
     return { ...name, captured: this.#chosen.capture(place, columns, names, (column) => this.#captured(column)) }
+  }
+
+  /** The log has a transaction a moment before queries see it. Until then, they would miss its new tables, keys and defaults. */
+  async #untilVisible(transaction: number): Promise<void> {
+    for (let looks = 0; looks < MAX_LOOKS; looks++) {
+      if ((await this.#connection.query(IS_RUNNING, [String(transaction)])).length === 0) return
+      await pause(LOOK_MS)
+    }
   }
 
   #captured(column: ColumnRow): CapturedColumn {
