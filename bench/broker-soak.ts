@@ -58,7 +58,7 @@ async function visit(round: number): Promise<void> {
   await kafka.admin().topics.create({ name, partitions: 2 })
   await kafka.producer().sendBatch(name, records(10, round))
   const consumer = kafka.consumer({ groupId: name, topics: [name], autoOffsetReset: 'earliest' })
-  await consumer[Symbol.asyncIterator]().next()
+  for await (const _ of consumer) break
   await consumer.close()
   await kafka.admin().topics.delete(name)
   counts.visitors++
