@@ -8,7 +8,5 @@ export default defineConfig({
     testTimeout: 180_000,
     hookTimeout: 180_000,
     maxWorkers: 2,
-    // Node loads the modules itself, as it does outside the tests. That is several times faster than Vite. `vi.mock` does not work then.
-    experimental: { viteModuleRunner: false, nodeLoader: false },
   },
 })
