@@ -61,6 +61,8 @@ export class LogTruncator {
     log.fileChanges++
     await this.#lowerCleanedOffset(0)
     const old = log.segments
+    const goesBack = offset < log.endOffset
+    if (goesBack) await this.#forgetOldEnd(offset)
     log.tail.clear()
     log.producers.clear()
     log.epochs.clear()
@@ -77,6 +79,15 @@ export class LogTruncator {
     await log.writeEpochs()
     log.truncating = false
     log.notify()
+  }
+
+  /** The log will end below its old end. After a crash, no checkpoint and no producer snapshot may speak of the removed records. */
+  async #forgetOldEnd(offset: number): Promise<void> {
+    const log = this.#log
+    log.recoveryPoint = Math.min(log.recoveryPoint, offset, log.segments[0]!.baseOffset)
+    await log.options.persistRecoveryPoint?.()
+    log.lastSnapshotOffset = await removeSnapshotsAbove(log.disk, log.dir, -1)
+    await log.disk.syncDir(log.dir)
   }
 
   /** New records will get the offsets of the removed ones. They must count as not compacted. */

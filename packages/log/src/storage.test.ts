@@ -522,6 +522,22 @@ describe('truncation', () => {
     expect(await readValues(log)).toEqual([...kept, 'new'])
   })
 
+  it('fully, to start below the old end, lowers the recovery point first and removes the producer snapshots', async () => {
+    const world = makeWorld()
+    const first = await openLog(world)
+    first.append(batch(['a', 'b', 'c'], { producerId: 7, producerEpoch: 0, baseSequence: 0 }), CLIENT)
+    await world.clock.drive(first.close())
+    const persisted: number[] = []
+    const persistRecoveryPoint = async (): Promise<void> => void persisted.push(log.recoveryPoint)
+    const log: PartitionLog = await restart(world, { persistRecoveryPoint })
+    await world.clock.drive(log.truncateFullyAndStartAt(1))
+    expect(persisted).toEqual([0])
+    for (const value of ['x', 'y', 'z']) log.append(batch([value]), CLIENT)
+    await world.clock.settle()
+    await world.clock.drive(log.truncateTo(3))
+    expect(log.activeProducers()).toEqual([])
+  })
+
   it('fully, to start elsewhere', async () => {
     const world = makeWorld()
     const log = await openLog(world, { config: config({ segmentBytes: 300 }) })
