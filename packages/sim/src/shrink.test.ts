@@ -35,15 +35,15 @@ describe('shrinking', () => {
       faults: null,
       plant: 'acknowledged-before-flush',
     }
-    const first = await runSeed(runOptionsOf(1, failed))
+    const first = await runSeed(runOptionsOf(2, failed))
     const invariant = 'acknowledged-is-durable'
     const broken = first.violations.filter((violation) => violation.invariant === invariant)
     expect(broken).not.toEqual([])
-    const attempt = async (choice: RunChoice) => (await runSeed(runOptionsOf(1, choice))).violations
+    const attempt = async (choice: RunChoice) => (await runSeed(runOptionsOf(2, choice))).violations
     const { choice } = await shrink(failed, broken, first.swarm, attempt, 12)
     expect(choice.operations).toBeLessThan(failed.operations)
-    const again = parseCommandLine(repeatCommand(1, choice).split(' ').slice(2))
-    const { violations } = await runSeed(runOptionsOf(1, again))
+    const again = parseCommandLine(repeatCommand(2, choice).split(' ').slice(2))
+    const { violations } = await runSeed(runOptionsOf(2, again))
     expect(violations.map((violation) => violation.invariant)).toContain(invariant)
   })
 })
