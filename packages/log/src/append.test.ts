@@ -368,6 +368,22 @@ describe('transactions', () => {
     expect(log.lastStableOffset).toBe(5)
   })
 
+  it('the last stable offset stays at an open transaction during a truncation', async () => {
+    const log = await fresh()
+    log.append(batch(['a'], { ...T, baseSequence: 0 }), CLIENT)
+    log.append(batch(['b']), CLIENT)
+    await written(log)
+    log.updateHighWatermark(1)
+    const seen = new Set<number>()
+    const truncated = log.truncateTo(1)
+    while (log.endOffset > 1 || log.append(batch(['c']), CLIENT).errorCode !== 0) {
+      seen.add(log.lastStableOffset)
+      await Promise.resolve()
+    }
+    await truncated
+    expect([...seen]).toEqual([0])
+  })
+
   it('lists the aborted transactions of a range by first offset, including those that began before it', async () => {
     const world = makeWorld()
     const log = await openLog(world, { config: config({ segmentBytes: 400 }) })

@@ -28,7 +28,8 @@ export class LogCore {
   readonly topicId: Uuid | null
   readonly tail: Tail
   readonly reader: LogReader
-  readonly producers: ProducerState
+  /** A truncation replaces it. */
+  producers: ProducerState
   readonly epochs: LeaderEpochs
   /** Changes when the log moves to another directory. */
   dir: string

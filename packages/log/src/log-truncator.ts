@@ -5,6 +5,7 @@
 import { batchBaseOffset } from '@ottla/protocol'
 import { LOG_SUFFIX, TXN_INDEX_SUFFIX } from './format.ts'
 import type { LogCore } from './log-core.ts'
+import { ProducerState } from './producer-state.ts'
 import { Segment } from './segment.ts'
 import { readSnapshot, removeSnapshotsAbove } from './segment-files.ts'
 
@@ -64,7 +65,6 @@ export class LogTruncator {
     const goesBack = offset < log.endOffset
     if (goesBack) await this.#forgetOldEnd(offset)
     log.tail.clear()
-    log.producers.clear()
     log.epochs.clear()
     // Remove the newest file first, so that a crash leaves no gap.
     for (const segment of old.toReversed()) await log.removeFiles(segment)
@@ -76,6 +76,7 @@ export class LogTruncator {
     log.logStartOffset = offset
     log.firstOffsetOnDisk = offset
     log.highWatermark = offset
+    log.producers.clear()
     await log.writeEpochs()
     log.truncating = false
     log.notify()
@@ -127,19 +128,23 @@ export class LogTruncator {
     return await reader.cutOf(segment, offset)
   }
 
-  /** Rebuilds the producer state from the newest snapshot and the batches after it. */
+  /**
+   * Rebuilds the producer state from the newest snapshot and the batches after it. The old state stays until the new one is complete. Otherwise the last stable
+   * offset would jump meanwhile, and a consumer with `read_committed` could get the records of an open transaction.
+   */
   async #reloadProducers(): Promise<void> {
     const log = this.#log
     let from = log.segments[0]!.baseOffset
-    log.producers.clear()
+    const producers = new ProducerState()
     const entries = await readSnapshot(log.disk, log.dir, log.lastSnapshotOffset)
     if (entries !== null) {
-      log.producers.load(entries, log.world.clock.now(), log.config.producerIdExpirationMs)
+      producers.load(entries, log.world.clock.now(), log.config.producerIdExpirationMs)
       from = log.lastSnapshotOffset
     }
     for (const segment of log.segments) {
-      if (segment.nextOffset > from) await log.reader.replay(segment, from, log.producers)
+      if (segment.nextOffset > from) await log.reader.replay(segment, from, producers)
     }
-    log.producers.onHighWatermark(log.highWatermark)
+    producers.onHighWatermark(log.highWatermark)
+    log.producers = producers
   }
 }
