@@ -239,9 +239,13 @@ describe('log manager', () => {
     const answer = log.deleteRecordsTo(1)
     await world.clock.settle()
     expect(await answer).toBe(ErrorCode.KAFKA_STORAGE_ERROR)
+    // The start has moved only in memory, so a repeated request must not succeed either.
+    expect(await world.clock.drive(log.deleteRecordsTo(1))).toBe(ErrorCode.KAFKA_STORAGE_ERROR)
     expect(await readValues(log)).toEqual(['a', 'b'])
     world.sim.capacityBytes = Infinity
     await world.clock.runFor(1000)
+    expect(await world.clock.drive(log.deleteRecordsTo(1))).toBe(ErrorCode.NONE)
+    expect(world.sim.peek('/logs/log-start-offset-checkpoint')?.toString()).toContain('t 0 1\n')
     expect(log.append(batch(['c']), CLIENT).errorCode).toBe(0)
     await world.clock.drive(manager.shutdown(1))
     expect(world.sim.peek('/logs/.kafka_cleanshutdown')).not.toBeNull()

@@ -19,6 +19,8 @@ export class LogRetention {
   readonly #log: LogCore
   readonly #writer: LogWriter
   readonly #appender: LogAppender
+  /** A log start from DeleteRecords that is not in the checkpoint yet. A repeated request must write it before it succeeds. */
+  #unkeptStart: number | null = null
 
   constructor(log: LogCore, writer: LogWriter, appender: LogAppender) {
     this.#log = log
@@ -32,7 +34,8 @@ export class LogRetention {
     if (!log.readable) return ErrorCode.KAFKA_STORAGE_ERROR
     const target = offset === -1 ? log.highWatermark : offset
     if (target < 0 || target > log.highWatermark) return ErrorCode.OFFSET_OUT_OF_RANGE
-    if (target <= log.logStartOffset) return ErrorCode.NONE
+    if (target > log.logStartOffset) this.#unkeptStart = target
+    if (this.#unkeptStart === null) return ErrorCode.NONE
     this.#moveStart(target)
     try {
       const isKept = log.options.persistLogStart == null || (await this.#keepStart())
@@ -146,9 +149,11 @@ export class LogRetention {
   /** Writes the checkpoint of log starts. Returns false if this log has none or the disk is full. */
   async #keepStart(): Promise<boolean> {
     const { options } = this.#log
+    const unkept = this.#unkeptStart
     if (options.persistLogStart == null) return false
     try {
       await options.persistLogStart(this.#log)
+      if (this.#unkeptStart === unkept) this.#unkeptStart = null
       return true
     } catch (error) {
       if (!isNoSpace(error)) throw error
