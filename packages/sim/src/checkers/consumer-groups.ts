@@ -59,6 +59,7 @@ const removalIsDeserved: Checker = {
     [...groupBy(history.of('consumer-heartbeat'), (op) => `${op.group} ${op.memberId}`).values()].flatMap((ops) =>
       ops
         .filter((op, n) => REMOVED.has(op.error) && op.epoch > 0 && wasThere(ops.slice(0, n), op))
+        .filter((op) => !(history.isReplicated && wasSilentBefore(ops, op)))
         .map(({ group, memberId, error }) => `${memberId} of ${group} got ${error}, although it was never silent`),
     ),
 }
@@ -72,6 +73,13 @@ function wasThere(before: readonly Op<ConsumerHeartbeatOp>[], { completedMs }: O
     completedMs - last.invokedMs < CONSUMER_SESSION_MS &&
     before.every(({ outcome }) => outcome !== 'unknown')
   )
+}
+
+/** A coordinator whose disk fails can forget a removal that its followers have stored. The removal then takes effect with the next coordinator. */
+function wasSilentBefore(ops: readonly Op<ConsumerHeartbeatOp>[], refused: Op<ConsumerHeartbeatOp>): boolean {
+  const earlier = ops.filter(({ invoked }) => invoked < refused.invoked)
+  const sinceJoin = earlier.slice(earlier.findLastIndex(({ epoch }) => epoch === 0))
+  return sinceJoin.some((op, n) => n > 0 && op.completedMs - sinceJoin[n - 1]!.invokedMs >= CONSUMER_SESSION_MS)
 }
 
 export const CONSUMER_GROUP_CHECKERS: readonly Checker[] = [epochsRise, oneOwnerAtATime, removalIsDeserved]

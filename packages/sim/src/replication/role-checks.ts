@@ -94,6 +94,8 @@ export class RoleChecks {
     const committed = this.#committedOf(partition)
     const end = log.highWatermark
     if (!partition.isLeader) {
+      // A leader knows no epochs below its log start. So the follower cannot notice a difference there, as in Kafka. It deletes these records next.
+      if (this.#cluster.brokers.some(({ id }) => (this.#copyOn(id, partition)?.logStartOffset ?? 0) >= end)) return
       const text = (): string => `${nameOf(partition)} shows another record at ${end - 1} on broker ${node.id}`
       this.#rules.must('I10', committed.matches(log, end - 1), text)
       return
