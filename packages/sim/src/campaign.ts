@@ -8,6 +8,17 @@ import { swarmOf } from './swarm.ts'
 /** The argument that starts a process as a worker. */
 export const WORKER_FLAG = '--worker'
 
+/**
+ * A seed leaves many buffers behind. By default V8 answers that with a full collection every few seconds, which takes a quarter of the time. With
+ * these flags a worker collects rarely, and needs about 1.5 GB.
+ */
+const WORKER_V8_FLAGS = [
+  '--max-semi-space-size=64',
+  '--initial-old-space-size=1000',
+  '--external-memory-accounted-in-global-limit',
+  '--no-flush-bytecode',
+]
+
 export type OnOutcome = (outcome: SeedOutcome) => void
 
 /** Hands out the seeds of the command until the time is up. */
@@ -75,7 +86,9 @@ async function runElsewhere(
 ): Promise<void> {
   let worker: ChildProcess | null = null
   for (let seed = seeds.take(); seed !== null; seed = seeds.take()) {
-    worker ??= fork(fileURLToPath(new URL('./main.ts', import.meta.url)), [WORKER_FLAG, ...args])
+    worker ??= fork(fileURLToPath(new URL('./main.ts', import.meta.url)), [WORKER_FLAG, ...args], {
+      execArgv: [...WORKER_V8_FLAGS, ...process.execArgv],
+    })
     const outcome = await answerOf(worker, seed)
     if (outcome === null) worker = null
     onOutcome(outcome ?? died(seed, command))
