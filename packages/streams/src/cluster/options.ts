@@ -49,8 +49,47 @@ export interface KafkaStreamsOptions extends ExceptionHandlers {
   readonly reportIntervalMs?: number
 }
 
+const HANDLER = ['fail', 'continue']
+/** All options. A list has the only texts that an option may have. */
+const OPTIONS: Readonly<Record<keyof KafkaStreamsOptions, readonly string[] | null>> = {
+  kafka: null,
+  applicationId: null,
+  processingGuarantee: ['at_least_once', 'exactly_once_v2'],
+  commitIntervalMs: null,
+  stateDir: null,
+  applicationServer: null,
+  groupProtocol: ['auto', 'streams', 'classic'],
+  numStreamThreads: null,
+  threadModule: null,
+  numStandbyReplicas: null,
+  sessionTimeoutMs: null,
+  repartitionPurgeIntervalMs: null,
+  reportIntervalMs: null,
+  deserializationExceptionHandler: HANDLER,
+  processingExceptionHandler: HANDLER,
+  productionExceptionHandler: HANDLER,
+  errorsDeadLetterQueueTopicName: null,
+}
+
+/** Node runs programs without a check of their types. A wrong word must not turn off exactly once in silence. */
+function checkNames(options: KafkaStreamsOptions): void {
+  for (const [name, value] of Object.entries(options)) {
+    const allowed = OPTIONS[name as keyof KafkaStreamsOptions] as readonly string[] | null | undefined
+    if (allowed === undefined) {
+      throw new StreamsError(`there is no option \`${name}\`. The options are ${Object.keys(OPTIONS).join(', ')}`)
+    }
+    if (typeof value === 'string' && allowed?.includes(value) === false) {
+      throw new StreamsError(`\`${name}\` is "${value}": it must be one of ${allowed.join(', ')}`)
+    }
+  }
+}
+
 /** Throws an error that says what to change. */
-export function checkOptions({ applicationId, numStreamThreads = 1, threadModule }: KafkaStreamsOptions): void {
+export function checkOptions(options: KafkaStreamsOptions): void {
+  checkNames(options)
+  const { kafka, applicationId, numStreamThreads = 1, threadModule } = options as Partial<KafkaStreamsOptions>
+  if (kafka?.engine === undefined) throw new StreamsError('set `kafka` to a `new Kafka({ brokers })` of ottla/client')
+  if (applicationId === undefined) throw new StreamsError('set `applicationId` to a name for the program')
   if (!/^[\w.-]+$/.test(applicationId)) {
     throw new StreamsError(
       `"${applicationId}" cannot be an applicationId: use letters, digits, and the characters . _ -`,

@@ -1,0 +1,15 @@
+import { Kafka } from '@ottla/client'
+import { expect, test } from 'vitest'
+import { KafkaStreams, StreamsBuilder } from '../index.ts'
+
+test.each([
+  [{ processingGuarantee: 'exactly_once' }, 'it must be one of at_least_once, exactly_once_v2'],
+  [{ processingExceptionHandler: 'skip' }, 'it must be one of fail, continue'],
+  [{ threads: 2 }, /no option `threads`.*numStreamThreads/],
+  [{ applicationId: undefined }, 'set `applicationId`'],
+  [{ kafka: undefined }, 'set `kafka`'],
+])('refuses the options %o', async (wrong: object, message) => {
+  await using kafka = new Kafka({ brokers: ['localhost:9092'] })
+  const topology = new StreamsBuilder().build()
+  expect(() => new KafkaStreams(topology, { kafka, applicationId: 'app', ...wrong })).toThrow(message)
+})
