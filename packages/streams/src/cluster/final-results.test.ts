@@ -1,7 +1,7 @@
 import { json, Kafka, string, topic } from '@ottla/client'
 import { startKafka } from '@ottla/testing'
 import { expect, test, vi } from 'vitest'
-import { KafkaStreams, StreamsBuilder, TimeWindows } from '../index.ts'
+import { KafkaStreams, StreamsBuilder, TimeWindows, untilWindowCloses } from '../index.ts'
 import { windowKey } from '../state/window-store.ts'
 
 const clicks = topic('clicks', { key: string(), value: string() })
@@ -96,3 +96,40 @@ test.each(['a restart', 'a standby copy'])(
   },
   60_000,
 )
+
+test('with at_least_once, suppress keeps a final result until the output topic has it', async () => {
+  await using server = await startKafka({ topics: ['clicks'] })
+  await using kafka = new Kafka({ brokers: server.brokers, logger: 'error' })
+  await kafka.admin().topics.create([{ name: 'full', partitions: 1, configs: { 'max.message.bytes': '1' } }])
+  const found: string[] = []
+  const start = (output: string): KafkaStreams => {
+    const builder = new StreamsBuilder()
+    builder
+      .stream(clicks)
+      .groupByKey()
+      .windowedBy(new TimeWindows({ sizeMs: 10 }))
+      .count({ store: 'counts' })
+      .suppress(untilWindowCloses())
+      .toStream()
+      .map(({ key, window }, count) => [`${key}@${window.start}`, count])
+      .peek((key) => found.push(`${output}: ${key}`))
+      .to(output)
+    // Each round commits, so the commit begins before the broker has answered for the result.
+    return new KafkaStreams(builder.build(), { kafka, applicationId: 'app', commitIntervalMs: 0 })
+  }
+  const patience = { timeout: 30_000 }
+  const click = (timestamp: number) => kafka.producer().send(clicks, { key: 'a', value: 'x', timestamp })
+  await using first = start('full')
+  const ended = first.run().catch(String)
+  await click(5)
+  const committed = () => kafka.admin().groups.committed('app')
+  await vi.waitFor(async () => expect(await committed()).toMatchObject([{ offset: 1 }]), patience)
+  await click(15)
+  expect(await ended).toContain('MESSAGE_TOO_LARGE')
+
+  await using second = start('totals')
+  void second.run()
+  await click(25)
+  await vi.waitFor(() => expect(found).toContain('totals: a@10'), patience)
+  expect(found).toEqual(['full: a@0', 'totals: a@0', 'totals: a@10'])
+}, 60_000)
