@@ -1,4 +1,4 @@
-export { KafkaStreams } from './cluster/kafka-streams.ts'
+export { KafkaStreams, type WindowResult } from './cluster/kafka-streams.ts'
 export type { KafkaStreamsOptions } from './cluster/options.ts'
 export type { ReadOnlyStore } from './cluster/read-only-store.ts'
 export { StreamsBuilder } from './dsl/builder.ts'
@@ -23,6 +23,7 @@ export type {
   TableJoinOptions,
   TableOptions,
   ValueOptions,
+  WindowStoreOptions,
 } from './dsl/options.ts'
 export type { SessionWindowedKStream } from './dsl/session-windowed-stream.ts'
 export type { Branch } from './dsl/split.ts'
@@ -39,6 +40,7 @@ export type {
   ValueTransformer,
 } from './processing.ts'
 export type { QueryHandler } from './queries/handler.ts'
+export type { WindowRange } from './queries/sent.ts'
 export type { RawRecord, StreamRecord } from './record.ts'
 export { TopologyRunner, type TopologyRunnerOptions } from './runner.ts'
 export type { ExceptionHandler, ExceptionHandlers } from './runtime/exception-handlers.ts'

@@ -3,9 +3,11 @@ import type { StateDir } from '@ottla/state'
 import { StreamsError } from '../errors.ts'
 import { type QueryHandler, queryHandler } from '../queries/handler.ts'
 import { type Parts, Queries } from '../queries/queries.ts'
+import type { WindowRange } from '../queries/sent.ts'
 import type { StreamsMetrics } from '../runtime/task.ts'
 import type { KeyValueStore } from '../state/key-value-store.ts'
 import type { Topology } from '../topology/topology.ts'
+import type { Window } from '../windows.ts'
 import { GlobalStores } from './global-stores.ts'
 import { createInternalTopics } from './internal-topics.ts'
 import { OldMembers } from './old-members.ts'
@@ -18,6 +20,12 @@ import { joinFirstThread, OtherThread } from './threads.ts'
 
 /** After a failure that may pass, the work goes on after this time, in ms. */
 const PAUSE_MS = 500
+
+/** The value of a key in one window or session. */
+export interface WindowResult<V> {
+  readonly window: Window
+  readonly value: V
+}
 
 /**
  * Runs a topology.
@@ -70,7 +78,7 @@ export class KafkaStreams {
     return this.#running
   }
 
-  /** Finishes the current records, commits, and lets other processes take over. */
+  /** Finishes the current records, commits, and lets other processes take over. It does not close `kafka`, which keeps the process alive. */
   async close(): Promise<void> {
     await this.#stop()
     // The caller of `run` gets its error.
@@ -89,6 +97,7 @@ export class KafkaStreams {
       const names = [...this.#topology.stores.keys()].join(', ')
       throw new StreamsError(`there is no store "${name}": the program has ${names === '' ? 'none' : names}`)
     }
+    this.#refuseWindows(name)
     const isGlobal = [...this.#topology.globalStores.values()].includes(name)
     if ((this.#options.numStreamThreads ?? 1) > 1 && !isGlobal) {
       throw new StreamsError(`other threads have a part of the store "${name}": use \`query\` or \`queryHandler\``)
@@ -99,8 +108,17 @@ export class KafkaStreams {
   /** Finds the newest value of a key, also if another process has it. Resolves to null if there is none. Several processes need `applicationServer`. */
   async query<K, V>(store: string, key: K): Promise<V | null> {
     const codec = this.#queries.codecOf(store)
-    const stored = await this.#queries.find(store, codec.encodeKey(key))
-    return stored && (codec.decodeValue(stored.value) as V)
+    this.#refuseWindows(store)
+    const [found] = await this.#queries.find(store, codec.encodeKey(key), 1)
+    return found === undefined ? null : (codec.decodeValue(found.value) as V)
+  }
+
+  /** Finds the windows or sessions of a key, also if another process has it. The oldest comes first. `retentionMs` of the store says how long they stay. */
+  async queryWindows<K, V>(store: string, key: K, range: WindowRange = {}): Promise<WindowResult<V>[]> {
+    const codec = this.#queries.codecOf(store)
+    if (!this.#queries.hasWindows(store)) throw new StreamsError(`the store "${store}" has no windows: use \`query\``)
+    const found = await this.#queries.find(store, codec.encodeKey(key), Number.POSITIVE_INFINITY, range)
+    return found.map(({ window, value }) => ({ window: window!, value: codec.decodeValue(value) as V }))
   }
 
   /** Returns a function that answers queries over HTTP. */
@@ -108,13 +126,18 @@ export class KafkaStreams {
     return queryHandler(this.#queries)
   }
 
+  #refuseWindows(store: string): void {
+    if (this.#queries.hasWindows(store))
+      throw new StreamsError(`the store "${store}" has windows: use \`queryWindows\``)
+  }
+
   #partsOf(store: string): Parts {
     const global = this.#globals?.stores.get(store)
-    if (global !== undefined) return new Map([[0, global as KeyValueStore<unknown, unknown>]])
+    if (global !== undefined) return new Map([[0, global]])
     const tasks = [...(this.#thread?.tasks.values() ?? [])]
     return new Map(
       tasks.flatMap(({ task }) => {
-        const part = task.stores.get(store) as KeyValueStore<unknown, unknown> | undefined
+        const part = task.stores.get(store)
         return part === undefined ? [] : [[task.partition, part]]
       }),
     )

@@ -7,7 +7,7 @@ import { type Aggregation, aggregate } from './aggregate.ts'
 import type { Aggregates } from './aggregates.ts'
 import type { Graph } from './graph.ts'
 import type { KGroupedStream } from './grouped-stream.ts'
-import type { StoreOptions } from './options.ts'
+import type { StoreOptions, WindowStoreOptions } from './options.ts'
 import { type Awaitable, passThrough } from './stream-steps.ts'
 import { KTable } from './table.ts'
 import { storeView, type TableView } from './table-view.ts'
@@ -71,7 +71,7 @@ export class CogroupedKStream<K, A> {
     return {
       aggregate: (initializer, options = {}) =>
         this.#table(options, (store, form) => {
-          const parts = timeWindowParts<K, unknown, A>(windows, store, form)
+          const parts = timeWindowParts<K, unknown, A>(windows, store, form, options)
           return { ...parts, step: (next) => parts.step({ initial: initializer, next }) }
         }),
     }
@@ -81,7 +81,7 @@ export class CogroupedKStream<K, A> {
     return {
       aggregate: (initializer, merger, options = {}) =>
         this.#table(options, (store, form) => {
-          const parts = sessionParts<K, unknown, A>(windows, store, form)
+          const parts = sessionParts<K, unknown, A>(windows, store, form, options)
           const merge = merger as (key: K, one: A | null, other: A) => Awaitable<A>
           return { ...parts, step: (next) => parts.step({ initial: initializer, next, merge }) }
         }),
@@ -123,7 +123,7 @@ export class CogroupedKStream<K, A> {
 /** Groups of several streams, divided into windows. */
 export interface TimeWindowedCogroupedKStream<K, A> {
   /** Combines the values of all streams in each window. */
-  aggregate(initializer: () => A, options?: StoreOptions<A>): KTable<Windowed<K>, A>
+  aggregate(initializer: () => A, options?: WindowStoreOptions<A>): KTable<Windowed<K>, A>
 }
 
 /** Groups of several streams, divided into sessions. */
@@ -132,6 +132,6 @@ export interface SessionWindowedCogroupedKStream<K, A> {
   aggregate(
     initializer: () => A,
     merger: (key: K, one: A, other: A) => Awaitable<A>,
-    options?: StoreOptions<A>,
+    options?: WindowStoreOptions<A>,
   ): KTable<Windowed<K>, A>
 }

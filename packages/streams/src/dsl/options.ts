@@ -39,6 +39,15 @@ export interface StoreOptions<V> extends ValueOptions<V> {
   readonly store?: string
 }
 
+/** Options for results by window or session. */
+export interface WindowStoreOptions<V> extends StoreOptions<V> {
+  /**
+   * Queries find a window until one begins this much later, in ms. For sessions, their ends count. Default: the store forgets a window when it is closed. The
+   * time must not be shorter than that.
+   */
+  readonly retentionMs?: number
+}
+
 /** Options for tables. With `historyRetentionMs`, the table is versioned, and its store needs a name. */
 export type TableOptions<V> = StoreOptions<V> &
   (

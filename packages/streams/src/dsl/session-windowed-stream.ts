@@ -3,7 +3,7 @@ import { counting, reducing } from './aggregate.ts'
 import type { SessionAggregation } from './aggregate-sessions.ts'
 import type { Aggregates } from './aggregates.ts'
 import { emitFinal } from './emit-final.ts'
-import type { StoreOptions } from './options.ts'
+import type { WindowStoreOptions } from './options.ts'
 import type { Awaitable } from './stream-steps.ts'
 import type { KTable } from './table.ts'
 import { sessionParts } from './window-parts.ts'
@@ -29,13 +29,16 @@ export class SessionWindowedKStream<K, V> {
   }
 
   /** Counts the records of each session. */
-  count(options: StoreOptions<number> = {}): KTable<Windowed<K>, number> {
+  count(options: WindowStoreOptions<number> = {}): KTable<Windowed<K>, number> {
     const merge = (_key: K, one: number | null, other: number): number => one! + other
     return this.#table('KSTREAM-AGGREGATE-', { ...counting, merge }, this.#aggregates.forCount(options))
   }
 
   /** Combines the values of each session. */
-  reduce(reducer: (aggregate: V, value: V) => Awaitable<V>, options: StoreOptions<V> = {}): KTable<Windowed<K>, V> {
+  reduce(
+    reducer: (aggregate: V, value: V) => Awaitable<V>,
+    options: WindowStoreOptions<V> = {},
+  ): KTable<Windowed<K>, V> {
     const value = options.value ?? this.#aggregates.form.value
     const reduction = reducing<K, V>(reducer)
     const merge = (key: K, one: V | null, other: V): Awaitable<V | null> => reduction.next(key, other, one)
@@ -47,7 +50,7 @@ export class SessionWindowedKStream<K, V> {
     initializer: () => A,
     aggregator: (key: K, value: V, aggregate: A) => Awaitable<A>,
     merger: (key: K, one: A, other: A) => Awaitable<A>,
-    options: StoreOptions<A> = {},
+    options: WindowStoreOptions<A> = {},
   ): KTable<Windowed<K>, A> {
     const aggregation = { initial: initializer, next: aggregator, merge: merger } as SessionAggregation<K, V, A>
     return this.#table('KSTREAM-AGGREGATE-', aggregation, options)
@@ -56,11 +59,12 @@ export class SessionWindowedKStream<K, V> {
   #table<A>(
     prefix: string,
     aggregation: SessionAggregation<K, V, A>,
-    options: StoreOptions<A>,
+    options: WindowStoreOptions<A>,
   ): KTable<Windowed<K>, A> {
     const { key } = this.#aggregates.form
+    const keeping = { emit: this.#emit, retentionMs: options.retentionMs }
     return this.#aggregates.table(prefix, options, (store, value) => {
-      const { step, closing, ...parts } = sessionParts<K, V, A>(this.#windows, store, { key, value }, this.#emit)
+      const { step, closing, ...parts } = sessionParts<K, V, A>(this.#windows, store, { key, value }, keeping)
       const supplier = step(aggregation)
       if (this.#emit === 'onWindowUpdate') return { ...parts, supplier }
       return { ...parts, supplier: emitFinal(store, supplier, closing), needsOffsetMetadata: true }

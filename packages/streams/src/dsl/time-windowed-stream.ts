@@ -9,7 +9,7 @@ import {
 import { type Aggregation, counting, reducing } from './aggregate.ts'
 import type { Aggregates } from './aggregates.ts'
 import { emitFinal } from './emit-final.ts'
-import type { StoreOptions } from './options.ts'
+import type { WindowStoreOptions } from './options.ts'
 import type { Awaitable } from './stream-steps.ts'
 import type { KTable } from './table.ts'
 import { timeWindowParts } from './window-parts.ts'
@@ -42,12 +42,15 @@ export class TimeWindowedKStream<K, V> {
   }
 
   /** Counts the records of each key in each window. */
-  count(options: StoreOptions<number> = {}): KTable<Windowed<K>, number> {
+  count(options: WindowStoreOptions<number> = {}): KTable<Windowed<K>, number> {
     return this.#table('KSTREAM-AGGREGATE-', counting, this.#aggregates.forCount(options))
   }
 
   /** Combines the values of each key in each window. */
-  reduce(reducer: (aggregate: V, value: V) => Awaitable<V>, options: StoreOptions<V> = {}): KTable<Windowed<K>, V> {
+  reduce(
+    reducer: (aggregate: V, value: V) => Awaitable<V>,
+    options: WindowStoreOptions<V> = {},
+  ): KTable<Windowed<K>, V> {
     const value = options.value ?? this.#aggregates.form.value
     return this.#table('KSTREAM-REDUCE-', reducing<K, V>(reducer), { ...options, value })
   }
@@ -56,16 +59,17 @@ export class TimeWindowedKStream<K, V> {
   aggregate<A>(
     initializer: () => A,
     aggregator: (key: K, value: V, aggregate: A) => Awaitable<A>,
-    options: StoreOptions<A> = {},
+    options: WindowStoreOptions<A> = {},
   ): KTable<Windowed<K>, A> {
     const aggregation = { initial: initializer, next: aggregator as Aggregation<K, V, A>['next'] }
     return this.#table('KSTREAM-AGGREGATE-', aggregation, options)
   }
 
-  #table<A>(prefix: string, aggregation: Aggregation<K, V, A>, options: StoreOptions<A>): KTable<Windowed<K>, A> {
+  #table<A>(prefix: string, aggregation: Aggregation<K, V, A>, options: WindowStoreOptions<A>): KTable<Windowed<K>, A> {
     const { key } = this.#aggregates.form
+    const keeping = { emit: this.#emit, retentionMs: options.retentionMs }
     return this.#aggregates.table(prefix, options, (store, value) => {
-      const { step, closing, ...parts } = timeWindowParts<K, V, A>(this.#windows, store, { key, value }, this.#emit)
+      const { step, closing, ...parts } = timeWindowParts<K, V, A>(this.#windows, store, { key, value }, keeping)
       const supplier = step(aggregation)
       if (this.#emit === 'onWindowUpdate') return { ...parts, supplier }
       return { ...parts, supplier: emitFinal(store, supplier, closing), needsOffsetMetadata: true }

@@ -1,4 +1,5 @@
 // The parts of aggregations by window. Those of one stream and of several streams share them.
+import { StreamsError } from '../errors.ts'
 import type { ProcessorSupplier } from '../runtime/processor.ts'
 import { type Form, SessionWindowedSerde, WindowedSerde } from '../serdes.ts'
 import { type SessionStore, sessionStore } from '../state/session-store.ts'
@@ -21,6 +22,21 @@ export interface WindowParts<K, A, G> {
   readonly closing: Closing
 }
 
+interface Keeping {
+  /** Default: each update. */
+  readonly emit?: EmitStrategy
+  readonly retentionMs?: number | undefined
+}
+
+/** `needed` is the time for which records can change a window. */
+function retentionOf(store: string, wanted: number | undefined, needed: number): number {
+  if (wanted === undefined) return needed
+  if (Number.isSafeInteger(wanted) && wanted >= needed) return wanted
+  throw new StreamsError(
+    `\`retentionMs\` of "${store}" is ${wanted}: its windows need a whole number of at least ${needed}`,
+  )
+}
+
 function isPresent(value: unknown): boolean {
   return value !== null && value !== undefined
 }
@@ -29,7 +45,7 @@ export function timeWindowParts<K, V, A>(
   windows: TimeWindows | SlidingWindows,
   store: string,
   { key, value }: Form<K, A>,
-  emit: EmitStrategy = 'onWindowUpdate',
+  { emit, retentionMs: wanted }: Keeping,
 ): WindowParts<K, A, Aggregation<K, V, A>> {
   const { graceMs } = windows
   const isSliding = windows instanceof SlidingWindows
@@ -37,10 +53,10 @@ export function timeWindowParts<K, V, A>(
   // The end belongs to a sliding window, so it closes 1 ms later.
   const closesAfterMs = isSliding ? sizeMs + 1 : sizeMs
   // A record can begin a sliding window after one that ended up to twice the size ago.
-  const retentionMs = isSliding ? 2 * sizeMs + graceMs : sizeMs + graceMs
+  const retentionMs = retentionOf(store, wanted, isSliding ? 2 * sizeMs + graceMs : sizeMs + graceMs)
   return {
     form: { key: new WindowedSerde(key, sizeMs), value },
-    store: windowStore(store, { key, value }, { retentionMs, byTime: emit === 'onWindowClose' }),
+    store: windowStore(store, { key, value }, { sizeMs, retentionMs, byTime: emit === 'onWindowClose' }),
     view: windowView(store),
     graceMs,
     step: (aggregation) =>
@@ -65,12 +81,13 @@ export function sessionParts<K, V, A>(
   windows: SessionWindows,
   store: string,
   { key, value }: Form<K, A>,
-  emit: EmitStrategy = 'onWindowUpdate',
+  { emit, retentionMs: wanted }: Keeping,
 ): WindowParts<K, A, SessionAggregation<K, V, A>> {
   const closesAfterMs = windows.gapMs + windows.graceMs
+  const retentionMs = retentionOf(store, wanted, closesAfterMs)
   return {
     form: { key: new SessionWindowedSerde(key), value },
-    store: sessionStore(store, { key, value }, { retentionMs: closesAfterMs, byTime: emit === 'onWindowClose' }),
+    store: sessionStore(store, { key, value }, { retentionMs, byTime: emit === 'onWindowClose' }),
     view: sessionView(store),
     graceMs: closesAfterMs,
     step: (aggregation) => aggregateSessions(store, windows, aggregation),

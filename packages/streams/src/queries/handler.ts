@@ -1,7 +1,7 @@
 import { findRoute, HttpError, type RoutePattern, sendText } from '@ottla/http'
 import { StreamsError } from '../errors.ts'
 import type { Queries } from './queries.ts'
-import type { SentAnswer } from './sent.ts'
+import type { SentAnswer, WindowRange } from './sent.ts'
 
 type Response = Parameters<typeof sendText>[0]
 
@@ -16,7 +16,9 @@ const DEFAULT_LIMIT = 1000
 interface Call {
   readonly queries: Queries
   readonly path: Readonly<Record<string, string>>
+  readonly query: URLSearchParams
   readonly limit: number
+  readonly range: Required<WindowRange>
 }
 
 interface Route extends RoutePattern {
@@ -25,50 +27,39 @@ interface Route extends RoutePattern {
 
 const routes: readonly Route[] = [
   { method: 'GET', path: '/stores', run: ({ queries }) => queries.stores },
-  {
-    method: 'GET',
-    path: '/stores/{store}',
-    run: async ({ queries, path, limit }) => {
-      const codec = queries.codecOf(path['store']!)
-      const entries = await queries.entries(path['store']!, limit)
-      return entries
-        .slice(0, limit)
-        .map(({ key, value, timestamp }) => ({ key: codec.decodeKey(key), value: codec.decodeValue(value), timestamp }))
-    },
-  },
+  { method: 'GET', path: '/stores/{store}', run: (call) => find(call, null) },
   {
     method: 'GET',
     path: '/stores/{store}/keys/{key}',
-    run: async ({ queries, path }) => {
-      const codec = queries.codecOf(path['store']!)
-      const key = Buffer.from(path['key']!)
-      const stored = await queries.find(path['store']!, key)
-      if (stored === null)
-        throw new HttpError(404, `the store "${path['store']}" does not have the key "${path['key']}"`)
-      return { key: codec.decodeKey(key), value: codec.decodeValue(stored.value), timestamp: stored.timestamp }
+    run: async (call) => {
+      const { store, key } = call.path
+      const found = await find(call, Buffer.from(key!))
+      if (call.queries.hasWindows(store!)) return found
+      if (found.length === 0) throw new HttpError(404, `the store "${store}" does not have the key "${key}"`)
+      return found[0]
     },
   },
-  // The other processes of the program use these two.
-  {
-    method: 'GET',
-    path: '/stores/{store}/partitions/{partition}',
-    run: (call) => answerOf(call, { limit: call.limit }),
-  },
-  {
-    method: 'GET',
-    path: '/stores/{store}/partitions/{partition}/{key}',
-    run: (call) => answerOf(call, { key: call.path['key']! }),
-  },
+  // The other processes of the program use this one.
+  { method: 'GET', path: '/stores/{store}/partitions/{partition}', run: answerOf },
 ]
 
-async function answerOf({ queries, path }: Call, wanted: { key: string } | { limit: number }): Promise<SentAnswer> {
-  const answer = await queries.answerInProcess({
-    store: path['store']!,
-    partition: Number(path['partition']),
-    ...wanted,
-  })
+async function find({ queries, path, limit, range }: Call, wanted: Buffer | null): Promise<object[]> {
+  const codec = queries.codecOf(path['store']!)
+  const entries = await queries.find(path['store']!, wanted, limit, range)
+  return entries.map((one) => ({ ...one, key: codec.decodeKey(one.key), value: codec.decodeValue(one.value) }))
+}
+
+async function answerOf({ queries, path, query, limit, range }: Call): Promise<SentAnswer> {
+  const place = { store: path['store']!, partition: Number(path['partition']) }
+  const answer = await queries.answerInProcess({ ...place, key: query.get('key'), limit, ...range })
   if (answer === undefined) throw new HttpError(421, 'this process does not have the partition')
   return answer
+}
+
+function timeOf(query: URLSearchParams, name: string, byDefault: number): number {
+  const time = Number(query.get(name) ?? byDefault)
+  if (Number.isNaN(time)) throw new HttpError(400, `\`${name}\` must be a time in ms since 1970`)
+  return time
 }
 
 export function queryHandler(queries: Queries): QueryHandler {
@@ -83,7 +74,11 @@ export function queryHandler(queries: Queries): QueryHandler {
     }
     const limit = Number(searchParams.get('limit') ?? DEFAULT_LIMIT)
     if (!(limit >= 0)) throw new HttpError(400, '`limit` must be a number')
-    return await found.route.run({ queries, path: found.path, limit })
+    const range = {
+      fromMs: timeOf(searchParams, 'fromMs', Number.NEGATIVE_INFINITY),
+      toMs: timeOf(searchParams, 'toMs', Number.POSITIVE_INFINITY),
+    }
+    return await found.route.run({ queries, path: found.path, query: searchParams, limit, range })
   }
   return (request, response) => {
     answer(request).then(

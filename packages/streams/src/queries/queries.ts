@@ -5,18 +5,17 @@ import { decodeSubscriptionInfo } from '../cluster/member-info.ts'
 import type { OtherThread } from '../cluster/threads.ts'
 import { StreamsError } from '../errors.ts'
 import { changelogTopic, sourceTopics } from '../runtime/topic-names.ts'
-import type { KeyValueStore } from '../state/key-value-store.ts'
-import type { Stored } from '../state/store.ts'
+import type { Entry, StateStore } from '../state/store.ts'
 import { StoreCodec } from '../state/store-codec.ts'
 import type { Topology } from '../topology/topology.ts'
-import { type Entry, type Question, readEntries, readStored, type SentAnswer, sendEntries, sendStored } from './sent.ts'
+import { type Question, readEntries, type SentAnswer, sendEntries, type WindowRange } from './sent.ts'
 
 /** While tasks move, a query waits for their new process. */
 const LIMIT_MS = 10_000
 const PAUSE_MS = 200
 
 /** The parts of a store in this thread, by their partitions. */
-export type Parts = ReadonlyMap<number, KeyValueStore<unknown, unknown>>
+export type Parts = ReadonlyMap<number, StateStore>
 
 export interface QueryOptions {
   readonly kafka: Kafka
@@ -51,12 +50,14 @@ export class Queries {
     throw new StreamsError(`there is no store "${store}" for queries: there are ${this.stores.join(', ') || 'none'}`)
   }
 
+  hasWindows(store: string): boolean {
+    return this.#options.topology().stores.get(store)?.hasWindows === true
+  }
+
   /** Returns undefined if this thread does not have the partition. */
   answerInThread(question: Question): SentAnswer | undefined {
     const part = this.#options.partsOf(question.store).get(question.partition)
-    if (part === undefined) return undefined
-    if ('key' in question) return sendStored(part.getBytes(Buffer.from(question.key, 'base64url')))
-    return sendEntries(firstOf(part, question.limit))
+    return part && sendEntries(entriesOf(part, question))
   }
 
   /** Resolves to undefined if no thread of this process has the partition. */
@@ -67,16 +68,15 @@ export class Queries {
     return answers.find((answer) => answer !== undefined)
   }
 
-  async find(store: string, key: Buffer): Promise<Stored | null> {
-    const partition = partitionOfKey(key, await this.#countOf(store))
-    return readStored(await this.#answer({ store, partition, key: key.toString('base64url') }))
-  }
-
-  /** Resolves to the entries of all processes, but at most `limit` of each partition. */
-  async entries(store: string, limit: number): Promise<Entry[]> {
+  /** Resolves to the first `limit` entries of a key, or with null to those of all keys in all processes. Windows are sorted by their starts. */
+  async find(store: string, key: Buffer | null, limit: number, range: WindowRange = {}): Promise<Entry[]> {
+    const { fromMs = Number.NEGATIVE_INFINITY, toMs = Number.POSITIVE_INFINITY } = range
     const count = await this.#countOf(store)
-    const parts = Array.from({ length: count }, (_, partition) => this.#answer({ store, partition, limit }))
-    return (await Promise.all(parts)).flatMap(readEntries)
+    const partitions = key === null ? Array.from({ length: count }, (_, at) => at) : [partitionOfKey(key, count)]
+    const question = { store, key: key?.toString('base64url') ?? null, limit, fromMs, toMs }
+    const answers = await Promise.all(partitions.map((partition) => this.#answer({ ...question, partition })))
+    const entries = answers.flatMap(readEntries).slice(0, limit)
+    return entries.sort((a, b) => (a.window?.start ?? 0) - (b.window?.start ?? 0))
   }
 
   async #countOf(store: string): Promise<number> {
@@ -125,7 +125,8 @@ export class Queries {
         `another process has partition ${partition} of the store "${store}": set \`applicationServer\` in all processes, so that they can ask each other`,
       )
     }
-    const rest = 'key' in question ? `/${question.key}` : `?limit=${question.limit}`
+    const { key, limit, fromMs, toMs } = question
+    const rest = `?limit=${limit}&fromMs=${fromMs}&toMs=${toMs}${key === null ? '' : `&key=${key}`}`
     const answer = await ask(`http://${server}/stores/${encodeURIComponent(store)}/partitions/${partition}${rest}`)
     return answer?.status === 200 ? (JSON.parse(answer.text) as SentAnswer) : undefined
   }
@@ -142,11 +143,12 @@ export class Queries {
   }
 }
 
-function firstOf(store: KeyValueStore<unknown, unknown>, limit: number): Entry[] {
+function entriesOf(store: StateStore, { key, limit, fromMs, toMs }: Question): Entry[] {
   const entries: Entry[] = []
-  for (const entry of store.entries()) {
-    if (entries.length === limit) break
-    entries.push(entry)
+  for (const entry of store.lookUp!(key === null ? null : Buffer.from(key, 'base64url'))) {
+    if (entries.length >= limit) break
+    const { window } = entry
+    if (window === undefined || (window.start >= fromMs && window.start <= toMs)) entries.push(entry)
   }
   return entries
 }

@@ -1,38 +1,30 @@
 // The form in which the threads and processes of a program send each other keys and values.
-import type { Stored } from '../state/store.ts'
+import type { Entry } from '../state/store.ts'
 
-export interface Entry extends Stored {
-  readonly key: Buffer
+/** Limits for the starts of windows, in ms since 1970. Both are included. */
+export interface WindowRange {
+  /** Default: the oldest window that the store still has. */
+  readonly fromMs?: number
+  /** Default: the newest window. */
+  readonly toMs?: number
 }
 
-/** Asks a partition of a store for one key (in base64url), or for its first entries. */
-export type Question = { readonly store: string; readonly partition: number } & (
-  | { readonly key: string }
-  | { readonly limit: number }
-)
-
-export type SentAnswer = SentStored | null | SentEntry[]
-
-type SentStored = readonly [value: string, timestamp: number]
-type SentEntry = readonly [key: string, ...SentStored]
-
-export function sendStored(stored: Stored | null): SentStored | null {
-  return stored && [stored.value.toString('base64'), stored.timestamp]
+/** Asks a partition of a store for its first entries. */
+export interface Question extends Required<WindowRange> {
+  readonly store: string
+  readonly partition: number
+  /** In base64url. null asks for all keys. */
+  readonly key: string | null
+  readonly limit: number
 }
 
-export function readStored(answer: SentAnswer): Stored | null {
-  const sent = answer as SentStored | null
-  return sent && { value: Buffer.from(sent[0], 'base64'), timestamp: sent[1] }
-}
+/** Keys and values are in base64. */
+export type SentAnswer = readonly (Omit<Entry, 'key' | 'value'> & { readonly key: string; readonly value: string })[]
 
-export function sendEntries(entries: readonly Entry[]): SentEntry[] {
-  return entries.map(({ key, value, timestamp }) => [key.toString('base64'), value.toString('base64'), timestamp])
+export function sendEntries(entries: readonly Entry[]): SentAnswer {
+  return entries.map((one) => ({ ...one, key: one.key.toString('base64'), value: one.value.toString('base64') }))
 }
 
 export function readEntries(answer: SentAnswer): Entry[] {
-  return (answer as SentEntry[]).map(([key, value, timestamp]) => ({
-    key: Buffer.from(key, 'base64'),
-    value: Buffer.from(value, 'base64'),
-    timestamp,
-  }))
+  return answer.map((one) => ({ ...one, key: Buffer.from(one.key, 'base64'), value: Buffer.from(one.value, 'base64') }))
 }

@@ -1,6 +1,6 @@
 import type { RawRecord } from '../record.ts'
 import type { Form } from '../serdes.ts'
-import type { Changelog, StateStore, StoreBuilder, Stored, ValueAndTimestamp } from './store.ts'
+import type { Changelog, Entry, StateStore, StoreBuilder, Stored, ValueAndTimestamp } from './store.ts'
 import { StoreCodec } from './store-codec.ts'
 import { AFTER_ALL, type Table } from './table.ts'
 
@@ -48,6 +48,12 @@ export class KeyValueStore<K, V> implements StateStore {
   /** All keys with their values, in the order of the keys' bytes. */
   *all(): Generator<ValueAndTimestamp<V> & { readonly key: K }> {
     for (const entry of this.entries()) yield { key: this.codec.decodeKey(entry.key), ...this.codec.read(entry) }
+  }
+
+  lookUp(key: Buffer | null): Iterable<Entry> {
+    if (key === null) return this.entries()
+    const stored = this.getBytes(key)
+    return stored === null ? [] : [{ key, value: stored.value, timestamp: stored.timestamp }]
   }
 
   restore({ key, value, timestamp }: RawRecord): void {

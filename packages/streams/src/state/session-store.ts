@@ -1,7 +1,7 @@
 import type { RawRecord } from '../record.ts'
 import { type Form, readLong, SessionWindowedSerde } from '../serdes.ts'
 import type { Window } from '../windows.ts'
-import type { Changelog, StateStore, StoreBuilder } from './store.ts'
+import type { Changelog, Entry, StateStore, StoreBuilder } from './store.ts'
 import { StoreCodec } from './store-codec.ts'
 import type { Table } from './table.ts'
 import { DAY_MS, layoutOf, type TimedOptions, type TimedRow, TimedTable } from './timed-table.ts'
@@ -48,6 +48,12 @@ export class SessionStore<K, V> implements StateStore {
     this.#log(logged, bytes, timestamp)
   }
 
+  *lookUp(key: Buffer | null): Generator<Entry> {
+    for (const { key: id, time: end, extra: start, value } of this.rows.current(key)) {
+      yield { key: Buffer.from(id, 'latin1'), window: { start, end }, value, timestamp: end }
+    }
+  }
+
   restore({ key, value }: Pick<RawRecord, 'key' | 'value'>): void {
     if (key === null) return
     const split = key.length - SUFFIX
@@ -66,6 +72,8 @@ export function sessionStore<K, V>(
 ): StoreBuilder<SessionStore<K, V>> {
   return {
     name,
+    form: form as unknown as Form<unknown, unknown>,
+    hasWindows: true,
     layout: layoutOf('sessions', options),
     topicConfigs: { 'cleanup.policy': 'compact,delete', 'retention.ms': String(options.retentionMs + DAY_MS) },
     create: (topic, log, table) => new SessionStore(form, options, topic, log, table),

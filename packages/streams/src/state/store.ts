@@ -1,6 +1,7 @@
 import type { RecordHeaders } from '@ottla/client'
 import type { RawRecord } from '../record.ts'
 import type { Form } from '../serdes.ts'
+import type { Window } from '../windows.ts'
 import type { Table } from './table.ts'
 
 export interface StateStore {
@@ -10,6 +11,8 @@ export interface StateStore {
   restore(record: RawRecord): void
   /** Writes changes to the changelog that it has not written yet. Called before each commit. */
   flush?(): void
+  /** Returns the entries of one key, or with null those of all keys. Only a store that queries can read has this function. */
+  lookUp?(key: Buffer | null): Iterable<Entry>
 }
 
 /** Receives each change of a store. A null value deletes the key. `timestamp` null is the current time. */
@@ -19,6 +22,8 @@ export interface StoreBuilder<S extends StateStore = StateStore> {
   readonly name: string
   /** Set if queries can read the store. */
   readonly form?: Form<unknown, unknown>
+  /** True if the store has a value for each key and window. */
+  readonly hasWindows?: boolean
   /** Says how the store makes the keys of its table. A table on disk with another layout is filled again from the changelog. */
   readonly layout?: string
   /** True if `restore` never reads the table. Then an empty table on disk can be filled much faster. */
@@ -38,4 +43,11 @@ export interface ValueAndTimestamp<V> {
 export interface Stored {
   readonly value: Buffer
   readonly timestamp: number
+}
+
+/** A value with its key, as queries read it. */
+export interface Entry extends Stored {
+  readonly key: Buffer
+  /** Only in stores of windows and sessions. */
+  readonly window?: Window
 }

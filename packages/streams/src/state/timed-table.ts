@@ -1,5 +1,15 @@
 import type { Stored } from './store.ts'
-import { KeptNumber, NO_BYTES, readTime, SIZE_LENGTH, sizedId, type Table, TIME_LENGTH, timeId } from './table.ts'
+import {
+  afterPrefix,
+  KeptNumber,
+  NO_BYTES,
+  readTime,
+  SIZE_LENGTH,
+  sizedId,
+  type Table,
+  TIME_LENGTH,
+  timeId,
+} from './table.ts'
 
 export interface TimedRow extends Stored {
   /** The bytes of the key, as `latin1`. */
@@ -111,6 +121,20 @@ export class TimedTable {
       time = (segment + 1) * this.#segmentMs
     }
     return rows
+  }
+
+  /** Returns the rows of one key, or with null those of all keys, without old ones. */
+  *current(key: Buffer | null): Generator<TimedRow> {
+    const newest = this.#newest.value
+    for (let segment = this.#segmentOf(newest - this.#retentionMs); segment <= this.#segmentOf(newest); segment++) {
+      const prefix = key === null ? timeId(segment) + BY_KEY : this.#prefix(segment, key.toString('latin1'))
+      for (const { id, value, timestamp } of this.#table.range(prefix, afterPrefix(prefix))) {
+        const at = id.length - 2 * TIME_LENGTH
+        const time = readTime(id, at)
+        if (this.isOld(time)) continue
+        yield { key: id.slice(START + SIZE_LENGTH, at), time, extra: readTime(id, at + TIME_LENGTH), value, timestamp }
+      }
+    }
   }
 
   #advance(newest: number): void {

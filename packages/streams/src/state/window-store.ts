@@ -1,6 +1,6 @@
 import type { RawRecord } from '../record.ts'
 import { type Form, readLong, writeLong } from '../serdes.ts'
-import type { Changelog, StateStore, StoreBuilder, ValueAndTimestamp } from './store.ts'
+import type { Changelog, Entry, StateStore, StoreBuilder, ValueAndTimestamp } from './store.ts'
 import { StoreCodec } from './store-codec.ts'
 import type { Table } from './table.ts'
 import { DAY_MS, layoutOf, type TimedOptions, TimedTable } from './timed-table.ts'
@@ -18,17 +18,23 @@ export function windowKey(key: Buffer, start: number, number: number): Buffer {
   return bytes
 }
 
+interface WindowOptions extends TimedOptions {
+  readonly sizeMs: number
+}
+
 /** One value for each key and window. Forgets windows that began more than the retention before the newest one. */
 export class WindowStore<K, V> implements StateStore {
   /** Their times are the starts of the windows. */
   readonly rows: TimedTable
   readonly #codec: StoreCodec<K, V>
   readonly #log: Changelog
+  readonly #sizeMs: number
 
-  constructor(form: Form<K, V>, options: TimedOptions, topic: string, log: Changelog, table: Table) {
+  constructor(form: Form<K, V>, options: WindowOptions, topic: string, log: Changelog, table: Table) {
     this.#codec = new StoreCodec(form, topic)
     this.rows = new TimedTable(table, options)
     this.#log = log
+    this.#sizeMs = options.sizeMs
   }
 
   fetch(key: K, start: number): ValueAndTimestamp<V> | null {
@@ -59,6 +65,13 @@ export class WindowStore<K, V> implements StateStore {
     this.#log(windowKey(keyBytes, start, 0), bytes, timestamp)
   }
 
+  *lookUp(key: Buffer | null): Generator<Entry> {
+    for (const { key: id, time: start, value, timestamp } of this.rows.current(key)) {
+      const end = Math.min(start + this.#sizeMs, Number.MAX_SAFE_INTEGER)
+      yield { key: Buffer.from(id, 'latin1'), window: { start, end }, value, timestamp }
+    }
+  }
+
   restore({ key, value, timestamp }: RawRecord): void {
     if (key === null) return
     const split = key.length - WINDOW_SUFFIX
@@ -70,12 +83,14 @@ export class WindowStore<K, V> implements StateStore {
 export function windowStore<K, V>(
   name: string,
   form: Form<K, V>,
-  options: TimedOptions,
+  options: WindowOptions,
 ): StoreBuilder<WindowStore<K, V>> {
   const hasEnd = options.retentionMs < Number.MAX_SAFE_INTEGER
   const retention = hasEnd ? String(options.retentionMs + DAY_MS) : FOR_EVER
   return {
     name,
+    form: form as unknown as Form<unknown, unknown>,
+    hasWindows: true,
     layout: layoutOf('windows', options),
     topicConfigs: { 'cleanup.policy': 'compact,delete', 'retention.ms': retention },
     create: (topic, log, table) => new WindowStore(form, options, topic, log, table),
