@@ -1,22 +1,19 @@
 /** `ottla schema`: the schemas in a registry, of Ottla or of Confluent. */
 import { readFile } from 'node:fs/promises'
 import { extname } from 'node:path'
-import { lineDiff, type RegistryClient, readableSchema, typeNameOf, typeScriptOf } from '@ottla/schema'
+import {
+  lineDiff,
+  type RegistryClient,
+  readableSchema,
+  type StoredVersion,
+  typeNameOf,
+  typeScriptOf,
+} from '@ottla/schema'
 import { Argument, type Command } from 'commander'
 import { CliError } from '../cli-error.ts'
 import { confirm } from '../client/confirm.ts'
 import { counted, type OutputOptions, print, printRows, withOutput } from '../client/print.ts'
 import { type RegistryOption, registryOf, withRegistry } from '../client/registry-options.ts'
-
-interface Version {
-  readonly subject: string
-  readonly version: number
-  readonly id: number
-  readonly schemaType?: string
-  readonly schema: string
-  readonly references?: readonly object[]
-  readonly metadata?: { readonly properties?: Readonly<Record<string, string>> }
-}
 
 /** The effect of each value of the property that brokers read. */
 const ENFORCEMENT: Readonly<Record<string, string>> = {
@@ -47,7 +44,7 @@ Examples:
 function addReading(command: Command): void {
   withOutput(withRegistry(command.command('ls').description('lists the newest version of each subject'))).action(
     async (options: RegistryOption & OutputOptions) => {
-      const rows = await registryOf(options).call<Version[]>('GET', '/schemas?latestOnly=true')
+      const rows = await registryOf(options).call<StoredVersion[]>('GET', '/schemas?latestOnly=true')
       printRows(rows, options.output, {
         SUBJECT: (row) => row.subject,
         VERSION: (row) => row.version,
@@ -140,11 +137,15 @@ function addWriting(command: Command): void {
     })
 }
 
-async function versionOf(registry: RegistryClient, subject: string, version: string | undefined): Promise<Version> {
+async function versionOf(
+  registry: RegistryClient,
+  subject: string,
+  version: string | undefined,
+): Promise<StoredVersion> {
   return await registry.call('GET', `/subjects/${encodeURIComponent(subject)}/versions/${version ?? 'latest'}`)
 }
 
-async function versionBefore(registry: RegistryClient, { subject, version }: Version): Promise<string> {
+async function versionBefore(registry: RegistryClient, { subject, version }: StoredVersion): Promise<string> {
   const all = await registry.call<number[]>('GET', `/subjects/${encodeURIComponent(subject)}/versions`)
   const before = all.filter((one) => one < version).at(-1)
   if (before === undefined) throw new CliError(`${subject} has only version ${version}`)
@@ -162,10 +163,10 @@ async function schemaIn(file: string): Promise<{ readonly schema: string; readon
   return { schema: text, schemaType }
 }
 
-function typeOf({ schemaType = 'AVRO' }: Version): string {
+function typeOf({ schemaType = 'AVRO' }: StoredVersion): string {
   return schemaType
 }
 
-function readable(version: Version): string {
+function readable(version: StoredVersion): string {
   return readableSchema(typeOf(version), version.schema)
 }

@@ -1,26 +1,23 @@
 /** Reads and changes the subjects of a schema registry: of Ottla, or of Confluent. */
-import { lineDiff, RegistryClient, readableSchema, SchemaError, typeNameOf, typeScriptOf } from '@ottla/schema'
+import {
+  lineDiff,
+  RegistryClient,
+  readableSchema,
+  SchemaError,
+  type StoredVersion,
+  typeNameOf,
+  typeScriptOf,
+} from '@ottla/schema'
 import { ApiError } from '../http/route.ts'
 import type {
   SchemaChanges,
   SchemaProblem,
   SchemaReference,
-  SchemaType,
   SchemaVerdict,
   SchemaVersion,
   SubjectPage,
   SubjectRow,
 } from '../schema-types.ts'
-
-interface Stored {
-  readonly subject: string
-  readonly version: number
-  readonly id: number
-  readonly schemaType?: SchemaType
-  readonly schema: string
-  readonly references?: readonly SchemaReference[]
-  readonly metadata?: { readonly properties?: Readonly<Record<string, string>> }
-}
 
 export interface NewSchema {
   readonly schemaType: string
@@ -42,7 +39,7 @@ export class Subjects {
   }
 
   async list(): Promise<SubjectRow[]> {
-    const newest = await this.#registry.call<Stored[]>('GET', '/schemas?latestOnly=true')
+    const newest = await this.#registry.call<StoredVersion[]>('GET', '/schemas?latestOnly=true')
     return newest.map((one) => this.#row(one)).sort((a, b) => (a.name < b.name ? -1 : 1))
   }
 
@@ -82,7 +79,7 @@ export class Subjects {
   /** The registry decides, because it also decides about the registration. */
   async check(subject: string, schema: NewSchema): Promise<SchemaVerdict> {
     try {
-      const same = await this.#find<Stored>('POST', pathOf(subject), schema)
+      const same = await this.#find<StoredVersion>('POST', pathOf(subject), schema)
       if (same !== null) return { mistake: null, problems: [], sameAs: same.version }
       const path = `/compatibility${pathOf(subject)}/versions?verbose=true`
       const answer = await this.#registry.call<{ is_compatible: boolean; messages?: string[] }>('POST', path, schema)
@@ -119,7 +116,7 @@ export class Subjects {
     return (await parsed(reader)).problemsReading(await parsed(writer))
   }
 
-  async #stored(subject: string, version: string): Promise<Stored> {
+  async #stored(subject: string, version: string): Promise<StoredVersion> {
     return await this.#registry.call('GET', `${pathOf(subject)}/versions/${encodeURIComponent(version)}`)
   }
 
@@ -137,7 +134,7 @@ export class Subjects {
     }
   }
 
-  #row({ subject, schemaType = 'AVRO', version, id, metadata }: Stored): SubjectRow {
+  #row({ subject, schemaType = 'AVRO', version, id, metadata }: StoredVersion): SubjectRow {
     const topic = /^(.+)-(?:key|value)$/.exec(subject)?.[1]
     return {
       name: subject,

@@ -13,11 +13,19 @@ interface Reference {
   readonly version: number
 }
 
-interface Stored {
+/** A version of a subject, as a registry answers. */
+export interface StoredVersion {
+  readonly subject: string
+  readonly version: number
+  readonly id: number
+  /** Default: AVRO. */
+  readonly schemaType?: 'AVRO' | 'JSON' | 'PROTOBUF'
   readonly schema: string
-  readonly schemaType?: string
   readonly references?: readonly Reference[]
+  readonly metadata?: { readonly properties?: Readonly<Record<string, string>> }
 }
+
+type Stored = Pick<StoredVersion, 'schema' | 'schemaType' | 'references'>
 
 export interface KnownSchema {
   readonly schemaType: string
