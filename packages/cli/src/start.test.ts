@@ -1,5 +1,14 @@
 /** `ottla start` and `ottla storage` as child processes. */
-import { chmodSync, existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import {
+  chmodSync,
+  existsSync,
+  mkdirSync,
+  readdirSync,
+  readFileSync,
+  readlinkSync,
+  rmSync,
+  writeFileSync,
+} from 'node:fs'
 import { join } from 'node:path'
 import { PeerConnection } from '@ottla/net'
 import {
@@ -153,13 +162,17 @@ describe('ottla start', () => {
     expect(ended.err.match(/unknown keys have no effect keys=no\.such\.key/g)).toHaveLength(1)
   })
 
-  it('S1 S7: warns, opens no debugger, and binds a listener without a host to all addresses if other machines may connect', async () => {
+  it('S1 S7 S53: warns, opens no debugger and no Kafka Connect, and binds a listener without a host to all addresses if other machines may connect', async () => {
     const file = writeProperties(scratchDir(), { 'ottla.allow.remote.plaintext': 'true' })
     const running = new Ottla(['start', '-c', file])
     const line = await running.says('ready in')
     expect(line).toMatch(/: PLAINTEXT:\/\/(0\.0\.0\.0|\[::\]):\d+,CONTROLLER:\/\/(0\.0\.0\.0|\[::\]):\d+,/)
     running.child.kill('SIGUSR1')
     await clientOnce(`127.0.0.1:${/:(\d+),CONTROLLER/.exec(line)![1]}`, 'after the signal')
+    if (process.platform === 'linux') {
+      const named = Array.from(line.matchAll(/:(\d+)[,/]/g), ([, port]) => Number(port))
+      expect(listeningPorts(running.child.pid!)).toEqual(new Set(named))
+    }
     running.child.kill('SIGTERM')
     const { code, err } = await running.ended
     expect(code).toBe(0)
@@ -295,4 +308,20 @@ async function produceOne(peer: PeerConnection, topic: string, value: string): P
   const answer = await peer.request(ProduceRequestType, ProduceResponseType, 9, request)
   const { errorCode } = answer.responses[0]!.partitionResponses[0]!
   if (errorCode !== 0) throw new Error(`error ${errorCode}`)
+}
+
+/** The TCP ports at which a process of Linux listens. */
+function listeningPorts(pid: number): Set<number> {
+  const open = readdirSync(`/proc/${pid}/fd`).map((fd) => {
+    try {
+      return readlinkSync(`/proc/${pid}/fd/${fd}`)
+    } catch {
+      // The process has closed the file meanwhile.
+      return null
+    }
+  })
+  const tables = ['/proc/net/tcp', '/proc/net/tcp6'].filter((table) => existsSync(table))
+  const rows = tables.flatMap((table) => readFileSync(table, 'utf8').split('\n')).map((row) => row.trim().split(/\s+/))
+  const own = rows.filter((row) => row[3] === '0A' && open.includes(`socket:[${row[9]}]`))
+  return new Set(own.map((row) => Number.parseInt(row[1]!.split(':')[1]!, 16)))
 }
