@@ -68,7 +68,7 @@ export const lazyCommands: readonly LazyCommand[] = [
   },
   {
     name: 'schema',
-    description: 'schemas in a registry: ls, get, register, check, diff, types, delete',
+    description: 'schemas in a registry: ls, get, register, check, enforce, diff, types, delete',
     define: async () => (await import('./commands/schema.ts')).schema,
   },
   {

@@ -14,6 +14,7 @@ const KINDS: readonly (readonly [pattern: RegExp, explanation: string])[] = [
   [/^(AivenKafkaConnect)?S3.*Sink/, 'Files in S3 and similar stores'],
   [/^(Elasticsearch|OpenSearch|Opensearch).*Sink/, 'Documents that Elasticsearch or OpenSearch can find'],
   [/^Redis.*Sink/, 'Keys in Redis'],
+  [/^RedisStreamSource$/, 'Entries of a stream in Redis'],
   [/^Mqtt.*Source/, 'Messages of devices, from MQTT'],
   [/^Mqtt.*Sink/, 'Messages to devices, with MQTT'],
   [/^Mirror/, 'Copies topics and positions from another Kafka cluster'],
