@@ -1,4 +1,5 @@
 /** Errors that a user can repair are printed as one line. All others are printed with their stack. */
+import type { SchemaError } from '@ottla/schema'
 import { asTyped } from './own-command.ts'
 
 /** The command prints the message on standard error and ends with `exitCode`. Its default is 1. */
@@ -49,9 +50,20 @@ const EXIT_CODES: readonly [RegExp, number][] = [
   [/^NETWORK_EXCEPTION$/, 7],
 ]
 
+/** The same for answers of a registry or of Kafka Connect. A registry also answers 409 for a schema that does not fit, so 409 has no code of its own. */
+export function exitCodeOfStatus(status: number): number {
+  if (status === 404) return 3
+  return status === 401 || status === 403 ? 4 : 1
+}
+
 export function exitCodeOf(error: unknown): number {
   if (error instanceof CliError) return error.exitCode
   const { name, code } = error as { readonly name?: unknown; readonly code?: unknown }
+  if (name === 'SchemaError') {
+    const { status, canPass } = error as SchemaError
+    if (status !== null) return exitCodeOfStatus(status)
+    return canPass ? 7 : 1
+  }
   if (name !== 'KafkaError' || typeof code !== 'string') return 1
   return EXIT_CODES.find(([pattern]) => pattern.test(code))?.[1] ?? 1
 }

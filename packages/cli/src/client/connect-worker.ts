@@ -1,7 +1,7 @@
 /** Talks to a worker of Kafka Connect, also of Apache Kafka. */
 import { webAddress } from '@ottla/base'
 import type { Command } from 'commander'
-import { CliError } from '../cli-error.ts'
+import { CliError, exitCodeOfStatus } from '../cli-error.ts'
 import { defaultConnect } from '../connect-server.ts'
 
 export interface WorkerOptions {
@@ -56,9 +56,12 @@ export async function ask(
   })
   const text = await response.text()
   const answer = text === '' ? null : (JSON.parse(text) as { message?: string })
+  const exitCode = exitCodeOfStatus(response.status)
   if (response.status === 401 && authorization === null) {
-    throw new CliError(`the worker wants a login: write its address as ${url.replace('//', '//NAME:PASSWORD@')}`)
+    throw new CliError(`the worker wants a login: write its address as ${url.replace('//', '//NAME:PASSWORD@')}`, {
+      exitCode,
+    })
   }
-  if (!response.ok) throw new CliError(answer?.message ?? `the worker answered with ${response.status}`)
+  if (!response.ok) throw new CliError(answer?.message ?? `the worker answered with ${response.status}`, { exitCode })
   return answer
 }

@@ -66,7 +66,10 @@ describe('ottla schema', () => {
       await expect(kafka.producer().send('orders', { value: 'plain' })).rejects.toThrow(reason)
     }, 60_000)
     expect(await output('schema', 'delete', 'orders-value', '--yes')).toBe('deleted 3 versions of orders-value\n')
-    expect((await run('schema', 'get', 'orders-value')).err).toContain("Subject 'orders-value' not found.")
+    const missing = await run('schema', 'get', 'orders-value')
+    expect(missing.err).toContain("Subject 'orders-value' not found.")
+    expect(missing.code).toBe(3)
+    expect((await run('schema', 'ls', '--registry', 'http://127.0.0.1:1')).code).toBe(7)
   })
 
   it('lets ottla consume and ottla sql read records with a schema', async () => {
