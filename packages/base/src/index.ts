@@ -40,6 +40,7 @@ export {
 } from './network.ts'
 export { Pump } from './pump.ts'
 export type { Random } from './random.ts'
+export { HIDDEN, hidePasswords, isSecretName } from './secrets.ts'
 export { shareOut } from './share-out.ts'
 export { SortedMap } from './sorted-map.ts'
 export { Timeline, TimelineMap, TimelineValue } from './timeline.ts'

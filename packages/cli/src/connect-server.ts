@@ -31,10 +31,17 @@ export async function startConnect(options: ConnectServerOptions): Promise<LazyS
   const { connect, connectors, props, login = null, ...address } = options
   return await LazyService.start({ ...address, errorCode: 500 }, async ({ host, port }) => {
     const { connectHandler, Plugins, Worker } = await import('@ottla/connect')
+    const { resolveReferences } = await import('./config-providers.ts')
     const plugins = new Plugins((await Promise.all(connectors.map(load))).flat())
     const kafka = await connect()
     try {
-      const worker = await Worker.start({ kafka, props, plugins, address: `${host}:${port}` })
+      const worker = await Worker.start({
+        kafka,
+        props,
+        plugins,
+        address: `${host}:${port}`,
+        resolve: (given) => resolveReferences(props, given),
+      })
       const close = async (): Promise<void> => {
         login?.close()
         await worker.close()

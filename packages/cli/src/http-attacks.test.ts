@@ -5,7 +5,7 @@ import { text } from 'node:stream/consumers'
 import { Kafka, type KafkaOptions } from '@ottla/client'
 import { expect, it, onTestFinished } from 'vitest'
 import { ask } from './client/connect-worker.ts'
-import { startConnect } from './connect-server.ts'
+import { startWorker } from './connect.test-support.ts'
 import { ServiceLogin } from './service-login.ts'
 import { ADMIN, startBroker } from './users.test-support.ts'
 
@@ -42,14 +42,7 @@ it('S51 S52 S54 S55: Kafka Connect has the users of the cluster, and a request c
   await kafka
     .admin()
     .acls.create({ resource: 'topic', name: 'connect-configs', principal: 'User:alice', operation: 'read' })
-  const worker = await startConnect({
-    host: '127.0.0.1',
-    port: 0,
-    connect: async () => new Kafka(options),
-    connectors: [],
-    props: { 'offset.storage.partitions': '1', 'status.storage.partitions': '1' },
-    login: await ServiceLogin.for(options, 'connect-configs'),
-  })
+  const worker = await startWorker(options, { login: await ServiceLogin.for(options, 'connect-configs') })
   // The worker needs the broker to stop, and this runs before the end of the broker.
   onTestFinished(() => worker.close())
   const as = (user: string): { url: string } => ({ url: worker.url.replace('//', `//${user}@`) })
@@ -57,6 +50,8 @@ it('S51 S52 S54 S55: Kafka Connect has the users of the cluster, and a request c
   await expect(ask(worker, 'GET', '/connectors')).rejects.toThrow('http://NAME:PASSWORD@127')
   await expect(ask(as('admin:wrong'), 'GET', '/connectors')).rejects.toThrow('password is wrong')
   expect(await ask(alice, 'GET', '/connectors')).toEqual([])
+  await expect(ask(alice, 'GET', '/connectors/a')).rejects.toMatchObject({ exitCode: 3 })
+  await expect(ask(worker, 'GET', '/connectors')).rejects.toMatchObject({ exitCode: 4 })
   await expect(ask(alice, 'DELETE', '/connectors/a')).rejects.toThrow('needs the permission WRITE')
 
   for (const name of ['node:child_process', import.meta.filename, '../plugin.js']) {

@@ -9,7 +9,7 @@ import { expect, it, onTestFinished } from 'vitest'
 import { Ottla, removeScratch, scratchDir } from './child.test-support.ts'
 import { ask } from './client/connect-worker.ts'
 import { run } from './commands.test-support.ts'
-import { startConnect } from './connect-server.ts'
+import { startWorker } from './connect.test-support.ts'
 import type { LazyService } from './lazy-service.ts'
 import { startRegistry } from './registry-server.ts'
 import { ServiceLogin } from './service-login.ts'
@@ -94,14 +94,7 @@ it('S54: a service that logs in with a certificate needs a file of users', async
     tls: { ca, cert: pem('node'), key: pem('node') },
     logger: 'error',
   }
-  const worker = await startConnect({
-    host: '127.0.0.1',
-    port: 0,
-    connect: async () => new Kafka(options),
-    connectors: [],
-    props: { 'offset.storage.partitions': '1', 'status.storage.partitions': '1' },
-    login: await ServiceLogin.for(options, 'connect-configs', users),
-  })
+  const worker = await startWorker(options, { login: await ServiceLogin.for(options, 'connect-configs', users) })
   onTestFinished(() => worker.close())
   const as = (user: string): { url: string } => ({ url: worker.url.replace('//', `//${user}@`) })
   await expect(ask(worker, 'GET', '/connectors')).rejects.toThrow('wants a login')

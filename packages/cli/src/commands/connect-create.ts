@@ -1,6 +1,7 @@
 /** `ottla connect create`: with the address of another system it finds the settings itself, otherwise the user writes them. */
 import { existsSync } from 'node:fs'
 import { readFile } from 'node:fs/promises'
+import { HIDDEN, hidePasswords, isSecretName } from '@ottla/base'
 import type { Plan } from '@ottla/connect'
 import type { Command } from 'commander'
 import { CliError } from '../cli-error.ts'
@@ -94,7 +95,7 @@ async function createFor(address: string, settings: Settings, options: CreateOpt
 function described({ name, config, says }: Plan): string {
   const width = Math.max(...Object.keys(config).map((key) => key.length))
   const lines = Object.entries(config).map(([key, value]) => {
-    return `    ${key.padEnd(width)}  ${/password|authorization/.test(key) ? '********' : value.replace(/(:\/\/[^:/@]*:)[^/]*@/, '$1********@')}\n`
+    return `    ${key.padEnd(width)}  ${isSecretName(key) ? HIDDEN : hidePasswords(value)}\n`
   })
   return `${says.map((line) => `${line}\n`).join('')}\n  connector ${name}\n${lines.join('')}\n`
 }

@@ -1,3 +1,4 @@
+import { HIDDEN } from '@ottla/base'
 import { ConfigError } from '../errors.ts'
 import type { ConfigKey } from './key.ts'
 
@@ -27,7 +28,7 @@ export function check(name: string, key: ConfigKey<unknown>, props: Props): Chec
     return { value: key.read(text), error: null }
   } catch (error) {
     if (!(error instanceof ConfigError)) throw error
-    const shown = key.type === 'PASSWORD' ? '[hidden]' : text
+    const shown = key.type === 'PASSWORD' ? HIDDEN : text
     return { value: undefined, error: `Invalid value ${shown} for configuration ${name}: ${error.message}` }
   }
 }

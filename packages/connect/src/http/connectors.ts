@@ -1,4 +1,5 @@
 /** The operations on connectors, as the HTTP interface offers them. Names and texts are those of Apache Kafka. */
+import { HIDDEN } from '@ottla/base'
 import { HttpError } from '@ottla/http'
 import type { Props } from '../config/read.ts'
 import { type Fields, isFields, settingsOf } from '../data/values.ts'
@@ -8,7 +9,8 @@ import type { StoredConnector } from '../worker/config-store.ts'
 import { groupOf } from '../worker/sink-run.ts'
 import type { RunState, TaskNumber } from '../worker/status-store.ts'
 import type { Worker } from '../worker/worker.ts'
-import { validated } from './validate.ts'
+import { withoutSecrets, withStoredSecrets } from './secrets.ts'
+import { type Validation, validated } from './validate.ts'
 
 const INITIAL_STATES: Readonly<Record<string, TargetState>> = {
   RUNNING: 'STARTED',
@@ -43,14 +45,22 @@ export class Connectors {
     const { config, tasks } = this.#get(name)
     return {
       name,
-      config,
+      config: withoutSecrets(this.#worker.plugins, config),
       tasks: [...tasks.keys()].map((task) => ({ connector: name, task })),
       type: this.#typeOf(config),
     }
   }
 
   taskConfigs(name: string): object[] {
-    return this.#get(name).tasks.map((config, task) => ({ id: { connector: name, task }, config }))
+    const { plugins } = this.#worker
+    return this.#get(name).tasks.map((config, task) => ({
+      id: { connector: name, task },
+      config: withoutSecrets(plugins, config),
+    }))
+  }
+
+  async validate(props: Props): Promise<Validation> {
+    return await validated(this.#worker, this.#withSecrets(props))
   }
 
   status(name: string, isRestarting = false): object {
@@ -71,7 +81,7 @@ export class Connectors {
 
   /** Returns true if the connector is new. */
   async put(name: string, given: unknown, initialState: unknown, mayExist: boolean): Promise<boolean> {
-    const config = configOf(name, given)
+    const config = this.#withSecrets(configOf(name, given))
     const isKnown = this.#worker.configs.get(name) !== undefined
     if (isKnown && !mayExist) throw new HttpError(409, `Connector ${name} already exists`)
     const state = (initialState ?? null) === null ? null : INITIAL_STATES[initialState as string]
@@ -193,6 +203,11 @@ export class Connectors {
     return found
   }
 
+  #withSecrets(props: Props): Props {
+    const { plugins, configs } = this.#worker
+    return withStoredSecrets(plugins, props, configs.get(props['name'] ?? '')?.config)
+  }
+
   #checkStopped(name: string): void {
     const { targetState, tasks } = this.#get(name)
     if (targetState === 'STOPPED' && tasks.length === 0) return
@@ -219,7 +234,14 @@ export class Connectors {
   }
 
   async #check(config: Props): Promise<void> {
-    const problems = (await validated(this.#worker.plugins, config)).configs.flatMap(({ value }) => value.errors)
+    const hidden = Object.keys(config).find((name) => config[name]!.includes(HIDDEN))
+    if (hidden !== undefined) {
+      throw new HttpError(
+        400,
+        `${hidden} has ${HIDDEN} in place of a secret, and it is not the stored setting of this connector. Write the real secret`,
+      )
+    }
+    const problems = (await validated(this.#worker, config)).configs.flatMap(({ value }) => value.errors)
     if (problems.length === 0) return
     const list = problems.join('\n')
     throw new HttpError(

@@ -7,7 +7,7 @@ import { predicates } from '../transforms/predicates.ts'
 import { configOf } from '../worker/connector-config.ts'
 import type { Worker } from '../worker/worker.ts'
 import type { Connectors } from './connectors.ts'
-import { definitionOf, validated } from './validate.ts'
+import { definitionOf } from './validate.ts'
 
 /** The version of Apache Kafka whose interface this is. Some tools compare it. */
 const VERSION = '4.3.1'
@@ -186,14 +186,14 @@ const pluginRoutes: readonly Route[] = [
   {
     method: 'PUT',
     path: '/connector-plugins/{plugin}/config/validate',
-    run: async ({ worker, path, body }) => {
+    run: async ({ worker, connectors, path, body }) => {
       const props = isFields(body) ? settingsOf(body) : {}
       const wanted = worker.plugins.connector(path['plugin']!)
       const named = props['connector.class']
       if (named !== undefined && worker.plugins.connector(named) !== wanted) {
         throw new HttpError(400, `Included connector type ${named} does not match request type ${path['plugin']}`)
       }
-      return await validated(worker.plugins, { 'connector.class': wanted.class, ...props })
+      return await connectors.validate({ 'connector.class': wanted.class, ...props })
     },
   },
 ]

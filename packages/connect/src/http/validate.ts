@@ -1,4 +1,5 @@
 /** Checks the settings of a connector, and describes them for forms. */
+import { HIDDEN, hidePasswords } from '@ottla/base'
 import type { ConfigKey } from '../config/key.ts'
 import { type ConfigDef, check, type Props, readConfig } from '../config/read.ts'
 import type { Connector } from '../connector.ts'
@@ -7,6 +8,7 @@ import { ConfigError } from '../errors.ts'
 import { chainOf } from '../worker/chain.ts'
 import { commonConfig, configOf } from '../worker/connector-config.ts'
 import type { Plugins } from '../worker/plugins.ts'
+import type { Worker } from '../worker/worker.ts'
 
 interface ConfigInfo {
   readonly definition: object
@@ -26,7 +28,11 @@ export interface Validation {
   readonly configs: readonly ConfigInfo[]
 }
 
-export async function validated(plugins: Plugins, props: Props): Promise<Validation> {
+export async function validated({ plugins, resolve }: Worker, given: Props): Promise<Validation> {
+  const props = await resolve(given)
+  const references = Object.keys(given).filter((name) => given[name] !== props[name] && props[name] !== '')
+  const withoutValues = (message: string): string =>
+    hidePasswords(references.reduce((text, name) => text.replaceAll(props[name]!, () => given[name]!), message))
   const connector = connectorOf(plugins, props)
   const def = connector === null ? commonConfig : configOf(connector)
   const others = connector === null ? {} : await problemsOf(connector, props)
@@ -37,19 +43,20 @@ export async function validated(plugins: Plugins, props: Props): Promise<Validat
       name === 'connector.class' && connector === null ? unknownClass(plugins, props) : null,
       others[name],
     ]
+    const text = references.includes(name) ? given[name]! : shown(value)
     return {
       definition: definitionOf(name, key, at),
       value: {
         name,
-        value: key.type === 'PASSWORD' && value != null ? '[hidden]' : shown(value),
+        value: key.type === 'PASSWORD' && value != null ? HIDDEN : text && hidePasswords(text),
         recommended_values: key.oneOf ?? [],
-        errors: errors.filter((one): one is string => (one ?? null) !== null),
+        errors: errors.filter((one): one is string => (one ?? null) !== null).map(withoutValues),
         visible: true,
       },
     }
   })
   const count = configs.filter(({ value }) => value.errors.length > 0).length
-  return { name: props['connector.class'] ?? '', error_count: count, groups: ['Common', 'Connector'], configs }
+  return { name: given['connector.class'] ?? '', error_count: count, groups: ['Common', 'Connector'], configs }
 }
 
 /** The description of a setting. */

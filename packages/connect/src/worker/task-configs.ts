@@ -3,10 +3,10 @@ import { type Props, readConfig } from '../config/read.ts'
 import type { Connector } from '../connector.ts'
 import { commonConfig } from './connector-config.ts'
 
-/** Returns the settings of each task. Throws a ConfigError. */
-export async function taskConfigsOf(connector: Connector, props: Props): Promise<readonly Props[]> {
-  const maxTasks = readConfig(commonConfig, props)['tasks.max']
-  const config = readConfig(connector.config, props)
+/** Returns the settings of each task. They are stored, so they have the references of `props`, and not the values of `resolved`. Throws a ConfigError. */
+export async function taskConfigsOf(connector: Connector, props: Props, resolved: Props): Promise<readonly Props[]> {
+  const maxTasks = readConfig(commonConfig, resolved)['tasks.max']
+  const config = readConfig(connector.config, resolved)
   const problems = Object.entries((await connector.validate?.(config)) ?? {})
   if (problems.length > 0) throw new Error(problems.map(([name, problem]) => `${name}: ${problem}`).join('. '))
   // The partitions of the topics divide the work of a sink.

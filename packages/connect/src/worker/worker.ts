@@ -1,7 +1,7 @@
 /** Runs the connectors and tasks that belong to this process. */
 
 import { isDeepStrictEqual } from 'node:util'
-import { Pump } from '@ottla/base'
+import { hidePasswords, Pump } from '@ottla/base'
 import type { Kafka } from '@ottla/client'
 import { type Props, readConfig } from '../config/read.ts'
 import type { Part } from '../group/messages.ts'
@@ -23,6 +23,8 @@ export interface WorkerOptions {
   readonly plugins: Plugins
   /** `host:port` of the HTTP interface. It names this worker in the states of connectors. */
   readonly address: string
+  /** Puts values in place of references such as `${env:PASSWORD}`. It may throw a ConfigError. Default: references stay as they are. */
+  readonly resolve?: (props: Props) => Promise<Props>
 }
 
 /** The name of a connector, or of one of its tasks. */
@@ -33,6 +35,8 @@ export function partName(connector: string, task: TaskNumber): string {
 export class Worker {
   readonly address: string
   readonly plugins: Plugins
+  /** Never store or show its result. */
+  readonly resolve: (props: Props) => Promise<Props>
   readonly host: TaskHost
   readonly configs: ConfigStore
   readonly #tasks: Running
@@ -49,6 +53,7 @@ export class Worker {
   private constructor(options: WorkerOptions, host: TaskHost, configs: ConfigStore) {
     this.address = options.address
     this.plugins = options.plugins
+    this.resolve = options.resolve ?? (async (props) => props)
     this.host = host
     this.#tasks = new Running(host.kafka.engine.world.clock, host.worker['task.shutdown.graceful.timeout.ms'])
     this.#pump = new Pump(() => this.#step())
@@ -156,7 +161,8 @@ export class Worker {
     this.#divided.set(name, wanted)
     try {
       const connector = this.plugins.connector(config['connector.class']!)
-      const divided = targetState === 'STOPPED' ? [] : await taskConfigsOf(connector, config)
+      const divided =
+        targetState === 'STOPPED' ? [] : await taskConfigsOf(connector, config, await this.resolve(config))
       await this.#say(name, null, targetState === 'STARTED' ? 'RUNNING' : targetState)
       if (isDeepStrictEqual(divided, tasks)) return
       await this.configs.write(
@@ -200,18 +206,21 @@ export class Worker {
   }
 
   async #run({ name, tasks }: StoredConnector, task: number, signal: AbortSignal): Promise<void> {
-    const props = tasks[task]!
     let shown: string | null = null
     const waits = (reason: string | null): void => {
       if (reason === shown || signal.aborted) return
       shown = reason
       if (reason !== null)
-        this.host.logger.log('warn', 'a connector waits and tries again', { connector: name, reason })
+        this.host.logger.log('warn', 'a connector waits and tries again', {
+          connector: name,
+          reason: hidePasswords(reason),
+        })
       void this.#say(name, task, 'RUNNING', reason === null ? null : `waits and tries again: ${reason}`)
     }
-    const one = { connector: name, task, props, signal, waits }
     try {
       await this.#say(name, task, 'RUNNING')
+      const props = await this.resolve(tasks[task]!)
+      const one = { connector: name, task, props, signal, waits }
       const connector = this.plugins.connector(props['connector.class']!)
       await (connector.type === 'sink' ? runSink(this.host, connector, one) : runSource(this.host, connector, one))
     } catch (error) {
@@ -222,9 +231,12 @@ export class Worker {
   async #say(connector: string, task: TaskNumber, state: RunState, why: Error | string | null = null): Promise<void> {
     const { logger, statuses } = this.host
     if (why instanceof Error) {
-      logger.log('error', 'a connector has failed', { connector: partName(connector, task), error: why.message })
+      logger.log('error', 'a connector has failed', {
+        connector: partName(connector, task),
+        error: hidePasswords(why.message),
+      })
     }
-    const trace = why === null ? {} : { trace: why instanceof Error ? (why.stack ?? why.message) : why }
+    const trace = why === null ? {} : { trace: hidePasswords(why instanceof Error ? (why.stack ?? why.message) : why) }
     const version = this.#versionOf(connector)
     await statuses
       .set(connector, task, { state, worker: this.address, ...version, ...trace })

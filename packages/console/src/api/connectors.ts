@@ -1,4 +1,5 @@
 /** The calls about Kafka Connect. */
+import { isSecretName } from '@ottla/base'
 import type { ConnectorForm, ConnectorKinds, ConnectorList, ConnectorPage, Settings } from '../api-types.ts'
 import { reasonOf } from '../connect/reason.ts'
 import { connectorRow, formField, shortName } from '../connect/rows.ts'
@@ -14,8 +15,6 @@ const ACTIONS: Readonly<Record<string, readonly ['POST' | 'PUT', string]>> = {
   resume: ['PUT', 'resume'],
   restart: ['POST', 'restart?includeTasks=true'],
 }
-/** The names of settings that nobody should read on a screen. Plugins of Java do not always say it. */
-const SECRET = /password|secret|credential|token|authorization|jaas|private/i
 /** A password inside of an address: `redis://:password@host`, or `jdbc:mysql://host/shop?password=...` */
 const SECRET_VALUE = /:\/\/\S*@|[?&;][^=&;]*(password|pwd|secret|token)[^=&;]*=/i
 
@@ -232,10 +231,10 @@ async function settings(call: Call): Promise<Settings> {
     }
   }
   const described = known.map(({ definition: { name, type, default_value: byDefault, documentation } }) =>
-    entry(name, byDefault, documentation, type === 'PASSWORD' || SECRET.test(name)),
+    entry(name, byDefault, documentation, type === 'PASSWORD' || isSecretName(name)),
   )
   // Settings of transformations and converters.
   const others = Object.keys(config).filter((name) => !described.some((one) => one.name === name))
-  const all = [...described, ...others.map((name) => entry(name, null, null, SECRET.test(name)))]
+  const all = [...described, ...others.map((name) => entry(name, null, null, isSecretName(name)))]
   return { entries: all.sort((a, b) => Number(b.origin === 'connector') - Number(a.origin === 'connector')) }
 }

@@ -1,0 +1,27 @@
+/** Answers hide the secrets of connectors. A tool can send such an answer back, and the connector keeps its secrets. */
+import { HIDDEN, hidePasswords, isSecretName } from '@ottla/base'
+import type { Props } from '../config/read.ts'
+import type { Plugins } from '../worker/plugins.ts'
+
+/** `${file:/run/secrets/shop:password}` only says where a secret is. */
+const REFERENCE = /^\$\{[^:}]+:[^}]*\}$/
+
+export function withoutSecrets(plugins: Plugins, props: Props): Props {
+  const known = plugins.find(props['connector.class'] ?? '')?.config ?? {}
+  const shown = (name: string, value: string): string => {
+    if (REFERENCE.test(value)) return value
+    // The worker has no definition for settings of converters, of clients, and of connectors that only other workers have.
+    const isSecret = Object.hasOwn(known, name) ? known[name]!.type === 'PASSWORD' : isSecretName(name)
+    return isSecret ? HIDDEN : hidePasswords(value)
+  }
+  // A worker of Apache Kafka can store null as a value.
+  return Object.fromEntries(Object.entries(props).map(([name, value]) => [name, value && shown(name, value)]))
+}
+
+/** Puts the stored value in place of each hidden one that comes back unchanged. */
+export function withStoredSecrets(plugins: Plugins, given: Props, stored: Props = {}): Props {
+  const shown = withoutSecrets(plugins, stored)
+  return Object.fromEntries(
+    Object.entries(given).map(([name, value]) => [name, value === shown[name] ? stored[name]! : value]),
+  )
+}
