@@ -152,19 +152,22 @@ export class MountedDisk implements Disk {
 
   /** Waits for the duration of the operation, then throws if it has a fault. Never returns if the process is dead. */
   async finish(operation: DiskOperation, path: string, bytes: number, fault: DiskFault | null): Promise<void> {
-    if (!this.#alive) return await NEVER
+    if (!this.#alive) return await never()
     const delayMs = this.disk.latency(operation, bytes) + (fault?.delayMs ?? 0)
-    if (delayMs === Infinity) return await NEVER
+    if (delayMs === Infinity) return await never()
     if (delayMs > 0) {
       await sleep(this.disk.clock, delayMs)
       while (this.#pause !== null) await this.#pause.over
-      if (!this.#alive) return await NEVER
+      if (!this.#alive) return await never()
     }
     if (fault?.code !== undefined) throw new DiskError(operation, path, fault.code)
   }
 }
 
-const NEVER: Promise<never> = new Promise(() => {})
+/** Each call gets its own promise. A shared one would keep every dead process and its disk in memory. */
+function never(): Promise<never> {
+  return new Promise(() => {})
+}
 const UNLIMITED_BYTES = 2 ** 40
 
 class SimFile implements DiskFile {
