@@ -75,11 +75,11 @@ try {
     `| share of the time in which the broker's main thread works: without and with the search | ${(busy.calm * 100).toFixed(0)} %, ${(busy.searching * 100).toFixed(0)} % | - |`,
     `| records per second that a search with an expression reads: during these writes, and alone | ${thousands(speed)}, ${thousands(alone)} | - |`,
     '',
-    'While the scroll bar is dragged, a profile shows that the code of the console takes less than a tenth of the work. The browser needs the rest to lay out',
+    'While the scroll bar is dragged, the code of the console takes about an eighth of the work. The browser needs the rest to lay out',
     'the new text and to paint it. A graphics card would do the painting.',
     '',
     "A search decodes and filters in a thread with a low priority. But the broker's main thread still answers its fetches and receives their bytes, and a write that",
-    'comes meanwhile waits. `ottla console` runs in a process of its own, so there the broker only answers the fetches.',
+    'comes meanwhile waits. So while producers write, searches read at most 3 MB/s, in parts of 32 KiB. `ottla console` runs in a process of its own, so there the broker only answers the fetches.',
   ])
 } finally {
   await browser.close()

@@ -1,7 +1,7 @@
 import type { Clock } from '@ottla/base'
 
-/** The limit of all searches together while producers write: 10 MB/s. */
-const BYTES_PER_MS = 10_000
+/** The limit of all searches together while producers write: 3 MB/s. */
+const BYTES_PER_MS = 3000
 /** Producers count as active for this time after their last write. */
 const ACTIVE_MS = 1000
 

@@ -21,7 +21,7 @@ export interface WalkOptions {
 const FIRST_READ_BYTES = 32 * 1024
 const MAX_READ_BYTES = 512 * 1024
 /** The broker in the same process cannot answer its producers while it copies the bytes of a read. */
-const GENTLE_READ_BYTES = 128 * 1024
+const GENTLE_READ_BYTES = 32 * 1024
 const FIRST_WINDOW = 16
 const MAX_GROWTH = 8
 const WINDOW_SHARE = 0.85
