@@ -7,7 +7,7 @@ import { nodeBinary } from './lib/cache.ts'
 import { type Checks, runChecks } from './lib/checks.ts'
 import { logInAndOut, securedProperties } from './lib/console-login.ts'
 import { readAlerts, readAudit, readCharts } from './lib/console-operation.ts'
-import { followLive, sendBack, writeAndFind } from './lib/console-records.ts'
+import { followLive, scrollLongList, sendBack, writeAndFind } from './lib/console-records.ts'
 import { schemaLife } from './lib/console-schemas.ts'
 import { readTopology } from './lib/console-streams.ts'
 import { type Child, startChild, stopChild, until } from './lib/process.ts'
@@ -218,6 +218,7 @@ const checks: Checks = Object.fromEntries(
     [`${name}: a failed record is sent back`, () => sendBack(one.page)],
     [`${name}: an alert names the failed records`, () => readAlerts(one.page)],
     [`${name}: the charts show the records of the demo`, () => readCharts(one.page)],
+    [`${name}: a long list has the right rows after a jump`, () => scrollLongList(one.page)],
     [`${name}: the keyboard is enough`, () => onlyKeys(one)],
     [`${name}: the demo leaves nothing behind`, () => stopDemo(one)],
   ]),

@@ -40,6 +40,34 @@ export async function writeAndFind(page: Page): Promise<void> {
     throw new Error('a value of a record was taken for HTML')
 }
 
+/** Only a part of a long list is in the page. After jumps and after small steps, this part must fill the window with the right rows. */
+export async function scrollLongList(page: Page): Promise<void> {
+  await writeTo(page, 'demo-shipments', { Key: 'long-list', Value: '{"number":"{{seq}}"}', Copies: '600' })
+  await page.getByRole('button', { name: 'Write', exact: true }).click()
+  await page.getByText('600 records written').waitFor()
+  await page.goto('/topics/demo-shipments?filter=long-list')
+  await page.getByRole('table', { name: 'Records' }).getByRole('link').first().waitFor()
+  const problem = await page.evaluate<string | null>(`(async () => {
+    const table = document.querySelector('table.records')
+    const until = async (holds) => {
+      for (const end = performance.now() + 30_000; performance.now() < end; await new Promise(requestAnimationFrame)) if (holds()) return true
+      return false
+    }
+    if (!(await until(() => (scrollBy(0, 5000), table.ariaRowCount === '601')))) return 'the list does not get all records'
+    const isFilled = () => {
+      const rows = [...table.querySelectorAll('tr[aria-rowindex]')]
+      const sums = new Set(rows.map((row) => Number(row.ariaRowIndex) + Number(/\\d+/.exec(row.lastChild.textContent))))
+      return sums.size === 1 && rows[0].getBoundingClientRect().top <= 0 && rows.at(-1).getBoundingClientRect().bottom >= innerHeight
+    }
+    for (const top of [3000, 9017, 9200, 8900, 15_000]) {
+      scrollTo(0, top)
+      if (!(await until(isFilled))) return 'the rows do not fill the window at ' + top + ' pixels'
+    }
+    return null
+  })()`)
+  if (problem !== null) throw new Error(problem)
+}
+
 export async function followLive(page: Page): Promise<void> {
   await page.goto('/topics/demo-orders')
   await page.getByRole('link', { name: 'Follow live' }).click()

@@ -34,7 +34,7 @@ const LOADING_ROWS = 8
 export function Table<T>({ label, kind, columns, rows, keyOf, reusesRows = false, current }: TableProps<T>): VNode {
   const body = useRef<HTMLTableSectionElement>(null)
   const sorted = rows === null ? [] : sortRows(rows, columns, query('sort'))
-  const { from, to, height, most } = useVisible(body, sorted.length)
+  const { from, to, height, slotOf } = useVisible(body, sorted.length)
   return (
     <table class={kind} aria-label={label} aria-rowcount={sorted.length + 1} aria-busy={rows === null}>
       <thead>
@@ -49,7 +49,7 @@ export function Table<T>({ label, kind, columns, rows, keyOf, reusesRows = false
         <Space height={from * height} columns={columns.length} />
         {sorted.slice(from, to).map((row, at) => (
           <tr
-            key={reusesRows ? (from + at) % most : keyOf(row)}
+            key={reusesRows ? slotOf(from + at) : keyOf(row)}
             aria-rowindex={from + at + 2}
             aria-current={current !== undefined && keyOf(row) === current ? 'true' : undefined}
           >
@@ -113,32 +113,55 @@ function sortRows<T>(rows: readonly T[], columns: readonly Column<T>[], sort: st
 const ALL_ROWS = 200
 const EXTRA_ROWS = 5
 const ROW_PX = 34
+/** The extra rows come back this long after the last jump. */
+const SETTLE_MS = 150
 
 interface Visible {
   readonly from: number
   readonly to: number
   readonly height: number
-  /** The most rows that are drawn at a time. */
-  readonly most: number
+  /** Says which element of the page shows a row, if the table reuses them. */
+  readonly slotOf: (row: number) => number
 }
 
+/**
+ * A jump, such as with the scroll bar, replaces all rows, and the next one probably follows. So it draws no extra rows, and it fills the elements in
+ * their order, which the browser then does not have to move.
+ */
 function useVisible(body: { readonly current: HTMLElement | null }, count: number): Visible {
   // It is negative while the table begins below the top of the window.
   const [first, setFirst] = useState(0)
+  const [jump, setJump] = useState({ to: 0, isOver: true })
   const isLong = count > ALL_ROWS
   useEffect(() => {
     if (!isLong) return undefined
+    let last = 0
+    let timer = 0
     const update = (): void => {
-      const above = -(body.current?.getBoundingClientRect().top ?? 0)
+      const top = Math.floor(-(body.current?.getBoundingClientRect().top ?? 0) / ROW_PX)
+      const isJump = Math.abs(top - last) > rowsInWindow()
+      last = top
+      window.clearTimeout(timer)
+      if (isJump) timer = window.setTimeout(update, SETTLE_MS)
+      setJump((old) => (isJump ? { to: Math.max(0, top), isOver: false } : old.isOver ? old : { ...old, isOver: true }))
       // Redraw only after a whole block of rows, not at each pixel.
-      setFirst(Math.floor(above / ROW_PX / EXTRA_ROWS) * EXTRA_ROWS)
+      setFirst(Math.floor(top / EXTRA_ROWS) * EXTRA_ROWS)
     }
     update()
     window.addEventListener('scroll', update, { passive: true })
-    return () => window.removeEventListener('scroll', update)
+    return () => {
+      window.clearTimeout(timer)
+      window.removeEventListener('scroll', update)
+    }
   }, [isLong])
-  if (!isLong) return { from: 0, to: count, height: ROW_PX, most: ALL_ROWS }
-  const from = Math.min(Math.max(0, first - EXTRA_ROWS), count)
-  const most = Math.ceil(window.innerHeight / ROW_PX) + 3 * EXTRA_ROWS
-  return { from, to: Math.min(count, Math.max(first, -EXTRA_ROWS) - EXTRA_ROWS + most), most, height: ROW_PX }
+  if (!isLong) return { from: 0, to: count, height: ROW_PX, slotOf: (row) => row }
+  const most = rowsInWindow() + 3 * EXTRA_ROWS
+  const from = jump.isOver ? Math.max(0, first - EXTRA_ROWS) : jump.to
+  const to = jump.isOver ? Math.max(first, -EXTRA_ROWS) - EXTRA_ROWS + most : from + rowsInWindow() + 1
+  const slotOf = (row: number): number => (((row - jump.to) % most) + most) % most
+  return { from: Math.min(from, count), to: Math.min(to, count), height: ROW_PX, slotOf }
+}
+
+function rowsInWindow(): number {
+  return Math.ceil(window.innerHeight / ROW_PX)
 }
