@@ -149,6 +149,27 @@ describe('log manager', () => {
     }
   })
 
+  it('a power cut while a log starts again leaves a part of the old log or the new one, and no damage', async () => {
+    for (let seed = 0; seed < 80; seed++) {
+      const world = makeWorld(seed)
+      await format(world)
+      const first = await start(world, { segmentBytes: batch(['v0']).length })
+      const log = await world.clock.drive(first.create('t', 0, randomUuid(world.random)))
+      for (let n = 0; n < 2; n++) log.append(batch([`v${n}`]), CLIENT)
+      await world.clock.drive(first.shutdown(1))
+      const second = await start(world)
+      world.sim.latency = () => 1
+      second
+        .get('t', 0)!
+        .truncateFullyAndStartAt(100)
+        .catch(() => {})
+      await world.clock.runFor(seed / 2)
+      world.sim.powerCut({ names: 'any', writes: 'none' })
+      const { state, logStartOffset, endOffset } = (await start(world)).get('t', 0)!
+      expect([state, logStartOffset === 100], `seed ${seed}`).toEqual(['online', endOffset === 100])
+    }
+  })
+
   it('a deleted partition is renamed at once, removed later, and never comes back', async () => {
     const world = makeWorld()
     await format(world)

@@ -62,12 +62,13 @@ export class LogTruncator {
     log.fileChanges++
     await this.#lowerCleanedOffset(0)
     const old = log.segments
-    const goesBack = offset < log.endOffset
-    if (goesBack) await this.#forgetOldEnd(offset)
+    await this.#forgetOldEnd(offset)
     log.tail.clear()
     log.epochs.clear()
     // Remove the newest file first, so that a crash leaves no gap.
     for (const segment of old.toReversed()) await log.removeFiles(segment)
+    // After a power cut, no old segment may be there beside the new one.
+    await log.disk.syncDir(log.dir)
     const segment = new Segment(offset, log.world.clock.now())
     log.segments = [segment]
     log.active = segment
@@ -82,7 +83,7 @@ export class LogTruncator {
     log.notify()
   }
 
-  /** The log will end below its old end. After a crash, no checkpoint and no producer snapshot may speak of the removed records. */
+  /** After a crash, no checkpoint and no producer snapshot may speak of removed records. The next start would take the log for damaged. */
   async #forgetOldEnd(offset: number): Promise<void> {
     const log = this.#log
     log.recoveryPoint = Math.min(log.recoveryPoint, offset, log.segments[0]!.baseOffset)
