@@ -104,6 +104,8 @@ export class Invariants {
   readonly #options: InvariantsOptions
   /** All batches that were ever committed, by base offset. */
   readonly #committed: Map<number, StoredBatch> = new Map()
+  /** The epoch of the leader that committed each batch. */
+  readonly #committedIn: Map<StoredBatch, number> = new Map()
   #newest: StoredBatch | null = null
   #voters: VoterSet = []
   /** Disks of voters that were lost since the newest record was committed. */
@@ -248,7 +250,8 @@ export class Invariants {
     if (known !== undefined) this.#must(isBack ? 'R9' : 'R1', known === name, `epoch ${epoch} has ${known} and ${name}`)
     if (known !== undefined) return
     this.#leaders.set(epoch, name)
-    const missing = [...this.#committed.values()].find((batch) => !holds(disk, batch))
+    // A vote can arrive so late that a later epoch has committed more. This leader cannot commit anything, so it does not need those batches.
+    const missing = [...this.#committedIn].find(([batch, when]) => when <= epoch && !holds(disk, batch))?.[0]
     this.#must('R4', missing === undefined, `${name} leads epoch ${epoch} without offset ${missing?.baseOffset}`)
   }
 
@@ -288,6 +291,7 @@ export class Invariants {
     const text = `${keyOf(key)} committed offset ${batch.baseOffset}, which ${holders} of ${now.voters.length} voters have flushed`
     this.#must('R5', holders >= needed, text)
     this.#committed.set(batch.baseOffset, batch)
+    this.#committedIn.set(batch, now.epoch)
     this.#options.replay.add(batch)
     this.#newest = batch
     this.#voters = now.voters
