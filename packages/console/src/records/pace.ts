@@ -1,7 +1,7 @@
 import type { Clock } from '@ottla/base'
 
-/** The limit of all searches together while producers write: 3 MB/s. */
-const BYTES_PER_MS = 3000
+/** The limits of all reads together while producers write, in bytes per ms. A search can go on for long. A plain list ends soon, and somebody waits for it. */
+const BYTES_PER_MS = { search: 3000, list: 10_000 }
 /** Producers count as active for this time after their last write. */
 const ACTIVE_MS = 1000
 
@@ -23,7 +23,7 @@ export class Pace {
     this.#lastWrites = writes()
   }
 
-  async read(work: () => Promise<Buffer>): Promise<Buffer> {
+  async read(kind: keyof typeof BYTES_PER_MS, work: () => Promise<Buffer>): Promise<Buffer> {
     const before = this.#free
     const { promise, resolve: rested } = Promise.withResolvers<void>()
     this.#free = promise
@@ -34,7 +34,7 @@ export class Pace {
       size = bytes.length
       return bytes
     } finally {
-      const restMs = this.hasProducers() ? size / BYTES_PER_MS : 0
+      const restMs = this.hasProducers() ? size / BYTES_PER_MS[kind] : 0
       if (restMs < 1) rested()
       else this.#clock.schedule(restMs, rested)
     }

@@ -21,7 +21,7 @@ export interface WalkOptions {
 const FIRST_READ_BYTES = 32 * 1024
 const MAX_READ_BYTES = 512 * 1024
 /** The broker in the same process cannot answer its producers while it copies the bytes of a read. */
-const GENTLE_READ_BYTES = 32 * 1024
+const GENTLE_READ_BYTES = { search: 32 * 1024, list: 128 * 1024 }
 const FIRST_WINDOW = 16
 const MAX_GROWTH = 8
 const WINDOW_SHARE = 0.85
@@ -105,14 +105,15 @@ export class PartitionWalk {
   async #searchAt(offset: number, from: number, to: number): Promise<SearchResult> {
     const { engine, search, topic, filter, columns, isWhole, pace, signal } = this.#options
     const { partition } = this
+    const kind = filter === '' ? 'list' : 'search'
     const read = async (): Promise<Buffer> =>
       (await fetchBatches(engine, { topic, partition }, offset, this.#readBytes, { lane: LANE, signal })).bytes
-    const bytes = await (pace === null ? read() : pace.read(read))
+    const bytes = await (pace === null ? read() : pace.read(kind, read))
     const isGentle = pace?.hasProducers() === true
     const result = await search({ bytes, topic, partition, from, to, filter, columns, isWhole, isGentle })
     this.searched += result.searched
     this.bytes += bytes.length
-    this.#readBytes = Math.min(isGentle ? GENTLE_READ_BYTES : MAX_READ_BYTES, this.#readBytes * 4)
+    this.#readBytes = Math.min(isGentle ? GENTLE_READ_BYTES[kind] : MAX_READ_BYTES, this.#readBytes * 4)
     return result
   }
 }
