@@ -37,7 +37,7 @@ export class BufferPool {
   takeBack(bytes: Buffer): void {
     const size = bytes.length
     this.#lentBytes -= size
-    if (this.#freeBytes + size > this.#maxFreeBytes) return
+    if (!this.#makeRoom(size)) return
     this.#freeBytes += size
     const bucket = this.#free.get(size)
     if (bucket === undefined) this.#free.set(size, [bytes])
@@ -47,6 +47,18 @@ export class BufferPool {
   /** For FrameBuffer alone. */
   forget(bytes: Buffer): void {
     this.#lentBytes -= bytes.length
+  }
+
+  /** Drops buffers of other sizes. Otherwise a size that nobody needs any more could fill the pool for ever. Returns false if there is still no room. */
+  #makeRoom(size: number): boolean {
+    const limit = this.#maxFreeBytes - size
+    if (limit < 0) return false
+    if (this.#freeBytes <= limit) return true
+    for (const [other, bucket] of this.#free) {
+      if (other === size) continue
+      while (this.#freeBytes > limit && bucket.pop() !== undefined) this.#freeBytes -= other
+    }
+    return this.#freeBytes <= limit
   }
 }
 
