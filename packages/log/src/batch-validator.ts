@@ -64,7 +64,7 @@ export class BatchValidator {
   /** `bytes` is a new buffer, which only the log holds. */
   rebuilt = false
   maxTimestamp: number = NO_TIMESTAMP
-  readonly #cursor = new RecordCursor()
+  readonly #cursor = new RecordCursor({ borrows: true })
   #invalidTimestamp = false
   #recordErrorCount = 0
   #told: RecordError[] = []

@@ -26,7 +26,7 @@ interface Decoders {
 
 let code: object | null = null
 let decoders: Decoders | null = null
-let bytes = new Uint8Array(0)
+let bytes = Buffer.alloc(0)
 
 /** Decodes `input[start, end)`. Returns at most `limit` bytes, which are valid until the next call, or null if the block is invalid or has more. */
 export function decodeBlock(
@@ -38,7 +38,8 @@ export function decodeBlock(
 ): Uint8Array | null {
   const out = end - start + SLACK
   const decoder = decoderWith(out + limit + SLACK)
-  bytes.set(input.subarray(start, end))
+  // `set` reads shared memory byte by byte. `fill` does not, but it refuses an empty source.
+  if (end > start) bytes.fill(input.subarray(start, end), 0, end - start)
   const stop = decoder[format](0, end - start, out, out + limit)
   const output = stop === 0 ? null : bytes.subarray(out, stop)
   if (bytes.length > MAX_KEPT_BYTES) decoders = null
@@ -49,11 +50,11 @@ function decoderWith(size: number): Decoders {
   if (decoders === null) {
     code ??= new Module(Buffer.from(blockDecoders, 'base64'))
     decoders = new Instance(code).exports as Decoders
-    bytes = new Uint8Array(decoders.memory.buffer)
+    bytes = Buffer.from(decoders.memory.buffer)
   }
   if (size > bytes.length) {
     decoders.memory.grow(Math.ceil((size - bytes.length) / PAGE_BYTES))
-    bytes = new Uint8Array(decoders.memory.buffer)
+    bytes = Buffer.from(decoders.memory.buffer)
   }
   return decoders
 }

@@ -64,6 +64,15 @@ describe.each(CODECS)('$name', ({ codec }) => {
     },
   )
 
+  it('keeps earlier results as they are, unless they are borrowed', () => {
+    const [first, second] = [words(5000), noise(5000)]
+    const own = decompress(codec, compress(codec, first))
+    const borrowed = decompress(codec, compress(codec, first), 5000, 2, true)
+    expect(borrowed).toEqual(first)
+    decompress(codec, compress(codec, second))
+    expect([own.equals(first), borrowed.equals(second)]).toEqual([true, true])
+  })
+
   it('makes repeated text smaller', () => {
     expect(compress(codec, words(100_000)).length).toBeLessThan(40_000)
   })

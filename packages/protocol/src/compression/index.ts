@@ -40,9 +40,18 @@ export function compress(id: number, bytes: Buffer, level?: number, magic = 2): 
   return codecOf(id).compress(bytes, level, magic)
 }
 
-/** @throws CompressionError for an unknown id, invalid bytes, or more than `maxOutput` bytes of output */
-export function decompress(id: number, bytes: Buffer, maxOutput: number = MAX_DECOMPRESSED_BYTES, magic = 2): Buffer {
-  return codecOf(id).decompress(bytes, maxOutput, magic)
+/**
+ * For `borrows` see `Codec`.
+ * @throws CompressionError for an unknown id, invalid bytes, or more than `maxOutput` bytes of output
+ */
+export function decompress(
+  id: number,
+  bytes: Buffer,
+  maxOutput: number = MAX_DECOMPRESSED_BYTES,
+  magic = 2,
+  borrows = false,
+): Buffer {
+  return codecOf(id).decompress(bytes, maxOutput, magic, borrows)
 }
 
 /** @throws CompressionError for an unknown id */

@@ -27,8 +27,8 @@ export const lz4: Codec = {
     // The library fails on empty input after its memory has grown.
     return bytes.length === 0 ? Buffer.from(EMPTY_FRAME) : lz4Compress(bytes)
   },
-  decompress(bytes, maxOutput, magic = 2) {
-    return new FrameReader(bytes, maxOutput).read(magic)
+  decompress(bytes, maxOutput, magic = 2, borrows = false) {
+    return new FrameReader(bytes, maxOutput).read(magic, borrows)
   },
 }
 
@@ -44,9 +44,9 @@ class FrameReader {
     this.maxOutput = maxOutput
   }
 
-  read(magic: number): Buffer {
+  read(magic: number, borrows: boolean): Buffer {
     this.readHeader(magic)
-    const output = new OutputBuffer('lz4', this.maxOutput, 4 * this.input.length)
+    const output = new OutputBuffer('lz4', this.maxOutput)
     for (;;) {
       const word = this.readWord()
       const size = word & ~UNCOMPRESSED_BLOCK
@@ -56,7 +56,7 @@ class FrameReader {
     // The checksum must be present, but it is not checked: Java's writer and reader disagree about the bytes that it covers. The
     // CRC of the batch covers these bytes anyway.
     if (this.flags & CONTENT_CHECKSUM_FLAG) this.readWord()
-    return output.finish()
+    return output.finish(borrows)
   }
 
   private readHeader(magic: number): void {

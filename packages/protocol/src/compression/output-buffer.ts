@@ -1,18 +1,17 @@
 /** A growing buffer for decompressed bytes that refuses to grow beyond a limit. */
 import { CompressionError } from './codec.ts'
+import { largerWorkBuffer, resultOf, workBuffer } from './work-buffer.ts'
 
 export class OutputBuffer {
-  private bytes: Buffer = Buffer.alloc(0)
+  private bytes: Buffer = workBuffer()
   private length = 0
   private readonly codec: string
   private readonly limit: number
-  private readonly expected: number
 
-  /** All sizes are in bytes. `expected` may be wrong. */
-  constructor(codec: string, limit: number, expected: number) {
+  /** `limit` is in bytes. */
+  constructor(codec: string, limit: number) {
     this.codec = codec
     this.limit = limit
-    this.expected = expected
   }
 
   /** The number of bytes that may still come. */
@@ -24,17 +23,16 @@ export class OutputBuffer {
     if (block.length > this.room) throw this.tooLarge()
     const needed = this.length + block.length
     if (needed > this.bytes.length) {
-      const wanted = Math.max(needed, this.expected, 2 * this.bytes.length)
-      const larger = Buffer.allocUnsafeSlow(Math.min(this.limit, wanted))
-      this.bytes.copy(larger, 0, 0, this.length)
-      this.bytes = larger
+      const wanted = Math.max(needed, 2 * this.bytes.length)
+      this.bytes = largerWorkBuffer(this.bytes, this.length, Math.min(this.limit, wanted))
     }
     this.bytes.set(block, this.length)
     this.length = needed
   }
 
-  finish(): Buffer {
-    return this.bytes.subarray(0, this.length)
+  /** For `borrows` see `Codec`. */
+  finish(borrows: boolean): Buffer {
+    return resultOf(this.bytes, this.length, borrows)
   }
 
   /**

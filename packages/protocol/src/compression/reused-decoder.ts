@@ -6,6 +6,7 @@
  * functions use. They are the same in Node 20 to 24. If a stream lacks them, or if the input is unusual in any way, `decode` returns
  * null. The caller then uses the public function, which also gives the error.
  */
+import { largerWorkBuffer, resultOf, workBuffer } from './work-buffer.ts'
 
 /** A stream of node:zlib. */
 interface Stream {
@@ -19,10 +20,6 @@ interface Stream {
   readonly _writeState?: Uint32Array
 }
 
-/** Decoders write here first, so that the result can have exactly its size. It grows with the batches. */
-let kept: Buffer = Buffer.allocUnsafeSlow(16 * 1024)
-const MAX_KEPT_BYTES = 4 << 20
-
 export class ReusedDecoder {
   readonly #create: () => Stream
   readonly #finish: number
@@ -34,14 +31,14 @@ export class ReusedDecoder {
     this.#finish = finish
   }
 
-  /** Returns null if `bytes` is damaged, has more bytes after its end, or gives more than `maxOutput` bytes. */
-  decode(bytes: Buffer, maxOutput: number): Buffer | null {
+  /** Returns null if `bytes` is damaged, has more bytes after its end, or gives more than `maxOutput` bytes. For `borrows` see `Codec`. */
+  decode(bytes: Buffer, maxOutput: number, borrows = false): Buffer | null {
     // An error destroys the stream. The public function reports the same error later, so nobody needs the event.
     if (this.#stream?.destroyed !== false) this.#stream = this.#create().on('error', () => {})
     const stream = this.#stream
     const { _handle: handle, _writeState: unused } = stream
     if (handle?.writeSync === undefined || handle.reset === undefined || unused === undefined) return null
-    let output = kept
+    let output = workBuffer()
     let written = 0
     let left = bytes.length
     for (;;) {
@@ -50,14 +47,10 @@ export class ReusedDecoder {
       written = output.length - (unused[0] as number)
       left = unused[1] as number
       if (written < output.length || written > maxOutput) break
-      const larger = Buffer.allocUnsafeSlow(Math.min(2 * written, maxOutput + 1))
-      output.copy(larger)
-      output = larger
-      if (output.length <= MAX_KEPT_BYTES) kept = output
+      output = largerWorkBuffer(output, written, Math.min(2 * written, maxOutput + 1))
     }
     handle.reset()
     if (left > 0 || written > maxOutput) return null
-    const result = output.subarray(0, written)
-    return output === kept ? Buffer.from(result) : result
+    return resultOf(output, written, borrows)
   }
 }

@@ -24,11 +24,11 @@ export const snappy: Codec = {
     }
     return Buffer.concat(parts)
   },
-  decompress(bytes, maxOutput) {
-    const output = new OutputBuffer('snappy', maxOutput, 3 * bytes.length)
+  decompress(bytes, maxOutput, _magic, borrows = false) {
+    const output = new OutputBuffer('snappy', maxOutput)
     if (isXerialHeader(bytes, 0)) readBlocks(bytes, output)
     else readBlock(bytes, 0, bytes.length, output)
-    return output.finish()
+    return output.finish(borrows)
   },
 }
 

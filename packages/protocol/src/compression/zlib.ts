@@ -43,9 +43,9 @@ export const gzip: Codec = {
   compress(bytes, level = GZIP_DEFAULT_LEVEL) {
     return zlib.gzipSync(bytes, { level })
   },
-  decompress(bytes, maxOutput) {
+  decompress(bytes, maxOutput, _magic, borrows) {
     if (bytes.length === 0) throw new CompressionError('gzip: no bytes')
-    const usual = gzipDecoder.decode(bytes, maxOutput)
+    const usual = gzipDecoder.decode(bytes, maxOutput, borrows)
     if (usual !== null) return usual
     try {
       return guarded('gzip', maxOutput, () => zlib.gunzipSync(bytes, { maxOutputLength: Math.max(1, maxOutput) }))
@@ -62,9 +62,9 @@ export const zstd: Codec = {
     requireZstd()
     return zlib.zstdCompressSync(bytes, { params: { [zlib.constants.ZSTD_c_compressionLevel]: level } })
   },
-  decompress(bytes, maxOutput) {
+  decompress(bytes, maxOutput, _magic, borrows) {
     requireZstd()
-    const usual = zstdDecoder.decode(bytes, maxOutput)
+    const usual = zstdDecoder.decode(bytes, maxOutput, borrows)
     if (usual !== null) return usual
     // Empty input has no frames. Java's reader accepts it too, and then reports that records are missing.
     const frames: Buffer[] = []

@@ -80,6 +80,12 @@ export class RecordCursor {
   private timestampDeltaAt = 0
   private headersStart = 0
   private headersRead = 0
+  private readonly borrows: boolean
+
+  /** With `borrows`, the records of a compressed batch are valid only until this thread decompresses anything else. That is faster. */
+  constructor(options: { readonly borrows?: boolean } = {}) {
+    this.borrows = options.borrows ?? false
+  }
 
   /**
    * Starts with the batch at `position`. Check the batch with `batchError` first. Decompresses at most `maxDecompressed` bytes.
@@ -105,7 +111,13 @@ export class RecordCursor {
     // A batch that compaction emptied keeps the codec in its attributes, but has no bytes to decompress.
     if (this.recordCount === 0) return this.start(EMPTY, 0, 0)
     try {
-      const bytes = decompress(codec, buffer.subarray(position + BATCH_HEADER_SIZE, end), maxDecompressed, 2)
+      const bytes = decompress(
+        codec,
+        buffer.subarray(position + BATCH_HEADER_SIZE, end),
+        maxDecompressed,
+        2,
+        this.borrows,
+      )
       return this.start(bytes, 0, bytes.length)
     } catch (error) {
       if (!(error instanceof CompressionError)) throw error

@@ -21,7 +21,7 @@ export interface RecordSummarizer {
   summarize(batch: Buffer): Promise<RecordSummary | null> | null
 }
 
-const cursor = new RecordCursor()
+const cursor = new RecordCursor({ borrows: true })
 
 /** Reads all records of the batch at the start of `batch`. Returns null if they are damaged. */
 export function summarizeRecords(batch: Buffer): RecordSummary | null {

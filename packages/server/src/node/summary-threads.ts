@@ -30,7 +30,7 @@ export class SummaryThreads implements RecordSummarizer {
   readonly #logger: Logger
   readonly #limit: number
   readonly #threads: Thread[] = []
-  #spare: SharedArrayBuffer[] = []
+  readonly #spare: SharedArrayBuffer[] = []
   #spareBytes = 0
   #lastId = 0
 
@@ -44,7 +44,8 @@ export class SummaryThreads implements RecordSummarizer {
     const { worker, jobs } = this.#leastBusy()
     const id = ++this.#lastId
     const memory = this.#memoryFor(batch.length)
-    new Uint8Array(memory).set(batch)
+    // `set` and `copy` write shared memory byte by byte. `fill` is more than ten times as fast.
+    Buffer.from(memory).fill(batch, 0, batch.length)
     const message: BatchToRead = { id, memory, length: batch.length }
     worker.postMessage(message)
     return new Promise((done) => jobs.set(id, { memory, done }))
@@ -88,9 +89,10 @@ export class SummaryThreads implements RecordSummarizer {
     return this.#spare.splice(at, 1)[0]!
   }
 
+  /** The oldest memory goes first, because the next batches may never have its size again. */
   #keep(memory: SharedArrayBuffer): void {
-    if (this.#spareBytes + memory.byteLength > MAX_SPARE_BYTES) return
     this.#spareBytes += memory.byteLength
     this.#spare.push(memory)
+    while (this.#spareBytes > MAX_SPARE_BYTES) this.#spareBytes -= this.#spare.shift()!.byteLength
   }
 }

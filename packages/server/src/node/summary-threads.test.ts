@@ -1,0 +1,22 @@
+import { createHash } from 'node:crypto'
+import { silentLogger } from '@ottla/base'
+import { BatchBuilder, CompressionCodec } from '@ottla/protocol'
+import { expect, it } from 'vitest'
+import { SummaryThreads } from './summary-threads.ts'
+
+/** A batch with one record that does not compress. It does not begin at the start of its memory, like a batch in a request. */
+function batchOf(codec: CompressionCodec, timestamp: number, bytes: number): Buffer {
+  const builder = new BatchBuilder({ codec })
+  builder.append(timestamp, null, createHash('shake256', { outputLength: bytes }).digest())
+  return Buffer.concat([Buffer.alloc(3), builder.build()]).subarray(3)
+}
+
+it('reads batches of all codecs in another thread, also in memory that an earlier batch has used', async () => {
+  const threads = new SummaryThreads(silentLogger, 1)
+  const { GZIP, SNAPPY, LZ4, ZSTD } = CompressionCodec
+  for (const codec of [GZIP, SNAPPY, LZ4, ZSTD]) {
+    const batch = batchOf(codec, 1000 + codec, 60_000 - 1000 * codec)
+    expect(await threads.summarize(batch)).toMatchObject({ maxTimestamp: 1000 + codec, hasNullKey: true })
+    expect(await threads.summarize(batch.fill(0xff, 61, 100))).toBeNull()
+  }
+})
