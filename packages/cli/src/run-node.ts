@@ -1,4 +1,5 @@
 /** Runs a node in this process until it is stopped, with its HTTP server. */
+import { setFlagsFromString } from 'node:v8'
 import { type Address, type Disk, DiskError, type Logger, type MetricRegistry, NetworkError } from '@ottla/base'
 import type { BrokerEvents } from '@ottla/broker'
 import type { BrokerConfig } from '@ottla/metadata'
@@ -126,6 +127,7 @@ export class RunningNode {
       }
       throw withRemedy(error, options)
     }
+    keepRequestsYoung()
     if (http !== null && config.isBroker) webConsole.recordMetrics()
     const port = options.http?.port ?? 0
     if (http !== null && port !== 0 && http.address.port !== port) {
@@ -160,6 +162,15 @@ export class RunningNode {
     await this.node.stop()
     await this.#http?.close()
   }
+}
+
+/**
+ * If many fetches wait, V8 begins to create their objects in its old generation. There they keep their whole request alive long after the answer, and
+ * each collection of young objects must copy it. With 1,000 waiting fetches, its pauses were four times as long.
+ * Call this after the start, because V8 does not use cached code that was compiled with other flags.
+ */
+function keepRequestsYoung(): void {
+  setFlagsFromString('--no-allocation-site-pretenuring')
 }
 
 /** Wrong variables do not stop the node, because platforms often set the same ones for all their programs. */
