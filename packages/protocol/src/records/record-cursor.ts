@@ -27,6 +27,12 @@ import {
 } from './batch.ts'
 
 const EMPTY: Buffer = Buffer.alloc(0)
+/** The class of all buffers. It makes a view faster than `Buffer.from`. */
+const BufferView = Reflect.get(Buffer, Symbol.species) as new (
+  memory: ArrayBufferLike,
+  at: number,
+  length: number,
+) => Buffer
 /** Below this value, a double holds the sum of base timestamp and delta exactly. */
 const MAX_PLAIN_TIME = 2 ** 52
 
@@ -66,6 +72,9 @@ export class RecordCursor {
   headerValueLength = -1
 
   private readonly at: Position = { position: 0 }
+  /** The memory of `bytes`. null until the first view of a batch. */
+  private memory: ArrayBufferLike | null = null
+  private memoryOffset = 0
   private limit = 0
   private baseOffset = 0
   private baseTimestamp = 0
@@ -149,12 +158,12 @@ export class RecordCursor {
 
   /** A view of the current record's key, or null. */
   get key(): Buffer | null {
-    return this.keyLength < 0 ? null : this.bytes.subarray(this.keyStart, this.keyStart + this.keyLength)
+    return this.keyLength < 0 ? null : this.view(this.keyStart, this.keyLength)
   }
 
   /** A view of the current record's value. null for a tombstone. */
   get value(): Buffer | null {
-    return this.valueLength < 0 ? null : this.bytes.subarray(this.valueStart, this.valueStart + this.valueLength)
+    return this.valueLength < 0 ? null : this.view(this.valueStart, this.valueLength)
   }
 
   /** The exact offset. */
@@ -212,7 +221,17 @@ export class RecordCursor {
     return this.headerValueStart + Math.max(0, this.headerValueLength)
   }
 
+  /** The same as `bytes.subarray`, which asks V8 for the memory of `bytes` in each call. */
+  private view(start: number, length: number): Buffer {
+    if (this.memory === null) {
+      this.memory = this.bytes.buffer
+      this.memoryOffset = this.bytes.byteOffset
+    }
+    return new BufferView(this.memory, this.memoryOffset + start, length)
+  }
+
   private start(bytes: Buffer, position: number, limit: number): boolean {
+    this.memory = null
     this.bytes = bytes
     this.at.position = position
     this.limit = limit
