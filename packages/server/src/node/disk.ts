@@ -11,6 +11,7 @@ import {
 } from '@ottla/base'
 import { tryLock, unlock } from 'fs-native-extensions'
 import { DirectCalls } from './direct-calls.ts'
+import { EarlyFlush } from './early-flush.ts'
 
 /**
  * Files of the operating system, with Node's callbacks for file descriptors, which are faster than its promises. A call uses
@@ -158,6 +159,8 @@ class NodeFile implements DiskFile {
   readonly openedSize: number
   readonly #fd: number
   readonly #direct: DirectCalls
+  /** null until the first write or flush. */
+  #earlyFlush: EarlyFlush | null = null
   /**
    * The number of running calls. If a descriptor is closed during a call, the call could use another file with the same number.
    */
@@ -186,6 +189,7 @@ class NodeFile implements DiskFile {
       at += written
       rest = afterBytes(rest, written)
     }
+    if (this.#closed === null) this.#flusher().wrote(at - position)
   }
 
   async read(target: Uint8Array, position: number): Promise<number> {
@@ -202,13 +206,18 @@ class NodeFile implements DiskFile {
     await this.#call('truncate', (done) => fs.ftruncate(this.#fd, size, done))
   }
 
-  async sync(): Promise<void> {
-    await this.#call('sync', (done) => fs.fdatasync(this.#fd, done))
+  sync(): Promise<void> {
+    return this.#flusher().flush()
   }
 
   close(): Promise<void> {
     this.#closed ??= this.#closeWhenQuiet()
     return this.#closed
+  }
+
+  #flusher(): EarlyFlush {
+    this.#earlyFlush ??= new EarlyFlush(() => this.#call('sync', (done) => fs.fdatasync(this.#fd, done)))
+    return this.#earlyFlush
   }
 
   #readOnce(target: Uint8Array, from: number, position: number): Promise<number> {
@@ -228,6 +237,7 @@ class NodeFile implements DiskFile {
     await (this.#direct.takesNext()
       ? callDirectly(this.#direct, 'close', this.path, () => fs.closeSync(this.#fd))
       : closeFd(this.path, this.#fd))
+    await this.#earlyFlush?.settle()
   }
 
   async #call<T>(operation: string, start: (done: Done<T>) => void): Promise<T> {
