@@ -94,7 +94,10 @@ function ratio(ours: readonly Measured[], theirs: readonly Measured[]): string {
 }
 
 const dir = mkdtempSync(join(tmpdir(), 'ottla-bench-'))
-const server = await startServer(options.server === 'kafka' ? 'kafka' : 'ottla', join(dir, 'server'), false)
+const server = await startServer(options.server === 'kafka' ? 'kafka' : 'ottla', join(dir, 'server'), false, [
+  // Each consumer has a new group, and the measurement begins after it has joined.
+  'group.initial.rebalance.delay.ms=0',
+])
 const rows: string[] = []
 /** With `--only`, the other rows stay as they are. */
 const earlier = sectionsOf(options.out).flatMap((section) => section.split('\n'))
@@ -102,7 +105,7 @@ try {
   // This topic has the records to read.
   measure(clients[0], server.bootstrap, 'hundred', 'filled', READ_COUNT)
   for (const { task, what, count, codec } of tasks) {
-    if (options.only !== undefined && !options.only.includes(codec ?? task)) {
+    if (options.only !== undefined && !options.only.some((name) => [task, codec, `${task}-${codec}`].includes(name))) {
       rows.push(...earlier.filter((row) => row.startsWith(`| ${what} |`)))
       continue
     }
@@ -139,9 +142,10 @@ try {
 const broker = options.server === 'kafka' ? 'Apache Kafka 4.4.0' : 'Ottla (`ottla.durability=os`)'
 writeSection(options.out, '## Client', [
   'Written by `npm run bench:clients`; do not edit. Each client runs in a process of its own, in turn, with the same broker:',
-  `${broker}. Records have 100 bytes, all settings are the defaults. Median of ${options.rounds} rounds, in thousand records a second. In brackets: processor time of the`,
+  `${broker}. Records have 100 bytes, all settings are the defaults. Median of several rounds, in thousand records a second. In brackets: processor time of the`,
   'client for each record in µs. The last columns are the ratios of `ottla` to KafkaJS (goal: 2.5) and to `@platformatic/kafka` (goal: 1.2).',
-  'In the first two rows each client waits for the broker most of the time. A bare socket, which repeats the same bytes, shows the limit for every client.',
+  'In the first two rows each client waits for the broker most of the time. A bare socket, which only repeats the same bytes, shows the limit for every client.',
+  'With single records, even this socket is only about 2.5 times as fast as KafkaJS. So a client that must also build requests and read answers cannot reach that goal.',
   'Rows can be from different days, so compare only the numbers in one row.',
   '',
   `| | ${clients.map(([name]) => `\`${name}\``).join(' | ')} | to KafkaJS | to platformatic |`,

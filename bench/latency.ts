@@ -3,11 +3,13 @@ import { rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { inTurn } from './in-turn.ts'
 import type { Drive } from './replication.ts'
-import type { Row } from './report.ts'
+import { OVERLOADED_US, type Row } from './report.ts'
 import { type ServerKind, startServer } from './servers.ts'
 
 const RATES = [1_000, 5_000, 20_000]
 const SECONDS = 4
+/** The JVM needs long to compile its code while it serves. After only 8 s, its 99th percentile at the lowest rate was three times as high. */
+const WARM_UP_SECONDS: Readonly<Record<ServerKind, number>> = { kafka: 40, ottla: 8 }
 const LIMIT_MS = 60_000
 
 export async function latency(work: string, pairs: number, drive: Drive): Promise<Row[]> {
@@ -18,7 +20,7 @@ export async function latency(work: string, pairs: number, drive: Drive): Promis
       return drive('latency', server.bootstrap, topic, rate * seconds, rate)['p99Us']!
     }
     try {
-      p99('warm-up', 5_000, 2 * SECONDS)
+      p99('warm-up', 5_000, WARM_UP_SECONDS[kind])
       return RATES.map((rate) => p99(`at-${rate}`, rate, SECONDS))
     } finally {
       await server.stop()
@@ -32,9 +34,10 @@ export async function latency(work: string, pairs: number, drive: Drive): Promis
   return RATES.flatMap((rate, at): Row[] => {
     const what = `end to end at ${rate.toLocaleString('en')} records a second, 99th percentile, µs`
     const policy = 'Ottla flushes before every response, Kafka does not'
+    const less = { what, better: 'less', overloadedFrom: OVERLOADED_US } as const
     return [
-      { what, policy: 'os on both sides', better: 'less', goal: 0.5, ...both(({ os }) => os[at]!) },
-      { what, policy, better: 'less', goal: 1, ...both(({ onlyOttlaFlushes }) => onlyOttlaFlushes[at]!) },
+      { ...less, policy: 'os on both sides', goal: 0.5, ...both(({ os }) => os[at]!) },
+      { ...less, policy, goal: 1, ...both(({ onlyOttlaFlushes }) => onlyOttlaFlushes[at]!) },
     ]
   })
 }

@@ -8,7 +8,7 @@ import { Kafka } from '@ottla/client'
 import { type LocalNode, localNodes } from '../interop/lib/local-nodes.ts'
 import { sleep, until } from '../interop/lib/process.ts'
 import { inTurn } from './in-turn.ts'
-import type { Row } from './report.ts'
+import { OVERLOADED_US, type Row } from './report.ts'
 import { programOf, type ServerKind } from './servers.ts'
 
 /** Runs the librdkafka program, and returns its figures. */
@@ -53,6 +53,7 @@ export async function replication(work: string, pairs: number, drive: Drive): Pr
       policy: POLICY,
       better: 'less',
       goal: 0.5,
+      overloadedFrom: OVERLOADED_US,
       ...both(({ p99 }) => p99),
     },
     {

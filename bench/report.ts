@@ -8,9 +8,14 @@ export interface Row {
   readonly better: 'more' | 'less'
   /** The target for the ratio of Ottla to Kafka: a minimum if more is better, else a maximum. null: no target. */
   readonly goal: number | null
+  /** For latencies: if Apache Kafka needs this time or more, it did not keep up with the load. Then the row does not count. */
+  readonly overloadedFrom?: number
   readonly kafka: readonly number[]
   readonly ottla: readonly number[]
 }
+
+/** A 99th percentile of this many µs shows a queue. The ratio then says nothing about the time for a request. */
+export const OVERLOADED_US = 250_000
 
 /** Writes the section about the broker. With `keepOthers`, rows of earlier runs stay if `rows` does not replace them. */
 export function performancePage(file: string, rows: readonly Row[], keepOthers: boolean): void {
@@ -22,6 +27,7 @@ export function performancePage(file: string, rows: readonly Row[], keepOthers: 
     `machine (${cpus().length} processors, ${Math.round(totalmem() / 2 ** 30)} GiB), both used by the same client. Median of the runs, with minimum and maximum in`,
     'brackets. The ratio is Ottla to Kafka, the median of the pairs. Compare the ratios: the other numbers depend on the machine.',
     'Rows can be from different days, so do not compare the numbers of two rows. `npm run bench -- --only NAME` measures a part of them again.',
+    `If Apache Kafka's 99th percentile is ${OVERLOADED_US / 1000} ms or more, it did not keep up with the load. The chart and the sentences above leave out such rows.`,
     '',
     ...TABLE_HEAD,
     ...table.values(),
@@ -67,10 +73,11 @@ function keyOf(row: string): string {
 
 export function rowText(row: Row): string {
   const ratio = median(row.ottla.map((value, index) => value / row.kafka[index]!))
-  return `| ${row.what} | ${row.policy} | ${spread(row.kafka)} | ${spread(row.ottla)} | ${digits(ratio)} | ${goalText(row, ratio)} | ${row.ottla.length} |`
+  return `| ${row.what} | ${row.policy} | ${spread(row.kafka)} | ${spread(row.ottla)} | ${ratio < 0.1 ? ratio.toPrecision(2) : digits(ratio)} | ${goalText(row, ratio)} | ${row.ottla.length} |`
 }
 
-function goalText({ goal, better }: Row, ratio: number): string {
+function goalText({ goal, better, kafka, overloadedFrom = Infinity }: Row, ratio: number): string {
+  if (median(kafka) >= overloadedFrom) return 'not counted: Kafka was overloaded'
   if (goal === null) return '-'
   const met = better === 'more' ? ratio >= goal : ratio <= goal
   return `${better === 'more' ? 'at least' : 'at most'} ${digits(goal)}: ${met ? 'met' : 'missed'}`
