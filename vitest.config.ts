@@ -8,5 +8,7 @@ export default defineConfig({
     testTimeout: 180_000,
     hookTimeout: 180_000,
     maxWorkers: 2,
+    // Node loads the TypeScript files itself. That is several times faster than Vite, but `vi.mock` does not work.
+    experimental: { viteModuleRunner: false, nodeLoader: false },
   },
 })
