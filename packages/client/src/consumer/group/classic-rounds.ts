@@ -56,6 +56,8 @@ export class ClassicRounds {
   /** Ends the pause before the next heartbeat. */
   #hurry: () => void = () => {}
   #rejoin = false
+  /** When this member sent the last request that the group has accepted, in ms of the monotonic clock. */
+  #heardAtMs = 0
 
   constructor(engine: Engine, options: MembershipOptions, work: RoundWork) {
     this.#engine = engine
@@ -126,6 +128,7 @@ export class ClassicRounds {
 
   /** Makes one round. Returns false if the round must begin again. */
   async #join(): Promise<boolean> {
+    const heardAtMs = this.#heardAtMs
     const joined = await this.#ask(
       JoinGroupRequestType,
       (version) => this.#joinRequest(version),
@@ -137,6 +140,10 @@ export class ClassicRounds {
     )
     if (!(await this.#isDone(joined))) return false
     const { answer } = joined as { answer: JoinGroupResponse }
+    if (this.#mayHaveBeenRemoved(answer, heardAtMs)) {
+      await this.#sayGoodbye()
+      return await this.#isDone('as a new member')
+    }
     this.#memberId = answer.memberId
     this.#generation = answer.generationId
     this.#protocol = answer.protocolName ?? ''
@@ -159,6 +166,19 @@ export class ClassicRounds {
     await this.#keepAlive(this.#work.take(assignment).then((again) => void (isIncomplete = again)))
     if (isIncomplete) this.#rejoin = true
     return true
+  }
+
+  /**
+   * A group of KIP-848 accepts a JoinGroup from a member that it has removed, and does not tell it. The member would then commit its old work with
+   * the new generation, although another member has done this work. Such a group has no leader, and it answers at once.
+   */
+  #mayHaveBeenRemoved({ leader }: JoinGroupResponse, heardAtMs: number): boolean {
+    const silentMs = this.#engine.world.clock.monotonic() - heardAtMs
+    return leader === '' && this.#generation >= 0 && silentMs >= this.#options.sessionTimeoutMs
+  }
+
+  #noteAnswer(errorCode: number, sentAtMs: number): void {
+    if (errorCode === ErrorCode.NONE || errorCode === ErrorCode.REBALANCE_IN_PROGRESS) this.#heardAtMs = sentAtMs
   }
 
   #joinRequest(version: number): JoinGroupRequest {
@@ -198,7 +218,11 @@ export class ClassicRounds {
     const beat = (): void => {
       if (this.#generation < 0) return
       const request = HeartbeatRequestType.create(this.identity)
-      this.#engine.attempt(HeartbeatRequestType, request, groupCoordinator(groupId), { lane }).catch(() => {})
+      const sentAtMs = clock.monotonic()
+      this.#engine.attempt(HeartbeatRequestType, request, groupCoordinator(groupId), { lane }).then(
+        () => this.#noteAnswer(ErrorCode.NONE, sentAtMs),
+        (error: unknown) => error instanceof KafkaError && this.#noteAnswer(error.errorCode, sentAtMs),
+      )
       timer = clock.schedule(heartbeatIntervalMs, beat)
     }
     let timer = clock.schedule(heartbeatIntervalMs, beat)
@@ -216,12 +240,14 @@ export class ClassicRounds {
     // The broker answers only when all members have joined.
     const options = { lane, timeoutMs: rebalanceTimeoutMs + ANSWER_MS, errorOf: () => ErrorCode.NONE }
     for (let delayMs = RETRY_MS; ; delayMs = Math.min(2 * delayMs, MAX_RETRY_MS)) {
+      const sentAtMs = this.#engine.world.clock.monotonic()
       let errorCode: number
       // The client also retries some errors that Kafka's table does not mark, for example if the coordinator is fenced.
       let isRetriable = false
       try {
         const answer = await this.#engine.attempt(type, body, to, options)
         errorCode = errorOf(answer)
+        this.#noteAnswer(errorCode, sentAtMs)
         if (errorCode === ErrorCode.NONE) return { answer }
       } catch (error) {
         if (this.#left) return 'again'
