@@ -312,6 +312,8 @@ function remember(cached: CachedPartition, outcome: TargetOutcome): boolean {
     cached.highWatermark = -1
     tell = true
   }
+  // A follower that must truncate ignores the rest of this answer. So it gets the high watermark and the log start again.
+  if (outcome.hasNotice) cached.highWatermark = -1
   return tell
 }
 

@@ -84,8 +84,18 @@ export class LeaderRole {
     // The high watermark of a new leader may be too low. All records that clients have read are below the start of its epoch. So a follower
     // must have all records below that start before it joins the ISR.
     const requiredEnd = Math.max(highWatermark, this.#epochStartOffset)
-    if (this.isr.proposeJoin(brokerId, requiredEnd, !this.#hasEnoughReplicas())) this.#options.isrProposed()
+    const mayJoin = !this.#hasUncheckedRecords(brokerId, endOffset)
+    if (mayJoin && this.isr.proposeJoin(brokerId, requiredEnd, !this.#hasEnoughReplicas())) this.#options.isrProposed()
     this.#advance()
+  }
+
+  /**
+   * The leader knows no epochs below the start of its log. So it cannot check a follower whose records are all below this start. They may be
+   * records that were never committed, and as a leader the follower would show them. It deletes them when it gets the answer to this fetch.
+   */
+  #hasUncheckedRecords(brokerId: number, endOffset: number): boolean {
+    const start = this.#followerStarts.get(brokerId) ?? -1
+    return start >= 0 && start < endOffset && endOffset === this.#log.logStartOffset
   }
 
   /** The log of a follower starts here. */

@@ -108,6 +108,20 @@ describe('a partition that leads', () => {
     expect(partition.leaderRole!.isr.proposed).toEqual([BROKER, 2, 3])
   })
 
+  it('does not propose a follower while it has only records that the leader has deleted and cannot compare', async () => {
+    const { clock, partition } = await led({ replicas: [BROKER, 2] })
+    for (const name of ['a', 'b']) produce(partition, name, STORED_HERE, {})
+    await clock.settle()
+    await clock.drive(partition.deleteRecordsTo(2))
+    const role = partition.leaderRole!
+    role.followerStartsAt(2, 0)
+    role.followerFetched(2, 2)
+    expect(role.isr.proposed).toBeNull()
+    role.followerStartsAt(2, 2)
+    role.followerFetched(2, 2)
+    expect(role.isr.proposed).toEqual([BROKER, 2])
+  })
+
   it('proposes only a follower that keeps up while the high watermark cannot move (KAFKA-19996)', async () => {
     const replicas = [BROKER, 2]
     const { clock, partition } = await led({ isr: [BROKER], replicas }, { minInsyncReplicas: 2 })

@@ -241,8 +241,8 @@ class FetchAnswering implements FetchWork<FetchResponse> {
     for (const [index, { partition, errorCode, diverging }] of look.outcomes.entries()) {
       if (errorCode !== ErrorCode.NONE || diverging !== null) continue
       const { fetchOffset, logStartOffset } = this.#context.targets[index]!
-      partition?.leaderRole?.followerFetched(this.#replicaId, fetchOffset, brokerEpoch)
       partition?.leaderRole?.followerStartsAt(this.#replicaId, logStartOffset)
+      partition?.leaderRole?.followerFetched(this.#replicaId, fetchOffset, brokerEpoch)
     }
     return look
   }
