@@ -121,6 +121,11 @@ export class Channel {
     return this.#failures > 0 && this.#retryAt > this.#options.clock.monotonic()
   }
 
+  /** The number of attempts to connect that have failed since the last one that succeeded. */
+  get failures(): number {
+    return this.#failures
+  }
+
   /** The error of the last attempt to connect. null if it succeeded. */
   get lastError(): Error | null {
     return this.#lastError

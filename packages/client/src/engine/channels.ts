@@ -55,13 +55,15 @@ export class Channels {
 
   /**
    * Chooses the channel for a request that any broker can answer. A broker that gave no answer in time may be cut off from the others, and then its
-   * metadata is old. So it comes last for a while. Of the others, a connected broker with few open requests comes first.
+   * metadata is old. So it comes last for a while. Of the others, a connected broker with few open requests comes first. An address
+   * that has failed more often comes later, because its pause may be over before the next request.
    */
   best(channels: readonly Channel[]): Channel {
     const now = this.#options.clock.monotonic()
     const doubt = ({ address }: Channel): number =>
       Math.max(0, (this.#timedOutAt.get(showAddress(address)) ?? -Infinity) + DOUBT_MS - now)
-    const cost = (channel: Channel): number => channel.load + (channel.connected ? 0 : NOT_CONNECTED_COST)
+    const cost = (channel: Channel): number =>
+      channel.load + (channel.connected ? 0 : NOT_CONNECTED_COST * (1 + channel.failures))
     return channels.reduce((best, next) => ((doubt(next) - doubt(best) || cost(next) - cost(best)) < 0 ? next : best))
   }
 

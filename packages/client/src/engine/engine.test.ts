@@ -115,6 +115,7 @@ describe('the engine with a real node', () => {
   it('goes on with the next address when the first one does not work', async () => {
     const engine = connect({ brokers: ['127.0.0.1:1', ...kafka.brokers], callTimeoutMs: 10_000 })
     expect((await engine.topics(['orders']))[0]?.name).toBe('orders')
+    expect(engine.channel(parseAddress('127.0.0.1:1')).failures).toBe(1)
   })
 
   it('asks another broker after one gave no answer in time', async () => {

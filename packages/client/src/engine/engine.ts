@@ -281,11 +281,11 @@ export class Engine {
   async #leastLoaded(lane: string | undefined): Promise<Channel> {
     const known = [...this.metadata.brokers.values()].map((info) => this.channel(info, lane))
     const usable = known.filter((channel) => !channel.failing)
-    if (usable.length > 0) return this.#channels.best(usable)
+    if (usable.some(({ failures }) => failures === 0)) return this.#channels.best(usable)
     if (typeof this.options.brokers === 'function') this.#bootstrap = addressesOf(await this.options.brokers())
     const first = this.#bootstrap.map((address) => this.channel(address, lane))
-    const untried = first.filter((channel) => !channel.failing)
-    return this.#channels.best(untried.length > 0 ? untried : first)
+    const ready = [...usable, ...first.filter((channel) => !channel.failing)]
+    return this.#channels.best(ready.length > 0 ? ready : first)
   }
 
   #coordinator(type: CoordinatorType, key: string): Promise<number> {
