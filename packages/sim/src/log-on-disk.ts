@@ -48,7 +48,9 @@ export class LogOnDisk {
       }
       this.#take(bytes)
       const next = `${String(this.#endOffset).padStart(20, '0')}.log`
-      if (next === this.#segment || this.#disk.tree.find(`${this.#dir}/${next}`) === null) return this.#batches
+      const more = next === this.#segment ? null : this.#disk.peekDurable(`${this.#dir}/${next}`)
+      // Only the last batch shows a truncation. So stay with it until the next segment has a batch.
+      if (more === null || nextBatch(more, 0) <= 0) return this.#batches
       this.#enter(next)
     }
   }
