@@ -67,7 +67,7 @@ export class LogTruncator {
     log.epochs.clear()
     // Remove the newest file first, so that a crash leaves no gap.
     for (const segment of old.toReversed()) await log.removeFiles(segment)
-    // After a power cut, no old segment may be there beside the new one.
+    // Flush the removals first. Otherwise a power cut could leave old segments beside the new one.
     await log.disk.syncDir(log.dir)
     const segment = new Segment(offset, log.world.clock.now())
     log.segments = [segment]
@@ -83,7 +83,7 @@ export class LogTruncator {
     log.notify()
   }
 
-  /** After a crash, no checkpoint and no producer snapshot may speak of removed records. The next start would take the log for damaged. */
+  /** Lowers the recovery point and removes the producer snapshots. Otherwise a start after a crash would miss the removed records, and report a damaged log. */
   async #forgetOldEnd(offset: number): Promise<void> {
     const log = this.#log
     log.recoveryPoint = Math.min(log.recoveryPoint, offset, log.segments[0]!.baseOffset)

@@ -55,8 +55,8 @@ export class Channels {
 
   /**
    * Chooses the channel for a request that any broker can answer. A broker that gave no answer in time may be cut off from the others, and then its
-   * metadata is old. So it comes last for a while. Of the others, a connected broker with few open requests comes first. An address
-   * that has failed more often comes later, because its pause may be over before the next request.
+   * metadata is old. So it comes last for a while. Of the others, a connected broker with few open requests comes first. Addresses
+   * with fewer failed attempts come earlier. Otherwise the client would try a dead address again whenever its short pause is over.
    */
   best(channels: readonly Channel[]): Channel {
     const now = this.#options.clock.monotonic()

@@ -125,8 +125,8 @@ interface Visible {
 }
 
 /**
- * A jump, such as with the scroll bar, replaces all rows, and the next one probably follows. So it draws no extra rows, and it fills the elements in
- * their order, which the browser then does not have to move.
+ * A jump with the scroll bar replaces all rows, and another jump probably follows. So the table draws no extra rows after a jump. It also fills its
+ * elements from the top, so that the browser does not have to move them.
  */
 function useVisible(body: { readonly current: HTMLElement | null }, count: number): Visible {
   // It is negative while the table begins below the top of the window.

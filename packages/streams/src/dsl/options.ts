@@ -42,8 +42,8 @@ export interface StoreOptions<V> extends ValueOptions<V> {
 /** Options for results by window or session. */
 export interface WindowStoreOptions<V> extends StoreOptions<V> {
   /**
-   * Queries find a window until one begins this much later, in ms. For sessions, their ends count. Default: the store forgets a window when it is closed. The
-   * time must not be shorter than that.
+   * How long the store keeps a window for queries, in ms. The time counts from the start of a window, or from the end of a session, to that of the newest one.
+   * By default, the store forgets a window when it is closed. A shorter time than that is an error.
    */
   readonly retentionMs?: number
 }
