@@ -310,6 +310,10 @@ async function shown(talk: Talk, topic: string): Promise<void> {
     await write('ends it again', {})
     await write('of an old coordinator', { coordinatorEpoch: -1 })
   }
+  // The markers above did not go through the coordinator. Without this end, the transaction would time out during another
+  // conversation, and not at the same moment on both servers.
+  await client.end(5, 'aborts', false)
+  await client.describe('after the abort')
 }
 
 async function read(talk: Talk, topic: string): Promise<void> {
