@@ -1,3 +1,4 @@
+import { spawnSync } from 'node:child_process'
 import { createHash } from 'node:crypto'
 import { silentLogger } from '@ottla/base'
 import { BatchBuilder, CompressionCodec } from '@ottla/protocol'
@@ -19,4 +20,13 @@ it('reads batches of all codecs in another thread, also in memory that an earlie
     expect(await threads.summarize(batch)).toMatchObject({ maxTimestamp: 1000 + codec, hasNullKey: true })
     expect(await threads.summarize(batch.fill(0xff, 61, 100))).toBeNull()
   }
+})
+
+it('keeps the process alive until the batches are read, and no longer', () => {
+  const program = `import(${JSON.stringify(new URL('./summary-threads.ts', import.meta.url))}).then(async ({ SummaryThreads }) => {
+    const threads = new SummaryThreads(console, 1)
+    for (const _ of [1, 2]) console.log(await threads.summarize(Buffer.alloc(20_000, 1)))
+  })`
+  const { status, stdout } = spawnSync(process.execPath, ['-e', program], { encoding: 'utf8', timeout: 60_000 })
+  expect({ status, stdout }).toEqual({ status: 0, stdout: 'null\nnull\n' })
 })

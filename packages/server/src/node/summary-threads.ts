@@ -48,6 +48,7 @@ export class SummaryThreads implements RecordSummarizer {
     Buffer.from(memory).fill(batch, 0, batch.length)
     const message: BatchToRead = { id, memory, length: batch.length }
     worker.postMessage(message)
+    if (jobs.size === 0) worker.ref()
     return new Promise((done) => jobs.set(id, { memory, done }))
   }
 
@@ -59,12 +60,13 @@ export class SummaryThreads implements RecordSummarizer {
 
   #start(): Thread {
     const worker = new Worker(CODE, { name: 'batches', resourceLimits: { maxOldGenerationSizeMb: MAX_HEAP_MB } })
-    worker.unref()
     const thread: Thread = { worker, jobs: new Map() }
     this.#threads.push(thread)
     worker.on('message', ({ id, summary }: BatchRead) => {
       const job = thread.jobs.get(id)!
       thread.jobs.delete(id)
+      // A thread without work must not keep the process alive after the broker has stopped.
+      if (thread.jobs.size === 0) worker.unref()
       this.#keep(job.memory)
       job.done(summary)
     })
