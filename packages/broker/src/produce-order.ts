@@ -2,7 +2,12 @@
  * To check a large compressed batch, somebody must decompress it. Another thread does that, so that other clients need not wait. Meanwhile the connection may
  * begin its next Produce requests, but their batches enter the logs in the order of the requests.
  */
-import type { ProduceRequest, ProduceRequestPartitionProduceData, RecordSummary } from '@ottla/protocol'
+import type {
+  ProduceRequest,
+  ProduceRequestPartitionProduceData,
+  ProduceRequestTopicProduceData,
+  RecordSummary,
+} from '@ottla/protocol'
 import { batchCodec, batchMagic, CompressionCodec, nextBatch } from '@ottla/protocol'
 import type { Call } from './handler.ts'
 
@@ -15,16 +20,22 @@ const NONE: Summaries = new Map()
 /** Resolves when the last waiting request of a connection has appended its batches. */
 const lastAppends = new WeakMap<ConnectionKey, Promise<unknown>>()
 
-/** Calls `append` at once, or when the batches are read and the earlier requests of the connection are in the logs. */
+/**
+ * Calls `append` at once, or when the batches are read and the earlier requests of the connection are in the logs. The threads read only batches for
+ * which `mayStore` is true. Otherwise a client without any rights could keep them busy.
+ */
 export function appendInOrder<T>(
   request: ProduceRequest,
   call: Call,
+  mayStore: (topic: ProduceRequestTopicProduceData, index: number) => boolean,
   append: (summaries: Summaries) => T | Promise<T>,
 ): T | Promise<T> {
   const { summarizer } = call.broker
   if (summarizer === null) return append(NONE)
   const earlier = lastAppends.get(call.connection)
-  const large = request.topicData.flatMap(({ partitionData }) => partitionData.filter(isCompressed))
+  const large = request.topicData.flatMap((topic) =>
+    topic.partitionData.filter((data) => isCompressed(data) && mayStore(topic, data.index)),
+  )
   if (earlier === undefined && large.length === 0) return append(NONE)
   copyRecords(request, call.frame)
   const reading = large.flatMap((data) => {

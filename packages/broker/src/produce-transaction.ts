@@ -18,8 +18,9 @@ import { produceError } from './transaction-errors.ts'
 
 /**
  * Call this once, directly before the appends. The result is NONE for each partition, or the reason why it does not take the records.
+ * It is undefined for partitions in which the transaction does not begin with this request.
  */
-export type JoinedTransaction = () => (topic: string, index: number) => number
+export type JoinedTransaction = () => (topic: string, index: number) => number | undefined
 
 /** First version whose clients let the broker add partitions to the transaction (KIP-890). */
 const ADDS_PARTITIONS = 12
@@ -48,16 +49,32 @@ export function joinTransaction(
   return join(request.transactionalId!, first.producer, beginnings, call)
 }
 
+/**
+ * Call this directly before the append of a batch for which the broker has not asked the coordinator. Its transaction was open when the request
+ * came, but a marker may have ended it while the request waited. Then the records would count for the next transaction, or never get a marker.
+ */
+export function endedError(partition: Partition | undefined, records: Buffer, call: Call): number {
+  return beginsTransaction(partition, records) && asksCoordinator(call) ? ErrorCode.INVALID_TXN_STATE : ErrorCode.NONE
+}
+
+function beginsTransaction(partition: Partition | undefined, records: Buffer): partition is Partition {
+  if (!isTransactional(records, 0) || partition === undefined || !partition.isLeader) return false
+  return partition.log?.hasOpenTransaction(batchProducerId(records, 0), batchProducerEpoch(records, 0)) === false
+}
+
+function asksCoordinator({ broker, apiVersion }: Call): boolean {
+  if (apiVersion >= ADDS_PARTITIONS) return true
+  return broker.metadata.configs.brokerValue('transaction.partition.verification.enable') === 'true'
+}
+
 function beginningsIn(data: ProduceRequestTopicProduceData, topic: TopicImage | null, call: Call): Beginning[] {
   if (topic === null) return []
   return data.partitionData.flatMap(({ index, records }) => {
     if (records === null || recordsError(records, call.apiVersion) !== ErrorCode.NONE) return []
-    if (!isTransactional(records, 0)) return []
     const partition = call.broker.replicas.get(topic.id, index)
-    if (partition === undefined || !partition.isLeader || partition.log === null) return []
+    if (!beginsTransaction(partition, records)) return []
     const producer = { producerId: batchProducerId(records, 0), producerEpoch: batchProducerEpoch(records, 0) }
-    const isOpen = partition.log.hasOpenTransaction(producer.producerId, producer.producerEpoch)
-    return isOpen ? [] : [{ topic: topic.name, partition, producer, sequence: batchBaseSequence(records, 0) }]
+    return [{ topic: topic.name, partition, producer, sequence: batchBaseSequence(records, 0) }]
   })
 }
 
@@ -65,11 +82,11 @@ async function join(
   transactionalId: string,
   producer: ProducerIdentity,
   beginnings: readonly Beginning[],
-  { broker, apiVersion }: Call,
+  call: Call,
 ): Promise<JoinedTransaction> {
+  if (!asksCoordinator(call)) return () => () => ErrorCode.NONE
+  const { broker, apiVersion } = call
   const adds = apiVersion >= ADDS_PARTITIONS
-  const verifies = broker.metadata.configs.brokerValue('transaction.partition.verification.enable') === 'true'
-  if (!adds && !verifies) return () => () => ErrorCode.NONE
   const isSameProducer = beginnings.every(({ producer: { producerId } }) => producerId === producer.producerId)
   if (!isSameProducer) return () => () => ErrorCode.INVALID_PRODUCER_ID_MAPPING
   const partitions = new Map<string, number[]>()
@@ -89,7 +106,7 @@ async function join(
       const code = error === ErrorCode.NONE && hasEnded ? ErrorCode.INVALID_TXN_STATE : error
       errors.set(`${index}:${topic}`, inOrder(beginning, adds, produceError(code, apiVersion)))
     }
-    return (topic, index) => errors.get(`${index}:${topic}`) ?? ErrorCode.NONE
+    return (topic, index) => errors.get(`${index}:${topic}`)
   }
 }
 

@@ -44,7 +44,7 @@ import { Acknowledgements } from '../produce-acknowledgements.ts'
 import { type ProduceProblem, recordsError, requestProblem } from '../produce-checks.ts'
 import { partitionsOnce, topicsOnce } from '../produce-duplicates.ts'
 import { appendInOrder, copyRecords, type Summaries } from '../produce-order.ts'
-import { type JoinedTransaction, joinTransaction } from '../produce-transaction.ts'
+import { endedError, type JoinedTransaction, joinTransaction } from '../produce-transaction.ts'
 import type { Refusal, Refusals, WrittenBatch } from '../record-rules/record-checks.ts'
 
 const BY_ID = 13
@@ -78,7 +78,7 @@ function produce(request: ProduceRequest, call: Call): Answered<ProduceResponse>
 
 function checkAndAppend(work: ProduceWork, request: ProduceRequest, call: Call): Answered<ProduceResponse> {
   const begin = (): Answered<ProduceResponse> =>
-    appendInOrder(request, call, (summaries) => append(work, summaries, request, call))
+    appendInOrder(request, call, work.mayStore, (summaries) => append(work, summaries, request, call))
   const checking = work.checkRecords()
   return checking === null ? begin() : checking.then(begin)
 }
@@ -117,7 +117,7 @@ class ProduceWork {
   /** The batches with records that break a rule of their topic. */
   #refusals: Refusals | null = null
   /** The reason why a partition does not take the first records of a transaction. */
-  #transactionError: (topic: string, index: number) => number = () => ErrorCode.NONE
+  #transactionError: ReturnType<JoinedTransaction> | null = null
   readonly #topics: ProduceResponseTopicProduceResponse[] = []
   /** The endpoints of the new leaders, for partitions that have moved. */
   readonly #leaders = new Map<number, NodeEndpoint>()
@@ -133,6 +133,13 @@ class ProduceWork {
       return known ?? topic.name
     })
     this.#allowed = call.authorize('WRITE', 'TOPIC', names)
+  }
+
+  /** False if the broker refuses this batch without a look at its records. */
+  readonly mayStore = (topic: ProduceRequestTopicProduceData, index: number): boolean => {
+    const known = this.#knownTopic(topic, this.#allowed)
+    if (this.#problem !== null || typeof known === 'number') return false
+    return this.#call.broker.replicas.get(known.id, index) !== undefined
   }
 
   /** null if no transaction begins in a partition with this request. */
@@ -256,13 +263,18 @@ class ProduceWork {
 
   /** Checks a batch before the partition gets it, in the same order as Kafka. Returns an error code. */
   #batchError(topic: TopicImage, index: number, records: Buffer | null): number {
-    const { apiVersion } = this.#call
+    const call = this.#call
     if (!topic.partitions.has(index)) return ErrorCode.UNKNOWN_TOPIC_OR_PARTITION
-    const invalid = records === null ? ErrorCode.INVALID_RECORD : recordsError(records, apiVersion)
+    if (records === null) return ErrorCode.INVALID_RECORD
+    const invalid = recordsError(records, call.apiVersion)
     if (invalid !== ErrorCode.NONE) return invalid
     const { acks } = this.#request
     if (acks < ACKS_ALL || acks > 1) return ErrorCode.INVALID_REQUIRED_ACKS
-    return this.#transactionError(topic.name, index)
+    if (this.#request.transactionalId === null) return ErrorCode.NONE
+    return (
+      this.#transactionError?.(topic.name, index) ??
+      endedError(call.broker.replicas.get(topic.id, index), records, call)
+    )
   }
 
   /** Adds the new leader to the response, so that the client does not have to ask for it. */
