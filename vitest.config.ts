@@ -1,8 +1,16 @@
-import { defineConfig } from 'vitest/config'
+import { configDefaults, defineConfig } from 'vitest/config'
+
+const ALL = ['packages/*/{src,app}/**/*.test.ts', 'tools/**/*.test.ts', 'examples/**/*.test.ts', 'bench/*.test.ts']
+/** These try thousands of random or hostile inputs, and need half of the time. `npm run test:long` runs them. */
+const LONG = [
+  'packages/sim/src/{sim,campaign,shrink}.test.ts',
+  'packages/*/src/**/{crash,damage,fuzz,hostile-*}.test.ts',
+  'packages/log/src/log-move.test.ts',
+  'packages/cli/src/commands/debug-batches.test.ts',
+]
 
 export default defineConfig({
   test: {
-    include: ['packages/*/{src,app}/**/*.test.ts', 'tools/**/*.test.ts', 'examples/**/*.test.ts', 'bench/*.test.ts'],
     globalSetup: ['tools/test-setup.mjs'],
     // A hang guard, at least ten times what the slowest test expects; never an assertion about speed.
     testTimeout: 180_000,
@@ -10,5 +18,13 @@ export default defineConfig({
     maxWorkers: 2,
     // Node loads the TypeScript files itself. That is several times faster than Vite, but `vi.mock` does not work.
     experimental: { viteModuleRunner: false, nodeLoader: false },
+    projects: [
+      // These files share their processes, because loading the code takes longer than most of them. So a test must undo each global change.
+      {
+        extends: true,
+        test: { name: 'quick', include: ALL, exclude: [...configDefaults.exclude, ...LONG], isolate: false },
+      },
+      { extends: true, test: { name: 'long', include: LONG } },
+    ],
   },
 })

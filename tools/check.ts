@@ -1,6 +1,6 @@
 /**
  * The checks behind `npm test`, one after another: types, format, lint, unused code, our own rules, tests. Every step
- * runs even if one before it failed. The last line counts checks and tests.
+ * runs even if one before it failed. The last line counts checks and tests. With `--long`, only the long tests run.
  */
 import { spawnSync } from 'node:child_process'
 import { readFileSync, rmSync } from 'node:fs'
@@ -18,23 +18,30 @@ interface Step {
 
 const report = join(tmpdir(), `ottla-tests-${process.pid}.json`)
 
-const steps: readonly Step[] = [
+const isLong = process.argv[2] === '--long'
+
+const checks: readonly Step[] = [
   { name: 'types', command: bin('.bin', 'tsc'), args: ['-p', '.'] },
   { name: 'types of pages', command: bin('.bin', 'tsc'), args: ['-p', 'packages/console/app'] },
   { name: 'format', command: bin('.bin', 'biome'), args: ['check', '.'] },
   { name: 'lint', command: bin('.bin', 'oxlint'), args: ['--type-aware', '--quiet'] },
   { name: 'unused code', command: process.execPath, args: [bin('knip', 'bin', 'knip.js'), '--no-config-hints'] },
   { name: 'tidy', command: process.execPath, args: [join(root, 'tools', 'tidy', 'main.ts')] },
+]
+
+const steps: readonly Step[] = [
+  ...(isLong ? [] : checks),
   {
     name: 'tests',
     command: process.execPath,
     args: [
       bin('vitest', 'vitest.mjs'),
       'run',
+      `--project=${isLong ? 'long' : 'quick'}`,
       `--reporter=${join(root, 'tools', 'test-progress.ts')}`,
       '--reporter=json',
       `--outputFile.json=${report}`,
-      ...process.argv.slice(2),
+      ...process.argv.slice(isLong ? 3 : 2),
     ],
   },
 ]

@@ -1,4 +1,4 @@
-// `npm test`: everything that must pass before a change lands.
+// `npm test` and `npm run test:long`. Both must pass before a change lands.
 import { join } from 'node:path'
 import { installIfMissing, projectNode, root, runAndExit } from './bootstrap.mjs'
 
