@@ -4,7 +4,7 @@
  */
 import { readFile, realpath } from 'node:fs/promises'
 import { join, sep } from 'node:path'
-import { ConfigError } from '@ottla/connect'
+import { ConfigError, list } from '@ottla/connect'
 import { parseProperties } from '@ottla/metadata'
 
 type Props = Readonly<Record<string, string>>
@@ -14,6 +14,7 @@ type Provider = (path: string, key: string, param: (name: string) => string) => 
 /** `${provider:path:key}`, or `${provider:key}`. */
 const REFERENCE = /\$\{([^:{}]*):(?:([^:{}]*):)?([^{}]*)\}/g
 const PACKAGE = 'org.apache.kafka.common.config.provider.'
+const LIST = list('A setting of the worker, with commas between its items.')
 
 const PROVIDERS: Readonly<Record<string, Provider>> = {
   [`${PACKAGE}FileConfigProvider`]: async (path, key, param) =>
@@ -25,7 +26,7 @@ const PROVIDERS: Readonly<Record<string, Provider>> = {
 
 /** Puts the values in place of the references. As in Apache Kafka, a reference stays if `config.providers` does not have its name. Throws a ConfigError. */
 export async function resolveReferences(worker: Props, props: Props): Promise<Props> {
-  const names = listOf(worker['config.providers'] ?? '')
+  const names = LIST.read(worker['config.providers'] ?? '')
   const resolved = { ...props }
   if (names.length === 0) return resolved
   for (const [setting, text] of Object.entries(props)) {
@@ -56,14 +57,10 @@ async function lookUp(worker: Props, name: string, path: string, key: string): P
 /** A missing file and a forbidden one get the same error, so that nobody learns which files exist. */
 async function readAllowed(path: string, allowedPaths: string): Promise<string> {
   const [file, ...allowed] = await Promise.all(
-    [path, ...listOf(allowedPaths)].map((one) => realpath(one).catch(() => null)),
+    [path, ...LIST.read(allowedPaths)].map((one) => realpath(one).catch(() => null)),
   )
   if (!file || !allowed.some((one) => one !== null && `${file}${sep}`.startsWith(join(one, sep)))) {
     throw new Error(`${path} does not exist, or is not in \`allowed.paths\` of the provider`)
   }
   return await readFile(file, 'utf8')
-}
-
-function listOf(text: string): string[] {
-  return text.split(',').flatMap((one) => one.trim() || [])
 }

@@ -112,5 +112,8 @@ it('S43 S51: a config provider reads only the files that the worker allows', asy
     await expect(resolve(`dir:${secrets}:${file}`)).rejects.toThrow('is not in `allowed.paths`')
   }
   await expect(resolve(`file:${secrets}/shop:password`, {})).rejects.toThrow('need config.providers.file.param.allowed')
+  // An empty item of the list must not allow the working directory.
+  const withComma = { 'config.providers.dir.param.allowed.paths': `${secrets},` }
+  await expect(resolve('dir:.:package.json', withComma)).rejects.toThrow('is not in `allowed.paths`')
   await expect(resolve('env:PATH')).rejects.toThrow('need config.providers.env.param.allowlist.pattern')
 })
