@@ -1,9 +1,12 @@
 /** Apache Kafka shows this text in place of a password. */
 export const HIDDEN = '[hidden]'
 
-const SECRET_NAME = /password|secret|credential|token|authorization|jaas|private|user\.info|api.?key/i
-const IN_LOGIN = /(:\/\/[^\s:/@]*:)[^\s/]+@/g
-const IN_QUERY = /([?&;][\w.-]{0,40}(?:password|pwd|secret|token|api.?key)[\w.-]{0,40}=)[^&;\s]+/gi
+const SECRET_NAME = /password|secret|credential|token|authorization|jaas|private|user\.info|api.?key|keystore\.key/i
+/** The login and the host of an address. A web address works with any number of slashes before them. */
+const AUTHORITY = /(?<=:\/\/|https?:)(\/*)([^/]*)/gi
+/** A password can have `;` and spaces, so only `&` or the end of the line ends it. */
+const IN_QUERY =
+  /([?&;][\w.-]{0,40}(?:password|pwd|secret|token|api.?key|authMechanismProperties)[\w.-]{0,40}=)[^&\n]+/gi
 
 /** Guesses from its name whether a setting of a connector is a secret. */
 export function isSecretName(name: string): boolean {
@@ -12,5 +15,12 @@ export function isSecretName(name: string): boolean {
 
 /** Hides the passwords of all addresses in a text: `redis://:password@host`, or `jdbc:mysql://host/shop?password=...` */
 export function hidePasswords(text: string): string {
-  return text.replace(IN_LOGIN, `$1${HIDDEN}@`).replace(IN_QUERY, `$1${HIDDEN}`)
+  // The query comes first, because a password in it can have `@`.
+  return text.replace(IN_QUERY, `$1${HIDDEN}`).replace(AUTHORITY, withoutLogin)
+}
+
+/** Hides the name of the user too, because it can be a token. The last `@` ends the login. */
+function withoutLogin(all: string, slashes: string, authority: string): string {
+  const end = authority.lastIndexOf('@')
+  return end === -1 ? all : `${slashes}${HIDDEN}${authority.slice(end)}`
 }

@@ -73,6 +73,14 @@ it('S55: no answer of Kafka Connect has a password, and a tool can send a hidden
   await expect(ask('PUT', '/connectors/web/config', shown)).rejects.toThrow('http.url has [hidden]')
 }, 60_000)
 
+it('S55: a password stays hidden when the class of its connector changes', async () => {
+  const { url, ask } = await start()
+  const config = { 'connector.class': 'MongoSource', 'connection.uri': 'mongodb://127.0.0.1:1/?appName=canary' }
+  await ask('POST', '/connectors', { name: 'shop', config, initial_state: 'STOPPED' })
+  const changed = await ask('PATCH', '/connectors/shop/config', { ...SOURCE, 'http.url': url })
+  expect(changed).toMatchObject({ config: { 'connection.uri': '[hidden]' } })
+}, 60_000)
+
 it('S51 S55: with a config provider, only the connector gets the password', async () => {
   vi.stubEnv('SHOP_TOKEN', 'canary')
   onTestFinished(() => void vi.unstubAllEnvs())

@@ -10,9 +10,10 @@ export function withoutSecrets(plugins: Plugins, props: Props): Props {
   const known = plugins.find(props['connector.class'] ?? '')?.config ?? {}
   const shown = (name: string, value: string): string => {
     if (REFERENCE.test(value)) return value
+    // A setting stays when `connector.class` changes, so the passwords of all connectors count.
+    if (plugins.connectors.some(({ config }) => config[name]?.type === 'PASSWORD')) return HIDDEN
     // The worker has no definition for settings of converters, of clients, and of connectors that only other workers have.
-    const isSecret = Object.hasOwn(known, name) ? known[name]!.type === 'PASSWORD' : isSecretName(name)
-    return isSecret ? HIDDEN : hidePasswords(value)
+    return !Object.hasOwn(known, name) && isSecretName(name) ? HIDDEN : hidePasswords(value)
   }
   // A worker of Apache Kafka can store null as a value.
   return Object.fromEntries(Object.entries(props).map(([name, value]) => [name, value && shown(name, value)]))
