@@ -93,10 +93,41 @@ it('S51 S55: with a config provider, only the connector gets the password', asyn
   expect(await stored()).toContain(token)
   expect(await stored()).not.toContain('canary')
   const checked = JSON.stringify(await ask('PUT', VALIDATE, { ...config, topic: token, 'tasks.max': token }))
-  expect(checked).toContain(`Invalid value ${token} for configuration tasks.max`)
+  expect(checked).toContain('Invalid configuration tasks.max: the reason is hidden')
   expect(checked).not.toContain('canary')
   const forbidden = { ...config, topic: reference('env:PATH') }
   await expect(ask('PUT', '/connectors/web/config', forbidden)).rejects.toThrow('do not allow it')
+}, 60_000)
+
+it('S55: errors, states and tasks show no piece of the value of a reference', async () => {
+  vi.stubEnv('SHOP_TOKEN', 'canary,canary2\n')
+  onTestFinished(() => void vi.unstubAllEnvs())
+  const { url, ask } = await start({ ...PROVIDERS, 'config.providers.env.param.allowlist.pattern': 'SHOP_.*' })
+  const text = (method: string, path: string, body?: object) => ask(method, path, body).then(JSON.stringify, String)
+  const token = reference('env:SHOP_TOKEN')
+  const config = { ...SOURCE, name: 'web', 'http.url': url, transforms: `${token},x` }
+  for (const path of [VALIDATE, '/connectors/web/config']) {
+    const answer = await text('PUT', path, config)
+    expect(answer).toContain('Invalid configuration transforms')
+    expect(answer).not.toContain('canary')
+  }
+  const mistake = { ...config, transforms: 'x', topic: token }
+  expect(await text('PUT', VALIDATE, mistake)).toContain('transforms.x.type')
+
+  await ask('PUT', '/connectors/shop/config', {
+    'connector.class': 'JdbcSource',
+    'connection.url': 'jdbc:sqlite::memory:',
+    mode: 'bulk',
+    'topic.prefix': 'shop',
+    'table.whitelist': token,
+    'tasks.max': '2',
+    'max.retries': '0',
+  })
+  await vi.waitFor(async () => expect(await text('GET', '/connectors/shop/status')).toContain('FAILED'), {
+    timeout: 30_000,
+  })
+  expect(await text('GET', '/connectors/shop/status')).not.toContain('canary')
+  expect(await ask('GET', '/connectors/shop/tasks')).toMatchObject([{ config: { 'table.whitelist': token } }])
 }, 60_000)
 
 it('S43 S51: a config provider reads only the files that the worker allows', async () => {

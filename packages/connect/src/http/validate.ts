@@ -1,4 +1,5 @@
 /** Checks the settings of a connector, and describes them for forms. */
+import { isDeepStrictEqual } from 'node:util'
 import { HIDDEN, hidePasswords } from '@ottla/base'
 import type { ConfigKey } from '../config/key.ts'
 import { type ConfigDef, check, type Props, readConfig } from '../config/read.ts'
@@ -28,35 +29,73 @@ export interface Validation {
   readonly configs: readonly ConfigInfo[]
 }
 
+/** The errors of each setting. */
+type Errors = Readonly<Record<string, readonly string[]>>
+
+const HIDDEN_REASON = 'the reason is hidden, because it could show the value of a reference'
+
+/**
+ * The values of references decide which settings are wrong. But every text of the answer comes from `given`. A search for the values in a text
+ * would not be enough, because a message can have a part of a value, or a changed one.
+ */
 export async function validated({ plugins, resolve }: Worker, given: Props): Promise<Validation> {
   const props = await resolve(given)
-  const references = Object.keys(given).filter((name) => given[name] !== props[name] && props[name] !== '')
-  const withoutValues = (message: string): string =>
-    hidePasswords(references.reduce((text, name) => text.replaceAll(props[name]!, () => given[name]!), message))
   const connector = connectorOf(plugins, props)
-  const def = connector === null ? commonConfig : configOf(connector)
-  const others = connector === null ? {} : await problemsOf(connector, props)
-  const configs = Object.entries<ConfigKey<unknown>>(def).map(([name, key], at) => {
-    const { value, error } = check(name, key, props)
-    const errors = [
-      error,
-      name === 'connector.class' && connector === null ? unknownClass(plugins, props) : null,
-      others[name],
-    ]
-    const text = references.includes(name) ? given[name]! : shown(value)
+  const errors = isDeepStrictEqual(props, given)
+    ? await errorsOf(plugins, connector, given)
+    : await errorsWithoutValues(plugins, connector, given, props)
+  const configs = keysOf(connector).map(([name, key], at) => {
+    const value = props[name] === given[name] ? check(name, key, given).value : given[name]
+    const text = shown(value)
     return {
       definition: definitionOf(name, key, at),
       value: {
         name,
         value: key.type === 'PASSWORD' && value != null ? HIDDEN : text && hidePasswords(text),
         recommended_values: key.oneOf ?? [],
-        errors: errors.filter((one): one is string => (one ?? null) !== null).map(withoutValues),
+        errors: errors[name]!.map(hidePasswords),
         visible: true,
       },
     }
   })
   const count = configs.filter(({ value }) => value.errors.length > 0).length
   return { name: given['connector.class'] ?? '', error_count: count, groups: ['Common', 'Connector'], configs }
+}
+
+function keysOf(connector: Connector | null): [string, ConfigKey<unknown>][] {
+  return Object.entries<ConfigKey<unknown>>(connector === null ? commonConfig : configOf(connector))
+}
+
+async function errorsOf(plugins: Plugins, connector: Connector | null, props: Props): Promise<Errors> {
+  const others =
+    connector === null ? { 'connector.class': unknownClass(plugins, props) } : await problemsOf(connector, props)
+  const byName = new Map(Object.entries(others))
+  return Object.fromEntries(
+    keysOf(connector).map(([name, key]) => [
+      name,
+      [check(name, key, props).error, byName.get(name)].flatMap((one) => one ?? []),
+    ]),
+  )
+}
+
+/** Shows a message only if the check gives the same message without the values of the references. */
+async function errorsWithoutValues(
+  plugins: Plugins,
+  connector: Connector | null,
+  given: Props,
+  resolved: Props,
+): Promise<Errors> {
+  const errors = await errorsOf(plugins, connector, resolved).catch(() => {
+    throw new ConfigError(`The check of the settings has failed: ${HIDDEN_REASON}`)
+  })
+  if (Object.values(errors).flat().length === 0) return errors
+  const safe = await errorsOf(plugins, connector, given).catch((): Errors => ({}))
+  return Object.fromEntries(
+    Object.entries(errors).map(([name, messages]) => [
+      name,
+      messages.map((one) => (safe[name]?.includes(one) ? one : `Invalid configuration ${name}: ${HIDDEN_REASON}`)),
+    ]),
+  )
 }
 
 /** The description of a setting. */

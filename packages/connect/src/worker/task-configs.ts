@@ -11,8 +11,14 @@ export async function taskConfigsOf(connector: Connector, props: Props, resolved
   if (problems.length > 0) throw new Error(problems.map(([name, problem]) => `${name}: ${problem}`).join('. '))
   // The partitions of the topics divide the work of a sink.
   if (connector.type === 'sink') return Array.from({ length: maxTasks }, () => taskProps(connector, props, {}))
-  const parts = (await connector.divide?.(config, maxTasks)) ?? [{}]
-  return parts.map((part) => taskProps(connector, props, part))
+  const divide = async (tasks: number): Promise<readonly Props[]> => (await connector.divide?.(config, tasks)) ?? [{}]
+  const references = Object.fromEntries(Object.entries(props).filter(([name, value]) => value !== resolved[name]))
+  const parts = await divide(maxTasks)
+  // Nobody may see a piece of the value of a reference. So one task gets the whole reference.
+  const splitsReference = parts.some((part) => Object.keys(part).some((name) => Object.hasOwn(references, name)))
+  return (splitsReference ? await divide(1) : parts).map((part) =>
+    taskProps(connector, props, { ...part, ...references }),
+  )
 }
 
 /** A worker of Apache Kafka finds the task by its class. */

@@ -27,6 +27,8 @@ export interface WorkerOptions {
   readonly resolve?: (props: Props) => Promise<Props>
 }
 
+const HIDDEN_TRACE = 'The reason is in the log of the worker. Here it could show the value of a reference.'
+
 /** The name of a connector, or of one of its tasks. */
 export function partName(connector: string, task: TaskNumber): string {
   return task === null ? connector : `${connector}-${task}`
@@ -159,10 +161,11 @@ export class Worker {
     const wanted = `${version} ${targetState}`
     if (this.#divided.get(name) === wanted) return
     this.#divided.set(name, wanted)
+    let resolved = config
     try {
       const connector = this.plugins.connector(config['connector.class']!)
-      const divided =
-        targetState === 'STOPPED' ? [] : await taskConfigsOf(connector, config, await this.resolve(config))
+      if (targetState !== 'STOPPED') resolved = await this.resolve(config)
+      const divided = targetState === 'STOPPED' ? [] : await taskConfigsOf(connector, config, resolved)
       await this.#say(name, null, targetState === 'STARTED' ? 'RUNNING' : targetState)
       if (isDeepStrictEqual(divided, tasks)) return
       await this.configs.write(
@@ -170,7 +173,7 @@ export class Worker {
         { type: 'commit', connector: name, tasks: divided.length },
       )
     } catch (error) {
-      await this.#say(name, null, 'FAILED', error as Error)
+      await this.#fail(name, null, error, !isDeepStrictEqual(resolved, config))
     }
   }
 
@@ -207,6 +210,7 @@ export class Worker {
 
   async #run({ name, tasks }: StoredConnector, task: number, signal: AbortSignal): Promise<void> {
     let shown: string | null = null
+    let hasReferences = false
     const waits = (reason: string | null): void => {
       if (reason === shown || signal.aborted) return
       shown = reason
@@ -215,28 +219,38 @@ export class Worker {
           connector: name,
           reason: hidePasswords(reason),
         })
-      void this.#say(name, task, 'RUNNING', reason === null ? null : `waits and tries again: ${reason}`)
+      void this.#say(
+        name,
+        task,
+        'RUNNING',
+        reason === null ? null : `waits and tries again: ${hasReferences ? HIDDEN_TRACE : reason}`,
+      )
     }
     try {
       await this.#say(name, task, 'RUNNING')
       const props = await this.resolve(tasks[task]!)
+      hasReferences = !isDeepStrictEqual(props, tasks[task])
       const one = { connector: name, task, props, signal, waits }
       const connector = this.plugins.connector(props['connector.class']!)
       await (connector.type === 'sink' ? runSink(this.host, connector, one) : runSource(this.host, connector, one))
     } catch (error) {
-      if (!signal.aborted) await this.#say(name, task, 'FAILED', error as Error)
+      if (!signal.aborted) await this.#fail(name, task, error, hasReferences)
     }
   }
 
-  async #say(connector: string, task: TaskNumber, state: RunState, why: Error | string | null = null): Promise<void> {
+  /** An error can have the value of a reference in any form, so the state of such a connector gets no text of it. */
+  async #fail(connector: string, task: TaskNumber, why: unknown, hasReferences: boolean): Promise<void> {
+    const { message, stack = message } = why instanceof Error ? why : { message: String(why) }
+    this.host.logger.log('error', 'a connector has failed', {
+      connector: partName(connector, task),
+      error: hidePasswords(message),
+    })
+    await this.#say(connector, task, 'FAILED', hasReferences ? HIDDEN_TRACE : stack)
+  }
+
+  async #say(connector: string, task: TaskNumber, state: RunState, why: string | null = null): Promise<void> {
     const { logger, statuses } = this.host
-    if (why instanceof Error) {
-      logger.log('error', 'a connector has failed', {
-        connector: partName(connector, task),
-        error: hidePasswords(why.message),
-      })
-    }
-    const trace = why === null ? {} : { trace: hidePasswords(why instanceof Error ? (why.stack ?? why.message) : why) }
+    const trace = why === null ? {} : { trace: hidePasswords(why) }
     const version = this.#versionOf(connector)
     await statuses
       .set(connector, task, { state, worker: this.address, ...version, ...trace })
