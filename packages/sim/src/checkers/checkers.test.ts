@@ -23,7 +23,11 @@ class Script {
   #nowMs = 0
   #at = AT
   #held: Op | null = null
-  readonly history = new History(() => this.#nowMs)
+  readonly history: History
+
+  constructor(brokers = 1) {
+    this.history = new History(() => this.#nowMs, null, { brokers, copies: 1 })
+  }
 
   op<B extends OpBody>(body: B, outcome: Outcome = 'ok', error: string | null = null, client = 'c'): this {
     const op = this.history.begin(client, body)
@@ -387,6 +391,12 @@ const CASES: readonly Case[] = [
     breach: 'a position is out of range although nobody deleted records',
     sound: run().deleteRecords(5).read(4, '', { error: 'OFFSET_OUT_OF_RANGE' }),
     broken: run().deleteRecords(4).read(4, '', { error: 'OFFSET_OUT_OF_RANGE' }),
+  },
+  {
+    invariant: 'watermark-never-goes-back',
+    breach: 'a position is out of range, and no slow broker took it from an older topic with the same name',
+    sound: new Script(3).created().deleted().madeAgain().found(0, 4, 0).read(4, '', { error: 'OFFSET_OUT_OF_RANGE' }),
+    broken: new Script(3).created().deleted().madeAgain().read(4, '', { error: 'OFFSET_OUT_OF_RANGE' }),
   },
   {
     invariant: 'log-start-never-goes-back',

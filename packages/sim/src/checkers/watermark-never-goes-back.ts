@@ -2,7 +2,7 @@
  * After a client saw the end of a partition, no client sees a lower end later. The end is also never below an acknowledged
  * offset.
  */
-import { type History, keyOf, nameOf, type PartitionRef } from '../history.ts'
+import { type History, keyOf, nameOf, type Op, type ReadOp } from '../history.ts'
 import { certain } from '../names.ts'
 import {
   type Checker,
@@ -50,7 +50,7 @@ function* takenAway(history: History): Generator<string> {
   const expiring = expiringSince(history)
   for (const op of certain(history, 'read')) {
     const { at, client, fetchOffset, error, completed } = op
-    if (mayBeStale(history, op) || mayBeOfOlderTopic(history, at)) continue
+    if (mayBeStale(history, op) || mayBeOfOlderTopic(history, op)) continue
     if (error !== 'OFFSET_OUT_OF_RANGE' || deletedBefore(history, completed).has(at.topicId)) continue
     if (expiring.has(at.topic) || fetchOffset < deletableBelow(deletions.get(keyOf(at)), completed)) continue
     yield `${nameOf(at)}: the position ${fetchOffset} of ${client} is out of range`
@@ -58,8 +58,10 @@ function* takenAway(history: History): Generator<string> {
 }
 
 /** ListOffsets names its topic. So a slow broker can answer with an offset of the deleted topic that had this name before. */
-function mayBeOfOlderTopic(history: History, { topic, topicId }: PartitionRef): boolean {
-  return (
-    history.hasSeveralBrokers && history.of('delete-topic').some((op) => op.topic === topic && op.topicId !== topicId)
-  )
+function mayBeOfOlderTopic(history: History, { at, fetchOffset, invoked }: Op<ReadOp>): boolean {
+  if (!history.hasSeveralBrokers) return false
+  if (!history.of('delete-topic').some((op) => op.topic === at.topic && op.topicId !== at.topicId)) return false
+  return history
+    .of('offsets')
+    .some((op) => op.completed < invoked && keyOf(op.at) === keyOf(at) && op.offset === fetchOffset)
 }
