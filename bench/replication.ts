@@ -18,6 +18,7 @@ const POLICY = 'os on both sides'
 const RECORD_BYTES = 1024
 const PRODUCE_COUNT = 300_000
 const LATENCY_COUNT = 5_000
+const WARM_UP_RUNS: Readonly<Record<ServerKind, number>> = { kafka: 12, ottla: 3 }
 const KILLS = 3
 /** A limit for a program that hangs, many times longer than the work takes. */
 const LIMIT_MS = 120_000
@@ -87,8 +88,9 @@ async function measure(kind: ServerKind, dir: string, drive: Drive): Promise<Fig
     const cpu = (cpuSeconds() - before) / ((PRODUCE_COUNT * RECORD_BYTES) / 1e9)
     const latency = (name: string, count: number, perSecond: number): number =>
       drive('latency', bootstrap, newTopic(name), count, perSecond)['p99Us']!
-    // Small requests take other paths through the code, and both servers must compile them first.
-    latency('warm-up-latency', 4 * LATENCY_COUNT, 2000)
+    // Small requests take other paths through the code, and both servers must compile them first. A JVM that is still slow would build up a
+    // queue in one long run, and then see only large batches. So the warm-up has many short runs.
+    for (let run = 0; run < WARM_UP_RUNS[kind]; run++) latency(`warm-up-${run}`, LATENCY_COUNT, 1000)
     const p99 = latency('latency', LATENCY_COUNT, 1000)
     return { rate, cpu, p99, failovers: await failovers(nodes, () => newTopic('failover'), program) }
   } finally {

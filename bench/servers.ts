@@ -130,7 +130,10 @@ function running(child: ChildProcess, dir: string, port: number, formatMs: numbe
       void execFileSync('taskset', ['--all-tasks', '--pid', '--cpu-list', processors, `${child.pid}`]),
     stop: async () => {
       child.kill('SIGTERM')
-      const timer = setTimeout(() => child.kill('SIGKILL'), 30_000)
+      const timer = setTimeout(() => {
+        console.warn(`warning: ${child.spawnfile} did not end within 30 s after SIGTERM, so it is killed`)
+        child.kill('SIGKILL')
+      }, 30_000)
       await ended
       clearTimeout(timer)
     },
