@@ -69,8 +69,11 @@ async function sendLines(response: ServerResponse, lines: AsyncIterable<object |
     }
     if (response.write(typeof line === 'string' ? line : `${JSON.stringify(line)}\n`)) continue
     await new Promise<void>((resolve) => {
-      response.once('drain', resolve)
-      response.once('close', resolve)
+      const end = (): void => {
+        response.off('drain', end).off('close', end)
+        resolve()
+      }
+      response.on('drain', end).on('close', end)
     })
   }
   response.end()
