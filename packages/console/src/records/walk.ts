@@ -73,7 +73,7 @@ export class PartitionWalk {
 
   async #readForwards(): Promise<void> {
     const result = await this.#searchAt(this.#position, this.#position, this.#end)
-    this.found.push(...result.records)
+    this.found = this.found.concat(result.records)
     this.reached = result.newest ?? this.reached
     this.#position = result.next ?? this.#end
   }
@@ -82,19 +82,19 @@ export class PartitionWalk {
     const to = this.#position
     const from = Math.max(this.#end, to - this.#window)
     let usedBytes = 0
-    const found: RecordRow[] = []
+    let found: RecordRow[] = []
     let begin = from
     let oldest = Infinity
     for (let at: number | null = from; at !== null && at < to; ) {
       // The first batch may begin before the wanted offset. Its other records are searched now, so that nobody reads it again.
       const result: SearchResult = await this.#searchAt(at, at === from ? this.#end : at, to)
       if (at === from) begin = Math.max(this.#end, Math.min(from, result.first ?? from))
-      found.push(...result.records)
+      found = found.concat(result.records)
       usedBytes += result.usedBytes
       oldest = Math.min(oldest, result.oldest ?? Infinity)
       at = result.next
     }
-    this.found.push(...found.reverse())
+    this.found = this.found.concat(found.reverse())
     if (oldest !== Infinity) this.reached = oldest
     this.#position = begin
     // The window is a little smaller than a read. Otherwise its last records would often need a second one.
