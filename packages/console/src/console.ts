@@ -13,7 +13,6 @@ import type { Call } from './http/route.ts'
 import { Mover } from './moves/mover.ts'
 import { Pace } from './records/pace.ts'
 import { Volumes } from './records/volume.ts'
-import { SchemaTexts } from './search/schema-texts.ts'
 import { SearchThread } from './search/thread.ts'
 import { AlertLog } from './watch/alert-log.ts'
 import { Watcher } from './watch/watcher.ts'
@@ -60,7 +59,6 @@ export class Console {
     | 'watcher'
     | 'alerts'
     | 'thread'
-    | 'texts'
     | 'volumes'
     | 'demo'
     | 'mover'
@@ -81,7 +79,6 @@ export class Console {
       watcher,
       alerts,
       thread: new SearchThread(clock, registry),
-      texts: new SchemaTexts(registry),
       connectWorker: worker === null ? null : new ConnectWorker(worker),
       pace: own === undefined ? null : new Pace(clock, own.writes),
       volumes: new Volumes(kafka.admin()),

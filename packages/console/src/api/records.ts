@@ -49,11 +49,11 @@ export const recordRoutes: readonly Route[] = [
     summary: 'One record, and who has read it',
     query: { whole: '1 returns all bytes of large values' },
     answer: 'WholeRecord',
-    run: async ({ kafka, watcher, texts, path, query, signal }): Promise<WholeRecord> =>
+    run: async ({ kafka, watcher, thread, path, query, signal }): Promise<WholeRecord> =>
       await wholeRecord(
         kafka.engine,
         await watcher.latest(),
-        texts,
+        thread,
         {
           topic: path['topic']!,
           partition: numberOf(path['partition']!, 'a partition'),

@@ -8,7 +8,6 @@ import type { Demo } from '../demo/demo.ts'
 import type { Mover } from '../moves/mover.ts'
 import type { Pace } from '../records/pace.ts'
 import type { Volumes } from '../records/volume.ts'
-import type { SchemaTexts } from '../search/schema-texts.ts'
 import type { SearchThread } from '../search/thread.ts'
 import type { AlertLog } from '../watch/alert-log.ts'
 import type { Watcher } from '../watch/watcher.ts'
@@ -19,7 +18,6 @@ export interface Call {
   readonly watcher: Watcher
   readonly alerts: AlertLog
   readonly thread: SearchThread
-  readonly texts: SchemaTexts
   /** null if the console is not inside a broker. */
   readonly pace: Pace | null
   readonly volumes: Volumes

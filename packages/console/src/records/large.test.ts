@@ -1,6 +1,8 @@
 import type { Engine } from '@ottla/client'
 import { BatchBuilder, CompressionCodec } from '@ottla/protocol'
 import { expect, it } from 'vitest'
+import { openConsole } from '../console.test-support.ts'
+import type { FoundRecords } from '../record-types.ts'
 import { type SearchResult, searchBatches } from '../search/batches.ts'
 import { PartitionWalk, type WalkOptions } from './walk.ts'
 
@@ -34,4 +36,32 @@ it.each([false, true])('lists a batch with 150,000 records, backwards: %s', asyn
   while (!walk.isDone) await walk.read()
   expect([walk.found.length, walk.searched]).toEqual([count, count])
   expect(walk.found.every(({ offset }, n) => Number(offset) === (isBackwards ? count - 1 - n : n))).toBe(true)
+})
+
+it.each([
+  { isBackwards: false, isWhole: false, count: 150_000, size: 0 },
+  { isBackwards: true, isWhole: false, count: 150_000, size: 0 },
+  { isBackwards: true, isWhole: true, count: 20, size: 1_000_000 },
+])('holds only a part of a huge batch at a time: %o', async ({ count, size, ...options }) => {
+  const walk = walkThrough(batchOf(count, Buffer.alloc(size, 'x')), count, options)
+  while (walk.found.length === 0) await walk.read()
+  expect(walk.found[0]!.offset).toBe(String(options.isBackwards ? count - 1 : 0))
+  expect(walk.found.length).toBeLessThan(count / 2)
+})
+
+it('shows a record with too many headers in its place', async () => {
+  const { url, kafka } = await openConsole(['orders'])
+  for (const count of [1000, 1001, 0]) {
+    const headers = Object.fromEntries(Array.from({ length: count }, (_, n) => [`h${n}`, '']))
+    await kafka.producer().send('orders', { value: 'paid', headers })
+  }
+  const get = async (path: string): Promise<unknown> => await (await fetch(`${url}/api/topics/orders/${path}`)).json()
+  const problem = 'This record has 1001 headers. The console reads at most 1000.'
+  expect(((await get('records')) as FoundRecords).records).toMatchObject([
+    { offset: '2', headers: 0, problem: null },
+    { offset: '1', headers: 1001, problem },
+    { offset: '0', headers: 1000, problem: null },
+  ])
+  expect(await get('records/0/1')).toEqual({ error: { code: 'TOO_MANY_HEADERS', message: problem } })
+  expect(await get('records/0/2')).toMatchObject({ offset: '2' })
 })

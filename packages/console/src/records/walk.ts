@@ -41,6 +41,8 @@ export class PartitionWalk {
   readonly #end: number
   /** Kafka reads only forwards. So a walk backwards jumps back by this number of offsets, and reads up to its last position. */
   #window = FIRST_WINDOW
+  /** True if the last window had too much for one job. */
+  #wasCut = false
   #readBytes = FIRST_READ_BYTES
 
   constructor(options: WalkOptions, partition: number, position: number, end: number) {
@@ -85,10 +87,19 @@ export class PartitionWalk {
     let found: RecordRow[] = []
     let begin = from
     let oldest = Infinity
+    const { searched } = this
+    // The first batch may begin before the wanted offset. Its other records are searched now, so that nobody reads it again.
+    const lowest = this.#wasCut ? from : this.#end
     for (let at: number | null = from; at !== null && at < to; ) {
-      // The first batch may begin before the wanted offset. Its other records are searched now, so that nobody reads it again.
-      const result: SearchResult = await this.#searchAt(at, at === from ? this.#end : at, to)
-      if (at === from) begin = Math.max(this.#end, Math.min(from, result.first ?? from))
+      const result: SearchResult = await this.#searchAt(at, at === from ? lowest : at, to)
+      this.#wasCut = result.isCut
+      if (result.isCut) {
+        // The newest records are missing, but they must come first. The next read tries a smaller window.
+        this.#window = Math.min(this.#window, result.searched)
+        this.searched = searched
+        return
+      }
+      if (at === from) begin = Math.max(lowest, Math.min(from, result.first ?? from))
       found = found.concat(result.records)
       usedBytes += result.usedBytes
       oldest = Math.min(oldest, result.oldest ?? Infinity)

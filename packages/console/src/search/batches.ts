@@ -1,20 +1,11 @@
 /** Reads the records in the bytes of a partition, and keeps those that fit a filter. */
 import { isUtf8 } from 'node:buffer'
-import {
-  batchBaseOffset,
-  batchError,
-  batchMagic,
-  isControlBatch,
-  lastOffsetOf,
-  nextBatch,
-  RecordCursor,
-  readHeaders,
-  readRecords,
-} from '@ottla/protocol'
+import { batchBaseOffset, batchMagic, lastOffsetOf, nextBatch } from '@ottla/protocol'
 import { columnsOf } from '../filter/columns.ts'
 import type { Candidate } from '../filter/fields.ts'
 import { filterOf } from '../filter/filter.ts'
 import type { RecordRow } from '../record-types.ts'
+import { eachRecord, headerProblem, type ReadRecord } from './each-record.ts'
 import { internalText } from './internal-topics.ts'
 import { type SchemaTexts, schemaHeader } from './schema-texts.ts'
 
@@ -41,14 +32,21 @@ export interface SearchResult {
   readonly usedBytes: number
   /** The first offset of the first batch. null if there is no complete batch. */
   readonly first: number | null
-  /** After the last complete batch. null if there is none. */
+  /** After the last complete batch, or the first record that a cut search has left out. null if there is no complete batch. */
   readonly next: number | null
+  /** True if the search has stopped early, because the bytes hold too much for one job. It has searched at least one record. */
+  readonly isCut: boolean
   /** The smallest and the largest timestamp. null if no record counts. */
   readonly oldest: number | null
   readonly newest: number | null
 }
 
 const SHOWN_BYTES = 400
+/** Limits the time of a job. A step is a record, a header or a kilobyte. */
+const MAX_STEPS = 250_000
+/** Limits the memory of a job. */
+const MAX_ROW_BYTES = 8 * 1024 * 1024
+const OBJECT_BYTES = 200
 const RECORDS_IN_TURN = 32
 const NEVER_CHANGED = new Int32Array(new SharedArrayBuffer(4))
 
@@ -70,30 +68,47 @@ export function searchBatches(
   let first: number | null = null
   let next: number | null = null
   let [oldest, newest] = [Infinity, -Infinity]
-  const visit = (raw: Candidate): void => {
-    if (raw.offset < from || raw.offset >= to) return
+  let [steps, rowBytes] = [0, 0]
+  let isCut = false
+  const visit = (raw: ReadRecord): boolean => {
+    isCut = steps >= MAX_STEPS || rowBytes >= MAX_ROW_BYTES
+    if (isCut) {
+      next = raw.offset
+      return false
+    }
+    const size = raw.value?.length ?? 0
+    steps += 1 + raw.headerCount + (size + (raw.key?.length ?? 0)) / 1024
     searched++
     if (isGentle && searched % RECORDS_IN_TURN === 0) giveWay()
     const record = texts === null ? raw : withTexts(topic, raw, texts)
     oldest = Math.min(oldest, record.timestamp)
     newest = Math.max(newest, record.timestamp)
-    if (!fits(record)) return
-    const row = isWhole ? wholeRow(record) : rowOf(record, SHOWN_BYTES)
-    const size = raw.value?.length ?? 0
-    records.push(fieldsOf === null ? { ...row, size } : { ...row, size, fields: fieldsOf(record) })
+    const problem = headerProblem(raw)
+    // The filter cannot see the headers of such a record. So every search shows it.
+    if (problem === null && !fits(record)) return true
+    const plain = {
+      ...(isWhole ? wholeRow(record) : rowOf(record, SHOWN_BYTES)),
+      size,
+      headers: raw.headerCount,
+      problem,
+    }
+    const row = fieldsOf === null ? plain : { ...plain, fields: fieldsOf(record) }
+    records.push(row)
+    rowBytes += bytesOf(row)
+    return true
   }
-  for (let at = 0, size = nextBatch(buffer, 0); size > 0; at += size, size = nextBatch(buffer, at)) {
+  for (let at = 0, size = nextBatch(buffer, 0); size > 0 && !isCut; at += size, size = nextBatch(buffer, at)) {
     const last = lastOffsetOf(buffer, at)
     first ??= Math.min(batchBaseOffset(buffer, at), last)
     next = last + 1
     // Only batches of format 2 say where they begin.
     if (batchMagic(buffer, at) >= 2 && batchBaseOffset(buffer, at) >= to) break
     usedBytes += size
-    const problem = batchError(buffer, at, at + size) ?? eachRecord(buffer, at, partition, visit)
+    const problem = eachRecord(buffer.subarray(at, at + size), { partition, from, to }, visit)
     // A damaged batch is shown in its place. The others can still be read.
     if (problem !== null && last >= from && last < to) records.push(damaged(partition, last, problem))
   }
-  return { records, searched, usedBytes, first, next, oldest: finite(oldest), newest: finite(newest) }
+  return { records, searched, usedBytes, first, next, isCut, oldest: finite(oldest), newest: finite(newest) }
 }
 
 /** Filters and columns see the decoded key and value. */
@@ -113,23 +128,13 @@ function finite(time: number): number | null {
   return Number.isFinite(time) ? time : null
 }
 
-/** Returns what is wrong with the batch, or null. */
-function eachRecord(buffer: Buffer, at: number, partition: number, visit: (record: Candidate) => void): string | null {
-  if (batchMagic(buffer, at) < 2) {
-    const { records, error } = readRecords(buffer, at)
-    for (const record of records ?? []) visit({ ...record, partition })
-    return error
-  }
-  if (isControlBatch(buffer, at)) return null
-  if (!cursor.open(buffer, at)) return cursor.error
-  while (cursor.next()) {
-    const { offset, timestamp, key, value, headerCount } = cursor
-    visit({ partition, offset, timestamp, key, value, headers: headerCount === 0 ? [] : readHeaders(cursor) })
-  }
-  return cursor.error
+/** About the memory of a row. */
+function bytesOf({ key, value, fields = [], allHeaders = [] }: RecordRow): number {
+  let bytes = OBJECT_BYTES + (key?.length ?? 0) + (value?.length ?? 0)
+  for (const field of fields) bytes += field?.length ?? 0
+  for (const header of allHeaders) bytes += OBJECT_BYTES + header.name.length + (header.value?.length ?? 0)
+  return bytes
 }
-
-const cursor = new RecordCursor()
 
 function wholeRow(record: Candidate): RecordRow {
   const allHeaders = record.headers.map(({ key, value }) => ({ name: key, value: beginningOf(value, Infinity) }))

@@ -1,6 +1,7 @@
 import { Worker } from 'node:worker_threads'
 import type { Clock, Timer } from '@ottla/base'
 import type { SearchJob, SearchResult } from './batches.ts'
+import type { RecordJob, RecordResult } from './one-record.ts'
 import type { ThreadJob } from './worker.ts'
 
 /** In the package, the build puts the code of the thread beside this file. */
@@ -10,12 +11,12 @@ const MAX_HEAP_MB = 256
 const JOB_TIMEOUT_MS = 20_000
 
 interface Waiting {
-  readonly resolve: (result: SearchResult) => void
+  readonly resolve: (result: unknown) => void
   readonly reject: (error: Error) => void
   readonly timer: Timer
 }
 
-type Answer = { readonly id: number } & ({ readonly result: SearchResult } | { readonly error: string })
+type Answer = { readonly id: number } & ({ readonly result: unknown } | { readonly error: string })
 
 /** Searches in a thread of its own. It starts with the first job. */
 export class SearchThread {
@@ -31,6 +32,14 @@ export class SearchThread {
   }
 
   async run(job: SearchJob): Promise<SearchResult> {
+    return (await this.#send(job)) as SearchResult
+  }
+
+  async find(job: RecordJob): Promise<RecordResult> {
+    return (await this.#send(job)) as RecordResult
+  }
+
+  async #send(job: ThreadJob['job']): Promise<unknown> {
     const worker = (this.#worker ??= this.#start())
     const id = ++this.#lastId
     // The thread gets its own copy. The client may use the memory of the answer again.

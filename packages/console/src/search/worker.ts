@@ -3,6 +3,7 @@ import { readlinkSync } from 'node:fs'
 import { setPriority } from 'node:os'
 import { parentPort } from 'node:worker_threads'
 import { type SearchJob, type SearchResult, searchBatches } from './batches.ts'
+import { findRecord, type RecordJob, type RecordResult } from './one-record.ts'
 import { SchemaTexts } from './schema-texts.ts'
 
 /** With a lower priority, a search would hardly move on a busy machine. */
@@ -10,18 +11,19 @@ const LOW_PRIORITY = 10
 
 export interface ThreadJob {
   readonly id: number
-  readonly job: SearchJob
+  readonly job: SearchJob | RecordJob
   /** The URL of the schema registry. */
   readonly registry: string
 }
 
 let texts: SchemaTexts | null = null
 
-async function search(job: SearchJob, registry: string): Promise<SearchResult> {
-  texts ??= new SchemaTexts(registry)
-  let result = searchBatches(job, texts)
+async function search(job: ThreadJob['job'], registry: string): Promise<SearchResult | RecordResult> {
+  const known = (texts ??= new SchemaTexts(registry))
+  const look = (): SearchResult | RecordResult => ('offset' in job ? findRecord(job, known) : searchBatches(job, known))
+  let result = look()
   // The first look finds out which schemas are needed.
-  while (await texts.load()) result = searchBatches(job, texts)
+  while (await known.load()) result = look()
   return result
 }
 

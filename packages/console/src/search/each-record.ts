@@ -1,0 +1,52 @@
+/** Reads the records of one batch, one after the other. A few kilobytes of compressed bytes can hold millions of records or headers. */
+import { batchError, batchMagic, isControlBatch, RecordCursor, readHeaders, readRecords } from '@ottla/protocol'
+import type { Candidate } from '../filter/fields.ts'
+
+/** Each header becomes an object. Millions of them would use up the memory of the process. */
+export const MAX_HEADERS = 1000
+
+export interface ReadRecord extends Candidate {
+  /** `headers` is empty if this is more than `MAX_HEADERS`. */
+  readonly headerCount: number
+}
+
+interface Wanted {
+  readonly partition: number
+  /** Offsets from `from` on and before `to` count. */
+  readonly from: number
+  readonly to: number
+}
+
+const cursor = new RecordCursor()
+
+/** Calls `visit` for the wanted records until it returns false. Returns what is wrong with the batch, or null. */
+export function eachRecord(
+  batch: Buffer,
+  { partition, from, to }: Wanted,
+  visit: (record: ReadRecord) => boolean,
+): string | null {
+  const problem = batchError(batch, 0, batch.length)
+  if (problem !== null) return problem
+  if (batchMagic(batch, 0) < 2) {
+    const { records, error } = readRecords(batch, 0)
+    for (const record of records ?? []) {
+      if (record.offset >= from && record.offset < to && !visit({ ...record, partition, headerCount: 0 })) break
+    }
+    return error
+  }
+  if (isControlBatch(batch, 0)) return null
+  if (!cursor.open(batch, 0)) return cursor.error
+  while (cursor.next() && cursor.offset < to) {
+    if (cursor.offset < from) continue
+    const { offset, timestamp, key, value, headerCount } = cursor
+    const headers = headerCount === 0 || headerCount > MAX_HEADERS ? [] : readHeaders(cursor)
+    if (!visit({ partition, offset, timestamp, key, value, headers, headerCount })) break
+  }
+  return cursor.error
+}
+
+/** Why the console cannot show the whole record. null if it can. */
+export function headerProblem({ headerCount }: ReadRecord): string | null {
+  if (headerCount <= MAX_HEADERS) return null
+  return `This record has ${headerCount} headers. The console reads at most ${MAX_HEADERS}.`
+}

@@ -1,0 +1,59 @@
+/** Finds one record in the bytes of a partition, and decodes it. */
+import { lastOffsetOf, nextBatch } from '@ottla/protocol'
+import type { Payload, SchemaText, WholeRecord } from '../record-types.ts'
+import { eachRecord, headerProblem, type ReadRecord } from './each-record.ts'
+import { internalText } from './internal-topics.ts'
+import { type SchemaTexts, schemaHeader } from './schema-texts.ts'
+
+export interface RecordJob {
+  readonly bytes: Uint8Array
+  readonly topic: string
+  readonly partition: number
+  readonly offset: number
+  /** The most bytes of a key, a value or a header. */
+  readonly limit: number
+}
+
+/** null if there is no such record. */
+export type RecordResult =
+  | Omit<WholeRecord, 'readers'>
+  | { readonly code: 'CORRUPT_MESSAGE' | 'TOO_MANY_HEADERS'; readonly problem: string }
+  | null
+
+export function findRecord(job: RecordJob, texts: SchemaTexts): RecordResult {
+  const { bytes, partition, offset } = job
+  const buffer = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length)
+  for (let at = 0, size = nextBatch(buffer, 0); size > 0; at += size, size = nextBatch(buffer, at)) {
+    if (lastOffsetOf(buffer, at) < offset) continue
+    let result: RecordResult = null
+    const problem = eachRecord(buffer.subarray(at, at + size), { partition, from: offset, to: offset + 1 }, (found) => {
+      result = resultOf(found, job, texts)
+      return false
+    })
+    return problem === null ? result : { code: 'CORRUPT_MESSAGE', problem: `The record is damaged: ${problem}` }
+  }
+  return null
+}
+
+function resultOf(found: ReadRecord, { topic, limit }: RecordJob, texts: SchemaTexts): RecordResult {
+  const problem = headerProblem(found)
+  if (problem !== null) return { code: 'TOO_MANY_HEADERS', problem }
+  const { partition, offset, timestamp, headers } = found
+  const decoded = (part: 'key' | 'value'): SchemaText | string | null =>
+    internalText(topic, found, part) ?? texts.read(found[part], schemaHeader(headers, part))
+  return {
+    partition,
+    offset: String(offset),
+    time: timestamp < 0 ? null : timestamp,
+    key: payload(found.key, limit, decoded('key')),
+    value: payload(found.value, limit, decoded('value')),
+    headers: headers.map(({ key, value }) => ({ name: key, value: payload(value, limit, null) })),
+  }
+}
+
+function payload(bytes: Buffer | null, limit: number, read: SchemaText | string | null): Payload | null {
+  const [decoded, problem] = typeof read === 'string' ? [null, read] : [read, null]
+  return bytes === null
+    ? null
+    : { size: bytes.length, decoded, problem, base64: bytes.subarray(0, limit).toString('base64') }
+}
