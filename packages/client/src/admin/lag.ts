@@ -1,5 +1,5 @@
 /** Finds out how far a group is behind, in records and in time. */
-import { lastOffsetOf, maxTimestampOf, nextBatch, readRecords } from '@ottla/protocol'
+import { batchMagic, lastOffsetOf, maxTimestampOf, nextBatch, RecordCursor, readRecords } from '@ottla/protocol'
 import type { TopicPartition } from '../engine/call-leaders.ts'
 import type { Engine } from '../engine/engine.ts'
 import { fetchBatches } from '../engine/fetch-batches.ts'
@@ -118,10 +118,20 @@ async function timestampAt(
   const { bytes } = await fetchBatches(engine, place, offset, 1, options)
   for (let at = 0, size = nextBatch(bytes, 0); size > 0; at += size, size = nextBatch(bytes, at)) {
     if (lastOffsetOf(bytes, at) < offset) continue
-    const first = readRecords(bytes, at).records?.find((record) => record.offset >= offset)
-    const timestamp = first?.timestamp ?? maxTimestampOf(bytes, at)
+    const timestamp = timestampIn(bytes, at, offset) ?? maxTimestampOf(bytes, at)
     return timestamp < 0 ? null : timestamp
   }
+  return null
+}
+
+/** Makes no objects for records and headers, because a small compressed batch can hold millions of them. */
+function timestampIn(bytes: Buffer, at: number, offset: number): number | null {
+  if (batchMagic(bytes, at) < 2) {
+    return readRecords(bytes, at).records?.find((record) => record.offset >= offset)?.timestamp ?? null
+  }
+  const cursor = new RecordCursor()
+  if (!cursor.open(bytes, at)) return null
+  while (cursor.next()) if (cursor.offset >= offset) return cursor.timestamp
   return null
 }
 
