@@ -71,11 +71,17 @@ export class AssignedPartition {
   lastStableOffset = -1
   logStartOffset = -1
 
-  constructor(topic: string, partition: number, start: StartOffset | 'reset', checkCrcs: boolean) {
+  constructor(
+    topic: string,
+    partition: number,
+    start: StartOffset | 'reset',
+    checkCrcs: boolean,
+    maxHeaders: number = Infinity,
+  ) {
     this.topic = topic
     this.partition = partition
     this.key = keyOf(topic, partition)
-    this.#reader = new BatchReader(topic, partition, checkCrcs)
+    this.#reader = new BatchReader(topic, partition, checkCrcs, maxHeaders)
     this.start = null
     this.seek(start)
   }

@@ -33,6 +33,7 @@ export class BatchReader {
   readonly #topic: string
   readonly #partition: number
   readonly #checkCrcs: boolean
+  readonly #maxHeaders: number
   readonly #cursor = new RecordCursor()
   #chunk: Chunk | null = null
   #at = 0
@@ -46,10 +47,11 @@ export class BatchReader {
   position = 0
   error: string | null = null
 
-  constructor(topic: string, partition: number, checkCrcs: boolean) {
+  constructor(topic: string, partition: number, checkCrcs: boolean, maxHeaders: number = Infinity) {
     this.#topic = topic
     this.#partition = partition
     this.#checkCrcs = checkCrcs
+    this.#maxHeaders = maxHeaders
   }
 
   get leaderEpoch(): number {
@@ -90,6 +92,10 @@ export class BatchReader {
       }
       const { offset } = cursor
       if (offset < this.position) continue
+      if (cursor.headerCount > this.#maxHeaders) {
+        this.error = `the record has ${cursor.headerCount} headers, but the limit is ${this.#maxHeaders}`
+        return
+      }
       this.position = offset + 1
       records.push({
         topic,

@@ -252,7 +252,9 @@ export class Consumer<R extends ConsumerRecord<unknown, unknown> = ConsumerRecor
   }
 
   #add(topic: string, partition: number, start: StartOffset | 'reset'): void {
-    this.#fetcher.add(new AssignedPartition(topic, partition, start, this.#settings.checkCrcs))
+    this.#fetcher.add(
+      new AssignedPartition(topic, partition, start, this.#settings.checkCrcs, this.#settings.maxHeaders),
+    )
   }
 
   #learnForm(topic: Subscription): void {

@@ -29,6 +29,8 @@ export interface FetchOptions {
   readonly bufferBytes?: number
   /** Checks the checksums of all batches. Default true. */
   readonly checkCrcs?: boolean
+  /** A record with more headers is an error. A small compressed batch can hold enough headers to use up all memory. Default: no limit. */
+  readonly maxHeaders?: number
 }
 
 /** All settings, with defaults filled in. */
@@ -49,6 +51,7 @@ export function fetchSettingsOf(options: FetchOptions, lane: string): FetchSetti
     maxPartitionFetchBytes: options.maxPartitionFetchBytes ?? 1024 * 1024,
     bufferBytes: options.bufferBytes ?? 64 * 1024 * 1024,
     checkCrcs: options.checkCrcs ?? true,
+    maxHeaders: options.maxHeaders ?? Infinity,
   }
 }
 

@@ -1,9 +1,10 @@
 /** Why the records of a dead letter topic have failed. */
 import { type ConsumerRecord, type Kafka, type PartitionRange, readRanges } from '@ottla/client'
 import type { FailureReason, Failures } from '../record-types.ts'
+import { MAX_HEADERS } from '../search/each-record.ts'
 import { failureOf, kindOf } from './headers.ts'
 
-const READ = { isolationLevel: 'read_committed' } as const
+const READ = { isolationLevel: 'read_committed', maxHeaders: MAX_HEADERS } as const
 
 /** All records that the topic has now. */
 export async function rangesNow(kafka: Kafka, topic: string): Promise<PartitionRange[]> {

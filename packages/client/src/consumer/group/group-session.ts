@@ -176,7 +176,7 @@ export class GroupSession implements Assignee {
   async read(partitions: readonly TopicPartition[], ready: () => unknown = () => {}): Promise<void> {
     const committed = await this.committed(partitions)
     const added = partitions.map(({ topic, partition }, i) => {
-      const assigned = new AssignedPartition(topic, partition, 'reset', this.#fetch.checkCrcs)
+      const assigned = new AssignedPartition(topic, partition, 'reset', this.#fetch.checkCrcs, this.#fetch.maxHeaders)
       const at = committed[i]!
       if (at !== null) assigned.seek(at.offset, at.leaderEpoch)
       assigned.committed = assigned.processed
