@@ -1,0 +1,47 @@
+/** `ottla dev` with a topic full of records, for the measurements of the console. */
+import { join } from 'node:path'
+import { Kafka } from '@ottla/client'
+import { nodeBinary } from '../interop/lib/cache.ts'
+import { startChild, stopChild, until } from '../interop/lib/process.ts'
+import { currentBundle } from '../tools/command.mjs'
+
+/** The topic `events` has so many records. */
+export const RECORDS = 100_000
+const LIMIT_MS = 120_000
+
+export interface ConsoleNode extends AsyncDisposable {
+  /** The URL of the console. */
+  readonly address: string
+  readonly kafka: Kafka
+  readonly pid: number
+}
+
+/** `storage` are the arguments that say where the data go. */
+export async function startConsoleNode(storage: readonly string[]): Promise<ConsoleNode> {
+  const command = join(await currentBundle(), 'command.js')
+  const node = startChild(nodeBinary, [command, 'dev', ...storage, '--json', '--kafka-port', '0', '--http-port', '0'])
+  const ready = await until(
+    'ottla dev',
+    LIMIT_MS,
+    () => /"kafka":"([^"]+)".*"http":"([^"]+)"/.exec(node.output()) ?? undefined,
+  )
+  const kafka = new Kafka({ brokers: [ready[1]!], logger: 'error' })
+  await writeRecords(kafka)
+  const stop = async (): Promise<void> => {
+    await kafka.close()
+    await stopChild(node)
+  }
+  return { address: ready[2]!, kafka, pid: node.process.pid!, [Symbol.asyncDispose]: stop }
+}
+
+async function writeRecords(kafka: Kafka): Promise<void> {
+  await kafka.admin().topics.create({ name: 'events', partitions: 6 })
+  const producer = kafka.producer()
+  for (let at = 0; at < RECORDS; at += 1000) {
+    const records = Array.from({ length: 1000 }, (_, n) => {
+      const value = { id: at + n, status: 'paid', total: n / 7, customer: { country: 'DE' }, note: 'x'.repeat(200) }
+      return { key: `key-${at + n}`, value: JSON.stringify(value) }
+    })
+    await producer.sendBatch('events', records)
+  }
+}
