@@ -6,6 +6,7 @@ import type { MetricSample, Timer } from '@ottla/base'
 import type { PartitionLog } from '@ottla/log'
 import { ErrorCode, ListGroupsRequestType, maxTimestampOf, OffsetFetchRequestType } from '@ottla/protocol'
 import type { Broker } from './broker.ts'
+import { copyBatches } from './copy-batches.ts'
 
 const REFRESH_MS = 5000
 /** Prometheus reads the metrics at least once a minute. */
@@ -105,11 +106,7 @@ export class ConsumerLag {
 
 /** The time of the batch that contains the offset, in ms. null if there is no batch. */
 async function timestampAt(log: PartitionLog, offset: number): Promise<number | null> {
-  const found = await log.read(offset, 1)
-  try {
-    const timestamp = found.sizeInBytes === 0 ? -1 : maxTimestampOf(Buffer.concat(found.chunks), 0)
-    return timestamp < 0 ? null : timestamp
-  } finally {
-    found.release()
-  }
+  const bytes = await copyBatches(log, offset, 1)
+  const timestamp = bytes === null || bytes.length === 0 ? -1 : maxTimestampOf(bytes, 0)
+  return timestamp < 0 ? null : timestamp
 }

@@ -28,3 +28,22 @@ it('each broker shows how far groups are behind in the partitions that it leads'
   for (const { value } of times) expect(value).toBeGreaterThan(1_000_000)
   await kafka.close()
 })
+
+it('a look at the oldest unread batch leaves the memory of this batch to the log', async () => {
+  await using cluster = await startKafka({ topics: ['orders'] })
+  await using kafka = new Kafka({ brokers: cluster.brokers })
+  const producer = kafka.producer()
+  // The log keeps such a large batch in the memory of its request.
+  const send = (letter: string): Promise<unknown> =>
+    producer.send('orders', { value: letter.repeat(200_000), partition: 0 })
+  await send('a')
+  await kafka.admin().groups.commit('billing', [{ topic: 'orders', partition: 0, offset: 0 }])
+  const hasLag = (): boolean => [...cluster.broker(1).metrics.samples()].some(({ id }) => id.name === 'lag_seconds')
+  await vi.waitFor(() => expect(hasLag()).toBe(true), { timeout: 60_000, interval: 20 })
+  await send('b')
+  const letters: string[] = []
+  for await (const { value } of kafka.consumer({ groupId: 'billing', topics: ['orders'] })) {
+    if (letters.push(String(value).slice(-1)) === 2) break
+  }
+  expect(letters).toEqual(['a', 'b'])
+})
