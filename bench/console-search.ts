@@ -14,7 +14,8 @@ export const ROUND_MS = 400
 const SETTLE_MS = 100
 /** More than can end during one measurement. */
 const SEARCHES = 50
-const ALONE_MS = 1100
+/** A search reports its progress only a few times a second, so its speed needs a longer look than a round. */
+const SPEED_MS = 4000
 
 export interface Delays {
   /** The median of the rounds' 99th percentiles, in ms. So a few rounds in which the machine stalls do not decide.
@@ -36,7 +37,6 @@ export async function delays({ kafka, address, pid }: ConsoleNode, rounds: numbe
   // The compiler needs some time for the code of the broker and of the search.
   await whileSearching(address, async () => await timesOfWrites(producer, 6 * ROUND_MS))
   const [calm, control, searching]: [number[], number[], number[]] = [[], [], []]
-  let searched = 0
   const p99 = (times: number[]): number => times.sort((a, b) => a - b)[Math.floor(times.length * 0.99)]!
   const busyMs = new Map<number[], number>()
   const measure = async (times: number[]): Promise<void> => {
@@ -46,11 +46,12 @@ export async function delays({ kafka, address, pid }: ConsoleNode, rounds: numbe
   }
   for (let round = 0; round < rounds; round++) {
     for (const times of round % 2 === 0 ? [calm, control] : [control, calm]) await measure(times)
-    searched += await whileSearching(address, () => measure(searching))
+    await whileSearching(address, () => measure(searching))
   }
   const share = (times: number[]): number => busyMs.get(times)! / (rounds * ROUND_MS)
   const busy = { calm: share(calm), searching: share(searching) }
-  const speed = (searched / (rounds * (ROUND_MS + SETTLE_MS))) * 1000
+  const searched = await whileSearching(address, () => timesOfWrites(producer, SPEED_MS))
+  const speed = (searched / (SPEED_MS + SETTLE_MS)) * 1000
   return { calm: median(calm), control: median(control), searching: median(searching), speed, busy }
 }
 
@@ -99,6 +100,7 @@ async function timesOfWrites(producer: Producer, ms: number): Promise<number[]> 
 
 /** Returns the records per second of a search while nobody writes. */
 export async function speedAlone({ address }: ConsoleNode): Promise<number> {
-  await sleep(ALONE_MS)
-  return ((await whileSearching(address, async () => await sleep(ALONE_MS))) / (ALONE_MS + SETTLE_MS)) * 1000
+  // The search is slow for a second after the last write.
+  await sleep(1100)
+  return ((await whileSearching(address, async () => await sleep(SPEED_MS))) / (SPEED_MS + SETTLE_MS)) * 1000
 }

@@ -59,11 +59,10 @@ try {
     'While the scroll bar is dragged, the code of the console takes about an eighth of the work. The browser needs the rest to lay out',
     'the new text and to paint it. A graphics card would do the painting.',
     '',
-    "A search decodes and filters in a thread with a low priority. But the broker's main thread still answers its fetches and receives their bytes, and a write that",
-    'comes meanwhile waits. So while producers write, searches read at most 3 MB/s, in parts of 32 KiB. `ottla console` runs in a process of its own, so there the broker only answers the fetches.',
-    '',
-    'Each read costs the main thread about a millisecond. That is little beside a flush, but much for a broker that does not wait for a disk. The profile of a read has no',
-    'large part. Reads of 128 to 512 KiB did not help. At 0.3 MB/s the rise was as small as the noise, but a search then reads only 1,000 records a second.',
+    "A search decodes and filters in a thread with a low priority. But the broker's main thread still reads the bytes, and a write that comes meanwhile waits.",
+    'So while producers write, searches read at most 2 MB/s, in parts of 32 KiB, and directly from the log. With fetches at 3 MB/s, the 99th percentile rose by a fifth.',
+    'If the broker has a login, the console still uses fetches, because they check the permissions. This case is not measured here.',
+    '`ottla console` runs in a process of its own, so there the broker only answers the fetches.',
   ])
 } finally {
   await browser.close()

@@ -64,6 +64,7 @@ export class Console {
     | 'mover'
     | 'brokers'
     | 'pace'
+    | 'readOwn'
     | 'connectWorker'
   >
 
@@ -81,6 +82,7 @@ export class Console {
       thread: new SearchThread(clock, registry),
       connectWorker: worker === null ? null : new ConnectWorker(worker),
       pace: own === undefined ? null : new Pace(clock, own.writes),
+      readOwn: own?.read ?? null,
       volumes: new Volumes(kafka.admin()),
       demo: new Demo(connect, clock, logger),
       brokers: own === undefined ? null : new AllBrokers(kafka.admin(), clock, own),

@@ -82,7 +82,7 @@ export async function* exported(call: Call): AsyncGenerator<RecordRow> {
 }
 
 async function* search(call: Call, isWhole: boolean): AsyncGenerator<FoundRecords> {
-  const { kafka, clock, watcher, thread, pace, path, query, signal } = call
+  const { kafka, clock, watcher, thread, pace, readOwn, path, query, signal } = call
   const topic = path['topic']!
   const filter = query.get('filter') ?? ''
   const columns = columnNames(call)
@@ -106,6 +106,7 @@ async function* search(call: Call, isWhole: boolean): AsyncGenerator<FoundRecord
     isWhole,
     isBackwards,
     pace,
+    readOwn,
     signal,
   }
   const admin = kafka.admin()

@@ -1,3 +1,4 @@
+import type { TopicPartition } from '@ottla/client'
 import type { BrokerFacts } from '../api-types.ts'
 import type { MetricHistory, RecentAudit } from '../recorders/index.ts'
 
@@ -11,6 +12,11 @@ export interface OwnBroker {
   readonly auditTopic: string | null
   /** The number of records that producers have written to this broker. */
   readonly writes: () => number
+  /**
+   * Reads whole batches from the broker's log, which costs its main thread much less than a fetch. Resolves to null if only a fetch can
+   * give the answer. null if each read needs a permission.
+   */
+  readonly read: ((place: TopicPartition, offset: number, maxBytes: number) => Promise<Buffer | null>) | null
   /** The header for HTTP requests to the other brokers. null if they do not ask for a login. */
   readonly authorization: string | null
 }

@@ -2,6 +2,7 @@
 import type { Clock, Logger } from '@ottla/base'
 import type { Kafka, Producer } from '@ottla/client'
 import type { AuthorizerSettings } from '../access/decide.ts'
+import type { OwnBroker } from '../brokers/facts.ts'
 import type { AllBrokers } from '../brokers/others.ts'
 import type { ConnectWorker } from '../connect/worker.ts'
 import type { Demo } from '../demo/demo.ts'
@@ -20,6 +21,7 @@ export interface Call {
   readonly thread: SearchThread
   /** null if the console is not inside a broker. */
   readonly pace: Pace | null
+  readonly readOwn: OwnBroker['read']
   readonly volumes: Volumes
   readonly demo: Demo
   readonly mover: Mover

@@ -18,6 +18,7 @@ function walkThrough(batch: Buffer, count: number, options: Partial<WalkOptions>
     isWhole: false,
     isBackwards: false,
     pace: null,
+    readOwn: null,
     signal: new AbortController().signal,
     ...options,
   }

@@ -4,7 +4,7 @@ import type { FoundRecords, RecordRow } from '../record-types.ts'
 import type { PartitionWalk } from './walk.ts'
 
 const PARALLEL = 6
-const REPORT_MS = 100
+const REPORT_MS = 250
 
 /** Ends after `limit` records, or when all walks have ended. */
 export async function* merge(

@@ -1,5 +1,6 @@
 /** Walks through one partition, from the newest record to the oldest or the other way round. */
 import { type Engine, fetchBatches, KafkaError } from '@ottla/client'
+import type { OwnBroker } from '../brokers/facts.ts'
 import type { RecordRow } from '../record-types.ts'
 import type { SearchJob, SearchResult } from '../search/batches.ts'
 import type { Pace } from './pace.ts'
@@ -14,6 +15,7 @@ export interface WalkOptions {
   readonly isBackwards: boolean
   /** Set if the console is in the same process as the broker. */
   readonly pace: Pace | null
+  readonly readOwn: OwnBroker['read']
   readonly signal: AbortSignal
 }
 
@@ -114,11 +116,15 @@ export class PartitionWalk {
   }
 
   async #searchAt(offset: number, from: number, to: number): Promise<SearchResult> {
-    const { engine, search, topic, filter, columns, isWhole, pace, signal } = this.#options
+    const { engine, search, topic, filter, columns, isWhole, pace, readOwn, signal } = this.#options
     const { partition } = this
     const kind = filter === '' ? 'list' : 'search'
-    const read = async (): Promise<Buffer> =>
-      (await fetchBatches(engine, { topic, partition }, offset, this.#readBytes, { lane: LANE, signal })).bytes
+    const read = async (): Promise<Buffer> => {
+      signal.throwIfAborted()
+      const place = { topic, partition }
+      const own = await readOwn?.(place, offset, this.#readBytes)
+      return own ?? (await fetchBatches(engine, place, offset, this.#readBytes, { lane: LANE, signal })).bytes
+    }
     const bytes = await (pace === null ? read() : pace.read(kind, read))
     const isGentle = pace?.hasProducers() === true
     const result = await search({ bytes, topic, partition, from, to, filter, columns, isWhole, isGentle })

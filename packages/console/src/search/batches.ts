@@ -47,7 +47,7 @@ const MAX_STEPS = 250_000
 /** Limits the memory of a job. */
 const MAX_ROW_BYTES = 8 * 1024 * 1024
 const OBJECT_BYTES = 200
-const RECORDS_IN_TURN = 32
+const RECORDS_IN_TURN = 8
 const NEVER_CHANGED = new Int32Array(new SharedArrayBuffer(4))
 
 /** Linux lets even a thread with the lowest priority finish its turn of more than a millisecond. A short sleep ends the turn. */
