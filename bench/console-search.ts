@@ -12,9 +12,9 @@ import { median } from './report.ts'
 export const ROUND_MS = 400
 /** The time in which a search gets going, or ends. */
 const SETTLE_MS = 100
-/** More than can end during one measurement. */
+/** curl repeats the search so many times, which takes longer than any measurement. */
 const SEARCHES = 50
-/** A search reports its progress only a few times a second, so its speed needs a longer look than a round. */
+/** A search reports its progress only a few times a second, so a round is too short to measure its speed. */
 const SPEED_MS = 4000
 
 export interface Delays {

@@ -88,8 +88,7 @@ async function measure(kind: ServerKind, dir: string, drive: Drive): Promise<Fig
     const cpu = (cpuSeconds() - before) / ((PRODUCE_COUNT * RECORD_BYTES) / 1e9)
     const latency = (name: string, count: number, perSecond: number): number =>
       drive('latency', bootstrap, newTopic(name), count, perSecond)['p99Us']!
-    // Small requests take other paths through the code, and both servers must compile them first. A JVM that is still slow would build up a
-    // queue in one long run, and then see only large batches. So the warm-up has many short runs.
+    // Small requests take other paths through the code, and both servers must compile them first. The JVM needs much longer for that.
     for (let run = 0; run < WARM_UP_RUNS[kind]; run++) latency(`warm-up-${run}`, LATENCY_COUNT, 1000)
     const p99 = latency('latency', LATENCY_COUNT, 1000)
     return { rate, cpu, p99, failovers: await failovers(nodes, () => newTopic('failover'), program) }
