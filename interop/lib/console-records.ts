@@ -40,7 +40,7 @@ export async function writeAndFind(page: Page): Promise<void> {
     throw new Error('a value of a record was taken for HTML')
 }
 
-/** Only a part of a long list is in the page. After jumps and after small steps, this part must fill the window with the right rows. */
+/** Only a part of a long list is in the page. After jumps and after small steps, this part must fill the window at once, and soon have the right rows. */
 export async function scrollLongList(page: Page): Promise<void> {
   await writeTo(page, 'demo-shipments', { Key: 'long-list', Value: '{"number":"{{seq}}"}', Copies: '600' })
   await page.getByRole('button', { name: 'Write', exact: true }).click()
@@ -54,14 +54,22 @@ export async function scrollLongList(page: Page): Promise<void> {
       return false
     }
     if (!(await until(() => (scrollBy(0, 5000), table.ariaRowCount === '601')))) return 'the list does not get all records'
-    const isFilled = () => {
-      const rows = [...table.querySelectorAll('tr[aria-rowindex]')]
-      const sums = new Set(rows.map((row) => Number(row.ariaRowIndex) + Number(/\\d+/.exec(row.lastChild.textContent))))
-      return sums.size === 1 && rows[0].getBoundingClientRect().top <= 0 && rows.at(-1).getBoundingClientRect().bottom >= innerHeight
+    const rows = () => [...table.querySelectorAll('tr[aria-rowindex]')]
+    const isFilled = () => rows()[0].getBoundingClientRect().top <= 0 && rows().at(-1).getBoundingClientRect().bottom >= innerHeight
+    const isInPlace = (row) => {
+      const { top, height } = row.getBoundingClientRect()
+      return Math.abs(top - table.getBoundingClientRect().top - table.tHead.offsetHeight - (row.ariaRowIndex - 2) * height) < 1
     }
+    const isRight = () => {
+      const sums = new Set(rows().map((row) => Number(row.ariaRowIndex) + Number(/\\d+/.exec(row.lastChild.textContent))))
+      return sums.size === 1 && isFilled() && rows().every(isInPlace)
+    }
+    scrollTo(0, 12_000)
+    await until(isRight)
     for (const top of [3000, 9017, 9200, 8900, 15_000]) {
       scrollTo(0, top)
-      if (!(await until(isFilled))) return 'the rows do not fill the window at ' + top + ' pixels'
+      if (!isFilled()) return 'the window is empty until the page has drawn the rows at ' + top + ' pixels'
+      if (!(await until(isRight))) return 'the right rows do not fill the window at ' + top + ' pixels'
     }
     return null
   })()`)

@@ -32,11 +32,11 @@ interface TableProps<T> {
 const LOADING_ROWS = 8
 
 export function Table<T>({ label, kind, columns, rows, keyOf, reusesRows = false, current }: TableProps<T>): VNode {
-  const body = useRef<HTMLTableSectionElement>(null)
+  const table = useRef<HTMLTableElement>(null)
   const sorted = rows === null ? [] : sortRows(rows, columns, query('sort'))
-  const { from, to, height, slotOf } = useVisible(body, sorted.length)
+  const { from, to, isLong, slotOf } = useVisible(table, sorted.length)
   return (
-    <table class={kind} aria-label={label} aria-rowcount={sorted.length + 1} aria-busy={rows === null}>
+    <table ref={table} class={kind} aria-label={label} aria-rowcount={sorted.length + 1} aria-busy={rows === null}>
       <thead>
         <tr>
           {columns.map((column) => (
@@ -44,9 +44,9 @@ export function Table<T>({ label, kind, columns, rows, keyOf, reusesRows = false
           ))}
         </tr>
       </thead>
-      <tbody ref={body} class={rows === null ? 'loading' : ''}>
+      <Space rows={from} columns={columns.length} />
+      <tbody class={rows === null ? 'loading' : ''} style={isLong ? heldInWindow(from, to) : {}}>
         {rows === null && Array.from({ length: LOADING_ROWS }, (_, at) => <Loading key={at} columns={columns} />)}
-        <Space height={from * height} columns={columns.length} />
         {sorted.slice(from, to).map((row, at) => (
           <tr
             key={reusesRows ? slotOf(from + at) : keyOf(row)}
@@ -60,8 +60,8 @@ export function Table<T>({ label, kind, columns, rows, keyOf, reusesRows = false
             ))}
           </tr>
         ))}
-        <Space height={(sorted.length - to) * height} columns={columns.length} />
       </tbody>
+      <Space rows={sorted.length - to} columns={columns.length} />
     </table>
   )
 }
@@ -88,13 +88,26 @@ function Loading<T>({ columns }: { readonly columns: readonly Column<T>[] }): VN
   )
 }
 
-function Space({ height, columns }: { readonly height: number; readonly columns: number }): VNode | null {
-  if (height <= 0) return null
+/** Takes the place of rows that are not drawn. */
+function Space({ rows, columns }: { readonly rows: number; readonly columns: number }): VNode | null {
+  if (rows <= 0) return null
   return (
-    <tr class="space" aria-hidden="true">
-      <td colSpan={columns} style={{ height: `${height}px` }} />
-    </tr>
+    <tbody aria-hidden="true">
+      <tr class="space">
+        <td colSpan={columns} style={{ height: `${rows * ROW_PX}px` }} />
+      </tr>
+    </tbody>
   )
+}
+
+/**
+ * The browser scrolls first and tells the page later. Without this style, a fast scroll would show empty space in between. With it, the old rows
+ * stop at the edge of the window, and stay there until the new ones are drawn.
+ */
+function heldInWindow(from: number, to: number): Record<string, string> {
+  const overhang = `min(0px, 100vh - ${(to - from) * ROW_PX}px)`
+  // The first rows must not move up over the head of the table.
+  return { position: 'sticky', top: overhang, bottom: from === 0 ? 'auto' : overhang }
 }
 
 function sortRows<T>(rows: readonly T[], columns: readonly Column<T>[], sort: string): readonly T[] {
@@ -113,13 +126,15 @@ function sortRows<T>(rows: readonly T[], columns: readonly Column<T>[], sort: st
 const ALL_ROWS = 200
 const EXTRA_ROWS = 5
 const ROW_PX = 34
+const HEAD_PX = 32
 /** The extra rows come back this long after the last jump. */
 const SETTLE_MS = 150
 
 interface Visible {
   readonly from: number
   readonly to: number
-  readonly height: number
+  /** True if the table draws only a part of its rows. */
+  readonly isLong: boolean
   /** Says which element of the page shows a row, if the table reuses them. */
   readonly slotOf: (row: number) => number
 }
@@ -128,7 +143,7 @@ interface Visible {
  * A jump with the scroll bar replaces all rows, and another jump probably follows. So the table draws no extra rows after a jump. It also fills its
  * elements from the top, so that the browser does not have to move them.
  */
-function useVisible(body: { readonly current: HTMLElement | null }, count: number): Visible {
+function useVisible(table: { readonly current: HTMLElement | null }, count: number): Visible {
   // It is negative while the table begins below the top of the window.
   const [first, setFirst] = useState(0)
   const [jump, setJump] = useState({ to: 0, isOver: true })
@@ -138,7 +153,7 @@ function useVisible(body: { readonly current: HTMLElement | null }, count: numbe
     let last = 0
     let timer = 0
     const update = (): void => {
-      const top = Math.floor(-(body.current?.getBoundingClientRect().top ?? 0) / ROW_PX)
+      const top = Math.floor(-((table.current?.getBoundingClientRect().top ?? 0) + HEAD_PX) / ROW_PX)
       const isJump = Math.abs(top - last) > rowsInWindow()
       last = top
       window.clearTimeout(timer)
@@ -154,12 +169,12 @@ function useVisible(body: { readonly current: HTMLElement | null }, count: numbe
       window.removeEventListener('scroll', update)
     }
   }, [isLong])
-  if (!isLong) return { from: 0, to: count, height: ROW_PX, slotOf: (row) => row }
+  if (!isLong) return { from: 0, to: count, isLong, slotOf: (row) => row }
   const most = rowsInWindow() + 3 * EXTRA_ROWS
   const from = jump.isOver ? Math.max(0, first - EXTRA_ROWS) : jump.to
   const to = jump.isOver ? Math.max(first, -EXTRA_ROWS) - EXTRA_ROWS + most : from + rowsInWindow() + 1
   const slotOf = (row: number): number => (((row - jump.to) % most) + most) % most
-  return { from: Math.min(from, count), to: Math.min(to, count), height: ROW_PX, slotOf }
+  return { from: Math.min(from, count), to: Math.min(to, count), isLong, slotOf }
 }
 
 function rowsInWindow(): number {
