@@ -31,6 +31,8 @@ export interface FoundRecords {
   readonly reached: number | null
   /** Records that a live search left out, because there were too many. */
   readonly skipped: number
+  /** True while the search is slow, so that it does not delay producers. `speed=full` turns this off. */
+  readonly isSlowed: boolean
   /** A search with `after` and this text continues here. '' if nothing is left. */
   readonly next: string
 }

@@ -21,6 +21,7 @@ const SEARCH = {
   at: 'The offset, the time or the group for `start`',
   partition: 'Only this partition',
   limit: `The search ends after so many records. Default ${DEFAULT_LIMIT}`,
+  speed: '`full` searches as fast as possible, even if this delays the producers of a broker in the same process',
   after: 'The field `next` of an earlier answer: the search continues there',
 }
 
@@ -105,7 +106,7 @@ async function* search(call: Call, isWhole: boolean): AsyncGenerator<FoundRecord
     columns,
     isWhole,
     isBackwards,
-    pace,
+    pace: query.get('speed') === 'full' ? null : pace,
     readOwn,
     signal,
   }

@@ -2420,6 +2420,10 @@ export const schemas: Readonly<Record<string, object>> = {
         "type": "number",
         "description": "Records that a live search left out, because there were too many."
       },
+      "isSlowed": {
+        "type": "boolean",
+        "description": "True while the search is slow, so that it does not delay producers. `speed=full` turns this off."
+      },
       "next": {
         "type": "string",
         "description": "A search with `after` and this text continues here. '' if nothing is left."
@@ -2431,6 +2435,7 @@ export const schemas: Readonly<Record<string, object>> = {
       "bytes",
       "reached",
       "skipped",
+      "isSlowed",
       "next"
     ],
     "description": "A search answers with many of these, one in each line. The numbers are totals since the search began."

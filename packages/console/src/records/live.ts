@@ -34,7 +34,15 @@ export async function* follow(
       bytes += walk.bytes
     }
     const records = walks.flatMap(({ found }) => found).sort(byTime)
-    yield { records, searched, bytes, reached: null, skipped, next: '' }
+    yield {
+      records,
+      searched,
+      bytes,
+      reached: null,
+      skipped,
+      isSlowed: walks.some(({ isSlowed }) => isSlowed),
+      next: '',
+    }
     await sleep(clock, PAUSE_MS)
   }
 }

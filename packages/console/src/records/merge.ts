@@ -57,5 +57,6 @@ function report(walks: readonly PartitionWalk[], records: readonly RecordRow[], 
     bytes += walk.bytes
     if (walk.next !== null) next.push(`${walk.partition}:${walk.next}`)
   }
-  return { records, searched, bytes, reached, skipped: 0, next: next.join(',') }
+  const isSlowed = walks.some((walk) => walk.isSlowed && !walk.isDone)
+  return { records, searched, bytes, reached, skipped: 0, isSlowed, next: next.join(',') }
 }

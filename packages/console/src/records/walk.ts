@@ -13,7 +13,7 @@ export interface WalkOptions {
   readonly columns: readonly string[]
   readonly isWhole: boolean
   readonly isBackwards: boolean
-  /** Set if the console is in the same process as the broker. */
+  /** null if the broker is in another process, or if the user wants the full speed. */
   readonly pace: Pace | null
   readonly readOwn: OwnBroker['read']
   readonly signal: AbortSignal
@@ -37,6 +37,8 @@ export class PartitionWalk {
   bytes = 0
   /** The time of the last record that was searched. */
   reached: number | null = null
+  /** True if the last read had to leave time for producers. */
+  isSlowed = false
   readonly #options: WalkOptions
   /** The next offset. A walk backwards has already searched this one. */
   #position: number
@@ -128,6 +130,7 @@ export class PartitionWalk {
     const bytes = await (pace === null ? read() : pace.read(kind, read))
     const isGentle = pace?.hasProducers() === true
     const result = await search({ bytes, topic, partition, from, to, filter, columns, isWhole, isGentle })
+    this.isSlowed = isGentle
     this.searched += result.searched
     this.bytes += bytes.length
     this.#readBytes = Math.min(isGentle ? GENTLE_READ_BYTES[kind] : MAX_READ_BYTES, this.#readBytes * 4)

@@ -15,6 +15,7 @@ export interface Search {
   readonly perSecond: number
   readonly reached: number | null
   readonly skipped: number
+  readonly isSlowed: boolean
   /** Where the search can go on. '' if nothing is left. */
   readonly next: string
   readonly error: CallError | null
@@ -35,6 +36,7 @@ const NOTHING: Search = {
   perSecond: 0,
   reached: null,
   skipped: 0,
+  isSlowed: false,
   next: '',
   error: null,
 }
@@ -61,7 +63,7 @@ export function useSearch(path: string, isLive: boolean, isReading: () => boolea
     try {
       const limit = after === '' ? FIRST_PART : NEXT_PART
       await readLines<FoundRecords>(`${path}&limit=${limit}&after=${after}`, { signal: mine.signal }, (found) => {
-        const { searched, reached, skipped, next } = found
+        const { searched, reached, skipped, isSlowed, next } = found
         const perSecond = (searched / Math.max(1, performance.now() - begin)) * 1000
         change({
           ...(isLive
@@ -71,6 +73,7 @@ export function useSearch(path: string, isLive: boolean, isReading: () => boolea
           perSecond,
           reached,
           skipped,
+          isSlowed,
           next,
         })
       })
