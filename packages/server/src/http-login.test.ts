@@ -1,3 +1,4 @@
+import { createHash } from 'node:crypto'
 import type { IncomingMessage, ServerResponse } from 'node:http'
 import { sleep } from '@ottla/base'
 import { SimClock, SimRandom } from '@ottla/world'
@@ -101,4 +102,19 @@ it('S59: checks one login at a time for each address, and refuses those that can
   expect(statuses.slice(95)).toEqual([401, 401, 401, 401, 401])
   expect(tried).toHaveLength(6)
   login.close()
+})
+
+it('S59: a session of a program does not tell others whether they have guessed its password', async () => {
+  const { passwords, login, isKnown } = setUp()
+  expect(await isKnown()).toBe(true)
+  // From now on, each check of the password fails. So only a request that skips the check gets a user.
+  passwords.clear()
+  const response = { writeHead: () => response, end: () => response } as unknown as ServerResponse
+  const authorization = `Basic ${btoa('alice:secret')}`
+  const cookie = `ottla-80=${createHash('sha256').update(authorization).digest('base64url')}`
+  for (const headers of [{ authorization }, { cookie }]) {
+    const request = { headers, socket: { remoteAddress: '10.0.0.9', localPort: 80 } } as unknown as IncomingMessage
+    expect(await login.userOf(request, response)).toBeNull()
+  }
+  expect(await isKnown()).toBe(true)
 })

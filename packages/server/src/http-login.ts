@@ -48,7 +48,7 @@ interface Session<U> extends Credentials {
 
 export class HttpLogin<U extends HttpUser> {
   readonly #options: HttpLoginOptions<U>
-  /** By the cookie, or by a hash of the header for HTTP Basic. */
+  /** By `cookieKey` or `basicKey`. */
   readonly #sessions = new Map<string, Session<U>>()
   readonly #queue = new LoginQueue()
   /** The logins that are being checked, by the same keys. Requests with the same header need only one check. */
@@ -63,7 +63,7 @@ export class HttpLogin<U extends HttpUser> {
     const { authorization } = request.headers
     if (isFromOtherSite(request)) refuse(response, 403, 'OTHER_SITE', 'Another website has sent this request')
     else {
-      const key = authorization === undefined ? tokenOf(request) : hash(authorization)
+      const key = authorization === undefined ? cookieKey(tokenOf(request)) : basicKey(authorization, request)
       const known = await this.#current(key, request)
       if (known !== null) return known
       const given = authorization === undefined ? null : basicCredentials(authorization)
@@ -85,7 +85,7 @@ export class HttpLogin<U extends HttpUser> {
     const user = await this.userOf(request, response)
     if (user === null) return
     if (request.method === 'DELETE') {
-      this.#end(tokenOf(request))
+      this.#end(cookieKey(tokenOf(request)))
       send(response, 200, { user: null }, { 'set-cookie': cookie(request, '', 0) })
     } else if (request.method === 'GET') send(response, 200, { user: user.principal })
     else refuse(response, 405, 'WRONG_METHOD', 'use GET, POST or DELETE')
@@ -107,7 +107,7 @@ export class HttpLogin<U extends HttpUser> {
       return
     }
     const token = this.#options.random.bytes(32).toString('base64url')
-    const login = this.#begin(token, given, request)
+    const login = this.#begin(cookieKey(token), given, request)
     const user = await login
     if (login === null) refuseForNow(response)
     else if (user === null) refuse(response, 401, 'WRONG_PASSWORD', 'The name or the password is wrong')
@@ -176,8 +176,13 @@ export class HttpLogin<U extends HttpUser> {
   }
 }
 
-function hash(text: string): string {
-  return createHash('sha256').update(text).digest('base64url')
+function cookieKey(token: string): string {
+  return `cookie ${token}`
+}
+
+/** A request that finds a session skips the slow check of its password. So other addresses must not find it, or they could guess passwords quickly. */
+function basicKey(authorization: string, request: IncomingMessage): string {
+  return `basic ${clientHostOf(request)} ${createHash('sha256').update(authorization).digest('base64url')}`
 }
 
 /** The address of the sender, as ACLs have it. */
