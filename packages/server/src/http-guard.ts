@@ -5,6 +5,9 @@
 import type { IncomingMessage } from 'node:http'
 
 const LOOPBACK = /^(?:127(?:\.\d{1,3}){3}|localhost|\[::1\])(?::\d+)?$/
+/** An address, a name without a dot, or a name that only private networks have. No website on the internet can own one of them. */
+const PRIVATE_HOST =
+  /^(?:\d+(?:\.\d+){3}|\[[\da-f:.]+\]|[\w-]*|[\w.-]+\.(?:localhost|local|internal|svc)\.?)(?::\d+)?$/i
 
 /** Returns the reason why a request is refused, or null. `isOnlyHere` means that the port is only for this machine. */
 export function refusal({ headers }: IncomingMessage, isOnlyHere: boolean): string | null {
@@ -13,6 +16,12 @@ export function refusal({ headers }: IncomingMessage, isOnlyHere: boolean): stri
     return `This page is for this machine only. Open it as http://127.0.0.1 and not as http://${host.slice(0, 100)}`
   }
   return isFromOtherSite({ headers }) ? 'Another website has sent this request' : null
+}
+
+/** Like `refusal`, for the metrics of a port that is only for this machine. Prometheus may use the name of the machine or of a container. */
+export function metricsRefusal({ headers: { host = '' } }: IncomingMessage): string | null {
+  if (PRIVATE_HOST.test(host)) return null
+  return `The metrics are for this machine only. Ask for them at http://127.0.0.1 and not at http://${host.slice(0, 100)}`
 }
 
 /** Browsers say which page has sent a request. Other programs do not, and no website can use them. */

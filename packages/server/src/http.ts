@@ -6,7 +6,7 @@ import { createServer, type IncomingMessage, type Server, type ServerResponse } 
 import { createServer as createSecureServer } from 'node:https'
 import type { Duplex } from 'node:stream'
 import { type Address, type MetricRegistry, NetworkError } from '@ottla/base'
-import { refusal } from './http-guard.ts'
+import { metricsRefusal, refusal } from './http-guard.ts'
 import { isLoopback } from './node-settings.ts'
 import { PROMETHEUS_CONTENT_TYPE, prometheusText } from './prometheus.ts'
 
@@ -109,18 +109,17 @@ const OWN_PATHS: ReadonlySet<string> = new Set(['/metrics', '/healthz', '/readyz
 
 function answer(options: HttpOptions, request: IncomingMessage, response: ServerResponse): void {
   const path = (request.url ?? '/').split('?')[0]!
+  const isOnlyHere = options.mayRead === undefined && isLoopback(options.host)
   if (options.others !== undefined && !OWN_PATHS.has(path)) {
-    const refused = refusal(request, options.mayRead === undefined && isLoopback(options.host))
+    const refused = refusal(request, isOnlyHere)
     if (refused === null) options.others(request, response)
     else send(response, request, 403, 'text/plain', `${refused}\n`)
   } else if (request.method !== 'GET' && request.method !== 'HEAD') {
     send(response, request, 405, 'text/plain', 'only GET and HEAD\n')
   } else if (path === '/metrics') {
-    void (options.mayRead?.(request, response) ?? Promise.resolve(true))
-      .then((isAllowed) => {
-        if (isAllowed) send(response, request, 200, PROMETHEUS_CONTENT_TYPE, prometheusText(options.metrics))
-      })
-      .catch(() => response.destroy())
+    const refused = isOnlyHere ? metricsRefusal(request) : null
+    if (refused === null) sendMetrics(options, request, response).catch(() => response.destroy())
+    else send(response, request, 403, 'text/plain', `${refused}\n`)
   } else if (path === '/healthz') {
     send(response, request, 200, 'text/plain', 'ok\n')
   } else if (path === '/readyz') {
@@ -129,6 +128,11 @@ function answer(options: HttpOptions, request: IncomingMessage, response: Server
   } else {
     send(response, request, 404, 'text/plain', 'not found; this server has /metrics, /healthz and /readyz\n')
   }
+}
+
+async function sendMetrics(options: HttpOptions, request: IncomingMessage, response: ServerResponse): Promise<void> {
+  if (options.mayRead !== undefined && !(await options.mayRead(request, response))) return
+  send(response, request, 200, PROMETHEUS_CONTENT_TYPE, prometheusText(options.metrics))
 }
 
 interface ClientError extends Error {
