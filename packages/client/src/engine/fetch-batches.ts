@@ -1,5 +1,5 @@
 import { ZERO_UUID } from '@ottla/base'
-import { FetchRequestType, type FetchResponse, inOnePiece } from '@ottla/protocol'
+import { ErrorCode, FetchRequestType, type FetchResponse, inOnePiece } from '@ottla/protocol'
 import type { TopicPartition } from './call-leaders.ts'
 import { leaderOf } from './destination.ts'
 import type { CallOptions, Engine } from './engine.ts'
@@ -14,6 +14,15 @@ export interface FetchedBatches {
   readonly start: number
   /** After the last record that consumers can read. */
   readonly end: number
+  /** The aborted transactions that have records in `bytes`. Empty without `isCommitted`. */
+  readonly aborted: readonly { readonly producerId: number; readonly firstOffset: number }[]
+}
+
+export interface FetchBatchesOptions extends CallOptions<FetchResponse> {
+  /** Ends before the first open transaction, and lists the aborted ones. */
+  readonly isCommitted?: boolean
+  /** Returns no bytes if the client has used up its quota. By default, the call asks again. */
+  readonly givesUpAtQuota?: boolean
 }
 
 /** Reads about `maxBytes` of one partition, without waiting for new records. The leader always sends at least one batch, even if it is larger. */
@@ -22,11 +31,12 @@ export async function fetchBatches(
   { topic, partition }: TopicPartition,
   offset: number,
   maxBytes: number,
-  options: CallOptions<FetchResponse> = {},
+  { isCommitted = false, givesUpAtQuota = false, ...options }: FetchBatchesOptions = {},
 ): Promise<FetchedBatches> {
   const body = FetchRequestType.create({
     maxWaitMs: 0,
     maxBytes,
+    isolationLevel: isCommitted ? 1 : 0,
     topics: [
       {
         topic,
@@ -52,12 +62,19 @@ export async function fetchBatches(
   const answer = await engine.call(FetchRequestType, body, leaderOf(topic, partition), {
     ...options,
     maxVersion: 12,
-    errorOf: (found) => found.errorCode || (found.responses[0]?.partitions[0]?.errorCode ?? 0),
+    errorOf: ({ errorCode, responses, throttleTimeMs }) => {
+      // Above its quota, a client gets an empty answer without an error. That must not look like the end of the partition.
+      const isHeldBack = responses.length === 0 && throttleTimeMs > 0 && !givesUpAtQuota
+      return (
+        errorCode || (isHeldBack ? ErrorCode.THROTTLING_QUOTA_EXCEEDED : (responses[0]?.partitions[0]?.errorCode ?? 0))
+      )
+    },
   })
   const found = answer.responses[0]?.partitions[0]
   return {
     bytes: inOnePiece(found?.records ?? []),
     start: Number(found?.logStartOffset ?? 0),
-    end: Number(found?.highWatermark ?? 0),
+    end: Number((isCommitted ? found?.lastStableOffset : found?.highWatermark) ?? 0),
+    aborted: found?.abortedTransactions ?? [],
   }
 }
