@@ -125,7 +125,8 @@ function inText({ topic, partition, before, offset }: PlannedOffset): ResetPlan[
 }
 
 function targetOf(fields: Body): ResetTarget {
-  if (fields.has('time')) return { to: fields.integer('time') }
+  // In Kafka's request, negative times have other meanings.
+  if (fields.has('time')) return { to: Math.max(0, fields.integer('time')) }
   if (fields.has('offset')) return { offset: fields.integer('offset') }
   if (fields.has('shift')) return { shift: fields.integer('shift') }
   const to = fields.text('to')

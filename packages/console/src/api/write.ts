@@ -58,11 +58,11 @@ async function write({ producer, clock, logger, registry, path, body: json, sign
 
 function recordOf(body: Body, number: number, now: number): ProducerRecord {
   const encoded = new Set(body.texts('base64'))
-  const isFilled = body.has('fillIn')
+  const isFilled = body.flag('fillIn')
   const bytes = (field: string, from: Body, name: string): Buffer | string | null => {
     if (!from.has(name)) return null
     const text = from.text(name)
-    if (encoded.has(field)) return Buffer.from(text, 'base64')
+    if (encoded.has(field)) return fromBase64(field, text)
     return isFilled ? fillIn(text, number, now) : text
   }
   // An object without a prototype allows all names, also `__proto__`.
@@ -77,4 +77,10 @@ function recordOf(body: Body, number: number, now: number): ProducerRecord {
     headers,
     ...(body.has('partition') ? { partition: body.integer('partition') } : {}),
   }
+}
+
+/** Node leaves out the characters that it does not know, so the record would get other bytes. */
+function fromBase64(field: string, text: string): Buffer {
+  if (/^[\w+/-]*={0,2}$/.test(text.replace(/\s/g, ''))) return Buffer.from(text, 'base64')
+  throw new ApiError(400, 'INVALID_REQUEST', `\`${field}\` is not base64`)
 }

@@ -25,6 +25,12 @@ export class Body {
     return this.has(name) ? this.text(name) : null
   }
 
+  /** False if there is no such field. */
+  flag(name: string): boolean {
+    const value = this.#fields[name] ?? false
+    return typeof value === 'boolean' ? value : wrong(name, 'true or false')
+  }
+
   object(name: string): Body {
     return new Body(this.#fields[name])
   }
@@ -33,7 +39,8 @@ export class Body {
   integer(name: string): number {
     const value = this.#fields[name]
     const isInteger = typeof value === 'string' ? /^-?\d{1,19}$/.test(value) : Number.isSafeInteger(value)
-    return isInteger ? Number(value) : wrong(name, 'a whole number')
+    if (!isInteger) wrong(name, 'a whole number')
+    return Number.isSafeInteger(Number(value)) ? Number(value) : wrong(name, 'a whole number below 2^53')
   }
 
   integers(name: string): readonly number[] {

@@ -39,3 +39,22 @@ it('writes records with headers and placeholders, and the same bytes again', asy
     error: { message: expect.stringContaining('at most 33 copies') as string },
   })
 })
+
+it('leaves the placeholders as they are if `fillIn` is false', async () => {
+  const { url } = await openConsole(['orders'])
+  const body = JSON.stringify({ value: '{{seq}}', fillIn: false })
+  await fetch(`${url}/api/topics/orders/records`, {
+    method: 'POST',
+    headers: { 'content-type': 'application/json' },
+    body,
+  })
+  expect(await (await fetch(`${url}/api/topics/orders/export`)).json()).toMatchObject({ value: '{{seq}}' })
+})
+
+it('refuses a value that is not base64, and does not write other bytes', async () => {
+  const { url } = await openConsole(['orders'])
+  const body = JSON.stringify({ value: '{"total":5}', base64: ['value'] })
+  const headers = { 'content-type': 'application/json' }
+  const answer = await fetch(`${url}/api/topics/orders/records`, { method: 'POST', headers, body })
+  expect(await answer.json()).toMatchObject({ error: { message: '`value` is not base64' } })
+})
