@@ -69,6 +69,8 @@ export const topicRoutes: readonly Route[] = [
     answer: 'Done',
     run: async (call) => {
       const topic = call.path['topic']!
+      // The newest round may not have all partitions yet.
+      await call.watcher.refresh()
       const { info } = find(await call.watcher.latest(), topic)
       const all = info.partitions.map(({ index: partition }) => ({ topic, partition, offset: -1 }))
       await call.kafka.admin().topics.deleteRecords(all)
