@@ -123,8 +123,15 @@ async function check(call: Call): Promise<AccessAnswer> {
   })
   if (acls === null) return verdict(true, 'no authorizer')
   if (authorizer?.superUsers.has(principal) === true) return verdict(true, 'super user')
-  const rule = decide(acls, question)
-  if (rule !== null) return verdict(rule.permission === 'allow', 'rule', rule)
-  const isOpen = authorizer?.allowsWithoutAcl === true && !acls.some((acl) => isAbout(acl, question))
-  return verdict(isOpen, isOpen ? 'no rule about it' : 'no rule')
+  const answerTo = (asked: AccessQuestion): AccessAnswer => {
+    const rule = decide(acls, asked)
+    if (rule !== null) return verdict(rule.permission === 'allow', 'rule', rule)
+    const isOpen = authorizer?.allowsWithoutAcl === true && !acls.some((acl) => isAbout(acl, asked))
+    return verdict(isOpen, isOpen ? 'no rule about it' : 'no rule')
+  }
+  const own = answerTo(question)
+  if (own.isAllowed || resource !== 'topic' || operation !== 'create') return own
+  // A user with CREATE for the cluster may create every topic, also against a rule about the topic.
+  const wider = answerTo({ ...question, resource: 'cluster', name: 'kafka-cluster' })
+  return wider.isAllowed ? wider : own
 }
