@@ -3,16 +3,16 @@ import type { AddressInfo } from 'node:net'
 import { Kafka } from '@ottla/client'
 import { startKafka } from '@ottla/testing'
 import { expect, it, onTestFinished } from 'vitest'
-import { serveConsole } from '../console.test-support.ts'
+import { openConsole, serveConsole } from '../console.test-support.ts'
 import type { FoundRecords, WholeRecord } from '../record-types.ts'
 
 const ORDER = { type: 'record', name: 'Order', fields: [{ name: 'total', type: 'long' }] }
 
-/** A registry that has only the schema 7. Returns its URL. */
-async function startRegistry(): Promise<string> {
+/** A registry that has only the schema 7. It is silent until `awake` resolves. Returns its URL. */
+async function startRegistry(awake = Promise.resolve()): Promise<string> {
   const server = createServer(({ url }, response) => {
     response.statusCode = url === '/schemas/ids/7' || url === '/subjects/orders-value/versions/latest' ? 200 : 404
-    response.end(JSON.stringify({ id: 7, schema: JSON.stringify(ORDER) }))
+    void awake.then(() => response.end(JSON.stringify({ id: 7, schema: JSON.stringify(ORDER) })))
   })
   await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve))
   onTestFinished(() => {
@@ -67,4 +67,33 @@ it('shows, filters and writes records with a schema as JSON, and also shows thos
   const commits = `${url}/api/topics/__consumer_offsets/export?filter=${encodeURIComponent('key.group == "billing"')}`
   const { value } = JSON.parse(await (await fetch(commits)).text()) as { value: string }
   expect(JSON.parse(value)).toMatchObject({ offset: 2 })
+})
+
+it('lists records while the registry is silent, says so in their place, and decodes them when it answers', async () => {
+  const broker = await startKafka({ topics: ['orders'] })
+  const kafka = new Kafka({ brokers: broker.brokers, logger: 'error' })
+  onTestFinished(async () => {
+    await kafka.close()
+    await broker.stop()
+  })
+  for (const value of [Buffer.from('00000000070a', 'hex'), 'plain']) await kafka.producer().send('orders', { value })
+  const awake = Promise.withResolvers<void>()
+  const url = await serveConsole(broker.bootstrapServers, await startRegistry(awake.promise))
+  const list = async (query: string): Promise<unknown[]> => {
+    const lines = (await (await fetch(`${url}/api/topics/orders/records?${query}`)).text()).trimEnd().split('\n')
+    return lines.flatMap((line) => (JSON.parse(line) as FoundRecords).records)
+  }
+  const problem = 'The bytes name schema 7, but the schema registry does not answer.'
+  expect(await list('')).toMatchObject([{ value: 'plain', problem: null }, { problem }])
+  // The filter cannot see the fields of this record.
+  expect(await list('filter=total>1')).toMatchObject([{ problem }])
+  awake.resolve()
+  await expect.poll(() => list('filter=total>1'), { timeout: 50_000 }).toMatchObject([{ value: '{"total":5}' }])
+})
+
+it('names the reason at the first look if no registry runs', async () => {
+  const { url, kafka } = await openConsole(['orders'])
+  await kafka.producer().send('orders', { value: Buffer.from('00000000070a', 'hex') })
+  const { value } = (await (await fetch(`${url}/api/topics/orders/records/0/0`)).json()) as WholeRecord
+  expect(value!.problem).toContain('does not answer')
 })

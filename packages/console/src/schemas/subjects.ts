@@ -18,6 +18,7 @@ import type {
   SubjectPage,
   SubjectRow,
 } from '../schema-types.ts'
+import { REGISTRY_TIMEOUT_MS } from './timeout.ts'
 
 export interface NewSchema {
   readonly schemaType: string
@@ -34,7 +35,7 @@ export class Subjects {
   readonly #hasTopic: (name: string) => boolean
 
   constructor(url: string, hasTopic: (name: string) => boolean) {
-    this.#registry = new RegistryClient(url)
+    this.#registry = new RegistryClient(url, REGISTRY_TIMEOUT_MS)
     this.#hasTopic = hasTopic
   }
 

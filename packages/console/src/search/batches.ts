@@ -80,11 +80,11 @@ export function searchBatches(
     steps += 1 + raw.headerCount + (size + (raw.key?.length ?? 0)) / 1024
     searched++
     if (isGentle && searched % RECORDS_IN_TURN === 0) giveWay()
-    const record = texts === null ? raw : withTexts(topic, raw, texts)
+    const record: Decoded = texts === null ? raw : withTexts(topic, raw, texts)
     oldest = Math.min(oldest, record.timestamp)
     newest = Math.max(newest, record.timestamp)
-    const problem = headerProblem(raw)
-    // The filter cannot see the headers of such a record. So every search shows it.
+    const problem = headerProblem(raw) ?? record.problem ?? null
+    // The filter cannot see the headers or the fields of such a record. So every search shows it.
     if (problem === null && !fits(record)) return true
     const plain = {
       ...(isWhole ? wholeRow(record) : rowOf(record, SHOWN_BYTES)),
@@ -111,12 +111,19 @@ export function searchBatches(
   return { records, searched, usedBytes, first, next, isCut, oldest: finite(oldest), newest: finite(newest) }
 }
 
+interface Decoded extends Candidate {
+  /** Why the key or the value is not decoded. */
+  readonly problem?: string
+}
+
 /** Filters and columns see the decoded key and value. */
-function withTexts(topic: string, record: Candidate, texts: SchemaTexts): Candidate {
+function withTexts(topic: string, record: Candidate, texts: SchemaTexts): Decoded {
   const { key, value, headers } = record
   const keyText = internalText(topic, record, 'key') ?? texts.textOf(key, schemaHeader(headers, 'key'))
   const valueText = internalText(topic, record, 'value') ?? texts.textOf(value, schemaHeader(headers, 'value'))
   if (keyText === null && valueText === null) return record
+  if (typeof valueText === 'string') return { ...record, problem: valueText }
+  if (typeof keyText === 'string') return { ...record, problem: keyText }
   return {
     ...record,
     key: keyText === null ? key : Buffer.from(keyText.text),

@@ -1,10 +1,15 @@
 /** Shows keys and values with a schema as JSON. */
+import { setTimeout } from 'node:timers/promises'
 import type * as Library from '@ottla/schema'
 import type { KnownSchema, RegistryClient, SchemaName } from '@ottla/schema'
 import type { SchemaText } from '../record-types.ts'
+import { REGISTRY_TIMEOUT_MS } from '../schemas/timeout.ts'
 
 /** Bytes may look as if they had a schema. The registry must not be asked about all of them. */
 const MAX_WANTED = 20
+/** A search waits so long for the registry. Then it goes on without the schemas. */
+const WAIT_MS = 2000
+const SILENT = 'the schema registry does not answer'
 
 const NAMES: Readonly<Record<string, string>> = { AVRO: 'Avro', JSON: 'JSON', PROTOBUF: 'Protobuf' }
 
@@ -18,19 +23,25 @@ export class SchemaTexts {
   readonly #wanted = new Map<string, SchemaName>()
   #mayHaveSchemas = false
   /** The last failure of the registry. */
-  #failure = 'the schema registry was not asked yet'
+  #failure: string | null = null
+  /** Questions that the registry has not answered in time, and that are still open. */
+  #overdue = 0
 
   constructor(url: string) {
     this.#url = url
   }
 
-  /** Returns null if the record has no schema, or one that is not loaded yet. `header` is the one that names the schema. */
-  textOf(bytes: Buffer | null, header: Buffer | null | undefined): SchemaText | null {
+  /**
+   * Returns null if the record has no schema, or one that is not loaded. While the registry is silent, it returns a sentence that says so.
+   * `header` is the one that names the schema.
+   */
+  textOf(bytes: Buffer | null, header: Buffer | null | undefined): SchemaText | string | null {
     const found = this.read(bytes, header)
-    return typeof found === 'string' ? null : found
+    // Many binary keys only look as if they had a schema. So the other reasons must not hide them in a list.
+    return typeof found === 'string' && !found.endsWith(`${SILENT}.`) ? null : found
   }
 
-  /** Like `textOf`. But for bytes that only seem to have a schema, it returns the reason why they are not decoded. */
+  /** Like `textOf`, but returns every reason why bytes that seem to have a schema are not decoded. */
   read(bytes: Buffer | null, header: Buffer | null | undefined): SchemaText | string | null {
     // Most records begin with a letter or a bracket.
     if (bytes === null || (header === undefined && !(bytes[0]! <= 1 && bytes.length > 4))) return null
@@ -41,7 +52,7 @@ export class SchemaTexts {
     const id = 'id' in name ? String(name.id) : name.guid
     const known = this.#known.get(id)
     if (known === undefined && this.#wanted.size < MAX_WANTED) this.#wanted.set(id, name)
-    if (known === undefined) return `The bytes name schema ${id}, but ${this.#failure}.`
+    if (known === undefined) return `The bytes name schema ${id}, but ${this.#whyUnknown()}.`
     if (known === null) return `The bytes name schema ${id}, but the schema registry does not have it.`
     try {
       const { decoded, framed, readableText } = this.#library!
@@ -51,30 +62,45 @@ export class SchemaTexts {
     }
   }
 
-  /** Loads the schemas that `textOf` did not have. Resolves to true if there are new ones, so that another look shows more. */
+  /** Loads the schemas that `textOf` did not have. Resolves to true if another look shows more: a schema, or why it is missing. */
   async load(): Promise<boolean> {
     if (!this.#mayHaveSchemas) return false
     if (this.#library === null) {
       this.#library = await import('@ottla/schema')
-      this.#client = new this.#library.RegistryClient(this.#url)
+      this.#client = new this.#library.RegistryClient(this.#url, REGISTRY_TIMEOUT_MS)
       return true
     }
     const wanted = [...this.#wanted]
     this.#wanted.clear()
-    const found = await Promise.all(
-      wanted.map(async ([id, name]) => {
-        try {
-          this.#known.set(id, await this.#client!.schema(name))
-          return true
-        } catch (error) {
-          // If the registry does not answer, the next search asks again.
-          if ((error as { readonly status?: number | null }).status === 404) this.#known.set(id, null)
-          else this.#failure = (error as Error).message
-          return false
-        }
-      }),
-    )
-    return found.includes(true)
+    // Otherwise each job of a search would wait again.
+    if (wanted.length === 0 || this.#overdue > 0) return false
+    const answers = Promise.all(wanted.map(([id, name]) => this.#ask(id, name)))
+    const found = await Promise.race([answers, setTimeout(WAIT_MS, null, { ref: false })])
+    if (found !== null) return found.includes(true)
+    this.#overdue++
+    void answers.then(() => this.#overdue--)
+    return true
+  }
+
+  /** Resolves to true if another look shows more. */
+  async #ask(id: string, name: SchemaName): Promise<boolean> {
+    try {
+      this.#known.set(id, await this.#client!.schema(name))
+      return true
+    } catch (error) {
+      if ((error as { readonly status?: number | null }).status === 404) {
+        this.#known.set(id, null)
+        return false
+      }
+      // The next search asks again. Only the first failure needs another look, so that the looks end.
+      const isFirst = this.#failure === null
+      this.#failure = (error as Error).message
+      return isFirst
+    }
+  }
+
+  #whyUnknown(): string {
+    return this.#overdue > 0 ? SILENT : (this.#failure ?? 'the schema registry was not asked yet')
   }
 }
 

@@ -35,10 +35,12 @@ export interface KnownSchema {
 export class RegistryClient {
   readonly #url: string
   readonly #headers: Headers
+  readonly #timeoutMs: number | null
   readonly #answers = new Map<string, Promise<unknown>>()
 
-  /** The URL may contain a name and a password: `https://name:password@host`. */
-  constructor(url: string = DEFAULT_URL) {
+  /** The URL may contain a name and a password: `https://name:password@host`. A request fails after `timeoutMs`. */
+  constructor(url: string = DEFAULT_URL, timeoutMs: number | null = null) {
+    this.#timeoutMs = timeoutMs
     const parsed = new URL(url)
     this.#headers = new Headers({ 'content-type': 'application/vnd.schemaregistry.v1+json' })
     if (parsed.username !== '') {
@@ -82,6 +84,7 @@ export class RegistryClient {
       answer = await fetch(`${this.#url}${path}`, {
         method,
         headers: this.#headers,
+        signal: this.#timeoutMs === null ? null : AbortSignal.timeout(this.#timeoutMs),
         ...(body === undefined ? {} : { body: JSON.stringify(body) }),
       })
       text = await answer.text()
