@@ -115,7 +115,7 @@ export interface FailureReason {
 
 export interface SentBack {
   readonly sent: number
-  /** Records without a known origin. They stay. */
+  /** Records whose origin is unknown or does not exist, and those with too many headers. They stay. */
   readonly skipped: number
   readonly deleted: boolean
   readonly isDone: boolean

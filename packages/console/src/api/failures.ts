@@ -11,7 +11,7 @@ export const failureRoutes: readonly Route[] = [
     path: '/api/topics/{topic}/failures',
     summary: 'Why the records of a dead letter topic have failed',
     answer: 'Failures',
-    run: async ({ kafka, path, signal }) => await failuresOf(kafka, path['topic']!, signal),
+    run: async (call) => await failuresOf(call, call.path['topic']!),
   },
   {
     method: 'POST',
@@ -24,7 +24,8 @@ export const failureRoutes: readonly Route[] = [
   },
 ]
 
-async function* run({ kafka, producer, clock, logger, path, body: json, signal }: Call): AsyncGenerator<SentBack> {
+async function* run(call: Call): AsyncGenerator<SentBack> {
+  const { logger, path, body: json } = call
   const topic = path['topic']!
   const body = new Body(json)
   const only = body.has('only') ? body.object('only') : null
@@ -33,11 +34,11 @@ async function* run({ kafka, producer, clock, logger, path, body: json, signal }
     only: only && { reason: only.optional('reason'), origin: only.optional('origin') },
     target: body.optional('target'),
     perSecond: body.has('perSecond') ? Math.max(1, body.integer('perSecond')) : null,
-    isDeleting: body.has('delete'),
+    isDeleting: body.flag('delete'),
   }
   let sent = 0
   try {
-    for await (const progress of sendBack(kafka, producer, clock, options, signal)) {
+    for await (const progress of sendBack(call, options)) {
       sent = progress.sent
       yield progress
     }

@@ -1,5 +1,9 @@
 /** Programs that put aside a record say in its headers why, and from which topic it came. Each family of programs has its own names. */
-import type { RecordHeaders } from '@ottla/client'
+
+interface Header {
+  readonly key: string
+  readonly value: Buffer | null
+}
 
 const FAMILIES = [
   // Kafka itself (KIP-1191) and Ottla's client.
@@ -33,14 +37,8 @@ export interface Failure {
   readonly reason: string | null
 }
 
-export function failureOf(headers: RecordHeaders): Failure {
-  const text = (name: string): string | null => {
-    const value = headers[name]
-    const one = Array.isArray(value)
-      ? (value as readonly (Buffer | null)[]).at(-1)
-      : (value as Buffer | null | undefined)
-    return one === undefined || one === null ? null : one.toString()
-  }
+export function failureOf(headers: readonly Header[]): Failure {
+  const text = (name: string): string | null => headers.findLast(({ key }) => key === name)?.value?.toString() ?? null
   for (const { topic, reasons } of FAMILIES) {
     const reason = reasons.map(text).find((one) => one !== null && one !== '') ?? null
     const origin = text(topic)
@@ -57,9 +55,8 @@ export function kindOf({ reason }: Failure): string | null {
 }
 
 /** The headers that the record had before it failed. */
-export function withoutFailure(headers: RecordHeaders): RecordHeaders {
-  const own = Object.entries(headers).filter(([name]) => !FAMILIES.some(({ prefix }) => name.startsWith(prefix)))
-  return Object.assign(Object.create(null) as object, Object.fromEntries(own))
+export function withoutFailure(headers: readonly Header[]): Header[] {
+  return headers.filter(({ key }) => !FAMILIES.some(({ prefix }) => key.startsWith(prefix)))
 }
 
 /** `orders.dlq`, `orders-dlt`, `orders.dead`, `dead-letters.orders` */

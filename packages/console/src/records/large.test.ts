@@ -65,5 +65,5 @@ it('shows a record with too many headers in its place', async () => {
   ])
   expect(await get('records/0/1')).toEqual({ error: { code: 'TOO_MANY_HEADERS', message: problem } })
   expect(await get('records/0/2')).toMatchObject({ offset: '2' })
-  expect(JSON.stringify(await get('failures'))).toContain('offset 1: the record has 1001 headers')
+  expect(await get('failures')).toMatchObject({ reasons: [{ records: 2 }, { reason: problem, records: 1 }] })
 })

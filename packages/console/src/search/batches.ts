@@ -5,6 +5,7 @@ import { columnsOf } from '../filter/columns.ts'
 import type { Candidate } from '../filter/fields.ts'
 import { filterOf } from '../filter/filter.ts'
 import type { RecordRow } from '../record-types.ts'
+import { type DeadLetterJob, DeadLetters, type FoundDeadLetters } from './dead-letters.ts'
 import { eachRecord, headerProblem, type ReadRecord } from './each-record.ts'
 import { internalText } from './internal-topics.ts'
 import { type SchemaTexts, schemaHeader } from './schema-texts.ts'
@@ -22,6 +23,8 @@ export interface SearchJob {
   readonly isWhole: boolean
   /** True if producers write to a broker in the same process. */
   readonly isGentle: boolean
+  /** With this, the result has `deadLetters`, and `records` has only the damaged batches. */
+  readonly deadLetters?: DeadLetterJob
 }
 
 export interface SearchResult {
@@ -39,6 +42,7 @@ export interface SearchResult {
   /** The smallest and the largest timestamp. null if no record counts. */
   readonly oldest: number | null
   readonly newest: number | null
+  readonly deadLetters?: FoundDeadLetters
 }
 
 const SHOWN_BYTES = 400
@@ -56,13 +60,14 @@ function giveWay(): void {
 }
 
 export function searchBatches(
-  { bytes, topic, partition, from, to, filter, columns, isWhole, isGentle }: SearchJob,
+  { bytes, topic, partition, from, to, filter, columns, isWhole, isGentle, deadLetters }: SearchJob,
   texts: SchemaTexts | null,
 ): SearchResult {
   const buffer = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length)
   const fits = filterOf(filter)
   const fieldsOf = columns.length === 0 ? null : columnsOf(columns)
   const records: RecordRow[] = []
+  const letters = deadLetters === undefined ? null : new DeadLetters(deadLetters)
   let searched = 0
   let usedBytes = 0
   let first: number | null = null
@@ -80,6 +85,10 @@ export function searchBatches(
     steps += 1 + raw.headerCount + (size + (raw.key?.length ?? 0)) / 1024
     searched++
     if (isGentle && searched % RECORDS_IN_TURN === 0) giveWay()
+    if (letters !== null) {
+      rowBytes += letters.add(raw)
+      return true
+    }
     const record: Decoded = texts === null ? raw : withTexts(topic, raw, texts)
     oldest = Math.min(oldest, record.timestamp)
     newest = Math.max(newest, record.timestamp)
@@ -108,7 +117,8 @@ export function searchBatches(
     // A damaged batch is shown in its place. The others can still be read.
     if (problem !== null && last >= from && last < to) records.push(damaged(partition, last, problem))
   }
-  return { records, searched, usedBytes, first, next, isCut, oldest: finite(oldest), newest: finite(newest) }
+  const result = { records, searched, usedBytes, first, next, isCut, oldest: finite(oldest), newest: finite(newest) }
+  return letters === null ? result : { ...result, deadLetters: letters.found() }
 }
 
 interface Decoded extends Candidate {

@@ -130,7 +130,9 @@ function SendBack({ path, records, only, done }: SendBackProps): VNode {
     })
     await done(sent)
     if (skipped > 0)
-      throw new Error(`${plural(skipped, 'record')} stayed here, because no header says where they came from.`)
+      throw new Error(
+        `${plural(skipped, 'record')} stayed here, because they name no topic that exists, or have too many headers.`,
+      )
   }
   return (
     <Action
