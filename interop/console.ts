@@ -5,6 +5,7 @@ import { currentBundle } from '../tools/command.mjs'
 import { accessProblems, type Browser, launchBrowser, type Page } from './lib/browser.ts'
 import { nodeBinary } from './lib/cache.ts'
 import { type Checks, runChecks } from './lib/checks.ts'
+import { dropOldPreview, quoteGroupName } from './lib/console-groups.ts'
 import { logInAndOut, securedProperties } from './lib/console-login.ts'
 import { readAlerts, readAudit, readCharts } from './lib/console-operation.ts'
 import { followLive, scrollLongList, sendBack, writeAndFind } from './lib/console-records.ts'
@@ -219,6 +220,8 @@ const checks: Checks = Object.fromEntries(
     [`${name}: an alert names the failed records`, () => readAlerts(one.page)],
     [`${name}: the charts show the records of the demo`, () => readCharts(one.page)],
     [`${name}: a long list has the right rows after a jump`, () => scrollLongList(one.page)],
+    [`${name}: the preview of a reset belongs to the form`, () => dropOldPreview(one.page)],
+    [`${name}: the command for a reset has the group in quotes`, () => quoteGroupName(one.page)],
     [`${name}: the keyboard is enough`, () => onlyKeys(one)],
     [`${name}: the demo leaves nothing behind`, () => stopDemo(one)],
   ]),

@@ -10,3 +10,8 @@ export function Command({ text }: { readonly text: string }): VNode {
     </div>
   )
 }
+
+/** One word for a shell, whatever the text contains. */
+export function quoted(value: string): string {
+  return /^[\w.,:/@+-]+$/.test(value) ? value : `'${value.replaceAll("'", `'\\''`)}'`
+}

@@ -3,7 +3,7 @@ import { useSignal } from '@preact/signals'
 import type { VNode } from 'preact'
 import { useEffect } from 'preact/hooks'
 import type { FormField, ConnectorForm as FormState } from '../../../src/api-types.ts'
-import { Command } from '../../parts/command.tsx'
+import { Command, quoted } from '../../parts/command.tsx'
 import { Failure } from '../../parts/notice.tsx'
 import { call } from '../../state/api.ts'
 import { overview } from '../../state/overview.ts'
@@ -205,8 +205,4 @@ function commandFor(kind: string, { name = 'NAME', ...settings }: Values, fields
     `connector.class=${short}`,
     ...words,
   ].join(' ')
-}
-
-function quoted(value: string): string {
-  return /^[\w.,:/@+-]+$/.test(value) ? value : `'${value.replaceAll("'", `'\\''`)}'`
 }

@@ -4,7 +4,7 @@ import type { VNode } from 'preact'
 import { useEffect } from 'preact/hooks'
 import type { GroupPage, PlannedPosition, ResetPlan } from '../../../src/api-types.ts'
 import { count, plural, UNKNOWN } from '../../format.ts'
-import { Command } from '../../parts/command.tsx'
+import { Command, quoted } from '../../parts/command.tsx'
 import { Failure } from '../../parts/notice.tsx'
 import { type Column, Table } from '../../parts/table.tsx'
 import { call } from '../../state/api.ts'
@@ -38,6 +38,8 @@ export function MoveGroup({ name: id }: { readonly name: string }): VNode {
   const topics = query('topic') === '' ? data?.group.topics.join(' ') : query('topic')
   const isReady = topics !== undefined && isComplete()
   useEffect(() => {
+    // The button sends the plan, so the one of an earlier choice must not stay.
+    plan.value = null
     if (!isReady) return undefined
     const end = new AbortController()
     const preview = async (): Promise<void> => {
@@ -123,7 +125,7 @@ function Preview({ data: { group, members }, plan, move }: PreviewProps): VNode 
       {option !== null && (
         <>
           <p class="soft">The same in a terminal:</p>
-          <Command text={`${command} group reset ${group.id}${topic} --to ${option} -b ${bootstrap}`} />
+          <Command text={`${command} group reset ${quoted(group.id)}${topic} --to ${option} -b ${bootstrap}`} />
         </>
       )}
     </section>

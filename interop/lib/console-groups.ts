@@ -1,0 +1,32 @@
+// Checks of the console's pages about groups. They need the demo.
+import type { Page } from './browser.ts'
+
+/** The button moves the group to the positions of the preview. So the preview of an earlier choice must not stay. */
+export async function dropOldPreview(page: Page): Promise<void> {
+  await page.goto('/groups/demo-billing/move')
+  const button = page.getByRole('button', { name: 'Move position' })
+  await button.waitFor()
+  await page.getByLabel('continues at').selectOption('group')
+  await page.getByLabel('Name of the group').fill('nobody')
+  await page.getByText('the group "nobody" has no position').waitFor()
+  if ((await button.count()) > 0) throw new Error('the page still offers to move the group to the first record')
+}
+
+/** Every client can choose the name of a group, and an administrator pastes the command into a shell. */
+export async function quoteGroupName(page: Page): Promise<void> {
+  const path = `/groups/${encodeURIComponent('a/b; echo $(id)')}`
+  const send = async (method: string, url: string, body: object): Promise<void> => {
+    const request = { method, headers: { 'content-type': 'application/json' }, body: JSON.stringify(body) }
+    await page.evaluate(`fetch(${JSON.stringify(url)}, ${JSON.stringify(request)}).then(({ ok }) => ok)`)
+  }
+  await page.goto('/groups')
+  await send('POST', `/api${path}/offsets`, { offsets: [{ topic: 'demo-orders', partition: 0, offset: '0' }] })
+  try {
+    await page.goto(`${path}/move`)
+    const command = await page.getByText(/group reset/).innerText()
+    if (!command.includes("reset 'a/b; echo $(id)' --to")) throw new Error(`the name has no quotes: ${command}`)
+  } finally {
+    await page.goto('/groups')
+    await send('DELETE', `/api${path}`, {})
+  }
+}
