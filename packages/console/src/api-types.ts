@@ -34,9 +34,9 @@ export interface Outage {
 }
 
 export interface Problem {
-  readonly kind: 'offline' | 'broker' | 'disk' | 'replicas' | 'behind' | 'stopped' | 'failed-records'
+  readonly kind: 'offline' | 'broker' | 'disk' | 'replicas' | 'behind' | 'stopped' | 'failed-records' | 'connector'
   readonly isBad: boolean
-  /** A topic, a group or the id of a broker. */
+  /** A topic, a group, a connector or the id of a broker. */
   readonly subject: string
   readonly text: string
   /** null if it began before the console was opened. */

@@ -5,6 +5,7 @@ import type { AuthorizerSettings } from './access/decide.ts'
 import { routes } from './api/routes.ts'
 import type { OwnBroker } from './brokers/facts.ts'
 import { AllBrokers } from './brokers/others.ts'
+import { FailedConnectors } from './connect/failed.ts'
 import { ConnectWorker } from './connect/worker.ts'
 import { Demo } from './demo/demo.ts'
 import { answer } from './http/answer.ts'
@@ -66,6 +67,7 @@ export class Console {
     | 'pace'
     | 'readOwn'
     | 'connectWorker'
+    | 'failedConnectors'
   >
 
   constructor(options: ConsoleOptions) {
@@ -74,13 +76,15 @@ export class Console {
     const kafka = connect('ottla-console')
     const alerts = new AlertLog()
     const watcher: Watcher = new Watcher(kafka.admin(), clock, () => alerts.update(watcher, clock.now()))
+    const connectWorker = worker === null ? null : new ConnectWorker(worker)
     this.#tools = {
       kafka,
       producer: kafka.producer(),
       watcher,
       alerts,
       thread: new SearchThread(clock, registry),
-      connectWorker: worker === null ? null : new ConnectWorker(worker),
+      connectWorker,
+      failedConnectors: connectWorker === null ? null : new FailedConnectors(connectWorker, clock),
       pace: own === undefined ? null : new Pace(clock, own.writes),
       readOwn: own?.read ?? null,
       volumes: new Volumes(kafka.admin()),
@@ -117,10 +121,11 @@ export class Console {
 
   /** Stops the moves, too. */
   async close(): Promise<void> {
-    const { watcher, thread, demo, mover, kafka } = this.#tools
+    const { watcher, thread, demo, mover, failedConnectors, kafka } = this.#tools
     await mover.stop()
     watcher.close()
     thread.close()
+    failedConnectors?.close()
     await demo.stop()
     await kafka.close()
   }

@@ -1,7 +1,10 @@
+import type { Problem } from '../../src/api-types.ts'
 import type { AlertKind } from '../../src/operation-types.ts'
 
 /** The name of each kind of problem, and the page that shows more. The subject follows `href`. */
-export const KINDS: Readonly<Record<AlertKind, readonly [word: string, action: string, href: string]>> = {
+export const KINDS: Readonly<
+  Record<AlertKind | Problem['kind'], readonly [word: string, action: string, href: string]>
+> = {
   outage: ['No answer', 'Open cluster', '/cluster#'],
   offline: ['Offline', 'Open topic', '/topics/'],
   replicas: ['Missing replicas', 'Open topic', '/topics/'],
@@ -10,4 +13,5 @@ export const KINDS: Readonly<Record<AlertKind, readonly [word: string, action: s
   behind: ['Falling behind', 'Open group', '/groups/'],
   stopped: ['Stopped', 'Open group', '/groups/'],
   'failed-records': ['Failed records', 'Review records', '/topics/'],
+  connector: ['Connector failed', 'Open connector', '/connectors/'],
 }

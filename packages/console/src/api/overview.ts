@@ -1,4 +1,4 @@
-import type { Overview } from '../api-types.ts'
+import type { Overview, Problem } from '../api-types.ts'
 import { problemsOf } from '../watch/problems.ts'
 import type { Round } from '../watch/round.ts'
 import type { Watcher } from '../watch/watcher.ts'
@@ -10,6 +10,7 @@ const SHOWN_EVENTS = 8
 export function overview(
   round: Round,
   watcher: Watcher,
+  connectors: readonly Problem[],
   more: Pick<Overview, 'bootstrap' | 'command' | 'user' | 'isDemoRunning'>,
 ): Overview {
   const { history, events, outage } = watcher
@@ -23,7 +24,7 @@ export function overview(
     topics: topics.length,
     partitions: topics.reduce((total, { partitions }) => total + partitions.length, 0),
     groups: groups.size,
-    problems: problemsOf(round, watcher),
+    problems: [...connectors, ...problemsOf(round, watcher)].sort((a, b) => Number(b.isBad) - Number(a.isBad)),
     readers: groupRows(round, watcher).slice(0, SHOWN_READERS),
     events: events.slice(0, SHOWN_EVENTS),
     load: {

@@ -27,8 +27,12 @@ export const routes: readonly Route[] = [
     path: '/api/overview',
     summary: 'How the cluster is, and what needs attention',
     answer: 'Overview',
-    run: async ({ watcher, bootstrap, command, user, demo }): Promise<Overview> =>
-      overview(await watcher.latest(), watcher, { bootstrap, command, user, isDemoRunning: demo.isRunning }),
+    run: async ({ watcher, failedConnectors, isAdministrator, bootstrap, command, user, demo }): Promise<Overview> => {
+      const round = await watcher.latest()
+      // The first request to the worker of `ottla dev` starts it. So the overview asks only if somebody uses Connect.
+      const connectors = isAdministrator && round.hasConnect ? (failedConnectors?.problems() ?? []) : []
+      return overview(round, watcher, connectors, { bootstrap, command, user, isDemoRunning: demo.isRunning })
+    },
   },
   {
     method: 'GET',

@@ -3,7 +3,7 @@ import { createServer } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { startKafka } from '@ottla/testing'
 import { expect, it, onTestFinished } from 'vitest'
-import type { ConnectorList, Settings } from '../api-types.ts'
+import type { ConnectorList, Overview, Settings } from '../api-types.ts'
 import { serveConsole } from '../console.test-support.ts'
 import { reasonOf } from './reason.ts'
 
@@ -34,7 +34,9 @@ it('shows failed connectors, and no passwords', async () => {
     '/connectors/shop/config': config,
     '/connector-plugins/a.b.ShopSink/config/validate': { configs: [] },
   }
+  let requests = 0
   const worker = createServer((request, response) => {
+    requests++
     response.end(JSON.stringify(answers[request.url!.split('?')[0]!]))
   })
   await new Promise<void>((resolve) => worker.listen(0, '127.0.0.1', resolve))
@@ -46,10 +48,18 @@ it('shows failed connectors, and no passwords', async () => {
   const address = `http://127.0.0.1:${(worker.address() as AddressInfo).port}`
   const url = await serveConsole(broker.bootstrapServers, undefined, address)
   const get = async (path: string): Promise<unknown> => await (await fetch(url + path)).json()
+  // Nobody uses Connect yet. A request would start the worker of `ottla dev`.
+  await get('/api/overview')
+  const body = JSON.stringify({ name: 'connect-configs' })
+  await fetch(`${url}/api/topics`, { method: 'POST', headers: { 'content-type': 'application/json' }, body })
+  expect(requests).toBe(0)
   const { connectors } = (await get('/api/connectors')) as ConnectorList
   expect(connectors).toMatchObject([
     { name: 'shop', kind: 'ShopSink', status: 'failed', failedTasks: 1, reason: 'no field id', topics: ['orders'] },
   ])
+  await expect
+    .poll(async () => ((await get('/api/overview')) as Overview).problems, { timeout: 10_000 })
+    .toMatchObject([{ kind: 'connector', subject: 'shop', text: 'has failed: no field id' }])
   const { entries } = (await get('/api/connectors/shop/settings')) as Settings
   const secrets = entries.filter(({ isSecret }) => isSecret).map(({ name, value }) => [name, value])
   expect(secrets).toEqual([
@@ -58,6 +68,7 @@ it('shows failed connectors, and no passwords', async () => {
     ['connection.url', null],
   ])
   const none = await serveConsole(broker.bootstrapServers)
+  expect(await (await fetch(`${none}/api/overview`)).json()).toMatchObject({ problems: [] })
   const { error } = (await (await fetch(`${none}/api/connectors`)).json()) as { error: { code: string } }
   expect(error.code).toBe('NO_WORKER')
 })

@@ -141,6 +141,9 @@ export const schemas: Readonly<Record<string, object>> = {
           },
           {
             "const": "failed-records"
+          },
+          {
+            "const": "connector"
           }
         ]
       },
@@ -149,7 +152,7 @@ export const schemas: Readonly<Record<string, object>> = {
       },
       "subject": {
         "type": "string",
-        "description": "A topic, a group or the id of a broker."
+        "description": "A topic, a group, a connector or the id of a broker."
       },
       "text": {
         "type": "string"
@@ -2758,7 +2761,7 @@ export const schemas: Readonly<Record<string, object>> = {
       },
       "skipped": {
         "type": "number",
-        "description": "Records without a known origin. They stay."
+        "description": "Records whose origin is unknown or does not exist, and those with too many headers. They stay."
       },
       "deleted": {
         "type": "boolean"

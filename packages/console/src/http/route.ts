@@ -4,6 +4,7 @@ import type { Kafka, Producer } from '@ottla/client'
 import type { AuthorizerSettings } from '../access/decide.ts'
 import type { OwnBroker } from '../brokers/facts.ts'
 import type { AllBrokers } from '../brokers/others.ts'
+import type { FailedConnectors } from '../connect/failed.ts'
 import type { ConnectWorker } from '../connect/worker.ts'
 import type { Demo } from '../demo/demo.ts'
 import type { Mover } from '../moves/mover.ts'
@@ -27,6 +28,7 @@ export interface Call {
   readonly mover: Mover
   /** null if this console does not manage connectors. */
   readonly connectWorker: ConnectWorker | null
+  readonly failedConnectors: FailedConnectors | null
   /** The person who has logged in. null if the console has no login. */
   readonly user: string | null
   /** True without a login, and if the sender of this request has the permission ALTER for the cluster. */

@@ -1,9 +1,8 @@
 /** Says when a problem of a cluster begins, and when it is over. Works without a browser. */
 import type { Clock } from '@ottla/base'
 import type { Kafka } from '@ottla/client'
-import type { Problem } from '../api-types.ts'
 import type { AlertKind } from '../operation-types.ts'
-import { problemsOf } from './problems.ts'
+import { type ClusterProblem, problemsOf } from './problems.ts'
 import { Watcher } from './watcher.ts'
 
 export interface Alert {
@@ -26,7 +25,7 @@ interface Known extends Finding {
   isReported: boolean
 }
 
-const NOUNS: Readonly<Record<Problem['kind'], string>> = {
+const NOUNS: Readonly<Record<ClusterProblem['kind'], string>> = {
   broker: 'Broker ',
   offline: 'Topic ',
   replicas: 'Topic ',

@@ -5,10 +5,15 @@ import { behindOf, LATE_MS, lateMsOf, statusOf, unreadOf } from './group-status.
 import type { GroupState, Round, TopicState } from './round.ts'
 import { fullestDisk, type Watcher } from './watcher.ts'
 
+/** A problem that the brokers show. Only a worker of Connect knows the others. */
+export interface ClusterProblem extends Problem {
+  readonly kind: Exclude<Problem['kind'], 'connector'>
+}
+
 const FULL_DISK = 0.9
 
 /** When the functions below find a problem, in words. */
-export const CONDITIONS: Readonly<Record<Problem['kind'], string>> = {
+export const CONDITIONS: Readonly<Record<ClusterProblem['kind'], string>> = {
   broker: 'The controller has fenced a broker',
   offline: 'A partition has no leader',
   replicas: 'A replica of a partition is not in sync',
@@ -19,7 +24,7 @@ export const CONDITIONS: Readonly<Record<Problem['kind'], string>> = {
 }
 
 /** The worst first. */
-export function problemsOf(round: Round, watcher: Watcher): Problem[] {
+export function problemsOf(round: Round, watcher: Watcher): ClusterProblem[] {
   const found = [
     ...round.cluster.brokers.filter(({ isFenced }) => isFenced).map(({ id }) => deadBroker(id)),
     ...Array.from(round.topics.values(), topicProblem).filter((one) => one !== null),
@@ -34,12 +39,12 @@ export function problemsOf(round: Round, watcher: Watcher): Problem[] {
   return found.sort((a, b) => Number(b.isBad) - Number(a.isBad))
 }
 
-function deadBroker(id: number): Problem {
+function deadBroker(id: number): ClusterProblem {
   const text = 'does not answer the controller. Its partitions have other leaders, if they have other replicas.'
   return { kind: 'broker', isBad: true, subject: String(id), text, since: null }
 }
 
-function topicProblem({ info }: TopicState): Problem | null {
+function topicProblem({ info }: TopicState): ClusterProblem | null {
   const offline = info.partitions.filter(({ leader }) => leader < 0).length
   const all = info.partitions.length
   const base = { subject: info.name, since: null }
@@ -53,7 +58,7 @@ function topicProblem({ info }: TopicState): Problem | null {
   return { ...base, kind: 'replicas', isBad: false, text }
 }
 
-function failedRecords({ info, starts, ends }: TopicState, { history }: Watcher): Problem | null {
+function failedRecords({ info, starts, ends }: TopicState, { history }: Watcher): ClusterProblem | null {
   const subject = info.name
   // Somebody may have sent the records back and deleted them.
   const isEmpty = Array.from(ends).every(([partition, end]) => end === starts.get(partition))
@@ -63,7 +68,7 @@ function failedRecords({ info, starts, ends }: TopicState, { history }: Watcher)
   return { kind: 'failed-records', isBad: false, subject, text, since: null }
 }
 
-function groupProblem(group: GroupState, { active, history }: Watcher): Problem | null {
+function groupProblem(group: GroupState, { active, history }: Watcher): ClusterProblem | null {
   const { groupId: subject } = group
   const status = statusOf(group, active.has(subject))
   if (status === 'stopped') {

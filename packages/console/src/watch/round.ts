@@ -21,6 +21,8 @@ export interface Round {
   readonly topics: ReadonlyMap<string, TopicState>
   readonly groups: ReadonlyMap<string, GroupState>
   readonly slow: SlowFacts
+  /** True if the cluster has a group or the usual topic of Kafka Connect. */
+  readonly hasConnect: boolean
 }
 
 /** Disks and settings change slowly, so only some rounds ask for them. */
@@ -67,13 +69,15 @@ export async function lookAround(admin: Admin, clock: Clock, before: Round | nul
   const listed = await admin.topics.list({ internal: true, ...CALL })
   const infos = listed.map((info) => (SERVICE_TOPIC.test(info.name) ? { ...info, isInternal: true } : info))
   const isFresh = before?.topics.size === infos.length && clock.now() - before.slow.time < SLOW_MS
+  const allGroups = await admin.groups.list(CALL)
   const [offsets, groups, slow] = await Promise.all([
     offsetsOf(admin, infos),
-    groupsOf(admin),
+    groupsOf(admin, allGroups),
     isFresh ? before.slow : slowFacts(admin, clock, infos),
   ])
   const topics = new Map(infos.map((info) => [info.name, { info, ...offsets(info.name) }]))
-  return { time: clock.now(), answerMs, cluster, topics, groups, slow }
+  const hasConnect = topics.has('connect-configs') || allGroups.some(({ protocolType }) => protocolType === 'connect')
+  return { time: clock.now(), answerMs, cluster, topics, groups, slow, hasConnect }
 }
 
 async function slowFacts(admin: Admin, clock: Clock, infos: readonly TopicInfo[]): Promise<SlowFacts> {
@@ -121,8 +125,8 @@ async function offsetsOf(admin: Admin, infos: readonly TopicInfo[]): Promise<(to
   return (topic) => all.get(topic)!
 }
 
-async function groupsOf(admin: Admin): Promise<Map<string, GroupState>> {
-  const listed = (await admin.groups.list(CALL)).filter(({ protocolType }) => !SERVICE_GROUPS.has(protocolType))
+async function groupsOf(admin: Admin, all: readonly ListedGroup[]): Promise<Map<string, GroupState>> {
+  const listed = all.filter(({ protocolType }) => !SERVICE_GROUPS.has(protocolType))
   const groups = new Map<string, GroupState>()
   for (let at = 0; at < listed.length; at += GROUPS_AT_ONCE) {
     const some = await Promise.all(listed.slice(at, at + GROUPS_AT_ONCE).map((group) => stateOf(admin, group)))

@@ -1,0 +1,49 @@
+/** The failed connectors for the overview. Every page loads the overview, so it never waits for the worker. */
+import type { Clock } from '@ottla/base'
+import type { Problem } from '../api-types.ts'
+import { reasonOf } from './reason.ts'
+import type { ConnectWorker, Expanded } from './worker.ts'
+
+const PAUSE_MS = 5000
+
+export class FailedConnectors {
+  readonly #worker: ConnectWorker
+  readonly #clock: Clock
+  readonly #closed = new AbortController()
+  #problems: readonly Problem[] = []
+  #nextLookMs = -Infinity
+
+  constructor(worker: ConnectWorker, clock: Clock) {
+    this.#worker = worker
+    this.#clock = clock
+  }
+
+  /** Returns what the worker has said last, and asks it again if that is some seconds ago. */
+  problems(): readonly Problem[] {
+    if (this.#clock.monotonic() >= this.#nextLookMs) void this.#look()
+    return this.#problems
+  }
+
+  close(): void {
+    this.#closed.abort()
+  }
+
+  async #look(): Promise<void> {
+    this.#nextLookMs = Infinity
+    try {
+      const path = '/connectors?expand=status'
+      const found = await this.#worker.get<Record<string, Pick<Expanded, 'status'>>>(path, this.#closed.signal)
+      this.#problems = Object.entries(found).flatMap(([subject, { status }]): Problem[] => {
+        const failed = [status.connector, ...status.tasks].filter(({ state }) => state === 'FAILED')
+        if (failed.length === 0) return []
+        const reason = reasonOf(failed.find(({ trace }) => (trace ?? '') !== '')?.trace)
+        const text = reason === null ? 'has failed.' : `has failed: ${reason}`
+        return [{ kind: 'connector', isBad: false, subject, text, since: null }]
+      })
+    } catch {
+      // The workers of the cluster may have an address that nobody has told the console. The page of the connectors shows the error.
+      this.#problems = []
+    }
+    this.#nextLookMs = this.#clock.monotonic() + PAUSE_MS
+  }
+}
