@@ -1,5 +1,6 @@
 import type { PartitionLog } from '@ottla/log'
-import { ErrorCode, readRecords } from '@ottla/protocol'
+import { readRecords } from '@ottla/protocol'
+import { copyBatches } from '../copy-batches.ts'
 import { batchesOf } from './read-batches.ts'
 
 const MAX_BYTES = 1 << 20
@@ -19,14 +20,15 @@ export async function originalsOf(
   last: number,
 ): Promise<{ readonly records: ReadonlyMap<number, Original>; readonly end: number }> {
   const records = new Map<number, Original>()
-  const result = await log.read(first, MAX_BYTES, { limitOffset: log.highWatermark })
-  if (result.errorCode !== ErrorCode.NONE || result.sizeInBytes === 0) return { records, end: last }
-  for (const { chunk, from } of batchesOf(result.chunks, [])) {
+  const bytes = await copyBatches(log, first, MAX_BYTES)
+  if (bytes === null || bytes.length === 0) return { records, end: last }
+  const batches = batchesOf([bytes], [])
+  for (const { chunk, from } of batches) {
     for (const { offset, key, value } of readRecords(chunk, from).records ?? []) {
       if (offset < first || offset > last) continue
-      // The memory of the read is used again.
+      // A view would keep the whole decompressed batch in memory.
       records.set(offset, { key: key && Buffer.from(key), value: value && Buffer.from(value) })
     }
   }
-  return { records, end: Math.min(last, result.nextOffset - 1) }
+  return { records, end: Math.min(last, batches.at(-1)!.last) }
 }
