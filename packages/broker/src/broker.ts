@@ -20,6 +20,7 @@ import type { BrokerConfig, MetadataDelta, MetadataImage, MetadataPublisher } fr
 import type { Authenticate } from '@ottla/net'
 import type { RecordSummarizer } from '@ottla/protocol'
 import { AutoTopics } from './auto-topics.ts'
+import { BatchSummaries } from './batch-summaries.ts'
 import { BrokerPeers } from './broker-peers.ts'
 import { ClientQuotas } from './client-quotas.ts'
 import { ConsumerLag } from './consumer-lag.ts'
@@ -69,7 +70,7 @@ export interface BrokerOptions {
   readonly tokenHmac?: ((tokenId: string) => Buffer) | null
   /** Missing: topics accept all records. */
   readonly recordRules?: RecordRulesSource | undefined
-  /** Reads the records of large compressed batches in other threads. Missing or null if this broker reads all batches itself. */
+  /** Reads the records of compressed batches in other threads. Missing or null if this broker reads all batches itself. */
   readonly summarizer?: RecordSummarizer | null
 }
 
@@ -102,6 +103,8 @@ export class Broker implements MetadataPublisher {
   readonly topicMetrics: TopicMetrics
   readonly clientQuotas: ClientQuotas
   readonly recordChecks: RecordChecks
+  /** null if this broker has no other threads. Then the logs read all batches. */
+  readonly batchSummaries: BatchSummaries | null
   /** The metrics that clients report. */
   readonly telemetry: ClientTelemetry
   /** Assigned by the controller at the registration. -1 before that. */
@@ -147,6 +150,7 @@ export class Broker implements MetadataPublisher {
     this.autoTopics = new AutoTopics(this)
     this.topicMetrics = new TopicMetrics(metrics)
     this.recordChecks = new RecordChecks(this, options.recordRules ?? null)
+    this.batchSummaries = this.summarizer === null ? null : new BatchSummaries(clock, this.summarizer)
     this.clientQuotas = new ClientQuotas({ config, clock, image: () => this.metadata.newest.clientQuotas })
     const maxBytes = config.number('telemetry.max.bytes')
     this.telemetry = new ClientTelemetry({ clock, metrics, metadata: this.metadata, maxBytes })

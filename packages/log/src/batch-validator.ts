@@ -32,13 +32,13 @@ import {
   RecordCursor,
   type RecordHeader,
   type RecordSummary,
+  type SummaryRules,
+  summarizeRecords,
 } from '@ottla/protocol'
 import { writeSaturatedInt64 } from './int64.ts'
 import type { LogConfig, RecordError } from './types.ts'
 
 const NO_RECORD_ERRORS: readonly RecordError[] = []
-/** The maximum number of bad records in an error. A batch may have millions. */
-const MAX_RECORD_ERRORS = 1000
 const ATTRIBUTES_AT = 21
 const MAX_TIMESTAMP_AT = 35
 const CRC_AT = 17
@@ -65,10 +65,6 @@ export class BatchValidator {
   rebuilt = false
   maxTimestamp: number = NO_TIMESTAMP
   readonly #cursor = new RecordCursor({ borrows: true })
-  #invalidTimestamp = false
-  #recordErrorCount = 0
-  #told: RecordError[] = []
-  #consecutive = true
 
   /**
    * Checks the single batch in `records` and prepares it; false with `errorCode` set. `where` is `topic-partition`, for texts. For `summary` see
@@ -89,17 +85,19 @@ export class BatchValidator {
     this.rebuilt = false
     if (!this.#checkFrame(records, fromClient, config, where)) return false
     if (fromClient && !this.#checkHeader(records)) return false
-    if (summary !== undefined && isAcceptable(summary, records, config, nowMs)) {
-      this.maxTimestamp = summary.maxTimestamp
-      this.#consecutive = summary.isConsecutive
-    } else if (!this.#checkRecords(records, fromClient, config, nowMs, where)) return false
+    const read = summary ?? summarizeRecords(records, summaryRules(config, where, fromClient, nowMs))
+    if (read.fault !== null) {
+      this.recordErrors = read.fault.recordErrors
+      return this.#fail(read.fault.errorCode, read.fault.errorMessage)
+    }
+    this.maxTimestamp = read.maxTimestamp
     const source = batchCodec(records, 0)
     const configured = CODEC_OF[config.compressionType]
     let target = configured < 0 ? source : configured
     if (source === CompressionCodec.NONE && isControlBatch(records, 0)) target = CompressionCodec.NONE
     // If a compressed batch is stored unchanged, its offsets must be consecutive. Kafka wants to rewrite such a batch, but has
     // not read its keys and values at this point, and fails.
-    if (source === target && source !== CompressionCodec.NONE && !this.#consecutive) {
+    if (source === target && source !== CompressionCodec.NONE && !read.isConsecutive) {
       return this.#fail(ErrorCode.UNKNOWN_SERVER_ERROR, `Offsets of a compressed batch are not consecutive in ${where}`)
     }
     if (source !== target) {
@@ -192,78 +190,11 @@ export class BatchValidator {
     return true
   }
 
-  #checkRecords(records: Buffer, fromClient: boolean, config: LogConfig, nowMs: number, where: string): boolean {
-    const cursor = this.#cursor
-    // Readers could not decompress such a batch either. After this error the producer splits it.
-    if (!cursor.open(records, 0)) {
-      const code = cursor.tooLarge ? ErrorCode.MESSAGE_TOO_LARGE : ErrorCode.UNKNOWN_SERVER_ERROR
-      return this.#fail(code, cursor.error ?? 'The batch cannot be decompressed')
-    }
-    const compact = config.cleanupCompact && !isControlBatch(records, 0)
-    const createTime = config.timestampType === 'CreateTime'
-    const { earliest, latest } = timestampLimits(config, nowMs)
-    const stamped = fromClient && isLogAppendTime(records, 0)
-    const compressed = batchCodec(records, 0) !== CompressionCodec.NONE
-    let maxTimestamp = NO_TIMESTAMP
-    let expected = batchBaseOffset(records, 0)
-    this.#consecutive = true
-    this.#invalidTimestamp = false
-    this.#recordErrorCount = 0
-    if (this.#told.length > 0) this.#told = []
-    while (cursor.next()) {
-      const { timestamp } = cursor
-      if (compact && cursor.keyLength < 0) {
-        if (this.#countError()) {
-          this.#tell(`Compacted topic cannot accept message without key in topic partition ${where}`)
-        }
-      } else if (createTime && timestamp !== NO_TIMESTAMP) {
-        if (timestamp < earliest || timestamp > latest) {
-          this.#invalidTimestamp = true
-          if (this.#countError()) this.#tell(outOfRange(cursor, config, nowMs))
-        }
-      } else if (stamped) {
-        this.#invalidTimestamp = true
-        if (this.#countError()) this.#tell(stampedByClient(cursor, compressed))
-      }
-      if (timestamp > maxTimestamp) maxTimestamp = timestamp
-      if (cursor.offset !== expected) this.#consecutive = false
-      expected++
-    }
-    if (cursor.error !== null) return this.#fail(ErrorCode.INVALID_RECORD, cursor.error)
-    this.maxTimestamp = maxTimestamp
-    return this.#recordErrorCount === 0 || this.#rejectRecords()
-  }
-
-  /**
-   * True if the error still has room for this record. The others get no text, because a batch may have millions of bad records.
-   */
-  #countError(): boolean {
-    return ++this.#recordErrorCount <= MAX_RECORD_ERRORS
-  }
-
-  #tell(message: string): void {
-    this.#told.push({ batchIndex: this.#cursor.recordsRead - 1, message })
-  }
-
-  #rejectRecords(): false {
-    this.recordErrors = this.#told
-    if (this.#invalidTimestamp) {
-      return this.#fail(ErrorCode.INVALID_TIMESTAMP, 'One or more records have been rejected due to invalid timestamp')
-    }
-    const shown = this.recordErrors
-      .slice(0, 3)
-      .map((error) => `RecordError(batchIndex=${error.batchIndex}, message='${error.message}')`)
-    return this.#fail(
-      ErrorCode.INVALID_RECORD,
-      `One or more records have been rejected due to ${this.#recordErrorCount} record errors in total, and only showing the first three errors at most: [${shown.join(', ')}]`,
-    )
-  }
-
   /** Writes the records again, with another codec. */
   #rebuild(records: Buffer, codec: number, config: LogConfig, nowMs: number): void {
-    const builder = new BatchBuilder(this.#rebuildOptions(records, codec, config, nowMs))
     const cursor = this.#cursor
     cursor.open(records, 0)
+    const builder = new BatchBuilder(this.#rebuildOptions(records, codec, config, nowMs))
     while (cursor.next()) {
       const timestamp = Number.isSafeInteger(cursor.timestamp) ? cursor.timestamp : cursor.timestampExact
       builder.append(timestamp, cursor.key, cursor.value, headersOf(cursor))
@@ -295,28 +226,11 @@ export class BatchValidator {
   }
 }
 
-function outOfRange(cursor: RecordCursor, config: LogConfig, nowMs: number): string {
-  const now = BigInt(nowMs)
-  const earliest = BigInt.asIntN(64, now - int64(config.timestampBeforeMaxMs))
-  const latest = BigInt.asIntN(64, now + int64(config.timestampAfterMaxMs))
-  return `Timestamp ${cursor.timestampExact} of message with offset ${cursor.offset} is out of range. The timestamp should be within [${earliest}, ${latest}]`
-}
-
-/**
- * The error if the batch claims to have a broker's timestamp. Kafka's text contains the class of the record, which depends on the
- * codec.
- */
-function stampedByClient(cursor: RecordCursor, compressed: boolean): string {
-  const { offset, timestampExact, keyLength, valueLength } = cursor
-  const [kind, ofNull] = compressed ? ['PartialDefaultRecord', -1] : ['DefaultRecord', 0]
-  const [key, value] = [Math.max(keyLength, ofNull), Math.max(valueLength, ofNull)]
-  const record = `${kind}(offset=${offset}, timestamp=${timestampExact}, key=${key} bytes, value=${value} bytes)`
-  return `Invalid timestamp type in message ${record}. Producer should not set timestamp type to LogAppendTime.`
-}
-
-/** The exact value of a setting, as in Kafka: a number cannot hold 2^63-1. */
-function int64(setting: number): bigint {
-  return setting >= 2 ** 63 ? 2n ** 63n - 1n : BigInt(Math.trunc(setting))
+/** What a log with this configuration demands of records at the time `nowMs`. */
+export function summaryRules(config: LogConfig, where: string, fromClient: boolean, nowMs: number): SummaryRules {
+  const { cleanupCompact: needsKeys, timestampBeforeMaxMs, timestampAfterMaxMs } = config
+  const createTime = config.timestampType === 'CreateTime'
+  return { where, fromClient, needsKeys, createTime, nowMs, timestampBeforeMaxMs, timestampAfterMaxMs }
 }
 
 function headersOf(cursor: RecordCursor): RecordHeader[] {
@@ -333,20 +247,4 @@ function setTimestamps(batch: Buffer, logAppendTime: boolean, maxTimestamp: numb
   writeSaturatedInt64(batch, MAX_TIMESTAMP_AT, maxTimestamp)
   const end = batch.readInt32BE(8) + 12
   batch.writeUInt32BE(crc32c(batch, CRC_START, end), CRC_AT)
-}
-
-function timestampLimits(config: LogConfig, nowMs: number): { readonly earliest: number; readonly latest: number } {
-  const unlimited = Math.min(config.timestampBeforeMaxMs, config.timestampAfterMaxMs) >= 2 ** 63
-  // Without limits, even the smallest timestamps are accepted, because Kafka's difference overflows.
-  const earliest = unlimited ? Number.NEGATIVE_INFINITY : nowMs - config.timestampBeforeMaxMs
-  return { earliest, latest: nowMs + config.timestampAfterMaxMs }
-}
-
-/** True if the summary shows that all records are valid. If it is false, `#checkRecords` finds the errors of single records. */
-function isAcceptable(summary: RecordSummary, records: Buffer, config: LogConfig, nowMs: number): boolean {
-  if (isControlBatch(records, 0) || isLogAppendTime(records, 0)) return false
-  if (config.cleanupCompact && summary.hasNullKey) return false
-  if (config.timestampType !== 'CreateTime') return true
-  const { earliest, latest } = timestampLimits(config, nowMs)
-  return summary.minTimestamp >= earliest && summary.maxTimestamp <= latest
 }

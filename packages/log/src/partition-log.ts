@@ -2,8 +2,11 @@
  * The log of one partition, in Kafka's segment files. This class combines `log-core.ts` (shared state), `log-appender.ts`,
  * `log-writer.ts`, `log-truncator.ts`, `log-retention.ts` and `log-reader.ts`.
  */
+
 import { assert, DiskError, parentOf, type Uuid } from '@ottla/base'
+import type { SummaryRules } from '@ottla/protocol'
 import { ErrorCode } from '@ottla/protocol'
+import { summaryRules } from './batch-validator.ts'
 import { type Cleanable, findCleanable } from './cleaner/cleanable.ts'
 import { Compaction, type CompactionOptions, type CompactionResult } from './cleaner/compaction.ts'
 import type { EpochEnd } from './leader-epochs.ts'
@@ -125,6 +128,12 @@ export class PartitionLog {
     return this.#log.config
   }
   /** Applies new settings from the next append on. */
+  /** What this log demands now of the records of a client. See `AppendOptions.summary`. */
+  summaryRules(): SummaryRules {
+    const { config, where, world } = this.#log
+    return summaryRules(config, where, true, world.clock.now())
+  }
+
   updateConfig(config: LogConfig): void {
     const log = this.#log
     log.config = config

@@ -124,7 +124,7 @@ export interface AppendOptions {
   readonly leaderEpoch: number
   /** Without a retainer, the bytes are copied before `append` returns. */
   readonly retainer?: Retainer | null
-  /** What another thread has read in this batch. If it is enough to accept the batch, the log does not read the records again. */
+  /** The result of `summarizeRecords` for this batch and the `summaryRules` of this log. With it, the log does not check the records again. */
   readonly summary?: RecordSummary | undefined
 }
 

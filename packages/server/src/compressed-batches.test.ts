@@ -114,6 +114,7 @@ it('a batch is refused if its transaction is aborted while a thread reads it', a
   expect((await clock.drive(write(CompressionCodec.NONE, 0))).errorCode).toBe(ErrorCode.NONE)
 
   const reading = Promise.withResolvers<null>()
+  vi.spyOn(node.broker.summarizer!, 'wants').mockReturnValue(true)
   vi.spyOn(node.broker.summarizer!, 'summarize').mockReturnValue(reading.promise)
   const late = write(CompressionCodec.ZSTD, 1)
   await pause()

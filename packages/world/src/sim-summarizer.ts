@@ -1,5 +1,5 @@
 import type { Clock, Random } from '@ottla/base'
-import { type RecordSummarizer, type RecordSummary, summarizeRecords } from '@ottla/protocol'
+import { type RecordSummarizer, type RecordSummary, type SummaryRules, summarizeRecords } from '@ottla/protocol'
 
 /** The threads that read compressed batches. Answers come after a random time, in any order. Sometimes nobody can read the batch. */
 export class SimSummarizer implements RecordSummarizer {
@@ -11,9 +11,12 @@ export class SimSummarizer implements RecordSummarizer {
     this.#random = random.fork('summarizer')
   }
 
-  summarize(batch: Buffer): Promise<RecordSummary | null> | null {
-    if (this.#random.below(4) === 0) return null
-    const summary = this.#random.below(8) === 0 ? null : summarizeRecords(batch)
+  wants(): boolean {
+    return this.#random.below(4) !== 0
+  }
+
+  summarize(batch: Buffer, rules: SummaryRules): Promise<RecordSummary | null> {
+    const summary = this.#random.below(8) === 0 ? null : summarizeRecords(batch, rules)
     return new Promise((resolve) => this.#clock.schedule(10 * this.#random.float(), () => resolve(summary)))
   }
 }

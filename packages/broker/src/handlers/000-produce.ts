@@ -43,7 +43,7 @@ import { ACKS_ALL, ACKS_NONE } from '../partition.ts'
 import { Acknowledgements } from '../produce-acknowledgements.ts'
 import { type ProduceProblem, recordsError, requestProblem } from '../produce-checks.ts'
 import { partitionsOnce, topicsOnce } from '../produce-duplicates.ts'
-import { appendInOrder, copyRecords, type Summaries } from '../produce-order.ts'
+import { appendInOrder, copyRecords, type LogOf, type Summaries } from '../produce-order.ts'
 import { endedError, type JoinedTransaction, joinTransaction } from '../produce-transaction.ts'
 import type { Refusal, Refusals, WrittenBatch } from '../record-rules/record-checks.ts'
 
@@ -78,7 +78,7 @@ function produce(request: ProduceRequest, call: Call): Answered<ProduceResponse>
 
 function checkAndAppend(work: ProduceWork, request: ProduceRequest, call: Call): Answered<ProduceResponse> {
   const begin = (): Answered<ProduceResponse> =>
-    appendInOrder(request, call, work.mayStore, (summaries) => append(work, summaries, request, call))
+    appendInOrder(request, call, work.logOf, (summaries) => append(work, summaries, request, call))
   const checking = work.checkRecords()
   return checking === null ? begin() : checking.then(begin)
 }
@@ -135,11 +135,10 @@ class ProduceWork {
     this.#allowed = call.authorize('WRITE', 'TOPIC', names)
   }
 
-  /** False if the broker refuses this batch without a look at its records. */
-  readonly mayStore = (topic: ProduceRequestTopicProduceData, index: number): boolean => {
+  readonly logOf: LogOf = (topic, index) => {
     const known = this.#knownTopic(topic, this.#allowed)
-    if (this.#problem !== null || typeof known === 'number') return false
-    return this.#call.broker.replicas.get(known.id, index) !== undefined
+    if (this.#problem !== null || typeof known === 'number') return null
+    return this.#call.broker.replicas.get(known.id, index)?.log ?? null
   }
 
   /** null if no transaction begins in a partition with this request. */

@@ -2,6 +2,7 @@ import { PassThrough } from 'node:stream'
 import * as zlib from 'node:zlib'
 import { describe, expect, it } from 'vitest'
 import { ReusedDecoder } from './reused-decoder.ts'
+import { workBuffer } from './work-buffer.ts'
 
 const text = (bytes: number): Buffer =>
   Buffer.from(Array.from({ length: bytes / 8 }, (_, i) => `${i}`.padEnd(8)).join(''))
@@ -42,4 +43,13 @@ describe.each([
 
 it('returns null if the stream is not like those of Node', () => {
   expect(new ReusedDecoder(() => new PassThrough(), 0).decode(zlib.gzipSync('a'), 10)).toBeNull()
+})
+
+it('a decoder stops at the limit, also if the work buffer has more room', () => {
+  const decoder = new ReusedDecoder(() => zlib.createZstdDecompress(), zlib.constants.ZSTD_e_end)
+  const bomb = zlib.zstdCompressSync(Buffer.alloc(1 << 20, 1))
+  decoder.decode(bomb, 1 << 20)
+  workBuffer().fill(0)
+  expect(decoder.decode(bomb, 1000)).toBeNull()
+  expect(workBuffer().lastIndexOf(1)).toBe(1000)
 })

@@ -42,11 +42,13 @@ export class ReusedDecoder {
     let written = 0
     let left = bytes.length
     for (;;) {
-      handle.writeSync(this.#finish, bytes, bytes.length - left, left, output, written, output.length - written)
+      // The work buffer may be much larger than the limit. One more byte shows that the output is too large.
+      const end = Math.min(output.length, maxOutput + 1)
+      handle.writeSync(this.#finish, bytes, bytes.length - left, left, output, written, end - written)
       if (stream.destroyed) return null
-      written = output.length - (unused[0] as number)
+      written = end - (unused[0] as number)
       left = unused[1] as number
-      if (written < output.length || written > maxOutput) break
+      if (written < end || written > maxOutput) break
       output = largerWorkBuffer(output, written, Math.min(2 * written, maxOutput + 1))
     }
     handle.reset()

@@ -21,4 +21,4 @@ export {
 } from './legacy.ts'
 export { type BatchRecord, type RecordsResult, readHeaders, readRecords } from './read-records.ts'
 export { RecordCursor } from './record-cursor.ts'
-export { type RecordSummarizer, type RecordSummary, summarizeRecords } from './record-summary.ts'
+export { type RecordSummarizer, type RecordSummary, type SummaryRules, summarizeRecords } from './record-summary.ts'

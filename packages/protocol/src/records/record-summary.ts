@@ -1,43 +1,157 @@
-/** All that a broker must know about the records of a valid batch before it stores them. It is small, so another thread can find it out. */
-import { batchBaseOffset, NO_TIMESTAMP } from './batch.ts'
+/**
+ * Checks the records of a batch as Kafka's leader does. The result is all that a log must know to store or to refuse the batch. The rules and the result
+ * are small, so another thread can do the work.
+ */
+
+import { CompressionCodec } from '../compression/codec.ts'
+import { ErrorCode } from '../generated/errors.ts'
+import { batchBaseOffset, batchCodec, isControlBatch, isLogAppendTime, NO_TIMESTAMP } from './batch.ts'
 import { RecordCursor } from './record-cursor.ts'
 
-export interface RecordSummary {
-  /** In ms. Records without a timestamp do not count. Infinity if no record has one. */
-  readonly minTimestamp: number
-  /** In ms. -1 if no record has one. */
-  readonly maxTimestamp: number
-  readonly hasNullKey: boolean
-  /** Each offset is one higher than the previous one. */
-  readonly isConsecutive: boolean
+/** What a log demands of records. */
+export interface SummaryRules {
+  /** `topic-partition`, for texts. */
+  readonly where: string
+  readonly fromClient: boolean
+  readonly needsKeys: boolean
+  /** The log keeps the timestamps of the producer, so they must be near to `nowMs`. */
+  readonly createTime: boolean
+  readonly nowMs: number
+  readonly timestampBeforeMaxMs: number
+  readonly timestampAfterMaxMs: number
 }
 
-/** Finds out the summary of a batch. The result may come later. */
-export interface RecordSummarizer {
-  /**
-   * Copies what it needs of the batch before it returns. Returns null if the caller should read this batch itself. Resolves to null if the records are damaged, or if
-   * nobody could read them.
-   */
-  summarize(batch: Buffer): Promise<RecordSummary | null> | null
+/** The reason why a log must refuse a batch. */
+export interface RecordFault {
+  readonly errorCode: number
+  readonly errorMessage: string
+  readonly recordErrors: readonly WrongRecord[]
 }
+
+interface WrongRecord {
+  readonly batchIndex: number
+  readonly message: string
+}
+
+export type RecordSummary =
+  | { readonly fault: RecordFault }
+  | {
+      readonly fault: null
+      /** In ms. -1 if no record has one. */
+      readonly maxTimestamp: number
+      /** Each offset is one higher than the previous one. */
+      readonly isConsecutive: boolean
+      /** The size of the records in bytes, after decompression. 0 if the batch is not compressed. */
+      readonly decompressedBytes: number
+    }
+
+/** Finds out the summary of a batch outside of the event loop. */
+export interface RecordSummarizer {
+  /** True if the batch is so large that the caller should not try to read it itself. */
+  wants(batch: Buffer): boolean
+  /** Copies what it needs of the batch before it returns. Resolves to null if nobody could read the batch. */
+  summarize(batch: Buffer, rules: SummaryRules): Promise<RecordSummary | null>
+}
+
+/** The maximum number of bad records in a fault. A batch may have millions. */
+const MAX_RECORD_ERRORS = 1000
 
 const cursor = new RecordCursor({ borrows: true })
 
-/** Reads all records of the batch at the start of `batch`. Returns null if they are damaged. */
-export function summarizeRecords(batch: Buffer): RecordSummary | null {
-  if (!cursor.open(batch, 0)) return null
-  let minTimestamp = Number.POSITIVE_INFINITY
+/**
+ * Reads all records of the batch at the start of `batch`, whose header must be complete. If they need more than `maxDecompressed` bytes, the fault is
+ * MESSAGE_TOO_LARGE.
+ */
+export function summarizeRecords(batch: Buffer, rules: SummaryRules, maxDecompressed?: number): RecordSummary {
+  // Readers could not decompress such a batch either. After this error the producer splits it.
+  if (!cursor.open(batch, 0, maxDecompressed)) {
+    const code = cursor.tooLarge ? ErrorCode.MESSAGE_TOO_LARGE : ErrorCode.UNKNOWN_SERVER_ERROR
+    return faulty(code, cursor.error ?? 'The batch cannot be decompressed')
+  }
+  const { createTime } = rules
+  const needsKeys = rules.needsKeys && !isControlBatch(batch, 0)
+  const { earliest, latest } = timestampLimits(rules)
+  const stamped = rules.fromClient && isLogAppendTime(batch, 0)
+  const compressed = batchCodec(batch, 0) !== CompressionCodec.NONE
+  const told: WrongRecord[] = []
+  let wrong = 0
+  let hasInvalidTimestamp = false
   let maxTimestamp = NO_TIMESTAMP
-  let hasNullKey = false
   let isConsecutive = true
   let expected = batchBaseOffset(batch, 0)
   while (cursor.next()) {
     const { timestamp } = cursor
-    if (timestamp !== NO_TIMESTAMP && timestamp < minTimestamp) minTimestamp = timestamp
+    if (needsKeys && cursor.keyLength < 0) {
+      if (++wrong <= MAX_RECORD_ERRORS) {
+        tell(told, `Compacted topic cannot accept message without key in topic partition ${rules.where}`)
+      }
+    } else if (createTime && timestamp !== NO_TIMESTAMP) {
+      if (timestamp < earliest || timestamp > latest) {
+        hasInvalidTimestamp = true
+        if (++wrong <= MAX_RECORD_ERRORS) tell(told, outOfRange(rules))
+      }
+    } else if (stamped) {
+      hasInvalidTimestamp = true
+      if (++wrong <= MAX_RECORD_ERRORS) tell(told, stampedByClient(compressed))
+    }
     if (timestamp > maxTimestamp) maxTimestamp = timestamp
-    if (cursor.keyLength < 0) hasNullKey = true
     if (cursor.offset !== expected) isConsecutive = false
     expected++
   }
-  return cursor.error === null ? { minTimestamp, maxTimestamp, hasNullKey, isConsecutive } : null
+  if (cursor.error !== null) return faulty(ErrorCode.INVALID_RECORD, cursor.error)
+  if (wrong > 0) return rejected(told, wrong, hasInvalidTimestamp)
+  return { fault: null, maxTimestamp, isConsecutive, decompressedBytes: compressed ? cursor.bytes.length : 0 }
+}
+
+function faulty(errorCode: number, errorMessage: string, recordErrors: readonly WrongRecord[] = []): RecordSummary {
+  return { fault: { errorCode, errorMessage, recordErrors } }
+}
+
+function tell(told: WrongRecord[], message: string): void {
+  told.push({ batchIndex: cursor.recordsRead - 1, message })
+}
+
+function rejected(told: readonly WrongRecord[], count: number, hasInvalidTimestamp: boolean): RecordSummary {
+  if (hasInvalidTimestamp) {
+    return faulty(ErrorCode.INVALID_TIMESTAMP, 'One or more records have been rejected due to invalid timestamp', told)
+  }
+  const shown = told
+    .slice(0, 3)
+    .map((error) => `RecordError(batchIndex=${error.batchIndex}, message='${error.message}')`)
+  return faulty(
+    ErrorCode.INVALID_RECORD,
+    `One or more records have been rejected due to ${count} record errors in total, and only showing the first three errors at most: [${shown.join(', ')}]`,
+    told,
+  )
+}
+
+function timestampLimits(rules: SummaryRules): { readonly earliest: number; readonly latest: number } {
+  const unlimited = Math.min(rules.timestampBeforeMaxMs, rules.timestampAfterMaxMs) >= 2 ** 63
+  // Without limits, even the smallest timestamps are accepted, because Kafka's difference overflows.
+  const earliest = unlimited ? Number.NEGATIVE_INFINITY : rules.nowMs - rules.timestampBeforeMaxMs
+  return { earliest, latest: rules.nowMs + rules.timestampAfterMaxMs }
+}
+
+function outOfRange(rules: SummaryRules): string {
+  const now = BigInt(rules.nowMs)
+  const earliest = BigInt.asIntN(64, now - int64(rules.timestampBeforeMaxMs))
+  const latest = BigInt.asIntN(64, now + int64(rules.timestampAfterMaxMs))
+  return `Timestamp ${cursor.timestampExact} of message with offset ${cursor.offset} is out of range. The timestamp should be within [${earliest}, ${latest}]`
+}
+
+/**
+ * The error if the batch claims to have a broker's timestamp. Kafka's text contains the class of the record, which depends on the
+ * codec.
+ */
+function stampedByClient(compressed: boolean): string {
+  const { offset, timestampExact, keyLength, valueLength } = cursor
+  const [kind, ofNull] = compressed ? ['PartialDefaultRecord', -1] : ['DefaultRecord', 0]
+  const [key, value] = [Math.max(keyLength, ofNull), Math.max(valueLength, ofNull)]
+  const record = `${kind}(offset=${offset}, timestamp=${timestampExact}, key=${key} bytes, value=${value} bytes)`
+  return `Invalid timestamp type in message ${record}. Producer should not set timestamp type to LogAppendTime.`
+}
+
+/** The exact value of a setting, as in Kafka: a number cannot hold 2^63-1. */
+function int64(setting: number): bigint {
+  return setting >= 2 ** 63 ? 2n ** 63n - 1n : BigInt(Math.trunc(setting))
 }

@@ -1,21 +1,21 @@
 /** A thread that decompresses batches and sums up their records for the broker. */
 import { parentPort } from 'node:worker_threads'
-import { type RecordSummary, summarizeRecords } from '@ottla/protocol'
+import { type RecordSummary, type SummaryRules, summarizeRecords } from '@ottla/protocol'
 
 export interface BatchToRead {
   readonly id: number
   /** The batch is at the start of this memory. The broker does not change it before the answer. */
   readonly memory: SharedArrayBuffer
   readonly length: number
+  readonly rules: SummaryRules
 }
 
 export interface BatchRead {
   readonly id: number
-  /** null if the records are damaged. */
-  readonly summary: RecordSummary | null
+  readonly summary: RecordSummary
 }
 
-parentPort!.on('message', ({ id, memory, length }: BatchToRead) => {
-  const answer: BatchRead = { id, summary: summarizeRecords(Buffer.from(memory, 0, length)) }
+parentPort!.on('message', ({ id, memory, length, rules }: BatchToRead) => {
+  const answer: BatchRead = { id, summary: summarizeRecords(Buffer.from(memory, 0, length), rules) }
   parentPort!.postMessage(answer)
 })

@@ -1,13 +1,15 @@
 import { availableParallelism } from 'node:os'
 import { Worker } from 'node:worker_threads'
 import type { Logger } from '@ottla/base'
-import type { RecordSummarizer, RecordSummary } from '@ottla/protocol'
+import type { RecordSummarizer, RecordSummary, SummaryRules } from '@ottla/protocol'
 import type { BatchRead, BatchToRead } from './summary-thread.ts'
 
 /** In the package, the build puts the code of the threads beside this file. */
 const CODE = new URL(import.meta.url.endsWith('.ts') ? './summary-thread.ts' : './summary-thread.js', import.meta.url)
 /** Below this size in bytes, a message to another thread costs more than the work itself. */
 const SMALLEST_BATCH = 16 * 1024
+/** The smallest memory for a batch, in bytes. It keeps the list of the unused memory short. */
+const MIN_MEMORY_BYTES = 4096
 /** The total size in bytes of the unused memory that is kept for the next batches. */
 const MAX_SPARE_BYTES = 8 * 1024 * 1024
 const MAX_HEAP_MB = 256
@@ -23,8 +25,8 @@ interface Thread {
 }
 
 /**
- * Reads compressed batches in as many threads as the machine has spare processors. The threads start with the first large batch, and end with the process. If a thread fails, the broker
- * reads its batches itself.
+ * Reads compressed batches in as many threads as the machine has spare processors, but in at least one. The threads start with the first batch, and end
+ * with the process. If a thread fails, the broker reads its batches itself.
  */
 export class SummaryThreads implements RecordSummarizer {
   readonly #logger: Logger
@@ -34,19 +36,22 @@ export class SummaryThreads implements RecordSummarizer {
   #spareBytes = 0
   #lastId = 0
 
-  constructor(logger: Logger, limit: number = availableParallelism() - 1) {
+  constructor(logger: Logger, limit: number = Math.max(1, availableParallelism() - 1)) {
     this.#logger = logger
     this.#limit = limit
   }
 
-  summarize(batch: Buffer): Promise<RecordSummary | null> | null {
-    if (this.#limit === 0 || batch.length < SMALLEST_BATCH) return null
+  wants(batch: Buffer): boolean {
+    return batch.length >= SMALLEST_BATCH
+  }
+
+  summarize(batch: Buffer, rules: SummaryRules): Promise<RecordSummary | null> {
     const { worker, jobs } = this.#leastBusy()
     const id = ++this.#lastId
     const memory = this.#memoryFor(batch.length)
     // `set` and `copy` write shared memory byte by byte. `fill` is more than ten times as fast.
     Buffer.from(memory).fill(batch, 0, batch.length)
-    const message: BatchToRead = { id, memory, length: batch.length }
+    const message: BatchToRead = { id, memory, length: batch.length, rules }
     worker.postMessage(message)
     if (jobs.size === 0) worker.ref()
     return new Promise((done) => jobs.set(id, { memory, done }))
@@ -84,7 +89,7 @@ export class SummaryThreads implements RecordSummarizer {
 
   /** Fresh memory costs more than reading the batch, so used memory is kept. */
   #memoryFor(length: number): SharedArrayBuffer {
-    const size = 2 ** Math.ceil(Math.log2(length))
+    const size = Math.max(MIN_MEMORY_BYTES, 2 ** Math.ceil(Math.log2(length)))
     const at = this.#spare.findIndex(({ byteLength }) => byteLength === size)
     if (at < 0) return new SharedArrayBuffer(size)
     this.#spareBytes -= size
