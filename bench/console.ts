@@ -4,7 +4,7 @@
  *
  *     node_modules/.bin/node bench/console.ts [--out FILE] [--pairs N]
  */
-import { mkdtempDisposableSync } from 'node:fs'
+import { mkdtempDisposable } from 'node:fs/promises'
 import { cpus, loadavg, tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { parseArgs } from 'node:util'
@@ -81,7 +81,7 @@ async function searchRows(
   withFullSpeed: boolean,
 ): Promise<string[]> {
   console.error(`measuring the broker: ${name}`)
-  using dir = mkdtempDisposableSync(join(tmpdir(), 'ottla-bench-'))
+  await using dir = await mkdtempDisposable(join(tmpdir(), 'ottla-bench-'))
   await using node = await start(dir.path)
   using trial = new SearchTrial(node)
   const rows = [searchRow(name, await trial.delays(pairs, 'normal'), true)]
