@@ -98,9 +98,12 @@ async function* search(call: Call, isWhole: boolean): AsyncGenerator<FoundRecord
   if (limit < 1 || limit > MAX_LIMIT)
     throw new ApiError(400, 'INVALID_REQUEST', `\`limit\` must be from 1 to ${MAX_LIMIT}`)
   const isBackwards = start === 'newest'
+  const admin = kafka.admin()
   const options = {
     engine: kafka.engine,
     search: thread.run.bind(thread),
+    startOf: async (one: number) =>
+      (await admin.offsets.list({ topic, partition: one }, 'start', { signal }))[0]!.offset,
     topic,
     filter,
     columns,
@@ -110,7 +113,6 @@ async function* search(call: Call, isWhole: boolean): AsyncGenerator<FoundRecord
     readOwn,
     signal,
   }
-  const admin = kafka.admin()
   if (start === 'live') {
     yield* follow(admin, clock, options, partition)
     return

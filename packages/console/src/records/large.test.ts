@@ -12,6 +12,7 @@ function walkThrough(batch: Buffer, count: number, options: Partial<WalkOptions>
   const all: WalkOptions = {
     engine: { call: () => Promise.resolve(answer) } as unknown as Engine,
     search: (job): Promise<SearchResult> => Promise.resolve(searchBatches(job, null)),
+    startOf: () => Promise.resolve(0),
     topic: 'orders',
     filter: '',
     columns: [],

@@ -8,6 +8,8 @@ import type { Pace } from './pace.ts'
 export interface WalkOptions {
   readonly engine: Engine
   readonly search: (job: SearchJob) => Promise<SearchResult>
+  /** The oldest offset that a partition has now. */
+  readonly startOf: (partition: number) => Promise<number>
   readonly topic: string
   readonly filter: string
   readonly columns: readonly string[]
@@ -42,7 +44,7 @@ export class PartitionWalk {
   readonly #options: WalkOptions
   /** The next offset. A walk backwards has already searched this one. */
   #position: number
-  readonly #end: number
+  #end: number
   /** Kafka reads only forwards. So a walk backwards jumps back by this number of offsets, and reads up to its last position. */
   #window = FIRST_WINDOW
   /** True if the last window had too much for one job. */
@@ -71,9 +73,12 @@ export class PartitionWalk {
     try {
       await (this.#options.isBackwards ? this.#readBackwards() : this.#readForwards())
     } catch (error) {
-      // Retention has deleted these records in the meantime.
       if (!(error instanceof KafkaError) || error.code !== 'OFFSET_OUT_OF_RANGE') throw error
-      this.#position = this.#end
+      // Retention may have deleted the oldest records in the meantime. The walk goes on with the others.
+      const start = await this.#options.startOf(this.partition)
+      if (start <= (this.#options.isBackwards ? this.#end : this.#position)) throw error
+      if (this.#options.isBackwards) this.#end = start
+      else this.#position = start
     }
   }
 
