@@ -122,6 +122,21 @@ describe('the admin with a real node', () => {
     expect(error.code).toBe('GROUP_ID_NOT_FOUND')
   })
 
+  it('does not decompress a huge batch for the lag in time', async () => {
+    await admin.topics.create('huge')
+    const producer = kafka.producer({ compression: 'zstd', batchBytes: 4_000_000 })
+    const hour = 3_600_000
+    const value = Buffer.alloc(600_000)
+    await producer.sendBatch(
+      'huge',
+      [2, 1].map((hours) => ({ value, timestamp: Date.now() - hours * hour })),
+    )
+    await admin.groups.commit('archive', { topic: 'huge', partition: 0, offset: 1 })
+    const [lag] = await admin.groups.lag('archive', { time: true })
+    expect(Math.round(lag!.lagMs! / hour)).toBe(2)
+    await admin.groups.delete('archive')
+  })
+
   it('shows the members of a group, and protects their offsets', async () => {
     await admin.topics.create('live')
     await fill('live', 3)

@@ -1,5 +1,14 @@
 /** Finds out how far a group is behind, in records and in time. */
-import { batchMagic, lastOffsetOf, maxTimestampOf, nextBatch, RecordCursor, readRecords } from '@ottla/protocol'
+import {
+  batchBaseTimestamp,
+  batchMagic,
+  isLogAppendTime,
+  lastOffsetOf,
+  maxTimestampOf,
+  nextBatch,
+  RecordCursor,
+  readRecords,
+} from '@ottla/protocol'
 import type { TopicPartition } from '../engine/call-leaders.ts'
 import type { Engine } from '../engine/engine.ts'
 import { fetchBatches } from '../engine/fetch-batches.ts'
@@ -10,6 +19,9 @@ import type { Offsets } from './offsets.ts'
 import { type AdminCallOptions, Outcomes, partial } from './partial.ts'
 import { partitionName } from './partitions.ts'
 import { type ShareOffset, shareOffsets } from './share-groups.ts'
+
+/** A console asks for the lag every few seconds, and may share its thread with a broker. So it does not decompress huge batches. */
+const MAX_OPENED_BYTES = 1024 * 1024
 
 export interface PartitionLag extends TopicPartition {
   /**
@@ -23,7 +35,7 @@ export interface PartitionLag extends TopicPartition {
   readonly lag: number
   /**
    * The age of the oldest unread record, in ms. 0 if the group has read all records. null if the call did not request it, or if the record has
-   * no timestamp.
+   * no timestamp. In a compressed batch that grows beyond 1 MiB, the first record of the batch counts.
    */
   readonly lagMs: number | null
   /** The member that currently reads the partition. null for share groups, because several members can read it. */
@@ -130,7 +142,9 @@ function timestampIn(bytes: Buffer, at: number, offset: number): number | null {
     return readRecords(bytes, at).records?.find((record) => record.offset >= offset)?.timestamp ?? null
   }
   const cursor = new RecordCursor()
-  if (!cursor.open(bytes, at)) return null
+  if (!cursor.open(bytes, at, MAX_OPENED_BYTES)) {
+    return cursor.tooLarge && !isLogAppendTime(bytes, at) ? batchBaseTimestamp(bytes, at) : null
+  }
   while (cursor.next()) if (cursor.offset >= offset) return cursor.timestamp
   return null
 }
