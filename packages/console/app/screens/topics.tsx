@@ -80,11 +80,24 @@ const columnsAt = (now: number): readonly Column<TopicRow>[] => [
   { id: 'distance', head: <Axis marks={[60_000]} />, kind: 'dist', cell: ({ behindMs }) => <Distance ms={behindMs} /> },
 ]
 
+const LONG_NAME = 24
+const KEPT_END = 8
+
+/** Long names often differ only at their end, for example in a version. So the middle is cut if there is no room. */
+function LongName({ name }: { readonly name: string }): VNode {
+  return (
+    <span class="long">
+      <span>{name.slice(0, -KEPT_END)}</span>
+      {name.slice(-KEPT_END)}
+    </span>
+  )
+}
+
 function Name({ topic: { name, health } }: { readonly topic: TopicRow }): VNode {
   return (
     <>
-      <a class="name" title={name} href={`/topics/${encodeURIComponent(name)}`}>
-        {name}
+      <a class="name" title={name} aria-label={name} href={`/topics/${encodeURIComponent(name)}`}>
+        {name.length > LONG_NAME ? <LongName name={name} /> : name}
       </a>
       {health !== 'ok' && <small class={`is ${health === 'offline' ? 'bad' : 'warn'}`}>{health}</small>}
     </>
