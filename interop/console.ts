@@ -94,12 +94,14 @@ const pages: readonly (readonly [path: string, text: string | RegExp])[] = [
   ['/alerts', 'A partition has no leader'],
   ['/audit', /^Done$|Nobody can ask/],
   ['/move-partitions', 'There is nothing to move'],
-  ['/cluster/1', 'Comes from'],
+  ['/cluster/1', 'log.retention.hours'],
+  ['/settings?filter=retention', 'log.retention.hours'],
   ['/access', 'Everybody may do everything'],
   ['/access/users', 'No users yet'],
   ['/access/check?user=alice&name=orders', 'does not check permissions'],
   ['/access/add', 'What may the user do?'],
   ['/create-topic', 'What is it for?'],
+  ['/topics/%E0%A4%A', 'There is no such page'],
   ['/nothing', 'There is no such page'],
 ]
 
@@ -131,14 +133,20 @@ async function topicLife({ page }: Shown): Promise<void> {
   await page.getByRole('link', { name: 'Create topic' }).click()
   await page.getByLabel('Name').fill('returns')
   await page.getByText('Latest state of things').click()
+  await page.getByText('More settings').click()
+  await page.getByLabel('Settings, one in each line').fill('segment.ms=2 days')
   await page.getByRole('button', { name: 'Create topic' }).click()
   await page.getByText('Latest per key').waitFor()
-  await page.getByRole('link', { name: 'Settings' }).click()
+  await page.locator('main').getByRole('link', { name: 'Settings' }).click()
+  await page.getByText('172800000').waitFor()
   await page.getByRole('searchbox', { name: 'Filter by name' }).fill('max.message')
-  await page.getByRole('button', { name: 'Change' }).click()
-  await page.getByLabel('New value').fill('5000')
+  await page
+    .getByRole('row', { name: /^max.message.bytes/ })
+    .getByRole('button', { name: 'Change' })
+    .click()
+  await page.getByLabel('New value').fill('5 KB')
   await page.getByRole('dialog').getByRole('button', { name: 'Change' }).click()
-  await page.getByRole('cell', { name: 'this topic' }).waitFor()
+  await page.getByRole('row', { name: /5000.*this topic/ }).waitFor()
   await page.getByRole('button', { name: 'Delete' }).click()
   const confirm = page.getByRole('dialog').getByRole('button', { name: 'Delete' })
   if (!(await confirm.isDisabled())) throw new Error('a topic can be deleted without typing its name')
@@ -174,7 +182,7 @@ async function connectorLife({ page }: Shown): Promise<void> {
     await page.getByRole('dialog').getByRole('button', { name: button }).click()
     await page.getByRole('table', { name: 'Tasks' }).getByText(state).waitFor()
   }
-  await page.getByRole('link', { name: 'Settings' }).click()
+  await page.locator('main').getByRole('link', { name: 'Settings' }).click()
   await page.getByText('/nothing/here.txt').waitFor()
   await page.getByRole('button', { name: 'Delete' }).click()
   await page.getByRole('dialog').getByRole('button', { name: 'Delete' }).click()

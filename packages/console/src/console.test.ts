@@ -80,6 +80,32 @@ it('creates, changes and deletes a topic', async () => {
   expect(await get(`${base}/api/topics/orders`)).toMatchObject({ error: { code: 'UNKNOWN_TOPIC_OR_PARTITION' } })
 })
 
+it('deletes the old records of one partition, and nothing after a wrong request', async () => {
+  await using server = await startKafka({ topics: [{ name: 'orders', partitions: 2 }] })
+  await using kafka = new Kafka({ brokers: server.brokers, logger: 'error' })
+  await kafka.producer().sendBatch(
+    'orders',
+    [0, 0, 0, 1].map((partition) => ({ value: 'a book', partition })),
+  )
+  const path = `${await serveConsole(server.bootstrapServers)}/api/topics/orders`
+  for (const wrong of [
+    { partition: 0 },
+    { before: '1' },
+    { partition: 0, before: '-1' },
+    { partition: 0, before: '4' },
+  ]) {
+    expect(await send('DELETE', `${path}/records`, wrong)).toMatchObject({ status: 400 })
+  }
+  await send('DELETE', `${path}/records`, { partition: 0, before: '2' })
+  expect(await get(path)).toMatchObject({ parts: [{ start: '2' }, { start: '0' }] })
+})
+
+it('says at once that there is no such broker', async () => {
+  await using server = await startKafka()
+  const answer = await fetch(`${await serveConsole(server.bootstrapServers)}/api/brokers/9/settings`)
+  expect(answer.status).toBe(404)
+})
+
 it('describes its API', async () => {
   await using server = await startKafka()
   const base = await serveConsole(server.bootstrapServers)

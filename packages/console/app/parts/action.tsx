@@ -66,7 +66,9 @@ function Question({ label, title, children, typed, run, close }: ActionProps & {
         {children}
         {typed !== undefined && (
           <label class="line">
-            Type <b>{typed}</b> to go on
+            <span>
+              Type <b>{typed}</b> to go on
+            </span>
             <input
               class="field"
               autocomplete="off"

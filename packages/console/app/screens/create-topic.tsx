@@ -1,10 +1,12 @@
 import { useSignal } from '@preact/signals'
 import type { VNode } from 'preact'
-import { Command } from '../parts/command.tsx'
+import { useState } from 'preact/hooks'
+import { Command, quoted } from '../parts/command.tsx'
 import { Failure } from '../parts/notice.tsx'
 import { call } from '../state/api.ts'
 import { overview } from '../state/overview.ts'
 import { go, query, withQuery } from '../state/route.ts'
+import { settingsIn } from './settings/units.ts'
 
 interface Purpose {
   readonly id: string
@@ -37,15 +39,31 @@ const purposes: readonly Purpose[] = [
   },
 ]
 
+/** The settings that the user has typed replace those of the purpose. */
+function chosenSettings({ settings }: Purpose): { settings: Purpose['settings']; problem: string | null } {
+  try {
+    return { settings: { ...settings, ...settingsIn(query('settings')) }, problem: null }
+  } catch (failure) {
+    return { settings, problem: (failure as Error).message }
+  }
+}
+
 export function CreateTopic(): VNode {
   const error = useSignal<string | null>(null)
   const purpose = purposes.find(({ id }) => id === query('for')) ?? purposes[0]!
   const [name, partitions] = [query('name'), query('partitions') || '6']
+  const replicas = query('replicas')
+  const [wasOpen] = useState(replicas !== '' || query('settings') !== '')
+  const { settings, problem } = chosenSettings(purpose)
   const create = async (event: Event): Promise<void> => {
     event.preventDefault()
-    error.value = null
+    error.value = problem
+    if (problem !== null) return
     try {
-      await call('/api/topics', { method: 'POST', body: { name, partitions, settings: purpose.settings } })
+      await call('/api/topics', {
+        method: 'POST',
+        body: { name, partitions, settings, ...(replicas === '' ? {} : { replicas }) },
+      })
       go(`/topics/${encodeURIComponent(name)}`)
     } catch (failure) {
       error.value = (failure as Error).message
@@ -53,10 +71,14 @@ export function CreateTopic(): VNode {
   }
   const set =
     (field: string) =>
-    ({ currentTarget }: { currentTarget: HTMLInputElement }): void =>
+    ({ currentTarget }: { currentTarget: HTMLInputElement | HTMLTextAreaElement }): void =>
       go(withQuery({ [field]: currentTarget.value }), true)
   const { command = 'ottla', bootstrap = '' } = overview.value.data ?? {}
-  const configs = Object.entries(purpose.settings).map(([key, value]) => ` -c ${key}=${value}`)
+  const options = [
+    `-p ${quoted(partitions)}`,
+    ...(replicas === '' ? [] : [`-r ${quoted(replicas)}`]),
+    ...Object.entries(settings).map(([key, value]) => `-c ${key}=${quoted(value)}`),
+  ]
   return (
     <>
       <div class="head">
@@ -93,6 +115,32 @@ export function CreateTopic(): VNode {
             </label>
           ))}
         </fieldset>
+        <details open={wasOpen}>
+          <summary>More settings</summary>
+          <div class="form">
+            <label class="line">
+              Copies of each partition
+              <input class="field" type="number" min={1} value={replicas} onInput={set('replicas')} />
+              <span class="soft">
+                If you leave this empty, the broker decides. Each copy needs a broker of its own.
+              </span>
+            </label>
+            <label class="line">
+              Settings, one in each line
+              <textarea
+                class="field data"
+                rows={3}
+                spellcheck={false}
+                placeholder={'retention.ms=3 days\nmax.message.bytes=5 MB'}
+                value={query('settings')}
+                onInput={set('settings')}
+              />
+              <span class="soft">
+                Times and sizes can have units. After you create the topic, its page lists all settings.
+              </span>
+            </label>
+          </div>
+        </details>
         <p class="bar">
           <button class="button main">Create topic</button>
           <a class="button quiet" href="/topics">
@@ -101,7 +149,7 @@ export function CreateTopic(): VNode {
         </p>
       </form>
       <p class="soft">The same in a terminal:</p>
-      <Command text={`${command} topic create ${name || 'NAME'} -p ${partitions}${configs.join('')} -b ${bootstrap}`} />
+      <Command text={`${command} topic create ${quoted(name || 'NAME')} ${options.join(' ')} -b ${bootstrap}`} />
     </>
   )
 }

@@ -7,7 +7,6 @@ import { Rules } from './access/rules.tsx'
 import { Users } from './access/users.tsx'
 import { Alerts } from './alerts.tsx'
 import { Audit } from './audit/audit.tsx'
-import { Broker } from './broker.tsx'
 import { Charts } from './charts/charts.tsx'
 import { Clients } from './clients.tsx'
 import { Cluster } from './cluster.tsx'
@@ -23,6 +22,7 @@ import { PlanMoves } from './moves/plan.tsx'
 import { Overview } from './overview.tsx'
 import { WriteRecord } from './records/write.tsx'
 import type * as SchemaPages from './schemas/index.ts'
+import { BrokerSettings } from './settings/broker.tsx'
 import { TopicConsumers } from './topic/consumers.tsx'
 import { TopicFailures } from './topic/failures.tsx'
 import { TopicMessages } from './topic/messages.tsx'
@@ -58,6 +58,7 @@ export const screens: readonly Screen[] = [
   { path: '/alerts', title: 'Alerts', show: Alerts, key: 'w' },
   { path: '/access', title: 'Access', show: Rules, key: 'a' },
   { path: '/audit', title: 'Audit', show: Audit, key: 'u' },
+  { path: '/settings', title: 'Settings', show: BrokerSettings, key: 'e' },
   { path: '/access/users', title: 'Users', show: Users },
   { path: '/access/check', title: 'Check access', show: CheckAccess },
   { path: '/access/add', title: 'Add a permission', show: AddRules },
@@ -81,7 +82,7 @@ export const screens: readonly Screen[] = [
   { path: '/groups/{name}', title: 'Consumer group', show: Group },
   { path: '/groups/{name}/topology', title: 'Topology of a program', show: Group },
   { path: '/groups/{name}/move', title: 'Move a position', show: MoveGroup },
-  { path: '/cluster/{name}', title: 'Broker', show: Broker },
+  { path: '/cluster/{name}', title: 'Broker', show: BrokerSettings, within: '/settings' },
 ]
 
 export function screenAt(pathname: string): { screen: Screen; name: string } | null {
@@ -90,7 +91,13 @@ export function screenAt(pathname: string): { screen: Screen; name: string } | n
     const pattern = screen.path.split('/')
     const isFitting =
       pattern.length === parts.length && pattern.every((one, at) => one === '{name}' || one === parts[at])
-    if (isFitting) return { screen, name: decodeURIComponent(parts[pattern.indexOf('{name}')] ?? '') }
+    if (!isFitting) continue
+    try {
+      return { screen, name: decodeURIComponent(parts[pattern.indexOf('{name}')] ?? '') }
+    } catch {
+      // The address has a `%` that encodes no character.
+      return null
+    }
   }
   return null
 }

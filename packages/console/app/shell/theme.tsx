@@ -9,7 +9,7 @@ theme.subscribe((chosen) => {
 export function Theme(): VNode {
   return (
     <select
-      class="quiet wide"
+      class="quiet"
       aria-label="Theme"
       value={theme.value}
       onChange={({ currentTarget }) => {

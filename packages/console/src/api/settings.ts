@@ -2,8 +2,11 @@
 import type { ConfigResource } from '@ottla/client'
 import type { Settings } from '../api-types.ts'
 import { Body } from '../http/body.ts'
-import type { Call, Route } from '../http/route.ts'
+import { ApiError, type Call, type Route } from '../http/route.ts'
 import { done } from './topics.ts'
+
+/** A broker that hangs must not keep the page waiting. */
+const TIMEOUT_MS = 5000
 
 export const settingRoutes: readonly Route[] = (['topic', 'broker'] as const).flatMap((type): Route[] => {
   const resourceOf = ({ path }: Call): ConfigResource => ({ type, name: path[type]! })
@@ -33,8 +36,13 @@ export const settingRoutes: readonly Route[] = (['topic', 'broker'] as const).fl
   ]
 })
 
-async function settingsOf({ kafka, signal }: Call, resource: ConfigResource): Promise<Settings> {
-  const [described] = await kafka.admin().configs.describe(resource, { documentation: true, signal })
+async function settingsOf({ kafka, watcher, signal }: Call, resource: ConfigResource): Promise<Settings> {
+  const isBroker = resource.type === 'broker'
+  if (isBroker && !(await watcher.latest()).cluster.brokers.some(({ id }) => String(id) === resource.name)) {
+    throw new ApiError(404, 'BROKER_NOT_AVAILABLE', `The cluster has no running broker ${resource.name}.`)
+  }
+  const options = { documentation: true, totalTimeoutMs: TIMEOUT_MS, signal }
+  const [described] = await kafka.admin().configs.describe(resource, options)
   return {
     entries: described!.entries.map(({ name, value, source, isReadOnly, isSensitive, documentation }) => ({
       name,

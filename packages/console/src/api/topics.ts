@@ -65,10 +65,12 @@ export const topicRoutes: readonly Route[] = [
   {
     method: 'DELETE',
     path: '/api/topics/{topic}/records',
-    summary: 'Deletes all records of a topic and keeps the topic',
+    summary: 'Deletes all records of a topic, or with `partition` and `before` those before an offset. The topic stays',
     answer: 'Done',
     run: async (call) => {
       const topic = call.path['topic']!
+      const body = new Body(call.body)
+      if (body.has('partition') || body.has('before')) return await deleteOldRecords(call, topic, body)
       // The newest round may not have all partitions yet.
       await call.watcher.refresh()
       const { info } = find(await call.watcher.latest(), topic)
@@ -78,6 +80,23 @@ export const topicRoutes: readonly Route[] = [
     },
   },
 ]
+
+async function deleteOldRecords(call: Call, topic: string, body: Body): Promise<object> {
+  const [partition, offset] = [body.integer('partition'), body.integer('before')]
+  // For Kafka, -1 means all records.
+  if (offset < 0) throw new ApiError(400, 'INVALID_REQUEST', '`before` must not be negative')
+  const admin = call.kafka.admin()
+  const [end] = await admin.offsets.list({ topic, partition }, 'end')
+  if (offset > end!.offset) {
+    throw new ApiError(
+      400,
+      'OFFSET_OUT_OF_RANGE',
+      `Partition ${partition} ends at offset ${end!.offset}, so nothing was deleted.`,
+    )
+  }
+  await admin.topics.deleteRecords({ topic, partition, offset })
+  return await done(call, 'records deleted', { topic, partition, before: offset })
+}
 
 /** Writes the change to the log, and looks at the cluster, so that the next answer contains the change. */
 export async function done(

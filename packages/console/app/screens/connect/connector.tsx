@@ -9,7 +9,7 @@ import { Tabs } from '../../parts/tabs.tsx'
 import { call } from '../../state/api.ts'
 import { useLive } from '../../state/live.ts'
 import { go } from '../../state/route.ts'
-import { SettingsTable } from '../settings-table.tsx'
+import { SettingsTable } from '../settings/table.tsx'
 import { ConnectFailure } from './failure.tsx'
 
 export function ConnectorTasks({ name }: { readonly name: string }): VNode {

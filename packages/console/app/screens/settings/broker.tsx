@@ -1,18 +1,36 @@
 import type { VNode } from 'preact'
-import { SettingsTable } from './settings-table.tsx'
+import type { ClusterPage } from '../../../src/api-types.ts'
+import { Failure } from '../../parts/notice.tsx'
+import { useLive } from '../../state/live.ts'
+import { address } from '../../state/route.ts'
+import { SettingsTable } from './table.tsx'
 
-export function Broker({ name }: { readonly name: string }): VNode {
+/** Without a name, the page shows the first broker that runs. */
+export function BrokerSettings({ name }: { readonly name: string }): VNode {
+  const { data, error } = useLive<ClusterPage>('/api/cluster').value
+  const ids = data?.brokers.map(({ id }) => String(id)) ?? []
+  const shown = name === '' ? data?.brokers.find(({ isAlive }) => isAlive)?.id.toString() : name
   return (
     <>
       <div class="head">
-        <h1>Settings of broker {name}</h1>
+        <h1>Settings{shown !== undefined && ` of broker ${shown}`}</h1>
+        {ids.length > 1 && (
+          <nav class="choice end" aria-label="Broker">
+            {ids.map((id) => (
+              <a
+                key={id}
+                href={`/cluster/${id}${address.value.search}`}
+                aria-current={id === shown ? 'true' : undefined}
+              >
+                Broker {id}
+              </a>
+            ))}
+          </nav>
+        )}
       </div>
-      <p class="facts">
-        <a class="link" href="/cluster">
-          All brokers
-        </a>
-      </p>
-      <SettingsTable path={`/api/brokers/${name}/settings`} />
+      <p class="facts">A topic can have its own settings, which replace these.</p>
+      {shown === undefined && error !== null && <Failure text={error} />}
+      {shown !== undefined && <SettingsTable path={`/api/brokers/${encodeURIComponent(shown)}/settings`} hasAreas />}
     </>
   )
 }

@@ -2,30 +2,43 @@
 import { useSignal } from '@preact/signals'
 import type { VNode } from 'preact'
 import { useEffect } from 'preact/hooks'
-import type { Setting, Settings } from '../../src/api-types.ts'
-import { bytes, duration, UNKNOWN } from '../format.ts'
-import { Action } from '../parts/action.tsx'
-import { Filter, filterOfPage } from '../parts/filter.tsx'
-import { Failure } from '../parts/notice.tsx'
-import { type Column, Table } from '../parts/table.tsx'
-import { call } from '../state/api.ts'
-import { query, withQuery } from '../state/route.ts'
+import type { Setting, Settings } from '../../../src/api-types.ts'
+import { UNKNOWN } from '../../format.ts'
+import { Action } from '../../parts/action.tsx'
+import { Choice } from '../../parts/choice.tsx'
+import { Filter, filterOfPage } from '../../parts/filter.tsx'
+import { Failure } from '../../parts/notice.tsx'
+import { type Column, Table } from '../../parts/table.tsx'
+import { call } from '../../state/api.ts'
+import { query } from '../../state/route.ts'
+import { areaOf, byArea } from './areas.ts'
+import { fromWords, inWords, unitsHint } from './units.ts'
 
 const ORIGINS: Readonly<Record<string, string>> = {
   topic: 'this topic',
   connector: 'this connector',
   'dynamic-broker': 'this broker, changed while it ran',
   'dynamic-default-broker': 'all brokers, changed while they ran',
-  'static-broker': 'server.properties',
+  'static-broker': 'set at the start of the broker',
   default: 'default',
+}
+
+function originOf({ origin }: Setting): string {
+  return ORIGINS[origin] ?? origin
 }
 
 function isChanged({ origin }: Setting): boolean {
   return origin !== 'default'
 }
 
-/** `path` is the address of the settings in the API. */
-export function SettingsTable({ path }: { readonly path: string }): VNode {
+interface SettingsProps {
+  /** The address of the settings in the API. */
+  readonly path: string
+  /** Only Kafka's own settings can be sorted into areas. */
+  readonly hasAreas?: boolean
+}
+
+export function SettingsTable({ path, hasAreas = false }: SettingsProps): VNode {
   const settings = useSignal<Settings | null>(null)
   const error = useSignal<string | null>(null)
   useEffect(() => {
@@ -44,37 +57,50 @@ export function SettingsTable({ path }: { readonly path: string }): VNode {
   const all = settings.value?.entries ?? null
   const onlyChanged = query('show') === 'changed'
   const isWanted = filterOfPage()
-  const shown = all?.filter((one) => (!onlyChanged || isChanged(one)) && isWanted(one.name)) ?? null
+  const shown =
+    all?.filter((one) => (!onlyChanged || isChanged(one)) && isWanted(one.name, hasAreas ? areaOf(one.name) : '')) ??
+    null
   if (error.value !== null) return <Failure text={error.value} />
   return (
     <>
       <div class="bar tools">
         <Filter placeholder="Filter by name" />
-        <nav class="choice" aria-label="Which settings">
-          <a href={withQuery({ show: '' })} aria-current={onlyChanged ? undefined : 'true'}>
-            All <span>{all?.length}</span>
-          </a>
-          <a href={withQuery({ show: 'changed' })} aria-current={onlyChanged ? 'true' : undefined}>
-            Changed <span>{all?.filter(isChanged).length}</span>
-          </a>
-        </nav>
+        <Choice
+          label="Which settings"
+          name="show"
+          options={[
+            { id: '', label: 'All', amount: all?.length ?? null },
+            { id: 'changed', label: 'Changed', amount: all?.filter(isChanged).length ?? null },
+          ]}
+        />
       </div>
-      <Table label="Settings" kind="settings" columns={columns(change)} rows={shown} keyOf={({ name }) => name} />
+      {(hasAreas && shown !== null ? byArea(shown) : [['Name', shown] as const]).map(([area, rows]) => (
+        <Table
+          key={area}
+          label={hasAreas ? `Settings: ${area}` : 'Settings'}
+          kind="settings"
+          columns={columns(area, change)}
+          rows={rows}
+          keyOf={({ name }) => name}
+        />
+      ))}
       {shown?.length === 0 && (
-        <p class="more">{onlyChanged ? 'Every setting has its default.' : 'No setting has this name.'}</p>
+        <p class="more">
+          {onlyChanged && query('filter') === '' ? 'Every setting has its default.' : 'No setting has this name.'}
+        </p>
       )}
     </>
   )
 }
 
-const columns = (change: (body: object) => Promise<void>): readonly Column<Setting>[] => [
-  { id: 'name', head: 'Name', cell: ({ name, explanation }) => <code title={explanation ?? ''}>{name}</code> },
+const columns = (area: string, change: (body: object) => Promise<void>): readonly Column<Setting>[] => [
+  { id: 'name', head: area, cell: (setting) => <Name setting={setting} /> },
   { id: 'value', head: 'Value', kind: 'value', cell: (setting) => <Value setting={setting} /> },
   {
     id: 'origin',
     head: 'Comes from',
     kind: 'soft wide',
-    cell: (one) => <span class={isChanged(one) ? 'name' : ''}>{ORIGINS[one.origin] ?? one.origin}</span>,
+    cell: (one) => <span class={isChanged(one) ? 'name' : ''}>{originOf(one)}</span>,
   },
   {
     id: 'change',
@@ -83,6 +109,16 @@ const columns = (change: (body: object) => Promise<void>): readonly Column<Setti
     cell: (one) => <Change of={one} run={change} />,
   },
 ]
+
+/** A phone has no room for the column with the origin. */
+function Name({ setting }: { readonly setting: Setting }): VNode {
+  return (
+    <>
+      <code title={setting.explanation ?? ''}>{setting.name}</code>
+      {isChanged(setting) && <small class="origin">{originOf(setting)}</small>}
+    </>
+  )
+}
 
 function Value({ setting: { name, value, isSecret } }: { readonly setting: Setting }): VNode {
   if (isSecret) return <span class="dim">secret</span>
@@ -96,15 +132,6 @@ function Value({ setting: { name, value, isSecret } }: { readonly setting: Setti
   )
 }
 
-/** `604800000` in a setting that ends with `.ms` is `7 days`. */
-function inWords(name: string, value: string): string | null {
-  const number = Number(value)
-  if (!/^\d+$/.test(value) || number < 1000) return null
-  if (number > Number.MAX_SAFE_INTEGER) return 'no limit'
-  if (name.endsWith('.ms')) return duration(number)
-  return name.endsWith('.bytes') ? bytes(value) : null
-}
-
 interface ChangeProps {
   readonly of: Setting
   readonly run: (body: object) => Promise<void>
@@ -115,7 +142,7 @@ function Change({ of: setting, run }: ChangeProps): VNode | null {
   if (isReadOnly) return <span class="dim wide">{origin === 'connector' ? 'fixed' : 'needs a restart'}</span>
   const save = async (fields: FormData): Promise<void> => {
     const next = fields.get('value') as string
-    await run(fields.has('reset') ? { reset: [name] } : { set: { [name]: next } })
+    await run(fields.has('reset') ? { reset: [name] } : { set: { [name]: fromWords(name, next) } })
   }
   return (
     <Action label="Change" kind="quiet small" title={name} run={save}>
@@ -123,6 +150,7 @@ function Change({ of: setting, run }: ChangeProps): VNode | null {
       <label class="line">
         New value
         <input class="field data" name="value" autocomplete="off" defaultValue={isSecret ? '' : (value ?? '')} />
+        {unitsHint(name) !== null && <span class="soft">{unitsHint(name)}</span>}
       </label>
       {isChanged(setting) && (
         <label class="check">

@@ -4,6 +4,7 @@ import { count } from '../../format.ts'
 import { Action } from '../../parts/action.tsx'
 import { call } from '../../state/api.ts'
 import { go } from '../../state/route.ts'
+import { EmptyTopic } from './empty.tsx'
 
 /** What can be done with a whole topic. */
 export function TopicActions({ topic }: { readonly topic: TopicRow }): VNode | null {
@@ -24,38 +25,27 @@ export function TopicActions({ topic }: { readonly topic: TopicRow }): VNode | n
       <a class="button" href={`/topics/${encodeURIComponent(name)}/write`}>
         Write a record
       </a>
-      <div class="bar wide">
-        <Action label="Add partitions" title={`Add partitions to ${name}`} run={addPartitions}>
-          <p>
-            Records with the same key may then go to another partition than before. You cannot remove partitions again.
-          </p>
-          <label class="line">
-            Partitions
-            <input
-              class="field"
-              name="partitions"
-              type="number"
-              min={partitions + 1}
-              defaultValue={`${partitions + 1}`}
-            />
-          </label>
-        </Action>
-        <Action
-          label="Empty"
-          title={`Delete all records of ${name}`}
-          typed={name}
-          run={async () => void (await call(`${path}/records`, { method: 'DELETE', body: {} }))}
-        >
-          <p>
-            About {count(records)} records are lost for ever. The topic and its settings stay.{readers}
-          </p>
-        </Action>
-        <Action label="Delete" title={`Delete the topic ${name}`} typed={name} run={remove}>
-          <p>
-            The topic and about {count(records)} records are lost for ever.{readers}
-          </p>
-        </Action>
-      </div>
+      <Action label="Add partitions" title={`Add partitions to ${name}`} run={addPartitions}>
+        <p>
+          Records with the same key may then go to another partition than before. You cannot remove partitions again.
+        </p>
+        <label class="line">
+          Partitions
+          <input
+            class="field"
+            name="partitions"
+            type="number"
+            min={partitions + 1}
+            defaultValue={`${partitions + 1}`}
+          />
+        </label>
+      </Action>
+      <EmptyTopic topic={topic} readers={readers} />
+      <Action label="Delete" title={`Delete the topic ${name}`} typed={name} run={remove}>
+        <p>
+          The topic and about {count(records)} records are lost for ever.{readers}
+        </p>
+      </Action>
     </div>
   )
 }

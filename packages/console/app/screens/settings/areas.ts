@@ -1,0 +1,45 @@
+/** Sorts the settings of topics and brokers into areas, by their names. */
+
+/** The first area that fits gets a setting. */
+const AREAS: readonly (readonly [title: string, names: RegExp])[] = [
+  ['Remote storage', /remote\.|local\.retention|tiered/],
+  ['Security', /^(ssl|sasl|security|delegation|principal|authorizer)\.|authentication|reauth|policy\.class/],
+  ['Groups', /^(group|offsets?|share)\.|deadletter/],
+  ['Transactions', /^transaction|\.txn\.|^producer\.id/],
+  ['Controllers', /^(controller|metadata|broker|node|process|controlled)\.|broker\.registration/],
+  ['Compaction', /cleaner|compaction|cleanable|^delete\.retention/],
+  ['Retention', /retention|cleanup/],
+  ['Replication', /replica|leader/],
+  ['Records', /compression|message\.(max|timestamp)|message\.bytes/],
+  ['Files', /^(log|segment|index|flush|file)\.|^preallocate|\.dirs?$/],
+  ['Topics', /topics?\.enable|^num\.partitions/],
+  ['Network', /listener|connection|socket|request|fetch|network|quota/],
+]
+const REST = 'Other'
+/** People look for the first ones most often. */
+const ORDER = [
+  'Retention',
+  'Topics',
+  'Replication',
+  'Records',
+  'Compaction',
+  'Files',
+  'Groups',
+  'Transactions',
+  'Network',
+  'Security',
+  'Controllers',
+  'Remote storage',
+  REST,
+]
+
+export function areaOf(name: string): string {
+  return AREAS.find(([, names]) => names.test(name))?.[0] ?? REST
+}
+
+/** Leaves out the areas that have none of the settings. */
+export function byArea<T extends { readonly name: string }>(settings: readonly T[]): [area: string, settings: T[]][] {
+  const areas = new Map(ORDER.map((title): [string, T[]] => [title, []]))
+  for (const setting of settings) areas.get(areaOf(setting.name))!.push(setting)
+  return [...areas].filter(([, some]) => some.length > 0)
+}

@@ -1,0 +1,66 @@
+import { useSignal } from '@preact/signals'
+import type { VNode } from 'preact'
+import type { TopicRow } from '../../../src/api-types.ts'
+import { count } from '../../format.ts'
+import { Action } from '../../parts/action.tsx'
+import { call } from '../../state/api.ts'
+
+/** Deletes all records of a topic, or the old ones of one partition. `readers` is a sentence about the groups that read it. */
+export function EmptyTopic({ topic, readers }: { readonly topic: TopicRow; readonly readers: string }): VNode {
+  const run = async (fields: FormData): Promise<void> => {
+    const body = fields.has('before') ? { partition: fields.get('partition'), before: fields.get('before') } : {}
+    await call(`/api/topics/${encodeURIComponent(topic.name)}/records`, { method: 'DELETE', body })
+  }
+  return (
+    <Action label="Empty" title={`Delete records of ${topic.name}`} typed={topic.name} run={run}>
+      <Amount topic={topic} />
+      <p>The records are lost for ever. The topic and its settings stay.{readers}</p>
+    </Action>
+  )
+}
+
+function Amount({ topic: { records, partitions } }: { readonly topic: TopicRow }): VNode {
+  const isAll = useSignal(true)
+  const option = (value: boolean, label: string): VNode => (
+    <label class="option">
+      <input
+        type="radio"
+        name="amount"
+        checked={isAll.value === value}
+        onInput={() => {
+          isAll.value = value
+        }}
+      />
+      <b>{label}</b>
+    </label>
+  )
+  return (
+    <>
+      <fieldset>
+        <legend class="hidden">Which records?</legend>
+        {option(true, `All records, about ${count(records)}`)}
+        {option(false, 'The old records of one partition')}
+      </fieldset>
+      {!isAll.value && (
+        <>
+          <label class="line">
+            Partition
+            <input
+              class="field"
+              name="partition"
+              type="number"
+              required
+              min={0}
+              max={partitions - 1}
+              defaultValue="0"
+            />
+          </label>
+          <label class="line">
+            The first offset that stays
+            <input class="field" name="before" type="number" required min={1} />
+          </label>
+        </>
+      )}
+    </>
+  )
+}
