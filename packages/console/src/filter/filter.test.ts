@@ -41,6 +41,17 @@ it.each([
   'ok == false && note == null',
   'not status == "paid" and (total < 5 or total > 5)',
   'size > 100',
+  'status == failed',
+  'customer.country == DE && key startsWith c-48',
+  'status == value.status',
+  'status:"failed"',
+  'status:failed',
+  '"status":"failed"',
+  '{ "total": 1849.5, "status": "failed" }',
+  'total:1849.5 customer:{country:"DE"}',
+  'city:"München"',
+  '"FAILED" && total > 1000',
+  '"status:\\"failed\\"" && total > 1000',
   'failed',
   'FAILED',
   'münchen',
@@ -63,6 +74,12 @@ it.each([
   'headers.other == "web"',
   'customer == "DE"',
   'something else',
+  'status != failed',
+  'status == paid',
+  'status:"fail"',
+  'total:1849',
+  'status:"failed" country:"FR"',
+  '"paid" && total > 1000',
   '"total > 1000"',
 ])('a record does not fit %s', (filter) => {
   expect(filterOf(filter)(order)).toBe(false)
@@ -71,6 +88,15 @@ it.each([
 it('finds keys that look like numbers', () => {
   expect(filterOf('key == 42')({ ...order, key: Buffer.from('42') })).toBe(true)
   expect(filterOf('key == "42"')({ ...order, key: Buffer.from('42') })).toBe(true)
+})
+
+it.each([
+  ['{"id": 7}', Buffer.from('{"id": 7}')],
+  ['1.0', Buffer.from('1.0')],
+  ['0x000000000000002a', Buffer.from('000000000000002a', 'hex')],
+])('finds the key %s', (text, key) => {
+  expect([key, order.key].map((one) => filterOf(`key == '${text}'`)({ ...order, key: one }))).toEqual([true, false])
+  expect(filterOf(`key != '${text}'`)({ ...order, key })).toBe(false)
 })
 
 it('a value that is not JSON is a text', () => {
@@ -87,6 +113,7 @@ it.each([
   ['(a == 1', ') is missing'],
   ['a == 1 b == 2', 'Expected && or || before b at character 8'],
   ['a > > 2', 'Expected a field'],
+  ['status:"failed" && total > 5', 'Compare a field like this'],
   ['a == #', 'unexpected #'],
   ['timestamp > "soon"', 'soon is not a time'],
   [`${'('.repeat(10_000)}a > 1`, 'more than 100 brackets'],

@@ -6,6 +6,7 @@
  */
 import { comparisons } from './compare.ts'
 import { below, type Fields, type Step } from './fields.ts'
+import { containing } from './text.ts'
 import { FilterError, type Token, tokensOf } from './tokens.ts'
 
 export interface Expression {
@@ -20,6 +21,9 @@ interface Operand extends Expression {
   readonly isTime?: boolean
   /** True for a field of the value. */
   readonly isInValue?: boolean
+  /** For a field of the value: its name. The user may have meant a text and left out the quotes. */
+  readonly word?: string
+  readonly isWholeKey?: boolean
 }
 
 const NO_NEEDLES: readonly string[] = []
@@ -113,8 +117,12 @@ export class Parser {
     }
     const left = this.#operand()
     const operator = this.#take(...Object.keys(comparisons))
-    if (operator === null) return left
-    const right = this.#operand()
+    if (operator === null) return typeof left.fixed === 'string' ? textSearch(left.fixed) : left
+    const right = /[<>]/.test(operator) ? this.#operand() : fieldOrWord(this.#operand())
+    if (left.isWholeKey === true && typeof right.fixed === 'string' && /^[!=]=?$/.test(operator)) {
+      const isSame = sameKey(right.fixed)
+      return { read: (fields) => isSame(fields) !== (operator === '!='), needles: NO_NEEDLES }
+    }
     const compare = comparisons[operator]!
     const [a, b] = [asTime(left, right), asTime(right, left)]
     return { read: (fields) => compare(a.read(fields), b.read(fields)), needles: needlesOf(operator, left, right) }
@@ -155,7 +163,7 @@ export class Parser {
     const simple = (read: Expression['read']): Operand => ({ read, needles: NO_NEEDLES })
     switch (first) {
       case 'key':
-        return simple((fields) => below(fields.key, rest))
+        return { ...simple((fields) => below(fields.key, rest)), isWholeKey: rest.length === 0 }
       case 'headers':
         return simple((fields) => (rest.length === 1 ? fields.header(String(rest[0])) : undefined))
       case 'offset':
@@ -168,7 +176,7 @@ export class Parser {
         return { ...simple(({ record }) => record.timestamp), isTime: true }
       default: {
         const inValue = first === 'value' ? rest : path
-        return { ...simple((fields) => below(fields.value, inValue)), isInValue: true }
+        return { ...simple((fields) => below(fields.value, inValue)), isInValue: true, word: path.join('.') }
       }
     }
   }
@@ -184,6 +192,33 @@ export class Parser {
 /** A field alone fits if it has a value. */
 export function isTrue(value: unknown): boolean {
   return Boolean(value)
+}
+
+/** `"declined" && total > 1000` */
+function textSearch(text: string): Expression {
+  const has = containing(text)
+  return { read: ({ record }) => has(record), needles: NO_NEEDLES }
+}
+
+/** In `currency == EUR`, the right side is a text, unless the record has a field with this name. */
+function fieldOrWord(operand: Operand): Operand {
+  const { word, read } = operand
+  if (word === undefined) return operand
+  const readOrWord = (fields: Fields): unknown => {
+    const value = read(fields)
+    return value === undefined ? word : value
+  }
+  return { read: readOrWord, needles: NO_NEEDLES }
+}
+
+/** A key also equals its own text if that is JSON, and its bytes as the list shows them: `0x002a`. */
+function sameKey(text: string): (fields: Fields) => boolean {
+  const forms = [Buffer.from(text), ...(/^0x(?:[\da-f]{2})+$/.test(text) ? [Buffer.from(text.slice(2), 'hex')] : [])]
+  const isEqual = comparisons['==']!
+  return (fields) => {
+    const { key } = fields.record
+    return key !== null && (forms.some((form) => form.equals(key)) || isEqual(fields.key, text))
+  }
 }
 
 /** `timestamp > "2026-02-14T12:00"` */

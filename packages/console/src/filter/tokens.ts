@@ -56,11 +56,17 @@ export function tokensOf(filter: string): Token[] {
 function problemAt(filter: string, at: number): string {
   const found = filter[at]!
   if (found === '"' || found === "'") return `The text from character ${at + 1} on has no closing ${found}`
+  if (found === ':')
+    return `The filter has a colon at character ${at + 1}. Compare a field like this: currency == "EUR"`
   return `The filter has an unexpected ${found} at character ${at + 1}. Put texts into quotes`
 }
 
-const ESCAPES: Readonly<Record<string, string>> = { n: '\n', r: '\r', t: '\t' }
+const ESCAPES: Readonly<Record<string, string>> = { b: '\b', f: '\f', n: '\n', r: '\r', t: '\t' }
 
-function unquoted(text: string): string {
-  return text.slice(1, -1).replace(/\\(.)/gs, (_, one: string) => ESCAPES[one] ?? one)
+export function unquoted(text: string): string {
+  return text
+    .slice(1, -1)
+    .replace(/\\(u[\da-f]{4}|.)/gs, (_, one: string) =>
+      one.length > 1 ? String.fromCharCode(Number.parseInt(one.slice(1), 16)) : (ESCAPES[one] ?? one),
+    )
 }

@@ -1,0 +1,41 @@
+/** Searches for a text in the key, the value and the headers. Upper and lower case are the same. */
+import type { Candidate } from './fields.ts'
+
+export function containing(text: string): (record: Candidate) => boolean {
+  const wanted = text.toLowerCase()
+  const pairs = pairsOf(wanted)
+  const has = (bytes: Buffer | null): boolean => {
+    if (bytes === null) return false
+    const all = readable(bytes).toLowerCase()
+    return all.includes(wanted) || (pairs.length > 0 && pairs.every((pair) => pair.test(all)))
+  }
+  return ({ key, value, headers }) =>
+    has(value) || has(key) || headers.some((header) => header.key.toLowerCase().includes(wanted) || has(header.value))
+}
+
+/** JSON may write a letter as `\u00fc`. */
+function readable(bytes: Buffer): string {
+  const text = bytes.toString()
+  if (!text.includes('\\u')) return text
+  return text.replace(/\\u([\da-f]{4})/gi, (_, code: string) => String.fromCharCode(Number.parseInt(code, 16)))
+}
+
+/** A name, a colon and a value. An object or a list as the value has its own pairs. */
+const PAIR = /[\s,{}[\]]*(?:"([^"]*)"|([\p{L}\p{N}_$-]+))\s*:\s*(?:"((?:[^"\\]|\\.)*)"|([^\s,"{}[\]]+)|(?=[{[]))/guy
+
+/**
+ * People copy `id:7 currency:"EUR"` from the list, or `"currency": "EUR"` from JSON. Returns a pattern for each such field, which fits JSON
+ * with any spaces. Returns none if the text has something else, too.
+ */
+function pairsOf(text: string): RegExp[] {
+  if (!/^[\s,{}[\]]*$/.test(text.replace(PAIR, ''))) return []
+  return Array.from(text.matchAll(PAIR), ([, quotedName, name, quotedValue, word]) => {
+    const value = quotedValue ?? word
+    const rest = value === undefined ? '[{[]' : `(?:"${escaped(value)}"|${escaped(value)}\\s*[,}])`
+    return new RegExp(`"${escaped(quotedName ?? name!)}"\\s*:\\s*${rest}`)
+  })
+}
+
+function escaped(text: string): string {
+  return text.replace(/[\\^$.*+?()[\]{}|]/g, '\\$&')
+}
