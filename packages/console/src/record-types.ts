@@ -63,6 +63,8 @@ export interface WholeRecord {
   readonly value: Payload | null
   readonly headers: readonly { readonly name: string; readonly value: Payload | null }[]
   readonly readers: readonly RecordReader[]
+  /** null if the record belongs to no transaction. `open` means that its transaction, or an earlier one in the partition, has not ended. */
+  readonly transaction: 'committed' | 'aborted' | 'open' | null
 }
 
 /** A group that reads the partition of a record. */

@@ -2570,6 +2570,23 @@ export const schemas: Readonly<Record<string, object>> = {
         "items": {
           "$ref": "#/components/schemas/RecordReader"
         }
+      },
+      "transaction": {
+        "anyOf": [
+          {
+            "const": "committed"
+          },
+          {
+            "const": "aborted"
+          },
+          {
+            "const": "open"
+          },
+          {
+            "type": "null"
+          }
+        ],
+        "description": "null if the record belongs to no transaction. `open` means that its transaction, or an earlier one in the partition, has not ended."
       }
     },
     "required": [
@@ -2579,7 +2596,8 @@ export const schemas: Readonly<Record<string, object>> = {
       "key",
       "value",
       "headers",
-      "readers"
+      "readers",
+      "transaction"
     ]
   },
   "RecordReader": {

@@ -1,4 +1,5 @@
 import { type Engine, fetchBatches, KafkaError } from '@ottla/client'
+import { batchMagic, batchProducerId, isTransactional } from '@ottla/protocol'
 import { ApiError } from '../http/route.ts'
 import type { RecordReader, WholeRecord } from '../record-types.ts'
 import type { SearchThread } from '../search/thread.ts'
@@ -27,7 +28,24 @@ export async function wholeRecord(
   const found = await thread.find({ ...place, bytes, limit: isWhole ? Infinity : SHOWN_BYTES })
   if (found === null) throw missing(place)
   if ('problem' in found) throw new ApiError(422, found.code, found.problem)
-  return { ...found, readers: readersOf(round, place) }
+  return { ...found, readers: readersOf(round, place), transaction: await transactionOf(engine, place, bytes, signal) }
+}
+
+/** `batch` begins with the batch of the record. */
+async function transactionOf(
+  engine: Engine,
+  place: Place,
+  batch: Buffer,
+  signal: AbortSignal,
+): Promise<WholeRecord['transaction']> {
+  if (batchMagic(batch, 0) < 2 || !isTransactional(batch, 0)) return null
+  const producer = batchProducerId(batch, 0)
+  const { end, aborted } = await fetchBatches(engine, place, place.offset, 1, { isCommitted: true, signal })
+  if (end <= place.offset) return 'open'
+  const isAborted = aborted.some(
+    ({ producerId, firstOffset }) => producerId === producer && firstOffset <= place.offset,
+  )
+  return isAborted ? 'aborted' : 'committed'
 }
 
 function missing({ topic, partition, offset }: Place): ApiError {

@@ -16,7 +16,7 @@ export interface RecordJob {
 
 /** null if there is no such record. */
 export type RecordResult =
-  | Omit<WholeRecord, 'readers'>
+  | Omit<WholeRecord, 'readers' | 'transaction'>
   | { readonly code: 'CORRUPT_MESSAGE' | 'TOO_MANY_HEADERS'; readonly problem: string }
   | null
 

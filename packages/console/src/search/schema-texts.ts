@@ -50,6 +50,8 @@ export class SchemaTexts {
     if (named === null) return null
     const name = named.frame.schema
     const id = 'id' in name ? String(name.id) : name.guid
+    // No registry gives out this id. Such bytes are usually a small number with 64 bits.
+    if (id === '0') return null
     const known = this.#known.get(id)
     if (known === undefined && this.#wanted.size < MAX_WANTED) this.#wanted.set(id, name)
     if (known === undefined) return `The bytes name schema ${id}, but ${this.#whyUnknown()}.`
