@@ -6,6 +6,7 @@ import { screenAt, screens } from '../screens/index.ts'
 import { needsLogin } from '../state/api.ts'
 import { overview } from '../state/overview.ts'
 import { address } from '../state/route.ts'
+import { KeyList } from './key-list.tsx'
 import { Login } from './login.tsx'
 import { Logo } from './logo.tsx'
 import { openPalette, Palette } from './palette.tsx'
@@ -40,6 +41,7 @@ function Page(): VNode {
         </main>
       </div>
       <Palette />
+      <KeyList />
     </div>
   )
 }

@@ -1,6 +1,7 @@
 /** The keys that work on every page. */
 import { screens } from '../screens/index.ts'
 import { go } from '../state/route.ts'
+import { openKeyList } from './key-list.tsx'
 import { openPalette } from './palette.tsx'
 
 const TOGETHER_MS = 1000
@@ -17,13 +18,24 @@ export function listenToKeys(): void {
     if (isTyping || event.metaKey || event.ctrlKey || event.altKey) return
     const page = event.timeStamp - wentAt < TOGETHER_MS ? screens.find(({ key }) => key === event.key) : undefined
     wentAt = event.key === 'g' ? event.timeStamp : Number.NEGATIVE_INFINITY
+    const button = buttonFor(event)
     if (page !== undefined) go(page.path)
+    else if (button !== undefined) button.click()
+    else if (event.key === '?') openKeyList()
     else if (event.key === '/') focus('.filter')
     else if (event.key === 'j') moveInTable(1)
     else if (event.key === 'k') moveInTable(-1)
     else return
     event.preventDefault()
   })
+}
+
+/** A button of a page can name the keys that press it. */
+function buttonFor({ key, target }: KeyboardEvent): HTMLElement | undefined {
+  // In a long text, the arrows scroll.
+  if (key.startsWith('Arrow') && (target as Element).closest('pre') !== null) return undefined
+  const buttons = [...document.querySelectorAll<HTMLElement>('main button[aria-keyshortcuts]')]
+  return buttons.find((button) => button.getAttribute('aria-keyshortcuts')!.split(' ').includes(key))
 }
 
 function focus(selector: string): void {

@@ -1,51 +1,67 @@
-/** Jumps to any page, topic or group. */
+/** Jumps to a page, to something with a name, or to an action. */
 import { signal, useSignal } from '@preact/signals'
 import type { VNode } from 'preact'
-import { useEffect, useLayoutEffect, useRef } from 'preact/hooks'
-import type { GroupList, TopicList } from '../../src/api-types.ts'
+import { useEffect, useLayoutEffect, useMemo, useRef } from 'preact/hooks'
+import type { ClusterPage, ConnectorList, GroupList, TopicList } from '../../src/api-types.ts'
+import type { SubjectList } from '../../src/schema-types.ts'
 import { screens } from '../screens/index.ts'
 import { call } from '../state/api.ts'
 import { go } from '../state/route.ts'
+import {
+  brokerGoal,
+  findGoals,
+  type Goal,
+  groupGoals,
+  namedGoal,
+  pageGoal,
+  settingsSearch,
+  topicGoals,
+} from './goals.ts'
+import { openKeyList } from './key-list.tsx'
 
-interface Goal {
-  readonly name: string
-  readonly kind: string
-  readonly href: string
-}
+const KEYS: Goal = { name: 'Keys', kind: '?', href: '#keys', words: ' keyboard shortcuts help' }
 
-const SHOWN = 50
+/** Each source is loaded on its own, so that a slow one does not hold up the others. */
+const SOURCES: readonly (() => Promise<readonly Goal[]>)[] = [
+  async () => {
+    const { topics } = await call<TopicList>('/api/topics')
+    return topics.toSorted((a, b) => Number(a.isInternal) - Number(b.isInternal)).flatMap(topicGoals)
+  },
+  async () => (await call<GroupList>('/api/groups')).groups.flatMap(groupGoals),
+  async () => (await call<ClusterPage>('/api/cluster')).brokers.map(brokerGoal),
+  async () =>
+    (await call<SubjectList>('/api/schemas')).subjects.map(({ name }) => namedGoal('schema', '/schemas', name)),
+  async () =>
+    (await call<ConnectorList>('/api/connectors')).connectors.map(({ name }) =>
+      namedGoal('connector', '/connectors', name),
+    ),
+]
+
 const isOpen = signal(false)
-const goals = signal<readonly Goal[]>([])
 
 export function openPalette(): void {
   isOpen.value = true
-  const pages = screens.filter(({ path }) => !path.includes('{'))
-  goals.value = pages.map(({ title, path }) => ({ name: title, kind: 'page', href: path }))
-  void addNames()
 }
 
-async function addNames(): Promise<void> {
-  const [topics, groups] = await Promise.all([
-    call<TopicList>('/api/topics').catch(() => null),
-    call<GroupList>('/api/groups').catch(() => null),
-  ])
-  goals.value = [
-    ...goals.value,
-    ...(topics?.topics ?? []).map(({ name }) => ({ name, kind: 'topic', href: `/topics/${encodeURIComponent(name)}` })),
-    ...(groups?.groups ?? []).map(({ id }) => ({ name: id, kind: 'group', href: `/groups/${encodeURIComponent(id)}` })),
-  ]
-}
-
-/** Names that begin with the text come first. */
-function find(text: string): readonly Goal[] {
-  const wanted = text.trim().toLowerCase()
-  const found = goals.value
-    .map((goal) => ({ goal, at: goal.name.toLowerCase().indexOf(wanted) }))
-    .filter(({ at }) => at >= 0)
-  return found
-    .sort((a, b) => Math.min(a.at, 1) - Math.min(b.at, 1))
-    .slice(0, SHOWN)
-    .map(({ goal }) => goal)
+/** The goals so far, and whether the topics and groups are among them. */
+function useGoals(): { readonly goals: readonly Goal[]; readonly hasNames: boolean } {
+  const loaded = useSignal(SOURCES.map((): readonly Goal[] | null => null))
+  useLayoutEffect(() => {
+    const add = async (at: number): Promise<void> => {
+      // Many clusters have no registry or no Connect, and a user may not be allowed to see everything.
+      const goals = await SOURCES[at]!().catch(() => [])
+      loaded.value = loaded.value.with(at, goals)
+    }
+    for (const at of SOURCES.keys()) void add(at)
+  }, [])
+  return useMemo(() => {
+    const pages = screens.filter(({ path }) => !path.includes('{')).map(pageGoal)
+    const [topics, groups] = loaded.value
+    return {
+      goals: [...pages, KEYS, ...loaded.value.flatMap((one) => one ?? [])],
+      hasNames: topics !== null && groups !== null,
+    }
+  }, [loaded.value])
 }
 
 export function Palette(): VNode | null {
@@ -56,14 +72,16 @@ function OpenPalette(): VNode {
   const dialog = useRef<HTMLDialogElement>(null)
   const text = useSignal('')
   const chosen = useSignal(0)
-  const found = find(text.value)
+  const { goals, hasNames } = useGoals()
+  const found = [...findGoals(goals, text.value), ...(hasNames ? settingsSearch(text.value) : [])]
   const close = (): void => {
     isOpen.value = false
   }
   const open = (goal: Goal | undefined): void => {
     if (goal === undefined) return
     close()
-    go(goal.href)
+    if (goal === KEYS) openKeyList()
+    else go(goal.href)
   }
   // An ordinary effect runs later. Then the first letters of a fast typist would go to the page.
   useLayoutEffect(() => dialog.current!.showModal(), [])
@@ -82,11 +100,11 @@ function OpenPalette(): VNode {
       <input
         class="field"
         role="combobox"
-        aria-label="Name of a page, topic or group"
+        aria-label="A page, a name or an action"
         aria-expanded="true"
         aria-controls="goals"
         aria-activedescendant={found.length === 0 ? undefined : `goal-${chosen.value}`}
-        placeholder="Name of a page, topic or group"
+        placeholder="A page, a name, or an action such as: write orders"
         spellcheck={false}
         onKeyDown={onKeyDown}
         onInput={({ currentTarget }) => {
@@ -108,7 +126,7 @@ function OpenPalette(): VNode {
           </li>
         ))}
       </ul>
-      {found.length === 0 && <p>Nothing has this name.</p>}
+      {found.length === 0 && <p>{hasNames ? 'Nothing has this name.' : 'Loading the names …'}</p>}
     </dialog>
   )
 }
