@@ -1,7 +1,8 @@
 /** A button that changes something. It asks first, in a dialog that says what will happen. */
 import { useSignal } from '@preact/signals'
 import type { ComponentChildren, VNode } from 'preact'
-import { useEffect, useRef } from 'preact/hooks'
+import { useLayoutEffect, useRef } from 'preact/hooks'
+import { handFocusTo } from './focus.ts'
 
 interface ActionProps {
   readonly label: string
@@ -18,11 +19,13 @@ interface ActionProps {
 
 export function Action(props: ActionProps): VNode {
   const isOpen = useSignal(false)
+  const button = useRef<HTMLButtonElement>(null)
   return (
     <>
       <button
         class={`button ${props.kind ?? ''}`}
         type="button"
+        ref={button}
         onClick={() => {
           isOpen.value = true
         }}
@@ -32,6 +35,7 @@ export function Action(props: ActionProps): VNode {
       {isOpen.value && (
         <Question
           {...props}
+          opener={button}
           close={() => {
             isOpen.value = false
           }}
@@ -41,12 +45,21 @@ export function Action(props: ActionProps): VNode {
   )
 }
 
-function Question({ label, title, children, typed, run, close }: ActionProps & { readonly close: () => void }): VNode {
+interface QuestionProps extends ActionProps {
+  readonly opener: { readonly current: HTMLElement | null }
+  readonly close: () => void
+}
+
+function Question({ label, title, children, typed, run, opener, close }: QuestionProps): VNode {
   const dialog = useRef<HTMLDialogElement>(null)
   const error = useSignal<string | null>(null)
   const isBusy = useSignal(false)
   const isTyped = useSignal(typed === undefined)
-  useEffect(() => dialog.current!.showModal(), [])
+  // An ordinary effect runs later. Then the first letters of a fast typist would go to the page.
+  useLayoutEffect(() => {
+    dialog.current!.showModal()
+    return () => handFocusTo(() => opener.current)
+  }, [])
   const submit = async (event: SubmitEvent): Promise<void> => {
     event.preventDefault()
     isBusy.value = true
