@@ -8,7 +8,7 @@ import { type Checks, runChecks } from './lib/checks.ts'
 import { dropOldPreview, quoteGroupName } from './lib/console-groups.ts'
 import { logInAndOut, securedProperties } from './lib/console-login.ts'
 import { readAlerts, readAudit, readCharts } from './lib/console-operation.ts'
-import { followLive, scrollLongList, sendBack, writeAndFind } from './lib/console-records.ts'
+import { followLive, readWithKeys, scrollLongList, sendBack, writeAndFind } from './lib/console-records.ts'
 import { schemaLife } from './lib/console-schemas.ts'
 import { readTopology } from './lib/console-streams.ts'
 import { type Child, startChild, stopChild, until } from './lib/process.ts'
@@ -17,6 +17,7 @@ import { freshKafka } from './targets/kafka.ts'
 const LIMIT_MS = 30_000
 const WIDE = { width: 1440, height: 1000 }
 const NARROW = { width: 390, height: 800 }
+const permissions = ['clipboard-read', 'clipboard-write']
 
 const command = join(await currentBundle(), 'command.js')
 
@@ -27,7 +28,7 @@ interface Shown {
 }
 
 async function open(browser: Browser, address: string): Promise<Shown> {
-  const page = await browser.newPage({ baseURL: address, viewport: WIDE, reducedMotion: 'reduce' })
+  const page = await browser.newPage({ baseURL: address, viewport: WIDE, reducedMotion: 'reduce', permissions })
   page.setDefaultTimeout(LIMIT_MS)
   const errors: string[] = []
   page.on('console', (message) => {
@@ -224,6 +225,7 @@ const checks: Checks = Object.fromEntries(
     [`${name}: a topic is created, changed and deleted`, () => topicLife(one)],
     [`${name}: records are written, found and written again`, () => writeAndFind(one.page)],
     [`${name}: new records appear by themselves`, () => followLive(one.page)],
+    [`${name}: the keys open a large record, and its copy is whole`, () => readWithKeys(one.page)],
     [`${name}: a failed record is sent back`, () => sendBack(one.page)],
     [`${name}: an alert names the failed records`, () => readAlerts(one.page)],
     [`${name}: the charts show the records of the demo`, () => readCharts(one.page)],

@@ -80,6 +80,38 @@ export async function followLive(page: Page): Promise<void> {
   await page.goto('/topics/demo-orders')
   await page.getByRole('link', { name: 'Follow live' }).click()
   await page.getByRole('table', { name: 'Records' }).getByRole('link').first().waitFor()
+  await page.getByRole('link', { name: 'Pause' }).click()
+  await page.getByRole('button', { name: /new record/ }).waitFor()
+  await page.getByRole('link', { name: 'Resume' }).click()
+  await page.getByRole('button', { name: /new record/ }).waitFor({ state: 'detached' })
+  await page.keyboard.press('j')
+  await page.keyboard.press('Enter')
+  await page.getByRole('button', { name: /new record/ }).waitFor()
+}
+
+/** Opens a large record with the keys, and copies it. */
+export async function readWithKeys(page: Page): Promise<void> {
+  const value = `${'x'.repeat(100_000)} number {{seq}}`
+  await writeTo(page, 'demo-shipments', { Key: 'large', Value: value, Copies: '2' })
+  await page.getByRole('button', { name: 'Write', exact: true }).click()
+  await page.getByText('2 records written').waitFor()
+  await page.goto(`/topics/demo-shipments?filter=${encodeURIComponent('key == large')}`)
+  await page.getByText('2 matches').waitFor()
+  const press = async (keys: readonly string[], expected: string): Promise<void> => {
+    for (const key of keys) await page.keyboard.press(key)
+    await page.locator(expected).waitFor()
+  }
+  const row = (at: number): string => `.records tr[aria-rowindex="${at + 1}"]`
+  await press(['j', 'Enter'], '.detail:focus')
+  await press(['j'], `${row(2)}[aria-current]`)
+  await press(['ArrowUp'], `${row(1)}[aria-current]`)
+  await page.getByRole('button', { name: 'Copy value' }).click()
+  await page.getByRole('button', { name: 'Copied', exact: true }).waitFor()
+  const copied = await page.evaluate<string>('navigator.clipboard.readText()')
+  if (!copied.endsWith(' number 2')) throw new Error(`the copy has only ${copied.length} characters`)
+  await press(['ArrowDown', 'Escape'], `${row(2)} a:focus`)
+  await press(['?'], 'dialog[aria-label="Keys"]')
+  await press(['Escape'], `${row(2)} a:focus`)
 }
 
 export async function sendBack(page: Page): Promise<void> {
@@ -103,6 +135,8 @@ export async function sendBack(page: Page): Promise<void> {
     .click()
   await page.getByRole('dialog').getByRole('button', { name: 'Send back' }).click()
   await page.getByRole('dialog').waitFor({ state: 'detached' })
+  await page.getByText('1 record sent back: the printer is on fire').waitFor()
+  await page.locator('button:focus').getByText('Send again').waitFor()
   await page.goto(`/topics/demo-orders?filter=${encodeURIComponent('key == "sent-back"')}`)
   await page.getByText('1 match').waitFor()
 }

@@ -8,14 +8,26 @@ export function bytesOf({ base64 }: Payload): Uint8Array<ArrayBuffer> {
 /** Control characters except tabs and new lines. */
 const NOT_TEXT = /[^\P{Cc}\t\n\f\r]/u
 
-/** null if the bytes are not text. The last character may be cut off. */
-export function textOf(bytes: Uint8Array): string | null {
+/** null if the bytes are not text. If they are only the beginning, the last character may be cut off. */
+export function textOf(bytes: Uint8Array, isCut = false): string | null {
   try {
-    const text = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true }).decode(bytes, { stream: true })
+    const text = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true }).decode(bytes, { stream: isCut })
     return NOT_TEXT.test(text) ? null : text
   } catch {
     return null
   }
+}
+
+export function hexOf(bytes: Uint8Array): string {
+  return Array.from(bytes, (byte) => byte.toString(16).padStart(2, '0')).join('')
+}
+
+/** What the bytes mean in each format that has their length. Numbers begin with their highest byte, as Kafka's serializers write them. */
+export function fixedFormats(bytes: Uint8Array): Readonly<Record<string, string>> {
+  const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.length)
+  if (bytes.length === 4) return { Int32: String(view.getInt32(0)), Float: String(view.getFloat32(0)) }
+  if (bytes.length === 8) return { Int64: String(view.getBigInt64(0)), Double: String(view.getFloat64(0)) }
+  return bytes.length === 16 ? { UUID: hexOf(bytes).replace(/(.{8})(.{4})(.{4})(.{4})/, '$1-$2-$3-$4-') } : {}
 }
 
 const ROW = 16

@@ -1,10 +1,10 @@
 import type { VNode } from 'preact'
-import { useEffect } from 'preact/hooks'
+import { useLayoutEffect } from 'preact/hooks'
 import { go, withQuery } from '../state/route.ts'
 
 /** Closes what this parameter of the address has opened. The key Escape does it, too. */
 export function Close({ parameter }: { readonly parameter: string }): VNode {
-  useEffect(() => {
+  useLayoutEffect(() => {
     const onKey = ({ key, target }: KeyboardEvent): void => {
       if (key === 'Escape' && (target as Element).closest('dialog, input') === null) go(withQuery({ [parameter]: '' }))
     }

@@ -5,22 +5,33 @@ const SHOWN_MS = 2000
 
 interface CopyProps {
   readonly label: string
-  readonly text: () => string
+  readonly text: () => string | Promise<string>
   readonly kind?: string
 }
 
 export function Copy({ label, text, kind = '' }: CopyProps): VNode {
-  const isCopied = useSignal(false)
+  const result = useSignal<string | null>(null)
   const copy = async (): Promise<void> => {
-    await navigator.clipboard.writeText(text())
-    isCopied.value = true
+    try {
+      await write(text())
+      result.value = 'Copied'
+    } catch {
+      result.value = 'Not copied'
+    }
     setTimeout(() => {
-      isCopied.value = false
+      result.value = null
     }, SHOWN_MS)
   }
   return (
     <button class={`button ${kind}`} type="button" onClick={() => void copy()}>
-      {isCopied.value ? 'Copied' : label}
+      {result.value ?? label}
     </button>
   )
+}
+
+/** Safari allows a write only during the click. So the clipboard gets the promise, and waits for the text itself. */
+async function write(text: string | Promise<string>): Promise<void> {
+  if (typeof text === 'string') return await navigator.clipboard.writeText(text)
+  const blob = text.then((all) => new Blob([all], { type: 'text/plain' }))
+  await navigator.clipboard.write([new ClipboardItem({ 'text/plain': blob })])
 }

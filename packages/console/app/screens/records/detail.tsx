@@ -1,17 +1,17 @@
 /** One record, with everything that is known about it. */
 import { useSignal } from '@preact/signals'
 import type { VNode } from 'preact'
-import { useEffect } from 'preact/hooks'
-import type { RecordRow, WholeRecord } from '../../../src/record-types.ts'
-import { bytesOf } from '../../bytes.ts'
-import { count, moment } from '../../format.ts'
+import { useEffect, useLayoutEffect, useRef } from 'preact/hooks'
+import type { Payload, RecordRow, WholeRecord } from '../../../src/record-types.ts'
+import { bytes, count, moment } from '../../format.ts'
 import { Close } from '../../parts/close.tsx'
 import { Copy } from '../../parts/copy.tsx'
+import { handFocusTo } from '../../parts/focus.ts'
 import { Failure } from '../../parts/notice.tsx'
 import { call } from '../../state/api.ts'
 import { address, go, query, withQuery } from '../../state/route.ts'
 import { placeOf } from './list.tsx'
-import { PayloadView, readable } from './payload.tsx'
+import { isCut, PayloadView, readable } from './payload.tsx'
 
 interface DetailProps {
   /** The path of the topic in the API. */
@@ -24,47 +24,66 @@ interface DetailProps {
 export function RecordDetail({ path, place, records }: DetailProps): VNode {
   const record = useSignal<WholeRecord | null>(null)
   const error = useSignal<string | null>(null)
+  const source = `${path}/records/${place.replace(':', '/')}`
   const load = async (whole: string): Promise<void> => {
     try {
-      record.value = await call<WholeRecord>(`${path}/records/${place.replace(':', '/')}${whole}`)
+      record.value = await call<WholeRecord>(source + whole)
     } catch (failure) {
       error.value = (failure as Error).message
     }
   }
   useEffect(() => void load(''), [])
+  const wholeValue = async (): Promise<string> => readable((await call<WholeRecord>(`${source}?whole=1`)).value!)
+  const panel = useRef<HTMLElement>(null)
+  useLayoutEffect(() => {
+    panel.current!.focus({ preventScroll: true })
+    linkOf(place)?.scrollIntoView({ block: 'nearest' })
+    return () => handFocusTo(() => linkOf(place))
+  }, [])
   const at = records.findIndex((one) => placeOf(one) === place)
   const neighbour = (step: number): string | undefined => {
     const next = at < 0 ? undefined : records[at + step]
     return next === undefined ? undefined : withQuery({ record: placeOf(next) })
   }
   return (
-    <aside class="detail" aria-label="Selected record">
+    <aside class="detail" aria-label="Selected record" tabIndex={-1} ref={panel}>
       <div class="bar">
         <h2 class="data">{place}</h2>
         <span class="soft">{record.value === null ? '' : moment(record.value.time)}</span>
         <span class="end" />
-        <Step label="Previous record" sign="↑" href={neighbour(-1)} />
-        <Step label="Next record" sign="↓" href={neighbour(1)} />
+        <Step label="Previous record" sign="↑" keys="k ArrowUp" href={neighbour(-1)} />
+        <Step label="Next record" sign="↓" keys="j ArrowDown" href={neighbour(1)} />
         <Close parameter="record" />
       </div>
       {error.value !== null && <Failure text={error.value} />}
-      {record.value !== null && <Content record={record.value} loadAll={() => void load('?whole=1')} />}
+      {record.value !== null && (
+        <Content record={record.value} loadAll={() => void load('?whole=1')} wholeValue={wholeValue} />
+      )}
     </aside>
   )
+}
+
+/** The link of a record in the list, if the list draws its row. */
+function linkOf(place: string): HTMLElement | undefined {
+  const links = [...document.querySelectorAll<HTMLAnchorElement>('.records a.name')]
+  return links.find(({ search }) => new URLSearchParams(search).get('record') === place)
 }
 
 interface StepProps {
   readonly label: string
   readonly sign: string
+  /** The keys that press the button. */
+  readonly keys: string
   readonly href: string | undefined
 }
 
-function Step({ label, sign, href }: StepProps): VNode {
+function Step({ label, sign, keys, href }: StepProps): VNode {
   return (
     <button
       class="button quiet small"
       type="button"
       aria-label={label}
+      aria-keyshortcuts={keys}
       disabled={href === undefined}
       onClick={() => go(href!, true)}
     >
@@ -73,8 +92,30 @@ function Step({ label, sign, href }: StepProps): VNode {
   )
 }
 
-function Content({ record, loadAll }: { readonly record: WholeRecord; readonly loadAll: () => void }): VNode {
-  const { key, value, headers, readers } = record
+interface ContentProps {
+  readonly record: WholeRecord
+  readonly loadAll: () => void
+  readonly wholeValue: () => Promise<string>
+}
+
+const TRANSACTIONS = {
+  committed: 'The transaction of this record is committed.',
+  aborted: 'The transaction of this record was aborted. Consumers with read_committed skip it.',
+  open: 'The transaction of this record, or an earlier one, is still open. Consumers with read_committed wait for its end.',
+}
+
+/** The filter is a part of the address, and servers refuse very long addresses. */
+const MAX_KEY_LETTERS = 1000
+
+function SameKey({ payload }: { readonly payload: Payload }): VNode | null {
+  const text = readable(payload, '0x')
+  if (text.length > MAX_KEY_LETTERS) return null
+  const filter = `key == ${JSON.stringify(text)}`
+  return <a href={withQuery({ filter, start: '', at: '', partition: '', paused: '' })}>Same key</a>
+}
+
+function Content({ record, loadAll, wholeValue }: ContentProps): VNode {
+  const { key, value, headers, readers, transaction } = record
   const part = query('part')
   const parts = [
     ['', 'Value'],
@@ -90,9 +131,13 @@ function Content({ record, loadAll }: { readonly record: WholeRecord; readonly l
             {title}
           </a>
         ))}
+        {key !== null && <SameKey payload={key} />}
       </nav>
+      {transaction !== null && (
+        <p class={transaction === 'committed' ? 'soft gap' : 'warn-text gap'}>{TRANSACTIONS[transaction]}</p>
+      )}
       {part === 'headers' ? (
-        <Headers headers={headers} />
+        <Headers headers={headers} loadAll={loadAll} />
       ) : (
         <PayloadView key={part} payload={shown} isKey={part === 'key'} loadAll={loadAll} />
       )}
@@ -116,7 +161,7 @@ function Content({ record, loadAll }: { readonly record: WholeRecord; readonly l
         </>
       )}
       <p class="bar">
-        {value !== null && <Copy label="Copy value" text={() => readable(bytesOf(value))} />}
+        {value !== null && <Copy label="Copy value" text={() => (isCut(value) ? wholeValue() : readable(value))} />}
         <Copy label="Copy link" text={() => address.value.href} />
         <a class="button" href={`${address.value.pathname}/write?from=${record.partition}:${record.offset}`}>
           Edit and resend
@@ -126,14 +171,21 @@ function Content({ record, loadAll }: { readonly record: WholeRecord; readonly l
   )
 }
 
-function Headers({ headers }: Pick<WholeRecord, 'headers'>): VNode {
+function Headers({ headers, loadAll }: Pick<WholeRecord, 'headers'> & Pick<ContentProps, 'loadAll'>): VNode {
   if (headers.length === 0) return <p class="soft gap">This record has no headers.</p>
   return (
     <ol class="tree data">
       {headers.map(({ name, value }, at) => (
         <li key={at}>
           <span class="step">{name}</span>
-          <span>{value === null ? <span class="dim">null</span> : readable(bytesOf(value))}</span>
+          <span>
+            {value === null ? <span class="dim">null</span> : readable(value)}
+            {value !== null && isCut(value) && (
+              <button class="button small" type="button" onClick={loadAll}>
+                Load all {bytes(value.size)}
+              </button>
+            )}
+          </span>
         </li>
       ))}
     </ol>

@@ -1,4 +1,5 @@
 import type { VNode } from 'preact'
+import { searchedText } from '../../../src/filter/wording.ts'
 import type { RecordRow } from '../../../src/record-types.ts'
 import { count, exact, moment, plural, rate, UNKNOWN } from '../../format.ts'
 import { inOneLine } from '../../json.ts'
@@ -11,7 +12,7 @@ export function placeOf({ partition, offset }: RecordRow): string {
   return `${partition}:${offset}`
 }
 
-const columns = (letters: number): readonly Column<RecordRow>[] => [
+const columns = (letters: number, hasJsonKeys: boolean): readonly Column<RecordRow>[] => [
   {
     id: 'time',
     head: 'Time',
@@ -26,7 +27,10 @@ const columns = (letters: number): readonly Column<RecordRow>[] => [
     id: 'key',
     head: 'Key',
     kind: 'cut',
-    cell: ({ key }) => key || <span class="dim">{key === null ? 'none' : 'empty'}</span>,
+    cell: ({ key }) =>
+      (hasJsonKeys && key !== null ? inOneLine(key) : key) || (
+        <span class="dim">{key === null ? 'none' : 'empty'}</span>
+      ),
   },
   ...fieldColumns(),
   { id: 'value', head: 'Value', kind: 'value cut', cell: (record) => <Value record={record} letters={letters} /> },
@@ -80,6 +84,8 @@ export function RecordList({ control, isLive, chosen, file }: ListProps): VNode 
   const { search, showHeld } = control
   const { records, held, isRunning, error } = search.value
   const isLoading = records.length === 0 && isRunning && search.value.searched === 0 && !isLive
+  // The record that came first decides, so that the columns keep their width.
+  const hasJsonKeys = records.at(isLive ? -1 : 0)?.key?.startsWith('{') === true
   const isNothing = records.length === 0 && !isRunning && search.value.searched === 0
   return (
     <div class="list">
@@ -92,15 +98,15 @@ export function RecordList({ control, isLive, chosen, file }: ListProps): VNode 
       {(isLoading || records.length > 0) && (
         <Table
           label="Records"
-          kind="records data"
-          columns={columns(lettersInCell())}
+          kind={hasJsonKeys ? 'records data json-keys' : 'records data'}
+          columns={columns(lettersInCell(), hasJsonKeys)}
           rows={isLoading ? null : records}
           keyOf={placeOf}
           reusesRows={!isLive}
           current={chosen}
         />
       )}
-      {records.length === 0 && !isLoading && error === null && (isLive || !isRunning) && (
+      {records.length + held.length === 0 && !isLoading && error === null && (isLive || !isRunning) && (
         <Nothing search={search.value} isLive={isLive} />
       )}
     </div>
@@ -108,11 +114,19 @@ export function RecordList({ control, isLive, chosen, file }: ListProps): VNode 
 }
 
 function Progress({ control, isLive, file }: Omit<ListProps, 'chosen'>): VNode {
-  const { search, stop, goOn } = control
+  const { search, stop, goOn, showHeld } = control
   const { records, searched, perSecond, skipped, isRunning, next } = search.value
   const isFiltered = query('filter') !== ''
-  const found = `${count(records.length)}${isFiltered || next === '' || isLive ? '' : '+'}`
-  const word = isFiltered ? (records.length === 1 ? 'match' : 'matches') : records.length === 1 ? 'record' : 'records'
+  const isPaused = query('paused') !== ''
+  const hasMore = !isFiltered && next !== '' && !isLive && records.length > 0
+  const found = `${count(records.length)}${hasMore ? '+' : ''}`
+  const word = isFiltered
+    ? records.length === 1
+      ? 'match'
+      : 'matches'
+    : records.length === 1 && !hasMore
+      ? 'record'
+      : 'records'
   return (
     <div class="bar progress">
       <p role="status">
@@ -127,6 +141,15 @@ function Progress({ control, isLive, file }: Omit<ListProps, 'chosen'>): VNode {
         )}
         {skipped > 0 && <span class="warn-text"> {count(skipped)} left out, because there are too many</span>}
       </p>
+      {isLive && (
+        <a
+          class="button small"
+          href={withQuery({ paused: isPaused ? '' : '1' })}
+          onClick={isPaused ? showHeld : undefined}
+        >
+          {isPaused ? 'Resume' : 'Pause'}
+        </a>
+      )}
       {isRunning && !isLive && (
         <button class="button small" type="button" onClick={stop}>
           Stop
@@ -139,7 +162,7 @@ function Progress({ control, isLive, file }: Omit<ListProps, 'chosen'>): VNode {
         </button>
       )}
       {!isLive && records.length > 0 && (
-        <span class="end wide" title="All records that fit, one in each line, at most 100,000">
+        <span class="end" title="All records that fit, one in each line, at most 100,000">
           <a class="button quiet small" href={file} download="records.ndjson">
             Export JSON
           </a>
@@ -187,6 +210,11 @@ function Nothing({ search: { searched, next }, isLive }: { readonly search: Sear
           ? `${plural(searched, 'record')} searched.`
           : isWhole && 'Nothing was written yet, or the records were deleted after their time.'}
       </p>
+      {searched > 0 && searchedText(query('filter'))?.includes('=') === true && (
+        <p>
+          The filter was searched as a text. To compare a field, write <code>currency == "EUR"</code>.
+        </p>
+      )}
       {(!isWhole || query('filter') !== '') && (
         <p>
           <a class="button" href={withQuery({ filter: '', start: '', at: '', partition: '' })}>

@@ -18,7 +18,8 @@ export function Messages({ name }: { readonly name: string }): VNode {
   const parameters = new URLSearchParams(PARAMETERS.flatMap((one) => (query(one) === '' ? [] : [[one, query(one)]])))
   const isLive = query('start') === 'live'
   const list = useRef<HTMLDivElement>(null)
-  const isReading = (): boolean => (list.current?.getBoundingClientRect().top ?? 0) < 0
+  const isReading = (): boolean =>
+    query('paused') !== '' || query('record') !== '' || (list.current?.getBoundingClientRect().top ?? 0) < 0
   // A change of the parameters starts a new search, also if the user wants the same one again.
   const again = useSignal(0)
   const searched = `${path}/records?${parameters.toString()}&again=${again.value}`

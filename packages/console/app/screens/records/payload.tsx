@@ -1,19 +1,23 @@
 import type { VNode } from 'preact'
 import { useMemo } from 'preact/hooks'
+import { narrowed } from '../../../src/filter/wording.ts'
 import type { Payload } from '../../../src/record-types.ts'
-import { bytesOf, hexRows, textOf } from '../../bytes.ts'
+import { bytesOf, fixedFormats, hexOf, hexRows, textOf } from '../../bytes.ts'
 import { bytes as sizeInWords } from '../../format.ts'
 import { type Json, parseJson } from '../../json.ts'
 import { JsonTree } from '../../parts/json-tree.tsx'
 import { go, query, withQuery } from '../../state/route.ts'
 import { chosenColumns, withColumn } from './columns.ts'
 
-const FORMATS = ['JSON', 'Text', 'Bytes'] as const
-type Format = (typeof FORMATS)[number]
+/** True if the page has only the beginning of the bytes. */
+export function isCut({ base64, size }: Payload): boolean {
+  return atob(base64).length < size
+}
 
-/** The text of the bytes, or their hexadecimal digits if they are not text. */
-export function readable(bytes: Uint8Array): string {
-  return textOf(bytes) ?? Array.from(bytes, (byte) => byte.toString(16).padStart(2, '0')).join('')
+/** The decoded text, the text of the bytes, or their hexadecimal digits after `prefix` if they are not text. */
+export function readable(payload: Payload, prefix = ''): string {
+  const bytes = bytesOf(payload)
+  return payload.decoded?.text ?? textOf(bytes, bytes.length < payload.size) ?? prefix + hexOf(bytes)
 }
 
 interface PayloadProps {
@@ -26,7 +30,7 @@ interface PayloadProps {
 export function PayloadView({ payload, isKey, loadAll }: PayloadProps): VNode {
   const { bytes, text, json } = useMemo(() => {
     const all = payload === null ? new Uint8Array() : bytesOf(payload)
-    const readableText = payload?.decoded?.text ?? textOf(all)
+    const readableText = payload?.decoded?.text ?? textOf(all, all.length < (payload?.size ?? 0))
     return { bytes: all, text: readableText, json: readableText === null ? null : parseJson(readableText) }
   }, [payload])
   if (payload === null) {
@@ -36,15 +40,20 @@ export function PayloadView({ payload, isKey, loadAll }: PayloadProps): VNode {
       </p>
     )
   }
-  const best: Format = json !== null && 'entries' in json ? 'JSON' : text === null ? 'Bytes' : 'Text'
-  const wanted = FORMATS.find((one) => one.toLowerCase() === query('format')) ?? best
-  const fits = { JSON: json !== null, Text: text !== null, Bytes: true }
-  const format = fits[wanted] ? wanted : best
+  const best = json !== null && 'entries' in json ? 'JSON' : text === null ? 'Bytes' : 'Text'
+  const fixed = fixedFormats(bytes)
+  const formats = [
+    ...(json === null ? [] : ['JSON']),
+    ...(text === null ? [] : ['Text']),
+    ...Object.keys(fixed),
+    'Bytes',
+  ]
+  const format = formats.find((one) => one.toLowerCase() === query('format')) ?? best
   return (
     <>
       <p class="bar formats">
         <span class="choice">
-          {FORMATS.filter((one) => fits[one]).map((one) => (
+          {formats.map((one) => (
             <a
               key={one}
               href={withQuery({ format: one.toLowerCase() })}
@@ -58,13 +67,13 @@ export function PayloadView({ payload, isKey, loadAll }: PayloadProps): VNode {
       </p>
       {payload.decoded !== null && <p class="soft">Written with the {payload.decoded.schema}.</p>}
       {json === null && (text === null || bytes.length === payload.size) && (
-        <p class="soft">{whyNotJson(payload, text)}</p>
+        <p class="soft">{whyNotJson(payload, text, Object.keys(fixed))}</p>
       )}
       {format === 'JSON' ? (
         <JsonTree json={json!} {...(isKey ? {} : { actions: filterActions })} />
       ) : (
         <pre class="data" tabIndex={0}>
-          {format === 'Text' ? text : hexRows(bytes)}
+          {format === 'Text' ? text : (fixed[format] ?? hexRows(bytes))}
         </pre>
       )}
       {bytes.length < payload.size && (
@@ -80,9 +89,12 @@ export function PayloadView({ payload, isKey, loadAll }: PayloadProps): VNode {
 }
 
 /** Returns nothing for a text that does not look like JSON. */
-function whyNotJson({ problem }: Payload, text: string | null): string | null {
+function whyNotJson({ problem }: Payload, text: string | null, fitting: readonly string[]): string | null {
+  if (text === null) {
+    const tried = `The console tried a schema, JSON and text in UTF-8. ${problem ?? 'The bytes name no schema, and they are not text.'}`
+    return fitting.length === 0 ? tried : `${tried} Their length fits ${fitting.join(' and ')}.`
+  }
   if (problem !== null) return problem
-  if (text === null) return 'The bytes are no text in UTF-8, and they name no schema.'
   if (!/^\s*[{[]/.test(text)) return null
   try {
     JSON.parse(text)
@@ -94,11 +106,8 @@ function whyNotJson({ problem }: Payload, text: string | null): string | null {
 
 function filterActions(path: string, value: Json & { readonly text: string }): VNode {
   const literal = value.kind === 'text' ? JSON.stringify(value.text) : value.text
-  const add = (operator: string): void => {
-    const before = query('filter')
-    const isExpression = /[=<>]/.test(before)
-    go(withQuery({ filter: `${isExpression ? `${before} && ` : ''}${path} ${operator} ${literal}` }))
-  }
+  const add = (operator: string): void =>
+    go(withQuery({ filter: narrowed(query('filter'), `${path} ${operator} ${literal}`) }))
   return (
     <span class="acts">
       <button type="button" onClick={() => add('==')}>

@@ -17,7 +17,8 @@ const STARTS = [
 export function QueryBar({ topic }: { readonly topic: string }): VNode {
   const start = query('start')
   const isLive = start === 'live'
-  const search = (changes: Readonly<Record<string, string>>): void => go(withQuery({ record: '', ...changes }))
+  const search = (changes: Readonly<Record<string, string>>): void =>
+    go(withQuery({ record: '', paused: '', ...changes }))
   const field = useRef<HTMLInputElement>(null)
   // A saved filter and the back button change the text, too.
   useLayoutEffect(() => {
@@ -53,7 +54,11 @@ export function QueryBar({ topic }: { readonly topic: string }): VNode {
         ref={field}
         onChange={({ currentTarget }) => search({ filter: currentTarget.value })}
       />
-      <a class="button" href={withQuery({ start: isLive ? '' : 'live', at: '', record: '' })} aria-current={isLive}>
+      <a
+        class="button"
+        href={withQuery({ start: isLive ? '' : 'live', at: '', record: '', paused: '' })}
+        aria-current={isLive}
+      >
         {isLive ? 'Stop following' : 'Follow live'}
       </a>
     </form>
@@ -101,7 +106,7 @@ function Position({ topic, start, search }: PositionProps): VNode | null {
 function PartitionField({ search }: Pick<PositionProps, 'search'>): VNode {
   return (
     <input
-      class="field short wide"
+      class="field short"
       inputMode="numeric"
       aria-label="Partition"
       placeholder="Partition"

@@ -106,9 +106,10 @@ function WriteForm({ topic, path, first, isCopy }: FormProps): VNode {
     event.preventDefault()
     const fields = new FormData(event.currentTarget as HTMLFormElement)
     const text = (field: string): string => (fields.get(field) ?? '') as string
+    // A text field changes the ends of lines.
+    const isUnchanged = text('value') === shown.replace(/\r\n?/g, '\n')
     // A value that the user did not change keeps its bytes.
-    const same =
-      hasValue.value && text('value') === shown && first.decoded?.id === schemaId.value ? first.decoded : null
+    const same = hasValue.value && isUnchanged && first.decoded?.id === schemaId.value ? first.decoded : null
     isBusy.value = true
     try {
       result.value = await call<WrittenRecords>(path, {
@@ -117,7 +118,7 @@ function WriteForm({ topic, path, first, isCopy }: FormProps): VNode {
           // An empty key would put all such records into one partition.
           key: text('key') === '' && !first.hasKey ? null : text('key'),
           // A value that the user did not change keeps its spaces.
-          value: !hasValue.value ? null : text('value') === shown ? first.value : text('value'),
+          value: !hasValue.value ? null : isUnchanged ? first.value : text('value'),
           headers: headers.value.filter(({ name }) => name !== ''),
           base64: first.base64,
           ...(same === null

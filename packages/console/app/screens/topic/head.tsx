@@ -63,7 +63,7 @@ function Facts({ topic }: { readonly topic: TopicRow | null }): VNode {
         <b>{rate(topic.written)}</b> records/s
       </span>
       <span title={exact(topic.records)}>
-        <b>≈ {count(topic.records)}</b> records
+        <b>≈ {count(topic.records)}</b> {topic.records === '1' ? 'record' : 'records'}
       </span>
       <span title={`${exact(topic.bytes)} bytes`}>
         <b>{bytes(topic.bytes)}</b>
