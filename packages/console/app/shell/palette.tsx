@@ -21,21 +21,27 @@ import { openKeyList } from './key-list.tsx'
 
 const KEYS: Goal = { name: 'Keys', kind: '?', href: '#keys', words: ' keyboard shortcuts help' }
 
+type Topics = Promise<TopicList['topics']>
+
 /** Each source is loaded on its own, so that a slow one does not hold up the others. */
-const SOURCES: readonly (() => Promise<readonly Goal[]>)[] = [
-  async () => {
-    const { topics } = await call<TopicList>('/api/topics')
-    return topics.toSorted((a, b) => Number(a.isInternal) - Number(b.isInternal)).flatMap(topicGoals)
-  },
+const SOURCES: readonly ((topics: Topics) => Promise<readonly Goal[]>)[] = [
+  async (topics) => (await topics).toSorted((a, b) => Number(a.isInternal) - Number(b.isInternal)).flatMap(topicGoals),
   async () => (await call<GroupList>('/api/groups')).groups.flatMap(groupGoals),
   async () => (await call<ClusterPage>('/api/cluster')).brokers.map(brokerGoal),
-  async () =>
+  ifUsed('_schemas', async () =>
     (await call<SubjectList>('/api/schemas')).subjects.map(({ name }) => namedGoal('schema', '/schemas', name)),
-  async () =>
+  ),
+  ifUsed('connect-configs', async () =>
     (await call<ConnectorList>('/api/connectors')).connectors.map(({ name }) =>
       namedGoal('connector', '/connectors', name),
     ),
+  ),
 ]
+
+/** In `ottla dev`, the first request starts the registry or Connect. So the palette asks a service only if its topic exists. */
+function ifUsed(topic: string, load: () => Promise<readonly Goal[]>): (topics: Topics) => Promise<readonly Goal[]> {
+  return async (topics) => ((await topics).some(({ name }) => name === topic) ? await load() : [])
+}
 
 const isOpen = signal(false)
 
@@ -47,9 +53,10 @@ export function openPalette(): void {
 function useGoals(): { readonly goals: readonly Goal[]; readonly hasNames: boolean } {
   const loaded = useSignal(SOURCES.map((): readonly Goal[] | null => null))
   useLayoutEffect(() => {
+    const topics = call<TopicList>('/api/topics').then((list) => list.topics)
     const add = async (at: number): Promise<void> => {
       // Many clusters have no registry or no Connect, and a user may not be allowed to see everything.
-      const goals = await SOURCES[at]!().catch(() => [])
+      const goals = await SOURCES[at]!(topics).catch(() => [])
       loaded.value = loaded.value.with(at, goals)
     }
     for (const at of SOURCES.keys()) void add(at)
