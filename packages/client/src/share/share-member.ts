@@ -14,6 +14,7 @@ export class ShareMember {
   readonly #onAssigned: (partitions: readonly TopicPartition[]) => void
   #epoch = 0
   #left = false
+  #running: Promise<void> | null = null
   #hurry: () => void = () => {}
 
   constructor(
@@ -30,7 +31,12 @@ export class ShareMember {
   }
 
   /** Resolves after `leave`. Throws errors that a retry cannot repair. */
-  async run(): Promise<void> {
+  run(): Promise<void> {
+    this.#running = this.#run()
+    return this.#running
+  }
+
+  async #run(): Promise<void> {
     const to = groupCoordinator(this.#groupId)
     while (!this.#left) {
       const topics = this.#epoch === 0 ? [...this.#topics] : null
@@ -61,6 +67,8 @@ export class ShareMember {
   async leave(): Promise<void> {
     this.#left = true
     this.#hurry()
+    // The first heartbeat may be on its way, and then the broker adds this member. The caller of `run` gets its errors.
+    if (this.#epoch === 0) await this.#running?.catch(() => {})
     if (this.#epoch === 0) return
     // Ignore errors. Without this request, the broker only has to wait until the session of this member expires.
     await this.#engine
@@ -93,6 +101,7 @@ export class ShareMember {
   }
 
   #pause(delayMs: number): Promise<void> {
+    if (this.#left) return Promise.resolve()
     return new Promise((resolve) => {
       const timer = this.#engine.world.clock.schedule(delayMs, resolve)
       this.#hurry = () => {
