@@ -14,7 +14,6 @@ import { ConnectorSettings, ConnectorTasks } from './connect/connector.tsx'
 import { CreateConnector } from './connect/create.tsx'
 import { Connectors } from './connect/list.tsx'
 import { CreateTopic } from './create-topic.tsx'
-import { Flow } from './flow/flow.tsx'
 import { Group } from './group/group.tsx'
 import { MoveGroup } from './group/move.tsx'
 import { Groups } from './groups.tsx'
@@ -49,7 +48,7 @@ export const screens: readonly Screen[] = [
   { path: '/', title: 'Overview', show: Overview, key: 'o' },
   { path: '/topics', title: 'Topics', show: Topics, key: 't' },
   { path: '/groups', title: 'Consumers', show: Groups, key: 'c' },
-  { path: '/flow', title: 'Flow', show: Flow, key: 'f' },
+  { path: '/flow', title: 'Flow', show: lazy(async () => (await import('./flow/flow.tsx')).Flow), key: 'f' },
   { path: '/schemas', title: 'Schemas', show: schemaPage('Subjects'), key: 's' },
   { path: '/connectors', title: 'Connect', show: Connectors, key: 'n' },
   { path: '/clients', title: 'Clients', show: Clients, key: 'l' },

@@ -1,20 +1,24 @@
 /** Where records go, live. */
 import type { VNode } from 'preact'
 import type { Flow as FlowData } from '../../../src/api-types.ts'
-import { duration, rate } from '../../format.ts'
+import { plural } from '../../format.ts'
+import { Choice } from '../../parts/choice.tsx'
+import { Filter, filterOfPage } from '../../parts/filter.tsx'
 import { Failure } from '../../parts/notice.tsx'
 import { useLive } from '../../state/live.ts'
 import { overview } from '../../state/overview.ts'
-import { type Layout, type Link, layoutOf, type Place } from './layout.ts'
+import { query, withQuery } from '../../state/route.ts'
+import { type Box, type Graph, graphOf, partOf } from './graph.ts'
+import { FlowList } from './list.tsx'
+import { Picture } from './picture.tsx'
 
-const MAX_WIDTH = 136
-const MIN_WIDTH = 112
-const MIN_GAP = 20
-const MAX_GAP = 96
-/** The rail and the margins. */
-const AROUND = 276
-const ROW = 64
-const HEIGHT = 44
+/** Nobody can follow the lines between more boxes. */
+const MAX_BOXES = 36
+const PAGES = { producer: '/clients?filter=', topic: '/topics/', group: '/groups/' } as const
+const VIEWS = [
+  { id: '', label: 'Picture' },
+  { id: 'list', label: 'List' },
+]
 
 export function Flow(): VNode {
   const { data, error } = useLive<FlowData>('/api/flow').value
@@ -25,9 +29,13 @@ export function Flow(): VNode {
         <h1>Flow</h1>
       </div>
       <p class="facts">
-        {data?.producers === null
-          ? `From topics to consumer groups. ${isUser ? 'You may not see who writes.' : 'Apache Kafka does not tell who writes.'}`
-          : 'From applications through topics to consumer groups. A thick line carries many records.'}
+        <span>
+          {data?.producers === null
+            ? `From topics to consumer groups. ${isUser ? 'You may not see who writes.' : 'Apache Kafka does not tell who writes.'}`
+            : 'From applications through topics to consumer groups.'}{' '}
+          Choose a name to follow its records.
+          {query('view') !== 'list' && <span class="wide"> A thick line carries many records.</span>}
+        </span>
       </p>
       {error !== null && <Failure text={error} />}
       {data?.topics.length === 0 && (
@@ -40,87 +48,69 @@ export function Flow(): VNode {
           </p>
         </section>
       )}
-      {data !== null && data.topics.length > 0 && <Picture data={data} layout={layoutOf(data)} />}
+      {data !== null && data.topics.length > 0 && <Chosen graph={graphOf(data)} />}
     </>
   )
 }
 
-function Picture({ data, layout }: { readonly data: FlowData; readonly layout: Layout }): VNode {
-  const { columns } = layout
-  const space = window.innerWidth - AROUND
-  const box = Math.max(MIN_WIDTH, Math.min(MAX_WIDTH, (space - (columns - 1) * MIN_GAP) / columns))
-  const step = box + Math.max(MIN_GAP, Math.min(MAX_GAP, (space - columns * box) / (columns - 1)))
-  const width = (columns - 1) * step + box
-  const height = (layout.rows + 1) * ROW
-  const speeds = new Map(data.topics.map(({ name, perSecond }) => [name, perSecond ?? 0]))
+function Chosen({ graph }: { readonly graph: Graph }): VNode {
+  const focus = query('focus')
+  const isWanted = filterOfPage()
+  const part = partOf(graph, ({ key, name }) => (focus === '' ? isWanted(name) : key === focus), MAX_BOXES)
+  const isList = query('view') === 'list'
   return (
-    <div class="flow" role="region" aria-label="Flow" tabIndex={0}>
-      <div style={{ width: `${width}px`, height: `${height}px` }}>
-        <svg width={width} height={height} aria-hidden="true">
-          {layout.links.map((link) => (
-            <path
-              key={`${link.from.key} ${link.to.key}`}
-              class={isLate(data, link) ? 'late' : ''}
-              d={curve(link, step, box)}
-              style={{ strokeWidth: `${thickness(speeds.get(link.topic)!)}px` }}
-            />
-          ))}
-        </svg>
-        <ul>
-          {layout.places.map((place) => (
-            <li
-              key={place.key}
-              style={{ left: `${place.column * step}px`, top: `${place.row * ROW}px`, width: `${box}px` }}
-            >
-              <Box place={place} data={data} />
-            </li>
-          ))}
-        </ul>
+    <>
+      <div class="bar tools">
+        {focus === '' ? (
+          <Filter placeholder="Filter by topic, group or client" />
+        ) : (
+          <Focus box={graph.boxes.find(({ key }) => key === focus)} />
+        )}
+        <div class="end wide">
+          <Choice label="View" name="view" options={VIEWS} />
+        </div>
       </div>
-    </div>
+      {part.leftOut.length > 0 && (
+        <p class="soft">
+          Not shown: {inWords(part.leftOut)}. Groups in trouble and busy topics come first.{' '}
+          {focus === ''
+            ? 'Use the filter to find the others.'
+            : 'Go back to all, and use the filter to find the others.'}
+        </p>
+      )}
+      {part.boxes.length === 0 && focus === '' && <p class="more">Nothing matches the filter.</p>}
+      {part.boxes.length > 0 && !isList && <Picture graph={part} />}
+      {part.boxes.length > 0 && <FlowList graph={part} kind={isList ? '' : 'for-phone'} />}
+    </>
   )
 }
 
-function Box({ place: { kind, name }, data }: { readonly place: Place; readonly data: FlowData }): VNode {
-  if (kind === 'producer') {
-    return (
-      <a href={`/clients?filter=${encodeURIComponent(name)}`} class="producer" title={name}>
-        <b>{name}</b> <span>writes</span>
-      </a>
-    )
-  }
-  if (kind === 'topic') {
-    const speed = data.topics.find((topic) => topic.name === name)!.perSecond
-    return (
-      <a href={`/topics/${encodeURIComponent(name)}`} class="topic" title={name}>
-        <b>{name}</b> <span>{rate(speed)} records/s</span>
-      </a>
-    )
-  }
-  const { status, behindMs } = data.groups.find(({ id }) => id === name)!
-  const isBad = status === 'behind' || status === 'stopped'
+function Focus({ box }: { readonly box: Box | undefined }): VNode {
   return (
-    <a href={`/groups/${encodeURIComponent(name)}`} class="group" title={name}>
-      <b>{name}</b>{' '}
-      <span class={isBad ? 'warn-text' : ''}>{status === 'behind' ? `${duration(behindMs)} behind` : status}</span>
-    </a>
+    <>
+      <span class="flow-focus">
+        {box === undefined ? (
+          `The flow has no ${query('focus').replace(':', ' ')} now.`
+        ) : (
+          <>
+            Upstream and downstream of <b>{box.name}</b>
+          </>
+        )}
+      </span>
+      {box !== undefined && (
+        <a class="button" href={`${PAGES[box.kind]}${encodeURIComponent(box.name)}`}>
+          Open the {box.kind}
+        </a>
+      )}
+      <a class="button quiet" href={withQuery({ focus: '' })}>
+        Show all
+      </a>
+    </>
   )
 }
 
-function isLate({ groups }: FlowData, { to }: Link): boolean {
-  return to.kind === 'group' && groups.some(({ id, status }) => id === to.name && status === 'behind')
-}
-
-/** 1 record per second is 1.5 pixels, and each factor of ten adds 1.5. */
-function thickness(perSecond: number): number {
-  return 1.5 + 1.5 * Math.log10(Math.max(1, perSecond))
-}
-
-function curve({ from, to }: Link, step: number, box: number): string {
-  const [x, y] = [from.column * step + box, from.row * ROW + HEIGHT / 2]
-  const [endX, endY] = [to.column * step, to.row * ROW + HEIGHT / 2]
-  const bend = Math.max(MIN_GAP / 2, Math.abs(endX - x) / 2)
-  // A long line passes below the places between its ends.
-  const sag = to.column - from.column > 1 ? ROW * 1.1 : 0
-  return `M${x} ${y}C${x + bend} ${y + sag} ${endX - bend} ${endY + sag} ${endX} ${endY}`
+/** `380 topics, 2 groups` */
+function inWords(boxes: readonly Box[]): string {
+  const byKind = Map.groupBy(boxes, ({ kind }) => kind)
+  return Array.from(byKind, ([kind, some]) => plural(some.length, kind)).join(', ')
 }

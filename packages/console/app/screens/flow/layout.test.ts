@@ -1,29 +1,73 @@
+import fc from 'fast-check'
 import { expect, it } from 'vitest'
+import type { Flow } from '../../../src/api-types.ts'
+import { graphOf, islandsOf, partOf } from './graph.ts'
 import { layoutOf } from './layout.ts'
 
-const group = (id: string, reads: readonly string[], writes: readonly string[]) =>
+const group = (id: string, reads: readonly string[], writes: readonly string[] = []) =>
   ({ id, reads, writes, status: 'keeps up', behindMs: 0 }) as const
-const topics = ['orders', 'payments'].map((name) => ({ name, perSecond: 1 }))
 
-function columns(flow: Parameters<typeof layoutOf>[0]): Record<string, number> {
-  return Object.fromEntries(layoutOf(flow).places.map(({ name, column }) => [name, column]))
+function flowOf(names: readonly string[], groups: Flow['groups'], producers: Flow['producers'] = null): Flow {
+  return { time: 0, topics: names.map((name) => ({ name, perSecond: 0 })), groups, producers }
 }
 
+const shop = flowOf(
+  ['orders', 'payments', 'failed'],
+  [group('billing', ['orders'], ['payments', 'failed']), group('shipping', ['payments']), group('audit', ['orders'])],
+  [{ id: 'shop', writes: ['orders'] }],
+)
+
 it('places each application after the topics that it reads', () => {
-  const groups = [group('billing', ['orders'], ['payments']), group('shipping', ['payments'], [])]
-  const producers = [{ id: 'shop', writes: ['orders'] }]
-  expect(columns({ time: 0, topics, groups, producers })).toEqual({
-    shop: 0,
-    orders: 1,
-    billing: 2,
-    payments: 3,
-    shipping: 4,
-  })
+  const { places } = layoutOf(graphOf(shop), () => 64, 0)
+  const columns = Object.fromEntries(places.map(({ box, x }) => [box.name, x / 100]))
+  expect(columns).toEqual({ shop: 0, orders: 1, billing: 2, audit: 2, payments: 3, failed: 3, shipping: 4 })
 })
 
-it('ends with a circle, and without known producers', () => {
-  const groups = [group('echo', ['orders'], ['orders'])]
-  const { links } = layoutOf({ time: 0, topics, groups, producers: null })
-  expect(links).toHaveLength(2)
-  expect(columns({ time: 0, topics, groups, producers: null })).toEqual({ orders: 1, payments: 1, echo: 0 })
+it('leads each line from its source to its target, and never behind a box, also with circles', () => {
+  const names = ['a', 'b', 'c', 'd', 'e', 'f']
+  const some = fc.subarray(names, { maxLength: 3 })
+  fc.assert(
+    fc.property(fc.array(fc.tuple(some, some), { maxLength: 6 }), (uses) => {
+      const groups = uses.map(([reads, writes], at) => group('g'.repeat(at + 1), reads, writes))
+      const { places, links } = layoutOf(graphOf(flowOf(names, groups)), ({ name }) => 100 + 10 * name.length, 1000)
+      for (const { from, to, points } of links) {
+        const touched = ([x, y]: readonly [number, number]): string[] =>
+          places
+            .filter((one) => x >= one.x && x <= one.x + one.width && y >= one.y && y <= one.y + one.height)
+            .map(({ box }) => box.key)
+        expect([touched(points[0]!), touched(points.at(-1)!)]).toEqual([[from], [to]])
+        // A curve stays inside the rectangle between its ends.
+        const crossed = points.slice(1).flatMap(([x, y], at) => {
+          const [otherX, otherY] = points[at]!
+          return places.filter(
+            (one) =>
+              Math.max(x, otherX) > one.x &&
+              Math.min(x, otherX) < one.x + one.width &&
+              Math.max(y, otherY) >= one.y &&
+              Math.min(y, otherY) <= one.y + one.height,
+          )
+        })
+        expect(crossed).toEqual([])
+      }
+    }),
+  )
+})
+
+it('shows what is upstream and downstream of a box, and not what is beside it', () => {
+  const { boxes } = partOf(graphOf(shop), ({ name }) => name === 'payments', 36)
+  expect(boxes.map(({ name }) => name)).toEqual(['shop', 'orders', 'payments', 'billing', 'shipping'])
+})
+
+it('does not let an application with 400 topics push the others over the limit', () => {
+  const many = Array.from({ length: 400 }, (_, at) => `t${at}`)
+  const flow = flowOf([...many, 'orders'], [group('mirror', many), group('billing', ['orders'])])
+  const { boxes, edges, leftOut } = partOf(graphOf(flow), () => true, 36)
+  expect(edges).toContainEqual({ from: 'topic:orders', to: 'group:billing' })
+  expect([boxes.length, leftOut.length]).toEqual([36, 367])
+})
+
+it('keeps flows apart that have no line between them', () => {
+  const flow = flowOf(['x', 'a', 'b', 'y'], [group('one', ['a']), group('two', ['b']), group('three', ['b'])])
+  const names = islandsOf(graphOf(flow)).map(({ boxes }) => boxes.map(({ name }) => name).join(' '))
+  expect(names).toEqual(['b two three', 'a one', 'x y'])
 })

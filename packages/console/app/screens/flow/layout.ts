@@ -1,84 +1,135 @@
-/** Places applications and topics in columns, so that records flow from left to right. */
-import type { Flow } from '../../../src/api-types.ts'
+/**
+ * Places boxes in columns, so that records flow from left to right. A line that crosses a column gets a lane of its own there, and lines
+ * bend only between the columns. So no line passes behind a box.
+ */
+import type { Box, Edge, Graph } from './graph.ts'
+
+const BOX_HEIGHT = 44
+const LANE_HEIGHT = 4
+const ROW_GAP = 16
+const MIN_GAP = 36
+const MAX_GAP = 120
+/** A line that goes back ends this far below the middle of a box, so that it does not hide a line that goes forward. */
+const BACK = 12
 
 export interface Place {
-  /** `topic orders`, `group billing`, `producer shop` */
-  readonly key: string
-  readonly kind: 'producer' | 'topic' | 'group'
-  readonly name: string
-  readonly column: number
-  readonly row: number
+  readonly box: Box
+  readonly x: number
+  readonly y: number
+  readonly width: number
+  readonly height: number
 }
 
-export interface Link {
-  readonly from: Place
-  readonly to: Place
-  /** The topic whose records it carries. */
-  readonly topic: string
+export type Point = readonly [x: number, y: number]
+
+export interface Link extends Edge {
+  /** Pairs of points, in the direction of the records. Each pair crosses a gap. Between two pairs, the line is horizontal. */
+  readonly points: readonly Point[]
 }
 
 export interface Layout {
   readonly places: readonly Place[]
   readonly links: readonly Link[]
-  readonly columns: number
-  readonly rows: number
+  readonly width: number
+  readonly height: number
 }
 
-export function layoutOf({ producers, topics, groups }: Flow): Layout {
-  const edges: { readonly from: string; readonly to: string; readonly topic: string }[] = []
-  const write = (from: string, names: readonly string[]): void => {
-    for (const topic of names) edges.push({ from, to: `topic ${topic}`, topic })
+/** The room of a box or of a lane in a column. */
+interface Slot {
+  readonly box: Box | null
+  readonly column: number
+  readonly left: Slot[]
+  readonly right: Slot[]
+  middle: number
+}
+
+/** `space` is the width of the page. The gaps grow to fill it. */
+export function layoutOf(graph: Graph, widthOf: (box: Box) => number, space: number): Layout {
+  const columnOf = columnsOf(graph)
+  const columns = Array.from({ length: Math.max(-1, ...columnOf.values()) + 1 }, (): Slot[] => [])
+  const add = (box: Box | null, column: number): Slot => {
+    const slot = { box, column, left: [], right: [], middle: 0 }
+    columns[column]!.push(slot)
+    return slot
   }
-  for (const { id, writes } of producers ?? []) write(`producer ${id}`, writes)
-  for (const { id, reads, writes } of groups) {
-    for (const topic of reads) edges.push({ from: `topic ${topic}`, to: `group ${id}`, topic })
-    write(`group ${id}`, writes)
+  const slots = new Map(graph.boxes.map((box) => [box.key, add(box, columnOf.get(box.key)!)]))
+  const ways = graph.edges.map(({ from, to }) => {
+    const [first, last] = [slots.get(from)!, slots.get(to)!].sort((a, b) => a.column - b.column) as [Slot, Slot]
+    const lanes = Array.from({ length: last.column - first.column - 1 }, (_, at) => add(null, first.column + 1 + at))
+    const way = [first, ...lanes, last]
+    for (const [at, slot] of way.slice(1).entries()) {
+      slot.left.push(way[at]!)
+      way[at]!.right.push(slot)
+    }
+    return way
+  })
+  for (const column of columns) stack(column, 'left')
+  for (const column of columns.toReversed()) stack(column, 'right')
+  for (const column of columns) stack(column, 'left')
+
+  const widths = columns.map((column) => Math.max(0, ...column.map(({ box }) => (box === null ? 0 : widthOf(box)))))
+  const before = (column: number): number => widths.slice(0, column).reduce((sum, width) => sum + width, 0)
+  const free = Math.floor((space - before(columns.length)) / Math.max(1, columns.length - 1))
+  const gap = Math.max(MIN_GAP, Math.min(MAX_GAP, free))
+  const xOf = (column: number): number => before(column) + column * gap
+  const links = graph.edges.map((edge, index) => {
+    const way = ways[index]!
+    const isBack = way[0]!.box!.key !== edge.from
+    const yOf = ({ box, middle }: Slot): number => middle + (isBack && box !== null ? BACK : 0)
+    const points = way.slice(1).flatMap((slot, at): Point[] => [
+      [xOf(slot.column) - gap, yOf(way[at]!)],
+      [xOf(slot.column), yOf(slot)],
+    ])
+    return { ...edge, points: isBack ? points.reverse() : points }
+  })
+  const places = columns
+    .flat()
+    .flatMap(({ box, column, middle }) =>
+      box === null
+        ? []
+        : [{ box, x: xOf(column), y: middle - BOX_HEIGHT / 2, width: widths[column]!, height: BOX_HEIGHT }],
+    )
+  const height = Math.max(0, ...columns.map((column) => column.at(-1)!.middle + BOX_HEIGHT / 2))
+  return { places, links, width: Math.max(0, xOf(columns.length) - gap), height }
+}
+
+/** Puts each slot as near to its neighbours on one side as the slots above it allow. So few lines cross. */
+function stack(column: Slot[], side: 'left' | 'right'): void {
+  for (const slot of column) {
+    const others = slot[side]
+    if (others.length > 0) slot.middle = others.reduce((sum, { middle }) => sum + middle, 0) / others.length
   }
-  const keys = [
-    ...(producers ?? []).map(({ id }) => `producer ${id}`),
-    ...topics.map(({ name }) => `topic ${name}`),
-    ...groups.map(({ id }) => `group ${id}`),
-  ]
-  const columnOf = columnsOf(keys, edges)
-  const counts: number[] = []
-  const places = new Map<string, Place>()
-  for (const key of keys) {
-    const [kind, name] = [key.slice(0, key.indexOf(' ')) as Place['kind'], key.slice(key.indexOf(' ') + 1)]
-    const column = columnOf.get(key)!
-    const row = counts[column] ?? 0
-    counts[column] = row + 1
-    places.set(key, { key, kind, name, column, row })
-  }
-  return {
-    places: [...places.values()],
-    links: edges.map(({ from, to, topic }) => ({ from: places.get(from)!, to: places.get(to)!, topic })),
-    columns: counts.length,
-    rows: Math.max(0, ...counts.map((count) => count ?? 0)),
+  const isAlone = ({ left, right }: Slot): number => Number(left.length + right.length === 0)
+  column.sort((a, b) => isAlone(a) - isAlone(b) || a.middle - b.middle)
+  let top = 0
+  for (const slot of column) {
+    const half = (slot.box === null ? LANE_HEIGHT : BOX_HEIGHT) / 2
+    // A box with many neighbours stays beside the first one, where the reader sees it without scrolling.
+    const wanted = slot[side].length === 0 ? 0 : Math.min(...slot[side].map(({ middle }) => middle))
+    slot.middle = Math.max(wanted, top + half)
+    top = slot.middle + half + ROW_GAP
   }
 }
 
-/** The length of the longest way to each place. In a circle, the edge that closes it does not count. */
-function columnsOf(
-  keys: readonly string[],
-  edges: readonly { readonly from: string; readonly to: string }[],
-): ReadonlyMap<string, number> {
-  const sources = new Map<string, string[]>()
-  for (const { from, to } of edges) sources.set(to, [...(sources.get(to) ?? []), from])
-  const columns = new Map<string, number>()
-  const open = new Set<string>()
-  const visit = (key: string): number => {
-    const known = columns.get(key)
-    if (known !== undefined) return known
-    open.add(key)
-    const before = (sources.get(key) ?? []).filter((source) => !open.has(source)).map(visit)
-    open.delete(key)
-    // Topics without a known writer stand beside those with one.
-    const first = key.startsWith('topic ') ? 1 : 0
-    const column = before.length === 0 ? first : Math.max(...before) + 1
-    columns.set(key, column)
-    return column
+/** The length of the longest way to each box. In a circle, the edge that closes it does not count. */
+function columnsOf({ boxes, edges }: Graph): ReadonlyMap<string, number> {
+  const targets = Map.groupBy(edges, ({ from }) => from)
+  const seen = new Set<string>()
+  const order: string[] = []
+  const visit = (key: string): void => {
+    if (seen.has(key)) return
+    seen.add(key)
+    for (const { to } of targets.get(key) ?? []) visit(to)
+    order.unshift(key)
   }
-  for (const key of keys) visit(key)
-  const lowest = Math.min(...columns.values())
-  return new Map(Array.from(columns, ([key, column]) => [key, column - lowest]))
+  for (const { key } of boxes) visit(key)
+  // Topics without a known writer stand beside those with one.
+  const columns = new Map(boxes.map(({ key, kind }) => [key, ['producer', 'topic', 'group'].indexOf(kind)]))
+  for (const [at, key] of order.entries()) {
+    for (const { to } of targets.get(key) ?? []) {
+      if (order.indexOf(to) > at) columns.set(to, Math.max(columns.get(to)!, columns.get(key)! + 1))
+    }
+  }
+  const used = [...new Set(columns.values())].sort((a, b) => a - b)
+  return new Map(Array.from(columns, ([key, column]) => [key, used.indexOf(column)]))
 }

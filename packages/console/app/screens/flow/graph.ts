@@ -1,0 +1,132 @@
+/** The applications and topics of a cluster, and the part of them that the page shows. */
+import type { Flow } from '../../../src/api-types.ts'
+import { duration, rate } from '../../format.ts'
+
+export interface Box {
+  /** `topic:orders`, `group:billing`, `producer:shop` */
+  readonly key: string
+  readonly kind: 'producer' | 'topic' | 'group'
+  readonly name: string
+  /** How it is doing. */
+  readonly note: string
+  readonly isBad: boolean
+  /** Records per second, for a topic. */
+  readonly speed: number
+}
+
+export interface Edge {
+  readonly from: string
+  readonly to: string
+}
+
+export interface Graph {
+  readonly boxes: readonly Box[]
+  readonly edges: readonly Edge[]
+}
+
+export function graphOf({ producers, topics, groups }: Flow): Graph {
+  const box = (kind: Box['kind'], name: string, note: string, isBad = false, speed = 0): Box => ({
+    key: `${kind}:${name}`,
+    kind,
+    name,
+    note,
+    isBad,
+    speed,
+  })
+  const boxes = [
+    ...(producers ?? []).map(({ id }) => box('producer', id, 'writes')),
+    ...topics.map(({ name, perSecond }) => box('topic', name, `${rate(perSecond)} records/s`, false, perSecond ?? 0)),
+    ...groups.map(({ id, status, behindMs }) =>
+      box(
+        'group',
+        id,
+        status === 'behind' ? `${duration(behindMs)} behind` : status,
+        status === 'behind' || status === 'stopped',
+      ),
+    ),
+  ]
+  const written = (from: string, names: readonly string[]): Edge[] =>
+    names.map((name) => ({ from, to: `topic:${name}` }))
+  const edges = [
+    ...(producers ?? []).flatMap(({ id, writes }) => written(`producer:${id}`, writes)),
+    ...groups.flatMap(({ id, reads, writes }) => [
+      ...reads.map((name) => ({ from: `topic:${name}`, to: `group:${id}` })),
+      ...written(`group:${id}`, writes),
+    ]),
+  ]
+  // Several instances of an application have the same client id.
+  return {
+    boxes: [...new Map(boxes.map((one) => [one.key, one])).values()],
+    edges: [...new Map(edges.map((one) => [JSON.stringify(one), one])).values()],
+  }
+}
+
+export interface Part extends Graph {
+  /** The boxes that belong to the part, and are over the limit. */
+  readonly leftOut: readonly Box[]
+}
+
+/**
+ * Returns the wanted boxes with everything upstream and downstream of them. Over the limit, groups in trouble come first, then near
+ * boxes, and then topics that get records.
+ */
+export function partOf(graph: Graph, isWanted: (box: Box) => boolean, limit: number): Part {
+  const byKey = new Map(graph.boxes.map((box) => [box.key, box]))
+  const linked = new Set(graph.edges.flatMap(({ from, to }) => [from, to]))
+  // The exact speed changes all the time, and the choice of boxes would change with it.
+  const weight = ({ key, kind, isBad, speed }: Box): number =>
+    (isBad ? 8 : 0) + (linked.has(key) ? 4 : 0) + (kind === 'topic' ? 0 : 2) + (speed > 0 ? 1 : 0)
+  const heavyFirst = (keys: readonly string[]): string[] =>
+    keys.toSorted((a, b) => weight(byKey.get(b)!) - weight(byKey.get(a)!))
+  const sides = (['from', 'to'] as const).map((side) => {
+    const groups = Map.groupBy(graph.edges, (edge) => edge[side])
+    return new Map(
+      Array.from(groups, ([key, edges]) => [
+        key,
+        heavyFirst(edges.map((edge) => edge[side === 'from' ? 'to' : 'from'])),
+      ]),
+    )
+  })
+  const around = (keys: readonly string[]): string[] => inTurn(sides.map((side) => reach(keys, side)))
+  const wanted = heavyFirst(graph.boxes.filter(isWanted).map(({ key }) => key))
+  // The first wanted boxes leave room for their neighbours.
+  const first = wanted.slice(0, Math.ceil(limit / 3))
+  const all = [...new Set([...around(first), ...around(wanted)])]
+  const shown = new Set(all.slice(0, limit))
+  return {
+    boxes: graph.boxes.filter(({ key }) => shown.has(key)),
+    edges: graph.edges.filter(({ from, to }) => shown.has(from) && shown.has(to)),
+    leftOut: all.slice(limit).map((key) => byKey.get(key)!),
+  }
+}
+
+/** The keys, and all that can be reached from them. The nearest come first. */
+function reach(keys: readonly string[], next: ReadonlyMap<string, readonly string[]>): string[] {
+  const found = new Set(keys)
+  for (let level = keys; level.length > 0; ) {
+    level = [...new Set(inTurn(level.map((key) => next.get(key) ?? [])))].filter((key) => !found.has(key))
+    for (const key of level) found.add(key)
+  }
+  return [...found]
+}
+
+/** The first key of each list, then the second one of each, and so on. So one long list does not use up the limit. */
+function inTurn(lists: readonly (readonly string[])[]): string[] {
+  const turns: string[][] = []
+  for (const list of lists) for (const [at, key] of list.entries()) (turns[at] ??= []).push(key)
+  return turns.flat()
+}
+
+/** Splits a graph into parts without a line between them. The parts with the most applications come first, and single boxes last. */
+export function islandsOf({ boxes, edges }: Graph): Graph[] {
+  const ends = (key: string): string[] =>
+    edges.flatMap(({ from, to }) => (from === key ? [to] : to === key ? [from] : []))
+  const next = new Map(boxes.map(({ key }) => [key, ends(key)]))
+  // The lowest key of an island is its name. All single boxes share one island.
+  const islands = Map.groupBy(boxes, ({ key }) => (next.get(key)!.length === 0 ? '' : reach([key], next).sort()[0]!))
+  const size = ([name, some]: [string, Box[]]): number =>
+    name === '' ? 0 : some.filter(({ kind }) => kind !== 'topic').length
+  return [...islands]
+    .sort((a, b) => size(b) - size(a))
+    .map(([, some]) => ({ boxes: some, edges: edges.filter(({ from }) => some.some(({ key }) => key === from)) }))
+}
