@@ -20,6 +20,15 @@ function isAlive(pid: number): boolean {
   }
 }
 
+async function stopDemoOfOther(starter: string, other: string): Promise<void> {
+  const request = { headers: { 'content-type': 'application/json' }, body: '{}' }
+  const overview = async (): Promise<unknown> => await (await fetch(`${other}/api/overview`)).json()
+  await fetch(`${starter}/api/demo`, { method: 'POST', ...request })
+  await expect.poll(overview, { timeout: 50_000 }).toMatchObject({ isDemoRunning: true })
+  expect(await (await fetch(`${other}/api/demo`, { method: 'DELETE', ...request })).json()).toEqual({})
+  await expect.poll(overview, { timeout: 50_000 }).toMatchObject({ isDemoRunning: false, topics: 1, groups: 0 })
+}
+
 it('three processes: one is killed, clients go on, and Ctrl-C ends all', async () => {
   const args = ['dev', '--brokers', '3', '--kafka-port', '0', '--http-port', '0', '--data', scratchDir(), '--json']
   const running = new Ottla(args)
@@ -39,6 +48,7 @@ it('three processes: one is killed, clients go on, and Ctrl-C ends all', async (
     const answer = async (): Promise<unknown> => await (await fetch(brokers[0]!.http + path)).json()
     await expect.poll(answer, { timeout: 50_000 }).toMatchObject({ silent: [] })
   }
+  await stopDemoOfOther(brokers[0]!.http, brokers[1]!.http)
   const producer = kafka.producer()
   await producer.send('hello', { value: 'before' })
   const [topic] = await kafka.admin().topics.describe('hello')

@@ -120,7 +120,17 @@ it('runs the demo, and leaves nothing behind', async () => {
   const base = await serveConsole(server.bootstrapServers)
   expect(await send('POST', `${base}/api/demo`, {})).toMatchObject({ status: 200 })
   const groups = async (): Promise<GroupList['groups']> => (await get<GroupList>(`${base}/api/groups`)).groups
-  await expect.poll(async () => (await groups()).filter(({ members }) => members === 1), LONG).toHaveLength(3)
+  await expect.poll(async () => (await groups()).filter(({ members }) => members === 1), LONG).toHaveLength(4)
+  const kinds = async (): Promise<string[]> =>
+    (await groups()).map(({ id, type, members }) => `${id} ${type.toLowerCase()} ${members}`)
+  await expect.poll(kinds, LONG).toEqual(expect.arrayContaining(['demo-labels share 1', 'demo-reports classic 0']))
+  const filter = encodeURIComponent('status == "failed" && total > 1000')
+  expect(await (await fetch(`${base}/api/topics/demo-orders/records?filter=${filter}`)).text()).toContain('A-10000')
+
+  // Another console sees the demo. It is not inside a broker, so it cannot stop the demo.
+  const other = await serveConsole(server.bootstrapServers)
+  expect(await get(`${other}/api/overview`)).toMatchObject({ isDemoRunning: true })
+  expect(await send('DELETE', `${other}/api/demo`, {})).toMatchObject({ status: 409 })
   expect(await get(`${base}/api/overview`)).toMatchObject({ isDemoRunning: true, topics: 4 })
 
   // The demo skips records that are not payments.

@@ -1,22 +1,22 @@
 /** The demo: a small shop, so that every page has something to show. */
 import { useSignal } from '@preact/signals'
 import type { VNode } from 'preact'
+import { Action } from '../parts/action.tsx'
 import { call } from '../state/api.ts'
 
 interface SwitchProps {
   readonly label: string
   readonly kind: string
-  readonly method: 'POST' | 'DELETE'
 }
 
-function Switch({ label, kind, method }: SwitchProps): VNode {
+function Switch({ label, kind }: SwitchProps): VNode {
   const isBusy = useSignal(false)
   const error = useSignal('')
   const run = async (): Promise<void> => {
     isBusy.value = true
     error.value = ''
     try {
-      await call('/api/demo', { method, body: {} })
+      await call('/api/demo', { method: 'POST', body: {} })
     } catch (failure) {
       error.value = (failure as Error).message
     }
@@ -37,7 +37,7 @@ function Switch({ label, kind, method }: SwitchProps): VNode {
 }
 
 export function StartDemo(): VNode {
-  return <Switch label="Start the demo" kind="main" method="POST" />
+  return <Switch label="Start the demo" kind="main" />
 }
 
 /** For a cluster with only a few topics. */
@@ -45,16 +45,24 @@ export function OfferDemo(): VNode {
   return (
     <p class="bar demo">
       <span class="soft">A demo shop shows what these pages can do.</span>
-      <Switch label="Start the demo" kind="small" method="POST" />
+      <Switch label="Start the demo" kind="small" />
     </p>
   )
 }
 
 export function DemoRuns(): VNode {
+  const stop = async (): Promise<void> => {
+    await call('/api/demo', { method: 'DELETE', body: {} })
+  }
   return (
-    <p class="bar demo">
+    <div class="bar demo">
       <span class="soft">The demo shop is running. Its topics and groups begin with “demo-”.</span>
-      <Switch label="Stop and delete it" kind="small" method="DELETE" />
-    </p>
+      <Action label="Stop and delete it" kind="small" title="Stop and delete the demo" run={stop}>
+        <p>
+          This deletes the groups of the demo, and the topics demo-orders, demo-payments, demo-payments-dlq and
+          demo-shipments. Records that you have written to these topics are lost, too.
+        </p>
+      </Action>
+    </div>
   )
 }

@@ -8,7 +8,7 @@ import { chartRoutes } from './charts.ts'
 import { clientRoutes } from './clients.ts'
 import { clusterRoutes } from './cluster.ts'
 import { connectorRoutes } from './connectors.ts'
-import { demoRoutes } from './demo.ts'
+import { demoRoutes, hasDemo } from './demo.ts'
 import { failureRoutes } from './failures.ts'
 import { groupRoutes } from './groups.ts'
 import { moveRoutes } from './moves.ts'
@@ -31,7 +31,12 @@ export const routes: readonly Route[] = [
       const round = await watcher.latest()
       // The first request to the worker of `ottla dev` starts it. So the overview asks only if somebody uses Connect.
       const connectors = isAdministrator && round.hasConnect ? (failedConnectors?.problems() ?? []) : []
-      return overview(round, watcher, connectors, { bootstrap, command, user, isDemoRunning: demo.isRunning })
+      return overview(round, watcher, connectors, {
+        bootstrap,
+        command,
+        user,
+        isDemoRunning: demo.isRunning || hasDemo(round),
+      })
     },
   },
   {

@@ -5,6 +5,8 @@ import type { BrokerFacts } from '../api-types.ts'
 import type { OwnBroker } from './facts.ts'
 
 const TIMEOUT_MS = 1000
+/** A change may wait for the cluster. */
+const CHANGE_MS = 60_000
 /** Addresses only change when a broker starts again. */
 const KEPT_MS = 30_000
 /** A busy broker may miss one question. Its last answer counts for this time in ms, so that its clients do not vanish from the pages. */
@@ -61,6 +63,23 @@ export class AllBrokers {
       known: [own, ...(answers.filter((one) => one !== null) as T[])],
       silent: others.filter((_, at) => answers[at] === null).map(({ id }) => id),
     }
+  }
+
+  /** Sends DELETE to the consoles of the other brokers. Some may not answer, so the caller must check the result in the cluster. */
+  async deleteAtOthers({ brokers }: ClusterDescription, path: string, signal: AbortSignal): Promise<void> {
+    await this.#findAddresses(brokers.filter(({ isFenced }) => !isFenced))
+    const { authorization } = this.self
+    const send = async (address: string): Promise<void> => {
+      const response = await fetch(`http://${address}${path}`, {
+        method: 'DELETE',
+        headers: { 'content-type': 'application/json', ...(authorization === null ? {} : { authorization }) },
+        body: '{}',
+        redirect: 'error',
+        signal: AbortSignal.any([signal, AbortSignal.timeout(CHANGE_MS)]),
+      })
+      await response.body?.cancel()
+    }
+    await Promise.allSettled(Array.from(this.#addresses.values(), send))
   }
 
   async #askOne(id: number, path: string, clusterId: string, signal: AbortSignal): Promise<Signed | null> {

@@ -1,10 +1,12 @@
 /** A small shop that writes and reads all the time, so that every page has something to show. */
 import { type Clock, type Logger, sleep } from '@ottla/base'
 import { type Consumer, type ConsumerRecord, json, type Kafka, partial, string, topic } from '@ottla/client'
+import { GROUPS } from './names.ts'
 
 interface Order {
   readonly id: string
   readonly customer: string
+  readonly status: 'placed' | 'failed'
   readonly items: readonly { readonly product: string; readonly count: number }[]
   readonly total: number
   readonly currency: 'EUR'
@@ -20,7 +22,7 @@ const orders = topic('demo-orders', { key: string(), value: json<Order>() })
 const payments = topic('demo-payments', { key: string(), value: json<Payment>() })
 const shipments = topic('demo-shipments', { key: string(), value: json<{ readonly order: string }>() })
 const FAILED = 'demo-payments-dlq'
-const GROUPS = ['demo-billing', 'demo-shipping', 'demo-analytics']
+const PARTITIONS = 6
 const PRODUCTS = ['coffee', 'kettle', 'mug', 'teapot', 'grinder']
 
 const START = { autoOffsetReset: 'latest', autoCommitIntervalMs: 1000 } as const
@@ -31,6 +33,13 @@ const SLOW_MS = 90
 const SLOW_PHASE_MS = 120_000
 const FAST_PHASE_MS = 40_000
 const FAILURE_SHARE = 0.01
+/** The example in the field for filters looks for failed orders with a total over 1000. The first order is one of them. */
+const FAILED_EVERY = 20
+const MACHINE_EVERY = 7
+const MACHINE_PRICE = 1200
+/** The printer is slow and often jams. So the share group always has records in work, and some get a second delivery. */
+const PRINT_MS = 400
+const JAM_SHARE = 0.2
 
 export class Shop {
   readonly #clock: Clock
@@ -50,13 +59,15 @@ export class Shop {
   static async open(connect: (clientId: string) => Kafka, clock: Clock, logger: Logger): Promise<Shop> {
     const shop = new Shop(connect, clock, logger)
     const admin = shop.#client('demo-shop').admin()
-    const names = [orders.name, payments.name, shipments.name].map((name) => ({ name, partitions: 6 }))
+    const names = [orders.name, payments.name, shipments.name].map((name) => ({ name, partitions: PARTITIONS }))
     const { failed } = await partial(admin.topics.create([...names, { name: FAILED, partitions: 1 }]))
     for (const error of failed.values()) if (error.code !== 'TOPIC_ALREADY_EXISTS') throw error
     shop.#sell()
     shop.#bill()
     shop.#ship()
     shop.#analyse()
+    shop.#label()
+    shop.#report()
     return shop
   }
 
@@ -66,8 +77,13 @@ export class Shop {
     const [first, ...others] = this.#clients
     await Promise.all(others.map((client) => client.close()))
     const admin = first!.admin()
-    await partial(admin.topics.delete([orders.name, payments.name, shipments.name, FAILED]))
-    await partial(admin.groups.delete(GROUPS))
+    // Apache Kafka may fail to delete a share group while it still cleans up after the deletion of its topic.
+    const groups = await partial(admin.groups.delete(Object.values(GROUPS)))
+    const topics = await partial(admin.topics.delete([orders.name, payments.name, shipments.name, FAILED]))
+    for (const [name, { code, message }] of [...topics.failed, ...groups.failed]) {
+      if (code === 'GROUP_ID_NOT_FOUND' || code === 'UNKNOWN_TOPIC_OR_PARTITION') continue
+      this.#logger.log('warn', 'console: a topic or group of the demo was not deleted', { name, error: message })
+    }
     await first!.close()
   }
 
@@ -78,7 +94,8 @@ export class Shop {
   }
 
   #sell(): void {
-    const producer = this.#clients[0]!.producer({ compression: 'gzip' })
+    // The first client stays open to delete the topics. A producer must close before that, or it waits for its topic.
+    const producer = this.#client('demo-shop').producer({ compression: 'gzip' })
     const sell = async (): Promise<void> => {
       while (!this.#end.signal.aborted) {
         const customer = `customer-${Math.floor(Math.random() * 500)}`
@@ -94,15 +111,28 @@ export class Shop {
       product: PRODUCTS[Math.floor(Math.random() * PRODUCTS.length)]!,
       count: 1 + Math.floor(Math.random() * 4),
     }))
-    const total = Math.round(items.reduce((sum, { count }) => sum + count * (5 + Math.random() * 60), 0) * 100) / 100
-    return { id: `A-${10_000 + this.#count++}`, customer, items, total, currency: 'EUR' }
+    let price = items.reduce((sum, { count }) => sum + count * (5 + Math.random() * 60), 0)
+    const number = this.#count++
+    if (number % MACHINE_EVERY === 0) {
+      items.push({ product: 'espresso machine', count: 1 })
+      price += MACHINE_PRICE
+    }
+    const status = number % FAILED_EVERY === 0 ? 'failed' : 'placed'
+    return {
+      id: `A-${10_000 + number}`,
+      customer,
+      status,
+      items,
+      total: Math.round(price * 100) / 100,
+      currency: 'EUR',
+    }
   }
 
   #bill(): void {
-    const client = this.#client('demo-billing')
+    const client = this.#client(GROUPS.billing)
     const producer = client.producer()
     const consumer = client.consumer({
-      groupId: GROUPS[0]!,
+      groupId: GROUPS.billing,
       topics: [orders],
       ...START,
       retry: { deadLetterTopic: FAILED },
@@ -110,6 +140,7 @@ export class Shop {
     const eachRecord = async ({ value }: { readonly value: Order | null }): Promise<void> => {
       const isSlow = this.#clock.now() % (SLOW_PHASE_MS + FAST_PHASE_MS) < SLOW_PHASE_MS
       if (isSlow) await sleep(this.#clock, SLOW_MS)
+      if (value?.status === 'failed') return
       if (Math.random() < FAILURE_SHARE) throw new Error('the bank refused the card: limit exceeded')
       const method = Math.random() < 0.8 ? 'card' : 'invoice'
       await producer.send(payments, { key: value!.id, value: { order: value!.id, amount: value!.total, method } })
@@ -120,7 +151,7 @@ export class Shop {
   #ship(): void {
     const client = this.#client('demo-shipping')
     const producer = client.producer()
-    const consumer = client.consumer({ groupId: GROUPS[1]!, topics: [payments.name], ...START })
+    const consumer = client.consumer({ groupId: GROUPS.shipping, topics: [payments.name], ...START })
     const eachRecord = async (record: ConsumerRecord): Promise<void> => {
       const order = this.#paidOrder(record)
       if (order !== null) await producer.send(shipments, { key: order, value: { order } })
@@ -146,11 +177,25 @@ export class Shop {
 
   #analyse(): void {
     const consumer: Consumer = this.#client('demo-analytics').consumer({
-      groupId: GROUPS[2]!,
+      groupId: GROUPS.analytics,
       topics: [orders.name, payments.name, shipments.name],
       ...START,
     })
     this.#run(consumer.run({ eachBatch: () => undefined }))
+  }
+
+  #label(): void {
+    const worker = this.#client(GROUPS.labels).shareConsumer({ groupId: GROUPS.labels, topics: [shipments.name] })
+    const eachRecord = async (): Promise<void> => {
+      await sleep(this.#clock, PRINT_MS)
+      if (Math.random() < JAM_SHARE) throw new Error('the printer has jammed')
+    }
+    this.#run(worker.run({ eachRecord, concurrency: 64 }))
+  }
+
+  #report(): void {
+    const starts = Array.from({ length: PARTITIONS }, (_, partition) => ({ topic: orders.name, partition, offset: 0 }))
+    this.#run(this.#client(GROUPS.reports).admin().groups.commit(GROUPS.reports, starts))
   }
 
   /** The cluster may stop, or somebody may delete the topics. Then this part of the shop ends. */

@@ -1,0 +1,10 @@
+/** The groups of the demo. They are not in shop.ts, because that file is loaded only when the demo starts. */
+export const GROUPS = {
+  billing: 'demo-billing',
+  shipping: 'demo-shipping',
+  analytics: 'demo-analytics',
+  /** A share group. */
+  labels: 'demo-labels',
+  /** It has positions and no members, so that people can move it. */
+  reports: 'demo-reports',
+} as const
