@@ -154,7 +154,7 @@ export class LazyConsole {
       authorizer: authorizerSettings(node.config),
       own: {
         id: node.nodeId,
-        facts: () => ({ connections: this.#connections(), inFlight: inFlight(metrics) }),
+        facts: () => ({ connections: this.#connections(), inFlight: node.broker.shares.partitions.deliveries() }),
         audit: this.#audit,
         auditTopic: node.config.properties.get('ottla.audit.topic') || null,
         history: this.#history,
@@ -165,14 +165,6 @@ export class LazyConsole {
       },
     })
   }
-}
-
-/** The leader of a partition counts the records that members of share groups have. */
-function inFlight(metrics: MetricRegistry): { group: string; topic: string; partition: number; records: number }[] {
-  return Array.from(metrics.samples()).flatMap(({ id: { type, name, tags }, value }) => {
-    if (type !== 'SharePartitionMetrics' || name !== 'InFlightMessageCount' || tags === undefined) return []
-    return [{ group: tags['group']!, topic: tags['topic']!, partition: Number(tags['partition']), records: value }]
-  })
 }
 
 function basicHeader({ sasl }: KnownUser): string {

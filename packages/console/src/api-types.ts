@@ -113,6 +113,8 @@ export interface GroupRow {
   readonly behindMs: number | null
   /** The group counts as behind from this age of its oldest unread record on. Groups that commit seldom get more time. */
   readonly lateMs: number
+  /** How the number of unread records changes. null while the console has too few values. */
+  readonly trend: 'grows' | 'shrinks' | 'steady' | null
   /** Seconds behind. */
   readonly recent: Recent
 }
@@ -174,6 +176,8 @@ export interface GroupPage {
   readonly parts: readonly GroupPart[]
   /** The topic for records that a share group could not process. null if it has none. */
   readonly deadLetters: string | null
+  /** For a share group, the lowest count first. null if unknown: only the leaders of the partitions know it. */
+  readonly deliveries: readonly Deliveries[] | null
   /** True if the group is a program of `ottla/streams` that reports its steps. */
   readonly hasTopology: boolean
   /** In how many ms the group has read everything, at its current speed. null if it does not get nearer. */
@@ -318,7 +322,16 @@ export interface InFlight {
   readonly group: string
   readonly topic: string
   readonly partition: number
-  readonly records: number
+  readonly deliveries: readonly Deliveries[]
+}
+
+/** Unfinished records that the members of a share group have got equally often. */
+export interface Deliveries {
+  readonly deliveryCount: number
+  /** A member has them now. */
+  readonly acquired: number
+  /** They wait for the next delivery. */
+  readonly waiting: number
 }
 
 export interface ConnectorList {

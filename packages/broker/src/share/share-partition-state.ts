@@ -7,6 +7,7 @@
  */
 import { ErrorCode } from '@ottla/protocol'
 import { type AcquireRequest, acquire } from './acquire.ts'
+import { type Deliveries, deliveriesOf } from './deliveries.ts'
 import { type InFlightRange, InFlightRecords, type OffsetRange } from './in-flight-records.ts'
 import { AcknowledgeType, isTerminal, RecordState } from './record-state.ts'
 
@@ -67,6 +68,10 @@ export class SharePartitionState {
 
   get inFlightRecords(): number {
     return this.#records.end - this.#records.start
+  }
+
+  get deliveries(): Deliveries[] {
+    return deliveriesOf(this.#records.ranges)
   }
 
   get inFlightBatches(): number {

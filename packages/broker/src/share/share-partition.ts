@@ -8,6 +8,7 @@ import { Batched } from '../batched.ts'
 import type { Partition } from '../partition.ts'
 import type { AcquireRequest } from './acquire.ts'
 import type { DeadLetterQueue } from './dead-letter-queue.ts'
+import type { Deliveries } from './deliveries.ts'
 import { type Acknowledgement, type Change, SharePartitionState, type StateBatch } from './share-partition-state.ts'
 import type { ShareSettings } from './share-settings.ts'
 import type { ShareStatePersister } from './share-state-persister.ts'
@@ -68,6 +69,10 @@ export class SharePartition {
 
   get inFlightRecords(): number {
     return this.#state?.inFlightRecords ?? 0
+  }
+
+  get deliveries(): Deliveries[] {
+    return this.#state?.deliveries ?? []
   }
 
   get inFlightBatches(): number {

@@ -4,6 +4,7 @@ import { ErrorCode } from '@ottla/protocol'
 import type { MetadataView } from '../metadata-view.ts'
 import type { Partition } from '../partition.ts'
 import type { DeadLetterQueue } from './dead-letter-queue.ts'
+import type { Deliveries } from './deliveries.ts'
 import { SharePartition } from './share-partition.ts'
 import { type ShareSettings, ShareSettingsCache } from './share-settings.ts'
 import type { ShareStatePersister } from './share-state-persister.ts'
@@ -35,6 +36,13 @@ export class SharePartitions {
 
   find(groupId: string, partition: Partition): SharePartition | undefined {
     return this.#byPartition.get(partition)?.get(groupId)
+  }
+
+  /** The unfinished records of all groups, in the partitions that this broker leads. */
+  deliveries(): { group: string; topic: string; partition: number; deliveries: Deliveries[] }[] {
+    return [...this.#byPartition].flatMap(([{ topic, index: partition }, groups]) =>
+      Array.from(groups, ([group, { deliveries }]) => ({ group, topic, partition, deliveries })),
+    )
   }
 
   /** Begins to read the stored state if the group is new here. This broker must be the leader of the partition. */

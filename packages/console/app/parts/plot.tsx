@@ -77,12 +77,16 @@ export function Times({ now, spanMs = 600_000 }: { readonly now: number; readonl
   const tickMs = TICKS_MS.find((ms) => spanMs / ms <= 5)!
   const last = now - ((now + zoneOffsetMs(now)) % tickMs)
   const ticks = Array.from({ length: spanMs / tickMs }, (_, at) => last - at * tickMs)
-  // The word "now" needs some space.
-  const shown = ticks.filter((tick) => now - tick > spanMs / 4.5)
+  // The word "now" needs some space. A narrow chart also hides the times that are near to it.
+  const shown = ticks.filter((tick) => now - tick > spanMs / 9)
   return (
     <div class="times" aria-hidden="true">
       {shown.map((tick) => (
-        <span key={tick} style={{ '--at': `${((now - tick) / spanMs) * 100}%` }}>
+        <span
+          key={tick}
+          class={now - tick > spanMs / 4.5 ? '' : 'near'}
+          style={{ '--at': `${((now - tick) / spanMs) * 100}%` }}
+        >
           {timeOfDay(tick)}
         </span>
       ))}

@@ -1,26 +1,36 @@
 import type { VNode } from 'preact'
 import type { GroupList, GroupRow } from '../../src/api-types.ts'
-import { count, exact, plural } from '../format.ts'
+import { count, exact, plural, UNKNOWN } from '../format.ts'
 import { Axis, Behind, Distance } from '../parts/distance.tsx'
 import { Filter, filterOfPage } from '../parts/filter.tsx'
 import { Failure } from '../parts/notice.tsx'
+import { coarser, Spark } from '../parts/spark.tsx'
 import { GroupState } from '../parts/status.tsx'
 import { type Column, Table } from '../parts/table.tsx'
 import { useLive } from '../state/live.ts'
 import { topicsInWords } from './overview.tsx'
 
 const MARKS = [300_000, 60_000, 10_000, 1000]
+const TRENDS = { grows: '↑ grows', shrinks: '↓ shrinks', steady: 'steady' } as const
 
 export const groupColumns: readonly Column<GroupRow>[] = [
   {
     id: 'name',
     head: 'Name',
+    kind: 'group-name',
     by: ({ id }) => id,
     cell: ({ id }) => (
-      <a class="name" href={`/groups/${encodeURIComponent(id)}`}>
+      <a class="name" title={id} href={`/groups/${encodeURIComponent(id)}`}>
         {id}
       </a>
     ),
+  },
+  {
+    id: 'type',
+    head: 'Type',
+    kind: 'soft wide',
+    by: ({ type }) => type,
+    cell: ({ type }) => type.toLowerCase() || UNKNOWN,
   },
   { id: 'status', head: 'Status', by: ({ status }) => status, cell: ({ status }) => <GroupState status={status} /> },
   { id: 'members', head: 'Members', kind: 'n wide', by: ({ members }) => members, cell: ({ members }) => members },
@@ -40,6 +50,17 @@ export const groupColumns: readonly Column<GroupRow>[] = [
     cell: ({ behindMs, lateMs }) => <Behind ms={behindMs} lateMs={lateMs} />,
   },
   {
+    id: 'trend',
+    head: 'Lag, 10 min',
+    kind: 'soft wide trend',
+    by: ({ trend }) => trend,
+    cell: ({ trend, recent }) => (
+      <>
+        <Spark values={coarser(recent, 15)} width={45} height={14} /> {trend === null ? UNKNOWN : TRENDS[trend]}
+      </>
+    ),
+  },
+  {
     id: 'distance',
     head: <Axis marks={MARKS} />,
     kind: 'dist wide',
@@ -51,7 +72,7 @@ export function Groups(): VNode {
   const { data, error } = useLive<GroupList>('/api/groups').value
   const groups = data?.groups ?? null
   const isWanted = filterOfPage()
-  const shown = groups?.filter(({ id, topics }) => isWanted(id, ...topics)) ?? null
+  const shown = groups?.filter(({ id, type, topics }) => isWanted(id, type, ...topics)) ?? null
   return (
     <>
       <div class="head">
@@ -69,7 +90,7 @@ export function Groups(): VNode {
       ) : (
         <>
           <div class="bar tools">
-            <Filter placeholder="Filter by group or topic" />
+            <Filter placeholder="Filter by group, type or topic" />
           </div>
           <Table label="Consumer groups" kind="groups" columns={groupColumns} rows={shown} keyOf={({ id }) => id} />
           {shown?.length === 0 && <p class="more">No group matches the filter.</p>}

@@ -1,13 +1,13 @@
 import type { PlannedOffset, ResetTarget } from '@ottla/client'
-import type { GroupList, GroupPage, InFlight, ResetPlan } from '../api-types.ts'
+import type { Deliveries, GroupList, GroupPage, InFlight, ResetPlan } from '../api-types.ts'
 import { Body } from '../http/body.ts'
 import { ApiError, type Call, type Route } from '../http/route.ts'
 import { reportTopic } from '../streams/reports.ts'
 import { unreadOf } from '../watch/group-status.ts'
 import type { GroupState, Round } from '../watch/round.ts'
-import type { Watcher } from '../watch/watcher.ts'
+import { sum, type Watcher } from '../watch/watcher.ts'
 import { notAvailable } from './cluster.ts'
-import { groupRow, groupRows } from './rows.ts'
+import { groupRow, groupRows, groupTrend } from './rows.ts'
 import { done } from './topics.ts'
 
 export const groupRoutes: readonly Route[] = [
@@ -140,7 +140,7 @@ function groupPage(group: GroupState, round: Round, watcher: Watcher, share: Sha
   const { groupId: id, members, lag } = group
   const { time } = round
   const { history } = watcher
-  const gain = (history.speed(`read ${id}`, time) ?? 0) - (history.speed(`written for ${id}`, time) ?? 0)
+  const gain = -groupTrend(group, time, history).perSecond
   const unread = unreadOf(group)
   return {
     time,
@@ -165,11 +165,15 @@ function groupPage(group: GroupState, round: Round, watcher: Watcher, share: Sha
       inFlight:
         share?.inFlight == null
           ? null
-          : (share.inFlight.find(({ topic, partition }) => topic === one.topic && partition === one.partition)
-              ?.records ?? 0),
+          : sum(
+              share.inFlight
+                .filter(({ topic, partition }) => topic === one.topic && partition === one.partition)
+                .flatMap(({ deliveries }) => deliveries.map(({ acquired }) => acquired)),
+            ),
       memberId: one.member?.memberId ?? null,
     })),
     deadLetters: share?.deadLetters ?? null,
+    deliveries: share?.inFlight == null ? null : byCount(share.inFlight),
     hasTopology: round.topics.has(reportTopic(id)),
     caughtUpInMs: unread === null || gain <= 0 ? null : (unread / gain) * 1000,
     expiresInMs: expiry(group, round),
@@ -177,6 +181,20 @@ function groupPage(group: GroupState, round: Round, watcher: Watcher, share: Sha
     written: history.rates(`written for ${id}`, time, undefined, PARTS),
     read: history.rates(`read ${id}`, time, undefined, PARTS),
   }
+}
+
+/** Adds up the records of all partitions. */
+function byCount(inFlight: readonly InFlight[]): Deliveries[] {
+  const all = inFlight.flatMap(({ deliveries }) => deliveries)
+  const counts = [...new Set(all.map(({ deliveryCount }) => deliveryCount))].sort((a, b) => a - b)
+  return counts.map((deliveryCount) => {
+    const some = all.filter((one) => one.deliveryCount === deliveryCount)
+    return {
+      deliveryCount,
+      acquired: sum(some.map((one) => one.acquired)),
+      waiting: sum(some.map((one) => one.waiting)),
+    }
+  })
 }
 
 /** When retention removes the first record that the group has not read. */

@@ -3,6 +3,7 @@ import type { GroupRow, TopicRow } from '../api-types.ts'
 import { isDeadLetterTopic } from '../failures/headers.ts'
 import { behindOf, lateMsOf, statusOf, unreadOf } from '../watch/group-status.ts'
 import type { GroupState, Round, TopicState } from '../watch/round.ts'
+import { TREND_STEP_MS, type Trend, trendOf } from '../watch/trend.ts'
 import { sum, type Watcher } from '../watch/watcher.ts'
 
 export function topicRows(round: Round, watcher: Watcher): TopicRow[] {
@@ -92,6 +93,14 @@ export function groupRows(round: Round, watcher: Watcher): GroupRow[] {
   )
 }
 
+export function groupTrend(group: GroupState, time: number, history: Watcher['history']): Trend {
+  if (unreadOf(group) === 0) return { word: 'steady', perSecond: 0 }
+  const { groupId: id } = group
+  const unread = history.levels(`unread ${id}`, time, 600_000 / TREND_STEP_MS)
+  const lateMs = lateMsOf(group)
+  return trendOf(unread, history.speed(`written for ${id}`, time) ?? 0, lateMs, (behindOf(group) ?? 0) >= lateMs)
+}
+
 export function groupRow(group: GroupState, { time }: Round, { history, active }: Watcher): GroupRow {
   const { groupId: id, type, lag, members } = group
   const unread = unreadOf(group)
@@ -104,6 +113,7 @@ export function groupRow(group: GroupState, { time }: Round, { history, active }
     unread: unread === null ? null : String(unread),
     behindMs: behindOf(group),
     lateMs: lateMsOf(group),
+    trend: groupTrend(group, time, history).word,
     recent: history.levels(`behind ${id}`, time),
   }
 }

@@ -492,6 +492,23 @@ export const schemas: Readonly<Record<string, object>> = {
         "type": "number",
         "description": "The group counts as behind from this age of its oldest unread record on. Groups that commit seldom get more time."
       },
+      "trend": {
+        "anyOf": [
+          {
+            "const": "grows"
+          },
+          {
+            "const": "shrinks"
+          },
+          {
+            "const": "steady"
+          },
+          {
+            "type": "null"
+          }
+        ],
+        "description": "How the number of unread records changes. null while the console has too few values."
+      },
       "recent": {
         "$ref": "#/components/schemas/Recent",
         "description": "Seconds behind."
@@ -506,6 +523,7 @@ export const schemas: Readonly<Record<string, object>> = {
       "unread",
       "behindMs",
       "lateMs",
+      "trend",
       "recent"
     ]
   },
@@ -756,6 +774,20 @@ export const schemas: Readonly<Record<string, object>> = {
         ],
         "description": "The topic for records that a share group could not process. null if it has none."
       },
+      "deliveries": {
+        "anyOf": [
+          {
+            "type": "array",
+            "items": {
+              "$ref": "#/components/schemas/Deliveries"
+            }
+          },
+          {
+            "type": "null"
+          }
+        ],
+        "description": "For a share group, the lowest count first. null if unknown: only the leaders of the partitions know it."
+      },
       "hasTopology": {
         "type": "boolean",
         "description": "True if the group is a program of `ottla/streams` that reports its steps."
@@ -802,6 +834,7 @@ export const schemas: Readonly<Record<string, object>> = {
       "members",
       "parts",
       "deadLetters",
+      "deliveries",
       "hasTopology",
       "caughtUpInMs",
       "expiresInMs",
@@ -1315,17 +1348,42 @@ export const schemas: Readonly<Record<string, object>> = {
       "partition": {
         "type": "number"
       },
-      "records": {
-        "type": "number"
+      "deliveries": {
+        "type": "array",
+        "items": {
+          "$ref": "#/components/schemas/Deliveries"
+        }
       }
     },
     "required": [
       "group",
       "topic",
       "partition",
-      "records"
+      "deliveries"
     ],
     "description": "Records of a partition that consumers of a share group have and did not finish."
+  },
+  "Deliveries": {
+    "type": "object",
+    "properties": {
+      "deliveryCount": {
+        "type": "number"
+      },
+      "acquired": {
+        "type": "number",
+        "description": "A member has them now."
+      },
+      "waiting": {
+        "type": "number",
+        "description": "They wait for the next delivery."
+      }
+    },
+    "required": [
+      "deliveryCount",
+      "acquired",
+      "waiting"
+    ],
+    "description": "Unfinished records that the members of a share group have got equally often."
   },
   "ConnectorList": {
     "type": "object",

@@ -63,6 +63,11 @@ function Facts({ data }: { readonly data: GroupPage | null }): VNode {
   const { group, assignor, coordinator, state } = data
   return (
     <p class="facts">
+      {group.type !== '' && (
+        <span>
+          type <b>{group.type.toLowerCase()}</b>
+        </span>
+      )}
       <span>{plural(group.members, 'member')}</span>
       {group.topics.length > 0 && (
         <span>

@@ -14,6 +14,7 @@ import { address, go, query } from '../../state/route.ts'
 import { isComplete, MoveForm, targetOf, toOption } from './move-form.tsx'
 
 const TYPING_MS = 200
+const NAMED_MEMBERS = 5
 
 const columns: readonly Column<PlannedPosition>[] = [
   { id: 'topic', head: 'Topic', cell: ({ topic }) => <span class="name">{topic}</span> },
@@ -88,9 +89,17 @@ interface PreviewProps {
   readonly move: () => void
 }
 
+/** Many members have the same client id, so each one also gets its address. */
+function membersInWords(members: GroupPage['members']): string {
+  const names = members
+    .slice(0, NAMED_MEMBERS)
+    .map(({ id, clientId, instanceId, host }) => `${instanceId ?? (clientId || id)} at ${host}`)
+  const more = members.length > NAMED_MEMBERS ? ` and ${count(members.length - NAMED_MEMBERS)} more` : ''
+  return `The ${members.length === 1 ? 'member' : 'members'} ${names.join(', ')}${more}`
+}
+
 function Preview({ data: { group, members }, plan, move }: PreviewProps): VNode {
   const changed = plan.offsets.filter(({ before, offset }) => before !== offset)
-  const names = [...new Set(members.map(({ clientId }) => clientId))].join(', ')
   const { command = 'ottla', bootstrap = '' } = overview.value.data ?? {}
   const option = toOption()
   const topic = query('topic') === '' ? '' : ` --topic ${query('topic')}`
@@ -102,16 +111,10 @@ function Preview({ data: { group, members }, plan, move }: PreviewProps): VNode 
           {count(changed.length)} of {plural(plan.offsets.length, 'partition')} change
         </span>
       </div>
-      <Table
-        label="Preview"
-        kind="preview"
-        columns={columns}
-        rows={plan.offsets}
-        keyOf={({ topic: name, partition }) => `${name} ${partition}`}
-      />
       {members.length > 0 && (
-        <p class="more">
-          <span class="is warn">Stop the consumers first</span> {names} would overwrite the new position.
+        <p class="stop-first">
+          <span class="is warn">Stop the consumers first.</span> {membersInWords(members)} would overwrite the new
+          position.
         </p>
       )}
       <p class="bar tools">
@@ -128,6 +131,13 @@ function Preview({ data: { group, members }, plan, move }: PreviewProps): VNode 
           <Command text={`${command} group reset ${quoted(group.id)}${topic} --to ${option} -b ${bootstrap}`} />
         </>
       )}
+      <Table
+        label="Preview"
+        kind="preview"
+        columns={columns}
+        rows={plan.offsets}
+        keyOf={({ topic: name, partition }) => `${name} ${partition}`}
+      />
     </section>
   )
 }

@@ -3,6 +3,8 @@ import type { VNode } from 'preact'
 import type { GroupPage, GroupPart, MemberRow } from '../../../src/api-types.ts'
 import { count, plural, UNKNOWN } from '../../format.ts'
 import { Axis, Behind, Distance } from '../../parts/distance.tsx'
+import { GroupState } from '../../parts/status.tsx'
+import { NextRecords } from './next-records.tsx'
 
 const MARKS = [300_000, 60_000, 10_000, 1000]
 
@@ -46,6 +48,7 @@ function Topic({ topic, data }: TopicProps): VNode {
       <div class="bar">
         <h2>{topic}</h2>
         <span class="soft">{summary(here, members, lateMs)}</span>
+        <NextRecords group={data.group.id} topic={topic} />
       </div>
       <table class="parts">
         <thead>
@@ -93,6 +96,16 @@ interface ReaderProps {
   readonly parts: readonly GroupPart[]
 }
 
+/** How a member is doing in its partitions of one topic. */
+function MemberState({ parts, lateMs }: Omit<ReaderProps, 'member'>): VNode {
+  const isLate = parts.some(({ behindMs }) => behindMs !== null && behindMs >= lateMs)
+  return (
+    <p>
+      <GroupState status={isLate ? 'behind' : 'keeps up'} />
+    </p>
+  )
+}
+
 function Reader({ member, parts, lateMs }: ReaderProps): VNode {
   return (
     <tbody>
@@ -102,6 +115,7 @@ function Reader({ member, parts, lateMs }: ReaderProps): VNode {
             <th class="member" rowSpan={parts.length} scope="rowgroup">
               {member === null ? <span class="dim">nobody</span> : member.clientId}
               {member !== null && <small title={member.id}>{member.instanceId ?? member.host}</small>}
+              {member !== null && <MemberState parts={parts} lateMs={lateMs} />}
             </th>
           )}
           <td class="n">{partition}</td>

@@ -1,6 +1,6 @@
 /** A share group is a work queue: its members share the records of each partition, so the page shows the work and not who reads what. */
 import type { VNode } from 'preact'
-import type { GroupPage, GroupPart, MemberRow } from '../../../src/api-types.ts'
+import type { Deliveries, GroupPage, GroupPart, MemberRow } from '../../../src/api-types.ts'
 import { count, plural, UNKNOWN } from '../../format.ts'
 import { Behind } from '../../parts/distance.tsx'
 import { type Column, Table } from '../../parts/table.tsx'
@@ -41,6 +41,46 @@ const memberColumns: readonly Column<MemberRow>[] = [
   { id: 'host', head: 'Address', kind: 'data', cell: ({ host }) => host },
   { id: 'partitions', head: 'Partitions', kind: 'n', cell: ({ partitions }) => partitions },
 ]
+
+const deliveryColumns: readonly Column<Deliveries>[] = [
+  {
+    id: 'count',
+    head: 'Delivered',
+    cell: ({ deliveryCount }) => (deliveryCount === 1 ? 'once' : `${deliveryCount} times`),
+  },
+  { id: 'acquired', head: 'In work', kind: 'n', cell: ({ acquired }) => count(acquired) },
+  { id: 'waiting', head: 'Wait for a retry', kind: 'n', cell: ({ waiting }) => count(waiting) },
+]
+
+function DeliveryCounts({ deliveries }: Pick<GroupPage, 'deliveries'>): VNode {
+  if (deliveries === null) {
+    return (
+      <p class="soft">
+        A client cannot ask which records are in work, or how often they were delivered. The console inside a broker of
+        Ottla shows it, if all brokers answer and you may describe the cluster.
+      </p>
+    )
+  }
+  return (
+    <>
+      <p class="soft">
+        {deliveries.length === 0
+          ? 'No record is in work or waits for a retry.'
+          : 'How often members have got the unfinished records.'}{' '}
+        Brokers do not keep the counts of records that are done or rejected.
+      </p>
+      {deliveries.length > 0 && (
+        <Table
+          label="Deliveries"
+          kind="nodes"
+          columns={deliveryColumns}
+          rows={deliveries}
+          keyOf={({ deliveryCount }) => String(deliveryCount)}
+        />
+      )}
+    </>
+  )
+}
 
 export function SharedWork({ data }: { readonly data: GroupPage }): VNode {
   const { parts, members, deadLetters } = data
@@ -86,6 +126,10 @@ export function SharedWork({ data }: { readonly data: GroupPage }): VNode {
             </a>
           </p>
         )}
+      </section>
+      <section aria-labelledby="deliveries">
+        <h2 id="deliveries">Deliveries</h2>
+        <DeliveryCounts deliveries={data.deliveries} />
       </section>
     </>
   )

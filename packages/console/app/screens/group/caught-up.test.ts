@@ -1,0 +1,15 @@
+import { expect, it } from 'vitest'
+import { caughtUp } from './caught-up.ts'
+
+it.each([
+  ['0', 'steady', null, 'now'],
+  ['2955', 'shrinks', 591_000, 'in 10 min'],
+  ['80', 'grows', null, 'never at this speed'],
+  ['80', 'steady', null, 'up to 12 s ago'],
+  ['80', null, null, 'not measured yet'],
+] as const)(
+  'tells when a group that is not late has read %s records, if the trend is %s',
+  (unread, trend, inMs, words) => {
+    expect(caughtUp({ unread, members: 1, behindMs: 12_000, trend }, inMs)).toBe(words)
+  },
+)
