@@ -5,7 +5,7 @@ import { currentBundle } from '../tools/command.mjs'
 import { accessProblems, type Browser, launchBrowser, type Page } from './lib/browser.ts'
 import { nodeBinary } from './lib/cache.ts'
 import { type Checks, runChecks } from './lib/checks.ts'
-import { dropOldPreview, quoteGroupName } from './lib/console-groups.ts'
+import { dropOldPreview, followFlow, moveStoppedGroup, quoteGroupName, readLag } from './lib/console-groups.ts'
 import { logInAndOut, securedProperties } from './lib/console-login.ts'
 import { readAlerts, readAudit, readCharts } from './lib/console-operation.ts'
 import { followLive, readWithKeys, scrollLongList, sendBack, writeAndFind } from './lib/console-records.ts'
@@ -84,6 +84,7 @@ const pages: readonly (readonly [path: string, text: string | RegExp])[] = [
   ['/groups', 'demo-billing'],
   ['/groups/demo-billing', 'Records per second'],
   ['/groups/demo-billing/move', 'Stop the consumers first'],
+  ['/groups/demo-analytics/move', 'Effect'],
   ['/flow', 'demo-analytics'],
   ['/schemas', 'No schemas yet'],
   ['/create-schema', 'The schema needs a subject'],
@@ -213,6 +214,11 @@ async function onlyKeys({ page }: Shown): Promise<void> {
 async function stopDemo({ page }: Shown): Promise<void> {
   await page.goto('/')
   await page.getByRole('button', { name: 'Stop and delete it' }).click()
+  await page.getByRole('dialog').getByRole('button', { name: 'Stop and delete it' }).click()
+  await page.getByText('ready for your first topic').waitFor()
+  await page.goto('/groups')
+  await page.getByText('No consumer groups yet').waitFor()
+  await page.goto('/')
   await page.getByText('ready for your first topic').waitFor()
 }
 
@@ -232,6 +238,9 @@ const checks: Checks = Object.fromEntries(
     [`${name}: a long list has the right rows after a jump`, () => scrollLongList(one.page)],
     [`${name}: the preview of a reset belongs to the form`, () => dropOldPreview(one.page)],
     [`${name}: the command for a reset has the group in quotes`, () => quoteGroupName(one.page)],
+    [`${name}: a stopped group is moved, and shows its next records`, () => moveStoppedGroup(one.page)],
+    [`${name}: a group shows its type and earlier values`, () => readLag(one.page, name === 'Ottla')],
+    [`${name}: the flow follows one topic`, () => followFlow(one.page)],
     [`${name}: the keyboard is enough`, () => onlyKeys(one)],
     [`${name}: the demo leaves nothing behind`, () => stopDemo(one)],
   ]),

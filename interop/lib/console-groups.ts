@@ -30,3 +30,38 @@ export async function quoteGroupName(page: Page): Promise<void> {
     await send('DELETE', `/api${path}`, {})
   }
 }
+
+export async function moveStoppedGroup(page: Page): Promise<void> {
+  await page.goto('/groups/demo-reports/move?to=shift&value=1')
+  await page.getByText('skips 1 record').first().waitFor()
+  const top = async (selector: string): Promise<number> =>
+    await page.evaluate<number>(`document.querySelector('${selector}').getBoundingClientRect().top`)
+  if ((await top('main button.main')) > (await top('table.preview'))) throw new Error('the button is below the preview')
+  await page.getByRole('button', { name: 'Move position' }).click()
+  await page.getByRole('link', { name: 'Show next records' }).click()
+  await page
+    .getByText(/^\d:1$/)
+    .first()
+    .waitFor()
+}
+
+/** Only a console inside a broker knows the deliveries of a share group. */
+export async function readLag(page: Page, isInBroker: boolean): Promise<void> {
+  await page.goto('/groups/demo-labels')
+  await page.getByText('type share').waitFor()
+  await page.getByText(isInBroker ? 'Brokers do not keep the counts' : 'A client cannot ask which records').waitFor()
+  await page.getByRole('group', { name: 'Charts' }).press('ArrowLeft')
+  await page.getByText(/ at \d\d:\d\d:\d\d$/).waitFor()
+}
+
+export async function followFlow(page: Page): Promise<void> {
+  await page.goto('/flow')
+  const picture = page.getByRole('region', { name: 'Picture of the flow' })
+  await picture.getByText('demo-payments-dlq').waitFor()
+  await picture.getByText('demo-shipments').click()
+  await picture.getByText('demo-payments-dlq').waitFor({ state: 'detached' })
+  await page.goto(page.url())
+  await picture.getByText('demo-analytics').waitFor()
+  await page.getByRole('link', { name: 'Open the topic' }).click()
+  await page.getByRole('heading', { name: 'demo-shipments' }).waitFor()
+}
