@@ -2,6 +2,7 @@
 import { type Clock, type Logger, sleep } from '@ottla/base'
 import { type Consumer, type ConsumerRecord, json, type Kafka, partial, string, topic } from '@ottla/client'
 import { GROUPS } from './names.ts'
+import { shareObstacle } from './share-obstacle.ts'
 
 interface Order {
   readonly id: string
@@ -59,6 +60,7 @@ export class Shop {
   static async open(connect: (clientId: string) => Kafka, clock: Clock, logger: Logger): Promise<Shop> {
     const shop = new Shop(connect, clock, logger)
     const admin = shop.#client('demo-shop').admin()
+    const obstacle = await shareObstacle(admin)
     const names = [orders.name, payments.name, shipments.name].map((name) => ({ name, partitions: PARTITIONS }))
     const { failed } = await partial(admin.topics.create([...names, { name: FAILED, partitions: 1 }]))
     for (const error of failed.values()) if (error.code !== 'TOPIC_ALREADY_EXISTS') throw error
@@ -66,7 +68,8 @@ export class Shop {
     shop.#bill()
     shop.#ship()
     shop.#analyse()
-    shop.#label()
+    if (obstacle === null) shop.#label()
+    else logger.log('warn', 'console: the demo runs without its share group', { reason: obstacle })
     shop.#report()
     return shop
   }
