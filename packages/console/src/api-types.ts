@@ -24,6 +24,8 @@ export interface Overview {
   /** The newest event is the first. */
   readonly events: readonly ClusterEvent[]
   readonly load: Load
+  /** Ids of brokers that do not answer, although the controller has not fenced them. The numbers leave out what only they know. */
+  readonly silent: readonly number[]
   /** null if the brokers answer. Otherwise everything else is as old as `since`. */
   readonly outage: Outage | null
 }
@@ -256,8 +258,12 @@ export interface ClusterPage {
   readonly time: number
   readonly clusterId: string
   readonly brokers: readonly BrokerRow[]
-  /** null for clusters with ZooKeeper, or without the permission. */
+  /** The log directories of the brokers that answer. Empty without the permission. */
+  readonly directories: readonly DirectoryRow[]
+  /** null for clusters with ZooKeeper, without the permission, or if the controllers do not answer. */
   readonly quorum: QuorumState | null
+  /** Why the controllers did not answer. null if they did. */
+  readonly quorumFailure: string | null
   readonly features: readonly FeatureRow[]
 }
 
@@ -265,14 +271,33 @@ export interface BrokerRow {
   readonly id: number
   readonly address: string
   readonly rack: string | null
+  /** False if the controller has fenced it. */
   readonly isAlive: boolean
+  /** True if it does not answer, although the controller has not fenced it. */
+  readonly isSilent: boolean
   readonly leads: number
   readonly replicas: number
-  readonly bytes: Int64
+  /** null if unknown. */
+  readonly bytes: Int64 | null
+  /** How much more it stores than the average broker: 0.2 is 20 % more, and -0.2 is 20 % less. null if there is nothing to compare. */
+  readonly skew: number | null
   /** How full its fullest disk is, from 0 to 1. */
   readonly disk: number | null
   /** Paths of directories that do not work. */
   readonly broken: readonly string[]
+}
+
+export interface DirectoryRow {
+  readonly broker: number
+  readonly path: string
+  /** For example KAFKA_STORAGE_ERROR. null if the directory works. */
+  readonly error: string | null
+  readonly replicas: number
+  /** The size of its replicas. */
+  readonly bytes: Int64
+  /** Free bytes on its disk, and how full the disk is, from 0 to 1. null if the broker does not tell it. */
+  readonly freeBytes: Int64 | null
+  readonly disk: number | null
 }
 
 export interface QuorumState {
@@ -542,7 +567,9 @@ export interface MovePlan {
 export interface PlannedMove {
   readonly topic: string
   readonly partition: number
-  /** The brokers now and after the move. The first one leads. */
+  /** The broker that leads now. null if there is none. */
+  readonly leader: number | null
+  /** The brokers now and after the move. The first one of `target` will lead. */
   readonly replicas: readonly number[]
   readonly target: readonly number[]
 }

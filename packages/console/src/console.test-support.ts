@@ -1,5 +1,5 @@
 import { MetricRegistry, silentLogger } from '@ottla/base'
-import { Kafka } from '@ottla/client'
+import { type ClientWorld, Kafka } from '@ottla/client'
 import { NodeClock, startHttp } from '@ottla/server'
 import { type StartKafkaOptions, startKafka } from '@ottla/testing'
 import { onTestFinished } from 'vitest'
@@ -10,8 +10,10 @@ export async function serveConsole(
   bootstrap: string,
   registry = 'http://127.0.0.1:1',
   worker = 'http://127.0.0.1:1',
+  world?: ClientWorld,
 ): Promise<string> {
-  const connect = (clientId: string): Kafka => new Kafka({ brokers: [bootstrap], clientId, logger: 'error' })
+  const connect = (clientId: string): Kafka =>
+    new Kafka({ brokers: [bootstrap], clientId, ...(world === undefined ? { logger: 'error' } : { world }) })
   const shown = new Console({
     connect,
     clock: new NodeClock(),

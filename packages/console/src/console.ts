@@ -12,6 +12,7 @@ import { answer } from './http/answer.ts'
 import { sendPage } from './http/pages.ts'
 import type { Call } from './http/route.ts'
 import { Mover } from './moves/mover.ts'
+import { Leaders } from './records/leaders.ts'
 import { Pace } from './records/pace.ts'
 import { Volumes } from './records/volume.ts'
 import { SearchThread } from './search/thread.ts'
@@ -60,6 +61,7 @@ export class Console {
     | 'watcher'
     | 'alerts'
     | 'thread'
+    | 'leaders'
     | 'volumes'
     | 'demo'
     | 'mover'
@@ -75,7 +77,8 @@ export class Console {
     const { connect, clock, logger, registry, worker, own } = options
     const kafka = connect('ottla-console')
     const alerts = new AlertLog()
-    const watcher: Watcher = new Watcher(kafka.admin(), clock, () => alerts.update(watcher, clock.now()))
+    const watcher: Watcher = new Watcher(kafka, clock, () => alerts.update(watcher, clock.now()))
+    const leaders = new Leaders(kafka, watcher.pulse)
     const connectWorker = worker === null ? null : new ConnectWorker(worker)
     this.#tools = {
       kafka,
@@ -87,7 +90,8 @@ export class Console {
       failedConnectors: connectWorker === null ? null : new FailedConnectors(connectWorker, clock),
       pace: own === undefined ? null : new Pace(clock, own.writes),
       readOwn: own?.read ?? null,
-      volumes: new Volumes(kafka.admin()),
+      leaders,
+      volumes: new Volumes(leaders),
       demo: new Demo(connect, clock, logger),
       brokers: own === undefined ? null : new AllBrokers(kafka.admin(), clock, own),
       mover: new Mover(kafka.admin(), clock, logger),

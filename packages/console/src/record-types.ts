@@ -31,10 +31,18 @@ export interface FoundRecords {
   readonly reached: number | null
   /** Records that a live search left out, because there were too many. */
   readonly skipped: number
+  /** Partitions that could not be read, or not to their end. `next` does not have them. */
+  readonly leftOut: readonly LeftOut[]
   /** True while the search is slow, so that it does not delay producers. `speed=full` turns this off. */
   readonly isSlowed: boolean
   /** A search with `after` and this text continues here. '' if nothing is left. */
   readonly next: string
+}
+
+export interface LeftOut {
+  readonly partition: number
+  /** For example `broker 3 does not answer`. */
+  readonly reason: string
 }
 
 /** A key or value, decoded with its schema. */

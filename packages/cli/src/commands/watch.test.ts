@@ -31,7 +31,7 @@ it('ottla watch tells when a broker dies and comes back, and tries again if the 
   const args = ['-b', server.bootstrapServers, '--webhook', webhook, '--after', '0s', '--every', '100ms']
   const watching = new Ottla(['watch', ...args])
   await server.broker(3).kill()
-  await watching.says('Problem: Broker 3 does not answer the controller.')
+  await watching.says('Problem: Broker 3 is down.')
   await server.broker(3).start()
   await watching.says('Over after')
   const ofBroker = (): boolean[] => received.filter(({ kind }) => kind === 'broker').map(({ isOver }) => isOver)

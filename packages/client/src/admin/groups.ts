@@ -47,10 +47,13 @@ export class Groups {
     this.#offsets = offsets
   }
 
-  /** Returns all groups that this user has permission to see, sorted by id. */
-  async list(options: AdminCallOptions = {}): Promise<ListedGroup[]> {
-    await this.#engine.refresh()
-    const ids = [...this.#engine.metadata.brokers.keys()]
+  /** Returns all groups that this user has permission to see, sorted by id. With `brokers`, only those that these brokers coordinate. */
+  async list({
+    brokers,
+    ...options
+  }: AdminCallOptions & { readonly brokers?: readonly number[] } = {}): Promise<ListedGroup[]> {
+    if (brokers === undefined) await this.#engine.refresh()
+    const ids = brokers ?? [...this.#engine.metadata.brokers.keys()]
     const type = ListGroupsRequestType
     const lists = await Promise.all(
       ids.map(async (id) => {

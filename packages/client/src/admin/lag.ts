@@ -45,6 +45,8 @@ export interface PartitionLag extends TopicPartition {
 export interface LagOptions extends AdminCallOptions {
   /** Also returns `lagMs`. For this, the call reads one batch from each partition with a lag. */
   readonly time?: boolean
+  /** Leaves out the partitions for which this function returns false. The call does not ask their leaders. */
+  readonly only?: (partition: TopicPartition) => boolean
 }
 
 /** Returns all partitions for which the group has an offset, and those that a member reads. Throws PartialError. */
@@ -52,7 +54,7 @@ export async function groupLag(
   engine: Engine,
   offsets: Offsets,
   groupId: string,
-  { time = false, ...options }: LagOptions,
+  { time = false, only = () => true, ...options }: LagOptions,
 ): Promise<PartitionLag[]> {
   const group = await describeGroup(engine, groupId, options)
   const isShared = group.type === 'share'
@@ -73,7 +75,7 @@ export async function groupLag(
       })
     }
   }
-  const sorted = [...rows.values()].sort(inOrder)
+  const sorted = [...rows.values()].filter(only).sort(inOrder)
   const [starts, ends] = await Promise.all([
     partial(offsets.list(sorted, 'start', options)),
     partial(offsets.list(sorted, 'end', { ...options, isolation: 'committed' })),

@@ -1,5 +1,5 @@
 import type { VNode } from 'preact'
-import type { BrokerRow, ClusterPage, QuorumNode, QuorumState } from '../../src/api-types.ts'
+import type { BrokerRow, ClusterPage, DirectoryRow, QuorumNode, QuorumState } from '../../src/api-types.ts'
 import { bytes, count, duration, exact, UNKNOWN } from '../format.ts'
 import { Failure } from '../parts/notice.tsx'
 import { type Column, Table } from '../parts/table.tsx'
@@ -7,25 +7,31 @@ import { useLive } from '../state/live.ts'
 import { Moving } from './moves/moving.tsx'
 import { isCaughtUp, reserve } from './quorum.ts'
 
+const percent = (share: number | null): string => (share === null ? UNKNOWN : `${Math.round(share * 100)} %`)
+
 const brokerColumns: readonly Column<BrokerRow>[] = [
   {
     id: 'id',
     head: 'Broker',
     by: ({ id }) => id,
     cell: ({ id }) => (
-      <a class="name" href={`/cluster/${id}`}>
-        {id}
+      <a class="name link" href={`/cluster/${id}`} title="Shows its settings">
+        Broker {id}
       </a>
     ),
   },
   {
     id: 'state',
     head: 'State',
-    cell: ({ isAlive, broken }) =>
+    cell: ({ isAlive, isSilent, broken }) =>
       !isAlive ? (
         <span class="is bad">Down</span>
+      ) : isSilent ? (
+        <span class="is bad">Does not answer</span>
       ) : broken.length > 0 ? (
-        <span class="is bad">{broken.join(', ')} is offline</span>
+        <span class="is bad">
+          {broken.length === 1 ? 'A directory is' : `${broken.length} directories are`} offline
+        </span>
       ) : (
         <span class="is ok">Runs</span>
       ),
@@ -44,15 +50,22 @@ const brokerColumns: readonly Column<BrokerRow>[] = [
     id: 'size',
     head: 'Stored',
     kind: 'n',
-    by: (broker) => Number(broker.bytes),
+    by: (broker) => (broker.bytes === null ? null : Number(broker.bytes)),
     cell: (broker) => <span title={`${exact(broker.bytes)} bytes`}>{bytes(broker.bytes)}</span>,
+  },
+  {
+    id: 'skew',
+    head: <span title="How much more or less the broker stores than the average broker">Skew</span>,
+    kind: 'n wide',
+    by: ({ skew }) => skew,
+    cell: ({ skew }) => `${skew !== null && skew >= 0.005 ? '+' : ''}${percent(skew)}`,
   },
   {
     id: 'disk',
     head: 'Disk used',
     kind: 'n wide',
     by: ({ disk }) => disk,
-    cell: ({ disk }) => (disk === null ? UNKNOWN : `${Math.round(disk * 100)} %`),
+    cell: ({ disk }) => percent(disk),
   },
 ]
 
@@ -100,9 +113,55 @@ export function Cluster(): VNode {
           keyOf={({ id }) => String(id)}
         />
       </section>
+      {data !== null && data.directories.length > 0 && <Directories directories={data.directories} />}
+      {data?.quorumFailure != null && (
+        <section aria-labelledby="quorum">
+          <h2 id="quorum">Controllers</h2>
+          <Failure text={`The controllers do not answer: ${data.quorumFailure}`} />
+        </section>
+      )}
       {data?.quorum != null && <Quorum quorum={data.quorum} />}
       {data !== null && data.features.length > 0 && <Features features={data.features} />}
     </>
+  )
+}
+
+const directoryColumns: readonly Column<DirectoryRow>[] = [
+  { id: 'broker', head: 'Broker', cell: ({ broker }) => broker },
+  {
+    id: 'path',
+    head: 'Directory',
+    cell: ({ path, error }) => (
+      <>
+        <code class="name" title={path}>
+          {path}
+        </code>{' '}
+        {error !== null && (
+          <span class="is bad" title={error}>
+            Offline
+          </span>
+        )}
+      </>
+    ),
+  },
+  { id: 'copies', head: 'Replicas', kind: 'n wide', cell: (one) => count(one.error === null ? one.replicas : null) },
+  { id: 'stored', head: 'Stored', kind: 'n', cell: (one) => bytes(one.error === null ? one.bytes : null) },
+  { id: 'free', head: 'Disk free', kind: 'n wide', cell: ({ freeBytes }) => bytes(freeBytes) },
+  { id: 'used', head: 'Disk used', kind: 'n wide', cell: ({ disk }) => percent(disk) },
+]
+
+function Directories({ directories }: { readonly directories: readonly DirectoryRow[] }): VNode {
+  return (
+    <section aria-labelledby="directories">
+      <h2 id="directories">Log directories</h2>
+      <Table
+        label="Log directories"
+        kind="directories"
+        columns={directoryColumns}
+        rows={directories}
+        keyOf={({ broker, path }) => `${broker} ${path}`}
+      />
+    </section>
   )
 }
 
@@ -113,10 +172,10 @@ const nodeColumns = (quorum: QuorumState): readonly Column<QuorumNode>[] => [
     head: 'Role',
     cell: ({ id, isVoter }) => (id === quorum.leader ? 'leads' : isVoter ? 'votes' : 'observes'),
   },
-  { id: 'missing', head: 'Missing', kind: 'n', cell: ({ missing }) => count(missing) },
+  { id: 'missing', head: 'Records behind', kind: 'n', cell: ({ missing }) => count(missing) },
   {
     id: 'caught',
-    head: 'Complete',
+    head: 'Up to date',
     kind: 'n',
     cell: (node) =>
       isCaughtUp(quorum, node) ? 'now' : node.caughtUpMs === null ? UNKNOWN : `${duration(node.caughtUpMs)} ago`,
@@ -129,12 +188,12 @@ function Quorum({ quorum }: { readonly quorum: QuorumState }): VNode {
       <div class="bar">
         <h2 id="quorum">Controllers</h2>
         <span class="soft">
-          Node {quorum.leader} leads since epoch {quorum.epoch}. {reserve(quorum)}
+          Node {quorum.leader} leads (epoch {quorum.epoch}). {reserve(quorum)}
         </span>
       </div>
       <Table
         label="Controllers"
-        kind="nodes"
+        kind="controllers"
         columns={nodeColumns(quorum)}
         rows={quorum.nodes}
         keyOf={({ id }) => String(id)}
@@ -149,7 +208,7 @@ function Features({ features }: { readonly features: ClusterPage['features'] }):
       <h2 id="features">Features</h2>
       <Table
         label="Features"
-        kind="nodes"
+        kind="features"
         columns={[
           { id: 'name', head: 'Name', cell: ({ name }) => <code>{name}</code> },
           { id: 'level', head: 'Level', kind: 'n', cell: ({ level }) => (level === 0 ? 'off' : level) },

@@ -49,7 +49,8 @@ function Sentence({ data }: { readonly data: OverviewData | null }): VNode {
       </h1>
     )
   }
-  if (topics === 0) return <h1 class="sentence">{plural(brokers, 'broker')} ready for your first topic.</h1>
+  if (topics === 0 && problems.every(({ isBad }) => !isBad))
+    return <h1 class="sentence">{plural(brokers, 'broker')} ready for your first topic.</h1>
   const isInSync = !problems.some(({ kind }) => kind === 'replicas' || kind === 'offline' || kind === 'broker')
   return (
     <h1 class="sentence">
@@ -62,7 +63,14 @@ function Sentence({ data }: { readonly data: OverviewData | null }): VNode {
   )
 }
 
-function Readiness({ data: { problems, groups: all } }: { readonly data: OverviewData }): VNode {
+function Readiness({ data: { problems, silent, groups: all } }: { readonly data: OverviewData }): VNode {
+  if (silent.length > 0) {
+    return (
+      <a class="bad-text" href="/cluster">
+        {silent.length === 1 ? `Broker ${silent[0]!} does` : `Brokers ${silent.join(', ')} do`} not answer.
+      </a>
+    )
+  }
   const groups = problems.filter(({ kind }) => kind === 'behind').length
   const offline = problems.filter(({ kind }) => kind === 'offline').length
   if (offline > 0) {
@@ -102,7 +110,7 @@ function Attention({ data: { problems, time } }: { readonly data: OverviewData }
             <li key={`${kind} ${subject}`}>
               <span class={`is ${isBad ? 'bad' : 'warn'}`}>{word}</span>
               <span>
-                <span class="name">{subject}</span> {text}
+                <span class="name">{kind === 'broker' ? `Broker ${subject}` : subject}</span> {text}
               </span>
               <span class="dim wide">{since === null ? '' : `for ${duration(time - since)}`}</span>
               <a class="button small" href={`${path}${encodeURIComponent(subject)}`}>

@@ -8,7 +8,7 @@ export const KINDS: Readonly<
   outage: ['No answer', 'Open cluster', '/cluster#'],
   offline: ['Offline', 'Open topic', '/topics/'],
   replicas: ['Missing replicas', 'Open topic', '/topics/'],
-  broker: ['Broker is down', 'Open cluster', '/cluster#'],
+  broker: ['Broker failed', 'Open cluster', '/cluster#'],
   disk: ['Disk almost full', 'Open cluster', '/cluster#'],
   behind: ['Falling behind', 'Open group', '/groups/'],
   stopped: ['Stopped', 'Open group', '/groups/'],

@@ -3,9 +3,10 @@ import { reserve } from './quorum.ts'
 
 it.each([
   [[0], ''],
-  [[0, 100, 100], '1 node may fail.'],
-  [[0, 100, 60_000], '2 of 3 controllers are up to date. The cluster needs every one of them.'],
-  [[0, 100, 100, 100, null], '4 of 5 controllers are up to date. 1 node may fail.'],
+  [[0, 100, 100], 'The cluster still works if 1 node fails.'],
+  [[0, 100, 60_000], 'Node 2 is not up to date. If one more node fails, the cluster cannot choose new leaders.'],
+  [[0, null, 60_000], 'Nodes 1, 2 are not up to date. Too few nodes are left to change the cluster.'],
+  [[0, 100, 100, 100, null], 'Node 4 is not up to date. The cluster still works if 1 more node fails.'],
 ])('voters that were complete %j ms ago', (ages, words) => {
   const nodes = ages.map((caughtUpMs, id) => ({ id, isVoter: true, missing: '0', caughtUpMs }))
   const observer = { id: 9, isVoter: false, missing: '0', caughtUpMs: 0 }

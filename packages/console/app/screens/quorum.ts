@@ -14,6 +14,12 @@ export function reserve(quorum: QuorumState): string {
   if (voters.length < 2) return ''
   const live = voters.filter((node) => isCaughtUp(quorum, node)).length
   const spare = live - Math.floor(voters.length / 2) - 1
-  const down = live < voters.length ? `${live} of ${voters.length} controllers are up to date. ` : ''
-  return `${down}${spare > 0 ? `${plural(spare, 'node')} may fail.` : 'The cluster needs every one of them.'}`
+  const late = voters.filter((node) => !isCaughtUp(quorum, node)).map(({ id }) => id)
+  const down =
+    late.length === 0
+      ? ''
+      : `${late.length === 1 ? `Node ${late[0]!} is` : `Nodes ${late.join(', ')} are`} not up to date. `
+  if (spare < 0) return `${down}Too few nodes are left to change the cluster.`
+  if (spare === 0) return `${down}If one more node fails, the cluster cannot choose new leaders.`
+  return `${down}The cluster still works if ${plural(spare, late.length === 0 ? 'node' : 'more node')} ${spare === 1 ? 'fails' : 'fail'}.`
 }

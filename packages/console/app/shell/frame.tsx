@@ -12,6 +12,7 @@ import { Logo } from './logo.tsx'
 import { openPalette, Palette } from './palette.tsx'
 import { Theme } from './theme.tsx'
 import { Time } from './time.tsx'
+import { Trouble } from './trouble.tsx'
 import { User } from './user.tsx'
 
 export function Frame(): VNode {
@@ -37,6 +38,8 @@ function Page(): VNode {
           <User />
         </header>
         <main id="main" tabIndex={-1}>
+          {/* The overview says the same in its heading. */}
+          {address.value.pathname !== '/' && <Trouble />}
           {found === null ? <NotFound /> : <found.screen.show key={address.value.pathname} name={found.name} />}
         </main>
       </div>

@@ -1,8 +1,11 @@
-import { KafkaError, type Quorum } from '@ottla/client'
-import type { BrokerRow, ClusterPage, QuorumState } from '../api-types.ts'
+import { KafkaError, type LogDirectory, type Quorum } from '@ottla/client'
+import type { BrokerRow, ClusterPage, DirectoryRow, QuorumState } from '../api-types.ts'
 import type { Call, Route } from '../http/route.ts'
 import type { Round } from '../watch/round.ts'
 import { sum } from '../watch/watcher.ts'
+
+/** The rest of the page does not wait longer for the controllers. */
+const WAIT_MS = 3000
 
 export const clusterRoutes: readonly Route[] = [
   {
@@ -17,16 +20,23 @@ export const clusterRoutes: readonly Route[] = [
 async function clusterPage({ watcher, kafka, signal, clock }: Call): Promise<ClusterPage> {
   const round = await watcher.latest()
   const admin = kafka.admin()
+  const options = { signal, totalTimeoutMs: WAIT_MS }
   const [quorum, features] = await Promise.all([
-    admin.cluster.quorum({ signal }).catch(notAvailable),
-    admin.cluster.features({ signal }).catch(notAvailable),
+    admin.cluster.quorum(options).catch(notAvailable).catch(noAnswer),
+    admin.cluster.features(options).catch(notAvailable).catch(noAnswer),
   ])
   return {
     time: round.time,
     clusterId: round.cluster.clusterId,
     brokers: brokerRows(round),
-    quorum: quorum === null ? null : quorumState(quorum, clock.now()),
-    features: (features ?? []).map(({ name, level, supported }) => ({ name, level, highest: supported.max })),
+    directories: round.slow.directories.map(directoryRow),
+    quorum: quorum === null || quorum instanceof KafkaError ? null : quorumState(quorum, clock.now()),
+    quorumFailure: quorum instanceof KafkaError ? quorum.message : null,
+    features: (Array.isArray(features) ? features : []).map(({ name, level, supported }) => ({
+      name,
+      level,
+      highest: supported.max,
+    })),
   }
 }
 
@@ -36,21 +46,49 @@ export function notAvailable(error: unknown): null {
   throw error
 }
 
-function brokerRows({ cluster, topics, slow }: Round): BrokerRow[] {
+function noAnswer(error: unknown): KafkaError {
+  if (error instanceof KafkaError && error.retriable) return error
+  throw error
+}
+
+function bytesOf(directories: readonly LogDirectory[]): number {
+  return sum(directories.flatMap(({ replicas }) => replicas.map(({ bytes }) => bytes)))
+}
+
+function diskOf({ totalBytes, usableBytes }: LogDirectory): number | null {
+  return totalBytes === null || usableBytes === null || totalBytes === 0 ? null : 1 - usableBytes / totalBytes
+}
+
+function directoryRow(directory: LogDirectory): DirectoryRow {
+  const { brokerId: broker, path, error, replicas, usableBytes } = directory
+  return {
+    broker,
+    path,
+    error,
+    replicas: replicas.length,
+    bytes: String(bytesOf([directory])),
+    freeBytes: usableBytes === null ? null : String(usableBytes),
+    disk: diskOf(directory),
+  }
+}
+
+function brokerRows({ cluster, silent, topics, slow }: Round): BrokerRow[] {
+  const measured = new Set(slow.directories.map(({ brokerId }) => brokerId))
+  const average = bytesOf(slow.directories) / measured.size
   const partitions = Array.from(topics.values(), ({ info }) => info.partitions).flat()
   return cluster.brokers.map(({ id, host, port, rack, isFenced }) => {
     const directories = slow.directories.filter(({ brokerId }) => brokerId === id)
-    const shares = directories.flatMap(({ totalBytes, usableBytes }) =>
-      totalBytes === null || usableBytes === null || totalBytes === 0 ? [] : [1 - usableBytes / totalBytes],
-    )
+    const shares = directories.map(diskOf).filter((share) => share !== null)
     return {
       id,
       address: `${host}:${port}`,
       rack,
       isAlive: !isFenced,
+      isSilent: silent.has(id),
       leads: partitions.filter(({ leader }) => leader === id).length,
       replicas: partitions.filter(({ replicas }) => replicas.includes(id)).length,
-      bytes: String(sum(directories.flatMap(({ replicas }) => replicas.map(({ bytes }) => bytes)))),
+      bytes: measured.has(id) ? String(bytesOf(directories)) : null,
+      skew: measured.has(id) && measured.size > 1 && average > 0 ? bytesOf(directories) / average - 1 : null,
       disk: shares.length === 0 ? null : Math.max(...shares),
       broken: directories.filter(({ error }) => error !== null).map(({ path }) => path),
     }

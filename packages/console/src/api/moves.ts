@@ -27,6 +27,15 @@ export const moveRoutes: readonly Route[] = [
       const [{ brokers }, partitions] = await Promise.all([admin.cluster.describe(), placedPartitions(admin)])
       const alive = brokers.filter(({ isFenced }) => !isFenced)
       const drain = query.get('drain')
+      // A cluster before 4.0 does not list a broker that is down, but its partitions still name it.
+      const known = new Set([...brokers.map(({ id }) => id), ...partitions.flatMap(({ replicas }) => replicas)])
+      if (drain !== null && !(/^\d+$/.test(drain) && known.has(Number(drain)))) {
+        throw new ApiError(
+          404,
+          'NOT_FOUND',
+          `There is no broker "${drain}". The cluster has the brokers ${[...known].join(', ')}.`,
+        )
+      }
       const moves = drain === null ? planRebalance(alive, partitions) : planDrain(alive, partitions, Number(drain))
       return shownPlan(brokers, partitions, moves)
     },

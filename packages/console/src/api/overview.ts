@@ -35,6 +35,7 @@ export function overview(
       disk: history.levels('disk', time),
       answerMs: history.levels('answer', time),
     },
+    silent: [...round.silent.keys()],
     outage,
   }
 }

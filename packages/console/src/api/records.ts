@@ -5,6 +5,7 @@ import { FilterError } from '../filter/tokens.ts'
 import { ApiError, type Call, type Route } from '../http/route.ts'
 import type { FoundRecords, RecordRow, Volume, WholeRecord } from '../record-types.ts'
 import { csvLines } from '../records/csv.ts'
+import { Unreadable } from '../records/leaders.ts'
 import { follow } from '../records/live.ts'
 import { merge } from '../records/merge.ts'
 import { wholeRecord } from '../records/one.ts'
@@ -39,7 +40,12 @@ export const recordRoutes: readonly Route[] = [
     method: 'GET',
     path: '/api/topics/{topic}/export',
     summary: 'The records of a search with their whole key, value and headers, one in each line',
-    query: { ...SEARCH, format: '`csv` for a table. Otherwise each line is JSON' },
+    query: {
+      ...SEARCH,
+      format: '`csv` for a table. Otherwise each line is JSON',
+      without:
+        'Partitions that may be missing, for example `2,5`. If another one cannot be read, the export ends with an error',
+    },
     answer: 'RecordRow',
     isStream: true,
     run: (call) => (call.query.get('format') === 'csv' ? csvLines(exported(call), columnNames(call)) : exported(call)),
@@ -79,11 +85,18 @@ export const recordRoutes: readonly Route[] = [
 
 /** The whole records of a search. */
 export async function* exported(call: Call): AsyncGenerator<RecordRow> {
-  for await (const { records } of search(call, true)) yield* records
+  const accepted = (call.query.get('without') ?? '').split(',')
+  for await (const { records, leftOut } of search(call, true)) {
+    if (leftOut.some(({ partition }) => !accepted.includes(String(partition)))) {
+      const numbers = leftOut.map(({ partition }) => partition).join(',')
+      throw new Unreadable(leftOut, `An export with \`without=${numbers}\` has the other partitions.`)
+    }
+    yield* records
+  }
 }
 
 async function* search(call: Call, isWhole: boolean): AsyncGenerator<FoundRecords> {
-  const { kafka, clock, watcher, thread, pace, readOwn, path, query, signal } = call
+  const { kafka, clock, watcher, leaders, thread, pace, readOwn, path, query, signal } = call
   const topic = path['topic']!
   const filter = query.get('filter') ?? ''
   const columns = columnNames(call)
@@ -101,6 +114,7 @@ async function* search(call: Call, isWhole: boolean): AsyncGenerator<FoundRecord
   const admin = kafka.admin()
   const options = {
     engine: kafka.engine,
+    leaders,
     search: thread.run.bind(thread),
     startOf: async (one: number) =>
       (await admin.offsets.list({ topic, partition: one }, 'start', { signal }))[0]!.offset,
@@ -114,13 +128,13 @@ async function* search(call: Call, isWhole: boolean): AsyncGenerator<FoundRecord
     signal,
   }
   if (start === 'live') {
-    yield* follow(admin, clock, options, partition)
+    yield* follow(leaders, clock, options, partition)
     return
   }
   const wanted = { topic, start, at: query.get('at') ?? '', partition, after: query.get('after') ?? '' }
-  const ranges = await rangesOf(admin, watcher, wanted)
+  const { ranges, leftOut } = await rangesOf(leaders, watcher, wanted)
   const walks = ranges.map(({ partition: one, position, end }) => new PartitionWalk(options, one, position, end))
-  yield* merge(walks, isBackwards, limit, clock)
+  yield* merge(walks, leftOut, isBackwards, limit, clock)
 }
 
 function columnNames({ query }: Call): string[] {

@@ -71,6 +71,13 @@ export const schemas: Readonly<Record<string, object>> = {
       "load": {
         "$ref": "#/components/schemas/Load"
       },
+      "silent": {
+        "type": "array",
+        "items": {
+          "type": "number"
+        },
+        "description": "Ids of brokers that do not answer, although the controller has not fenced them. The numbers leave out what only they know."
+      },
       "outage": {
         "anyOf": [
           {
@@ -98,6 +105,7 @@ export const schemas: Readonly<Record<string, object>> = {
       "readers",
       "events",
       "load",
+      "silent",
       "outage"
     ]
   },
@@ -1104,6 +1112,13 @@ export const schemas: Readonly<Record<string, object>> = {
           "$ref": "#/components/schemas/BrokerRow"
         }
       },
+      "directories": {
+        "type": "array",
+        "items": {
+          "$ref": "#/components/schemas/DirectoryRow"
+        },
+        "description": "The log directories of the brokers that answer. Empty without the permission."
+      },
       "quorum": {
         "anyOf": [
           {
@@ -1113,7 +1128,18 @@ export const schemas: Readonly<Record<string, object>> = {
             "type": "null"
           }
         ],
-        "description": "null for clusters with ZooKeeper, or without the permission."
+        "description": "null for clusters with ZooKeeper, without the permission, or if the controllers do not answer."
+      },
+      "quorumFailure": {
+        "anyOf": [
+          {
+            "type": "string"
+          },
+          {
+            "type": "null"
+          }
+        ],
+        "description": "Why the controllers did not answer. null if they did."
       },
       "features": {
         "type": "array",
@@ -1126,7 +1152,9 @@ export const schemas: Readonly<Record<string, object>> = {
       "time",
       "clusterId",
       "brokers",
+      "directories",
       "quorum",
+      "quorumFailure",
       "features"
     ]
   },
@@ -1150,7 +1178,12 @@ export const schemas: Readonly<Record<string, object>> = {
         ]
       },
       "isAlive": {
-        "type": "boolean"
+        "type": "boolean",
+        "description": "False if the controller has fenced it."
+      },
+      "isSilent": {
+        "type": "boolean",
+        "description": "True if it does not answer, although the controller has not fenced it."
       },
       "leads": {
         "type": "number"
@@ -1159,7 +1192,26 @@ export const schemas: Readonly<Record<string, object>> = {
         "type": "number"
       },
       "bytes": {
-        "$ref": "#/components/schemas/Int64"
+        "anyOf": [
+          {
+            "$ref": "#/components/schemas/Int64"
+          },
+          {
+            "type": "null"
+          }
+        ],
+        "description": "null if unknown."
+      },
+      "skew": {
+        "anyOf": [
+          {
+            "type": "number"
+          },
+          {
+            "type": "null"
+          }
+        ],
+        "description": "How much more it stores than the average broker: 0.2 is 20 % more, and -0.2 is 20 % less. null if there is nothing to compare."
       },
       "disk": {
         "anyOf": [
@@ -1185,11 +1237,72 @@ export const schemas: Readonly<Record<string, object>> = {
       "address",
       "rack",
       "isAlive",
+      "isSilent",
       "leads",
       "replicas",
       "bytes",
+      "skew",
       "disk",
       "broken"
+    ]
+  },
+  "DirectoryRow": {
+    "type": "object",
+    "properties": {
+      "broker": {
+        "type": "number"
+      },
+      "path": {
+        "type": "string"
+      },
+      "error": {
+        "anyOf": [
+          {
+            "type": "string"
+          },
+          {
+            "type": "null"
+          }
+        ],
+        "description": "For example KAFKA_STORAGE_ERROR. null if the directory works."
+      },
+      "replicas": {
+        "type": "number"
+      },
+      "bytes": {
+        "$ref": "#/components/schemas/Int64",
+        "description": "The size of its replicas."
+      },
+      "freeBytes": {
+        "anyOf": [
+          {
+            "$ref": "#/components/schemas/Int64"
+          },
+          {
+            "type": "null"
+          }
+        ],
+        "description": "Free bytes on its disk, and how full the disk is, from 0 to 1. null if the broker does not tell it."
+      },
+      "disk": {
+        "anyOf": [
+          {
+            "type": "number"
+          },
+          {
+            "type": "null"
+          }
+        ]
+      }
+    },
+    "required": [
+      "broker",
+      "path",
+      "error",
+      "replicas",
+      "bytes",
+      "freeBytes",
+      "disk"
     ]
   },
   "QuorumState": {
@@ -2268,12 +2381,23 @@ export const schemas: Readonly<Record<string, object>> = {
       "partition": {
         "type": "number"
       },
+      "leader": {
+        "anyOf": [
+          {
+            "type": "number"
+          },
+          {
+            "type": "null"
+          }
+        ],
+        "description": "The broker that leads now. null if there is none."
+      },
       "replicas": {
         "type": "array",
         "items": {
           "type": "number"
         },
-        "description": "The brokers now and after the move. The first one leads."
+        "description": "The brokers now and after the move. The first one of `target` will lead."
       },
       "target": {
         "type": "array",
@@ -2285,6 +2409,7 @@ export const schemas: Readonly<Record<string, object>> = {
     "required": [
       "topic",
       "partition",
+      "leader",
       "replicas",
       "target"
     ]
@@ -2481,6 +2606,13 @@ export const schemas: Readonly<Record<string, object>> = {
         "type": "number",
         "description": "Records that a live search left out, because there were too many."
       },
+      "leftOut": {
+        "type": "array",
+        "items": {
+          "$ref": "#/components/schemas/LeftOut"
+        },
+        "description": "Partitions that could not be read, or not to their end. `next` does not have them."
+      },
       "isSlowed": {
         "type": "boolean",
         "description": "True while the search is slow, so that it does not delay producers. `speed=full` turns this off."
@@ -2496,10 +2628,27 @@ export const schemas: Readonly<Record<string, object>> = {
       "bytes",
       "reached",
       "skipped",
+      "leftOut",
       "isSlowed",
       "next"
     ],
     "description": "A search answers with many of these, one in each line. The numbers are totals since the search began."
+  },
+  "LeftOut": {
+    "type": "object",
+    "properties": {
+      "partition": {
+        "type": "number"
+      },
+      "reason": {
+        "type": "string",
+        "description": "For example `broker 3 does not answer`."
+      }
+    },
+    "required": [
+      "partition",
+      "reason"
+    ]
   },
   "SchemaText": {
     "type": "object",

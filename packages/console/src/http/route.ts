@@ -8,6 +8,7 @@ import type { FailedConnectors } from '../connect/failed.ts'
 import type { ConnectWorker } from '../connect/worker.ts'
 import type { Demo } from '../demo/demo.ts'
 import type { Mover } from '../moves/mover.ts'
+import type { Leaders } from '../records/leaders.ts'
 import type { Pace } from '../records/pace.ts'
 import type { Volumes } from '../records/volume.ts'
 import type { SearchThread } from '../search/thread.ts'
@@ -23,6 +24,7 @@ export interface Call {
   /** null if the console is not inside a broker. */
   readonly pace: Pace | null
   readonly readOwn: OwnBroker['read']
+  readonly leaders: Leaders
   readonly volumes: Volumes
   readonly demo: Demo
   readonly mover: Mover

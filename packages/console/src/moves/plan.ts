@@ -14,7 +14,13 @@ export function shownPlan(
     return replicas === undefined ? one : { ...one, replicas, leader: replicas[0]! }
   })
   return {
-    moves: moves.map(({ topic, partition, replicas, target }) => ({ topic, partition, replicas, target })),
+    moves: moves.map(({ topic, partition, leader, replicas, target }) => ({
+      topic,
+      partition,
+      leader: leader < 0 ? null : leader,
+      replicas,
+      target,
+    })),
     bytes: String(moves.reduce((sum, move) => sum + copiedBytes(move), 0)),
     brokers: brokers.map(({ id, rack }) => ({ id, rack, before: loadOf(id, before), after: loadOf(id, after) })),
   }

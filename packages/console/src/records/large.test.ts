@@ -11,6 +11,7 @@ function walkThrough(batch: Buffer, count: number, options: Partial<WalkOptions>
   const answer = { responses: [{ partitions: [{ records: [batch] }] }] }
   const all: WalkOptions = {
     engine: { call: () => Promise.resolve(answer) } as unknown as Engine,
+    leaders: { guard: (_topic, _partitions, work) => work() },
     search: (job): Promise<SearchResult> => Promise.resolve(searchBatches(job, null)),
     startOf: () => Promise.resolve(0),
     topic: 'orders',

@@ -1,7 +1,8 @@
 /** Shows new records soon after they are written. */
 import { type Clock, sleep } from '@ottla/base'
-import { type Admin, partial } from '@ottla/client'
 import type { FoundRecords, RecordRow } from '../record-types.ts'
+import type { Leaders } from './leaders.ts'
+import { joined } from './left-out.ts'
 import { PartitionWalk, type WalkOptions } from './walk.ts'
 
 const PAUSE_MS = 250
@@ -9,19 +10,18 @@ const PAUSE_MS = 250
 const MAX_RECORDS = 2000
 
 export async function* follow(
-  admin: Admin,
+  leaders: Leaders,
   clock: Clock,
   options: WalkOptions,
   partition: number | null,
 ): AsyncGenerator<FoundRecords> {
   const { topic, signal } = options
-  const selection = partition === null ? topic : { topic, partition }
   const positions = new Map<number, number>()
   let [searched, bytes, skipped] = [0, 0, 0]
   while (!signal.aborted) {
-    const ends = await partial(admin.offsets.list(selection, 'end', { signal }))
+    const ends = await leaders.offsets(topic, partition, 'end')
     const walks: PartitionWalk[] = []
-    for (const { partition: one, offset: end } of ends.succeeded) {
+    for (const [one, end] of ends.offsets) {
       const position = positions.get(one) ?? end
       positions.set(one, end)
       const begin = Math.max(position, end - MAX_RECORDS)
@@ -32,6 +32,8 @@ export async function* follow(
     for (const walk of walks) {
       searched += walk.searched
       bytes += walk.bytes
+      // The rest follows when the partition has a leader again.
+      if (walk.leftOut.length > 0) positions.set(walk.partition, walk.position)
     }
     const records = walks.flatMap(({ found }) => found).sort(byTime)
     yield {
@@ -40,6 +42,10 @@ export async function* follow(
       bytes,
       reached: null,
       skipped,
+      leftOut: joined(
+        ends.leftOut,
+        walks.flatMap(({ leftOut }) => leftOut),
+      ),
       isSlowed: walks.some(({ isSlowed }) => isSlowed),
       next: '',
     }

@@ -1,14 +1,16 @@
 /** Merges the records of all partitions by time, while the walks through the partitions go on. */
 import type { Clock } from '@ottla/base'
-import type { FoundRecords, RecordRow } from '../record-types.ts'
+import type { FoundRecords, LeftOut, RecordRow } from '../record-types.ts'
+import { joined } from './left-out.ts'
 import type { PartitionWalk } from './walk.ts'
 
 const PARALLEL = 6
 const REPORT_MS = 250
 
-/** Ends after `limit` records, or when all walks have ended. */
+/** Ends after `limit` records, or when all walks have ended. `leftOut` has the partitions without a walk. */
 export async function* merge(
   walks: readonly PartitionWalk[],
+  leftOut: readonly LeftOut[],
   isBackwards: boolean,
   limit: number,
   clock: Clock,
@@ -31,7 +33,8 @@ export async function* merge(
     const isEnd = left === 0 || open.length === 0
     if (isEnd || records.length > 0 || clock.monotonic() - reported > REPORT_MS) {
       reported = clock.monotonic()
-      yield report(walks, records.splice(0), isEnd && left > 0 ? null : (open[0]?.reached ?? null))
+      const reached = isEnd && left > 0 ? null : (open[0]?.reached ?? null)
+      yield report(walks, leftOut, records.splice(0), reached)
     }
     if (isEnd) return
     // Only the half that is behind goes on. Otherwise a small partition would be searched years back while a large one is still at today.
@@ -49,7 +52,12 @@ function firstOf(walks: readonly PartitionWalk[], rank: (time: number | null) =>
   return best
 }
 
-function report(walks: readonly PartitionWalk[], records: readonly RecordRow[], reached: number | null): FoundRecords {
+function report(
+  walks: readonly PartitionWalk[],
+  atStart: readonly LeftOut[],
+  records: readonly RecordRow[],
+  reached: number | null,
+): FoundRecords {
   let [searched, bytes] = [0, 0]
   const next: string[] = []
   for (const walk of walks) {
@@ -58,5 +66,9 @@ function report(walks: readonly PartitionWalk[], records: readonly RecordRow[], 
     if (walk.next !== null) next.push(`${walk.partition}:${walk.next}`)
   }
   const isSlowed = walks.some((walk) => walk.isSlowed && !walk.isDone)
-  return { records, searched, bytes, reached, skipped: 0, isSlowed, next: next.join(',') }
+  const leftOut = joined(
+    atStart,
+    walks.flatMap((walk) => walk.leftOut),
+  )
+  return { records, searched, bytes, reached, skipped: 0, leftOut, isSlowed, next: next.join(',') }
 }

@@ -1,7 +1,9 @@
 /** Where a search begins and ends in each partition. */
-import { type Admin, type PartitionOffset, partial } from '@ottla/client'
 import { ApiError } from '../http/route.ts'
+import type { LeftOut } from '../record-types.ts'
 import type { Watcher } from '../watch/watcher.ts'
+import { type Leaders, Unreadable } from './leaders.ts'
+import { joined } from './left-out.ts'
 
 export interface Range {
   readonly partition: number
@@ -22,28 +24,29 @@ export interface Wanted {
   readonly after: string
 }
 
+/** Throws `Unreadable` if no partition can be read. */
 export async function rangesOf(
-  admin: Admin,
+  leaders: Leaders,
   watcher: Watcher,
   { topic, start, at, partition, after }: Wanted,
-): Promise<Range[]> {
-  const selection = partition === null ? topic : { topic, partition }
+): Promise<{ ranges: Range[]; leftOut: LeftOut[] }> {
   const isBackwards = start === 'newest'
   const [starts, ends] = await Promise.all([
-    partial(admin.offsets.list(selection, 'start')),
-    partial(admin.offsets.list(selection, 'end')),
+    leaders.offsets(topic, partition, 'start'),
+    leaders.offsets(topic, partition, 'end'),
   ])
-  // Partitions without a leader are missing. The page says so, and shows the others.
-  if (ends.succeeded.length === 0) throw [...ends.failed.values()][0] ?? new Error('the topic has no partitions')
-  const startOf = offsetsOf(starts.succeeded)
+  let leftOut = joined(starts.leftOut, ends.leftOut)
+  if (ends.offsets.size === 0) throw new Unreadable(leftOut)
   const positions = after === '' ? await positionsOf() : earlier(after)
-  return ends.succeeded.flatMap(({ partition: one, offset: end }) => {
-    const first = startOf.get(one)
+  const ranges = [...ends.offsets].flatMap(([one, end]) => {
+    const first = starts.offsets.get(one)
     const position = positions(one)
     if (first === undefined || position === null) return []
     const inside = Math.max(first, Math.min(position, end))
     return [{ partition: one, position: inside, end: isBackwards ? first : end }]
   })
+  // A search that goes on does not need the partitions that it has finished.
+  return { ranges, leftOut: leftOut.filter((one) => after === '' || positions(one.partition) !== null) }
 
   async function positionsOf(): Promise<(partition: number) => number | null> {
     switch (start) {
@@ -57,8 +60,9 @@ export async function rangesOf(
       }
       case 'time': {
         const time = numberOf(at, 'a time in ms since 1970')
-        const found = offsetsOf((await partial(admin.offsets.list(selection, new Date(time)))).succeeded)
-        return (one) => found.get(one) ?? null
+        const found = await leaders.offsets(topic, partition, new Date(time))
+        leftOut = joined(leftOut, found.leftOut)
+        return (one) => found.offsets.get(one) ?? null
       }
       case 'group': {
         const { groups } = await watcher.latest()
@@ -71,10 +75,6 @@ export async function rangesOf(
         throw new ApiError(400, 'INVALID_REQUEST', '`start` must be newest, oldest, time, offset, group or live')
     }
   }
-}
-
-function offsetsOf(list: readonly PartitionOffset[]): Map<number, number> {
-  return new Map(list.map(({ partition, offset }) => [partition, offset]))
 }
 
 /** `0:120,3:7` */

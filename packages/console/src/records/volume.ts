@@ -1,7 +1,7 @@
 /** How many records were written when. Brokers know the first offset since each time, so nobody has to read the records. */
-import { type Admin, partial } from '@ottla/client'
 import type { Volume } from '../record-types.ts'
 import { sum } from '../watch/watcher.ts'
+import type { Leaders } from './leaders.ts'
 
 const MINUTE = 60_000
 const BARS = 60
@@ -20,12 +20,12 @@ const PARALLEL = 8
 const MAX_REMEMBERED = 5000
 
 export class Volumes {
-  readonly #admin: Admin
+  readonly #leaders: Leaders
   /** The past does not change, so the offsets at a time are asked only once. */
   readonly #known = new Map<string, Promise<ReadonlyMap<number, number>>>()
 
-  constructor(admin: Admin) {
-    this.#admin = admin
+  constructor(leaders: Leaders) {
+    this.#leaders = leaders
   }
 
   /** Chooses a length of the bars that shows at least `since`, or else most of the records. */
@@ -57,16 +57,19 @@ export class Volumes {
     const name = `${time} ${topic}`
     const known = this.#known.get(name)
     if (known !== undefined) return known
-    const asked = this.#ask(topic, new Date(time))
+    const asked = this.#leaders.offsets(topic, null, new Date(time)).then(({ offsets, leftOut }) => {
+      // The missing partitions may answer the next time.
+      if (leftOut.length > 0) this.#known.delete(name)
+      return offsets
+    })
     this.#known.set(name, asked)
     asked.catch(() => this.#known.delete(name))
     if (this.#known.size > MAX_REMEMBERED) this.#known.delete(this.#known.keys().next().value!)
     return asked
   }
 
-  async #ask(topic: string, position: 'start' | 'end' | Date): Promise<ReadonlyMap<number, number>> {
-    const { succeeded } = await partial(this.#admin.offsets.list(topic, position))
-    return new Map(succeeded.map(({ partition, offset }) => [partition, offset]))
+  async #ask(topic: string, position: 'start' | 'end'): Promise<ReadonlyMap<number, number>> {
+    return (await this.#leaders.offsets(topic, null, position)).offsets
   }
 }
 

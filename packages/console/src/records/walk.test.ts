@@ -10,6 +10,7 @@ it.each([false, true])('goes on when the oldest records are deleted, backwards: 
   const walk = new PartitionWalk(
     {
       engine: kafka.engine,
+      leaders: { guard: (_topic, _partitions, work) => work() },
       search: (job) => Promise.resolve(searchBatches(job, null)),
       startOf: async () => (await admin.offsets.list('orders', 'start'))[0]!.offset,
       topic: 'orders',

@@ -1,12 +1,14 @@
 /** Walks through one partition, from the newest record to the oldest or the other way round. */
 import { type Engine, fetchBatches, KafkaError } from '@ottla/client'
 import type { OwnBroker } from '../brokers/facts.ts'
-import type { RecordRow } from '../record-types.ts'
+import type { LeftOut, RecordRow } from '../record-types.ts'
 import type { SearchJob, SearchResult } from '../search/batches.ts'
+import { type Leaders, Unreadable } from './leaders.ts'
 import type { Pace } from './pace.ts'
 
 export interface WalkOptions {
   readonly engine: Engine
+  readonly leaders: Pick<Leaders, 'guard'>
   readonly search: (job: SearchJob) => Promise<SearchResult>
   /** The oldest offset that a partition has now. */
   readonly startOf: (partition: number) => Promise<number>
@@ -41,6 +43,8 @@ export class PartitionWalk {
   reached: number | null = null
   /** True if the last read had to leave time for producers. */
   isSlowed = false
+  /** Has this partition if the walk has ended early, because it lost the leader. */
+  leftOut: readonly LeftOut[] = []
   readonly #options: WalkOptions
   /** The next offset. A walk backwards has already searched this one. */
   #position: number
@@ -59,7 +63,13 @@ export class PartitionWalk {
   }
 
   get isDone(): boolean {
+    if (this.leftOut.length > 0) return true
     return this.#options.isBackwards ? this.#position <= this.#end : this.#position >= this.#end
+  }
+
+  /** The next offset. A walk backwards has already searched this one. */
+  get position(): number {
+    return this.#position
   }
 
   /** The offset at which another walk continues after the records that were shown. null if nothing is left. */
@@ -73,6 +83,10 @@ export class PartitionWalk {
     try {
       await (this.#options.isBackwards ? this.#readBackwards() : this.#readForwards())
     } catch (error) {
+      if (error instanceof Unreadable) {
+        this.leftOut = error.leftOut
+        return
+      }
       if (!(error instanceof KafkaError) || error.code !== 'OFFSET_OUT_OF_RANGE') throw error
       // Retention may have deleted the oldest records in the meantime. The walk goes on with the others.
       const start = await this.#options.startOf(this.partition)
@@ -123,14 +137,18 @@ export class PartitionWalk {
   }
 
   async #searchAt(offset: number, from: number, to: number): Promise<SearchResult> {
-    const { engine, search, topic, filter, columns, isWhole, pace, readOwn, signal } = this.#options
+    const { engine, leaders, search, topic, filter, columns, isWhole, pace, readOwn, signal } = this.#options
     const { partition } = this
     const kind = filter === '' ? 'list' : 'search'
     const read = async (): Promise<Buffer> => {
       signal.throwIfAborted()
       const place = { topic, partition }
       const own = await readOwn?.(place, offset, this.#readBytes)
-      return own ?? (await fetchBatches(engine, place, offset, this.#readBytes, { lane: LANE, signal })).bytes
+      if (own != null) return own
+      const fetched = await leaders.guard(topic, [partition], () =>
+        fetchBatches(engine, place, offset, this.#readBytes, { lane: LANE, signal }),
+      )
+      return fetched.bytes
     }
     const bytes = await (pace === null ? read() : pace.read(kind, read))
     const isGentle = pace?.hasProducers() === true

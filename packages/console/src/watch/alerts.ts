@@ -42,7 +42,7 @@ export class Alerts {
 
   /** A problem is reported if it stays for `settleMs`, and is over if it stays away for as long. */
   constructor(kafka: Kafka, clock: Clock, settleMs: number) {
-    this.#watcher = new Watcher(kafka.admin(), clock)
+    this.#watcher = new Watcher(kafka, clock)
     this.#clock = clock
     this.#changes = new AlertChanges(settleMs)
   }

@@ -27,6 +27,10 @@ export function eventsBetween(before: Round, after: Round): ClusterEvent[] {
   const [then, now] = [running(before), running(after)]
   for (const id of then) if (!now.has(id)) add('broker', String(id), 'stopped')
   for (const id of now) if (!then.has(id)) add('broker', String(id), 'started')
+  for (const id of now) {
+    if (after.silent.has(id) === before.silent.has(id)) continue
+    add('broker', String(id), after.silent.has(id) ? 'stopped answering' : 'answers again')
+  }
   return events
 }
 
@@ -36,6 +40,7 @@ function groupChange(old: GroupState | undefined, group: GroupState): string | n
   if (old === undefined) return count === 0 ? 'appeared' : `began with ${members}`
   if (old.members.length > 0 && count === 0) return 'lost its last member'
   if (old.members.length !== count) return `now has ${members}`
+  if (old.lag === null || group.lag === null) return null
   const [wasLate, isLate] = [old, group].map((one) => (behindOf(one) ?? 0) >= lateMsOf(group))
   if (isLate && !wasLate) return 'fell behind'
   return wasLate && !isLate ? 'caught up' : null

@@ -14,7 +14,7 @@ const FULL_DISK = 0.9
 
 /** When the functions below find a problem, in words. */
 export const CONDITIONS: Readonly<Record<ClusterProblem['kind'], string>> = {
-  broker: 'The controller has fenced a broker',
+  broker: 'A broker does not answer, or the controller has fenced it',
   offline: 'A partition has no leader',
   replicas: 'A replica of a partition is not in sync',
   disk: `A disk is ${FULL_DISK * 100} % full`,
@@ -27,6 +27,7 @@ export const CONDITIONS: Readonly<Record<ClusterProblem['kind'], string>> = {
 export function problemsOf(round: Round, watcher: Watcher): ClusterProblem[] {
   const found = [
     ...round.cluster.brokers.filter(({ isFenced }) => isFenced).map(({ id }) => deadBroker(id)),
+    ...Array.from(round.silent, ([id, { since }]) => silentBroker(id, since)),
     ...Array.from(round.topics.values(), topicProblem).filter((one) => one !== null),
     ...Array.from(round.groups.values(), (group) => groupProblem(group, watcher)).filter((one) => one !== null),
     ...Array.from(round.topics.values(), (topic) => failedRecords(topic, watcher)).filter((one) => one !== null),
@@ -40,8 +41,13 @@ export function problemsOf(round: Round, watcher: Watcher): ClusterProblem[] {
 }
 
 function deadBroker(id: number): ClusterProblem {
-  const text = 'does not answer the controller. Its partitions have other leaders, if they have other replicas.'
+  const text = 'is down. Other brokers have taken over its partitions, if they have a copy.'
   return { kind: 'broker', isBad: true, subject: String(id), text, since: null }
+}
+
+function silentBroker(id: number, since: number): ClusterProblem {
+  const text = 'does not answer. The controller has not given its partitions to other brokers yet.'
+  return { kind: 'broker', isBad: true, subject: String(id), text, since }
 }
 
 function topicProblem({ info }: TopicState): ClusterProblem | null {
@@ -49,7 +55,10 @@ function topicProblem({ info }: TopicState): ClusterProblem | null {
   const all = info.partitions.length
   const base = { subject: info.name, since: null }
   if (offline > 0) {
-    const text = `cannot be written or read: ${offline} of ${all} partitions ${offline === 1 ? 'has' : 'have'} no leader.`
+    const text =
+      offline === all
+        ? 'cannot be written or read: no partition has a leader.'
+        : `has no leader for ${offline} of ${all} partitions. Clients can write and read only the other ${all - offline}.`
     return { ...base, kind: 'offline', isBad: true, text }
   }
   const missing = info.partitions.filter(({ isr, replicas }) => isr.length < replicas.length).length

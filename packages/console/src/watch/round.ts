@@ -4,19 +4,26 @@ import {
   type Admin,
   type ClusterDescription,
   type GroupMember,
+  type Kafka,
   type ListedGroup,
   type LogDirectory,
   type PartitionLag,
   type PartitionOffset,
   partial,
   type TopicInfo,
+  type TopicPartition,
 } from '@ottla/client'
+import type { Pulse, Silence } from '../brokers/pulse.ts'
 
 export interface Round {
   readonly time: number
   /** How long a broker needed for a small request. */
   readonly answerMs: number
+  /** How long the round took, without the wait for brokers that do not answer. */
+  readonly workMs: number
   readonly cluster: ClusterDescription
+  /** Brokers that do not answer, although the controller has not fenced them. The round has nothing that only they know. */
+  readonly silent: ReadonlyMap<number, Silence>
   /** By name, in the order of the names. */
   readonly topics: ReadonlyMap<string, TopicState>
   readonly groups: ReadonlyMap<string, GroupState>
@@ -28,6 +35,8 @@ export interface Round {
 /** Disks and settings change slowly, so only some rounds ask for them. */
 export interface SlowFacts {
   readonly time: number
+  /** The ids of the brokers that were asked. */
+  readonly brokers: readonly number[]
   readonly directories: readonly LogDirectory[]
   readonly configs: ReadonlyMap<string, TopicConfigs>
 }
@@ -42,7 +51,7 @@ export interface TopicState {
 export interface GroupState extends ListedGroup {
   readonly members: readonly GroupMember[]
   readonly assignor: string
-  /** null if the broker does not know offsets of this type of group. */
+  /** null if the broker does not know offsets of this type of group, or if it does not answer. */
   readonly lag: readonly PartitionLag[] | null
 }
 
@@ -62,31 +71,80 @@ const TOPICS_IN_REQUEST = 500
 const GROUPS_AT_ONCE = 8
 
 /** Rejects if no broker answers. */
-export async function lookAround(admin: Admin, clock: Clock, before: Round | null): Promise<Round> {
+export async function lookAround(kafka: Kafka, pulse: Pulse, clock: Clock, before: Round | null): Promise<Round> {
+  const admin = kafka.admin()
+  // After this, the client avoids a broker that has begun to hang.
+  if (before !== null) await pulse.silentOf(runningOf(before.cluster))
   const begin = clock.monotonic()
   const cluster = await admin.cluster.describe(CALL)
   const answerMs = clock.monotonic() - begin
-  const listed = await admin.topics.list({ internal: true, ...CALL })
-  const infos = listed.map((info) => (SERVICE_TOPIC.test(info.name) ? { ...info, isInternal: true } : info))
-  const isFresh = before?.topics.size === infos.length && clock.now() - before.slow.time < SLOW_MS
-  const allGroups = await admin.groups.list(CALL)
-  const [offsets, groups, slow] = await Promise.all([
-    offsetsOf(admin, infos),
-    groupsOf(admin, allGroups),
-    isFresh ? before.slow : slowFacts(admin, clock, infos),
-  ])
-  const topics = new Map(infos.map((info) => [info.name, { info, ...offsets(info.name) }]))
-  const hasConnect = topics.has('connect-configs') || allGroups.some(({ protocolType }) => protocolType === 'connect')
-  return { time: clock.now(), answerMs, cluster, topics, groups, slow, hasConnect }
+  for (const { id, isFenced } of cluster.brokers) if (isFenced) pulse.forget(id)
+  const running = runningOf(cluster)
+  for (;;) {
+    const silent = await pulse.silentOf(
+      running,
+      running.every((id) => pulse.isSilent(id)),
+    )
+    const brokers = running.filter((id) => !silent.has(id))
+    if (brokers.length === 0) throw silent.get(running[0]!)?.error ?? new Error('the controller has fenced all brokers')
+    const started = clock.monotonic()
+    const content = await pulse.whileAnswering(brokers, contentOf(kafka, clock, brokers, silent, before))
+    if (content === null) continue
+    return { time: clock.now(), answerMs, workMs: answerMs + clock.monotonic() - started, cluster, silent, ...content }
+  }
 }
 
-async function slowFacts(admin: Admin, clock: Clock, infos: readonly TopicInfo[]): Promise<SlowFacts> {
+function runningOf({ brokers }: ClusterDescription): number[] {
+  return brokers.filter(({ isFenced }) => !isFenced).map(({ id }) => id)
+}
+
+/** Asks only `brokers`. */
+async function contentOf(
+  kafka: Kafka,
+  clock: Clock,
+  brokers: readonly number[],
+  silent: Round['silent'],
+  before: Round | null,
+): Promise<Pick<Round, 'topics' | 'groups' | 'slow' | 'hasConnect'>> {
+  const admin = kafka.admin()
+  const listed = await admin.topics.list({ internal: true, ...CALL })
+  // The client must know the same leaders.
+  await kafka.engine.refresh()
+  const infos = listed.map((info) => (SERVICE_TOPIC.test(info.name) ? { ...info, isInternal: true } : info))
+  const byName = new Map(infos.map((info) => [info.name, info]))
+  const isLed = ({ topic, partition }: TopicPartition): boolean =>
+    brokers.includes(byName.get(topic)?.partitions[partition]?.leader ?? -1)
+  const isFresh =
+    before?.topics.size === infos.length &&
+    before.slow.brokers.join() === brokers.join() &&
+    clock.now() - before.slow.time < SLOW_MS
+  const allGroups = await admin.groups.list({ brokers, ...CALL })
+  const [offsets, groups, slow] = await Promise.all([
+    offsetsOf(admin, infos, isLed),
+    groupsOf(admin, allGroups, isLed),
+    isFresh ? before.slow : slowFacts(admin, clock, infos, brokers),
+  ])
+  // The groups of a silent broker still exist, but nobody knows how far they are.
+  for (const [id, group] of before?.groups ?? []) {
+    if (silent.has(group.coordinator) && !groups.has(id)) groups.set(id, { ...group, lag: null })
+  }
+  const topics = new Map(infos.map((info) => [info.name, { info, ...offsets(info.name) }]))
+  const hasConnect = topics.has('connect-configs') || allGroups.some(({ protocolType }) => protocolType === 'connect')
+  return { topics, groups, slow, hasConnect }
+}
+
+async function slowFacts(
+  admin: Admin,
+  clock: Clock,
+  infos: readonly TopicInfo[],
+  brokers: readonly number[],
+): Promise<SlowFacts> {
   const [directories, configs] = await Promise.all([
     // A user without the permission sees the rest.
-    admin.cluster.logDirectories(undefined, CALL).catch((): LogDirectory[] => []),
+    admin.cluster.logDirectories(brokers, CALL).catch((): LogDirectory[] => []),
     configsOf(admin, infos),
   ])
-  return { time: clock.now(), directories, configs }
+  return { time: clock.now(), brokers, directories, configs }
 }
 
 async function configsOf(admin: Admin, infos: readonly TopicInfo[]): Promise<Map<string, TopicConfigs>> {
@@ -106,10 +164,12 @@ async function configsOf(admin: Admin, infos: readonly TopicInfo[]): Promise<Map
 }
 
 type Offsets = Pick<TopicState, 'starts' | 'ends'>
+/** True if the partition has a leader that answers. */
+type IsLed = (partition: TopicPartition) => boolean
 
-async function offsetsOf(admin: Admin, infos: readonly TopicInfo[]): Promise<(topic: string) => Offsets> {
+async function offsetsOf(admin: Admin, infos: readonly TopicInfo[], isLed: IsLed): Promise<(topic: string) => Offsets> {
   const led = infos.flatMap(({ name: topic, partitions }) =>
-    partitions.filter(({ leader }) => leader >= 0).map(({ index: partition }) => ({ topic, partition })),
+    partitions.map(({ index: partition }) => ({ topic, partition })).filter(isLed),
   )
   const [starts, ends] = await Promise.all([
     partial(admin.offsets.list(led, 'start', CALL)),
@@ -125,22 +185,28 @@ async function offsetsOf(admin: Admin, infos: readonly TopicInfo[]): Promise<(to
   return (topic) => all.get(topic)!
 }
 
-async function groupsOf(admin: Admin, all: readonly ListedGroup[]): Promise<Map<string, GroupState>> {
+async function groupsOf(admin: Admin, all: readonly ListedGroup[], isLed: IsLed): Promise<Map<string, GroupState>> {
   const listed = all.filter(({ protocolType }) => !SERVICE_GROUPS.has(protocolType))
   const groups = new Map<string, GroupState>()
   for (let at = 0; at < listed.length; at += GROUPS_AT_ONCE) {
-    const some = await Promise.all(listed.slice(at, at + GROUPS_AT_ONCE).map((group) => stateOf(admin, group)))
+    const some = await Promise.all(listed.slice(at, at + GROUPS_AT_ONCE).map((group) => stateOf(admin, group, isLed)))
     for (const group of some) groups.set(group.groupId, group)
   }
   return groups
 }
 
-async function stateOf(admin: Admin, listed: ListedGroup): Promise<GroupState> {
+async function stateOf(admin: Admin, listed: ListedGroup, isLed: IsLed): Promise<GroupState> {
+  const leftOut: TopicPartition[] = []
+  const only = (partition: TopicPartition): boolean => {
+    if (!isLed(partition)) leftOut.push(partition)
+    return isLed(partition)
+  }
   const [described, lag] = await Promise.all([
     partial(admin.groups.describe(listed.groupId, CALL)),
     // The group may have been deleted a moment ago.
-    partial(admin.groups.lag(listed.groupId, { time: true, ...CALL })).catch(() => null),
+    partial(admin.groups.lag(listed.groupId, { time: true, only, ...CALL })).catch(() => null),
   ])
   const { members = [], assignor = '', state = listed.state } = described.succeeded[0] ?? {}
-  return { ...listed, state, members, assignor, lag: lag?.succeeded ?? null }
+  const isUnknown = lag === null || (lag.succeeded.length === 0 && leftOut.length > 0)
+  return { ...listed, state, members, assignor, lag: isUnknown ? null : lag.succeeded }
 }

@@ -1,7 +1,8 @@
 /** Looks at the cluster again and again while the process runs, so that the pages have a history. */
 import type { Clock, Timer } from '@ottla/base'
-import type { Admin } from '@ottla/client'
+import type { Kafka } from '@ottla/client'
 import type { ClusterEvent, Outage } from '../api-types.ts'
+import { Pulse } from '../brokers/pulse.ts'
 import { eventsBetween } from './events.ts'
 import { behindOf, unreadOf } from './group-status.ts'
 import { progressSince, writtenSince } from './growth.ts'
@@ -25,10 +26,11 @@ export class Watcher {
   readonly active: Set<string> = new Set()
   /** When the newest record of a topic was written, for topics that grew since the first round. */
   readonly lastWrites: Map<string, number> = new Map()
+  readonly pulse: Pulse
   outage: Outage | null = null
   /** Records that were written and read since the first round. */
   readonly #totals = new Map<string, number>()
-  readonly #admin: Admin
+  readonly #kafka: Kafka
   readonly #clock: Clock
   readonly #looked: () => void
   #latest: Round | null = null
@@ -38,9 +40,10 @@ export class Watcher {
   #isClosed = false
 
   /** `looked` is called after each look at the cluster, also if no broker has answered. */
-  constructor(admin: Admin, clock: Clock, looked: () => void = () => {}) {
+  constructor(kafka: Kafka, clock: Clock, looked: () => void = () => {}) {
     this.#looked = looked
-    this.#admin = admin
+    this.#kafka = kafka
+    this.pulse = new Pulse(kafka.engine, clock)
     this.#clock = clock
   }
 
@@ -75,10 +78,12 @@ export class Watcher {
 
   async #look(): Promise<void> {
     this.#timer?.cancel()
-    const begin = this.#clock.monotonic()
+    let workMs = 0
     try {
-      const round = await lookAround(this.#admin, this.#clock, this.#latest)
+      const round = await lookAround(this.#kafka, this.pulse, this.#clock, this.#latest)
+      const begin = this.#clock.monotonic()
       this.#remember(round)
+      workMs = round.workMs + this.#clock.monotonic() - begin
       this.#latest = round
       this.outage = null
     } catch (error) {
@@ -88,7 +93,7 @@ export class Watcher {
     if (this.#isClosed) return
     this.#looked()
     const isRead = this.#clock.now() - this.#lastReader < IDLE_AFTER_MS
-    const rest = (this.#clock.monotonic() - begin) * (1 / MAX_SHARE - 1)
+    const rest = workMs * (1 / MAX_SHARE - 1)
     const pause = Math.max(isRead ? INTERVAL_MS : IDLE_INTERVAL_MS, Math.min(MAX_INTERVAL_MS, rest))
     this.#timer = this.#clock.schedule(pause, () => void this.refresh())
   }
@@ -116,7 +121,8 @@ export class Watcher {
       this.#count('read', read)
     }
     history.set('unread', sum(Array.from(round.groups.values(), (group) => unreadOf(group) ?? 0)))
-    history.set('stored', sum(round.slow.directories.flatMap(({ replicas }) => replicas.map(({ bytes }) => bytes))))
+    const sizes = round.slow.directories.flatMap(({ replicas }) => replicas.map(({ bytes }) => bytes))
+    history.set('stored', round.silent.size > 0 ? null : sum(sizes))
     history.set('disk', fullestDisk(round))
     history.set('answer', round.answerMs)
     if (before !== null) this.events.unshift(...eventsBetween(before, round))

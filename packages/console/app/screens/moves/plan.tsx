@@ -13,17 +13,19 @@ import { go, query } from '../../state/route.ts'
 
 const DEFAULT_MB = '50'
 
+function changed(old: string, next: string): VNode {
+  if (old === next) return <span class="dim">{old}</span>
+  return (
+    <>
+      <span class="soft">{old} →</span> <b>{next}</b>
+    </>
+  )
+}
+
 const change =
   (valueOf: (load: BrokerLoad) => string) =>
-  ({ before, after }: PlannedBroker): VNode => {
-    const [old, next] = [valueOf(before), valueOf(after)]
-    if (old === next) return <span class="dim">{old}</span>
-    return (
-      <>
-        <span class="soft">{old} →</span> <b>{next}</b>
-      </>
-    )
-  }
+  ({ before, after }: PlannedBroker): VNode =>
+    changed(valueOf(before), valueOf(after))
 
 const brokerColumns: readonly Column<PlannedBroker>[] = [
   { id: 'broker', head: 'Broker', cell: ({ id }) => <span class="name">{id}</span> },
@@ -35,8 +37,18 @@ const brokerColumns: readonly Column<PlannedBroker>[] = [
 const moveColumns: readonly Column<PlannedMove>[] = [
   { id: 'topic', head: 'Topic', by: ({ topic }) => topic, cell: ({ topic }) => <span class="name">{topic}</span> },
   { id: 'partition', head: 'Partition', kind: 'n', cell: ({ partition }) => partition },
-  { id: 'from', head: 'Brokers now', cell: ({ replicas }) => replicas.join(', ') },
-  { id: 'to', head: 'Brokers after', cell: ({ target }) => target.join(', ') },
+  {
+    id: 'leader',
+    head: 'Leader',
+    kind: 'n',
+    cell: ({ leader, target }) => changed(String(leader ?? 'none'), String(target[0])),
+  },
+  {
+    id: 'brokers',
+    head: 'Brokers',
+    kind: 'n',
+    cell: ({ replicas, target }) => changed(replicas.join(', '), target.join(', ')),
+  },
 ]
 
 export function PlanMoves(): VNode {
@@ -44,7 +56,7 @@ export function PlanMoves(): VNode {
   const plan = useSignal<MovePlan | null>(null)
   const error = useSignal<string | null>(null)
   useEffect(() => {
-    const path = drain === '' ? '/api/moves/plan' : `/api/moves/plan?drain=${drain}`
+    const path = drain === '' ? '/api/moves/plan' : `/api/moves/plan?drain=${encodeURIComponent(drain)}`
     call<MovePlan>(path).then(
       (found) => {
         plan.value = found

@@ -5,6 +5,7 @@ import { useEffect, useRef } from 'preact/hooks'
 import { Failure } from '../../parts/notice.tsx'
 import { query } from '../../state/route.ts'
 import { RecordDetail } from './detail.tsx'
+import { LeftOutNotice, without } from './left-out.tsx'
 import { RecordList } from './list.tsx'
 import { QueryBar } from './query-bar.tsx'
 import { SavedFilters } from './saved-filters.tsx'
@@ -61,13 +62,14 @@ export function Messages({ name }: { readonly name: string }): VNode {
           </Failure>
         </div>
       )}
+      <LeftOutNotice leftOut={search.value.leftOut} />
       <VolumeChart path={path} records={records} reached={reached} chosen={chosen} />
       <div class={chosen === '' ? 'browser' : 'browser split'} ref={list}>
         <RecordList
           control={control}
           isLive={isLive}
           chosen={chosen}
-          file={`${path}/export?${parameters.toString()}`}
+          file={`${path}/export?${parameters.toString()}${without(search.value.leftOut)}`}
         />
         {chosen !== '' && <RecordDetail key={chosen} path={path} place={chosen} records={records} />}
       </div>

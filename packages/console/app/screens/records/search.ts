@@ -1,7 +1,8 @@
 /** The search that the page shows. It goes on when the user scrolls to its end. */
 import { type ReadonlySignal, useSignal } from '@preact/signals'
 import { useEffect, useRef } from 'preact/hooks'
-import type { FoundRecords, RecordRow } from '../../../src/record-types.ts'
+import type { FoundRecords, LeftOut, RecordRow } from '../../../src/record-types.ts'
+import { joined } from '../../../src/records/left-out.ts'
 import type { CallError } from '../../state/api.ts'
 import { readLines } from '../../state/lines.ts'
 
@@ -15,6 +16,7 @@ export interface Search {
   readonly perSecond: number
   readonly reached: number | null
   readonly skipped: number
+  readonly leftOut: readonly LeftOut[]
   readonly isSlowed: boolean
   /** Where the search can go on. '' if nothing is left. */
   readonly next: string
@@ -36,6 +38,7 @@ const NOTHING: Search = {
   perSecond: 0,
   reached: null,
   skipped: 0,
+  leftOut: [],
   isSlowed: false,
   next: '',
   error: null,
@@ -73,6 +76,7 @@ export function useSearch(path: string, isLive: boolean, isReading: () => boolea
           perSecond,
           reached,
           skipped,
+          leftOut: joined(before.leftOut, found.leftOut),
           isSlowed,
           next,
         })

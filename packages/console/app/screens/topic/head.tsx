@@ -52,7 +52,11 @@ export function TopicFrame({ name, children }: TopicFrameProps): VNode {
 
 function Health({ topic: { health } }: { readonly topic: TopicRow }): VNode | null {
   if (health === 'ok') return null
-  return <span class={`is ${health === 'offline' ? 'bad' : 'warn'}`}>{health}</span>
+  return (
+    <span class={`is ${health === 'offline' ? 'bad' : 'warn'}`}>
+      {health === 'offline' ? 'partitions offline' : health}
+    </span>
+  )
 }
 
 function Facts({ topic }: { readonly topic: TopicRow | null }): VNode {
@@ -62,9 +66,13 @@ function Facts({ topic }: { readonly topic: TopicRow | null }): VNode {
       <span>
         <b>{rate(topic.written)}</b> records/s
       </span>
-      <span title={exact(topic.records)}>
-        <b>≈ {count(topic.records)}</b> {topic.records === '1' ? 'record' : 'records'}
-      </span>
+      {topic.records === null ? (
+        <span title="Not all partitions have a leader that answers">number of records unknown</span>
+      ) : (
+        <span title={exact(topic.records)}>
+          <b>≈ {count(topic.records)}</b> {topic.records === '1' ? 'record' : 'records'}
+        </span>
+      )}
       <span title={`${exact(topic.bytes)} bytes`}>
         <b>{bytes(topic.bytes)}</b>
       </span>

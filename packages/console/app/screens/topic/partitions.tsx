@@ -18,7 +18,6 @@ const columns: readonly Column<PartitionRow>[] = [
   {
     id: 'leader',
     head: 'Leader',
-    kind: 'n',
     by: ({ leader }) => leader,
     cell: ({ leader }) => leader ?? <span class="is bad">none</span>,
   },
@@ -40,7 +39,11 @@ function Replicas({ part: { replicas, inSync } }: { readonly part: PartitionRow 
   return (
     <>
       {replicas.join(', ')}
-      {missing.length > 0 && <small class="is warn">{missing.join(', ')} not in sync</small>}
+      {missing.length > 0 && (
+        <small class="is warn">
+          {missing.length === 1 ? `broker ${missing[0]!} is` : `brokers ${missing.join(', ')} are`} not in sync
+        </small>
+      )}
     </>
   )
 }

@@ -1,0 +1,22 @@
+import type { VNode } from 'preact'
+import { timeOfDay } from '../format.ts'
+import { overview } from '../state/overview.ts'
+
+/** Warns that the numbers of a page are old or incomplete, because brokers do not answer. */
+export function Trouble(): VNode | null {
+  const { outage = null, silent = [] } = overview.value.data ?? {}
+  if (outage === null && silent.length === 0) return null
+  const ids = silent.join(', ')
+  return (
+    <div class="notice" role="status">
+      <span class="is bad">No answer</span>
+      <p>
+        {outage !== null
+          ? `No broker has answered since ${timeOfDay(outage.since)}. The numbers on this page are from before.`
+          : silent.length === 1
+            ? `Broker ${ids} does not answer. The numbers leave out its partitions and groups.`
+            : `Brokers ${ids} do not answer. The numbers leave out their partitions and groups.`}
+      </p>
+    </div>
+  )
+}

@@ -1,0 +1,138 @@
+import { silentLogger } from '@ottla/base'
+import { Kafka, nodeWorld } from '@ottla/client'
+import { type RunningKafka, startKafka } from '@ottla/testing'
+import { expect, it, onTestFinished } from 'vitest'
+import type { ClusterPage, GroupList, MovePlan, Overview, TopicPage } from '../api-types.ts'
+import { serveConsole } from '../console.test-support.ts'
+import type { FoundRecords } from '../record-types.ts'
+import { Leaders } from '../records/leaders.ts'
+import { merge } from '../records/merge.ts'
+import { PartitionWalk, type WalkOptions } from '../records/walk.ts'
+import { searchBatches } from '../search/batches.ts'
+import { FreezingNetwork } from './freezing-network.test-support.ts'
+import { Pulse } from './pulse.ts'
+
+const POLL = { timeout: 50_000 }
+
+interface Scene {
+  readonly server: RunningKafka
+  readonly kafka: Kafka
+  readonly url: string
+  readonly get: <T>(path: string) => Promise<T>
+  /** The console gets no answer from broker 3 any more. The controller does not notice it. */
+  readonly freeze: () => void
+  readonly thaw: () => void
+}
+
+/** Each of three brokers has one partition of `single`, with one record. */
+async function scene(): Promise<Scene> {
+  const server = await startKafka({ brokers: 3, config: { 'offsets.topic.num.partitions': '3' } })
+  const kafka = new Kafka({ brokers: server.brokers, logger: silentLogger })
+  onTestFinished(async () => {
+    await kafka.close()
+    await server.stop()
+  })
+  await kafka.admin().topics.create({ name: 'single', assignments: [[1], [2], [3]] })
+  for (const partition of [0, 1, 2]) await kafka.producer().send('single', { partition, value: 'a book' })
+  const world = nodeWorld({ logger: silentLogger })
+  const network = new FreezingNetwork(world.network)
+  const url = await serveConsole(server.bootstrapServers, undefined, undefined, { ...world, network })
+  return {
+    server,
+    kafka,
+    url,
+    get: async <T>(path: string) => (await (await fetch(`${url}/api${path}`)).json()) as T,
+    freeze: () => network.freeze(Number(server.broker(3).address.split(':')[1])),
+    thaw: () => network.thaw(),
+  }
+}
+
+async function search(url: string): Promise<{ partitions: number[]; leftOut: FoundRecords['leftOut'] }> {
+  const text = await (await fetch(`${url}/api/topics/single/records`)).text()
+  const lines = text
+    .trimEnd()
+    .split('\n')
+    .map((line) => JSON.parse(line) as FoundRecords)
+  const partitions = lines.flatMap(({ records }) => records.map(({ partition }) => partition))
+  return { partitions: partitions.sort((a, b) => a - b), leftOut: lines.at(-1)!.leftOut }
+}
+
+it('searches the other partitions while a broker hangs, and exports them only on request', async () => {
+  const { url, freeze, thaw } = await scene()
+  freeze()
+  expect(await search(url)).toEqual({
+    partitions: [0, 1],
+    leftOut: [{ partition: 2, reason: 'broker 3 does not answer' }],
+  })
+  const refused = await fetch(`${url}/api/topics/single/export`)
+  expect(refused.status).toBe(503)
+  expect(await refused.text()).toContain('Partition 2 cannot be read: broker 3 does not answer.')
+  const accepted = await (await fetch(`${url}/api/topics/single/export?without=2`)).text()
+  expect(accepted.match(/a book/g)).toHaveLength(2)
+  thaw()
+  await expect.poll(() => search(url), POLL).toEqual({ partitions: [0, 1, 2], leftOut: [] })
+})
+
+it('ends the walk through a partition that loses its leader', async () => {
+  const { server, kafka } = await scene()
+  const clock = kafka.engine.world.clock
+  const options: WalkOptions = {
+    engine: kafka.engine,
+    leaders: new Leaders(kafka, new Pulse(kafka.engine, clock)),
+    search: (job) => Promise.resolve(searchBatches(job, null)),
+    startOf: () => Promise.resolve(0),
+    topic: 'single',
+    filter: '',
+    columns: [],
+    isWhole: false,
+    isBackwards: false,
+    pace: null,
+    readOwn: null,
+    signal: new AbortController().signal,
+  }
+  const walks = [0, 1, 2].map((partition) => new PartitionWalk(options, partition, 0, 1))
+  await server.broker(3).kill()
+  const lines: FoundRecords[] = []
+  for await (const line of merge(walks, [], false, 10, clock)) lines.push(line)
+  expect(lines.flatMap(({ records }) => records)).toHaveLength(2)
+  expect(lines.at(-1)).toMatchObject({ leftOut: [{ partition: 2, reason: 'there is no leader' }], next: '' })
+})
+
+it('names a broker that hangs, and keeps the other numbers live', async () => {
+  const { kafka, get, freeze, thaw } = await scene()
+  const ids = ['a', 'b', 'c', 'd', 'e', 'f']
+  for (const id of ids) {
+    await kafka.admin().groups.commit(
+      id,
+      [0, 2].map((partition) => ({ topic: 'single', partition, offset: 0 })),
+    )
+  }
+  const coordinators = (await kafka.admin().groups.list()).map(({ coordinator }) => coordinator)
+  expect(coordinators).toContain(3)
+  expect((await get<Overview>('/overview')).silent).toEqual([])
+  freeze()
+  await kafka.producer().send('single', { partition: 0, value: 'a pen' })
+  await expect
+    .poll(() => get('/overview'), POLL)
+    .toMatchObject({ silent: [3], outage: null, problems: [{ kind: 'broker', subject: '3' }] })
+  await expect
+    .poll(async () => (await get<TopicPage>('/topics/single')).parts.map(({ end }) => end), POLL)
+    .toEqual(['2', '1', null])
+  const { groups } = await get<GroupList>('/groups')
+  expect(ids.map((id) => groups.find((one) => one.id === id)?.unread)).toEqual(
+    coordinators.map((id) => (id === 3 ? null : '2')),
+  )
+  const { brokers, directories } = await get<ClusterPage>('/cluster')
+  expect(brokers[2]).toMatchObject({ isAlive: true, isSilent: true, bytes: null, skew: null })
+  expect(brokers[0]!.skew).toBeGreaterThan(0)
+  expect(directories.map(({ broker }) => broker)).toEqual([1, 2])
+  thaw()
+  await expect.poll(() => get('/overview'), POLL).toMatchObject({ silent: [], problems: [] })
+})
+
+it('plans moves with the present leader, and only for a broker that exists', async () => {
+  const { url, get } = await scene()
+  const { moves } = await get<MovePlan>('/moves/plan?drain=3')
+  expect(moves).toMatchObject([{ topic: 'single', partition: 2, leader: 3 }])
+  for (const id of ['abc', '9', '']) expect((await fetch(`${url}/api/moves/plan?drain=${id}`)).status).toBe(404)
+})

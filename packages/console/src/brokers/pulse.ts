@@ -1,0 +1,99 @@
+/** Finds out which brokers do not answer. The controller needs much longer to notice a broker that hangs. */
+import type { Clock } from '@ottla/base'
+import { broker, type Engine } from '@ottla/client'
+import { ApiVersionsRequestType } from '@ottla/protocol'
+
+/** The question has its own connection, so that it does not wait behind a slow request. */
+const QUESTION = { lane: 'console-pulse', timeoutMs: 2500, totalTimeoutMs: 3000 } as const
+const LAST_CHANCE_MS = 200
+/** For this time after a failed question, nobody waits for the next one. */
+const KNOWN_MS = 10_000
+/** If work takes longer, the console checks whether its brokers still answer. */
+const SLOW_MS = 500
+
+export interface Silence {
+  /** In ms since 1970. */
+  readonly since: number
+  readonly error: Error
+}
+
+export class Pulse {
+  readonly #engine: Engine
+  readonly #clock: Clock
+  readonly #silent = new Map<number, Silence & { readonly failedAt: number }>()
+  readonly #asking = new Map<number, Promise<void>>()
+
+  constructor(engine: Engine, clock: Clock) {
+    this.#engine = engine
+    this.#clock = clock
+  }
+
+  /** True if the broker did not answer its last question. */
+  isSilent(id: number): boolean {
+    return this.#silent.has(id)
+  }
+
+  /** Asks these brokers, and resolves to those that do not answer. Only with `isPatient`, it waits for brokers that were silent a moment ago. */
+  async silentOf(ids: readonly number[], isPatient = false): Promise<Map<number, Silence>> {
+    const now = this.#clock.monotonic()
+    await Promise.all(
+      ids.map(async (id) => {
+        const asked = this.#asking.get(id) ?? this.#ask(id).finally(() => this.#asking.delete(id))
+        this.#asking.set(id, asked)
+        if (isPatient || now - (this.#silent.get(id)?.failedAt ?? -Infinity) > KNOWN_MS) await asked
+      }),
+    )
+    return new Map([...this.#silent].filter(([id]) => ids.includes(id)))
+  }
+
+  /** Waits for `work`. Resolves to null as soon as one of these brokers stops answering. */
+  async whileAnswering<T>(ids: readonly number[], work: Promise<T>): Promise<T | null> {
+    const lost = new Error('a broker does not answer')
+    try {
+      return await this.checking(work, async () => {
+        if ((await this.silentOf(ids)).size > 0) throw lost
+      })
+    } catch (error) {
+      if (error !== lost) throw error
+      return null
+    }
+  }
+
+  /** Waits for `work`, and calls `check` again and again while it is slow. Rejects if `check` does. */
+  checking<T>(work: Promise<T>, check: () => Promise<void>): Promise<T> {
+    const { promise, resolve, reject } = Promise.withResolvers<T>()
+    let isOver = false
+    const onSlow = (): void => {
+      check().then(() => {
+        if (!isOver) timer = this.#clock.schedule(SLOW_MS, onSlow)
+      }, reject)
+    }
+    let timer = this.#clock.schedule(SLOW_MS, onSlow)
+    work.then(resolve, reject)
+    return promise.finally(() => {
+      isOver = true
+      timer.cancel()
+    })
+  }
+
+  /** Call it for a broker that the controller has fenced. When it comes back, its old silence does not count. */
+  forget(id: number): void {
+    this.#silent.delete(id)
+  }
+
+  async #ask(id: number): Promise<void> {
+    const type = ApiVersionsRequestType
+    const body = type.create({ clientSoftwareName: 'ottla', clientSoftwareVersion: '0' })
+    const since = this.#silent.get(id)?.since ?? this.#clock.now()
+    try {
+      await this.#engine.call(type, body, broker(id), QUESTION)
+      this.#silent.delete(id)
+    } catch (error) {
+      if (!this.#silent.has(id)) {
+        // This timeout closes the usual connection to the broker. So the requests that wait there go to other brokers, if they can.
+        this.#engine.attempt(type, body, broker(id), { timeoutMs: LAST_CHANCE_MS }).catch(() => {})
+      }
+      this.#silent.set(id, { since, error: error as Error, failedAt: this.#clock.monotonic() })
+    }
+  }
+}

@@ -1,0 +1,89 @@
+/** Keeps a search from waiting for partitions whose leader is gone or hangs. */
+import { type Kafka, type OffsetPosition, partial } from '@ottla/client'
+import type { Pulse } from '../brokers/pulse.ts'
+import { ApiError } from '../http/route.ts'
+import type { LeftOut } from '../record-types.ts'
+import { leftOutInWords } from './left-out.ts'
+
+const METADATA_MS = 1000
+
+export class Unreadable extends ApiError {
+  readonly leftOut: readonly LeftOut[]
+
+  constructor(leftOut: readonly LeftOut[], advice = '') {
+    super(503, 'PARTITIONS_UNAVAILABLE', `${leftOutInWords(leftOut)} ${advice}`.trim())
+    this.leftOut = leftOut
+  }
+}
+
+export interface FoundOffsets {
+  /** By partition. */
+  readonly offsets: ReadonlyMap<number, number>
+  readonly leftOut: readonly LeftOut[]
+}
+
+export class Leaders {
+  readonly #kafka: Kafka
+  readonly #pulse: Pulse
+
+  constructor(kafka: Kafka, pulse: Pulse) {
+    this.#kafka = kafka
+    this.#pulse = pulse
+  }
+
+  /** The offsets of one partition, or of all if `partition` is null. Throws if the brokers refuse all of them. */
+  async offsets(topic: string, partition: number | null, position: OffsetPosition): Promise<FoundOffsets> {
+    const [info] = await this.#kafka.engine.topics([topic])
+    const wanted = partition === null ? info!.partitions.map(({ index }) => index) : [partition]
+    const leftOut: LeftOut[] = []
+    for (;;) {
+      const asked = wanted.filter((one) => !leftOut.some((left) => left.partition === one))
+      const places = asked.map((one) => ({ topic, partition: one }))
+      const end = new AbortController()
+      try {
+        const { succeeded, failed } = await this.guard(topic, asked, () =>
+          partial(this.#kafka.admin().offsets.list(places, position, { signal: end.signal })),
+        )
+        if (succeeded.length === 0 && failed.size > 0) throw [...failed.values()][0]!
+        for (const one of asked) {
+          const error = failed.get(`${topic}-${one}`)
+          if (error !== undefined) leftOut.push({ partition: one, reason: `the leader answers ${error.code}` })
+        }
+        return { offsets: new Map(succeeded.map((one) => [one.partition, one.offset])), leftOut }
+      } catch (error) {
+        end.abort()
+        if (!(error instanceof Unreadable)) throw error
+        leftOut.push(...error.leftOut)
+      }
+    }
+  }
+
+  /** Waits for `work`. Throws `Unreadable` as soon as one of the partitions has no leader that answers. */
+  async guard<T>(topic: string, partitions: readonly number[], work: () => Promise<T>): Promise<T> {
+    const isDoubtful = (id: number | undefined): boolean => id !== undefined && (id < 0 || this.#pulse.isSilent(id))
+    if (this.#leadersOf(topic, partitions).some(isDoubtful)) await this.#check(topic, partitions)
+    return await this.#pulse.checking(work(), () => this.#check(topic, partitions))
+  }
+
+  async #check(topic: string, partitions: readonly number[]): Promise<void> {
+    const { engine } = this.#kafka
+    const ids = new Set(this.#leadersOf(topic, partitions).filter((id): id is number => id !== undefined && id >= 0))
+    const silent = await this.#pulse.silentOf([...ids])
+    // Another broker may lead by now. Without new metadata, the known leaders count.
+    await engine
+      .deadline(METADATA_MS)
+      .within(engine.refresh([topic]))
+      .catch(() => {})
+    const leftOut = this.#leadersOf(topic, partitions).flatMap((id, at): LeftOut[] => {
+      if (id === undefined || (id >= 0 && !silent.has(id))) return []
+      return [{ partition: partitions[at]!, reason: id < 0 ? 'there is no leader' : `broker ${id} does not answer` }]
+    })
+    if (leftOut.length > 0) throw new Unreadable(leftOut)
+  }
+
+  /** -1 for a partition without a leader, and undefined for an unknown partition. */
+  #leadersOf(topic: string, partitions: readonly number[]): (number | undefined)[] {
+    const info = this.#kafka.engine.metadata.topic(topic)
+    return partitions.map((partition) => info?.partitions[partition]?.leader)
+  }
+}

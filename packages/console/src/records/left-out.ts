@@ -1,0 +1,17 @@
+/** Partitions that a search could not read. The pages use this file, too. */
+import type { LeftOut } from '../record-types.ts'
+
+/** Each partition once, in the order of their numbers. The last reason counts. */
+export function joined(...lists: readonly (readonly LeftOut[])[]): LeftOut[] {
+  return [...new Map(lists.flat().map((one) => [one.partition, one])).values()].sort(
+    (a, b) => a.partition - b.partition,
+  )
+}
+
+/** One sentence for each reason. */
+export function leftOutInWords(leftOut: readonly LeftOut[]): string {
+  return Array.from(new Set(leftOut.map(({ reason }) => reason)), (reason) => {
+    const numbers = leftOut.filter((one) => one.reason === reason).map(({ partition }) => partition)
+    return `${numbers.length === 1 ? 'Partition' : 'Partitions'} ${numbers.join(', ')} cannot be read: ${reason}.`
+  }).join(' ')
+}
