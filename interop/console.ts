@@ -258,6 +258,8 @@ await runChecks(
     'a cluster that does not answer is named, and the last numbers stay': async () => {
       await kafka.kill()
       await shown['Apache Kafka'].page.getByText(/No broker answers since/).waitFor()
+      await shown['Apache Kafka'].page.goto('/topics')
+      await shown['Apache Kafka'].page.getByText('The numbers on this page are from before.').waitFor()
     },
   },
   async () => {

@@ -22,10 +22,20 @@ export const moveRoutes: readonly Route[] = [
     summary: 'Plans moves, and changes nothing. All brokers get the same load, or `drain` gets rid of all partitions',
     query: { drain: 'the id of a broker' },
     answer: 'MovePlan',
-    run: async ({ kafka, query }): Promise<MovePlan> => {
+    run: async ({ kafka, watcher, query }): Promise<MovePlan> => {
       const admin = kafka.admin()
-      const [{ brokers }, partitions] = await Promise.all([admin.cluster.describe(), placedPartitions(admin)])
+      const { brokers } = await admin.cluster.describe()
       const alive = brokers.filter(({ isFenced }) => !isFenced)
+      const ids = alive.map(({ id }) => id)
+      const partitions = await watcher.pulse.whileAnswering(ids, placedPartitions(admin))
+      if (partitions === null) {
+        const silent = ids.filter((id) => watcher.pulse.isSilent(id)).join(', ')
+        throw new ApiError(
+          503,
+          'BROKER_NOT_AVAILABLE',
+          `A plan needs an answer of each broker. No answer came from: ${silent}.`,
+        )
+      }
       const drain = query.get('drain')
       // A cluster before 4.0 does not list a broker that is down, but its partitions still name it.
       const known = new Set([...brokers.map(({ id }) => id), ...partitions.flatMap(({ replicas }) => replicas)])

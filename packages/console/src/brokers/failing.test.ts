@@ -99,7 +99,7 @@ it('ends the walk through a partition that loses its leader', async () => {
 })
 
 it('names a broker that hangs, and keeps the other numbers live', async () => {
-  const { kafka, get, freeze, thaw } = await scene()
+  const { url, kafka, get, freeze, thaw } = await scene()
   const ids = ['a', 'b', 'c', 'd', 'e', 'f']
   for (const id of ids) {
     await kafka.admin().groups.commit(
@@ -126,6 +126,7 @@ it('names a broker that hangs, and keeps the other numbers live', async () => {
   expect(brokers[2]).toMatchObject({ isAlive: true, isSilent: true, bytes: null, skew: null })
   expect(brokers[0]!.skew).toBeGreaterThan(0)
   expect(directories.map(({ broker }) => broker)).toEqual([1, 2])
+  expect((await fetch(`${url}/api/moves/plan`)).status).toBe(503)
   thaw()
   await expect.poll(() => get('/overview'), POLL).toMatchObject({ silent: [], problems: [] })
 })

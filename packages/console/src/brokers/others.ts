@@ -7,6 +7,7 @@ import type { OwnBroker } from './facts.ts'
 const TIMEOUT_MS = 1000
 /** A change may wait for the cluster. */
 const CHANGE_MS = 60_000
+const ADDRESS_TIMEOUT_MS = 2000
 /** Addresses only change when a broker starts again. */
 const KEPT_MS = 30_000
 /** A busy broker may miss one question. Its last answer counts for this time in ms, so that its clients do not vanish from the pages. */
@@ -106,11 +107,19 @@ export class AllBrokers {
   async #findAddresses(brokers: Brokers): Promise<void> {
     this.#readAtMs = this.#clock.monotonic()
     const own = brokers.find(({ id }) => id === this.self.id)
-    const found = new Map<number, string>()
-    for (const { id, host } of brokers) {
-      if (id === this.self.id) continue
-      const resource = { type: 'broker', name: String(id) } as const
-      const described = await this.#admin.configs.describe(resource, { keys: [ADDRESS] }).catch(() => [])
+    const others = brokers.filter(({ id, isFenced }) => id !== this.self.id && !isFenced)
+    const options = { keys: [ADDRESS], totalTimeoutMs: ADDRESS_TIMEOUT_MS }
+    const answers = await Promise.all(
+      others.map(({ id }) =>
+        this.#admin.configs.describe({ type: 'broker', name: String(id) }, options).catch(() => null),
+      ),
+    )
+    // A broker that is down or hangs now may answer the next time at its old address.
+    const found = new Map(this.#addresses)
+    for (const [at, { id, host }] of others.entries()) {
+      const described = answers[at]
+      if (described == null) continue
+      found.delete(id)
       const entry = described[0]?.entries[0]
       // Only the file of the broker is trusted. Otherwise somebody who may change configs could get the passwords of others.
       if (entry?.source !== 'static-broker') continue

@@ -28,7 +28,7 @@ const columns: readonly Column<PartitionRow>[] = [
   {
     id: 'size',
     head: 'Size',
-    kind: 'n',
+    kind: 'n wide',
     by: ({ bytes: size }) => (size === null ? null : Number(size)),
     cell: ({ bytes: size }) => bytes(size),
   },
@@ -36,14 +36,10 @@ const columns: readonly Column<PartitionRow>[] = [
 
 function Replicas({ part: { replicas, inSync } }: { readonly part: PartitionRow }): VNode {
   const missing = replicas.filter((id) => !inSync.includes(id))
+  const present = replicas.filter((id) => inSync.includes(id))
   return (
     <>
-      {replicas.join(', ')}
-      {missing.length > 0 && (
-        <small class="is warn">
-          {missing.length === 1 ? `broker ${missing[0]!} is` : `brokers ${missing.join(', ')} are`} not in sync
-        </small>
-      )}
+      {present.join(', ')} {missing.length > 0 && <span class="is warn">not in sync: {missing.join(', ')}</span>}
     </>
   )
 }
