@@ -14,8 +14,8 @@ export function Trouble(): VNode | null {
         {outage !== null
           ? `No broker has answered since ${timeOfDay(outage.since)}. The numbers on this page are from before.`
           : silent.length === 1
-            ? `Broker ${ids} does not answer. The numbers leave out its partitions and groups.`
-            : `Brokers ${ids} do not answer. The numbers leave out their partitions and groups.`}
+            ? `Broker ${ids} does not answer. The numbers leave out its partitions. The lag of groups may be unknown.`
+            : `Brokers ${ids} do not answer. The numbers leave out their partitions. The lag of groups may be unknown.`}
       </p>
     </div>
   )

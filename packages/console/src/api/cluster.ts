@@ -6,6 +6,8 @@ import { sum } from '../watch/watcher.ts'
 
 /** The rest of the page does not wait longer for the controllers. */
 const WAIT_MS = 3000
+/** A broker passes some requests on to the controller. If that one hangs, they must not block the connection that all pages use. */
+export const TO_CONTROLLER = { lane: 'console-controller' } as const
 
 export const clusterRoutes: readonly Route[] = [
   {
@@ -22,7 +24,10 @@ async function clusterPage({ watcher, kafka, signal, clock }: Call): Promise<Clu
   const admin = kafka.admin()
   const options = { signal, totalTimeoutMs: WAIT_MS }
   const [quorum, features] = await Promise.all([
-    admin.cluster.quorum(options).catch(notAvailable).catch(noAnswer),
+    admin.cluster
+      .quorum({ ...options, ...TO_CONTROLLER })
+      .catch(notAvailable)
+      .catch(noAnswer),
     admin.cluster.features(options).catch(notAvailable).catch(noAnswer),
   ])
   return {

@@ -5,7 +5,7 @@ import type { MoveList, MovePlan } from '../api-types.ts'
 import { Body } from '../http/body.ts'
 import { ApiError, type Call, type Route } from '../http/route.ts'
 import { shownPlan } from '../moves/plan.ts'
-import { notAvailable } from './cluster.ts'
+import { notAvailable, TO_CONTROLLER } from './cluster.ts'
 import { done } from './topics.ts'
 
 export const moveRoutes: readonly Route[] = [
@@ -74,9 +74,9 @@ export const moveRoutes: readonly Route[] = [
   },
 ]
 
-async function list({ kafka, mover, clock }: Call): Promise<MoveList> {
+async function list({ kafka, mover, clock, signal }: Call): Promise<MoveList> {
   const { replicas, cluster } = kafka.admin()
-  const moving = (await replicas.reassignments().catch(notAvailable)) ?? []
+  const moving = (await replicas.reassignments({ signal, ...TO_CONTROLLER }).catch(notAvailable)) ?? []
   const brokers = [...new Set(moving.flatMap(({ replicas: all }) => all))]
   const directories = brokers.length === 0 ? [] : await cluster.logDirectories(brokers).catch(() => [])
   const sizes = new Map(

@@ -62,6 +62,10 @@ export interface TopicConfigs {
 }
 
 export const CALL = { totalTimeoutMs: 10_000 } as const
+/** A coordinator may answer only when all replicas have its last commits. That must not block the connection that all pages use. */
+const GROUP_CALL = { ...CALL, lane: 'console-groups' } as const
+/** While a broker is silent, a round waits only so long for the groups. */
+const GROUPS_MS = 1000
 const SLOW_MS = 10_000
 /** The schema registry and Kafka Connect keep their state in these topics. For Kafka, they are like all others. */
 const SERVICE_TOPIC = /^(_schemas|connect-(configs|offsets|status))$/
@@ -90,7 +94,8 @@ export async function lookAround(kafka: Kafka, pulse: Pulse, clock: Clock, befor
     const started = clock.monotonic()
     const content = await pulse.whileAnswering(brokers, contentOf(kafka, clock, brokers, silent, before))
     if (content === null) continue
-    return { time: clock.now(), answerMs, workMs: answerMs + clock.monotonic() - started, cluster, silent, ...content }
+    const workMs = Math.max(0, answerMs + clock.monotonic() - started - (silent.size > 0 ? GROUPS_MS : 0))
+    return { time: clock.now(), answerMs, workMs, cluster, silent, ...content }
   }
 }
 
@@ -118,18 +123,24 @@ async function contentOf(
     before?.topics.size === infos.length &&
     before.slow.brokers.join() === brokers.join() &&
     clock.now() - before.slow.time < SLOW_MS
-  const allGroups = await admin.groups.list({ brokers, ...CALL })
-  const [offsets, groups, slow] = await Promise.all([
+  const asked = groupsOf(admin, brokers, isLed)
+  const [offsets, answered, slow] = await Promise.all([
     offsetsOf(admin, infos, isLed),
-    groupsOf(admin, allGroups, isLed),
+    silent.size === 0
+      ? asked
+      : kafka.engine
+          .deadline(GROUPS_MS)
+          .within(asked)
+          .catch(() => null),
     isFresh ? before.slow : slowFacts(admin, clock, infos, brokers),
   ])
-  // The groups of a silent broker still exist, but nobody knows how far they are.
+  const groups = answered?.groups ?? new Map<string, GroupState>()
+  // Groups without an answer still exist, but nobody knows how far they are.
   for (const [id, group] of before?.groups ?? []) {
-    if (silent.has(group.coordinator) && !groups.has(id)) groups.set(id, { ...group, lag: null })
+    if ((answered === null || silent.has(group.coordinator)) && !groups.has(id)) groups.set(id, { ...group, lag: null })
   }
   const topics = new Map(infos.map((info) => [info.name, { info, ...offsets(info.name) }]))
-  const hasConnect = topics.has('connect-configs') || allGroups.some(({ protocolType }) => protocolType === 'connect')
+  const hasConnect = topics.has('connect-configs') || (answered ?? before)?.hasConnect === true
   return { topics, groups, slow, hasConnect }
 }
 
@@ -185,14 +196,19 @@ async function offsetsOf(admin: Admin, infos: readonly TopicInfo[], isLed: IsLed
   return (topic) => all.get(topic)!
 }
 
-async function groupsOf(admin: Admin, all: readonly ListedGroup[], isLed: IsLed): Promise<Map<string, GroupState>> {
+async function groupsOf(
+  admin: Admin,
+  brokers: readonly number[],
+  isLed: IsLed,
+): Promise<{ groups: Map<string, GroupState>; hasConnect: boolean }> {
+  const all = await admin.groups.list({ brokers, ...GROUP_CALL })
   const listed = all.filter(({ protocolType }) => !SERVICE_GROUPS.has(protocolType))
   const groups = new Map<string, GroupState>()
   for (let at = 0; at < listed.length; at += GROUPS_AT_ONCE) {
     const some = await Promise.all(listed.slice(at, at + GROUPS_AT_ONCE).map((group) => stateOf(admin, group, isLed)))
     for (const group of some) groups.set(group.groupId, group)
   }
-  return groups
+  return { groups, hasConnect: all.some(({ protocolType }) => protocolType === 'connect') }
 }
 
 async function stateOf(admin: Admin, listed: ListedGroup, isLed: IsLed): Promise<GroupState> {
@@ -202,9 +218,9 @@ async function stateOf(admin: Admin, listed: ListedGroup, isLed: IsLed): Promise
     return isLed(partition)
   }
   const [described, lag] = await Promise.all([
-    partial(admin.groups.describe(listed.groupId, CALL)),
+    partial(admin.groups.describe(listed.groupId, GROUP_CALL)),
     // The group may have been deleted a moment ago.
-    partial(admin.groups.lag(listed.groupId, { time: true, only, ...CALL })).catch(() => null),
+    partial(admin.groups.lag(listed.groupId, { time: true, only, ...GROUP_CALL })).catch(() => null),
   ])
   const { members = [], assignor = '', state = listed.state } = described.succeeded[0] ?? {}
   const isUnknown = lag === null || (lag.succeeded.length === 0 && leftOut.length > 0)

@@ -37,6 +37,7 @@ export class Watcher {
   #running: Promise<void> | null = null
   #timer: Timer | null = null
   #lastReader = 0
+  #lastWorkMs = Infinity
   #isClosed = false
 
   /** `looked` is called after each look at the cluster, also if no broker has answered. */
@@ -93,7 +94,9 @@ export class Watcher {
     if (this.#isClosed) return
     this.#looked()
     const isRead = this.#clock.now() - this.#lastReader < IDLE_AFTER_MS
-    const rest = workMs * (1 / MAX_SHARE - 1)
+    // A single slow round does not mean that the cluster is large. It may have waited for a broker.
+    const rest = Math.min(workMs, this.#lastWorkMs) * (1 / MAX_SHARE - 1)
+    this.#lastWorkMs = workMs
     const pause = Math.max(isRead ? INTERVAL_MS : IDLE_INTERVAL_MS, Math.min(MAX_INTERVAL_MS, rest))
     this.#timer = this.#clock.schedule(pause, () => void this.refresh())
   }
