@@ -138,6 +138,23 @@ describe('the active controller on another node', () => {
     client.close()
   })
 
+  it('gets a request soon after it has loaded its log, although the old leader hangs', async () => {
+    const quorum = await Quorum.start()
+    quorum.network.partition((_from, to) => to === 'controller-1')
+    quorum.known = 3
+    quorum.active = null
+    quorum.clock.schedule(100, () => {
+      quorum.active = 3
+    })
+    const client = quorum.client()
+    const before = quorum.clock.monotonic()
+    const answer = await quorum.clock.drive(client.send(BrokerRegistrationRequestType, registration(7)))
+    expect(answer.errorCode).toBe(0)
+    // This is the time of the simulation. A heartbeat that waits for the old leader would let the session of the broker expire.
+    expect(quorum.clock.monotonic() - before).toBeLessThan(500)
+    client.close()
+  })
+
   it('a request without an active controller fails after its timeout', async () => {
     const quorum = await Quorum.start()
     quorum.active = null

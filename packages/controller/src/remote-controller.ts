@@ -1,6 +1,6 @@
 /**
- * Sends requests to the active controller on another node. It looks for this node among the controllers, and keeps one connection to it. If
- * the connection breaks or another controller becomes active, it looks again.
+ * Sends requests to the active controller on another node, and keeps one connection to it. If the quorum does not name this node, it looks among
+ * the controllers. If the connection breaks or another controller becomes active, it looks again.
  */
 import { type Address, type Clock, type Logger, type Network, NetworkError, type Random, sleep } from '@ottla/base'
 import { type Authenticate, Channel, UnsupportedRequestError } from '@ottla/net'
@@ -21,7 +21,7 @@ export interface RemoteControllerOptions {
   readonly controllers: () => ReadonlyMap<number, Address>
   /** The leader of the quorum, or null if this node does not know it. */
   readonly leader: () => number | null
-  /** If a controller does not answer within this time in ms, another one gets the request. */
+  /** If a controller does not answer within this time in ms, the request is sent again. */
   readonly requestTimeoutMs: number
   /** The maximum time for a request with all its attempts, in ms. */
   readonly timeoutMs: number
@@ -137,12 +137,15 @@ export class RemoteController implements ActiveController {
     return this.#link
   }
 
-  /** Returns the leader of the quorum first, then the other controllers. Returns null if all have been tried. */
+  /**
+   * Returns null if all candidates have been tried. If the leader of the quorum is known, it is the only candidate. A new leader refuses requests
+   * until it has loaded its log. A request that went to the old leader meanwhile could wait there until the session of this broker expires.
+   */
   #next(): number | null {
     const { controllers, leader } = this.#options
-    const open = [...controllers().keys()].filter((id) => !this.#tried.has(id))
     const known = leader()
-    return known !== null && open.includes(known) ? known : (open[0] ?? null)
+    const candidates = known !== null && controllers().has(known) ? [known] : [...controllers().keys()]
+    return candidates.find((id) => !this.#tried.has(id)) ?? null
   }
 
   #disconnect(): void {
