@@ -51,7 +51,8 @@ const MAX_STEPS = 250_000
 /** Limits the memory of a job. */
 const MAX_ROW_BYTES = 8 * 1024 * 1024
 const OBJECT_BYTES = 200
-const RECORDS_IN_TURN = 8
+/** They take about a millisecond. Each sleep has a cost, too: with one after 8 records, the 99th percentile of flushed writes rose by a fifth. */
+const RECORDS_IN_TURN = 256
 const NEVER_CHANGED = new Int32Array(new SharedArrayBuffer(4))
 
 /** Linux lets even a thread with the lowest priority finish its turn of more than a millisecond. A short sleep ends the turn. */
