@@ -11,7 +11,7 @@ export interface SimNetworkOptions {
   readonly trace?: Trace
 }
 
-/** Returns true if bytes from `from` reach `to` now. */
+/** Returns true if bytes from `from` do not reach `to` now. */
 export type LinkRule = (from: string, to: string) => boolean
 
 /**
