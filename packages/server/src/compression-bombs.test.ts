@@ -26,9 +26,9 @@ afterEach(() => vi.restoreAllMocks())
 interface Stage {
   readonly seen: { loopBytes: number; threadBatches: number }
   /** One record of zeros. */
-  batch(bytes: number, aheadMs?: number): Buffer
+  readonly batch: (bytes: number, aheadMs?: number) => Buffer
   /** Sends the batch to each of the partitions, in one request. */
-  send(records: Buffer, partitions: readonly number[]): Promise<ProduceResponsePartitionProduceResponse[]>
+  readonly send: (records: Buffer, partitions: readonly number[]) => Promise<ProduceResponsePartitionProduceResponse[]>
 }
 
 /** A broker whose threads want no batch, because all are small, and never fail. */
