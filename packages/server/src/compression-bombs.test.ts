@@ -49,7 +49,7 @@ async function start(): Promise<Stage> {
     isInThread = false
     return new Promise((resolve) => clock.schedule(5, () => resolve(summary)))
   })
-  const { open } = RecordCursor.prototype
+  const open = Reflect.get(RecordCursor.prototype, 'open')
   vi.spyOn(RecordCursor.prototype, 'open').mockImplementation(function (this: RecordCursor, buffer, at, limit) {
     const isOpen = open.call(this, buffer, at, limit)
     if (isInThread || batchCodec(buffer, at) === CompressionCodec.NONE) return isOpen
