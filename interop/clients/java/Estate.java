@@ -118,6 +118,11 @@ public final class Estate {
         return none();
       case "deleteTopic":
         admin().deleteTopics(List.of(text(p, "topic"))).all().get();
+        // The controller answers before the broker knows about the deletion. A topic that is still listed could not be described a moment later.
+        for (int n = 0; admin().listTopics().names().get().contains(text(p, "topic")); n++) {
+          if (n == 400) throw new IllegalStateException("the broker still lists the deleted topic");
+          Thread.sleep(50);
+        }
         return none();
       case "produce":
         try (KafkaProducer<byte[], byte[]> producer = producer(conf("compression.type", p.getOrDefault("compression", "none")))) {
