@@ -21,7 +21,7 @@ const MAX_RISE = 1.05
 const PAIRS_AT_FULL_SPEED = 40
 
 const { values } = parseArgs({
-  options: { out: { type: 'string', default: 'docs/performance.md' }, pairs: { type: 'string', default: '500' } },
+  options: { out: { type: 'string', default: 'docs/performance.md' }, pairs: { type: 'string', default: '600' } },
 })
 const pairs = Number(values.pairs)
 /** Other programs slow down everything that this measures. */

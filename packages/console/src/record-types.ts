@@ -33,7 +33,7 @@ export interface FoundRecords {
   readonly skipped: number
   /** Partitions that could not be read, or not to their end. `next` does not have them. */
   readonly leftOut: readonly LeftOut[]
-  /** True while the search is slow, so that it does not delay producers. `speed=full` turns this off. */
+  /** True while the search is slow, so that it delays producers less. `speed=full` turns this off. */
   readonly isSlowed: boolean
   /** A search with `after` and this text continues here. '' if nothing is left. */
   readonly next: string

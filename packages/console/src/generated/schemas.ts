@@ -2615,7 +2615,7 @@ export const schemas: Readonly<Record<string, object>> = {
       },
       "isSlowed": {
         "type": "boolean",
-        "description": "True while the search is slow, so that it does not delay producers. `speed=full` turns this off."
+        "description": "True while the search is slow, so that it delays producers less. `speed=full` turns this off."
       },
       "next": {
         "type": "string",

@@ -185,7 +185,7 @@ function Speed({ isSlowed }: { readonly isSlowed: boolean }): VNode | null {
         {isFull ? 'Slow down' : 'Full speed'}
       </a>
       <span class="soft wide">
-        {isFull ? 'This search can delay producers.' : 'The search is slow, so that it does not delay producers.'}
+        {isFull ? 'This search can delay producers a lot.' : 'The search is slow, so that it delays producers less.'}
       </span>
     </>
   )
