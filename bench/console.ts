@@ -38,7 +38,7 @@ writeSection(values.out, '## Console', [
   'The next table shows how much a search raises the 99th percentile of the time until a write is acknowledged. A producer writes a record each millisecond.',
   `A round takes ${ROUND_MS} ms. Rounds with and without a search take turns in ${pairs} pairs, at full speed in ${PAIRS_AT_FULL_SPEED}. "Typical round" is the median of the rises of these pairs.`,
   '"All writes" compares the 99th percentiles of all writes together. It also shows rare stalls, but stalls of the machine make it less exact.',
-  'The brackets hold the true rise with a confidence of 95 %. The goal of at most +5 % is met only if the whole range meets it.',
+  'With a confidence of 95 %, the true rise is in the range in brackets. The goal of at most +5 % is met only if the whole range meets it.',
   '',
   "| broker | typical round: ms without a search, and rise | all writes: ms without a search, and rise | work of the broker's main thread, without and with a search | records/s of the search |",
   '| --- | --- | --- | --- | --- |',

@@ -1,4 +1,4 @@
-/** The thread that decompresses, decodes and filters records, so that a search does not delay the broker in the same process. */
+/** The thread that decompresses, decodes and filters records, so that the broker in the same process can go on meanwhile. */
 import { readlinkSync } from 'node:fs'
 import { setPriority } from 'node:os'
 import { parentPort } from 'node:worker_threads'

@@ -45,7 +45,7 @@ export type RecordSummary =
       readonly decompressedBytes: number
     }
 
-/** Finds out the summary of a batch outside of the event loop. */
+/** Makes the summary of a batch outside of the event loop. */
 export interface RecordSummarizer {
   /** True if the batch is so large that the caller should not try to read it itself. */
   wants(batch: Buffer): boolean

@@ -12,7 +12,7 @@ import { type Box, type Graph, graphOf, partOf } from './graph.ts'
 import { FlowList } from './list.tsx'
 import { Picture } from './picture.tsx'
 
-/** Nobody can follow the lines between more boxes. */
+/** With more boxes, people cannot follow the lines. */
 const MAX_BOXES = 36
 const PAGES = { producer: '/clients?filter=', topic: '/topics/', group: '/groups/' } as const
 const VIEWS = [

@@ -62,7 +62,7 @@ export function graphOf({ producers, topics, groups }: Flow): Graph {
 }
 
 export interface Part extends Graph {
-  /** The boxes that belong to the part, and are over the limit. */
+  /** The boxes that the page leaves out because of the limit. */
   readonly leftOut: readonly Box[]
 }
 

@@ -39,7 +39,7 @@ export function MoveGroup({ name: id }: { readonly name: string }): VNode {
   const topics = query('topic') === '' ? data?.group.topics.join(' ') : query('topic')
   const isReady = topics !== undefined && isComplete()
   useEffect(() => {
-    // The button sends the plan, so the one of an earlier choice must not stay.
+    // The button sends the plan, so the plan of an earlier choice must not stay.
     plan.value = null
     if (!isReady) return undefined
     const end = new AbortController()
