@@ -9,6 +9,7 @@ import { cpus, loadavg, tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { parseArgs } from 'node:util'
 import { launchBrowser } from '../interop/lib/browser.ts'
+import { keepProcessorsAwake } from './awake.ts'
 import { type ConsoleNode, RECORDS, startConsoleNode, startNodeWithLogin } from './console-node.ts'
 import { ATTEMPTS, filterTopics, scrollRecords, sizeOfFirstPage, TOPICS, WHEEL_PX } from './console-pages.ts'
 import { type Delays, ROUND_MS, SearchTrial } from './console-search.ts'
@@ -26,6 +27,7 @@ const { values } = parseArgs({
 const pairs = Number(values.pairs)
 /** Other programs slow down everything that this measures. */
 const load = loadavg()[0]!.toFixed(1)
+using awake = keepProcessorsAwake()
 
 writeSection(values.out, '## Console', [
   `Written by \`node_modules/.bin/node bench/console.ts\`; do not edit. All programs share ${cpus().length} processors, and Chromium has no graphics card.`,
@@ -38,6 +40,9 @@ writeSection(values.out, '## Console', [
   'The next table shows how much a search raises the 99th percentile of the time until a write is acknowledged. A producer writes a record each millisecond.',
   `A round takes ${ROUND_MS} ms. Rounds with and without a search take turns in ${pairs} pairs, at full speed in ${PAIRS_AT_FULL_SPEED}. "Typical round" is the median of the rises of these pairs.`,
   '"All writes" compares the 99th percentiles of all writes together. It also shows rare stalls, but stalls of the machine make it less exact.',
+  awake === null
+    ? 'Idle processors could go to sleep, which adds noise. Run the script as root on Linux to prevent that.'
+    : 'Idle processors did not go to sleep (`/dev/cpu_dma_latency`). So the times are short, and even a small delay shows.',
   'With a confidence of 95 %, the true rise is in the range in brackets. The goal of at most +5 % is met only if the whole range meets it.',
   '',
   "| broker | typical round: ms without a search, and rise | all writes: ms without a search, and rise | work of the broker's main thread, without and with a search | records/s of the search |",
@@ -46,8 +51,8 @@ writeSection(values.out, '## Console', [
   ...(await searchRows('`--memory`', () => startConsoleNode(['--memory']), false)),
   ...(await searchRows('with a login, flushes each write', startNodeWithLogin, false)),
   '',
-  "A search decodes and filters in a thread with a low priority. But the broker's main thread still reads the bytes, and a write that comes meanwhile waits.",
-  'So while producers write, searches read at most 2 MB/s, in parts of 32 KiB. Without a login they read directly from the log. With a login they use fetches, because fetches check the permissions.',
+  "While producers write, a search decodes and filters in a process of Linux's class `SCHED_IDLE`. But the broker's main thread still reads the bytes, and a write that comes meanwhile waits.",
+  'So these searches read at most 2 MB/s, in parts of 32 KiB. Without a login they read directly from the log. With a login they use fetches, because fetches check the permissions.',
   '`ottla console` runs in a process of its own, so there the broker only answers the fetches.',
 ])
 

@@ -23,7 +23,7 @@ export async function bundleCommand(outdir) {
   const { metafile } = await build({
     entryPoints: [
       { in: join(root, 'packages', 'cli', 'src', 'main.ts'), out: 'command' },
-      // A thread of the console. It needs a file with this name.
+      // The worker of the console's searches. It needs a file with this name.
       { in: join(root, 'packages', 'console', 'src', 'search', 'worker.ts'), out: 'console-search' },
       // The threads of a broker for compressed batches.
       { in: join(root, 'packages', 'server', 'src', 'node', 'summary-thread.ts'), out: 'summary-thread' },

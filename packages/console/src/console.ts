@@ -15,6 +15,7 @@ import { Mover } from './moves/mover.ts'
 import { Leaders } from './records/leaders.ts'
 import { Pace } from './records/pace.ts'
 import { Volumes } from './records/volume.ts'
+import { IdleProcess } from './search/idle-process.ts'
 import { SearchThread } from './search/thread.ts'
 import { AlertLog } from './watch/alert-log.ts'
 import { Watcher } from './watch/watcher.ts'
@@ -80,12 +81,13 @@ export class Console {
     const watcher: Watcher = new Watcher(kafka, clock, () => alerts.update(watcher, clock.now()))
     const leaders = new Leaders(kafka, watcher.pulse)
     const connectWorker = worker === null ? null : new ConnectWorker(worker)
+    const idle = own !== undefined && process.platform === 'linux' ? new IdleProcess({ clock, logger, registry }) : null
     this.#tools = {
       kafka,
       producer: kafka.producer(),
       watcher,
       alerts,
-      thread: new SearchThread(clock, registry),
+      thread: new SearchThread(clock, registry, idle),
       connectWorker,
       failedConnectors: connectWorker === null ? null : new FailedConnectors(connectWorker, clock),
       pace: own === undefined ? null : new Pace(clock, own.writes),

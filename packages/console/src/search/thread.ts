@@ -1,14 +1,11 @@
 import { Worker } from 'node:worker_threads'
 import type { Clock, Timer } from '@ottla/base'
 import type { SearchJob, SearchResult } from './batches.ts'
+import type { IdleProcess } from './idle-process.ts'
+import { type Answer, JOB_TIMEOUT_MS, MAX_HEAP_MB, type Question, WORKER_CODE } from './messages.ts'
 import type { RecordJob, RecordResult } from './one-record.ts'
-import type { ThreadJob } from './worker.ts'
 
-/** In the package, the build puts the code of the thread beside this file. */
-const CODE = new URL(import.meta.url.endsWith('.ts') ? './worker.ts' : './console-search.js', import.meta.url)
-const MAX_HEAP_MB = 256
-/** A job has about a megabyte, which takes milliseconds. The rest is for a slow start. */
-const JOB_TIMEOUT_MS = 20_000
+const CLOSED = 'The console has been closed'
 
 interface Waiting {
   readonly resolve: (result: unknown) => void
@@ -16,30 +13,35 @@ interface Waiting {
   readonly timer: Timer
 }
 
-type Answer = { readonly id: number } & ({ readonly result: unknown } | { readonly error: string })
-
 /** Searches in a thread of its own. It starts with the first job. */
 export class SearchThread {
   readonly #clock: Clock
   readonly #registry: string
+  readonly #idle: IdleProcess | null
   readonly #waiting = new Map<number, Waiting>()
   #worker: Worker | null = null
   #lastId = 0
+  #isClosed = false
 
-  constructor(clock: Clock, registry: string) {
+  /** `idle` gets the jobs of searches that must leave time for producers. The thread does those that it cannot do. */
+  constructor(clock: Clock, registry: string, idle: IdleProcess | null) {
+    this.#idle = idle
     this.#clock = clock
     this.#registry = registry
   }
 
   async run(job: SearchJob): Promise<SearchResult> {
-    return (await this.#send(job)) as SearchResult
+    // A list without a filter ends soon, so it is not worth the start of a process.
+    const result = job.isGentle && job.filter !== '' ? await this.#idle?.run(job) : null
+    return result ?? ((await this.#send(job)) as SearchResult)
   }
 
   async find(job: RecordJob): Promise<RecordResult> {
     return (await this.#send(job)) as RecordResult
   }
 
-  async #send(job: ThreadJob['job']): Promise<unknown> {
+  async #send(job: Question['job']): Promise<unknown> {
+    if (this.#isClosed) throw new Error(CLOSED)
     const worker = (this.#worker ??= this.#start())
     const id = ++this.#lastId
     // The thread gets its own copy. The client may use the memory of the answer again.
@@ -49,17 +51,19 @@ export class SearchThread {
         this.#stop('The search needs too long for these records'),
       )
       this.#waiting.set(id, { resolve, reject, timer })
-      const message: ThreadJob = { id, job: { ...job, bytes }, registry: this.#registry }
+      const message: Question = { id, job: { ...job, bytes }, registry: this.#registry }
       worker.postMessage(message, [bytes.buffer])
     })
   }
 
   close(): void {
-    this.#stop('The console has been closed')
+    this.#isClosed = true
+    this.#idle?.close()
+    this.#stop(CLOSED)
   }
 
   #start(): Worker {
-    const worker = new Worker(CODE, { resourceLimits: { maxOldGenerationSizeMb: MAX_HEAP_MB } })
+    const worker = new Worker(WORKER_CODE, { resourceLimits: { maxOldGenerationSizeMb: MAX_HEAP_MB } })
     worker.unref()
     worker.on('message', (answer: Answer) => {
       const waiting = this.#waiting.get(answer.id)

@@ -1,24 +1,19 @@
-/** The thread that decompresses, decodes and filters records, so that the broker in the same process can go on meanwhile. */
+/** Decompresses, decodes and filters records, so that the broker can go on meanwhile. It runs as a thread, or as a process of its own. */
+import { execFileSync } from 'node:child_process'
 import { readlinkSync } from 'node:fs'
 import { setPriority } from 'node:os'
 import { parentPort } from 'node:worker_threads'
-import { type SearchJob, type SearchResult, searchBatches } from './batches.ts'
-import { findRecord, type RecordJob, type RecordResult } from './one-record.ts'
+import { type SearchResult, searchBatches } from './batches.ts'
+import { type Answer, type Question, type Started } from './messages.ts'
+import { findRecord, type RecordResult } from './one-record.ts'
 import { SchemaTexts } from './schema-texts.ts'
 
 /** With a lower priority, a search would hardly move on a busy machine. */
 const LOW_PRIORITY = 10
 
-export interface ThreadJob {
-  readonly id: number
-  readonly job: SearchJob | RecordJob
-  /** The URL of the schema registry. */
-  readonly registry: string
-}
-
 let texts: SchemaTexts | null = null
 
-async function search(job: ThreadJob['job'], registry: string): Promise<SearchResult | RecordResult> {
+async function search(job: Question['job'], registry: string): Promise<SearchResult | RecordResult> {
   const known = (texts ??= new SchemaTexts(registry))
   const look = (): SearchResult | RecordResult => ('offset' in job ? findRecord(job, known) : searchBatches(job, known))
   let result = look()
@@ -27,18 +22,40 @@ async function search(job: ThreadJob['job'], registry: string): Promise<SearchRe
   return result
 }
 
-parentPort!.on('message', ({ id, job, registry }: ThreadJob) => {
-  search(job, registry).then(
-    (result) => parentPort!.postMessage({ id, result }),
-    (error: unknown) => parentPort!.postMessage({ id, error: error instanceof Error ? error.message : String(error) }),
-  )
-})
+async function answerTo({ id, job, registry }: Question): Promise<Answer> {
+  try {
+    return { id, result: await search(job, registry) }
+  } catch (error) {
+    return { id, error: error instanceof Error ? error.message : String(error) }
+  }
+}
 
-// Linux has a priority for each thread. Elsewhere, the priority would be that of the whole process, so it stays.
-if (process.platform === 'linux') {
+function lowerPriority(): void {
+  // Linux has a priority for each thread. Elsewhere, the priority would be that of the whole process, so it stays.
+  if (process.platform !== 'linux') return
   try {
     setPriority(Number(readlinkSync('/proc/thread-self').split('/').at(-1)), LOW_PRIORITY)
   } catch {
     // Without /proc, the search has the same priority as the broker.
   }
+}
+
+/** This comes after the start, because a start in the idle class could take minutes on a busy machine. */
+function enterIdleClass(chrt: string): Started {
+  try {
+    execFileSync(chrt, ['--idle', '--all-tasks', '--pid', '0', String(process.pid)], { stdio: 'pipe' })
+    return { problem: null }
+  } catch (error) {
+    return { problem: (error as Error).message }
+  }
+}
+
+if (parentPort === null) {
+  process.on('message', (question: Question) => void answerTo(question).then((answer) => process.send!(answer)))
+  process.on('disconnect', () => process.exit())
+  process.send!(enterIdleClass(process.argv[2]!))
+} else {
+  const port = parentPort
+  port.on('message', (question: Question) => void answerTo(question).then((answer) => port.postMessage(answer)))
+  lowerPriority()
 }

@@ -1,0 +1,86 @@
+import { readFileSync } from 'node:fs'
+import { type Clock, silentLogger } from '@ottla/base'
+import { BatchBuilder } from '@ottla/protocol'
+import { describe, expect, it, onTestFinished } from 'vitest'
+import type { SearchJob, SearchResult } from './batches.ts'
+import { IdleProcess } from './idle-process.ts'
+import { SearchThread } from './thread.ts'
+
+const REGISTRY = 'http://127.0.0.1:1'
+const SCHED_IDLE = '5'
+/** The process gets almost no time while other tests run. */
+const SLOW = { timeout: 240_000, interval: 50 }
+
+function jobOf(): SearchJob {
+  const builder = new BatchBuilder({})
+  for (const total of [5, 50, 7]) builder.append(1, null, Buffer.from(JSON.stringify({ total })))
+  const place = { topic: 'orders', partition: 0, from: 0, to: 3 }
+  return { ...place, bytes: builder.build(), filter: 'total > 10', columns: [], isWhole: false, isGentle: true }
+}
+
+function offsetsOf(result: SearchResult | null): string[] | undefined {
+  return result?.records.map(({ offset }) => offset)
+}
+
+/** The timers fire only when the test calls `fireTimers`. */
+function open(chrt = 'chrt'): { idle: IdleProcess; thread: SearchThread; warnings: string[]; fireTimers: () => void } {
+  const timers = new Set<() => void>()
+  const schedule = (_ms: number, fire: () => void): { cancel: () => void } => {
+    timers.add(fire)
+    return { cancel: () => timers.delete(fire) }
+  }
+  const fireTimers = (): void => {
+    const due = [...timers]
+    timers.clear()
+    for (const fire of due) fire()
+  }
+  const clock = { schedule } as unknown as Clock
+  const warnings: string[] = []
+  const logger = { ...silentLogger, log: (_level: string, message: string) => void warnings.push(message) }
+  const idle = new IdleProcess({ clock, logger, registry: REGISTRY, chrt })
+  const thread = new SearchThread(clock, REGISTRY, idle)
+  onTestFinished(() => thread.close())
+  return { idle, thread, warnings, fireTimers }
+}
+
+describe.runIf(process.platform === 'linux')('the idle process', () => {
+  it('searches in the class SCHED_IDLE, and the thread takes over while it gets no time', SLOW, async () => {
+    const { idle, thread, warnings, fireTimers } = open()
+    expect(offsetsOf(await thread.run(jobOf()))).toEqual(['1'])
+    const pid = idle.pid!
+    await expect.poll(async () => offsetsOf(await idle.run(jobOf())), SLOW).toEqual(['1'])
+    expect(readFileSync(`/proc/${pid}/stat`, 'utf8').split(') ')[1]!.split(' ')[38]).toBe(SCHED_IDLE)
+
+    process.kill(pid, 'SIGSTOP')
+    const late = thread.run(jobOf())
+    fireTimers()
+    expect(offsetsOf(await late)).toEqual(['1'])
+    // The next jobs do not wait for the process.
+    expect(await idle.run(jobOf())).toBeNull()
+    process.kill(pid, 'SIGCONT')
+    await expect.poll(async () => offsetsOf(await idle.run(jobOf())), SLOW).toEqual(['1'])
+
+    process.kill(pid, 'SIGSTOP')
+    const lost = thread.run(jobOf())
+    process.kill(pid, 'SIGKILL')
+    expect(offsetsOf(await lost)).toEqual(['1'])
+    await idle.run(jobOf())
+    expect(idle.pid).not.toBeOneOf([pid, null])
+    expect(warnings).toEqual([])
+  })
+
+  it.each(['no-such-program', 'false'])('warns once and leaves the work to the thread if chrt is %s', async (chrt) => {
+    const { idle, thread, warnings } = open(chrt)
+    expect(offsetsOf(await thread.run(jobOf()))).toEqual(['1'])
+    await expect.poll(() => warnings.length, SLOW).toBe(1)
+    expect(offsetsOf(await thread.run(jobOf()))).toEqual(['1'])
+    expect([idle.pid, warnings]).toEqual([null, [expect.stringContaining('searches delay producers more')]])
+  })
+
+  it('does not start for a plain list, or while nobody writes', async () => {
+    const { idle, thread } = open()
+    await thread.run({ ...jobOf(), filter: '' })
+    await thread.run({ ...jobOf(), isGentle: false })
+    expect(idle.pid).toBeNull()
+  })
+})

@@ -1,0 +1,27 @@
+/** The messages to and from `worker.ts`, and its limits. */
+import type { SearchJob } from './batches.ts'
+import type { RecordJob } from './one-record.ts'
+
+/** In the package, the build puts the code of the worker beside this file. */
+export const WORKER_CODE: URL = new URL(
+  import.meta.url.endsWith('.ts') ? './worker.ts' : './console-search.js',
+  import.meta.url,
+)
+export const MAX_HEAP_MB = 256
+/** A job has about a megabyte, which takes milliseconds. The rest is for a slow start. */
+export const JOB_TIMEOUT_MS = 20_000
+
+export interface Question {
+  readonly id: number
+  readonly job: SearchJob | RecordJob
+  /** The URL of the schema registry. */
+  readonly registry: string
+}
+
+/** The first message of a worker that runs as a process. */
+export interface Started {
+  /** Why the process is not in the idle class. null if it is. */
+  readonly problem: string | null
+}
+
+export type Answer = { readonly id: number } & ({ readonly result: unknown } | { readonly error: string })
