@@ -1,30 +1,23 @@
 import {
+  AbortedBatches,
+  type AbortedTransaction,
   type BatchRecord,
   batchError,
   batchLastOffset,
   batchLeaderEpoch,
   batchMagic,
-  batchProducerId,
   isControlBatch,
-  isTransactional,
   lastOffsetOf,
   nextBatch,
   RecordCursor,
-  readControlRecordType,
   readRecords,
 } from '@ottla/protocol'
 import { type ConsumerRecord, NO_HEADERS, type RecordHeaders } from './record.ts'
 
-/** An aborted transaction in a Fetch answer. */
-export interface AbortedTransaction {
-  readonly producerId: number
-  readonly firstOffset: number
-}
-
 /** The bytes that a broker has sent for one partition: complete batches, and maybe the beginning of another one. */
 export interface Chunk {
   readonly bytes: Buffer
-  /** Sorted by offset. null if the user wants all records. */
+  /** null if the user wants all records. */
   readonly aborted: readonly AbortedTransaction[] | null
 }
 
@@ -41,8 +34,7 @@ export class BatchReader {
   #open = false
   #batchEnd = 0
   #leaderEpoch = -1
-  #abortedRead = 0
-  readonly #abortedProducers = new Set<number>()
+  #aborted: AbortedBatches | null = null
   /** The offset of the next record. */
   position = 0
   error: string | null = null
@@ -63,8 +55,7 @@ export class BatchReader {
     this.#chunk = chunk
     this.#at = 0
     this.#open = false
-    this.#abortedRead = 0
-    this.#abortedProducers.clear()
+    this.#aborted = chunk.aborted === null || chunk.aborted.length === 0 ? null : new AbortedBatches(chunk.aborted)
   }
 
   /** Adds records to `records` until it has `limit` of them. Returns false at the end of the chunk, or after an error, which is in `error`. */
@@ -153,22 +144,7 @@ export class BatchReader {
 
   /** Returns false for transaction markers. Also returns false for records of aborted transactions if the user wants only committed records. */
   #isVisible(bytes: Buffer, at: number): boolean {
-    const control = isControlBatch(bytes, at)
-    const aborted = this.#chunk!.aborted
-    if (aborted === null) return !control
-    while (this.#abortedRead < aborted.length && aborted[this.#abortedRead]!.firstOffset < this.#batchEnd) {
-      this.#abortedProducers.add(aborted[this.#abortedRead++]!.producerId)
-    }
-    if (control) {
-      if (this.#isAbortMarker(bytes, at)) this.#abortedProducers.delete(batchProducerId(bytes, at))
-      return false
-    }
-    return !isTransactional(bytes, at) || !this.#abortedProducers.has(batchProducerId(bytes, at))
-  }
-
-  #isAbortMarker(bytes: Buffer, at: number): boolean {
-    const cursor = this.#cursor
-    return cursor.open(bytes, at) && cursor.next() && readControlRecordType(cursor.key) === 0
+    return this.#aborted?.isAborted(bytes, at) !== true && !isControlBatch(bytes, at)
   }
 }
 

@@ -1,5 +1,5 @@
 import { ZERO_UUID } from '@ottla/base'
-import { ErrorCode, FetchRequestType, type FetchResponse, inOnePiece } from '@ottla/protocol'
+import { type AbortedTransaction, ErrorCode, FetchRequestType, type FetchResponse, inOnePiece } from '@ottla/protocol'
 import type { TopicPartition } from './call-leaders.ts'
 import { leaderOf } from './destination.ts'
 import type { CallOptions, Engine } from './engine.ts'
@@ -15,7 +15,7 @@ export interface FetchedBatches {
   /** After the last record that consumers can read. */
   readonly end: number
   /** The aborted transactions that have records in `bytes`. Empty without `isCommitted`. */
-  readonly aborted: readonly { readonly producerId: number; readonly firstOffset: number }[]
+  readonly aborted: readonly AbortedTransaction[]
 }
 
 export interface FetchBatchesOptions extends CallOptions<FetchResponse> {

@@ -1,3 +1,4 @@
+export { AbortedBatches, type AbortedTransaction } from './aborted-batches.ts'
 export { isHeaderWhole, lastOffsetOf, leaderEpochOf, maxTimestampOf, smallestBatch } from './any-magic.ts'
 export * from './batch.ts'
 export { BatchBuilder, type BatchOptions, endTxnMarkerBatch, type RecordHeader } from './batch-builder.ts'

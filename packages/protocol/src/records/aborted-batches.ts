@@ -1,0 +1,36 @@
+import { batchLastOffset, batchProducerId, isControlBatch, isTransactional } from './batch.ts'
+import { ControlRecordType, readControlRecordType } from './control-record.ts'
+import { RecordCursor } from './record-cursor.ts'
+
+/** An aborted transaction in a Fetch answer. */
+export interface AbortedTransaction {
+  readonly producerId: number
+  readonly firstOffset: number
+}
+
+/** Finds the batches of aborted transactions in one answer to a Fetch with `read_committed`. */
+export class AbortedBatches {
+  /** The transaction that begins next is the last one. */
+  readonly #waiting: AbortedTransaction[]
+  readonly #producers = new Set<number>()
+
+  constructor(aborted: readonly AbortedTransaction[]) {
+    // Apache Kafka lists the transactions in the order of their ends.
+    this.#waiting = aborted.toSorted((a, b) => b.firstOffset - a.firstOffset)
+  }
+
+  /** True if the batch has records of an aborted transaction. Call it for each batch of format 2 in their order, also for markers. */
+  isAborted(bytes: Buffer, at: number): boolean {
+    if (!isTransactional(bytes, at)) return false
+    const waiting = this.#waiting
+    const last = batchLastOffset(bytes, at)
+    while (waiting.length > 0 && waiting.at(-1)!.firstOffset <= last) this.#producers.add(waiting.pop()!.producerId)
+    const producer = batchProducerId(bytes, at)
+    if (!this.#producers.has(producer)) return false
+    if (!isControlBatch(bytes, at)) return true
+    const cursor = new RecordCursor()
+    const type = cursor.open(bytes, at) && cursor.next() ? readControlRecordType(cursor.key) : null
+    if (type === ControlRecordType.ABORT) this.#producers.delete(producer)
+    return false
+  }
+}
