@@ -7,6 +7,7 @@ import { nodeBinary } from './lib/cache.ts'
 import { type Checks, runChecks } from './lib/checks.ts'
 import { dropOldPreview, followFlow, moveStoppedGroup, quoteGroupName, readLag } from './lib/console-groups.ts'
 import { logInAndOut, securedProperties } from './lib/console-login.ts'
+import { markTransactions } from './lib/console-messages.ts'
 import { readAlerts, readAudit, readCharts } from './lib/console-operation.ts'
 import { followLive, readWithKeys, scrollLongList, sendBack, writeAndFind } from './lib/console-records.ts'
 import { schemaLife } from './lib/console-schemas.ts'
@@ -252,6 +253,9 @@ await runChecks(
     'a connector is created, paused and deleted': () => connectorLife(shown.Ottla),
     'a schema is registered, refused, compared and deleted': () => schemaLife(shown.Ottla.page),
     'the audit log has the changes of a topic': () => readAudit(shown.Ottla.page),
+    'messages: Ottla: records of transactions are marked': () => markTransactions(shown.Ottla.page, bootstrap),
+    'messages: Apache Kafka: records of transactions are marked': () =>
+      markTransactions(shown['Apache Kafka'].page, kafka.bootstrap),
     'a streams program shows its steps': () => readTopology(shown.Ottla.page, bootstrap),
     'users see only what they may, after a login': async () =>
       await logInAndOut((await open(browser, secured.address)).page),

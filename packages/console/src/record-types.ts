@@ -1,6 +1,9 @@
 /** What the API answers about records. This file must not import anything except other types of the API. */
 import type { Int64 } from './api-types.ts'
 
+/** `open` means that the transaction of the record, or an earlier one in its partition, has not ended. */
+export type TransactionState = 'committed' | 'aborted' | 'open'
+
 export interface RecordRow {
   readonly partition: number
   readonly offset: Int64
@@ -19,12 +22,23 @@ export interface RecordRow {
   readonly allHeaders?: readonly { readonly name: string; readonly value: string | null }[]
   /** Why the record cannot be read. */
   readonly problem: string | null
+  /** Only if the record belongs to a transaction. */
+  readonly transaction?: TransactionState
+}
+
+/** A record that a live search has sent with an open transaction. This transaction has ended now. */
+export interface DecidedRecord {
+  readonly partition: number
+  readonly offset: Int64
+  readonly transaction: TransactionState
 }
 
 /** A search answers with many of these, one in each line. The numbers are totals since the search began. */
 export interface FoundRecords {
   /** Only the new ones. */
   readonly records: readonly RecordRow[]
+  /** Only in a live search. */
+  readonly decided?: readonly DecidedRecord[]
   readonly searched: number
   readonly bytes: number
   /** All records from the start of the search up to this time were searched. null if nothing was searched yet, or if everything was. */
@@ -71,8 +85,8 @@ export interface WholeRecord {
   readonly value: Payload | null
   readonly headers: readonly { readonly name: string; readonly value: Payload | null }[]
   readonly readers: readonly RecordReader[]
-  /** null if the record belongs to no transaction. `open` means that its transaction, or an earlier one in the partition, has not ended. */
-  readonly transaction: 'committed' | 'aborted' | 'open' | null
+  /** null if the record belongs to no transaction. */
+  readonly transaction: TransactionState | null
 }
 
 /** A group that reads the partition of a record. */

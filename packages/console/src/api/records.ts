@@ -21,6 +21,8 @@ const SEARCH = {
   start: '`newest` (the default, backwards), `oldest`, `offset`, `time`, `group` or `live`',
   at: 'The offset, the time or the group for `start`',
   partition: 'Only this partition',
+  isolation:
+    '`committed` returns only the records that a consumer with read_committed gets: no aborted ones, and none from the first open transaction of a partition on. Default `uncommitted`',
   limit: `The search ends after so many records. Default ${DEFAULT_LIMIT}`,
   speed: '`full` searches as fast as possible, even if this delays the producers of a broker in the same process',
   after: 'The field `next` of an earlier answer: the search continues there',
@@ -111,6 +113,7 @@ async function* search(call: Call, isWhole: boolean): AsyncGenerator<FoundRecord
   if (limit < 1 || limit > MAX_LIMIT)
     throw new ApiError(400, 'INVALID_REQUEST', `\`limit\` must be from 1 to ${MAX_LIMIT}`)
   const isBackwards = start === 'newest'
+  const isCommitted = wantsCommitted(call)
   const admin = kafka.admin()
   const options = {
     engine: kafka.engine,
@@ -123,6 +126,7 @@ async function* search(call: Call, isWhole: boolean): AsyncGenerator<FoundRecord
     columns,
     isWhole,
     isBackwards,
+    isCommitted,
     pace: query.get('speed') === 'full' ? null : pace,
     readOwn,
     signal,
@@ -131,10 +135,17 @@ async function* search(call: Call, isWhole: boolean): AsyncGenerator<FoundRecord
     yield* follow(leaders, clock, options, partition)
     return
   }
-  const wanted = { topic, start, at: query.get('at') ?? '', partition, after: query.get('after') ?? '' }
+  const wanted = { topic, start, at: query.get('at') ?? '', partition, after: query.get('after') ?? '', isCommitted }
   const { ranges, leftOut } = await rangesOf(leaders, watcher, wanted)
   const walks = ranges.map(({ partition: one, position, end }) => new PartitionWalk(options, one, position, end))
   yield* merge(walks, leftOut, isBackwards, limit, clock)
+}
+
+function wantsCommitted({ query }: Call): boolean {
+  const isolation = query.get('isolation') ?? 'uncommitted'
+  if (isolation !== 'committed' && isolation !== 'uncommitted')
+    throw new ApiError(400, 'INVALID_REQUEST', '`isolation` must be committed or uncommitted')
+  return isolation === 'committed'
 }
 
 function columnNames({ query }: Call): string[] {

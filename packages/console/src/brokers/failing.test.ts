@@ -7,8 +7,8 @@ import { serveConsole } from '../console.test-support.ts'
 import type { FoundRecords } from '../record-types.ts'
 import { Leaders } from '../records/leaders.ts'
 import { merge } from '../records/merge.ts'
-import { PartitionWalk, type WalkOptions } from '../records/walk.ts'
-import { searchBatches } from '../search/batches.ts'
+import { walkOptions } from '../records/walk.test-support.ts'
+import { PartitionWalk } from '../records/walk.ts'
 import { FreezingNetwork } from './freezing-network.test-support.ts'
 import { Pulse } from './pulse.ts'
 
@@ -76,20 +76,8 @@ it('searches the other partitions while a broker hangs, and exports them only on
 it('ends the walk through a partition that loses its leader', async () => {
   const { server, kafka } = await scene()
   const clock = kafka.engine.world.clock
-  const options: WalkOptions = {
-    engine: kafka.engine,
-    leaders: new Leaders(kafka, new Pulse(kafka.engine, clock)),
-    search: (job) => Promise.resolve(searchBatches(job, null)),
-    startOf: () => Promise.resolve(0),
-    topic: 'single',
-    filter: '',
-    columns: [],
-    isWhole: false,
-    isBackwards: false,
-    pace: null,
-    readOwn: null,
-    signal: new AbortController().signal,
-  }
+  const leaders = new Leaders(kafka, new Pulse(kafka.engine, clock))
+  const options = walkOptions(kafka.engine, { leaders, topic: 'single' })
   const walks = [0, 1, 2].map((partition) => new PartitionWalk(options, partition, 0, 1))
   await server.broker(3).kill()
   const lines: FoundRecords[] = []

@@ -1,7 +1,7 @@
 /** Reads the committed records of a dead letter topic. The search thread decodes them, so that a broker in the same process does not wait. */
 import { sleep } from '@ottla/base'
 import { type FetchedBatches, fetchBatches, type Kafka, KafkaError } from '@ottla/client'
-import { batchMagic, batchProducerId, isControlBatch, isTransactional, lastOffsetOf, nextBatch } from '@ottla/protocol'
+import { nextBatch } from '@ottla/protocol'
 import { ApiError, type Call } from '../http/route.ts'
 import type { DeadLetterJob, FoundDeadLetters } from '../search/dead-letters.ts'
 
@@ -18,7 +18,7 @@ export interface Range {
 const READ_BYTES = 512 * 1024
 const PAUSE_MS = 200
 const LANE = 'console-records'
-const NO_SEARCH = { filter: '', columns: [], isWhole: false, isGentle: false } as const
+const NO_SEARCH = { filter: '', columns: [], isWhole: false, isGentle: false, isCommitted: true } as const
 
 /** All records that the topic has now, up to the first open transaction. */
 export async function rangesNow(kafka: Kafka, topic: string): Promise<Range[]> {
@@ -41,28 +41,26 @@ export async function* readDeadLetters(
 ): AsyncGenerator<FoundDeadLetters> {
   for (const { topic, partition, from: first, to } of ranges) {
     for (let from = first; from < to; ) {
-      const { bytes, next } = await committedAt(tools, { topic, partition, from, to })
-      const result = await tools.thread.run({ ...NO_SEARCH, bytes, topic, partition, from, to, deadLetters })
+      const fetched = await committedAt(tools, { topic, partition, from, to })
+      if (typeof fetched === 'number') {
+        from = fetched
+        continue
+      }
+      const { bytes, aborted: outcomes } = fetched
+      const result = await tools.thread.run({ ...NO_SEARCH, bytes, outcomes, topic, partition, from, to, deadLetters })
       const [damaged] = result.records
       if (damaged !== undefined) {
         const message = `The record ${partition}:${damaged.offset} of ${topic} is damaged: ${damaged.problem!}`
         throw new ApiError(422, 'CORRUPT_MESSAGE', message)
       }
       yield result.deadLetters!
-      from = result.isCut ? result.next! : next
+      from = result.next!
     }
   }
 }
 
-interface Committed {
-  readonly bytes: Buffer
-  /** The offset for the next read. */
-  readonly next: number
-}
-
-const NO_BYTES = Buffer.alloc(0)
-
-async function committedAt({ kafka, clock, signal }: ReadTools, range: Range): Promise<Committed> {
+/** Resolves to at least one batch, or to the offset for the next try. */
+async function committedAt({ kafka, clock, signal }: ReadTools, range: Range): Promise<FetchedBatches | number> {
   const { topic, partition, from, to } = range
   signal.throwIfAborted()
   let fetched: FetchedBatches
@@ -74,28 +72,12 @@ async function committedAt({ kafka, clock, signal }: ReadTools, range: Range): P
     // Retention may have deleted the oldest records in the meantime.
     const [start] = await kafka.admin().offsets.list({ topic, partition }, 'start', { signal })
     if (start!.offset <= from) throw error
-    return { bytes: NO_BYTES, next: start!.offset }
+    return start!.offset
   }
-  if (nextBatch(fetched.bytes, 0) > 0) return withoutAborted(fetched)
+  if (nextBatch(fetched.bytes, 0) > 0) return fetched
   // Compaction has removed the last records.
-  if (fetched.end >= to) return { bytes: NO_BYTES, next: to }
+  if (fetched.end >= to) return to
   // A new leader does not know yet that the rest is committed.
   await sleep(clock, PAUSE_MS)
-  return { bytes: NO_BYTES, next: from }
-}
-
-/** Needs only the heads of the batches, which are not compressed. */
-function withoutAborted({ bytes, aborted }: FetchedBatches): Committed {
-  const waiting = aborted.toSorted((a, b) => b.firstOffset - a.firstOffset)
-  const aborting = new Set<number>()
-  const kept: Buffer[] = []
-  let next = 0
-  for (let at = 0, size = nextBatch(bytes, 0); size > 0; at += size, size = nextBatch(bytes, at)) {
-    next = lastOffsetOf(bytes, at) + 1
-    while ((waiting.at(-1)?.firstOffset ?? next) < next) aborting.add(waiting.pop()!.producerId)
-    const producer = batchMagic(bytes, at) >= 2 && isTransactional(bytes, at) ? batchProducerId(bytes, at) : null
-    if (producer === null || !aborting.has(producer)) kept.push(bytes.subarray(at, at + size))
-    else if (isControlBatch(bytes, at)) aborting.delete(producer)
-  }
-  return { bytes: Buffer.concat(kept), next }
+  return from
 }

@@ -2463,6 +2463,20 @@ export const schemas: Readonly<Record<string, object>> = {
       "bytes"
     ]
   },
+  "TransactionState": {
+    "anyOf": [
+      {
+        "const": "committed"
+      },
+      {
+        "const": "aborted"
+      },
+      {
+        "const": "open"
+      }
+    ],
+    "description": "`open` means that the transaction of the record, or an earlier one in its partition, has not ended."
+  },
   "RecordRow": {
     "type": "object",
     "properties": {
@@ -2562,6 +2576,10 @@ export const schemas: Readonly<Record<string, object>> = {
           }
         ],
         "description": "Why the record cannot be read."
+      },
+      "transaction": {
+        "$ref": "#/components/schemas/TransactionState",
+        "description": "Only if the record belongs to a transaction."
       }
     },
     "required": [
@@ -2575,6 +2593,26 @@ export const schemas: Readonly<Record<string, object>> = {
       "problem"
     ]
   },
+  "DecidedRecord": {
+    "type": "object",
+    "properties": {
+      "partition": {
+        "type": "number"
+      },
+      "offset": {
+        "$ref": "#/components/schemas/Int64"
+      },
+      "transaction": {
+        "$ref": "#/components/schemas/TransactionState"
+      }
+    },
+    "required": [
+      "partition",
+      "offset",
+      "transaction"
+    ],
+    "description": "A record that a live search has sent with an open transaction. This transaction has ended now."
+  },
   "FoundRecords": {
     "type": "object",
     "properties": {
@@ -2584,6 +2622,13 @@ export const schemas: Readonly<Record<string, object>> = {
           "$ref": "#/components/schemas/RecordRow"
         },
         "description": "Only the new ones."
+      },
+      "decided": {
+        "type": "array",
+        "items": {
+          "$ref": "#/components/schemas/DecidedRecord"
+        },
+        "description": "Only in a live search."
       },
       "searched": {
         "type": "number"
@@ -2781,19 +2826,13 @@ export const schemas: Readonly<Record<string, object>> = {
       "transaction": {
         "anyOf": [
           {
-            "const": "committed"
-          },
-          {
-            "const": "aborted"
-          },
-          {
-            "const": "open"
+            "$ref": "#/components/schemas/TransactionState"
           },
           {
             "type": "null"
           }
         ],
-        "description": "null if the record belongs to no transaction. `open` means that its transaction, or an earlier one in the partition, has not ended."
+        "description": "null if the record belongs to no transaction."
       }
     },
     "required": [

@@ -11,12 +11,13 @@ it('quotes cells, and keeps a spreadsheet from running them', async () => {
     fields: ['-5'],
     value: '{"a":1}',
     problem: null,
+    transaction: 'aborted',
   }
   let text = ''
   for await (const line of csvLines(Readable.from([record]), ['total'])) text += line
   expect(text.split('\r\n')).toEqual([
-    'partition,offset,time,key,total,value,headers,problem',
-    `1,7,1970-01-01T00:00:00.000Z,'=SUM(A1),-5,"{""a"":1}",,`,
+    'partition,offset,time,key,total,value,headers,problem,transaction',
+    `1,7,1970-01-01T00:00:00.000Z,'=SUM(A1),-5,"{""a"":1}",,,aborted`,
     '',
   ])
 })

@@ -3,7 +3,7 @@ import type { RecordRow } from '../record-types.ts'
 /** The lines of a table with these records. `columns` names their `fields`. */
 export async function* csvLines(records: AsyncIterable<RecordRow>, columns: readonly string[]): AsyncGenerator<string> {
   // The head waits for the first record, so that a wrong search still gets the status of an error.
-  let head = lineOf(['partition', 'offset', 'time', 'key', ...columns, 'value', 'headers', 'problem'])
+  let head = lineOf(['partition', 'offset', 'time', 'key', ...columns, 'value', 'headers', 'problem', 'transaction'])
   for await (const {
     partition,
     offset,
@@ -13,10 +13,11 @@ export async function* csvLines(records: AsyncIterable<RecordRow>, columns: read
     value,
     allHeaders = [],
     problem,
+    transaction = null,
   } of records) {
     const date = time === null ? null : (new Date(time).toJSON() ?? String(time))
     const headers = allHeaders.length === 0 ? null : JSON.stringify(allHeaders)
-    yield head + lineOf([String(partition), offset, date, key, ...fields, value, headers, problem])
+    yield head + lineOf([String(partition), offset, date, key, ...fields, value, headers, problem, transaction])
     head = ''
   }
   yield head

@@ -3,27 +3,13 @@ import { BatchBuilder, CompressionCodec } from '@ottla/protocol'
 import { expect, it } from 'vitest'
 import { openConsole } from '../console.test-support.ts'
 import type { FoundRecords } from '../record-types.ts'
-import { type SearchResult, searchBatches } from '../search/batches.ts'
+import { walkOptions } from './walk.test-support.ts'
 import { PartitionWalk, type WalkOptions } from './walk.ts'
 
 /** Walks through a partition that has only one batch. */
 function walkThrough(batch: Buffer, count: number, options: Partial<WalkOptions>): PartitionWalk {
   const answer = { responses: [{ partitions: [{ records: [batch] }] }] }
-  const all: WalkOptions = {
-    engine: { call: () => Promise.resolve(answer) } as unknown as Engine,
-    leaders: { guard: (_topic, _partitions, work) => work() },
-    search: (job): Promise<SearchResult> => Promise.resolve(searchBatches(job, null)),
-    startOf: () => Promise.resolve(0),
-    topic: 'orders',
-    filter: '',
-    columns: [],
-    isWhole: false,
-    isBackwards: false,
-    pace: null,
-    readOwn: null,
-    signal: new AbortController().signal,
-    ...options,
-  }
+  const all = walkOptions({ call: () => Promise.resolve(answer) } as unknown as Engine, options)
   return all.isBackwards ? new PartitionWalk(all, 0, count, 0) : new PartitionWalk(all, 0, 0, count)
 }
 
@@ -36,7 +22,7 @@ function batchOf(count: number, value: Buffer | null): Buffer {
 it.each([false, true])('lists a batch with 150,000 records, backwards: %s', async (isBackwards) => {
   const count = 150_000
   const walk = walkThrough(batchOf(count, null), count, { isBackwards })
-  while (!walk.isDone) await walk.read()
+  await walk.readAll()
   expect([walk.found.length, walk.searched]).toEqual([count, count])
   expect(walk.found.every(({ offset }, n) => Number(offset) === (isBackwards ? count - 1 - n : n))).toBe(true)
 })

@@ -31,10 +31,16 @@ export class Leaders {
     this.#pulse = pulse
   }
 
-  /** The offsets of one partition, or of all if `partition` is null. Throws if the brokers refuse all of them. */
-  async offsets(topic: string, partition: number | null, position: OffsetPosition): Promise<FoundOffsets> {
+  /** The offsets of one partition, or of all if `partition` is null. With `isCommitted`, the end is before the first open transaction. Throws if the brokers refuse all of them. */
+  async offsets(
+    topic: string,
+    partition: number | null,
+    position: OffsetPosition,
+    isCommitted = false,
+  ): Promise<FoundOffsets> {
     const [info] = await this.#kafka.engine.topics([topic])
     const wanted = partition === null ? info!.partitions.map(({ index }) => index) : [partition]
+    const isolation = isCommitted ? 'committed' : 'uncommitted'
     const leftOut: LeftOut[] = []
     for (;;) {
       const asked = wanted.filter((one) => !leftOut.some((left) => left.partition === one))
@@ -42,7 +48,7 @@ export class Leaders {
       const end = new AbortController()
       try {
         const { succeeded, failed } = await this.guard(topic, asked, () =>
-          partial(this.#kafka.admin().offsets.list(places, position, { signal: end.signal })),
+          partial(this.#kafka.admin().offsets.list(places, position, { isolation, signal: end.signal })),
         )
         if (succeeded.length === 0 && failed.size > 0) throw [...failed.values()][0]!
         for (const one of asked) {

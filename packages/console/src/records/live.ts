@@ -3,6 +3,7 @@ import { type Clock, sleep } from '@ottla/base'
 import type { FoundRecords, RecordRow } from '../record-types.ts'
 import type { Leaders } from './leaders.ts'
 import { joined } from './left-out.ts'
+import { Undecided } from './undecided.ts'
 import { PartitionWalk, type WalkOptions } from './walk.ts'
 
 const PAUSE_MS = 250
@@ -15,11 +16,13 @@ export async function* follow(
   options: WalkOptions,
   partition: number | null,
 ): AsyncGenerator<FoundRecords> {
-  const { topic, signal } = options
+  const { topic, isCommitted, signal } = options
   const positions = new Map<number, number>()
+  const undecided = new Undecided(leaders, options)
   let [searched, bytes, skipped] = [0, 0, 0]
   while (!signal.aborted) {
-    const ends = await leaders.offsets(topic, partition, 'end')
+    const decided = await undecided.decide(partition)
+    const ends = await leaders.offsets(topic, partition, 'end', isCommitted)
     const walks: PartitionWalk[] = []
     for (const [one, end] of ends.offsets) {
       const position = positions.get(one) ?? end
@@ -28,16 +31,18 @@ export async function* follow(
       skipped += begin - position
       if (begin < end) walks.push(new PartitionWalk(options, one, begin, end))
     }
-    await Promise.all(walks.map((walk) => readAll(walk)))
+    await Promise.all(walks.map((walk) => walk.readAll()))
     for (const walk of walks) {
       searched += walk.searched
       bytes += walk.bytes
+      undecided.add(walk.partition, walk.found)
       // The rest follows when the partition has a leader again.
       if (walk.leftOut.length > 0) positions.set(walk.partition, walk.position)
     }
     const records = walks.flatMap(({ found }) => found).sort(byTime)
     yield {
       records,
+      decided,
       searched,
       bytes,
       reached: null,
@@ -51,10 +56,6 @@ export async function* follow(
     }
     await sleep(clock, PAUSE_MS)
   }
-}
-
-async function readAll(walk: PartitionWalk): Promise<void> {
-  while (!walk.isDone) await walk.read()
 }
 
 /** The newest one is the last. */

@@ -1,9 +1,9 @@
-import { type Engine, fetchBatches, KafkaError } from '@ottla/client'
-import { batchMagic, batchProducerId, isTransactional } from '@ottla/protocol'
+import { type Engine, type FetchedBatches, fetchBatches, KafkaError } from '@ottla/client'
 import { ApiError } from '../http/route.ts'
 import type { RecordReader, WholeRecord } from '../record-types.ts'
 import type { SearchThread } from '../search/thread.ts'
 import type { Round } from '../watch/round.ts'
+import { type Batches, withOutcomes } from './outcomes.ts'
 
 interface Place {
   readonly topic: string
@@ -22,30 +22,21 @@ export async function wholeRecord(
   isWhole: boolean,
   signal: AbortSignal,
 ): Promise<WholeRecord> {
-  const { bytes } = await fetchBatches(engine, place, place.offset, 1, { signal }).catch((error: unknown) => {
-    throw error instanceof KafkaError && error.code === 'OFFSET_OUT_OF_RANGE' ? missing(place) : error
-  })
-  const found = await thread.find({ ...place, bytes, limit: isWhole ? Infinity : SHOWN_BYTES })
+  const batches = await batchAt(engine, place, signal)
+  const found = await thread.find({ ...place, ...batches, limit: isWhole ? Infinity : SHOWN_BYTES })
   if (found === null) throw missing(place)
   if ('problem' in found) throw new ApiError(422, found.code, found.problem)
-  return { ...found, readers: readersOf(round, place), transaction: await transactionOf(engine, place, bytes, signal) }
+  return { ...found, readers: readersOf(round, place) }
 }
 
-/** `batch` begins with the batch of the record. */
-async function transactionOf(
-  engine: Engine,
-  place: Place,
-  batch: Buffer,
-  signal: AbortSignal,
-): Promise<WholeRecord['transaction']> {
-  if (batchMagic(batch, 0) < 2 || !isTransactional(batch, 0)) return null
-  const producer = batchProducerId(batch, 0)
-  const { end, aborted } = await fetchBatches(engine, place, place.offset, 1, { isCommitted: true, signal })
-  if (end <= place.offset) return 'open'
-  const isAborted = aborted.some(
-    ({ producerId, firstOffset }) => producerId === producer && firstOffset <= place.offset,
-  )
-  return isAborted ? 'aborted' : 'committed'
+async function batchAt(engine: Engine, place: Place, signal: AbortSignal): Promise<Batches> {
+  const read = (isCommitted: boolean): Promise<FetchedBatches> =>
+    fetchBatches(engine, place, place.offset, 1, { isCommitted, signal })
+  try {
+    return await withOutcomes(await read(true), async () => (await read(false)).bytes)
+  } catch (error) {
+    throw error instanceof KafkaError && error.code === 'OFFSET_OUT_OF_RANGE' ? missing(place) : error
+  }
 }
 
 function missing({ topic, partition, offset }: Place): ApiError {

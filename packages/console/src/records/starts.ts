@@ -22,18 +22,20 @@ export interface Wanted {
   readonly partition: number | null
   /** `next` of an earlier answer, or ''. */
   readonly after: string
+  /** The search ends before the first open transaction. */
+  readonly isCommitted: boolean
 }
 
 /** Throws `Unreadable` if no partition can be read. */
 export async function rangesOf(
   leaders: Leaders,
   watcher: Watcher,
-  { topic, start, at, partition, after }: Wanted,
+  { topic, start, at, partition, after, isCommitted }: Wanted,
 ): Promise<{ ranges: Range[]; leftOut: LeftOut[] }> {
   const isBackwards = start === 'newest'
   const [starts, ends] = await Promise.all([
     leaders.offsets(topic, partition, 'start'),
-    leaders.offsets(topic, partition, 'end'),
+    leaders.offsets(topic, partition, 'end', isCommitted),
   ])
   let leftOut = joined(starts.leftOut, ends.leftOut)
   if (ends.offsets.size === 0) throw new Unreadable(leftOut)

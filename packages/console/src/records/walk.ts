@@ -1,9 +1,12 @@
 /** Walks through one partition, from the newest record to the oldest or the other way round. */
-import { type Engine, fetchBatches, KafkaError } from '@ottla/client'
+import { sleep } from '@ottla/base'
+import { type Engine, type FetchedBatches, fetchBatches, KafkaError } from '@ottla/client'
 import type { OwnBroker } from '../brokers/facts.ts'
 import type { LeftOut, RecordRow } from '../record-types.ts'
 import type { SearchJob, SearchResult } from '../search/batches.ts'
+import type { Outcomes } from '../search/transactions.ts'
 import { type Leaders, Unreadable } from './leaders.ts'
+import { type Batches, withOutcomes } from './outcomes.ts'
 import type { Pace } from './pace.ts'
 
 export interface WalkOptions {
@@ -17,6 +20,8 @@ export interface WalkOptions {
   readonly columns: readonly string[]
   readonly isWhole: boolean
   readonly isBackwards: boolean
+  /** Skips the records of aborted transactions. The walk must end before the first open transaction. */
+  readonly isCommitted: boolean
   /** null if the broker is in another process, or if the user wants the full speed. */
   readonly pace: Pace | null
   readonly readOwn: OwnBroker['read']
@@ -31,6 +36,7 @@ const GENTLE_READ_BYTES = { search: 32 * 1024, list: 128 * 1024 }
 const FIRST_WINDOW = 16
 const MAX_GROWTH = 8
 const WINDOW_SHARE = 0.85
+const NEW_LEADER_MS = 200
 const LANE = 'console-records'
 
 export class PartitionWalk {
@@ -54,6 +60,8 @@ export class PartitionWalk {
   /** True if the last window had too much for one job. */
   #wasCut = false
   #readBytes = FIRST_READ_BYTES
+  /** True if the last read has found records of transactions. Only then, the next read asks how transactions have ended. */
+  #hasTransactions = false
 
   constructor(options: WalkOptions, partition: number, position: number, end: number) {
     this.#options = options
@@ -94,6 +102,12 @@ export class PartitionWalk {
       if (this.#options.isBackwards) this.#end = start
       else this.#position = start
     }
+  }
+
+  /** Reads the rest. Resolves to the found records. */
+  async readAll(): Promise<RecordRow[]> {
+    while (!this.isDone) await this.read()
+    return this.found
   }
 
   async #readForwards(): Promise<void> {
@@ -137,26 +151,63 @@ export class PartitionWalk {
   }
 
   async #searchAt(offset: number, from: number, to: number): Promise<SearchResult> {
-    const { engine, leaders, search, topic, filter, columns, isWhole, pace, readOwn, signal } = this.#options
+    const { engine, search, topic, filter, columns, isWhole, isCommitted, pace } = this.#options
     const { partition } = this
     const kind = filter === '' ? 'list' : 'search'
-    const read = async (): Promise<Buffer> => {
-      signal.throwIfAborted()
-      const place = { topic, partition }
-      const own = await readOwn?.(place, offset, this.#readBytes)
-      if (own != null) return own
-      const fetched = await leaders.guard(topic, [partition], () =>
-        fetchBatches(engine, place, offset, this.#readBytes, { lane: LANE, signal }),
-      )
-      return fetched.bytes
+    for (;;) {
+      const hasAsked = this.#hasTransactions
+      const batches = await this.#pacedRead(kind, offset)
+      const isGentle = pace?.hasProducers() === true
+      const result = await search({
+        ...batches,
+        topic,
+        partition,
+        from,
+        to,
+        filter,
+        columns,
+        isWhole,
+        isCommitted,
+        isGentle,
+      })
+      this.isSlowed = isGentle
+      this.bytes += batches.bytes.length
+      this.#hasTransactions = result.hasTransactions
+      if (result.hasTransactions && !hasAsked) continue
+      if (result.hasTransactions && isCommitted && batches.outcomes === 'open') {
+        // A new leader does not know yet that these transactions have ended.
+        await sleep(engine.world.clock, NEW_LEADER_MS)
+        continue
+      }
+      this.searched += result.searched
+      this.#readBytes = Math.min(isGentle ? GENTLE_READ_BYTES[kind] : MAX_READ_BYTES, this.#readBytes * 4)
+      return result
     }
-    const bytes = await (pace === null ? read() : pace.read(kind, read))
-    const isGentle = pace?.hasProducers() === true
-    const result = await search({ bytes, topic, partition, from, to, filter, columns, isWhole, isGentle })
-    this.isSlowed = isGentle
-    this.searched += result.searched
-    this.bytes += bytes.length
-    this.#readBytes = Math.min(isGentle ? GENTLE_READ_BYTES[kind] : MAX_READ_BYTES, this.#readBytes * 4)
-    return result
+  }
+
+  async #pacedRead(kind: 'list' | 'search', offset: number): Promise<Batches> {
+    const { pace } = this.#options
+    if (pace === null) return await this.#readAt(offset)
+    let outcomes: Outcomes = 'open'
+    const bytes = await pace.read(kind, async () => {
+      const batches = await this.#readAt(offset)
+      outcomes = batches.outcomes
+      return batches.bytes
+    })
+    return { bytes, outcomes }
+  }
+
+  async #readAt(offset: number): Promise<Batches> {
+    const { engine, leaders, topic, readOwn, signal } = this.#options
+    signal.throwIfAborted()
+    const place = { topic, partition: this.partition }
+    const fetch = (isCommitted: boolean): Promise<FetchedBatches> =>
+      leaders.guard(topic, [place.partition], () =>
+        fetchBatches(engine, place, offset, this.#readBytes, { isCommitted, lane: LANE, signal }),
+      )
+    const readPlain = async (): Promise<Buffer> =>
+      (await readOwn?.(place, offset, this.#readBytes)) ?? (await fetch(false)).bytes
+    if (this.#hasTransactions) return await withOutcomes(await fetch(true), readPlain)
+    return { bytes: await readPlain(), outcomes: 'open' }
   }
 }

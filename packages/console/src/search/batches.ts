@@ -4,14 +4,18 @@ import { batchBaseOffset, batchMagic, lastOffsetOf, nextBatch } from '@ottla/pro
 import { columnsOf } from '../filter/columns.ts'
 import type { Candidate } from '../filter/fields.ts'
 import { filterOf } from '../filter/filter.ts'
-import type { RecordRow } from '../record-types.ts'
+import type { RecordRow, TransactionState } from '../record-types.ts'
 import { type DeadLetterJob, DeadLetters, type FoundDeadLetters } from './dead-letters.ts'
 import { eachRecord, headerProblem, type ReadRecord } from './each-record.ts'
 import { internalText } from './internal-topics.ts'
 import { type SchemaTexts, schemaHeader } from './schema-texts.ts'
+import { type Outcomes, transactionStates } from './transactions.ts'
 
 export interface SearchJob {
   readonly bytes: Uint8Array
+  readonly outcomes: Outcomes
+  /** Skips the records of aborted transactions. */
+  readonly isCommitted: boolean
   readonly topic: string
   readonly partition: number
   /** Offsets from `from` on and before `to` count. */
@@ -42,6 +46,8 @@ export interface SearchResult {
   /** The smallest and the largest timestamp. null if no record counts. */
   readonly oldest: number | null
   readonly newest: number | null
+  /** True if the result depends on `outcomes`: a found or skipped record belongs to a transaction. */
+  readonly hasTransactions: boolean
   readonly deadLetters?: FoundDeadLetters
 }
 
@@ -60,10 +66,8 @@ function giveWay(): void {
   Atomics.wait(NEVER_CHANGED, 0, 0, 0.02)
 }
 
-export function searchBatches(
-  { bytes, topic, partition, from, to, filter, columns, isWhole, isGentle, deadLetters }: SearchJob,
-  texts: SchemaTexts | null,
-): SearchResult {
+export function searchBatches(job: SearchJob, texts: SchemaTexts | null): SearchResult {
+  const { bytes, topic, partition, from, to, filter, columns, isWhole, isGentle, isCommitted, deadLetters } = job
   const buffer = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length)
   const fits = filterOf(filter)
   const fieldsOf = columns.length === 0 ? null : columnsOf(columns)
@@ -76,6 +80,13 @@ export function searchBatches(
   let [oldest, newest] = [Infinity, -Infinity]
   let [steps, rowBytes] = [0, 0]
   let isCut = false
+  const stateOf = transactionStates(job.outcomes)
+  let transaction: TransactionState | null = null
+  let hasTransactions = false
+  const keep = (row: RecordRow): void => {
+    hasTransactions ||= transaction !== null
+    records.push(transaction === null ? row : { ...row, transaction })
+  }
   const visit = (raw: ReadRecord): boolean => {
     isCut = steps >= MAX_STEPS || rowBytes >= MAX_ROW_BYTES
     if (isCut) {
@@ -96,14 +107,10 @@ export function searchBatches(
     const problem = headerProblem(raw) ?? record.problem ?? null
     // The filter cannot see the headers or the fields of such a record. So every search shows it.
     if (problem === null && !fits(record)) return true
-    const plain = {
-      ...(isWhole ? wholeRow(record) : rowOf(record, SHOWN_BYTES)),
-      size,
-      headers: raw.headerCount,
-      problem,
-    }
+    const shown = isWhole ? wholeRow(record) : rowOf(record, SHOWN_BYTES)
+    const plain = { ...shown, size, headers: raw.headerCount, problem }
     const row = fieldsOf === null ? plain : { ...plain, fields: fieldsOf(record) }
-    records.push(row)
+    keep(row)
     rowBytes += bytesOf(row)
     return true
   }
@@ -114,11 +121,17 @@ export function searchBatches(
     // Only batches of format 2 say where they begin.
     if (batchMagic(buffer, at) >= 2 && batchBaseOffset(buffer, at) >= to) break
     usedBytes += size
+    transaction = stateOf(buffer, at)
+    if (isCommitted && transaction === 'aborted') {
+      hasTransactions = true
+      continue
+    }
     const problem = eachRecord(buffer.subarray(at, at + size), { partition, from, to }, visit)
     // A damaged batch is shown in its place. The others can still be read.
-    if (problem !== null && last >= from && last < to) records.push(damaged(partition, last, problem))
+    if (problem !== null && last >= from && last < to) keep(damaged(partition, last, problem))
   }
-  const result = { records, searched, usedBytes, first, next, isCut, oldest: finite(oldest), newest: finite(newest) }
+  const times = { oldest: finite(oldest), newest: finite(newest) }
+  const result = { records, searched, usedBytes, first, next, isCut, hasTransactions, ...times }
   return letters === null ? result : { ...result, deadLetters: letters.found() }
 }
 

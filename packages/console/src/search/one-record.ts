@@ -1,12 +1,14 @@
 /** Finds one record in the bytes of a partition, and decodes it. */
 import { lastOffsetOf, nextBatch } from '@ottla/protocol'
-import type { Payload, SchemaText, WholeRecord } from '../record-types.ts'
+import type { Payload, SchemaText, TransactionState, WholeRecord } from '../record-types.ts'
 import { eachRecord, headerProblem, type ReadRecord } from './each-record.ts'
 import { internalText } from './internal-topics.ts'
 import { type SchemaTexts, schemaHeader } from './schema-texts.ts'
+import { type Outcomes, transactionStates } from './transactions.ts'
 
 export interface RecordJob {
   readonly bytes: Uint8Array
+  readonly outcomes: Outcomes
   readonly topic: string
   readonly partition: number
   readonly offset: number
@@ -16,18 +18,20 @@ export interface RecordJob {
 
 /** null if there is no such record. */
 export type RecordResult =
-  | Omit<WholeRecord, 'readers' | 'transaction'>
+  | Omit<WholeRecord, 'readers'>
   | { readonly code: 'CORRUPT_MESSAGE' | 'TOO_MANY_HEADERS'; readonly problem: string }
   | null
 
 export function findRecord(job: RecordJob, texts: SchemaTexts): RecordResult {
   const { bytes, partition, offset } = job
   const buffer = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length)
+  const stateOf = transactionStates(job.outcomes)
   for (let at = 0, size = nextBatch(buffer, 0); size > 0; at += size, size = nextBatch(buffer, at)) {
+    const transaction = stateOf(buffer, at)
     if (lastOffsetOf(buffer, at) < offset) continue
     let result: RecordResult = null
     const problem = eachRecord(buffer.subarray(at, at + size), { partition, from: offset, to: offset + 1 }, (found) => {
-      result = resultOf(found, job, texts)
+      result = resultOf(found, transaction, job, texts)
       return false
     })
     return problem === null ? result : { code: 'CORRUPT_MESSAGE', problem: `The record is damaged: ${problem}` }
@@ -35,7 +39,12 @@ export function findRecord(job: RecordJob, texts: SchemaTexts): RecordResult {
   return null
 }
 
-function resultOf(found: ReadRecord, { topic, limit }: RecordJob, texts: SchemaTexts): RecordResult {
+function resultOf(
+  found: ReadRecord,
+  transaction: TransactionState | null,
+  { topic, limit }: RecordJob,
+  texts: SchemaTexts,
+): RecordResult {
   const problem = headerProblem(found)
   if (problem !== null) return { code: 'TOO_MANY_HEADERS', problem }
   const { partition, offset, timestamp, headers } = found
@@ -48,6 +57,7 @@ function resultOf(found: ReadRecord, { topic, limit }: RecordJob, texts: SchemaT
     key: payload(found.key, limit, decoded('key')),
     value: payload(found.value, limit, decoded('value')),
     headers: headers.map(({ key, value }) => ({ name: key, value: payload(value, limit, null) })),
+    transaction,
   }
 }
 

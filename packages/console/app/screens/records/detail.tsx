@@ -10,8 +10,9 @@ import { handFocusTo } from '../../parts/focus.ts'
 import { Failure } from '../../parts/notice.tsx'
 import { call } from '../../state/api.ts'
 import { address, go, query, withQuery } from '../../state/route.ts'
-import { placeOf } from './list.tsx'
 import { isCut, PayloadView, readable } from './payload.tsx'
+import { placeOf } from './search.ts'
+import { TRANSACTIONS } from './transaction.tsx'
 
 interface DetailProps {
   /** The path of the topic in the API. */
@@ -96,12 +97,6 @@ interface ContentProps {
   readonly record: WholeRecord
   readonly loadAll: () => void
   readonly wholeValue: () => Promise<string>
-}
-
-const TRANSACTIONS = {
-  committed: 'The transaction of this record is committed.',
-  aborted: 'The transaction of this record was aborted. Consumers with read_committed skip it.',
-  open: 'The transaction of this record, or an earlier one, is still open. Consumers with read_committed wait for its end.',
 }
 
 /** The filter is a part of the address, and servers refuse very long addresses. */

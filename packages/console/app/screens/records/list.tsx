@@ -3,14 +3,12 @@ import { searchedText } from '../../../src/filter/wording.ts'
 import type { RecordRow } from '../../../src/record-types.ts'
 import { count, exact, moment, plural, rate, UNKNOWN } from '../../format.ts'
 import { inOneLine } from '../../json.ts'
+import { Choice } from '../../parts/choice.tsx'
 import { type Column, Table } from '../../parts/table.tsx'
 import { query, withQuery } from '../../state/route.ts'
 import { chosenColumns, withColumn } from './columns.ts'
-import type { Search, SearchControl } from './search.ts'
-
-export function placeOf({ partition, offset }: RecordRow): string {
-  return `${partition}:${offset}`
-}
+import { placeOf, type Search, type SearchControl } from './search.ts'
+import { TransactionMark } from './transaction.tsx'
 
 const columns = (letters: number, hasJsonKeys: boolean): readonly Column<RecordRow>[] => [
   {
@@ -33,7 +31,17 @@ const columns = (letters: number, hasJsonKeys: boolean): readonly Column<RecordR
       ),
   },
   ...fieldColumns(),
-  { id: 'value', head: 'Value', kind: 'value cut', cell: (record) => <Value record={record} letters={letters} /> },
+  {
+    id: 'value',
+    head: 'Value',
+    kind: 'value cut',
+    cell: (record) => (
+      <>
+        <TransactionMark state={record.transaction} />
+        <Value record={record} letters={letters} />
+      </>
+    ),
+  },
 ]
 
 /** Fields of the value that the user has chosen. */
@@ -90,6 +98,11 @@ export function RecordList({ control, isLive, chosen, file }: ListProps): VNode 
   return (
     <div class="list">
       {!isNothing && <Progress control={control} isLive={isLive} file={file} />}
+      {isCommitted() && (
+        <p class="soft isolation">
+          The list has no aborted records. Each partition ends before its first open transaction.
+        </p>
+      )}
       {held.length > 0 && (
         <button class="button main new" type="button" onClick={showHeld}>
           {plural(held.length, 'new record')}
@@ -111,6 +124,15 @@ export function RecordList({ control, isLive, chosen, file }: ListProps): VNode 
       )}
     </div>
   )
+}
+
+const ISOLATIONS = [
+  { id: '', label: 'All' },
+  { id: 'committed', label: 'Only committed' },
+]
+
+function isCommitted(): boolean {
+  return query('isolation') === 'committed'
 }
 
 function Progress({ control, isLive, file }: Omit<ListProps, 'chosen'>): VNode {
@@ -141,6 +163,9 @@ function Progress({ control, isLive, file }: Omit<ListProps, 'chosen'>): VNode {
         )}
         {skipped > 0 && <span class="warn-text"> {count(skipped)} left out, because there are too many</span>}
       </p>
+      {(isCommitted() || search.value.hasTransactions) && (
+        <Choice label="Transactions" name="isolation" options={ISOLATIONS} />
+      )}
       {isLive && (
         <a
           class="button small"
@@ -196,15 +221,16 @@ function Nothing({ search: { searched, next }, isLive }: { readonly search: Sear
     return (
       <section class="empty">
         <h2>Waiting for new records</h2>
-        <p>Each record appears here as soon as it is written.</p>
+        <p>Each record appears here as soon as it is {isCommitted() ? 'committed' : 'written'}.</p>
       </section>
     )
   }
   if (next !== '') return <p class="more">Nothing found so far.</p>
-  const isWhole = ['start', 'partition'].every((one) => query(one) === '')
+  const isWhole = ['start', 'partition', 'isolation'].every((one) => query(one) === '')
+  const none = `No ${isCommitted() ? 'committed ' : ''}records${query('start') + query('partition') === '' ? '' : ' from there on'}`
   return (
     <section class="empty">
-      <h2>{searched > 0 ? 'No record fits' : isWhole ? 'No records' : 'No records from there on'}</h2>
+      <h2>{searched > 0 ? 'No record fits' : none}</h2>
       <p>
         {searched > 0
           ? `${plural(searched, 'record')} searched.`
@@ -217,7 +243,7 @@ function Nothing({ search: { searched, next }, isLive }: { readonly search: Sear
       )}
       {(!isWhole || query('filter') !== '') && (
         <p>
-          <a class="button" href={withQuery({ filter: '', start: '', at: '', partition: '' })}>
+          <a class="button" href={withQuery({ filter: '', start: '', at: '', partition: '', isolation: '' })}>
             Show all records
           </a>
         </p>

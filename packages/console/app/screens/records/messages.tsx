@@ -12,7 +12,7 @@ import { SavedFilters } from './saved-filters.tsx'
 import { useSearch } from './search.ts'
 import { VolumeChart } from './volume.tsx'
 
-const PARAMETERS = ['start', 'at', 'partition', 'filter', 'columns', 'speed'] as const
+const PARAMETERS = ['start', 'at', 'partition', 'filter', 'columns', 'speed', 'isolation'] as const
 
 export function Messages({ name }: { readonly name: string }): VNode {
   const path = `/api/topics/${encodeURIComponent(name)}`

@@ -1,7 +1,7 @@
 /** The search that the page shows. It goes on when the user scrolls to its end. */
 import { type ReadonlySignal, useSignal } from '@preact/signals'
 import { useEffect, useRef } from 'preact/hooks'
-import type { FoundRecords, LeftOut, RecordRow } from '../../../src/record-types.ts'
+import type { DecidedRecord, FoundRecords, LeftOut, RecordRow } from '../../../src/record-types.ts'
 import { joined } from '../../../src/records/left-out.ts'
 import type { CallError } from '../../state/api.ts'
 import { readLines } from '../../state/lines.ts'
@@ -18,6 +18,8 @@ export interface Search {
   readonly skipped: number
   readonly leftOut: readonly LeftOut[]
   readonly isSlowed: boolean
+  /** True if a found record belongs to a transaction. */
+  readonly hasTransactions: boolean
   /** Where the search can go on. '' if nothing is left. */
   readonly next: string
   readonly error: CallError | null
@@ -30,6 +32,10 @@ export interface SearchControl {
   readonly showHeld: () => void
 }
 
+export function placeOf({ partition, offset }: Pick<RecordRow, 'partition' | 'offset'>): string {
+  return `${partition}:${offset}`
+}
+
 const NOTHING: Search = {
   records: [],
   held: [],
@@ -40,6 +46,7 @@ const NOTHING: Search = {
   skipped: 0,
   leftOut: [],
   isSlowed: false,
+  hasTransactions: false,
   next: '',
   error: null,
 }
@@ -70,7 +77,7 @@ export function useSearch(path: string, isLive: boolean, isReading: () => boolea
         const perSecond = (searched / Math.max(1, performance.now() - begin)) * 1000
         change({
           ...(isLive
-            ? withNewest(search.value, found.records, isReading())
+            ? withNewest(withDecided(search.value, found.decided ?? []), found.records, isReading())
             : { records: [...search.value.records, ...found.records] }),
           searched: before.searched + searched,
           perSecond,
@@ -78,6 +85,7 @@ export function useSearch(path: string, isLive: boolean, isReading: () => boolea
           skipped,
           leftOut: joined(before.leftOut, found.leftOut),
           isSlowed,
+          hasTransactions: search.value.hasTransactions || found.records.some((one) => one.transaction !== undefined),
           next,
         })
       })
@@ -108,7 +116,17 @@ export function useSearch(path: string, isLive: boolean, isReading: () => boolea
   }
 }
 
+function withDecided(search: Search, decided: readonly DecidedRecord[]): Search {
+  if (decided.length === 0) return search
+  const states = new Map(decided.map((one) => [placeOf(one), one.transaction]))
+  const renew = (record: RecordRow): RecordRow => {
+    const transaction = record.transaction === 'open' ? states.get(placeOf(record)) : undefined
+    return transaction === undefined ? record : { ...record, transaction }
+  }
+  return { ...search, records: search.records.map(renew), held: search.held.map(renew) }
+}
+
 function withNewest({ records, held }: Search, found: readonly RecordRow[], isReading: boolean): Partial<Search> {
   const waiting = [...found.toReversed(), ...held].slice(0, MAX_LIVE)
-  return isReading ? { held: waiting } : { held: [], records: [...waiting, ...records].slice(0, MAX_LIVE) }
+  return isReading ? { held: waiting, records } : { held: [], records: [...waiting, ...records].slice(0, MAX_LIVE) }
 }

@@ -1,0 +1,18 @@
+import type { VNode } from 'preact'
+import type { TransactionState } from '../../../src/record-types.ts'
+
+export const TRANSACTIONS: Readonly<Record<TransactionState, string>> = {
+  committed: 'The transaction of this record is committed.',
+  aborted: 'The transaction of this record was aborted. Consumers with read_committed skip it.',
+  open: 'The transaction of this record, or an earlier one, is still open. Consumers with read_committed wait for its end.',
+}
+
+/** Marks a record that consumers with read_committed do not get. */
+export function TransactionMark({ state }: { readonly state: TransactionState | undefined }): VNode | null {
+  if (state === undefined || state === 'committed') return null
+  return (
+    <span class={`is mark ${state === 'aborted' ? 'warn' : 'ok'}`} title={TRANSACTIONS[state]}>
+      {state === 'aborted' ? 'Aborted' : 'Pending'}
+    </span>
+  )
+}

@@ -1,0 +1,51 @@
+/** Remembers the records that a live search has sent with an open transaction, and finds out later how it has ended. */
+import type { DecidedRecord, RecordRow } from '../record-types.ts'
+import type { Leaders } from './leaders.ts'
+import { PartitionWalk, type WalkOptions } from './walk.ts'
+
+/** In each partition. The page does not keep more records. */
+const MAX_KEPT = 50_000
+/** In one partition and one round. */
+const MAX_OFFSETS = 4000
+
+export class Undecided {
+  readonly #leaders: Leaders
+  readonly #options: WalkOptions
+  /** Rising offsets by partition. No list is empty. */
+  readonly #offsets = new Map<number, number[]>()
+
+  constructor(leaders: Leaders, options: WalkOptions) {
+    this.#leaders = leaders
+    this.#options = options
+  }
+
+  add(partition: number, records: readonly RecordRow[]): void {
+    const open = records.filter(({ transaction }) => transaction === 'open').map(({ offset }) => Number(offset))
+    if (open.length > 0)
+      this.#offsets.set(partition, [...(this.#offsets.get(partition) ?? []), ...open].slice(-MAX_KEPT))
+  }
+
+  /** Returns each record once. Asks no broker while no record waits. */
+  async decide(partition: number | null): Promise<DecidedRecord[]> {
+    if (this.#offsets.size === 0) return []
+    const { offsets: ends } = await this.#leaders.offsets(this.#options.topic, partition, 'end', true)
+    return (await Promise.all(Array.from(ends, ([one, end]) => this.#decideBefore(one, end)))).flat()
+  }
+
+  async #decideBefore(partition: number, stableEnd: number): Promise<DecidedRecord[]> {
+    const offsets = this.#offsets.get(partition)
+    if (offsets === undefined || offsets[0]! >= stableEnd) return []
+    const end = Math.min(stableEnd, offsets[0]! + MAX_OFFSETS, offsets.at(-1)! + 1)
+    const walk = new PartitionWalk(this.#options, partition, offsets[0]!, end)
+    const records = await walk.readAll()
+    // A new leader may not know the end of a transaction yet. Then the next round tries again.
+    if (walk.leftOut.length > 0 || records.some(({ transaction }) => transaction === 'open')) return []
+    const rest = offsets.filter((offset) => offset >= end)
+    if (rest.length === 0) this.#offsets.delete(partition)
+    else this.#offsets.set(partition, rest)
+    const asked = new Set(offsets.slice(0, offsets.length - rest.length))
+    return records.flatMap(({ offset, transaction }) =>
+      transaction !== undefined && asked.has(Number(offset)) ? [{ partition, offset, transaction }] : [],
+    )
+  }
+}

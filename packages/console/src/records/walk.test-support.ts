@@ -1,0 +1,23 @@
+import type { Engine } from '@ottla/client'
+import { searchBatches } from '../search/batches.ts'
+import type { WalkOptions } from './walk.ts'
+
+/** For a walk forwards through the topic `orders`, without a filter and without a search thread. */
+export function walkOptions(engine: Engine, changes: Partial<WalkOptions>): WalkOptions {
+  return {
+    engine,
+    leaders: { guard: (_topic, _partitions, work) => work() },
+    search: (job) => Promise.resolve(searchBatches(job, null)),
+    startOf: () => Promise.resolve(0),
+    topic: 'orders',
+    filter: '',
+    columns: [],
+    isWhole: false,
+    isBackwards: false,
+    isCommitted: false,
+    pace: null,
+    readOwn: null,
+    signal: new AbortController().signal,
+    ...changes,
+  }
+}
