@@ -58,19 +58,12 @@ export const recordRoutes: readonly Route[] = [
     summary: 'One record, and who has read it',
     query: { whole: '1 returns all bytes of large values' },
     answer: 'WholeRecord',
-    run: async ({ kafka, watcher, thread, path, query, signal }): Promise<WholeRecord> =>
-      await wholeRecord(
-        kafka.engine,
-        await watcher.latest(),
-        thread,
-        {
-          topic: path['topic']!,
-          partition: numberOf(path['partition']!, 'a partition'),
-          offset: numberOf(path['offset']!, 'an offset'),
-        },
-        query.get('whole') === '1',
-        signal,
-      ),
+    run: async (call): Promise<WholeRecord> => {
+      const { path, query } = call
+      const partition = numberOf(path['partition']!, 'a partition')
+      const offset = numberOf(path['offset']!, 'an offset')
+      return await wholeRecord(call, { topic: path['topic']!, partition, offset }, query.get('whole') === '1')
+    },
   },
   {
     method: 'GET',

@@ -73,6 +73,17 @@ it('searches the other partitions while a broker hangs, and exports them only on
   await expect.poll(() => search(url), POLL).toEqual({ partitions: [0, 1, 2], leftOut: [] })
 })
 
+it('says why it cannot open a record while its broker hangs', async () => {
+  const { get, freeze, thaw } = await scene()
+  freeze()
+  expect(await get('/topics/single/records/2/0')).toEqual({
+    error: { code: 'PARTITIONS_UNAVAILABLE', message: 'Partition 2 cannot be read: broker 3 does not answer.' },
+  })
+  expect(await get('/topics/single/records/0/0')).toMatchObject({ offset: '0' })
+  thaw()
+  await expect.poll(() => get('/topics/single/records/2/0'), POLL).toMatchObject({ offset: '0' })
+})
+
 it('ends the walk through a partition that loses its leader', async () => {
   const { server, kafka } = await scene()
   const clock = kafka.engine.world.clock

@@ -1,7 +1,6 @@
-import { type Engine, type FetchedBatches, fetchBatches, KafkaError } from '@ottla/client'
-import { ApiError } from '../http/route.ts'
+import { type FetchedBatches, fetchBatches, KafkaError } from '@ottla/client'
+import { ApiError, type Call } from '../http/route.ts'
 import type { RecordReader, WholeRecord } from '../record-types.ts'
-import type { SearchThread } from '../search/thread.ts'
 import type { Round } from '../watch/round.ts'
 import { type Batches, withOutcomes } from './outcomes.ts'
 
@@ -14,24 +13,19 @@ interface Place {
 /** The page shows so much at once. The rest can be loaded. */
 const SHOWN_BYTES = 64 * 1024
 
-export async function wholeRecord(
-  engine: Engine,
-  round: Round,
-  thread: SearchThread,
-  place: Place,
-  isWhole: boolean,
-  signal: AbortSignal,
-): Promise<WholeRecord> {
-  const batches = await batchAt(engine, place, signal)
+/** Throws `Unreadable` as soon as the partition has no leader that answers. */
+export async function wholeRecord(call: Call, place: Place, isWhole: boolean): Promise<WholeRecord> {
+  const { leaders, thread, watcher } = call
+  const batches = await leaders.guard(place.topic, [place.partition], () => batchAt(call, place))
   const found = await thread.find({ ...place, ...batches, limit: isWhole ? Infinity : SHOWN_BYTES })
   if (found === null) throw missing(place)
   if ('problem' in found) throw new ApiError(422, found.code, found.problem)
-  return { ...found, readers: readersOf(round, place) }
+  return { ...found, readers: readersOf(await watcher.latest(), place) }
 }
 
-async function batchAt(engine: Engine, place: Place, signal: AbortSignal): Promise<Batches> {
+async function batchAt({ kafka, signal }: Call, place: Place): Promise<Batches> {
   const read = (isCommitted: boolean): Promise<FetchedBatches> =>
-    fetchBatches(engine, place, place.offset, 1, { isCommitted, signal })
+    fetchBatches(kafka.engine, place, place.offset, 1, { isCommitted, signal })
   try {
     return await withOutcomes(await read(true), async () => (await read(false)).bytes)
   } catch (error) {

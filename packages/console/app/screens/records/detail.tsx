@@ -27,6 +27,7 @@ export function RecordDetail({ path, place, records }: DetailProps): VNode {
   const error = useSignal<string | null>(null)
   const source = `${path}/records/${place.replace(':', '/')}`
   const load = async (whole: string): Promise<void> => {
+    error.value = null
     try {
       record.value = await call<WholeRecord>(source + whole)
     } catch (failure) {
@@ -56,7 +57,19 @@ export function RecordDetail({ path, place, records }: DetailProps): VNode {
         <Step label="Next record" sign="↓" keys="j ArrowDown" href={neighbour(1)} />
         <Close parameter="record" />
       </div>
-      {error.value !== null && <Failure text={error.value} />}
+      {error.value !== null && (
+        <div class="gap">
+          <Failure text={error.value}>
+            <button
+              class="button small"
+              type="button"
+              onClick={() => void load(record.value === null ? '' : '?whole=1')}
+            >
+              Try again
+            </button>
+          </Failure>
+        </div>
+      )}
       {record.value !== null && (
         <Content record={record.value} loadAll={() => void load('?whole=1')} wholeValue={wholeValue} />
       )}
