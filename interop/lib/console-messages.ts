@@ -1,13 +1,18 @@
 /** The list of records in special cases. These checks write their own records, and do not need the demo. */
 import { Kafka } from '@ottla/client'
+import { startKafka } from '@ottla/testing'
 import { accessProblems, type Page } from './browser.ts'
-import { until } from './process.ts'
+import { type Child, stopChild, until } from './process.ts'
 
 const LIMIT_MS = 30_000
 
 async function checkAccess(page: Page, what: string): Promise<void> {
   const problems = await accessProblems(page, what)
   if (problems.length > 0) throw new Error(problems.join('; '))
+}
+
+function exportedCsv(page: Page): Promise<string> {
+  return page.evaluate<string>(`fetch(document.querySelector('[download$=csv]').href).then((one) => one.text())`)
 }
 
 export async function markTransactions(page: Page, bootstrap: string): Promise<void> {
@@ -48,9 +53,7 @@ export async function markTransactions(page: Page, bootstrap: string): Promise<v
     .getByText(/^1 record$/)
     .waitFor()
   await row(/paid amount/)
-  const csv = await page.evaluate<string>(
-    `fetch(document.querySelector('[download$=csv]').href).then((one) => one.text())`,
-  )
+  const csv = await exportedCsv(page)
   if (!/^[^\n]*\n[^\n]*,paid,[^\n]*,committed\r\n$/.test(csv)) throw new Error(`the export has other records: ${csv}`)
   await page.goto('/topics/transfers?start=live')
   // The page does not show when the live search has begun.
@@ -64,4 +67,65 @@ export async function markTransactions(page: Page, bootstrap: string): Promise<v
     .first()
     .waitFor()
   await kafka.admin().topics.delete('transfers')
+}
+
+/** The only match is the oldest record. A slow search needs 20 seconds to get there. */
+export async function searchAtFullSpeed(page: Page, bootstrap: string): Promise<void> {
+  await using kafka = new Kafka({ brokers: [bootstrap], logger: 'error' })
+  await kafka.admin().topics.create({ name: 'haystack', partitions: 1 })
+  const producer = kafka.producer({ compression: 'none' })
+  await producer.send('haystack', { value: 'needle' })
+  const hay = Array.from({ length: 100 }, () => ({ value: 'x'.repeat(10_000) }))
+  for (let megabytes = 0; megabytes < 40; megabytes++) await producer.sendBatch('haystack', hay)
+  const writing = setInterval(() => void producer.send('haystack', { value: 'hay' }).catch(() => {}), 50)
+  try {
+    await page.goto('/topics/haystack?filter=needle')
+    await page.getByText('The search is slow').waitFor()
+    await checkAccess(page, 'a slow search')
+    await page.getByRole('link', { name: 'Full speed' }).click()
+    await page.getByText('1 match').waitFor()
+    await page.getByRole('button', { name: 'Stop', exact: true }).waitFor({ state: 'detached' })
+    const last = await page.evaluate<string>(
+      `performance.getEntriesByType('resource').findLast(({ name }) => name.includes('/records?')).name`,
+    )
+    if (!last.includes('speed=full')) throw new Error(`the page has not asked for the full speed: ${last}`)
+  } finally {
+    clearInterval(writing)
+    await producer.flush()
+    await kafka.admin().topics.delete('haystack')
+  }
+}
+
+/** `startConsole` resolves to the address of a console for these brokers. */
+export async function missPartition(
+  page: Page,
+  startConsole: (bootstrap: string) => Promise<{ child: Child; address: string }>,
+): Promise<void> {
+  await using server = await startKafka({ brokers: 3 })
+  await using kafka = new Kafka({ brokers: server.brokers, logger: 'error' })
+  await kafka.admin().topics.create({ name: 'single', assignments: [[1], [2], [3]] })
+  for (const partition of [0, 1, 2]) await kafka.producer().send('single', { partition, value: 'a book' })
+  const { child, address } = await startConsole(server.bootstrapServers)
+  try {
+    await server.broker(3).kill()
+    await page.goto(new URL('/topics/single?record=2:0', address).href)
+    await page.getByText(/^Incomplete$/).waitFor()
+    await page.getByText(/^Partition 2 cannot be read: .* The list and its export miss these records/).waitFor()
+    await page.locator('.progress').getByText('2 records').waitFor()
+    const record = page.getByRole('complementary', { name: 'Selected record' })
+    await record.getByText('Partition 2 cannot be read').waitFor()
+    await checkAccess(page, 'an incomplete list')
+    const file = await exportedCsv(page)
+    if (file.split('a book').length !== 3) throw new Error(`the export does not have the two records: ${file}`)
+    await server.broker(3).start()
+    await kafka.producer().send('single', { partition: 2, value: 'a pen' })
+    await until('the record opens', LIMIT_MS, async () => {
+      const again = record.getByRole('button', { name: 'Try again' })
+      if ((await again.count()) > 0) await again.click()
+      return (await record.getByText('a book').count()) > 0 || undefined
+    })
+  } finally {
+    await page.goto('about:blank')
+    await stopChild(child)
+  }
 }
