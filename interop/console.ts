@@ -7,7 +7,7 @@ import { nodeBinary } from './lib/cache.ts'
 import { type Checks, runChecks } from './lib/checks.ts'
 import { dropOldPreview, followFlow, moveStoppedGroup, quoteGroupName, readLag } from './lib/console-groups.ts'
 import { logInAndOut, securedProperties } from './lib/console-login.ts'
-import { markTransactions, missPartition, searchAtFullSpeed } from './lib/console-messages.ts'
+import { markTransactions, missPartition, readPacked, searchAtFullSpeed } from './lib/console-messages.ts'
 import { readAlerts, readAudit, readCharts } from './lib/console-operation.ts'
 import { followLive, readWithKeys, scrollLongList, sendBack, writeAndFind } from './lib/console-records.ts'
 import { schemaLife } from './lib/console-schemas.ts'
@@ -261,6 +261,7 @@ await runChecks(
       await missPartition((await open(browser, ottla.address)).page, (brokers) =>
         startOttla(['console', '-b', brokers, '--port', '0'], /(http:\/\/\S+)/),
       ),
+    'messages: a record shows MessagePack and CBOR': () => readPacked(shown.Ottla.page, bootstrap),
     'a streams program shows its steps': () => readTopology(shown.Ottla.page, bootstrap),
     'users see only what they may, after a login': async () =>
       await logInAndOut((await open(browser, secured.address)).page),

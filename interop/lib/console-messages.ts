@@ -129,3 +129,27 @@ export async function missPartition(
     await stopChild(child)
   }
 }
+
+export async function readPacked(page: Page, bootstrap: string): Promise<void> {
+  await using kafka = new Kafka({ brokers: [bootstrap], logger: 'error' })
+  await kafka.admin().topics.create({ name: 'packed', partitions: 1 })
+  const cases = [
+    ['82a26964cf0020000000000001a46974656da4626f6f6b', '9007199254740993', 'MessagePack'],
+    ['a26269641b0020000000000001646974656d64626f6f6b', '9007199254740993', 'CBOR'],
+    ['82a26964cf0020', 'MessagePack fails: the bytes end too early.', 'Bytes'],
+    ['dcffff'.repeat(20_000), 'more values than they can hold', 'Bytes'],
+    [`dd0002bf20${'01'.repeat(180_000)}`, 'Load all bytes to try MessagePack', 'Bytes'],
+  ] as const
+  const record = page.getByRole('complementary', { name: 'Selected record' })
+  for (const [offset, [hex, text, format]] of cases.entries()) {
+    await kafka.producer().send('packed', { value: Buffer.from(hex, 'hex') })
+    await page.goto(`/topics/packed?record=0:${offset}`)
+    await record.getByText(text).waitFor()
+    await page.locator('.formats [aria-current]').getByText(format).waitFor()
+    if (offset % 2 === 0) await checkAccess(page, `a value as ${format}`)
+  }
+  // The last value is a list with 180,000 items.
+  await record.getByRole('button', { name: 'Load all' }).click()
+  await record.getByRole('button', { name: 'Show more' }).waitFor()
+  await kafka.admin().topics.delete('packed')
+}

@@ -81,13 +81,13 @@ function rowsOf(json: Json, isOpen: (row: Row) => boolean, limit: number): Row[]
     if (depth >= 0) rows.push(row)
     if (!('entries' in value) || (depth >= 0 && !isOpen(row))) continue
     const isList = value.kind === 'array'
-    const children = value.entries.map(([name, child]) => ({
+    const children = value.entries.slice(0, limit).map(([name, child]) => ({
       name,
       path: path + stepOf(name, isList, path === ''),
       depth: depth + 1,
       value: child,
     }))
-    left.push(...children.reverse())
+    for (const child of children.reverse()) left.push(child)
   }
   return rows
 }

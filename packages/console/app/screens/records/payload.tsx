@@ -8,6 +8,7 @@ import { type Json, parseJson } from '../../json.ts'
 import { JsonTree } from '../../parts/json-tree.tsx'
 import { go, query, withQuery } from '../../state/route.ts'
 import { chosenColumns, withColumn } from './columns.ts'
+import { useUnpacked } from './unpacked.ts'
 
 /** True if the page has only the beginning of the bytes. */
 export function isCut({ base64, size }: Payload): boolean {
@@ -27,12 +28,13 @@ interface PayloadProps {
 }
 
 /** Shows the bytes in the best format that fits them. The user can choose another one. */
-export function PayloadView({ payload, isKey, loadAll }: PayloadProps): VNode {
+export function PayloadView({ payload, isKey, loadAll }: PayloadProps): VNode | null {
   const { bytes, text, json } = useMemo(() => {
     const all = payload === null ? new Uint8Array() : bytesOf(payload)
     const readableText = payload?.decoded?.text ?? textOf(all, all.length < (payload?.size ?? 0))
     return { bytes: all, text: readableText, json: readableText === null ? null : parseJson(readableText) }
   }, [payload])
+  const unpacked = useUnpacked(text === null ? bytes : null, bytes.length < (payload?.size ?? 0))
   if (payload === null) {
     return (
       <p class="soft gap">
@@ -40,15 +42,20 @@ export function PayloadView({ payload, isKey, loadAll }: PayloadProps): VNode {
       </p>
     )
   }
-  const best = json !== null && 'entries' in json ? 'JSON' : text === null ? 'Bytes' : 'Text'
+  if (unpacked === null) return null
   const fixed = fixedFormats(bytes)
+  // A number or a UUID can look like a short map by chance.
+  const certain = Object.keys(fixed).length === 0 ? unpacked.certain : null
+  const best = json !== null && 'entries' in json ? 'JSON' : text === null ? (certain ?? 'Bytes') : 'Text'
   const formats = [
     ...(json === null ? [] : ['JSON']),
     ...(text === null ? [] : ['Text']),
+    ...Object.keys(unpacked.values),
     ...Object.keys(fixed),
     'Bytes',
   ]
   const format = formats.find((one) => one.toLowerCase() === query('format')) ?? best
+  const packed = unpacked.values[format]
   return (
     <>
       <p class="bar formats">
@@ -66,14 +73,22 @@ export function PayloadView({ payload, isKey, loadAll }: PayloadProps): VNode {
         <span class="dim end">{sizeInWords(payload.size)}</span>
       </p>
       {payload.decoded !== null && <p class="soft">Written with the {payload.decoded.schema}.</p>}
-      {json === null && (text === null || bytes.length === payload.size) && (
+      {json === null && certain === null && (text === null || bytes.length === payload.size) && (
         <p class="soft">{whyNotJson(payload, text, Object.keys(fixed))}</p>
       )}
+      {certain === null &&
+        unpacked.problems.map((problem) => (
+          <p key={problem} class="soft">
+            {problem}
+          </p>
+        ))}
       {format === 'JSON' ? (
         <JsonTree json={json!} {...(isKey ? {} : { actions: filterActions })} />
+      ) : packed !== undefined && 'entries' in packed && packed.entries.length > 0 ? (
+        <JsonTree key={format} json={packed} />
       ) : (
         <pre class="data" tabIndex={0}>
-          {format === 'Text' ? text : (fixed[format] ?? hexRows(bytes))}
+          {format === 'Text' ? text : packed === undefined ? (fixed[format] ?? hexRows(bytes)) : singleValue(packed)}
         </pre>
       )}
       {bytes.length < payload.size && (
@@ -86,6 +101,11 @@ export function PayloadView({ payload, isKey, loadAll }: PayloadProps): VNode {
       )}
     </>
   )
+}
+
+function singleValue(value: Json): string {
+  if ('entries' in value) return value.kind === 'array' ? '[]' : '{}'
+  return value.kind === 'text' ? JSON.stringify(value.text) : value.text
 }
 
 /** Returns nothing for a text that does not look like JSON. */
@@ -105,7 +125,7 @@ function whyNotJson({ problem }: Payload, text: string | null, fitting: readonly
 }
 
 function filterActions(path: string, value: Json & { readonly text: string }): VNode {
-  const literal = value.kind === 'text' ? JSON.stringify(value.text) : value.text
+  const literal = singleValue(value)
   const add = (operator: string): void =>
     go(withQuery({ filter: narrowed(query('filter'), `${path} ${operator} ${literal}`) }))
   return (

@@ -1,0 +1,54 @@
+import { expect, it } from 'vitest'
+import { parseJson } from '../json.ts'
+import { type Unpacked, unpack } from './unpack.ts'
+import { nameOf } from './values.ts'
+
+const from = (hex: string): Unpacked => unpack(Uint8Array.from(hex.match(/\w\w/g)!, (one) => Number.parseInt(one, 16)))
+
+it.each([
+  ['MessagePack', '82 a26964 cf0020000000000001 a161 93 d38000000000000000 c0 a178'],
+  ['CBOR', 'a2 626964 1b0020000000000001 6161 83 3b7fffffffffffffff f6 6178'],
+])('recognizes %s, and keeps 64 bits exact', (format, hex) => {
+  const json = parseJson('{"id":9007199254740993,"a":[-9223372036854775808,null,"x"]}')
+  expect(from(hex)).toMatchObject({ certain: format, values: { [format]: json } })
+})
+
+it.each([
+  ['MessagePack', '84 02 01 01 02 a161 03 9101 04', '{2: 1, 1: 2, a: 3, [1]: 4}'],
+  [
+    'MessagePack',
+    '93 c40200ff d40501 d7ff0000000400000001',
+    '[0x00ff, extension 5: 0x01, 1970-01-01T00:00:01.000000001Z]',
+  ],
+  ['CBOR', 'bf 02 4200ff 01 9f c101 f93e00 f7 ff ff', '{2: 0x00ff, 1: [{tag 1: 1}, 1.5, undefined]}'],
+])('shows what JSON does not have: %s %s', (format, hex, text) => {
+  expect(nameOf(from(hex).values[format]!)).toBe(text)
+})
+
+it('is not certain about a single value, or if both formats fit', () => {
+  expect(from('cd0100')).toMatchObject({ certain: null, values: { MessagePack: { text: '256' } } })
+  expect(from('81 18 20')).toMatchObject({ certain: null, problems: [] })
+})
+
+it('says why each format fails', () => {
+  expect(from('01 02').problems).toEqual([
+    'MessagePack fails: the value ends after 1 of 2 bytes.',
+    'CBOR fails: the value ends after 1 of 2 bytes.',
+  ])
+  expect(from('82 cd').problems[0]).toBe('MessagePack fails: the bytes end too early.')
+})
+
+it.each([
+  ['dcffff'.repeat(100_000), 'MessagePack fails: the console shows at most 200000 values.'],
+  ['81a95f5f70726f746f5f5f01', 'The key __proto__ is not allowed'],
+  ['ddffffffff', 'MessagePack fails: the bytes announce more values than they can hold.'],
+  [`${'91'.repeat(100_000)}01`, 'MessagePack fails: the console shows at most 100 levels.'],
+  [`${'c1'.repeat(100_000)}01`, 'CBOR fails: the console shows at most 100 levels.'],
+  ['9b7fffffffffffffff', 'CBOR fails: '],
+  [`9f${'00'.repeat(300_000)}ff`, 'CBOR fails: the console shows at most 200000 values.'],
+  ['00'.repeat(2_100_000), 'only up to 2 MiB'],
+])('refuses hostile bytes %#', (hex, problem) => {
+  const { values, problems } = from(hex)
+  expect(values).toEqual({})
+  expect(problems.join(' ')).toContain(problem)
+})

@@ -1,0 +1,27 @@
+/** What the decoders for MessagePack and CBOR share. Anybody can write a record, so its bytes may be made to use up time or memory. */
+import { hexOf } from '../bytes.ts'
+import type { Json } from '../json.ts'
+
+const MAX_DEPTH = 100
+const MAX_VALUES = 200_000
+
+export function checkDepth(depth: number): void {
+  if (depth > MAX_DEPTH) throw new Error(`the console shows at most ${MAX_DEPTH} levels`)
+}
+
+export function checkCount(values: number): void {
+  if (values > MAX_VALUES) throw new Error(`the console shows at most ${MAX_VALUES} values`)
+}
+
+export function leafOf(value: unknown): Json {
+  if (typeof value === 'string') return { kind: 'text', text: value }
+  if (value instanceof Uint8Array) return { kind: 'word', text: `0x${hexOf(value)}` }
+  return { kind: typeof value === 'number' || typeof value === 'bigint' ? 'number' : 'word', text: String(value) }
+}
+
+/** Both formats allow each kind of value as the key of a map. */
+export function nameOf(key: Json): string {
+  if ('text' in key) return key.text
+  const parts = key.entries.map(([name, value]) => (key.kind === 'array' ? nameOf(value) : `${name}: ${nameOf(value)}`))
+  return key.kind === 'array' ? `[${parts.join(', ')}]` : `{${parts.join(', ')}}`
+}
