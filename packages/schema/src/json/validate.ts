@@ -143,7 +143,7 @@ function objectViolation(view: Typed, value: JsonObject, path: string, work: Wor
   return null
 }
 
-function propertyView(view: Typed, name: string): View {
+export function propertyView(view: Typed, name: string): View {
   const properties = asObject(view.keywords['properties'])
   if (Object.hasOwn(properties, name)) return view.inner(properties[name])
   const rest = restFor(view, name)

@@ -1,0 +1,63 @@
+/** Makes up texts and numbers within the limits of a JSON Schema. Several schemas can apply to one value, for example with `allOf`. */
+import { matches } from '../json/pattern.ts'
+import type { Typed } from '../json/view.ts'
+import { numberOf } from '../json-text.ts'
+import type { Maker, Place } from './maker.ts'
+import { textForPattern } from './pattern.ts'
+import { plausibleLong, plausibleNumber, plausibleText } from './plausible.ts'
+
+/** The values that the schemas have for a keyword. */
+export function valuesOf(views: readonly Typed[], keyword: string): unknown[] {
+  return views.map(({ keywords }) => keywords[keyword]).filter((value) => value !== undefined)
+}
+
+function numbersOf(views: readonly Typed[], keyword: string): number[] {
+  return valuesOf(views, keyword).flatMap((value) => numberOf(value) ?? [])
+}
+
+/** The strictest limits of `minItems` and `maxItems`, or of another such pair. */
+export function sizeLimits(views: readonly Typed[], what: 'Length' | 'Items' | 'Properties'): [number, number] {
+  return [Math.max(0, ...numbersOf(views, `min${what}`)), Math.min(...numbersOf(views, `max${what}`))]
+}
+
+export function madeUpText(maker: Maker, views: readonly Typed[], place: Place): string {
+  const [min, max] = sizeLimits(views, 'Length')
+  maker.count(place, min)
+  const [format] = [...valuesOf(views, 'format'), ...valuesOf(views, 'contentEncoding')]
+  const text = plausibleText(maker, place, format).slice(0, max).padEnd(min, 'x')
+  const patterns = valuesOf(views, 'pattern').filter((pattern) => typeof pattern === 'string')
+  if (patterns.every((pattern) => matches(pattern, text))) return text
+  const fitting = textForPattern(maker, maker.oneOf(patterns), place)
+  // With `^[a-z]+$`, the last character can repeat.
+  return fitting.slice(0, max).padEnd(min, fitting.at(-1) ?? 'x')
+}
+
+/** The width of the range if the schema has only one limit. */
+const SPAN = 1000
+
+export function madeUpNumber(maker: Maker, views: readonly Typed[], place: Place, isWhole: boolean): number {
+  const [above, below] = [numbersOf(views, 'exclusiveMinimum'), numbersOf(views, 'exclusiveMaximum')]
+  const low = Math.max(...numbersOf(views, 'minimum'), ...above)
+  const high = Math.min(...numbersOf(views, 'maximum'), ...below)
+  // In draft 4, these keywords are true or false.
+  const isLowOpen = above.includes(low) || valuesOf(views, 'exclusiveMinimum').includes(true)
+  const isHighOpen = below.includes(high) || valuesOf(views, 'exclusiveMaximum').includes(true)
+  const steps = [...new Set(numbersOf(views, 'multipleOf'))].filter((one) => one > 0)
+  const fine = high > low ? Math.min(0.01, 10 ** Math.floor(Math.log10((high - low) / 10))) : 0
+  const step = steps.length > 0 ? steps.reduce((all, one) => all * one) : isWhole ? 1 : fine
+  if (step === 0) return low
+  // From here on, all numbers count steps.
+  const first = isLowOpen ? Math.floor(rounded(low / step)) + 1 : Math.ceil(rounded(low / step))
+  const last = isHighOpen ? Math.ceil(rounded(high / step)) - 1 : Math.floor(rounded(high / step))
+  const isLong = isWhole && !valuesOf(views, 'format').includes('int32')
+  let count = Math.round((isLong ? plausibleLong(maker, place) : plausibleNumber(maker, place, isWhole)) / step)
+  if (count < first) count = maker.between(first, Math.min(last, first + SPAN))
+  else if (count > last) count = maker.between(Math.max(first, last - SPAN), last)
+  const value = rounded(count * step)
+  return isWhole ? Math.round(value) : value
+}
+
+/** Removes the error of floating-point numbers: 3 * 0.1 is 0.30000000000000004. */
+function rounded(value: number): number {
+  return Number.isInteger(value) ? value : Number(value.toPrecision(15))
+}

@@ -1,0 +1,41 @@
+/** Makes up values that fit a schema, and that look real: a field `email` gets an email address. */
+import { isAvro } from '../avro/avro.ts'
+import type { JsonSchema } from '../json/json.ts'
+import { isProtobuf } from '../protobuf/protobuf.ts'
+import { encodedText } from '../serde/encode.ts'
+import type { KnownSchema } from '../serde/registry-client.ts'
+import { avroMaker } from './avro.ts'
+import { jsonMaker } from './json.ts'
+import { MadeUpError, type MadeUpOptions, Maker, TOP } from './maker.ts'
+import { protobufMaker } from './protobuf.ts'
+
+/** A try can fail by chance, for example if a value fits two records of a union. */
+const TRIES = 10
+
+export interface MadeUpValue {
+  /** JSON for `encodedText`. A complete example has lines and indentation. */
+  readonly text: string
+  /** The value for a record, with the id of the schema. */
+  readonly bytes: Buffer
+}
+
+/** The returned function makes another value with each call. It throws MadeUpError, which names the field that it cannot fill. */
+export function valueMaker(id: number, known: KnownSchema): (options: MadeUpOptions) => MadeUpValue {
+  const { schema } = known
+  const make = isAvro(schema)
+    ? avroMaker(schema.type)
+    : isProtobuf(schema)
+      ? protobufMaker(schema.parsed)
+      : jsonMaker((schema as JsonSchema).view)
+  return (options) => {
+    for (let tries = 1; ; tries++) {
+      try {
+        const text = JSON.stringify(make(new Maker(options)), null, options.isComplete ? 2 : 0)
+        return { text, bytes: encodedText(text, id, known) }
+      } catch (error) {
+        if (tries < TRIES) continue
+        throw error instanceof MadeUpError ? error : new MadeUpError(TOP, `does not fit (${(error as Error).message})`)
+      }
+    }
+  }
+}

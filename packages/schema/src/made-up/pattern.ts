@@ -1,0 +1,54 @@
+/** Makes up a text for a regular expression. The caller must check the text, because this ignores conditions such as `\b`. */
+import { matches } from '../json/pattern.ts'
+import type { Maker, Place } from './maker.ts'
+
+const TOKEN =
+  /\[\^?(?:\[:\w+:\]|\\.|[^\]\\])*\]|\\[pP]\{\w+\}|\\x\w\w|\\.|\((?:\?P?<\w+>|\?:)?|\{\d+,?\d*\}\??|[*+?]\??|./gsu
+const REPEAT = /^(?:[*+?]|\{(\d+)(,?)(\d*)\})/
+/** A class such as `[^,]` gets characters from the first of these groups in which it has some. */
+const ALPHABETS = [
+  'abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789',
+  ' !"#$%&\'()*+,-./:;<=>?@[\\]^_`{|}~',
+]
+/** The most repetitions that `*`, `+` and `{2,}` add. */
+const MORE = 8
+
+type Piece = () => string
+
+export function textForPattern(maker: Maker, pattern: string, place: Place): string {
+  const tokens = (pattern.match(TOKEN) ?? []).toReversed()
+  const alternatives = (): Piece => {
+    const choices: Piece[][] = [[]]
+    for (let token = tokens.pop(); token !== undefined && token !== ')'; token = tokens.pop()) {
+      if (token === '|') choices.push([])
+      else choices.at(-1)!.push(repeated(token.startsWith('(') ? alternatives() : character(maker, token)))
+    }
+    return () =>
+      maker
+        .oneOf(choices)
+        .map((piece) => piece())
+        .join('')
+  }
+  const repeated = (piece: Piece): Piece => {
+    const [sign, from, comma, to] = REPEAT.exec(tokens.at(-1) ?? '') ?? []
+    if (sign === undefined) return piece
+    tokens.pop()
+    const low = from === undefined ? Number(sign === '+') : Number(from)
+    const high = sign === '?' ? 1 : comma === '' ? low : Math.min(low + MORE, Number(to || low + MORE))
+    return () => {
+      const length = maker.between(low, high)
+      maker.count(place, length)
+      return Array.from({ length }, piece).join('')
+    }
+  }
+  return alternatives()()
+}
+
+function character(maker: Maker, token: string): Piece {
+  if (/^(?:[$^]|\\[bBAz])$/.test(token)) return () => ''
+  if (!/^[[.\\]/.test(token)) return () => token
+  const groups = ALPHABETS.map((alphabet) => alphabet.split('').filter((one) => matches(token, one)))
+  const fitting = groups.find((found) => found.length > 0)
+  // A class without such characters usually begins with one of its own: `[äöü]`.
+  return () => maker.oneOf(fitting ?? [token.charAt(1)])
+}
