@@ -84,7 +84,7 @@ export class Console {
     const idle = own !== undefined && process.platform === 'linux' ? new IdleProcess({ clock, logger, registry }) : null
     this.#tools = {
       kafka,
-      producer: kafka.producer(),
+      producer: kafka.producer({ allowAutoTopicCreation: false }),
       watcher,
       alerts,
       thread: new SearchThread(clock, registry, idle),

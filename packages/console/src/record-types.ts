@@ -114,6 +114,12 @@ export interface TopicSchema {
   readonly problem: string | null
 }
 
+export interface MadeUpValue {
+  readonly schemaId: number
+  /** JSON that fits the schema. */
+  readonly text: string
+}
+
 export interface WrittenRecords {
   /** The place of the first record. The offset is null if the broker does not say it. */
   readonly partition: number

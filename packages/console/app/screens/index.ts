@@ -19,7 +19,6 @@ import { MoveGroup } from './group/move.tsx'
 import { Groups } from './groups.tsx'
 import { PlanMoves } from './moves/plan.tsx'
 import { Overview } from './overview.tsx'
-import { WriteRecord } from './records/write.tsx'
 import type * as SchemaPages from './schemas/index.ts'
 import { BrokerSettings } from './settings/broker.tsx'
 import { TopicConsumers } from './topic/consumers.tsx'
@@ -43,6 +42,8 @@ export interface Screen {
 
 const schemaPage = (name: keyof typeof SchemaPages): Screen['show'] =>
   lazy(async () => (await import('./schemas/index.ts'))[name])
+
+const WriteRecord = lazy(async () => (await import('./records/write.tsx')).WriteRecord)
 
 export const screens: readonly Screen[] = [
   { path: '/', title: 'Overview', show: Overview, key: 'o' },

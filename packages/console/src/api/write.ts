@@ -1,11 +1,11 @@
-import type { ProducerRecord } from '@ottla/client'
+import { type ProducerRecord, partial } from '@ottla/client'
 import { Body } from '../http/body.ts'
 import { ApiError, type Call, type Route } from '../http/route.ts'
-import type { TopicSchema, WrittenRecords } from '../record-types.ts'
+import type { MadeUpValue, TopicSchema, WrittenRecords } from '../record-types.ts'
 import { fillIn } from '../records/placeholders.ts'
-import { newestSchema, schemaWriter } from '../records/schema-writer.ts'
+import { encodedValues, madeUpExample, newestSchema, type WantedValue } from '../records/schema-writer.ts'
 
-const MAX_COPIES = 10_000
+const MAX_RECORDS = 10_000
 /** The console may run inside a broker. It makes all copies before the cluster checks any permission. */
 const MAX_BYTES = 32 * 1024 * 1024
 
@@ -16,7 +16,8 @@ export const writeRoutes: readonly Route[] = [
     summary:
       'Writes a record with `key`, `value`, `headers` (a list of `name` and `value`) and `partition`, or several with `copies`. ' +
       '`base64` lists the fields that are in base64. With `fillIn`, {{seq}}, {{now}}, {{uuid}} and {{random}} are replaced. ' +
-      'With `schemaId`, the value is JSON, and is written with this schema of the registry',
+      'With `schemaId`, the value is JSON, and is written with this schema of the registry. ' +
+      'With `madeUp` and `schemaId`, each copy gets a new made-up value. With `eachLine`, each line of `value` is a record. The topic must exist',
     answer: 'WrittenRecords',
     run: write,
   },
@@ -25,43 +26,101 @@ export const writeRoutes: readonly Route[] = [
     path: '/api/topics/{topic}/schema',
     summary: 'The newest schema of the subject TOPIC-value',
     answer: 'TopicSchema',
-    run: async ({ kafka, registry, path, signal }): Promise<TopicSchema> => {
-      // Only somebody who may see the topic gets its schema.
-      await kafka.admin().topics.describe(path['topic']!, { signal })
-      return await newestSchema(registry, path['topic']!)
-    },
+    run: async (call): Promise<TopicSchema> => await newestSchema(call.registry, await existingTopic(call)),
+  },
+  {
+    method: 'GET',
+    path: '/api/topics/{topic}/made-up-value',
+    summary: 'Makes up a value that fits the newest schema of the subject TOPIC-value. Nothing is written',
+    answer: 'MadeUpValue',
+    run: async (call): Promise<MadeUpValue> => await madeUpExample(call, await existingTopic(call)),
   },
 ]
 
-async function write({ producer, clock, logger, registry, path, body: json, signal }: Call): Promise<WrittenRecords> {
+/** Asks a broker, so it also rejects if the user may not see the topic. */
+async function existingTopic({ kafka, path, signal }: Call): Promise<string> {
   const topic = path['topic']!
-  const body = new Body(json)
-  const copies = body.has('copies') ? body.integer('copies') : 1
-  if (copies < 1 || copies > MAX_COPIES) {
-    throw new ApiError(400, 'INVALID_REQUEST', `\`copies\` must be from 1 to ${MAX_COPIES}`)
+  const { failed } = await partial(kafka.admin().topics.describe(topic, { signal }))
+  for (const error of failed.values()) {
+    if (error.code !== 'UNKNOWN_TOPIC_OR_PARTITION') throw error
+    throw new ApiError(404, error.code, `There is no topic "${topic}". Check the name, or create the topic first`)
   }
-  const fitting = Math.floor(MAX_BYTES / JSON.stringify(json).length)
-  if (copies > fitting) {
-    throw new ApiError(400, 'INVALID_REQUEST', `a record of this size can have at most ${fitting} copies`)
-  }
-  const encode = body.has('schemaId') ? await schemaWriter(registry, body.integer('schemaId')) : null
-  const begin = clock.monotonic()
-  const records = Array.from({ length: copies }, (_, at) => {
-    const record = recordOf(body, at + 1, clock.now())
-    return encode === null || typeof record.value !== 'string' ? record : { ...record, value: encode(record.value) }
-  })
-  const written = await producer.sendBatch(topic, records, { signal })
-  const { partition, offset } = written[0]!
-  logger.log('info', 'console: records written', { topic, records: copies })
-  return { partition, offset: offset === null ? null : String(offset), records: copies, ms: clock.monotonic() - begin }
+  return topic
 }
 
-function recordOf(body: Body, number: number, now: number): ProducerRecord {
+async function write(call: Call): Promise<WrittenRecords> {
+  const { producer, clock, logger, signal } = call
+  const body = new Body(call.body)
+  const values = valuesOf(body, JSON.stringify(call.body).length)
+  const topic = await existingTopic(call)
+  const begin = clock.monotonic()
+  const plain = values.map(({ text }, at) => recordOf(body, text, at + 1, clock.now()))
+  const records = body.has('schemaId') ? await withSchema(call, body, plain, values) : plain
+  const written = await producer.sendBatch(topic, records, { signal })
+  const { partition, offset } = written[0]!
+  logger.log('info', 'console: records written', { topic, records: records.length })
+  const ms = clock.monotonic() - begin
+  return { partition, offset: offset === null ? null : String(offset), records: records.length, ms }
+}
+
+/** The value of each record. `size` is the size of the request. */
+function valuesOf(body: Body, size: number): WantedValue[] {
+  const copies = body.has('copies') ? body.integer('copies') : 1
+  if (copies < 1 || copies > MAX_RECORDS) throw invalid(`\`copies\` must be from 1 to ${MAX_RECORDS}`)
+  if (body.flag('madeUp') && (!body.has('schemaId') || body.has('value'))) {
+    throw invalid('`madeUp` needs a `schemaId` and no `value`')
+  }
+  const text = body.optional('value')
+  const values = body.flag('eachLine') ? linesOf(body.text('value')) : [{ text, name: 'The value' }]
+  // Each line gets its own copy of the key and the headers.
+  const sizeOfCopy = size + (values.length - 1) * (size - JSON.stringify(text).length)
+  const fitting = Math.floor(Math.min(MAX_BYTES / sizeOfCopy, MAX_RECORDS / values.length))
+  if (fitting === 0) throw invalid('the key and the headers are too large for so many lines')
+  if (copies > fitting) {
+    throw invalid(`${values.length > 1 ? 'these lines' : 'a record of this size'} can have at most ${fitting} copies`)
+  }
+  return Array.from({ length: copies }, () => values).flat()
+}
+
+function linesOf(text: string): WantedValue[] {
+  const lines = text.replace(/\r?\n$/, '').split(/\r?\n/, MAX_RECORDS + 1)
+  if (lines.length > MAX_RECORDS) {
+    throw invalid(`The text has more than ${MAX_RECORDS} lines. Split it, or write it with "ottla produce"`)
+  }
+  const values = lines.flatMap((line, at) => (line.trim() === '' ? [] : [{ text: line, name: `Line ${at + 1}` }]))
+  if (values.length === 0) throw invalid('The text is empty. Put one value into each line')
+  return values
+}
+
+/** All values are encoded before the first is written. So one wrong line stops all of them. */
+async function withSchema(
+  call: Call,
+  body: Body,
+  records: readonly ProducerRecord[],
+  values: readonly WantedValue[],
+): Promise<readonly ProducerRecord[]> {
+  // Bytes and missing values need no schema.
+  if (!body.flag('madeUp') && typeof records[0]!.value !== 'string') return records
+  const wanted = values.map(({ name }, at) => ({ name, text: records[at]!.value as string | null }))
+  const encoded: ProducerRecord[] = []
+  let size = 0
+  for await (const value of encodedValues(call, body.integer('schemaId'), wanted)) {
+    size += value.length
+    if (size > MAX_BYTES) throw invalid(`These values are large. Write at most ${encoded.length} at a time`)
+    encoded.push({ ...records[encoded.length]!, value })
+  }
+  return encoded
+}
+
+function invalid(message: string): ApiError {
+  return new ApiError(400, 'INVALID_REQUEST', message)
+}
+
+function recordOf(body: Body, value: string | null, number: number, now: number): ProducerRecord {
   const encoded = new Set(body.texts('base64'))
   const isFilled = body.flag('fillIn')
-  const bytes = (field: string, from: Body, name: string): Buffer | string | null => {
-    if (!from.has(name)) return null
-    const text = from.text(name)
+  const bytes = (field: string, text: string | null): Buffer | string | null => {
+    if (text === null) return null
     if (encoded.has(field)) return fromBase64(field, text)
     return isFilled ? fillIn(text, number, now) : text
   }
@@ -69,11 +128,11 @@ function recordOf(body: Body, number: number, now: number): ProducerRecord {
   const headers = Object.create(null) as Record<string, (Buffer | string | null)[]>
   for (const header of body.has('headers') ? body.objects('headers') : []) {
     const name = header.text('name')
-    ;(headers[name] ??= []).push(bytes('headers', header, 'value'))
+    ;(headers[name] ??= []).push(bytes('headers', header.optional('value')))
   }
   return {
-    key: bytes('key', body, 'key'),
-    value: bytes('value', body, 'value'),
+    key: bytes('key', body.optional('key')),
+    value: bytes('value', value),
     headers,
     ...(body.has('partition') ? { partition: body.integer('partition') } : {}),
   }
@@ -82,5 +141,5 @@ function recordOf(body: Body, number: number, now: number): ProducerRecord {
 /** Node leaves out the characters that it does not know, so the record would get other bytes. */
 function fromBase64(field: string, text: string): Buffer {
   if (/^[\w+/-]*={0,2}$/.test(text.replace(/\s/g, ''))) return Buffer.from(text, 'base64')
-  throw new ApiError(400, 'INVALID_REQUEST', `\`${field}\` is not base64`)
+  throw invalid(`\`${field}\` is not base64`)
 }

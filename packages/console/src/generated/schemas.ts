@@ -2931,6 +2931,22 @@ export const schemas: Readonly<Record<string, object>> = {
       "problem"
     ]
   },
+  "MadeUpValue": {
+    "type": "object",
+    "properties": {
+      "schemaId": {
+        "type": "number"
+      },
+      "text": {
+        "type": "string",
+        "description": "JSON that fits the schema."
+      }
+    },
+    "required": [
+      "schemaId",
+      "text"
+    ]
+  },
   "WrittenRecords": {
     "type": "object",
     "properties": {

@@ -1,6 +1,6 @@
 /** Turns JSON into bytes with a schema of the registry. */
-import { ApiError } from '../http/route.ts'
-import type { TopicSchema } from '../record-types.ts'
+import { ApiError, type Call } from '../http/route.ts'
+import type { MadeUpValue, TopicSchema } from '../record-types.ts'
 import { REGISTRY_TIMEOUT_MS } from '../schemas/timeout.ts'
 
 /** The newest schema for the values of a topic. The registry may be missing, because most topics have no schema. */
@@ -19,15 +19,46 @@ export async function newestSchema(registry: string, topic: string): Promise<Top
   }
 }
 
-/** The returned function throws an ApiError that names the field which does not fit. */
-export async function schemaWriter(registry: string, id: number): Promise<(text: string) => Buffer> {
-  const { RegistryClient, encodedText } = await import('@ottla/schema')
-  const known = await new RegistryClient(registry, REGISTRY_TIMEOUT_MS).byId(id)
-  return (text) => {
-    try {
-      return encodedText(text, id, known)
-    } catch (error) {
-      throw new ApiError(400, 'INVALID_RECORD', `The value does not fit schema ${id}: ${(error as Error).message}`)
+/** Makes up an example for the newest schema of a topic. Throws an ApiError that says why there is none. */
+export async function madeUpExample({ registry, thread, clock }: Call, topic: string): Promise<MadeUpValue> {
+  const { id: schemaId, problem: missing } = await newestSchema(registry, topic)
+  if (schemaId === null) throw new ApiError(404, 'NO_SCHEMA', `Made-up values need a schema, but ${missing!}`)
+  const { text, problem } = await thread.encode({ schemaId, texts: [null], isExample: true, now: clock.now() })
+  if (problem !== null) throw notMadeUp(schemaId, problem)
+  return { schemaId, text }
+}
+
+export interface WantedValue {
+  /** JSON. For null, a value is made up. */
+  readonly text: string | null
+  /** The beginning of a message about this value: `Line 3`. */
+  readonly name: string
+}
+
+/** The thread gets at most so many values at a time. */
+const PIECE = 2000
+
+/** Throws an ApiError that names the field which does not fit. */
+export async function* encodedValues(
+  { thread, clock, signal }: Call,
+  schemaId: number,
+  wanted: readonly WantedValue[],
+): AsyncGenerator<Buffer> {
+  for (let done = 0; done < wanted.length; ) {
+    signal.throwIfAborted()
+    const texts = wanted.slice(done, done + PIECE).map(({ text }) => text)
+    const { values, problem } = await thread.encode({ schemaId, texts, isExample: false, now: clock.now() })
+    done += values.length
+    if (problem !== null) {
+      const { text, name } = wanted[done]!
+      if (text === null) throw notMadeUp(schemaId, problem)
+      throw new ApiError(400, 'INVALID_RECORD', `${name} does not fit schema ${schemaId}: ${problem}`)
     }
+    for (const value of values) yield Buffer.from(value.buffer, value.byteOffset, value.length)
   }
+}
+
+function notMadeUp(schemaId: number, problem: string): ApiError {
+  const message = `The console cannot make up a value for schema ${schemaId}: ${problem}. Write the value by hand`
+  return new ApiError(400, 'NO_MADE_UP_VALUE', message)
 }

@@ -58,3 +58,36 @@ it('refuses a value that is not base64, and does not write other bytes', async (
   const answer = await fetch(`${url}/api/topics/orders/records`, { method: 'POST', headers, body })
   expect(await answer.json()).toMatchObject({ error: { message: '`value` is not base64' } })
 })
+
+async function post(url: string, topic: string, body: object): Promise<{ status: number; answer: unknown }> {
+  const request = { method: 'POST', headers: { 'content-type': 'application/json' }, body: JSON.stringify(body) }
+  const response = await fetch(`${url}/api/topics/${topic}/records`, request)
+  return { status: response.status, answer: await response.json() }
+}
+
+it('refuses a topic that does not exist, and does not create it', async () => {
+  const { url, kafka } = await openConsole([])
+  expect(await post(url, 'oders', { value: 'a' })).toMatchObject({
+    status: 404,
+    answer: { error: { message: 'There is no topic "oders". Check the name, or create the topic first' } },
+  })
+  expect(await kafka.admin().topics.list()).toEqual([])
+})
+
+it('writes a record for each line that is not empty, within limits', async () => {
+  const { url } = await openConsole([{ name: 'orders', partitions: 1 }])
+  const lines = (value: string, more = {}) => post(url, 'orders', { eachLine: true, value, ...more })
+  expect(await lines('a\r\n\n b {{seq}}\n', { fillIn: true, copies: 2 })).toMatchObject({ answer: { records: 4 } })
+  const exported = (await (await fetch(`${url}/api/topics/orders/export`)).text()).trimEnd().split('\n')
+  const values = exported.map((line) => (JSON.parse(line) as { value: string }).value)
+  expect(values.toSorted()).toEqual([' b 2', ' b 4', 'a', 'a'])
+  expect(await lines('a\n'.repeat(10_000))).toMatchObject({ answer: { records: 10_000 } })
+  for (const refused of [
+    lines(' \n'),
+    lines('a\n'.repeat(10_001)),
+    lines('a\nb', { copies: 5001 }),
+    lines('a\n'.repeat(1000), { key: 'k'.repeat(100_000) }),
+  ]) {
+    expect(await refused).toMatchObject({ status: 400 })
+  }
+})

@@ -14,7 +14,7 @@ const SLOW = { timeout: 240_000, interval: 50 }
 function jobOf(): SearchJob {
   const builder = new BatchBuilder({})
   for (const total of [5, 50, 7]) builder.append(1, null, Buffer.from(JSON.stringify({ total })))
-  const place = { topic: 'orders', partition: 0, from: 0, to: 3 }
+  const place = { topic: 'orders', partition: 0, from: 0, to: 3, outcomes: [], isCommitted: false }
   return { ...place, bytes: builder.build(), filter: 'total > 10', columns: [], isWhole: false, isGentle: true }
 }
 

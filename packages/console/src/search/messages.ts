@@ -1,4 +1,5 @@
 /** The messages to and from `worker.ts`, and its limits. */
+import type { ValuesJob } from '../records/schema-values.ts'
 import type { SearchJob } from './batches.ts'
 import type { RecordJob } from './one-record.ts'
 
@@ -13,7 +14,7 @@ export const JOB_TIMEOUT_MS = 20_000
 
 export interface Question {
   readonly id: number
-  readonly job: SearchJob | RecordJob
+  readonly job: SearchJob | RecordJob | ValuesJob
   /** The URL of the schema registry. */
   readonly registry: string
 }

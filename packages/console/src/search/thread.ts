@@ -1,5 +1,6 @@
 import { Worker } from 'node:worker_threads'
 import type { Clock, Timer } from '@ottla/base'
+import type { ValuesJob, ValuesResult } from '../records/schema-values.ts'
 import type { SearchJob, SearchResult } from './batches.ts'
 import type { IdleProcess } from './idle-process.ts'
 import { type Answer, JOB_TIMEOUT_MS, MAX_HEAP_MB, type Question, WORKER_CODE } from './messages.ts'
@@ -40,19 +41,23 @@ export class SearchThread {
     return (await this.#send(job)) as RecordResult
   }
 
+  async encode(job: ValuesJob): Promise<ValuesResult> {
+    return (await this.#send(job)) as ValuesResult
+  }
+
   async #send(job: Question['job']): Promise<unknown> {
     if (this.#isClosed) throw new Error(CLOSED)
     const worker = (this.#worker ??= this.#start())
     const id = ++this.#lastId
     // The thread gets its own copy. The client may use the memory of the answer again.
-    const bytes = new Uint8Array(job.bytes)
+    const copy = 'bytes' in job ? { ...job, bytes: new Uint8Array(job.bytes) } : job
     return await new Promise((resolve, reject) => {
       const timer = this.#clock.schedule(JOB_TIMEOUT_MS, () =>
         this.#stop('The search needs too long for these records'),
       )
       this.#waiting.set(id, { resolve, reject, timer })
-      const message: Question = { id, job: { ...job, bytes }, registry: this.#registry }
-      worker.postMessage(message, [bytes.buffer])
+      const message: Question = { id, job: copy, registry: this.#registry }
+      worker.postMessage(message, 'bytes' in copy ? [copy.bytes.buffer as ArrayBuffer] : [])
     })
   }
 

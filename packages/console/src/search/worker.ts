@@ -3,9 +3,10 @@ import { execFileSync } from 'node:child_process'
 import { readlinkSync } from 'node:fs'
 import { setPriority } from 'node:os'
 import { parentPort } from 'node:worker_threads'
-import { type SearchResult, searchBatches } from './batches.ts'
-import { type Answer, type Question, type Started } from './messages.ts'
-import { findRecord, type RecordResult } from './one-record.ts'
+import { schemaValues } from '../records/schema-values.ts'
+import { type SearchJob, type SearchResult, searchBatches } from './batches.ts'
+import type { Answer, Question, Started } from './messages.ts'
+import { findRecord, type RecordJob, type RecordResult } from './one-record.ts'
 import { SchemaTexts } from './schema-texts.ts'
 
 /** With a lower priority, a search would hardly move on a busy machine. */
@@ -13,7 +14,7 @@ const LOW_PRIORITY = 10
 
 let texts: SchemaTexts | null = null
 
-async function search(job: Question['job'], registry: string): Promise<SearchResult | RecordResult> {
+async function search(job: SearchJob | RecordJob, registry: string): Promise<SearchResult | RecordResult> {
   const known = (texts ??= new SchemaTexts(registry))
   const look = (): SearchResult | RecordResult => ('offset' in job ? findRecord(job, known) : searchBatches(job, known))
   let result = look()
@@ -24,7 +25,7 @@ async function search(job: Question['job'], registry: string): Promise<SearchRes
 
 async function answerTo({ id, job, registry }: Question): Promise<Answer> {
   try {
-    return { id, result: await search(job, registry) }
+    return { id, result: await ('schemaId' in job ? schemaValues(job, registry) : search(job, registry)) }
   } catch (error) {
     return { id, error: error instanceof Error ? error.message : String(error) }
   }

@@ -1,14 +1,16 @@
-/** Writes a record, or many that differ a little. It can begin with an existing one. */
+/** Writes one record or many. It can begin with an existing one. */
 import { useSignal } from '@preact/signals'
 import type { VNode } from 'preact'
 import { useEffect } from 'preact/hooks'
 import type { Payload, WholeRecord, WrittenRecords } from '../../../src/record-types.ts'
 import { bytesOf, schemaIdOf, textOf } from '../../bytes.ts'
 import { count, duration } from '../../format.ts'
+import { Choice } from '../../parts/choice.tsx'
 import { Failure } from '../../parts/notice.tsx'
 import { call } from '../../state/api.ts'
 import { query } from '../../state/route.ts'
 import { SchemaChoice } from './schema-choice.tsx'
+import { MadeUpValues, OneValue, ValueLines, ValueText } from './values.tsx'
 
 interface Header {
   readonly name: string
@@ -28,6 +30,14 @@ interface Draft {
 }
 
 const NEW: Draft = { key: '', hasKey: false, value: '', hasValue: true, headers: [], base64: [], decoded: null }
+
+const SOURCES = [
+  { id: '', label: 'One value' },
+  { id: 'lines', label: 'Many lines' },
+  { id: 'made-up', label: 'Made-up values' },
+] as const
+
+type Source = (typeof SOURCES)[number]['id']
 
 export function WriteRecord({ name }: { readonly name: string }): VNode {
   const path = `/api/topics/${encodeURIComponent(name)}/records`
@@ -50,7 +60,7 @@ export function WriteRecord({ name }: { readonly name: string }): VNode {
       <div class="head">
         <h1>Write to {name}</h1>
       </div>
-      <p class="facts">{from === '' ? '' : `A copy of record ${from}. The old one stays.`}</p>
+      {from !== '' && <p class="facts">A copy of record {from}. The old one stays.</p>}
       {error.value !== null && <Failure text={error.value} />}
       {draft.value !== null && <WriteForm topic={name} path={path} first={draft.value} isCopy={from !== ''} />}
     </>
@@ -95,21 +105,47 @@ interface FormProps {
   readonly isCopy: boolean
 }
 
+/** What the user has entered for the value. */
+interface Entered {
+  readonly source: Source
+  /** null: the record has no value. */
+  readonly text: string | null
+  readonly schemaId: number | null
+}
+
+/** The fields of the request for the value. `shown` is the text with which the form began. */
+function valueFields({ source, text, schemaId }: Entered, first: Draft, shown: string): object {
+  if (source === 'made-up') return { madeUp: true, schemaId }
+  if (source === 'lines') return { eachLine: true, value: text, schemaId }
+  // A text field changes the ends of lines.
+  if (text !== shown && text !== shown.replace(/\r\n?/g, '\n')) return { value: text, schemaId }
+  // A value that the user did not change keeps its bytes and its spaces.
+  return first.decoded?.id === schemaId
+    ? { value: first.decoded.base64, base64: [...first.base64, 'value'] }
+    : { value: first.value, schemaId }
+}
+
 function WriteForm({ topic, path, first, isCopy }: FormProps): VNode {
+  const source = isCopy ? '' : (SOURCES.find(({ id }) => id === query('values'))?.id ?? '')
   const headers = useSignal(first.headers)
   const hasValue = useSignal(first.hasValue)
   const shown = pretty(first.value, isCopy)
+  const value = useSignal(shown)
+  const lines = useSignal('')
   const schemaId = useSignal(first.decoded?.id ?? null)
+  /** The schema of the example. Made-up values must not change the choice for the other sources. */
+  const madeUpId = useSignal<number | null>(null)
   const isBusy = useSignal(false)
   const result = useSignal<WrittenRecords | string | null>(null)
   const submit = async (event: SubmitEvent): Promise<void> => {
     event.preventDefault()
     const fields = new FormData(event.currentTarget as HTMLFormElement)
     const text = (field: string): string => (fields.get(field) ?? '') as string
-    // A text field changes the ends of lines.
-    const isUnchanged = text('value') === shown.replace(/\r\n?/g, '\n')
-    // A value that the user did not change keeps its bytes.
-    const same = hasValue.value && isUnchanged && first.decoded?.id === schemaId.value ? first.decoded : null
+    const entered: Entered = {
+      source,
+      text: source === 'lines' ? lines.value : hasValue.value ? value.value : null,
+      schemaId: (source === 'made-up' ? madeUpId : schemaId).value,
+    }
     isBusy.value = true
     try {
       result.value = await call<WrittenRecords>(path, {
@@ -117,13 +153,9 @@ function WriteForm({ topic, path, first, isCopy }: FormProps): VNode {
         body: {
           // An empty key would put all such records into one partition.
           key: text('key') === '' && !first.hasKey ? null : text('key'),
-          // A value that the user did not change keeps its spaces.
-          value: !hasValue.value ? null : isUnchanged ? first.value : text('value'),
           headers: headers.value.filter(({ name }) => name !== ''),
           base64: first.base64,
-          ...(same === null
-            ? { schemaId: schemaId.value }
-            : { value: same.base64, base64: [...first.base64, 'value'] }),
+          ...valueFields(entered, first, shown),
           ...(text('partition') === '' ? {} : { partition: text('partition') }),
           copies: text('copies'),
           ...(fields.has('fillIn') ? { fillIn: true } : {}),
@@ -134,36 +166,34 @@ function WriteForm({ topic, path, first, isCopy }: FormProps): VNode {
     }
     isBusy.value = false
   }
-  const inBase64 = (field: Draft['base64'][number]): string => (first.base64.includes(field) ? ' in base64' : '')
+  const isBytes = first.base64.includes('value')
   return (
     <form class="form write" onSubmit={(event) => void submit(event)}>
+      {!isCopy && <Choice label="Source of the records" name="values" options={SOURCES} />}
       <label class="line">
-        Key{inBase64('key')}
+        Key{first.base64.includes('key') && ' in base64'}
         <input class="field data" name="key" autocomplete="off" spellcheck={false} defaultValue={first.key} />
         <span class="soft">Records with the same key stay in order. Without a key, they go to any partition.</span>
       </label>
-      <label class="line">
-        Value{inBase64('value')}
-        <textarea
-          class="field data"
-          name="value"
-          rows={12}
-          spellcheck={false}
-          disabled={!hasValue.value}
-          defaultValue={shown}
-        />
-      </label>
-      {!first.base64.includes('value') && <SchemaChoice topic={topic} id={schemaId} />}
-      <label class="check">
-        <input
-          type="checkbox"
-          checked={!hasValue.value}
-          onInput={({ currentTarget }) => {
-            hasValue.value = !currentTarget.checked
-          }}
-        />
-        No value: delete the key from a compacted topic
-      </label>
+      {isBytes && <ValueText label="Value in base64" text={value} isDisabled={!hasValue.value} />}
+      {source === '' && !isBytes && (
+        <OneValue topic={topic} text={value} schemaId={schemaId} isDisabled={!hasValue.value} />
+      )}
+      {source === 'lines' && <ValueLines text={lines} />}
+      {source === 'made-up' && <MadeUpValues topic={topic} schemaId={madeUpId} />}
+      {source !== 'made-up' && !isBytes && <SchemaChoice topic={topic} id={schemaId} />}
+      {source === '' && (
+        <label class="check">
+          <input
+            type="checkbox"
+            checked={!hasValue.value}
+            onInput={({ currentTarget }) => {
+              hasValue.value = !currentTarget.checked
+            }}
+          />
+          No value: delete the key from a compacted topic
+        </label>
+      )}
       <Headers
         headers={headers.value}
         isBytes={first.base64.includes('headers')}
@@ -175,7 +205,7 @@ function WriteForm({ topic, path, first, isCopy }: FormProps): VNode {
           <input class="field" name="partition" inputMode="numeric" pattern="\d*" placeholder="From the key" />
         </label>
         <label class="line">
-          Copies
+          {source === 'made-up' ? 'Records' : 'Copies'}
           <input class="field" name="copies" type="number" min={1} max={10_000} defaultValue="1" />
         </label>
       </div>
@@ -183,11 +213,11 @@ function WriteForm({ topic, path, first, isCopy }: FormProps): VNode {
         <input type="checkbox" name="fillIn" defaultChecked={!isCopy} />
         <span>
           Replace <code>{'{{seq}}'}</code> <code>{'{{uuid}}'}</code> <code>{'{{now}}'}</code>{' '}
-          <code>{'{{random}}'}</code> in each copy
+          <code>{'{{random}}'}</code> in each record
         </span>
       </label>
       <div class="bar">
-        <button class="button main" disabled={isBusy.value}>
+        <button class="button main" disabled={isBusy.value || (source === 'made-up' && madeUpId.value === null)}>
           Write
         </button>
         <a class="button quiet" href={`/topics/${encodeURIComponent(topic)}`}>

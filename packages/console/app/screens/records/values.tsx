@@ -1,0 +1,152 @@
+/** The part of the form for the value: one text, a text with many lines, or made-up values. */
+import { type Signal, useSignal } from '@preact/signals'
+import type { VNode } from 'preact'
+import { useEffect } from 'preact/hooks'
+import type { MadeUpValue } from '../../../src/record-types.ts'
+import { textOf } from '../../bytes.ts'
+import { bytes } from '../../format.ts'
+import { Failure } from '../../parts/notice.tsx'
+import { call } from '../../state/api.ts'
+
+/** A request may have 8 MB, and JSON adds a character for each quote. */
+const MAX_FILE_BYTES = 5_000_000
+
+interface ValueProps {
+  readonly topic: string
+  readonly text: Signal<string>
+  /** The id of the schema for the value. */
+  readonly schemaId: Signal<number | null>
+}
+
+interface Example {
+  readonly makeUp: () => Promise<void>
+  readonly problem: string | null
+}
+
+function useExample({ topic, text, schemaId }: ValueProps): Example {
+  const problem = useSignal<string | null>(null)
+  const makeUp = async (): Promise<void> => {
+    try {
+      const value = await call<MadeUpValue>(`/api/topics/${encodeURIComponent(topic)}/made-up-value`)
+      text.value = value.text
+      schemaId.value = value.schemaId
+      problem.value = null
+    } catch (failure) {
+      problem.value = (failure as Error).message
+    }
+  }
+  return { makeUp, problem: problem.value }
+}
+
+interface TextProps {
+  readonly label: string
+  readonly text: Signal<string>
+  readonly isDisabled?: boolean
+  readonly isReadOnly?: boolean
+}
+
+export function ValueText({ label, text, isDisabled = false, isReadOnly = false }: TextProps): VNode {
+  return (
+    <label class="line">
+      {label}
+      <textarea
+        class="field data"
+        rows={10}
+        spellcheck={false}
+        disabled={isDisabled}
+        readOnly={isReadOnly}
+        value={text.value}
+        onInput={({ currentTarget }) => {
+          text.value = currentTarget.value
+        }}
+      />
+    </label>
+  )
+}
+
+export function OneValue(props: ValueProps & { readonly isDisabled: boolean }): VNode {
+  const { makeUp, problem } = useExample(props)
+  return (
+    <div class="line">
+      <ValueText label="Value" text={props.text} isDisabled={props.isDisabled} />
+      <div class="bar">
+        <button class="button small" type="button" disabled={props.isDisabled} onClick={() => void makeUp()}>
+          Make up a value
+        </button>
+        <span class="soft">It fits the schema of the topic, and replaces the text.</span>
+      </div>
+      {problem !== null && <Failure text={problem} />}
+    </div>
+  )
+}
+
+export function MadeUpValues({ topic, schemaId }: Omit<ValueProps, 'text'>): VNode {
+  const text = useSignal('')
+  const { makeUp, problem } = useExample({ topic, text, schemaId })
+  useEffect(() => void makeUp(), [])
+  return (
+    <div class="line">
+      {problem === null ? (
+        <ValueText label="Example" text={text} isReadOnly />
+      ) : (
+        <Failure text={problem}>
+          <a class="button small" href={`/topics/${encodeURIComponent(topic)}/schema`}>
+            Schema
+          </a>
+        </Failure>
+      )}
+      <div class="bar">
+        <button class="button small" type="button" onClick={() => void makeUp()}>
+          {problem === null ? 'Another example' : 'Try again'}
+        </button>
+        <span class="soft">Each record gets a new value that fits the schema of the topic.</span>
+      </div>
+    </div>
+  )
+}
+
+export function ValueLines({ text }: Pick<ValueProps, 'text'>): VNode {
+  const problem = useSignal<string | null>(null)
+  const read = async (file: File): Promise<void> => {
+    try {
+      text.value = await textOfFile(file)
+      problem.value = null
+    } catch (failure) {
+      problem.value = (failure as Error).message
+    }
+  }
+  const choose = (input: HTMLInputElement): void => {
+    if (input.files?.[0] !== undefined) void read(input.files[0])
+    // The user can now choose the same file again.
+    input.value = ''
+  }
+  const drop = (event: DragEvent): void => {
+    const file = event.dataTransfer?.files[0]
+    if (file === undefined) return
+    event.preventDefault()
+    void read(file)
+  }
+  return (
+    <div class="line" onDrop={drop}>
+      <ValueText label="Values, one in each line, for example NDJSON" text={text} />
+      <div class="bar">
+        <label class="button small file">
+          Read a file
+          <input class="hidden" type="file" onChange={({ currentTarget }) => choose(currentTarget)} />
+        </label>
+        <span class="soft">Or drop it on the field. Empty lines are left out.</span>
+      </div>
+      {problem.value !== null && <Failure text={problem.value} />}
+    </div>
+  )
+}
+
+async function textOfFile(file: File): Promise<string> {
+  if (file.size > MAX_FILE_BYTES) {
+    throw new Error(`${file.name} is larger than ${bytes(MAX_FILE_BYTES)}. Write it with “ottla produce”.`)
+  }
+  const text = textOf(new Uint8Array(await file.arrayBuffer()))
+  if (text === null) throw new Error(`${file.name} is not a text in UTF-8.`)
+  // Some programs begin a file with a byte order mark.
+  return text.replace(/^\uFEFF/, '')
+}

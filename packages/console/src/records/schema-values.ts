@@ -1,0 +1,50 @@
+/** Encodes and makes up values with a schema. This runs in the thread of the console, because large schemas and many values take time. */
+import { REGISTRY_TIMEOUT_MS } from '../schemas/timeout.ts'
+
+export interface ValuesJob {
+  readonly schemaId: number
+  /** The JSON of each value. For null, a value is made up. */
+  readonly texts: readonly (string | null)[]
+  /** True if a person will edit the made-up value. */
+  readonly isExample: boolean
+  readonly now: number
+}
+
+export interface ValuesResult {
+  /** The first values of the job. Another job must ask for the others. */
+  readonly values: readonly Uint8Array[]
+  /** The JSON of the last made-up value. */
+  readonly text: string
+  /** Why the next value is missing. null if the job only has ended early. */
+  readonly problem: string | null
+}
+
+/** A job ends early after this time or size, so that searches can use the thread too. */
+const JOB_MS = 200
+const JOB_BYTES = 4 * 1024 * 1024
+
+export async function schemaValues(job: ValuesJob, registry: string): Promise<ValuesResult> {
+  const { schemaId, texts, isExample, now } = job
+  const { RegistryClient, encodedText, valueMaker } = await import('@ottla/schema')
+  const known = await new RegistryClient(registry, REGISTRY_TIMEOUT_MS).byId(schemaId)
+  const makeUp = valueMaker(schemaId, known)
+  const end = performance.now() + JOB_MS
+  const values: Uint8Array[] = []
+  let [text, size] = ['', 0]
+  try {
+    for (const given of texts) {
+      const value =
+        given === null
+          ? makeUp({ random: Math.random, now, isComplete: isExample })
+          : { text: '', bytes: encodedText(given, schemaId, known) }
+      // A small Buffer is a part of a large one, and a message would copy all of that.
+      values.push(new Uint8Array(value.bytes))
+      text = value.text
+      size += value.bytes.length
+      if (size > JOB_BYTES || performance.now() > end) break
+    }
+  } catch (error) {
+    return { values, text, problem: (error as Error).message }
+  }
+  return { values, text, problem: null }
+}
