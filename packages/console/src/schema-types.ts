@@ -33,6 +33,14 @@ export interface SubjectPage {
   readonly mayChange: boolean
 }
 
+/** The newest versions of the subjects TOPIC-key and TOPIC-value. null if the registry has no such subject. */
+export interface TopicSubjects {
+  readonly key: SchemaVersion | null
+  readonly value: SchemaVersion | null
+  /** False if the user may only read. */
+  readonly mayChange: boolean
+}
+
 export interface SchemaVersion {
   readonly version: number
   readonly id: number

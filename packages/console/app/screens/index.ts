@@ -78,6 +78,7 @@ export const screens: readonly Screen[] = [
   { path: '/topics/{name}/write', title: 'Write a record', show: WriteRecord },
   { path: '/topics/{name}/producers', title: 'Producers of a topic', show: TopicProducers },
   { path: '/topics/{name}/consumers', title: 'Consumers of a topic', show: TopicConsumers },
+  { path: '/topics/{name}/schema', title: 'Schema of a topic', show: schemaPage('TopicSchemas') },
   { path: '/topics/{name}/settings', title: 'Settings of a topic', show: TopicSettings },
   { path: '/groups/{name}', title: 'Consumer group', show: Group },
   { path: '/groups/{name}/topology', title: 'Topology of a program', show: Group },

@@ -2,7 +2,7 @@
 import { topicRights } from '@ottla/client'
 import { Body } from '../http/body.ts'
 import { ApiError, type Call, type Route } from '../http/route.ts'
-import type { SchemaTypeScript, SubjectList, SubjectPage } from '../schema-types.ts'
+import type { SchemaTypeScript, SubjectList, SubjectPage, TopicSubjects } from '../schema-types.ts'
 import type { NewSchema, Subjects } from '../schemas/subjects.ts'
 import { done } from './topics.ts'
 
@@ -28,6 +28,17 @@ export const schemaRoutes: readonly Route[] = [
     answer: 'SubjectPage',
     run: needing('READ', async (subjects, { path }, mayChange): Promise<SubjectPage> => {
       return { ...(await subjects.page(path['subject']!)), mayChange }
+    }),
+  },
+  {
+    method: 'GET',
+    path: '/api/topics/{topic}/subjects',
+    summary: 'The newest schemas for the keys and the values of a topic',
+    answer: 'TopicSubjects',
+    run: needing('READ', async (subjects, { path }, mayChange): Promise<TopicSubjects> => {
+      const topic = path['topic']!
+      const [key, value] = await Promise.all([subjects.newest(`${topic}-key`), subjects.newest(`${topic}-value`)])
+      return { key, value, mayChange }
     }),
   },
   {
@@ -97,14 +108,16 @@ export const schemaRoutes: readonly Route[] = [
 ]
 
 /** The registry does not know who looks at the console. So the console asks a broker for the permission of this user. */
+export async function schemaRights(call: Call): Promise<{ mayRead: boolean; mayWrite: boolean }> {
+  return call.isAdministrator ? { mayRead: true, mayWrite: true } : await topicRights(call.kafka.engine, TOPIC)
+}
+
 function needing(
   permission: 'READ' | 'WRITE',
   run: (subjects: Subjects, call: Call, mayChange: boolean) => Promise<object>,
 ): Route['run'] {
   return async (call) => {
-    const { mayRead, mayWrite } = call.isAdministrator
-      ? { mayRead: true, mayWrite: true }
-      : await topicRights(call.kafka.engine, TOPIC)
+    const { mayRead, mayWrite } = await schemaRights(call)
     if (!(permission === 'READ' ? mayRead : mayWrite)) {
       throw new ApiError(403, 'NO_SCHEMAS', `You need the permission ${permission} for the topic ${TOPIC}`)
     }

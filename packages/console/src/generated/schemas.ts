@@ -3584,6 +3584,41 @@ export const schemas: Readonly<Record<string, object>> = {
       "mayChange"
     ]
   },
+  "TopicSubjects": {
+    "type": "object",
+    "properties": {
+      "key": {
+        "anyOf": [
+          {
+            "$ref": "#/components/schemas/SchemaVersion"
+          },
+          {
+            "type": "null"
+          }
+        ]
+      },
+      "value": {
+        "anyOf": [
+          {
+            "$ref": "#/components/schemas/SchemaVersion"
+          },
+          {
+            "type": "null"
+          }
+        ]
+      },
+      "mayChange": {
+        "type": "boolean",
+        "description": "False if the user may only read."
+      }
+    },
+    "required": [
+      "key",
+      "value",
+      "mayChange"
+    ],
+    "description": "The newest versions of the subjects TOPIC-key and TOPIC-value. null if the registry has no such subject."
+  },
   "SchemaVersion": {
     "type": "object",
     "properties": {

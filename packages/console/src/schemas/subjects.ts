@@ -60,8 +60,13 @@ export class Subjects {
 
   /** `wanted` is a number or `latest`. */
   async version(subject: string, wanted: string): Promise<SchemaVersion> {
-    const { version, id, schemaType: type = 'AVRO', schema, references = [] } = await this.#stored(subject, wanted)
-    return { version, id, type, text: readableSchema(type, schema), references }
+    return versionOf(await this.#stored(subject, wanted))
+  }
+
+  /** Resolves to null if the registry has no such subject. */
+  async newest(subject: string): Promise<SchemaVersion | null> {
+    const stored = await this.#find<StoredVersion>('GET', `${pathOf(subject)}/versions/latest`)
+    return stored === null ? null : versionOf(stored)
   }
 
   async typeScript(subject: string, version: string): Promise<string> {
@@ -159,6 +164,10 @@ export function asApiError(error: unknown): unknown {
     'REGISTRY_REFUSES',
     `${error.message}. Put a name and a password into its URL in OTTLA_REGISTRY`,
   )
+}
+
+function versionOf({ version, id, schemaType: type = 'AVRO', schema, references = [] }: StoredVersion): SchemaVersion {
+  return { version, id, type, text: readableSchema(type, schema), references }
 }
 
 function pathOf(subject: string): string {

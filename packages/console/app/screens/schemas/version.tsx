@@ -55,7 +55,15 @@ function Text({ page }: { readonly page: SubjectPage }): VNode {
   return (
     <Source page={page} text={data?.text ?? null} error={error}>
       {data !== null && <span class="soft">id {data.id}</span>}
-      {data?.references.map(({ name, subject, version }) => (
+      {data !== null && <References of={data} />}
+    </Source>
+  )
+}
+
+export function References({ of: { references } }: { readonly of: SchemaVersion }): VNode {
+  return (
+    <>
+      {references.map(({ name, subject, version }) => (
         <span key={name} class="soft">
           uses{' '}
           <a class="link" href={`${subjectPath(subject)}?version=${version}`}>
@@ -63,7 +71,7 @@ function Text({ page }: { readonly page: SubjectPage }): VNode {
           </a>
         </span>
       ))}
-    </Source>
+    </>
   )
 }
 

@@ -33,6 +33,7 @@ export function TopicFrame({ name, children }: TopicFrameProps): VNode {
           { title: 'Partitions', href: `${path}/partitions` },
           { title: 'Producers', href: `${path}/producers` },
           { title: 'Consumers', href: `${path}/consumers` },
+          { title: 'Schema', href: `${path}/schema` },
           { title: 'Settings', href: `${path}/settings` },
         ]}
       />

@@ -1,0 +1,89 @@
+/** The tab of a topic with the newest schemas of its keys and values. */
+import type { VNode } from 'preact'
+import type { SchemaVersion, TopicSubjects } from '../../../src/schema-types.ts'
+import { Copy } from '../../parts/copy.tsx'
+import { useLive } from '../../state/live.ts'
+import { TopicFrame } from '../topic/head.tsx'
+import { RegistryFailure } from './problems.tsx'
+import { References } from './version.tsx'
+import { subjectPath, TYPES } from './words.ts'
+
+export function TopicSchemas({ name }: { readonly name: string }): VNode {
+  return <TopicFrame name={name}>{({ data }) => data !== null && <Schemas topic={name} />}</TopicFrame>
+}
+
+function Schemas({ topic }: { readonly topic: string }): VNode | null {
+  const { data, error } = useLive<TopicSubjects>(`/api/topics/${encodeURIComponent(topic)}/subjects`).value
+  if (error !== null) return <RegistryFailure text={error} />
+  if (data === null) return null
+  if (data.key === null && data.value === null) {
+    return (
+      <section class="empty">
+        <h2>This topic has no schema</h2>
+        <p>
+          The registry has no subject <span class="data">{topic}-value</span> or <span class="data">{topic}-key</span>.
+          With a schema, the console can check the records that you write, and make up new ones.
+        </p>
+        <p class="bar">
+          {data.mayChange && (
+            <a class="button main" href={registerPath(`${topic}-value`)}>
+              Register a schema
+            </a>
+          )}
+          <a class="button quiet" href="/schemas">
+            All subjects
+          </a>
+        </p>
+      </section>
+    )
+  }
+  return (
+    <>
+      <Part title="Value" subject={`${topic}-value`} newest={data.value} mayChange={data.mayChange} />
+      <Part title="Key" subject={`${topic}-key`} newest={data.key} mayChange={data.mayChange} />
+    </>
+  )
+}
+
+interface PartProps {
+  readonly title: string
+  readonly subject: string
+  readonly newest: SchemaVersion | null
+  readonly mayChange: boolean
+}
+
+function Part({ title, subject, newest, mayChange }: PartProps): VNode {
+  return (
+    <section aria-label={title}>
+      <div class="bar">
+        <h2>{title}</h2>
+        {newest === null ? (
+          <>
+            <span class="soft">No schema</span>
+            {mayChange && (
+              <a class="link" href={registerPath(subject)}>
+                Register {subject}
+              </a>
+            )}
+          </>
+        ) : (
+          <>
+            <a class="link" href={subjectPath(subject)}>
+              {subject}
+            </a>
+            <span class="soft">
+              {TYPES[newest.type]}, version {newest.version}, id {newest.id}
+            </span>
+            <References of={newest} />
+            <Copy label="Copy" kind="quiet small" text={() => newest.text} />
+          </>
+        )}
+      </div>
+      {newest !== null && <pre class="data source">{newest.text}</pre>}
+    </section>
+  )
+}
+
+function registerPath(subject: string): string {
+  return `/create-schema?subject=${encodeURIComponent(subject)}`
+}
