@@ -157,8 +157,9 @@ export class RunningNode {
   async close(): Promise<void> {
     this.#stop.close()
     this.#stopExport?.()
-    await Promise.all(this.#services.map((service) => service.close()))
+    // The demo of the console needs the registry to delete its schema.
     await this.#console.close()
+    await Promise.all(this.#services.map((service) => service.close()))
     await this.node.stop()
     await this.#http?.close()
   }

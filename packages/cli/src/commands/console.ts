@@ -40,6 +40,9 @@ Example:
     .action(show)
 }
 
+/** The demo uses its topics at once. For a moment after their creation, Apache Kafka can still answer that they do not exist. */
+const FOR_DEMO = { missingTopicTimeoutMs: 10_000 }
+
 async function show(options: ConsoleOptions): Promise<void> {
   // A wrong address is an error now, and not only when the first page is opened.
   await withKafka(options, async () => {})
@@ -48,7 +51,8 @@ async function show(options: ConsoleOptions): Promise<void> {
   const clock = new NodeClock()
   const login = hasCredentials(cluster.options) ? new ConsoleLogin(cluster.options, clock) : null
   const shown = new Console({
-    connect: (clientId) => new Kafka({ ...cluster.options, clientId }),
+    connect: (clientId) =>
+      new Kafka({ ...cluster.options, clientId, ...(clientId.startsWith('demo-') ? FOR_DEMO : {}) }),
     clock,
     logger: lineLogger(clock, 'info', (line) => process.stderr.write(line)),
     bootstrap,

@@ -60,7 +60,8 @@ export function DemoRuns(): VNode {
       <Action label="Stop and delete it" kind="small" title="Stop and delete the demo" run={stop}>
         <p>
           This deletes the groups of the demo, and the topics demo-orders, demo-payments, demo-payments-dlq and
-          demo-shipments. Records that you have written to these topics are lost, too.
+          demo-shipments. If the demo has made the topic demo-reviews, this deletes it with its schema. Records that you
+          have written to these topics are lost, too.
         </p>
       </Action>
     </div>

@@ -1,6 +1,7 @@
 import { GROUPS } from '../demo/names.ts'
 import { ApiError, type Call, type Route } from '../http/route.ts'
 import type { Round } from '../watch/round.ts'
+import { schemaRights } from './schemas.ts'
 import { done } from './topics.ts'
 
 const OWN_PATH = '/api/broker/demo'
@@ -12,14 +13,15 @@ export const demoRoutes: readonly Route[] = [
     summary: 'Starts a small shop that writes and reads topics whose names begin with `demo-`',
     answer: 'Done',
     run: async (call) => {
-      if (!hasDemo(await freshRound(call))) await call.demo.start()
+      const { mayWrite } = await schemaRights(call)
+      if (!hasDemo(await freshRound(call))) await call.demo.start(mayWrite ? call.registry : null)
       return await done(call, 'demo started', {})
     },
   },
   {
     method: 'DELETE',
     path: '/api/demo',
-    summary: 'Stops the shop, and deletes its topics and groups',
+    summary: 'Stops the shop, and deletes its topics, groups and schemas',
     answer: 'Done',
     run: async (call) => {
       if (call.demo.isRunning) await call.demo.stop()

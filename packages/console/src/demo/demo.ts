@@ -19,9 +19,10 @@ export class Demo {
     return this.#shop !== null
   }
 
-  async start(): Promise<void> {
+  /** `registry` is null if the user may not register schemas. */
+  async start(registry: string | null): Promise<void> {
     this.#shop ??= import('./shop.ts').then(
-      async ({ Shop: Opened }) => await Opened.open(this.#connect, this.#clock, this.#logger),
+      async ({ Shop: Opened }) => await Opened.open(this.#connect, this.#clock, this.#logger, registry),
     )
     try {
       await this.#shop

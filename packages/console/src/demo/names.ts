@@ -8,3 +8,5 @@ export const GROUPS = {
   /** It has positions and no members, so that people can move it. */
   reports: 'demo-reports',
 } as const
+
+export const PRODUCTS: readonly string[] = ['coffee', 'kettle', 'mug', 'teapot', 'grinder']

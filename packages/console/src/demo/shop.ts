@@ -1,7 +1,8 @@
 /** A small shop that writes and reads all the time, so that every page has something to show. */
 import { type Clock, type Logger, sleep } from '@ottla/base'
 import { type Consumer, type ConsumerRecord, json, type Kafka, partial, string, topic } from '@ottla/client'
-import { GROUPS } from './names.ts'
+import { GROUPS, PRODUCTS } from './names.ts'
+import { Reviews } from './reviews.ts'
 import { shareObstacle } from './share-obstacle.ts'
 
 interface Order {
@@ -24,7 +25,6 @@ const payments = topic('demo-payments', { key: string(), value: json<Payment>() 
 const shipments = topic('demo-shipments', { key: string(), value: json<{ readonly order: string }>() })
 const FAILED = 'demo-payments-dlq'
 const PARTITIONS = 6
-const PRODUCTS = ['coffee', 'kettle', 'mug', 'teapot', 'grinder']
 
 const START = { autoOffsetReset: 'latest', autoCommitIntervalMs: 1000 } as const
 
@@ -48,6 +48,7 @@ export class Shop {
   readonly #connect: (clientId: string) => Kafka
   readonly #end = new AbortController()
   readonly #clients: Kafka[] = []
+  #reviews: Reviews | null = null
   #count = 0
 
   private constructor(connect: (clientId: string) => Kafka, clock: Clock, logger: Logger) {
@@ -56,8 +57,13 @@ export class Shop {
     this.#logger = logger
   }
 
-  /** `connect` makes a client with this name. */
-  static async open(connect: (clientId: string) => Kafka, clock: Clock, logger: Logger): Promise<Shop> {
+  /** `connect` makes a client with this name. Without the URL of a `registry`, the shop has no schemas. */
+  static async open(
+    connect: (clientId: string) => Kafka,
+    clock: Clock,
+    logger: Logger,
+    registry: string | null,
+  ): Promise<Shop> {
     const shop = new Shop(connect, clock, logger)
     const admin = shop.#client('demo-shop').admin()
     const obstacle = await shareObstacle(admin)
@@ -71,18 +77,22 @@ export class Shop {
     if (obstacle === null) shop.#label()
     else logger.log('warn', 'console: the demo runs without its share group', { reason: obstacle })
     shop.#report()
+    if (registry !== null) shop.#review(registry)
     return shop
   }
 
-  /** Stops everything, and deletes the topics and groups. */
+  /** Stops everything, and deletes the topics, the groups and the schema. */
   async close(): Promise<void> {
     this.#end.abort()
+    const withSchema = (await this.#reviews?.remove()) ?? []
     const [first, ...others] = this.#clients
     await Promise.all(others.map((client) => client.close()))
     const admin = first!.admin()
     // Apache Kafka may fail to delete a share group while it still cleans up after the deletion of its topic.
     const groups = await partial(admin.groups.delete(Object.values(GROUPS)))
-    const topics = await partial(admin.topics.delete([orders.name, payments.name, shipments.name, FAILED]))
+    const topics = await partial(
+      admin.topics.delete([orders.name, payments.name, shipments.name, FAILED, ...withSchema]),
+    )
     for (const [name, { code, message }] of [...topics.failed, ...groups.failed]) {
       if (code === 'GROUP_ID_NOT_FOUND' || code === 'UNKNOWN_TOPIC_OR_PARTITION') continue
       this.#logger.log('warn', 'console: a topic or group of the demo was not deleted', { name, error: message })
@@ -199,6 +209,12 @@ export class Shop {
   #report(): void {
     const starts = Array.from({ length: PARTITIONS }, (_, partition) => ({ topic: orders.name, partition, offset: 0 }))
     this.#run(this.#client(GROUPS.reports).admin().groups.commit(GROUPS.reports, starts))
+  }
+
+  #review(registry: string): void {
+    const client = this.#client('demo-reviews')
+    this.#reviews = new Reviews(registry, this.#clock, this.#logger)
+    this.#run(this.#reviews.run(client.admin(), client.producer(), this.#end.signal))
   }
 
   /** The cluster may stop, or somebody may delete the topics. Then this part of the shop ends. */
