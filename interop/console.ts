@@ -10,8 +10,9 @@ import { logInAndOut, securedProperties } from './lib/console-login.ts'
 import { markTransactions, missPartition, readPacked, searchAtFullSpeed } from './lib/console-messages.ts'
 import { readAlerts, readAudit, readCharts } from './lib/console-operation.ts'
 import { followLive, readWithKeys, scrollLongList, sendBack, writeAndFind } from './lib/console-records.ts'
-import { schemaLife } from './lib/console-schemas.ts'
+import { readTopicSchemas, schemaLife } from './lib/console-schemas.ts'
 import { readTopology } from './lib/console-streams.ts'
+import { writeLines, writeMadeUp } from './lib/console-write.ts'
 import { type Child, startChild, stopChild, until } from './lib/process.ts'
 import { freshKafka } from './targets/kafka.ts'
 
@@ -87,7 +88,7 @@ const pages: readonly (readonly [path: string, text: string | RegExp])[] = [
   ['/groups/demo-billing/move', 'Stop the consumers first'],
   ['/groups/demo-analytics/move', 'Effect'],
   ['/flow', 'demo-analytics'],
-  ['/schemas', 'No schemas yet'],
+  ['/schemas', 'demo-reviews-value'],
   ['/create-schema', 'The schema needs a subject'],
   ['/connectors', 'No connectors yet'],
   ['/create-connector', 'A record for each line of a file'],
@@ -217,6 +218,8 @@ async function stopDemo({ page }: Shown): Promise<void> {
   await page.getByRole('button', { name: 'Stop and delete it' }).click()
   await page.getByRole('dialog').getByRole('button', { name: 'Stop and delete it' }).click()
   await page.getByText('ready for your first topic').waitFor()
+  await page.goto('/schemas')
+  await page.getByText('No schemas yet').waitFor()
   await page.goto('/groups')
   await page.getByText('No consumer groups yet').waitFor()
   await page.goto('/')
@@ -231,6 +234,9 @@ const checks: Checks = Object.fromEntries(
     [`${name}: every page shows its data and works on a phone`, () => everyPage(one, name === 'Ottla')],
     [`${name}: a topic is created, changed and deleted`, () => topicLife(one)],
     [`${name}: records are written, found and written again`, () => writeAndFind(one.page)],
+    [`${name}: made-up records fit the schema of the demo`, () => writeMadeUp(one.page)],
+    [`${name}: the lines of a file are written, but only to a topic of the demo`, () => writeLines(one.page)],
+    [`${name}: the topics of the demo show their schemas`, () => readTopicSchemas(one.page)],
     [`${name}: new records appear by themselves`, () => followLive(one.page)],
     [`${name}: the keys open a large record, and its copy is whole`, () => readWithKeys(one.page)],
     [`${name}: a failed record is sent back`, () => sendBack(one.page)],

@@ -15,6 +15,8 @@ export interface Locator {
   press(key: string): Promise<void>
   waitFor(options?: { readonly state?: 'visible' | 'detached' }): Promise<void>
   selectOption(value: string): Promise<unknown>
+  setInputFiles(file: { readonly name: string; readonly mimeType: string; readonly buffer: Buffer }): Promise<void>
+  inputValue(): Promise<string>
   count(): Promise<number>
   innerText(): Promise<string>
   isDisabled(): Promise<boolean>

@@ -10,12 +10,32 @@ async function write(page: Page, ...fields: readonly object[]): Promise<void> {
 }
 
 /** Returns what is wrong with the page for a screen reader, and on a phone. */
-async function problemsOf(page: Page, what: string): Promise<string[]> {
+export async function problemsOf(page: Page, what: string): Promise<string[]> {
   const problems = await accessProblems(page, what)
   await page.setViewportSize({ width: 390, height: 800 })
   const extra = await page.evaluate<number>('document.documentElement.scrollWidth - innerWidth')
   await page.setViewportSize({ width: 1440, height: 1000 })
   return extra > 0 ? [...problems, `${what} is ${extra} pixels too wide for a phone`] : problems
+}
+
+/** The demo must run. */
+export async function readTopicSchemas(page: Page): Promise<void> {
+  await page.goto('/topics/demo-reviews')
+  await page.getByRole('navigation', { name: 'Topic' }).getByRole('link', { name: 'Schema' }).click()
+  await page.getByRole('region', { name: 'Value' }).getByText('Avro, version 2').waitFor()
+  await page.getByRole('region', { name: 'Key' }).getByText('No schema').waitFor()
+  const problems = await problemsOf(page, 'the schemas of a topic')
+  await page.getByRole('link', { name: 'demo-reviews-value' }).click()
+  await page.getByRole('link', { name: 'Changes' }).click()
+  await page.locator('ins').getByText('"name": "comment"').waitFor()
+
+  await page.goto('/topics/demo-orders/schema')
+  await page.getByText('This topic has no schema').waitFor()
+  problems.push(...(await problemsOf(page, 'a topic without a schema')))
+  await page.getByRole('link', { name: 'Register a schema' }).click()
+  await page.getByText('The registry accepts this schema').waitFor()
+  if (!page.url().endsWith('?subject=demo-orders-value')) problems.push(`the subject is missing in ${page.url()}`)
+  if (problems.length > 0) throw new Error(problems.join('; '))
 }
 
 export async function schemaLife(page: Page): Promise<void> {
