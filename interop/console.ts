@@ -12,6 +12,7 @@ import { readAlerts, readAudit, readCharts } from './lib/console-operation.ts'
 import { followLive, readWithKeys, scrollLongList, sendBack, writeAndFind } from './lib/console-records.ts'
 import { readTopicSchemas, schemaLife } from './lib/console-schemas.ts'
 import { readTopology } from './lib/console-streams.ts'
+import { shareFilter } from './lib/console-team.ts'
 import { writeLines, writeMadeUp } from './lib/console-write.ts'
 import { type Child, startChild, stopChild, until } from './lib/process.ts'
 import { freshKafka } from './targets/kafka.ts'
@@ -25,6 +26,8 @@ const command = join(await currentBundle(), 'command.js')
 
 interface Shown {
   readonly page: Page
+  /** Opens the same console in another browser. */
+  readonly colleague: () => Promise<Page>
   /** Errors in the browser, also of its security policy. */
   readonly errors: string[]
 }
@@ -37,7 +40,7 @@ async function open(browser: Browser, address: string): Promise<Shown> {
     if (message.type() === 'error') errors.push(message.text())
   })
   page.on('pageerror', (error) => errors.push(error.message))
-  return { page, errors }
+  return { page, errors, colleague: async () => (await open(browser, address)).page }
 }
 
 /** Starts `ottla`, and resolves to what it prints when it is ready. */
@@ -248,6 +251,7 @@ const checks: Checks = Object.fromEntries(
     [`${name}: a stopped group is moved, and shows its next records`, () => moveStoppedGroup(one.page)],
     [`${name}: a group shows its type and earlier values`, () => readLag(one.page, name === 'Ottla')],
     [`${name}: the flow follows one topic`, () => followFlow(one.page)],
+    [`${name}: a colleague sees a shared filter`, async () => await shareFilter(one.page, await one.colleague())],
     [`${name}: the keyboard is enough`, () => onlyKeys(one)],
     [`${name}: the demo leaves nothing behind`, () => stopDemo(one)],
   ]),

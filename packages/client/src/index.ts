@@ -29,7 +29,7 @@ export { type PartitionRange, type ReadOptions, readRanges } from './consumer/re
 export type { ConsumerRecord, RecordHeaders } from './consumer/record.ts'
 export type { RetryOptions } from './consumer/retry.ts'
 export type { RunOptions } from './consumer/run.ts'
-export { TopicLog, type TopicLogOptions } from './consumer/topic-log.ts'
+export { checkCompacted, prepareCompacted, TopicLog, type TopicLogOptions } from './consumer/topic-log.ts'
 export { callLeaders, type PartitionRequest, type TopicPartition } from './engine/call-leaders.ts'
 export { Deadline } from './engine/deadline.ts'
 export {

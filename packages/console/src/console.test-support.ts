@@ -11,6 +11,7 @@ export async function serveConsole(
   registry = 'http://127.0.0.1:1',
   worker = 'http://127.0.0.1:1',
   world?: ClientWorld,
+  rights?: Parameters<Console['handle']>[2],
 ): Promise<string> {
   const connect = (clientId: string): Kafka =>
     new Kafka({ brokers: [bootstrap], clientId, ...(world === undefined ? { logger: 'error' } : { world }) })
@@ -28,7 +29,7 @@ export async function serveConsole(
     port: 0,
     metrics: new MetricRegistry(),
     notReady: () => null,
-    others: (request, response) => void shown.handle(request, response),
+    others: (request, response) => void shown.handle(request, response, rights),
   })
   onTestFinished(async () => {
     await http.close()

@@ -50,7 +50,7 @@ export class TopicLog {
   /** Creates the topic if it is missing. Resolves when all its records were applied. */
   static async open(kafka: Kafka, options: TopicLogOptions): Promise<TopicLog> {
     const { topic } = options
-    await prepare(kafka, options)
+    await prepareCompacted(kafka, options)
     const log = new TopicLog(kafka, options)
     const [described] = await untilKnown(kafka, () => kafka.admin().topics.describe(topic))
     const partitions = described!.partitions.map(({ index }) => index)
@@ -121,7 +121,11 @@ export class TopicLog {
   }
 }
 
-async function prepare(kafka: Kafka, { topic, partitions = 1, ...options }: TopicLogOptions): Promise<void> {
+/** Creates a compacted topic if it is missing. Throws if it exists and is not compacted. */
+export async function prepareCompacted(
+  kafka: Kafka,
+  { topic, partitions = 1, ...options }: Omit<TopicLogOptions, 'apply'>,
+): Promise<void> {
   const { cluster, topics } = kafka.admin()
   const replicationFactor =
     options.replicationFactor ?? Math.min((await cluster.describe()).brokers.length, MAX_REPLICAS)
@@ -131,6 +135,11 @@ async function prepare(kafka: Kafka, { topic, partitions = 1, ...options }: Topi
   } catch (error) {
     if (!(error instanceof KafkaError) || error.code !== 'TOPIC_ALREADY_EXISTS') throw error
   }
+  await checkCompacted(kafka, topic)
+}
+
+/** Throws if Kafka would delete old records of the topic. */
+export async function checkCompacted(kafka: Kafka, topic: string): Promise<void> {
   if ((await cleanupPolicyOf(kafka, topic)) === 'compact') return
   throw new KafkaError(
     'INVALID_CONFIG',

@@ -145,7 +145,7 @@ function columnNames({ query }: Call): string[] {
   return (query.get('columns') ?? '').split(',').filter((column) => column !== '')
 }
 
-function checkFilter(filter: string, columns: readonly string[]): void {
+export function checkFilter(filter: string, columns: readonly string[]): void {
   try {
     filterOf(filter)
     columnsOf(columns)

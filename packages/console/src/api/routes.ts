@@ -1,6 +1,7 @@
 /** All calls of the API. */
 import type { Overview } from '../api-types.ts'
 import type { Route } from '../http/route.ts'
+import { withoutTeamTopic } from '../team/guard.ts'
 import { accessRoutes } from './access.ts'
 import { alertRoutes } from './alerts.ts'
 import { auditRoutes } from './audit.ts'
@@ -17,6 +18,7 @@ import { overview } from './overview.ts'
 import { recordRoutes } from './records.ts'
 import { schemaRoutes } from './schemas.ts'
 import { settingRoutes } from './settings.ts'
+import { sharedFilterRoutes } from './shared-filters.ts'
 import { topicRoutes } from './topics.ts'
 import { topologyRoutes } from './topology.ts'
 import { writeRoutes } from './write.ts'
@@ -60,7 +62,8 @@ export const routes: readonly Route[] = [
   ...settingRoutes,
   ...connectorRoutes,
   ...schemaRoutes,
-  ...recordRoutes,
-  ...failureRoutes,
+  ...recordRoutes.map(withoutTeamTopic),
+  ...failureRoutes.map(withoutTeamTopic),
+  ...sharedFilterRoutes,
   ...writeRoutes,
 ]

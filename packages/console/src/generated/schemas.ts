@@ -3819,5 +3819,48 @@ export const schemas: Readonly<Record<string, object>> = {
       "problems",
       "sameAs"
     ]
+  },
+  "NamedFilter": {
+    "type": "object",
+    "properties": {
+      "name": {
+        "type": "string"
+      },
+      "filter": {
+        "type": "string"
+      }
+    },
+    "required": [
+      "name",
+      "filter"
+    ],
+    "description": "What the API answers about the things that all users of a cluster share. This file must not import anything except other types of the API."
+  },
+  "SharedFilters": {
+    "type": "object",
+    "properties": {
+      "filters": {
+        "type": "array",
+        "items": {
+          "$ref": "#/components/schemas/NamedFilter"
+        },
+        "description": "Sorted by name."
+      },
+      "problem": {
+        "anyOf": [
+          {
+            "type": "string"
+          },
+          {
+            "type": "null"
+          }
+        ],
+        "description": "Why the filters cannot be read. Then the list is empty."
+      }
+    },
+    "required": [
+      "filters",
+      "problem"
+    ]
   }
 }

@@ -67,8 +67,8 @@ const GROUP_CALL = { ...CALL, lane: 'console-groups' } as const
 /** While a broker is silent, a round waits only so long for the groups. */
 const GROUPS_MS = 1000
 const SLOW_MS = 10_000
-/** The schema registry and Kafka Connect keep their state in these topics. For Kafka, they are like all others. */
-const SERVICE_TOPIC = /^(_schemas|connect-(configs|offsets|status))$/
+/** The schema registry, Kafka Connect and the console keep their state in these topics. For Kafka, they are like all others. */
+const SERVICE_TOPIC = /^(_schemas|_ottla-console|connect-(configs|offsets|status))$/
 /** Registries and workers of Kafka Connect find each other in groups with these protocols. They are not consumers. */
 const SERVICE_GROUPS: ReadonlySet<string> = new Set(['sr', 'connect'])
 const TOPICS_IN_REQUEST = 500

@@ -1,37 +1,119 @@
+/** The saved filters of a topic: those of this browser, and those that the cluster keeps for everybody. */
+import { useSignal } from '@preact/signals'
 import type { VNode } from 'preact'
+import { useEffect } from 'preact/hooks'
+import { MAX_NAME } from '../../../src/team/filter-limits.ts'
+import type { NamedFilter, SharedFilters } from '../../../src/team-types.ts'
+import { Action } from '../../parts/action.tsx'
+import { call } from '../../state/api.ts'
 import { query, withQuery } from '../../state/route.ts'
-import { saved } from '../../state/saved.ts'
+import { ownFilters, setOwnFilters } from './own-filters.ts'
 
-/** Each line has a topic, a space and a filter. */
-const lines = saved('filters')
-
-/** The filters that this browser keeps for a topic. */
-export function SavedFilters({ topic }: { readonly topic: string }): VNode | null {
-  const all = lines.value.split('\n').filter(Boolean)
-  const filters = all.filter((line) => line.startsWith(`${topic} `)).map((line) => line.slice(topic.length + 1))
+export function SavedFilters({ topic }: { readonly topic: string }): VNode {
+  const path = `/api/topics/${encodeURIComponent(topic)}/filters`
+  const shared = useSignal<SharedFilters | null>(null)
+  useEffect(() => {
+    void call<SharedFilters>(path)
+      .catch((error: Error) => ({ filters: [], problem: error.message }))
+      .then((answer) => (shared.value ??= answer))
+  }, [])
+  const own = ownFilters(topic)
+  const all = [
+    ...own.map((one) => ({ ...one, isShared: false })),
+    ...(shared.value?.filters ?? []).map((one) => ({ ...one, isShared: true })),
+  ]
   const now = query('filter')
-  if (filters.length === 0 && now === '') return null
-  const isSaved = filters.includes(now)
-  const change = (): void => {
-    const line = `${topic} ${now}`
-    lines.value = (isSaved ? all.filter((one) => one !== line) : [...all, line]).join('\n')
+  const chosen = all.find(({ filter }) => filter === now)
+  const save = async (added: NamedFilter, isShared: boolean): Promise<void> => {
+    // A filter that the user shares leaves the own list.
+    const others = own.filter(({ filter }) => filter !== now)
+    if (isShared) shared.value = await call<SharedFilters>(path, { method: 'POST', body: added })
+    else if (others.some(({ name }) => name === added.name)) {
+      throw new Error(`One of your filters has the name "${added.name}". Choose another name.`)
+    }
+    setOwnFilters(topic, isShared ? others : [...others, added])
   }
+  const remove = async (): Promise<void> => {
+    const { name, isShared } = chosen!
+    const others = own.filter((one) => one.name !== name)
+    if (isShared) shared.value = await call<SharedFilters>(path, { method: 'DELETE', body: { name } })
+    else setOwnFilters(topic, others)
+  }
+  const problem = shared.value?.problem ?? null
   return (
     <div class="bar saved">
-      {filters.length > 0 && (
-        <nav class="choice data" aria-label="Saved filters">
-          {filters.map((filter) => (
-            <a key={filter} href={withQuery({ filter, record: '' })} aria-current={filter === now ? 'true' : undefined}>
-              {filter}
+      {all.length > 0 && (
+        <nav class="choice" aria-label="Saved filters">
+          {all.map(({ name, filter, isShared }) => (
+            <a
+              key={`${isShared} ${name}`}
+              href={withQuery({ filter, record: '' })}
+              title={filter}
+              aria-current={filter === now ? 'true' : undefined}
+            >
+              {name} {isShared && <span>shared</span>}
             </a>
           ))}
         </nav>
       )}
-      {now !== '' && (
-        <button class="button quiet small end" type="button" onClick={change}>
-          {isSaved ? 'Forget this filter' : 'Save this filter'}
-        </button>
-      )}
+      {problem !== null && <p class="dim">Shared filters are not shown. {problem}</p>}
+      {all.length === 0 && shared.value?.problem === null && <p class="dim">No saved filters</p>}
+      <span class="end">
+        {now !== '' && chosen?.isShared !== true && <Save filter={now} name={chosen?.name ?? null} save={save} />}
+        {chosen !== undefined && (
+          <Action label="Delete filter" kind="quiet small" title={`Delete the filter "${chosen.name}"`} run={remove}>
+            <p class="data">{now}</p>
+            <p>{chosen.isShared ? 'All users of this cluster lose it.' : 'Only this browser has it.'}</p>
+          </Action>
+        )}
+      </span>
     </div>
+  )
+}
+
+interface SaveProps {
+  readonly filter: string
+  /** null if the user has not saved the filter yet. */
+  readonly name: string | null
+  readonly save: (added: NamedFilter, isShared: boolean) => Promise<void>
+}
+
+function Save({ filter, name, save }: SaveProps): VNode {
+  const run = (fields: FormData): Promise<void> =>
+    save({ name: (fields.get('name') as string).trim(), filter }, fields.get('for') === 'everybody')
+  return (
+    <Action
+      label={name === null ? 'Save filter' : 'Rename or share'}
+      kind="quiet small"
+      title="Save this filter"
+      run={run}
+    >
+      <p class="data">{filter}</p>
+      <label class="line">
+        Name
+        <input
+          class="field"
+          name="name"
+          defaultValue={name ?? ''}
+          required
+          pattern=".*\S.*"
+          maxLength={MAX_NAME}
+          autocomplete="off"
+        />
+      </label>
+      <fieldset class="gap">
+        <legend class="hidden">Who gets it?</legend>
+        <label class="option">
+          <input type="radio" name="for" value="me" defaultChecked />
+          <b>For me</b>
+          <span class="soft">Only this browser keeps it.</span>
+        </label>
+        <label class="option">
+          <input type="radio" name="for" value="everybody" />
+          <b>For everybody</b>
+          <span class="soft">The cluster keeps it for all users who may read this topic.</span>
+        </label>
+      </fieldset>
+    </Action>
   )
 }

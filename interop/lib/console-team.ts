@@ -1,0 +1,57 @@
+/** What the users of a console share, and the palette. Each check creates its own topics, and deletes them. */
+import { accessProblems, type Page } from './browser.ts'
+
+async function callApi(page: Page, method: string, path: string, body: object = {}): Promise<void> {
+  const options = { method, headers: { 'content-type': 'application/json' }, body: JSON.stringify(body) }
+  const failure = await page.evaluate<string>(
+    `fetch(${JSON.stringify(`/api/${path}`)}, ${JSON.stringify(options)}).then(async (one) => ((text) => (one.ok ? '' : text))(await one.text()))`,
+  )
+  if (failure !== '') throw new Error(failure)
+}
+
+async function withTopics(page: Page, names: readonly string[], check: () => Promise<void>): Promise<void> {
+  await page.goto('/topics')
+  for (const name of names) await callApi(page, 'POST', 'topics', { name })
+  for (const name of names) await page.getByRole('link', { name, exact: true }).waitFor()
+  try {
+    await check()
+  } finally {
+    await page.goto('/topics')
+    for (const name of names) await callApi(page, 'DELETE', `topics/${name}`)
+  }
+}
+
+async function checkAccess(page: Page, what: string): Promise<void> {
+  const problems = await accessProblems(page, what)
+  if (problems.length > 0) throw new Error(problems.join('; '))
+}
+
+/** `colleague` is a page in another browser. */
+export async function shareFilter(page: Page, colleague: Page): Promise<void> {
+  const link = (of: Page, name: string) => of.getByRole('navigation', { name: 'Saved filters' }).getByText(name)
+  await withTopics(page, ['invoices'], async () => {
+    for (const [name, whom] of [
+      ['Mine', 'For me'],
+      ['Ours', 'For everybody'],
+    ] as const) {
+      await page.goto(`/topics/invoices?filter=text-of-${name}`)
+      await page.getByRole('button', { name: 'Save filter' }).click()
+      await page.keyboard.type(name)
+      await page.getByText(whom).click()
+      await checkAccess(page, 'the dialog that saves a filter')
+      await page.keyboard.press('Enter')
+      await link(page, name).waitFor()
+    }
+    await link(page, 'Mine').waitFor()
+    await checkAccess(page, 'saved filters')
+    await colleague.goto('/topics/invoices')
+    await link(colleague, 'Ours').click()
+    if (!colleague.url().endsWith('text-of-Ours')) throw new Error('the shared filter is not in the address')
+    if ((await link(colleague, 'Mine').count()) > 0) throw new Error('a colleague sees a private filter')
+    await colleague.getByRole('button', { name: 'Delete filter' }).click()
+    await colleague.getByText('All users of this cluster lose it').waitFor()
+    await colleague.getByRole('dialog').getByRole('button', { name: 'Delete filter' }).click()
+    await colleague.getByText('No saved filters').waitFor()
+    await colleague.goto('about:blank')
+  })
+}

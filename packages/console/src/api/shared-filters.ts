@@ -1,0 +1,89 @@
+/** The calls about the filters that all users of a cluster share. */
+import { Body } from '../http/body.ts'
+import { ApiError, type Call, type Route } from '../http/route.ts'
+import { MAX_FILTER, MAX_FILTERS, MAX_NAME } from '../team/filter-limits.ts'
+import { checkReader, Shelf } from '../team/shelf.ts'
+import type { NamedFilter, SharedFilters } from '../team-types.ts'
+import { checkFilter } from './records.ts'
+
+const PATH = '/api/topics/{topic}/filters'
+
+export const sharedFilterRoutes: readonly Route[] = [
+  {
+    method: 'GET',
+    path: PATH,
+    summary: 'The filters that users have saved for everybody',
+    answer: 'SharedFilters',
+    run: async (call): Promise<SharedFilters> => {
+      const shelf = await shelfOf(call)
+      return await filtersOn(shelf).then(listOf, (error: Error) => ({ filters: [], problem: error.message }))
+    },
+  },
+  {
+    method: 'POST',
+    path: PATH,
+    summary: 'Saves `filter` with a `name` for everybody. Returns all filters of the topic',
+    answer: 'SharedFilters',
+    run: async (call): Promise<SharedFilters> => {
+      const added = namedFilter(new Body(call.body))
+      const { name } = added
+      checkFilter(added.filter, [])
+      const shelf = await shelfOf(call)
+      const filters = await filtersOn(shelf)
+      if (filters.some((one) => one.name === name)) {
+        throw new ApiError(409, 'ALREADY_EXISTS', `A shared filter has the name "${name}". Choose another name.`)
+      }
+      if (filters.length >= MAX_FILTERS) {
+        throw new ApiError(409, 'TOO_MANY', `A topic can have ${MAX_FILTERS} shared filters. Delete one first.`)
+      }
+      await shelf.write([[name, added]])
+      call.logger.log('info', 'console: filter shared', { topic: call.path['topic'], name })
+      return listOf([...filters, added])
+    },
+  },
+  {
+    method: 'DELETE',
+    path: PATH,
+    summary: 'Deletes the shared filter with this `name`. Returns the other filters of the topic',
+    answer: 'SharedFilters',
+    run: async (call): Promise<SharedFilters> => {
+      const name = new Body(call.body).text('name')
+      const shelf = await shelfOf(call)
+      const filters = await filtersOn(shelf)
+      // Somebody else may have deleted it already.
+      if (filters.some((one) => one.name === name)) {
+        await shelf.write([[name, null]])
+        call.logger.log('info', 'console: shared filter deleted', { topic: call.path['topic'], name })
+      }
+      return listOf(filters.filter((one) => one.name !== name))
+    },
+  },
+]
+
+async function shelfOf(call: Call): Promise<Shelf<NamedFilter>> {
+  const topic = call.path['topic']!
+  await checkReader(call, topic)
+  return new Shelf(call, 'filter', topic, namedFilter)
+}
+
+/** Nobody could delete a filter whose key has another name. */
+async function filtersOn(shelf: Shelf<NamedFilter>): Promise<NamedFilter[]> {
+  return [...(await shelf.read())].flatMap(([name, one]) => (one.name === name ? [one] : []))
+}
+
+function listOf(filters: readonly NamedFilter[]): SharedFilters {
+  // Two users can save at the same time, so there may be a few more than the limit.
+  const shown = filters.slice(0, 2 * MAX_FILTERS)
+  return { filters: shown.sort((a, b) => a.name.localeCompare(b.name, 'en', { numeric: true })), problem: null }
+}
+
+function namedFilter(fields: Body): NamedFilter {
+  const [name, filter] = [fields.text('name').trim(), fields.text('filter')]
+  if (name === '' || name.length > MAX_NAME || /[\p{Cc}\p{Cs}]/u.test(name)) {
+    throw new ApiError(400, 'INVALID_REQUEST', `The name must be one line with 1 to ${MAX_NAME} characters.`)
+  }
+  if (filter === '' || filter.length > MAX_FILTER) {
+    throw new ApiError(400, 'INVALID_REQUEST', `A shared filter must have 1 to ${MAX_FILTER} characters.`)
+  }
+  return { name, filter }
+}

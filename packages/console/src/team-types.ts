@@ -1,0 +1,13 @@
+/** What the API answers about the things that all users of a cluster share. This file must not import anything except other types of the API. */
+
+export interface NamedFilter {
+  readonly name: string
+  readonly filter: string
+}
+
+export interface SharedFilters {
+  /** Sorted by name. */
+  readonly filters: readonly NamedFilter[]
+  /** Why the filters cannot be read. Then the list is empty. */
+  readonly problem: string | null
+}
