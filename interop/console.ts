@@ -12,7 +12,7 @@ import { readAlerts, readAudit, readCharts } from './lib/console-operation.ts'
 import { followLive, readWithKeys, scrollLongList, sendBack, writeAndFind } from './lib/console-records.ts'
 import { readTopicSchemas, schemaLife } from './lib/console-schemas.ts'
 import { readTopology } from './lib/console-streams.ts'
-import { shareFilter } from './lib/console-team.ts'
+import { shareFilter, warnColleague } from './lib/console-team.ts'
 import { writeLines, writeMadeUp } from './lib/console-write.ts'
 import { type Child, startChild, stopChild, until } from './lib/process.ts'
 import { freshKafka } from './targets/kafka.ts'
@@ -252,6 +252,10 @@ const checks: Checks = Object.fromEntries(
     [`${name}: a group shows its type and earlier values`, () => readLag(one.page, name === 'Ottla')],
     [`${name}: the flow follows one topic`, () => followFlow(one.page)],
     [`${name}: a colleague sees a shared filter`, async () => await shareFilter(one.page, await one.colleague())],
+    [
+      `${name}: a colleague does not send failed records twice`,
+      async () => await warnColleague(one.page, await one.colleague()),
+    ],
     [`${name}: the keyboard is enough`, () => onlyKeys(one)],
     [`${name}: the demo leaves nothing behind`, () => stopDemo(one)],
   ]),

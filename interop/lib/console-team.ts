@@ -55,3 +55,38 @@ export async function shareFilter(page: Page, colleague: Page): Promise<void> {
     await colleague.goto('about:blank')
   })
 }
+
+/** The colleague has opened the page before the records go back. */
+export async function warnColleague(page: Page, colleague: Page): Promise<void> {
+  const send = async (of: Page): Promise<void> => {
+    await of.getByRole('button', { name: 'Send back' }).click()
+    await of.getByRole('dialog').getByRole('button', { name: 'Send back' }).click()
+  }
+  await withTopics(page, ['invoices', 'invoices-dlq'], async () => {
+    const headers = [
+      { name: '__dlq.errors.topic', value: 'invoices' },
+      { name: '__dlq.errors.message', value: 'no paper' },
+    ]
+    await callApi(page, 'POST', 'topics/invoices-dlq/records', { value: 'a', headers })
+    for (const one of [page, colleague]) {
+      await one.goto('/topics/invoices-dlq/failures')
+      await one.getByText('1 record failed').waitFor()
+    }
+    await send(page)
+    await page.getByText('Somebody sent 1 record back: no paper').waitFor()
+    await send(colleague)
+    await colleague.getByRole('alert').getByText('Nothing was sent').waitFor()
+    await colleague.getByRole('dialog').getByText('consumers get these records twice').waitFor()
+    await checkAccess(colleague, 'the warning about a sending')
+    await colleague.goto('about:blank')
+    await page.goto('/topics/invoices?filter=a')
+    await page.getByText('1 match').waitFor()
+    // The console does not write to its topic if that is not compacted.
+    await callApi(page, 'DELETE', 'topics/_ottla-console')
+    await callApi(page, 'POST', 'topics', { name: '_ottla-console' })
+    await page.goto('/topics/invoices-dlq/failures')
+    await send(page)
+    await page.getByText('You sent 1 record back, but the cluster could not store that').waitFor()
+    await callApi(page, 'DELETE', 'topics/_ottla-console')
+  })
+}

@@ -149,4 +149,6 @@ export interface SentBack {
   readonly skipped: number
   readonly deleted: boolean
   readonly isDone: boolean
+  /** Why the cluster does not remember this sending. */
+  readonly notStored?: string
 }

@@ -11,3 +11,29 @@ export interface SharedFilters {
   /** Why the filters cannot be read. Then the list is empty. */
   readonly problem: string | null
 }
+
+/** Somebody has sent records of a dead letter topic back. */
+export interface Sending {
+  readonly id: string
+  /** When it began, in ms since 1970. */
+  readonly time: number
+  /** null if the console has no login. */
+  readonly user: string | null
+  /** `started`: it still runs, or its console has ended. `stopped`: it was cancelled, or has failed. */
+  readonly state: 'started' | 'stopped' | 'done'
+  /** 0 while the state is `started`. */
+  readonly sent: number
+  /** The choice of the user in words. */
+  readonly what: string
+  /** The origin and the reason of the records, each pair as a JSON list. null if they can have any reason. */
+  readonly reasons: readonly string[] | null
+  /** True if the dead letter topic can still have some of the records. */
+  readonly isStillHere: boolean
+}
+
+export interface Sendings {
+  /** The newest is the first. */
+  readonly sendings: readonly Sending[]
+  /** Why they cannot be read. Then the list is empty. */
+  readonly problem: string | null
+}

@@ -22,7 +22,6 @@ import { Overview } from './overview.tsx'
 import type * as SchemaPages from './schemas/index.ts'
 import { BrokerSettings } from './settings/broker.tsx'
 import { TopicConsumers } from './topic/consumers.tsx'
-import { TopicFailures } from './topic/failures.tsx'
 import { TopicMessages } from './topic/messages.tsx'
 import { TopicPartitions } from './topic/partitions.tsx'
 import { TopicProducers } from './topic/producers.tsx'
@@ -73,7 +72,11 @@ export const screens: readonly Screen[] = [
   { path: '/connectors/{name}', title: 'Connector', show: ConnectorTasks },
   { path: '/connectors/{name}/settings', title: 'Settings of a connector', show: ConnectorSettings },
   { path: '/topics/{name}', title: 'Topic', show: TopicMessages },
-  { path: '/topics/{name}/failures', title: 'Failed records', show: TopicFailures },
+  {
+    path: '/topics/{name}/failures',
+    title: 'Failed records',
+    show: lazy(async () => (await import('./topic/failures.tsx')).TopicFailures),
+  },
   { path: '/topics/{name}/partitions', title: 'Partitions of a topic', show: TopicPartitions },
   { path: '/topics/{name}/write', title: 'Write a record', show: WriteRecord },
   { path: '/topics/{name}/producers', title: 'Producers of a topic', show: TopicProducers },

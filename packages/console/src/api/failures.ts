@@ -4,6 +4,7 @@ import { sendBack } from '../failures/send-back.ts'
 import { Body } from '../http/body.ts'
 import type { Call, Route } from '../http/route.ts'
 import type { SentBack } from '../record-types.ts'
+import { sendingsOf } from '../team/sendings.ts'
 
 export const failureRoutes: readonly Route[] = [
   {
@@ -12,6 +13,13 @@ export const failureRoutes: readonly Route[] = [
     summary: 'Why the records of a dead letter topic have failed',
     answer: 'Failures',
     run: async (call) => await failuresOf(call, call.path['topic']!),
+  },
+  {
+    method: 'GET',
+    path: '/api/topics/{topic}/sendings',
+    summary: 'Who has sent failed records of this topic back, and when',
+    answer: 'Sendings',
+    run: async (call) => await sendingsOf(call, call.path['topic']!),
   },
   {
     method: 'POST',
@@ -25,7 +33,7 @@ export const failureRoutes: readonly Route[] = [
 ]
 
 async function* run(call: Call): AsyncGenerator<SentBack> {
-  const { logger, path, body: json } = call
+  const { path, body: json } = call
   const topic = path['topic']!
   const body = new Body(json)
   const only = body.has('only') ? body.object('only') : null
@@ -36,13 +44,5 @@ async function* run(call: Call): AsyncGenerator<SentBack> {
     perSecond: body.has('perSecond') ? Math.max(1, body.integer('perSecond')) : null,
     isDeleting: body.flag('delete'),
   }
-  let sent = 0
-  try {
-    for await (const progress of sendBack(call, options)) {
-      sent = progress.sent
-      yield progress
-    }
-  } finally {
-    logger.log('info', 'console: failed records sent back', { topic, records: sent })
-  }
+  yield* sendBack(call, options)
 }

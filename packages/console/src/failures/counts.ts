@@ -1,4 +1,5 @@
 import type { FailureReason } from '../record-types.ts'
+import { nameOf } from './reason-name.ts'
 
 /** Adds up records with the same origin and reason. */
 export class ReasonCounts {
@@ -6,7 +7,7 @@ export class ReasonCounts {
 
   /** Returns true if these are the first records with this origin and reason. */
   add({ origin, reason, records, newest }: FailureReason): boolean {
-    const name = JSON.stringify([origin, reason])
+    const name = nameOf({ origin, reason })
     const before = this.#reasons.get(name)
     this.#reasons.set(name, {
       origin,

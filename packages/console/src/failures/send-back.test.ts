@@ -38,7 +38,11 @@ it('creates no topic for a wrong target or an origin that is gone, and keeps the
     error: { code: 'UNKNOWN_TOPIC_OR_PARTITION' },
   })
   expect(await sendBack({ delete: true })).toEqual({ sent: 1, skipped: 1, deleted: false, isDone: true })
-  expect((await kafka.admin().topics.list()).map(({ name }) => name)).toEqual(['orders', 'orders.dlq'])
+  expect((await kafka.admin().topics.list()).map(({ name }) => name)).toEqual([
+    '_ottla-console',
+    'orders',
+    'orders.dlq',
+  ])
   expect(await valuesOf('orders.dlq')).toEqual(['a', 'b'])
 })
 

@@ -4,7 +4,9 @@ import type { ProducerRecord } from '@ottla/client'
 import { ApiError, type Call } from '../http/route.ts'
 import type { SentBack } from '../record-types.ts'
 import type { DeadLetter } from '../search/dead-letters.ts'
-import { type ReadTools, rangesNow, readDeadLetters } from './read.ts'
+import { SendingNote } from '../team/sendings.ts'
+import { rangesNow, readDeadLetters } from './read.ts'
+import { nameOf } from './reason-name.ts'
 
 export interface SendBackOptions {
   readonly topic: string
@@ -20,17 +22,18 @@ export interface SendBackOptions {
 const REPORT_MS = 200
 const MAX_PIECE = 500
 
-export async function* sendBack(
-  tools: ReadTools & Pick<Call, 'producer'>,
-  { topic, only, target, perSecond, isDeleting }: SendBackOptions,
-): AsyncGenerator<SentBack> {
-  const { kafka, producer, clock, signal } = tools
+export async function* sendBack(call: Call, options: SendBackOptions): AsyncGenerator<SentBack> {
+  const { kafka, producer, clock, logger, signal } = call
+  const { topic, only, target, perSecond, isDeleting } = options
   const ranges = await rangesNow(kafka, topic)
   // The producer would create a missing topic, and nobody would read the records there.
   const topics = new Set((await kafka.admin().topics.list({ signal })).map(({ name }) => name))
   if (target !== null && !topics.has(target)) {
     throw new ApiError(404, 'UNKNOWN_TOPIC_OR_PARTITION', `there is no topic "${target}"`)
   }
+  const hasTarget = ({ origin }: { readonly origin: string | null }): boolean => topics.has(target ?? origin ?? '')
+  const note = new SendingNote(call, topic)
+  const names = new Set<string>()
   let [sent, skipped] = [0, 0]
   const size = perSecond === null ? MAX_PIECE : Math.max(1, Math.min(MAX_PIECE, Math.round(perSecond / 5)))
   const send = async (letter: DeadLetter): Promise<void> => {
@@ -38,25 +41,43 @@ export async function* sendBack(
     sent++
   }
   const sendAll = async (): Promise<void> => {
-    for await (const { reasons, copies } of readDeadLetters(tools, ranges, { only, isCopying: true })) {
-      const known = copies.filter(({ origin }) => topics.has(target ?? origin ?? ''))
+    for await (const { reasons, copies } of readDeadLetters(call, ranges, { only, isCopying: true })) {
+      const known = copies.filter(hasTarget)
       skipped += reasons.reduce((total, { records }) => total + records, 0) - known.length
-      for (let at = 0; at < known.length && !signal.aborted; at += size) {
-        const piece = known.slice(at, at + size)
-        await Promise.all(piece.map(send))
+      if (known.length === 0) continue
+      if (names.size === 0) await note.begin(inWords(options), only && [nameOf(only)], ranges)
+      for (const reason of reasons.filter(hasTarget)) names.add(nameOf(reason))
+      for (let at = 0; at < known.length; at += size) {
+        signal.throwIfAborted()
+        const piece = known.slice(at, at + size).map(send)
+        // If one record fails, the others of the piece must still be counted.
+        await Promise.allSettled(piece)
+        await Promise.all(piece)
         if (perSecond !== null) await sleep(clock, (piece.length / perSecond) * 1000)
       }
     }
   }
-  const work = sendAll()
   let isRunning = true
-  const end = (): void => {
-    isRunning = false
+  // This also runs to its end after the caller has left.
+  const sendAndNote = async (): Promise<void> => {
+    let state: 'stopped' | 'done' = 'stopped'
+    try {
+      await sendAll()
+      state = 'done'
+    } finally {
+      logger.log('info', 'console: failed records sent back', { topic, records: sent })
+      await note.end(state, sent, [...names])
+      isRunning = false
+    }
   }
-  work.then(end, end)
+  const progress = (): SentBack => {
+    const notStored = note.problem === null ? {} : { notStored: note.problem }
+    return { sent, skipped, deleted: false, isDone: false, ...notStored }
+  }
+  const work = sendAndNote()
   while (isRunning) {
     await settledWithin(clock, REPORT_MS, work)
-    yield { sent, skipped, deleted: false, isDone: false }
+    yield progress()
   }
   await work
   if (signal.aborted) return
@@ -65,7 +86,12 @@ export async function* sendBack(
     const all = ranges.map(({ partition, to }) => ({ topic, partition, offset: to }))
     await kafka.admin().topics.deleteRecords(all)
   }
-  yield { sent, skipped, deleted, isDone: true }
+  yield { ...progress(), deleted, isDone: true }
+}
+
+function inWords({ only, target }: SendBackOptions): string {
+  const reason = only === null ? 'all reasons' : (only.reason ?? 'reason not known')
+  return target === null ? reason : `${reason}, to ${target}`
 }
 
 function recordOf({ key, value, headers: list }: DeadLetter): ProducerRecord {

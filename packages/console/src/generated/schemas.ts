@@ -3048,6 +3048,10 @@ export const schemas: Readonly<Record<string, object>> = {
       },
       "isDone": {
         "type": "boolean"
+      },
+      "notStored": {
+        "type": "string",
+        "description": "Why the cluster does not remember this sending."
       }
     },
     "required": [
@@ -3860,6 +3864,107 @@ export const schemas: Readonly<Record<string, object>> = {
     },
     "required": [
       "filters",
+      "problem"
+    ]
+  },
+  "Sending": {
+    "type": "object",
+    "properties": {
+      "id": {
+        "type": "string"
+      },
+      "time": {
+        "type": "number",
+        "description": "When it began, in ms since 1970."
+      },
+      "user": {
+        "anyOf": [
+          {
+            "type": "string"
+          },
+          {
+            "type": "null"
+          }
+        ],
+        "description": "null if the console has no login."
+      },
+      "state": {
+        "anyOf": [
+          {
+            "const": "started"
+          },
+          {
+            "const": "stopped"
+          },
+          {
+            "const": "done"
+          }
+        ],
+        "description": "`started`: it still runs, or its console has ended. `stopped`: it was cancelled, or has failed."
+      },
+      "sent": {
+        "type": "number",
+        "description": "0 while the state is `started`."
+      },
+      "what": {
+        "type": "string",
+        "description": "The choice of the user in words."
+      },
+      "reasons": {
+        "anyOf": [
+          {
+            "type": "array",
+            "items": {
+              "type": "string"
+            }
+          },
+          {
+            "type": "null"
+          }
+        ],
+        "description": "The origin and the reason of the records, each pair as a JSON list. null if they can have any reason."
+      },
+      "isStillHere": {
+        "type": "boolean",
+        "description": "True if the dead letter topic can still have some of the records."
+      }
+    },
+    "required": [
+      "id",
+      "time",
+      "user",
+      "state",
+      "sent",
+      "what",
+      "reasons",
+      "isStillHere"
+    ],
+    "description": "Somebody has sent records of a dead letter topic back."
+  },
+  "Sendings": {
+    "type": "object",
+    "properties": {
+      "sendings": {
+        "type": "array",
+        "items": {
+          "$ref": "#/components/schemas/Sending"
+        },
+        "description": "The newest is the first."
+      },
+      "problem": {
+        "anyOf": [
+          {
+            "type": "string"
+          },
+          {
+            "type": "null"
+          }
+        ],
+        "description": "Why they cannot be read. Then the list is empty."
+      }
+    },
+    "required": [
+      "sendings",
       "problem"
     ]
   }

@@ -1,37 +1,56 @@
 /** Why the records of a dead letter topic have failed, and a way to try them again. */
 import { type Signal, useSignal } from '@preact/signals'
 import type { VNode } from 'preact'
-import { useEffect, useMemo, useRef } from 'preact/hooks'
+import { useEffect, useRef } from 'preact/hooks'
+import { nameOf } from '../../../src/failures/reason-name.ts'
 import type { FailureReason, Failures, SentBack } from '../../../src/record-types.ts'
+import type { Sending, Sendings } from '../../../src/team-types.ts'
 import { ago, count, moment, plural } from '../../format.ts'
 import { Action } from '../../parts/action.tsx'
 import { Failure } from '../../parts/notice.tsx'
 import { type Column, Table } from '../../parts/table.tsx'
 import { call } from '../../state/api.ts'
 import { readLines } from '../../state/lines.ts'
-import { saved } from '../../state/saved.ts'
 import { TopicFrame } from './head.tsx'
-import { lastSending, nameOf, type Sending, sendingsOf, withSending } from './sent-back.ts'
+import { lastSending, sendingInWords } from './sent-back.ts'
+
+const AGAIN_MS = 2000
 
 export function TopicFailures({ name }: { readonly name: string }): VNode {
   const failures = useSignal<Failures | null>(null)
   const error = useSignal<string | null>(null)
-  const stored = useMemo(() => saved(`sent back ${name}`), [name])
-  const sendings = sendingsOf(stored.value)
+  const history = useSignal<Sendings>({ sendings: [], problem: null })
+  /** The last sending of this page, if the cluster does not remember it. */
+  const unstored = useSignal<SentBack | null>(null)
+  const { sendings, problem } = history.value
   const path = `/api/topics/${encodeURIComponent(name)}`
+  const refresh = async (): Promise<readonly Sending[]> => {
+    history.value = await call<Sendings>(`${path}/sendings`).catch(({ message }: Error) => ({
+      sendings: history.value.sendings,
+      problem: message,
+    }))
+    return history.value.sendings
+  }
   const load = async (): Promise<void> => {
     try {
-      failures.value = await call<Failures>(`${path}/failures`)
+      const [found] = await Promise.all([call<Failures>(`${path}/failures`), refresh()])
+      failures.value = found
       error.value = null
     } catch (failure) {
       error.value = (failure as Error).message
     }
   }
-  const done = async (sending: Sending): Promise<void> => {
-    stored.value = withSending(stored.value, sending)
+  const done = async (last: SentBack | null): Promise<void> => {
+    if (last?.notStored !== undefined && last.sent > 0) unstored.value = last
     await load()
   }
   useEffect(() => void load(), [])
+  useEffect(() => {
+    const isRunning = sendings.some(({ state, isStillHere }) => state === 'started' && isStillHere)
+    const timer = isRunning ? setTimeout(() => void refresh(), AGAIN_MS) : undefined
+    return () => clearTimeout(timer)
+  }, [history.value])
+  const shared = { path, sendings, refresh, done }
   const reasons = failures.value?.reasons ?? null
   const all = reasons?.reduce((total, { records }) => total + records, 0) ?? 0
   return (
@@ -54,35 +73,37 @@ export function TopicFailures({ name }: { readonly name: string }): VNode {
               <div class="bar">
                 <h2 id="reasons">{reasons === null ? 'Reading the reasons …' : `${plural(all, 'record')} failed`}</h2>
                 <span class="end" />
-                {reasons !== null && (
-                  <SendBack path={path} reasons={reasons} only={null} sendings={sendings} done={done} />
-                )}
+                {reasons !== null && <SendBack {...shared} reasons={reasons} only={null} />}
               </div>
-              <Table
-                label="Reasons"
-                kind="reasons"
-                columns={columnsOf({ path, sendings, done })}
-                rows={reasons}
-                keyOf={nameOf}
-              />
+              <Table label="Reasons" kind="reasons" columns={columnsOf(shared)} rows={reasons} keyOf={nameOf} />
             </section>
           )}
-          {sendings.length > 0 && <Sendings sendings={sendings} />}
+          {reasons !== null && <History sendings={sendings} problem={problem} unstored={unstored.value} />}
         </>
       )}
     </TopicFrame>
   )
 }
 
-function Sendings({ sendings }: Pick<SendBackProps, 'sendings'>): VNode {
+function History({ sendings, problem, unstored }: Sendings & { readonly unstored: SentBack | null }): VNode | null {
+  if (sendings.length === 0 && problem === null && unstored === null) return null
   return (
-    <section aria-labelledby="sendings">
-      <h2 id="sendings">Sent back from this browser</h2>
+    <section class="sendings" aria-labelledby="sendings">
+      <h2 id="sendings">Sent back</h2>
       <div role="status">
-        {sendings.map(({ time, sent, what, deleted }) => (
-          <p key={time} class="gap">
-            <span class="soft">{moment(time)}</span> {plural(sent, 'record')} sent back: {what}.{' '}
-            <span class="soft">{deleted ? 'Then deleted here.' : 'Not deleted here.'}</span>
+        {unstored !== null && (
+          <p class="gap warn-text">
+            You sent {plural(unstored.sent, 'record')} back, but the cluster could not store that. So please tell your
+            colleagues. {unstored.notStored}
+          </p>
+        )}
+        {problem !== null && (
+          <p class="gap soft">The page cannot show whether somebody has sent records back. {problem}</p>
+        )}
+        {sendings.map((one) => (
+          <p key={one.id} class="gap">
+            <span class="soft">{moment(one.time)}</span> {sendingInWords(one)}{' '}
+            {!one.isStillHere && <span class="soft">The records are deleted here.</span>}
           </p>
         ))}
       </div>
@@ -90,7 +111,7 @@ function Sendings({ sendings }: Pick<SendBackProps, 'sendings'>): VNode {
   )
 }
 
-function columnsOf(shared: Pick<SendBackProps, 'path' | 'sendings' | 'done'>): readonly Column<FailureReason>[] {
+function columnsOf(shared: Omit<SendBackProps, 'reasons' | 'only'>): readonly Column<FailureReason>[] {
   return [
     { id: 'reason', head: 'Reason', kind: 'cut', cell: ({ reason }) => reason ?? <span class="dim">not known</span> },
     {
@@ -132,10 +153,12 @@ interface SendBackProps {
   /** null for all records. */
   readonly only: FailureReason | null
   readonly sendings: readonly Sending[]
-  readonly done: (sending: Sending) => Promise<void>
+  /** Loads the sendings again. */
+  readonly refresh: () => Promise<readonly Sending[]>
+  readonly done: (last: SentBack | null) => Promise<void>
 }
 
-function SendBack({ path, reasons, only, sendings, done }: SendBackProps): VNode {
+function SendBack({ path, reasons, only, sendings, refresh, done }: SendBackProps): VNode {
   const records = reasons.reduce((total, one) => total + one.records, 0)
   const names = reasons.map(nameOf)
   const last = lastSending(sendings, names)
@@ -150,19 +173,23 @@ function SendBack({ path, reasons, only, sendings, done }: SendBackProps): VNode
       ...(fields.has('delete') ? { delete: true } : {}),
     }
     progress.value = null
-    let [sent, skipped, deleted] = [0, 0, false]
     stop.current = new AbortController()
     const { signal } = stop.current
+    // The page may have been open for a long time.
+    const newest = lastSending(await refresh(), names)
+    if (newest !== undefined && newest.id !== last?.id) {
+      throw new Error('Nothing was sent, because these records were sent back in the meantime. Read the warning above.')
+    }
+    let end = null as SentBack | null
     try {
       await readLines<SentBack>(`${path}/send-back`, { method: 'POST', body, signal }, (now) => {
-        progress.value = now
-        ;({ sent, skipped, deleted } = now)
+        progress.value = end = now
       })
     } finally {
       // A sending that stops halfway has also written records.
-      const what = only === null ? 'all reasons' : (only.reason ?? 'reason not known')
-      if (sent > 0) await done({ time: Date.now(), sent, reasons: names, what, deleted })
+      await done(end)
     }
+    const skipped = end?.skipped ?? 0
     if (skipped > 0)
       throw new Error(
         `${plural(skipped, 'record')} stayed here, because they name no topic that exists, or have too many headers.`,
@@ -180,8 +207,7 @@ function SendBack({ path, reasons, only, sendings, done }: SendBackProps): VNode
     >
       {last !== undefined && (
         <p class="warn-text">
-          You already sent {plural(last.sent, 'record')} back at {moment(last.time)}: {last.what}. If you go on,
-          consumers get them twice.
+          {moment(last.time)}: {sendingInWords(last)} If you go on, consumers get these records twice.
         </p>
       )}
       <p>Each record is written again to the topic that it came from, without the headers about its failure.</p>

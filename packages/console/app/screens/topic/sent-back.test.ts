@@ -1,11 +1,24 @@
 import { expect, it } from 'vitest'
-import { lastSending, sendingsOf, withSending } from './sent-back.ts'
+import type { Sending } from '../../../src/team-types.ts'
+import { lastSending } from './sent-back.ts'
+
+const ONE: Sending = {
+  id: '1',
+  time: 1,
+  user: null,
+  state: 'done',
+  sent: 4,
+  what: 'a',
+  reasons: ['a'],
+  isStillHere: true,
+}
 
 it('knows that a reason was sent back, until the records are deleted', () => {
-  const one = { time: 1, sent: 4, reasons: ['a'], what: 'a', deleted: false }
-  const stored = withSending('', one)
-  expect(lastSending(sendingsOf(stored), ['a', 'b'])).toEqual(one)
-  expect(lastSending(sendingsOf(stored), ['b'])).toBeUndefined()
-  const later = withSending(stored, { ...one, time: 2, reasons: ['a', 'b'], deleted: true })
-  expect(lastSending(sendingsOf(later), ['a'])).toBeUndefined()
+  expect(lastSending([ONE], ['a', 'b'])).toEqual(ONE)
+  expect(lastSending([ONE], ['b'])).toBeUndefined()
+  expect(lastSending([{ ...ONE, isStillHere: false }], ['a'])).toBeUndefined()
+})
+
+it('warns for each reason if the reasons of a sending are not known', () => {
+  expect(lastSending([{ ...ONE, reasons: null }], ['b'])).toBeDefined()
 })

@@ -1,0 +1,98 @@
+import type { Kafka } from '@ottla/client'
+import { expect, it } from 'vitest'
+import type { Sending, Sendings } from '../team-types.ts'
+import { ask, openGuardedConsole } from './team.test-support.ts'
+import { TEAM_TOPIC } from './topic.ts'
+
+/** A guard against hanging, not a measurement. */
+const LONG = { timeout: 30_000 }
+
+async function setUp() {
+  const { url, kafka, allowOnly } = await openGuardedConsole(['orders', 'returns', 'dlq'])
+  return {
+    url,
+    kafka,
+    allowOnly,
+    fail: async (origin: string, copies = 1) => {
+      const record = { value: 'a', partition: 0, headers: { '__dlq.errors.topic': origin } }
+      await kafka.producer().sendBatch(
+        'dlq',
+        Array.from({ length: copies }, () => record),
+      )
+    },
+    sendBack: async (body: object = {}) => (await ask(url, 'dlq/send-back', 'POST', body)).body,
+    sendings: async (): Promise<readonly Sending[]> => ((await ask(url, 'dlq/sendings')).body as Sendings).sendings,
+  }
+}
+
+async function recordsIn(kafka: Kafka, topic: string): Promise<number> {
+  return (await kafka.admin().offsets.list(topic, 'end')).reduce((sum, { offset }) => sum + offset, 0)
+}
+
+it('remembers the reasons that were sent back, and knows when their records are gone', async () => {
+  const { kafka, fail, sendBack, sendings } = await setUp()
+  await fail('gone')
+  await sendBack()
+  expect(await sendings()).toEqual([])
+  expect(await kafka.admin().topics.list()).toHaveLength(3)
+  await fail('orders', 2)
+  await sendBack()
+  expect(await sendings()).toMatchObject([{ state: 'done', sent: 2, reasons: ['["orders",null]'], isStillHere: true }])
+  await sendBack({ target: 'orders', delete: true })
+  await fail('orders')
+  expect(await sendings()).toMatchObject([
+    { sent: 3, what: 'all reasons, to orders', isStillHere: false },
+    { sent: 2, isStillHere: false },
+  ])
+})
+
+it('has an entry while the records are sent, and their exact number after a cancel', async () => {
+  const { url, kafka, fail, sendings } = await setUp()
+  await fail('orders', 1000)
+  const cancel = new AbortController()
+  const request = { method: 'POST', headers: { 'content-type': 'application/json' }, signal: cancel.signal }
+  await fetch(`${url}/api/topics/dlq/send-back`, { ...request, body: '{"perSecond":10}' })
+  await expect.poll(() => recordsIn(kafka, 'orders'), LONG).toBeGreaterThan(0)
+  expect(await sendings()).toMatchObject([{ state: 'started', reasons: null }])
+  cancel.abort()
+  await expect.poll(sendings, LONG).toMatchObject([{ state: 'stopped' }])
+  expect(await sendings()).toMatchObject([{ sent: await recordsIn(kafka, 'orders') }])
+})
+
+it('remembers a sending that fails halfway, but none that has sent nothing', async () => {
+  const { kafka, allowOnly, fail, sendBack, sendings } = await setUp()
+  await allowOnly('returns', 'describe')
+  await fail('returns')
+  expect(await sendBack()).toMatchObject({ error: { code: 'TOPIC_AUTHORIZATION_FAILED' } })
+  expect(await sendings()).toEqual([])
+  await fail('orders', 3)
+  expect(await sendBack()).toMatchObject({ error: { code: 'TOPIC_AUTHORIZATION_FAILED' } })
+  expect(await sendings()).toMatchObject([{ state: 'stopped', sent: 3 }])
+  expect(await recordsIn(kafka, 'orders')).toBe(3)
+})
+
+it('forgets the sendings of a topic that was deleted and created again', async () => {
+  const { kafka, fail, sendBack, sendings } = await setUp()
+  await fail('orders', 2)
+  await sendBack()
+  await kafka.admin().topics.delete('dlq')
+  await kafka.admin().topics.create('dlq')
+  await fail('orders')
+  await expect.poll(sendings, LONG).toEqual([])
+  await sendBack()
+  expect(await sendings()).toMatchObject([{ sent: 1 }])
+  // Each sending has two records. The fifth one deletes the old entry.
+  expect(await recordsIn(kafka, TEAM_TOPIC)).toBe(5)
+})
+
+it('sends the records back if it may not store that, and says so', async () => {
+  const { url, kafka, allowOnly, fail, sendBack } = await setUp()
+  await allowOnly(TEAM_TOPIC)
+  await fail('orders')
+  const notStored = expect.stringContaining(`WRITE for the topic ${TEAM_TOPIC}`) as string
+  expect(await sendBack()).toMatchObject({ sent: 1, isDone: true, notStored })
+  expect(await recordsIn(kafka, 'orders')).toBe(1)
+  expect((await ask(url, 'dlq/sendings')).body).toMatchObject({ problem: expect.stringContaining('READ') as string })
+  await allowOnly('dlq', 'describe')
+  expect(await ask(url, 'dlq/sendings')).toMatchObject({ status: 403 })
+})

@@ -1,0 +1,120 @@
+/** The cluster remembers which dead letters were sent back, so that a colleague does not send them again. */
+import { randomUUID } from 'node:crypto'
+import type { Range } from '../failures/read.ts'
+import type { Body } from '../http/body.ts'
+import type { Call } from '../http/route.ts'
+import type { Sending, Sendings } from '../team-types.ts'
+import { checkReader, Shelf } from './shelf.ts'
+
+/** For each topic. */
+const KEPT = 100
+const MAX_WHAT = 500
+/** For all names of the reasons of a sending together. */
+const MAX_REASON_CHARACTERS = 8000
+const STATES = ['started', 'stopped', 'done'] as const
+
+interface Stored extends Omit<Sending, 'id' | 'isStillHere'> {
+  /** A topic that is deleted and created again has another id. */
+  readonly topicId: string
+  /** For each partition, the offset after the records of the sending. */
+  readonly ends: readonly number[]
+}
+
+export async function sendingsOf(call: Call, topic: string): Promise<Sendings> {
+  const topicId = await checkReader(call, topic)
+  let stored: [string, Stored][]
+  try {
+    stored = newestOf(await shelfOf(call, topic).read(), topicId)
+  } catch (error) {
+    return { sendings: [], problem: (error as Error).message }
+  }
+  const starts = stored.length === 0 ? [] : await call.kafka.admin().offsets.list(topic, 'start')
+  const sendings = stored.map(([id, { time, user, state, sent, what, reasons, ends }]) => {
+    const isStillHere = starts.some(({ partition, offset }) => offset < (ends[partition] ?? 0))
+    return { id, time, user, state, sent, what, reasons, isStillHere }
+  })
+  return { sendings, problem: null }
+}
+
+/** The entry of one sending. Its methods do not throw, because records must also go back if the entry cannot be stored. */
+export class SendingNote {
+  /** Why the entry is not stored. */
+  problem: string | null = null
+  readonly #call: Call
+  readonly #topic: string
+  readonly #id = randomUUID()
+  #started: Stored | null = null
+
+  constructor(call: Call, topic: string) {
+    this.#call = call
+    this.#topic = topic
+  }
+
+  /** Call this before the first record is sent. Then the entry also exists after a crash. */
+  async begin(what: string, reasons: readonly string[] | null, ranges: readonly Range[]): Promise<void> {
+    const { clock, user } = this.#call
+    await this.#attempt(async () => {
+      const topicId = await checkReader(this.#call, this.#topic)
+      const ends = ranges.toSorted((a, b) => a.partition - b.partition).map(({ to }) => to)
+      const choice = { what: what.slice(0, MAX_WHAT), reasons: limited(reasons) }
+      this.#started = { time: clock.now(), user, state: 'started', sent: 0, ...choice, topicId, ends }
+      await shelfOf(this.#call, this.#topic).write([[this.#id, this.#started]])
+    })
+  }
+
+  async end(state: 'stopped' | 'done', sent: number, reasons: readonly string[]): Promise<void> {
+    const started = this.#started
+    if (started === null) return
+    // The user may have left already.
+    const shelf = shelfOf({ ...this.#call, signal: new AbortController().signal }, this.#topic)
+    const entry = sent === 0 ? null : { ...started, state, sent, reasons: limited(reasons) }
+    await this.#attempt(() => shelf.write([[this.#id, entry]]))
+    // If this fails, the next sending deletes the old entries.
+    if (this.problem === null) await deleteOld(shelf, started.topicId).catch(() => {})
+  }
+
+  async #attempt(write: () => Promise<void>): Promise<void> {
+    try {
+      await write()
+      this.problem = null
+    } catch (error) {
+      this.problem = (error as Error).message
+    }
+  }
+}
+
+async function deleteOld(shelf: Shelf<Stored>, topicId: string): Promise<void> {
+  const all = await shelf.read()
+  for (const [id] of newestOf(all, topicId)) all.delete(id)
+  if (all.size > 0) await shelf.write(Array.from(all.keys(), (id) => [id, null]))
+}
+
+function newestOf(all: ReadonlyMap<string, Stored>, topicId: string): [string, Stored][] {
+  return [...all]
+    .filter(([, one]) => one.topicId === topicId)
+    .sort(([, a], [, b]) => b.time - a.time)
+    .slice(0, KEPT)
+}
+
+function limited(reasons: readonly string[] | null): readonly string[] | null {
+  return reasons === null || reasons.join().length > MAX_REASON_CHARACTERS ? null : reasons
+}
+
+function shelfOf(call: Call, topic: string): Shelf<Stored> {
+  return new Shelf(call, 'sent-back', topic, storedOf)
+}
+
+function storedOf(fields: Body): Stored {
+  const state = STATES.find((one) => one === fields.text('state'))
+  if (state === undefined) throw new Error('the state of the sending is unknown')
+  return {
+    time: fields.integer('time'),
+    user: fields.optional('user'),
+    state,
+    sent: fields.integer('sent'),
+    what: fields.text('what'),
+    reasons: fields.has('reasons') ? fields.texts('reasons') : null,
+    topicId: fields.text('topicId'),
+    ends: fields.integers('ends'),
+  }
+}
