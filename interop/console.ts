@@ -12,7 +12,7 @@ import { readAlerts, readAudit, readCharts } from './lib/console-operation.ts'
 import { followLive, readWithKeys, scrollLongList, sendBack, writeAndFind } from './lib/console-records.ts'
 import { readTopicSchemas, schemaLife } from './lib/console-schemas.ts'
 import { readTopology } from './lib/console-streams.ts'
-import { shareFilter, warnColleague } from './lib/console-team.ts'
+import { shareFilter, usePalette, warnColleague } from './lib/console-team.ts'
 import { writeLines, writeMadeUp } from './lib/console-write.ts'
 import { type Child, startChild, stopChild, until } from './lib/process.ts'
 import { freshKafka } from './targets/kafka.ts'
@@ -276,6 +276,7 @@ await runChecks(
         startOttla(['console', '-b', brokers, '--port', '0'], /(http:\/\/\S+)/),
       ),
     'messages: a record shows MessagePack and CBOR': () => readPacked(shown.Ottla.page, bootstrap),
+    'the palette has prefixes, recent choices and times': () => usePalette(shown.Ottla.page),
     'a streams program shows its steps': () => readTopology(shown.Ottla.page, bootstrap),
     'users see only what they may, after a login': async () =>
       await logInAndOut((await open(browser, secured.address)).page),

@@ -90,3 +90,34 @@ export async function warnColleague(page: Page, colleague: Page): Promise<void> 
     await callApi(page, 'DELETE', 'topics/_ottla-console')
   })
 }
+
+export async function usePalette(page: Page): Promise<void> {
+  const type = async (text: string, first: string): Promise<void> => {
+    await page.keyboard.press('Control+k')
+    await page.keyboard.type(text)
+    await page.locator('[role=option][aria-selected=true]').getByText(first).waitFor()
+  }
+  await withTopics(page, ['cart-a', 'cart-b'], async () => {
+    await type('#cart-b', 'cart-b')
+    await page.getByRole('dialog').getByText('commands').waitFor()
+    await checkAccess(page, 'the palette')
+    await page.keyboard.press('Enter')
+    await page.goto('/topics/cart-a')
+    await page.getByRole('heading', { name: 'cart-a' }).waitFor()
+    for (const [text, first] of [
+      ['', 'cart-b'],
+      ['>cart-a', 'Write to cart-a'],
+    ] as const) {
+      await type(text, first)
+      await page.keyboard.press('Escape')
+      await page.locator('dialog').waitFor({ state: 'detached' })
+    }
+    await type('=2026-02-14T12:00Z', '1771070400000')
+    await page.keyboard.press('Enter')
+    await page.getByText('Copied 1771070400000').waitFor()
+    if ((await page.evaluate('navigator.clipboard.readText()')) !== '1771070400000') throw new Error('it is not copied')
+    await page.getByRole('option', { name: /Records of cart-a/ }).click()
+    await page.getByLabel('Time').first().waitFor()
+    if (!page.url().endsWith('start=time&at=1771070400000')) throw new Error(`the address is ${page.url()}`)
+  })
+}

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest'
-import { brokerGoal, findGoals, groupGoals, pageGoal, settingsSearch, topicGoals } from './goals.ts'
+import { brokerGoal, findGoals, groupGoals, pageGoal, settingsSearch, topicGoals, withChoice } from './goals.ts'
 
 const goals = [
   pageGoal({ title: 'Cluster', path: '/cluster' }),
@@ -34,4 +34,35 @@ it.each([
 it('offers to search the settings for a word that can be a part of their names', () => {
   expect(settingsSearch('log.segment')).toMatchObject([{ href: '/settings?filter=log.segment' }])
   expect(settingsSearch('demo-orders')).toEqual([])
+})
+
+const hrefs = (text: string, recent: readonly string[] = []): string[] =>
+  findGoals(goals, text, recent).map(({ href }) => href)
+
+it.each([
+  ['#', ['/topics/demo-orders', '/topics/__consumer_offsets']],
+  ['# orders', ['/topics/demo-orders']],
+  ['@orders', ['/groups/Orders']],
+  ['>orders', ['/topics/demo-orders/write', '/topics/demo-orders/settings', '/groups/Orders/move']],
+  ['>create', ['/create-topic']],
+])('%s finds only one kind', (text, expected) => {
+  expect(hrefs(text)).toEqual(expected)
+})
+
+it('shows recent choices first, but after an exact name, and only if they still exist', () => {
+  const recent = ['/topics/gone', '/topics/demo-orders/write', '/groups/demo-billing', '/topics/demo-orders']
+  expect(hrefs('', recent).slice(0, 4)).toEqual([...recent.slice(1), '/cluster'])
+  expect(hrefs('orders', recent)).toEqual(['/groups/Orders', '/topics/demo-orders/write', '/topics/demo-orders'])
+  expect(hrefs('@', recent)).toEqual(['/groups/demo-billing', '/groups/Orders'])
+})
+
+it('finds a recent choice at the end of 50,000 names', () => {
+  const many = Array.from({ length: 50_000 }, (_, n) => topicGoals({ name: `t-${n}`, isInternal: false })).flat()
+  const found = findGoals(many, 't-', ['/topics/t-49999'])
+  expect([found.length, found[0]!.name]).toEqual([50, 't-49999'])
+})
+
+it('keeps the last ten choices, each once', () => {
+  const recent = 'abcdefghijkc'.split('').reduce(withChoice, [] as readonly string[])
+  expect(recent.join('')).toBe('ckjihgfedb')
 })

@@ -6,8 +6,10 @@ export interface Goal {
   readonly href: string
   /** Other words for it, each after a space. */
   readonly words: string
-  /** For an action: the name of its topic or group. The palette shows an action only if the user types one of its words. */
+  /** For an action: the name of its topic or group. The palette shows an action only after `>`, if it is recent, or if the user types one of its words. */
   readonly subject?: string
+  /** True if a choice copies the name, and opens nothing. */
+  readonly isCopied?: boolean
 }
 
 const SETTINGS = ' settings configs configuration properties retention cleanup compaction'
@@ -64,22 +66,51 @@ export function groupGoals({ id }: { readonly id: string }): Goal[] {
 }
 
 const SHOWN = 50
+const RECENT = 10
 
-/** Each word of the text must be a part of the name, or the beginning of another word for the goal. The best goals come first. */
-export function findGoals(goals: readonly Goal[], text: string): Goal[] {
-  const wanted = text.trim().toLowerCase()
-  const words = wanted.split(/\s+/)
-  const ranks: Goal[][] = [[], [], [], [], []]
+/** A text that begins with one of these characters finds only these kinds. */
+const PREFIXES: Readonly<Record<string, readonly string[]>> = {
+  '>': ['page', 'action', '?'],
+  '#': ['topic'],
+  '@': ['group'],
+}
+
+/** `recent` has the addresses of the last choices, the newest first. */
+export function withChoice(recent: readonly string[], href: string): readonly string[] {
+  return [href, ...recent.filter((one) => one !== href)].slice(0, RECENT)
+}
+
+/**
+ * Each word of the text must be a part of the name, or the beginning of another word for the goal. An exact name comes first, then the recent
+ * choices, and then the best of the others.
+ */
+export function findGoals(goals: readonly Goal[], text: string, recent: readonly string[] = []): Goal[] {
+  const typed = text.trim().toLowerCase()
+  const kinds = PREFIXES[typed.charAt(0)]
+  const wanted = kinds === undefined ? typed : typed.slice(1).trim()
+  const words = wanted.split(/\s+/).map((word) => ({ word, other: ` ${word}` }))
+  const chosen = new Set(recent)
+  const ranks: Goal[][] = [[], [], [], [], [], []]
+  let [original, name, others] = ['', '', words]
   for (const goal of goals) {
-    const name = (goal.subject ?? goal.name).toLowerCase()
-    const others = words.filter((word) => !name.includes(word))
-    if (!others.every((word) => goal.words.includes(` ${word}`))) continue
-    if (goal.subject !== undefined) {
-      if (others.some((word) => word !== 'topic' && word !== 'group')) ranks[4]!.push(goal)
-    } else if (others.length > 0) ranks[3]!.push(goal)
-    else ranks[name === wanted ? 0 : name.startsWith(wanted) ? 1 : 2]!.push(goal)
+    if (kinds?.includes(goal.kind) === false) continue
+    // The actions of a topic or group follow it. They can use the same comparison of the name.
+    if (original !== (goal.subject ?? goal.name)) {
+      original = goal.subject ?? goal.name
+      name = original.toLowerCase()
+      others = words.filter(({ word }) => !name.includes(word))
+    }
+    if (!others.every(({ other }) => goal.words.includes(other))) continue
+    let rank: number
+    if (goal.subject === undefined && name === wanted) rank = 0
+    else if (chosen.has(goal.href)) rank = 1
+    else if (goal.subject === undefined) rank = others.length > 0 ? 4 : name.startsWith(wanted) ? 2 : 3
+    else if (kinds !== undefined || others.some(({ word }) => word !== 'topic' && word !== 'group')) rank = 5
+    else continue
+    if (ranks[rank]!.length < SHOWN) ranks[rank]!.push(goal)
   }
-  return ranks.flatMap((rank) => rank.slice(0, SHOWN)).slice(0, SHOWN)
+  ranks[1]!.sort((a, b) => recent.indexOf(a.href) - recent.indexOf(b.href))
+  return ranks.flat().slice(0, SHOWN)
 }
 
 /** The palette does not load the names of settings. The page of the settings searches them. */

@@ -4,9 +4,10 @@ import type { VNode } from 'preact'
 import { useEffect, useLayoutEffect, useMemo, useRef } from 'preact/hooks'
 import type { ClusterPage, ConnectorList, GroupList, TopicList } from '../../src/api-types.ts'
 import type { SubjectList } from '../../src/schema-types.ts'
-import { screens } from '../screens/index.ts'
+import { screenAt, screens } from '../screens/index.ts'
 import { call } from '../state/api.ts'
-import { go } from '../state/route.ts'
+import { address, go } from '../state/route.ts'
+import { saved } from '../state/saved.ts'
 import {
   brokerGoal,
   findGoals,
@@ -16,8 +17,10 @@ import {
   pageGoal,
   settingsSearch,
   topicGoals,
+  withChoice,
 } from './goals.ts'
 import { openKeyList } from './key-list.tsx'
+import { timeGoals } from './time-goals.ts'
 
 const KEYS: Goal = { name: 'Keys', kind: '?', href: '#keys', words: ' keyboard shortcuts help' }
 
@@ -44,6 +47,9 @@ function ifUsed(topic: string, load: () => Promise<readonly Goal[]>): (topics: T
 }
 
 const isOpen = signal(false)
+/** An address in each line. The palette shows only those that are among the goals of this user. */
+const choices = saved('recent')
+const HINTS = { '>': 'commands', '#': 'topics', '@': 'groups', '=': 'times' }
 
 export function openPalette(): void {
   isOpen.value = true
@@ -71,6 +77,20 @@ function useGoals(): { readonly goals: readonly Goal[]; readonly hasNames: boole
   }, [loaded.value])
 }
 
+function openTopic(): string | null {
+  const found = screenAt(address.value.pathname)
+  return found?.screen.path.startsWith('/topics/') === true ? found.name : null
+}
+
+async function copy(text: string): Promise<string> {
+  try {
+    await navigator.clipboard.writeText(text)
+    return `Copied ${text}`
+  } catch {
+    return 'The browser does not allow this page to copy.'
+  }
+}
+
 export function Palette(): VNode | null {
   return isOpen.value ? <OpenPalette /> : null
 }
@@ -80,12 +100,32 @@ function OpenPalette(): VNode {
   const text = useSignal('')
   const chosen = useSignal(0)
   const { goals, hasNames } = useGoals()
-  const found = [...findGoals(goals, text.value), ...(hasNames ? settingsSearch(text.value) : [])]
+  const copied = useSignal('')
+  const recent = choices.value.split('\n').filter(Boolean)
+  const typed = text.value.trim()
+  const isTime = typed.startsWith('=')
+  const found = useMemo(
+    () =>
+      isTime
+        ? timeGoals(typed.slice(1), Date.now(), openTopic())
+        : [...findGoals(goals, typed, recent), ...(hasNames ? settingsSearch(typed) : [])],
+    [goals, typed],
+  )
+  const nothing = isTime
+    ? 'Type a timestamp such as 1771070400000, or a time such as 2026-02-14 12:00.'
+    : hasNames
+      ? 'Nothing has this name.'
+      : 'Loading the names …'
   const close = (): void => {
     isOpen.value = false
   }
   const open = (goal: Goal | undefined): void => {
     if (goal === undefined) return
+    if (goal.isCopied === true) {
+      void copy(goal.name).then((result) => (copied.value = result))
+      return
+    }
+    if (goal.kind !== 'search') choices.value = withChoice(recent, goal.href).join('\n')
     close()
     if (goal === KEYS) openKeyList()
     else go(goal.href)
@@ -110,6 +150,7 @@ function OpenPalette(): VNode {
         aria-label="A page, a name or an action"
         aria-expanded="true"
         aria-controls="goals"
+        aria-describedby="prefixes"
         aria-activedescendant={found.length === 0 ? undefined : `goal-${chosen.value}`}
         placeholder="A page, a name, or an action such as: write orders"
         spellcheck={false}
@@ -117,8 +158,16 @@ function OpenPalette(): VNode {
         onInput={({ currentTarget }) => {
           text.value = currentTarget.value
           chosen.value = 0
+          copied.value = ''
         }}
       />
+      <div id="prefixes" class="bar">
+        {Object.entries(HINTS).map(([prefix, meaning]) => (
+          <span key={prefix}>
+            <kbd>{prefix}</kbd> {meaning}
+          </span>
+        ))}
+      </div>
       <ul id="goals" role="listbox" aria-label="Found">
         {found.map((goal, at) => (
           <li
@@ -129,11 +178,16 @@ function OpenPalette(): VNode {
             onClick={() => open(goal)}
           >
             <span>{goal.name}</span>
-            <span class="dim end">{goal.kind}</span>
+            <span class="dim end">
+              {recent.includes(goal.href) && 'recent · '}
+              {goal.kind}
+            </span>
           </li>
         ))}
       </ul>
-      {found.length === 0 && <p>{hasNames ? 'Nothing has this name.' : 'Loading the names …'}</p>}
+      <p role="status">
+        {found.length === 0 ? nothing : isTime ? copied.value || 'Enter copies the chosen value.' : null}
+      </p>
     </dialog>
   )
 }
