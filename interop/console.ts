@@ -12,7 +12,7 @@ import { readAlerts, readAudit, readCharts } from './lib/console-operation.ts'
 import { followLive, readWithKeys, scrollLongList, sendBack, writeAndFind } from './lib/console-records.ts'
 import { readTopicSchemas, schemaLife } from './lib/console-schemas.ts'
 import { readTopology } from './lib/console-streams.ts'
-import { shareFilter, usePalette, warnColleague } from './lib/console-team.ts'
+import { openDotGroup, shareFilter, usePalette, warnColleague } from './lib/console-team.ts'
 import { writeLines, writeMadeUp } from './lib/console-write.ts'
 import { type Child, startChild, stopChild, until } from './lib/process.ts'
 import { freshKafka } from './targets/kafka.ts'
@@ -256,6 +256,7 @@ const checks: Checks = Object.fromEntries(
       `${name}: a colleague does not send failed records twice`,
       async () => await warnColleague(one.page, await one.colleague()),
     ],
+    [`${name}: a group with the name .. is opened and deleted`, () => openDotGroup(one.page)],
     [`${name}: the keyboard is enough`, () => onlyKeys(one)],
     [`${name}: the demo leaves nothing behind`, () => stopDemo(one)],
   ]),

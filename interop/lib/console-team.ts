@@ -121,3 +121,17 @@ export async function usePalette(page: Page): Promise<void> {
     if (!page.url().endsWith('start=time&at=1771070400000')) throw new Error(`the address is ${page.url()}`)
   })
 }
+
+export async function openDotGroup(page: Page): Promise<void> {
+  await withTopics(page, ['dots'], async () => {
+    await callApi(page, 'POST', 'groups/~../offsets', { offsets: [{ topic: 'dots', partition: 0, offset: '0' }] })
+    await page.goto('/groups')
+    await page.getByRole('link', { name: '..', exact: true }).click()
+    await page.getByRole('heading', { name: '..', exact: true }).waitFor()
+    await page.getByRole('button', { name: 'Delete' }).click()
+    await page.getByLabel('to go on').fill('..')
+    await page.getByRole('dialog').getByRole('button', { name: 'Delete' }).click()
+    await page.getByRole('heading', { name: 'Consumers' }).waitFor()
+    await page.getByRole('link', { name: '..', exact: true }).waitFor({ state: 'detached' })
+  })
+}

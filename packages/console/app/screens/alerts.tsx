@@ -1,5 +1,7 @@
 /** The problems that `ottla watch` finds, and how often it would have told them. */
+
 import type { VNode } from 'preact'
+import { hrefOf } from '../../src/http/group-path.ts'
 import type { AlertKind, AlertList, AlertRow, AlertRule } from '../../src/operation-types.ts'
 import { count, day, duration, plural, timeOfDay } from '../format.ts'
 import { Choice } from '../parts/choice.tsx'
@@ -40,7 +42,7 @@ const columnsAt = (now: number): readonly Column<AlertRow>[] => [
     head: 'Problem',
     kind: 'text',
     cell: ({ kind, subject, text }) => (
-      <a class="name" href={`${KINDS[kind][2]}${encodeURIComponent(subject)}`} title={text}>
+      <a class="name" href={hrefOf(KINDS[kind][2], subject)} title={text}>
         {text}
       </a>
     ),

@@ -1,5 +1,6 @@
 import type { VNode } from 'preact'
 import type { GroupList, GroupRow } from '../../src/api-types.ts'
+import { groupPart } from '../../src/http/group-path.ts'
 import { count, exact, plural, UNKNOWN } from '../format.ts'
 import { Axis, Behind, Distance } from '../parts/distance.tsx'
 import { Filter, filterOfPage } from '../parts/filter.tsx'
@@ -20,7 +21,7 @@ export const groupColumns: readonly Column<GroupRow>[] = [
     kind: 'group-name',
     by: ({ id }) => id,
     cell: ({ id }) => (
-      <a class="name" title={id} href={`/groups/${encodeURIComponent(id)}`}>
+      <a class="name" title={id} href={`/groups/${groupPart(id)}`}>
         {id}
       </a>
     ),

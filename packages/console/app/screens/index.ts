@@ -1,5 +1,7 @@
 /** All pages. The frame finds the first one whose path fits the address. */
+
 import type { ComponentType } from 'preact'
+import { groupOfPart } from '../../src/http/group-path.ts'
 import { lazy } from '../parts/lazy.tsx'
 import { AddRules } from './access/add.tsx'
 import { CheckAccess } from './access/check.tsx'
@@ -97,7 +99,8 @@ export function screenAt(pathname: string): { screen: Screen; name: string } | n
       pattern.length === parts.length && pattern.every((one, at) => one === '{name}' || one === parts[at])
     if (!isFitting) continue
     try {
-      return { screen, name: decodeURIComponent(parts[pattern.indexOf('{name}')] ?? '') }
+      const name = decodeURIComponent(parts[pattern.indexOf('{name}')] ?? '')
+      return { screen, name: parts[1] === 'groups' ? groupOfPart(name) : name }
     } catch {
       // The address has a `%` that encodes no character.
       return null

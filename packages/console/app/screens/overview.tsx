@@ -1,5 +1,6 @@
 import type { VNode } from 'preact'
 import type { ClusterEvent, GroupRow, Overview as OverviewData } from '../../src/api-types.ts'
+import { groupPart, hrefOf } from '../../src/http/group-path.ts'
 import { count, duration, exact, plural, timeOfDay } from '../format.ts'
 import { Axis, Behind, Distance } from '../parts/distance.tsx'
 import { Failure } from '../parts/notice.tsx'
@@ -113,7 +114,7 @@ function Attention({ data: { problems, time } }: { readonly data: OverviewData }
                 <span class="name">{kind === 'broker' ? `Broker ${subject}` : subject}</span> {text}
               </span>
               <span class="dim wide">{since === null ? '' : `for ${duration(time - since)}`}</span>
-              <a class="button small" href={`${path}${encodeURIComponent(subject)}`}>
+              <a class="button small" href={hrefOf(path, subject)}>
                 {action}
               </a>
             </li>
@@ -138,7 +139,7 @@ const readerColumns: readonly Column<GroupRow>[] = [
     id: 'group',
     head: 'Consumer group',
     cell: ({ id }) => (
-      <a class="name" href={`/groups/${encodeURIComponent(id)}`}>
+      <a class="name" href={`/groups/${groupPart(id)}`}>
         {id}
       </a>
     ),

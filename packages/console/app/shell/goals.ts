@@ -1,4 +1,5 @@
 /** Where the palette can go, and which of these goals fit a text. */
+import { hrefOf } from '../../src/http/group-path.ts'
 
 export interface Goal {
   readonly name: string
@@ -42,7 +43,7 @@ export function pageGoal({ title, path }: { readonly title: string; readonly pat
 
 /** `list` is the page that lists such things. */
 export function namedGoal(kind: string, list: string, name: string): Goal {
-  return { name, kind, href: `${list}/${encodeURIComponent(name)}`, words: ` ${kind}` }
+  return { name, kind, href: hrefOf(`${list}/`, name), words: ` ${kind}` }
 }
 
 export function brokerGoal({ id, address }: { readonly id: number; readonly address: string }): Goal {

@@ -1,6 +1,7 @@
 import type { PlannedOffset, ResetTarget } from '@ottla/client'
 import type { Deliveries, GroupList, GroupPage, InFlight, ResetPlan } from '../api-types.ts'
 import { Body } from '../http/body.ts'
+import { groupOfPart } from '../http/group-path.ts'
 import { ApiError, type Call, type Route } from '../http/route.ts'
 import { reportTopic } from '../streams/reports.ts'
 import { unreadOf } from '../watch/group-status.ts'
@@ -28,7 +29,7 @@ export const groupRoutes: readonly Route[] = [
     answer: 'GroupPage',
     run: async (call) => {
       const round = await call.watcher.latest()
-      const group = find(round, call.path['group']!)
+      const group = find(round, groupOfPart(call.path['group']!))
       return groupPage(
         group,
         round,
@@ -43,7 +44,7 @@ export const groupRoutes: readonly Route[] = [
     summary: 'Deletes a group without members, with its positions',
     answer: 'Done',
     run: async (call) => {
-      const group = call.path['group']!
+      const group = groupOfPart(call.path['group']!)
       await call.kafka.admin().groups.delete(group)
       return await done(call, 'group deleted', { group })
     },
@@ -57,7 +58,7 @@ export const groupRoutes: readonly Route[] = [
     run: async ({ kafka, path, body }): Promise<ResetPlan> => {
       const fields = new Body(body)
       const { groups } = kafka.admin()
-      const [group, topics] = [path['group']!, fields.texts('topics')]
+      const [group, topics] = [groupOfPart(path['group']!), fields.texts('topics')]
       if (!fields.has('group'))
         return { offsets: (await groups.planReset(group, topics, targetOf(fields))).map(inText) }
       const other = fields.text('group')
@@ -77,7 +78,7 @@ export const groupRoutes: readonly Route[] = [
     summary: 'Moves the positions of a group without members. `offsets` is the list of a plan',
     answer: 'Done',
     run: async (call) => {
-      const group = call.path['group']!
+      const group = groupOfPart(call.path['group']!)
       const offsets = new Body(call.body).objects('offsets').map((one) => ({
         topic: one.text('topic'),
         partition: one.integer('partition'),
@@ -96,7 +97,7 @@ interface ShareWork {
 }
 
 async function work({ brokers, kafka, path, signal }: Call, round: Round): Promise<ShareWork> {
-  const group = path['group']!
+  const group = groupOfPart(path['group']!)
   const [facts, described] = await Promise.all([
     brokers?.ask(round.cluster, signal),
     kafka

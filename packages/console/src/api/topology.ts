@@ -1,4 +1,5 @@
 import type { Topology } from '../api-types.ts'
+import { groupOfPart } from '../http/group-path.ts'
 import { ApiError, type Route } from '../http/route.ts'
 import { reportTopic, topologyOf } from '../streams/reports.ts'
 import { exported } from './records.ts'
@@ -10,7 +11,7 @@ export const topologyRoutes: readonly Route[] = [
     summary: 'The steps of a program of ottla/streams, each with its speed and its lag',
     answer: 'Topology',
     run: async (call): Promise<Topology> => {
-      const topic = reportTopic(call.path['group']!)
+      const topic = reportTopic(groupOfPart(call.path['group']!))
       if (!(await call.watcher.latest()).topics.has(topic)) {
         const message = `Only programs of ottla/streams report their steps. There is no topic ${topic}, or you may not see it`
         throw new ApiError(404, 'NOT_FOUND', message)

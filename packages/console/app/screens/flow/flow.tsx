@@ -1,6 +1,8 @@
 /** Where records go, live. */
+
 import type { VNode } from 'preact'
 import type { Flow as FlowData } from '../../../src/api-types.ts'
+import { hrefOf } from '../../../src/http/group-path.ts'
 import { plural } from '../../format.ts'
 import { Choice } from '../../parts/choice.tsx'
 import { Filter, filterOfPage } from '../../parts/filter.tsx'
@@ -98,7 +100,7 @@ function Focus({ box }: { readonly box: Box | undefined }): VNode {
         )}
       </span>
       {box !== undefined && (
-        <a class="button" href={`${PAGES[box.kind]}${encodeURIComponent(box.name)}`}>
+        <a class="button" href={hrefOf(PAGES[box.kind], box.name)}>
           Open the {box.kind}
         </a>
       )}

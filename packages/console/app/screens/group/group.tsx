@@ -1,6 +1,8 @@
 /** One consumer group: how far it is behind, since when, and which member is the reason. */
+
 import type { VNode } from 'preact'
 import type { GroupPage } from '../../../src/api-types.ts'
+import { groupPart } from '../../../src/http/group-path.ts'
 import { plural } from '../../format.ts'
 import { Action } from '../../parts/action.tsx'
 import { Failure } from '../../parts/notice.tsx'
@@ -16,7 +18,7 @@ import { SharedWork } from './shared.tsx'
 import { Topology } from './topology.tsx'
 
 export function Group({ name: id }: { readonly name: string }): VNode {
-  const path = encodeURIComponent(id)
+  const path = groupPart(id)
   const { data, error } = useLive<GroupPage>(`/api/groups/${path}`).value
   const isTopology = address.value.pathname === `/groups/${path}/topology`
   return (
@@ -99,7 +101,7 @@ function Facts({ data }: { readonly data: GroupPage | null }): VNode {
 
 function Delete({ id }: { readonly id: string }): VNode {
   const run = async (): Promise<void> => {
-    await call(`/api/groups/${encodeURIComponent(id)}`, { method: 'DELETE', body: {} })
+    await call(`/api/groups/${groupPart(id)}`, { method: 'DELETE', body: {} })
     go('/groups')
   }
   return (

@@ -1,8 +1,10 @@
 /** Moves the positions of a group. The preview shows every partition before anything changes. */
+
 import { useSignal } from '@preact/signals'
 import type { VNode } from 'preact'
 import { useEffect } from 'preact/hooks'
 import type { GroupPage, PlannedPosition, ResetPlan } from '../../../src/api-types.ts'
+import { groupPart } from '../../../src/http/group-path.ts'
 import { count, plural, UNKNOWN } from '../../format.ts'
 import { Command, quoted } from '../../parts/command.tsx'
 import { Failure } from '../../parts/notice.tsx'
@@ -32,7 +34,7 @@ function effect({ before, offset }: PlannedPosition): string {
 }
 
 export function MoveGroup({ name: id }: { readonly name: string }): VNode {
-  const path = encodeURIComponent(id)
+  const path = groupPart(id)
   const { data, error } = useLive<GroupPage>(`/api/groups/${path}`).value
   const plan = useSignal<ResetPlan | null>(null)
   const failure = useSignal<string | null>(null)
@@ -121,7 +123,7 @@ function Preview({ data: { group, members }, plan, move }: PreviewProps): VNode 
         <button class="button main" type="button" disabled={members.length > 0 || changed.length === 0} onClick={move}>
           Move position
         </button>
-        <a class="button quiet" href={`/groups/${encodeURIComponent(group.id)}`}>
+        <a class="button quiet" href={`/groups/${groupPart(group.id)}`}>
           Cancel
         </a>
       </p>

@@ -1,6 +1,8 @@
 /** The steps of a streams program: how fast each one is, and where records wait. */
+
 import type { VNode } from 'preact'
 import type { Step, Topology as TopologyData } from '../../../src/api-types.ts'
+import { groupPart } from '../../../src/http/group-path.ts'
 import { count, plural, rate, UNKNOWN } from '../../format.ts'
 import { Failure } from '../../parts/notice.tsx'
 import { useLive } from '../../state/live.ts'
@@ -13,7 +15,7 @@ const LANE_PX = 16
 const LATE_SECONDS = 15
 
 export function Topology({ group }: { readonly group: string }): VNode {
-  const { data, error } = useLive<TopologyData>(`/api/groups/${encodeURIComponent(group)}/topology`).value
+  const { data, error } = useLive<TopologyData>(`/api/groups/${groupPart(group)}/topology`).value
   const parts = [...new Set(data?.steps.map(({ subTopology }) => subTopology))].map((id) =>
     inBranches(data!.steps.filter(({ subTopology }) => subTopology === id)),
   )
