@@ -13,6 +13,7 @@ import { followLive, readWithKeys, scrollLongList, sendBack, writeAndFind } from
 import { readTopicSchemas, schemaLife } from './lib/console-schemas.ts'
 import { readTopology } from './lib/console-streams.ts'
 import { openDotGroup, shareFilter, usePalette, warnColleague } from './lib/console-team.ts'
+import { readTopicOverview } from './lib/console-topic.ts'
 import { writeLines, writeMadeUp } from './lib/console-write.ts'
 import { type Child, startChild, stopChild, until } from './lib/process.ts'
 import { freshKafka } from './targets/kafka.ts'
@@ -82,6 +83,7 @@ const pages: readonly (readonly [path: string, text: string | RegExp])[] = [
   ['/topics/demo-orders?record=0:0', 'Who has read it'],
   ['/topics/demo-orders/write', 'Copies'],
   ['/topics/demo-payments-dlq/failures', 'Failed records'],
+  ['/topics/demo-orders/overview', 'Records since'],
   ['/topics/demo-orders/partitions', 'Next offset'],
   ['/topics/demo-orders/producers', /ago$|^now$|Nobody can ask/],
   ['/topics/demo-orders/consumers', 'demo-billing'],
@@ -250,6 +252,10 @@ const checks: Checks = Object.fromEntries(
     [`${name}: the command for a reset has the group in quotes`, () => quoteGroupName(one.page)],
     [`${name}: a stopped group is moved, and shows its next records`, () => moveStoppedGroup(one.page)],
     [`${name}: a group shows its type and earlier values`, () => readLag(one.page, name === 'Ottla')],
+    [
+      `${name}: the overview of a topic shows its load and its users`,
+      () => readTopicOverview(one.page, name === 'Ottla'),
+    ],
     [`${name}: the flow follows one topic`, () => followFlow(one.page)],
     [`${name}: a colleague sees a shared filter`, async () => await shareFilter(one.page, await one.colleague())],
     [

@@ -138,6 +138,17 @@ export interface TopicPage {
   readonly readers: readonly GroupRow[]
 }
 
+/** How much a topic is written and read. */
+export interface TopicLoad {
+  readonly time: number
+  /** Records per second, for the last ten minutes in 120 parts. `read` adds up the commits of all groups. */
+  readonly written: Recent
+  readonly read: Recent
+  /** The records that each partition has got since `since`. null if its leader did not answer. */
+  readonly byPartition: readonly (number | null)[]
+  readonly since: number
+}
+
 export interface PartitionRow {
   readonly partition: number
   /** The id of a broker. null if the partition is offline. */

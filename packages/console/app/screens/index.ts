@@ -79,6 +79,11 @@ export const screens: readonly Screen[] = [
     title: 'Failed records',
     show: lazy(async () => (await import('./topic/failures.tsx')).TopicFailures),
   },
+  {
+    path: '/topics/{name}/overview',
+    title: 'Overview of a topic',
+    show: lazy(async () => (await import('./topic/overview.tsx')).TopicOverview),
+  },
   { path: '/topics/{name}/partitions', title: 'Partitions of a topic', show: TopicPartitions },
   { path: '/topics/{name}/write', title: 'Write a record', show: WriteRecord },
   { path: '/topics/{name}/producers', title: 'Producers of a topic', show: TopicProducers },

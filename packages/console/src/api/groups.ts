@@ -5,6 +5,7 @@ import { groupOfPart } from '../http/group-path.ts'
 import { ApiError, type Call, type Route } from '../http/route.ts'
 import { reportTopic } from '../streams/reports.ts'
 import { unreadOf } from '../watch/group-status.ts'
+import { CHART_PARTS } from '../watch/history.ts'
 import type { GroupState, Round } from '../watch/round.ts'
 import { sum, type Watcher } from '../watch/watcher.ts'
 import { notAvailable } from './cluster.ts'
@@ -135,8 +136,6 @@ function targetOf(fields: Body): ResetTarget {
   throw new ApiError(400, 'INVALID_REQUEST', '`to` must be start or end')
 }
 
-const PARTS = 120
-
 function groupPage(group: GroupState, round: Round, watcher: Watcher, share: ShareWork | null): GroupPage {
   const { groupId: id, members, lag } = group
   const { time } = round
@@ -178,9 +177,9 @@ function groupPage(group: GroupState, round: Round, watcher: Watcher, share: Sha
     hasTopology: round.topics.has(reportTopic(id)),
     caughtUpInMs: unread === null || gain <= 0 ? null : (unread / gain) * 1000,
     expiresInMs: expiry(group, round),
-    behind: history.levels(`behind ${id}`, time, PARTS),
-    written: history.rates(`written for ${id}`, time, undefined, PARTS),
-    read: history.rates(`read ${id}`, time, undefined, PARTS),
+    behind: history.levels(`behind ${id}`, time, CHART_PARTS),
+    written: history.rates(`written for ${id}`, time, undefined, CHART_PARTS),
+    read: history.rates(`read ${id}`, time, undefined, CHART_PARTS),
   }
 }
 

@@ -1,4 +1,5 @@
 import { expect, it } from 'vitest'
+import type { TopicLoad } from '../api-types.ts'
 import { openConsole } from '../console.test-support.ts'
 
 it('also empties a partition that another program has just added', async () => {
@@ -9,4 +10,21 @@ it('also empties a partition that another program has just added', async () => {
   const headers = { 'content-type': 'application/json' }
   expect((await fetch(`${url}/api/topics/orders/records`, { method: 'DELETE', headers })).status).toBe(200)
   expect(await (await fetch(`${url}/api/topics/orders/export`)).text()).toBe('')
+})
+
+it('counts the new records of each partition, and what groups read of this topic', async () => {
+  const { url, kafka } = await openConsole([{ name: 'orders', partitions: 3 }, 'payments'])
+  const load = async (topic: string): Promise<TopicLoad> =>
+    (await (await fetch(`${url}/api/topics/${topic}/load`)).json()) as TopicLoad
+  const isBusy = (rates: TopicLoad['read']): boolean => rates.some((rate) => rate !== null && rate > 0)
+  const { groups } = kafka.admin()
+  await kafka.producer().send('orders', { value: 'old', partition: 0 })
+  for (const topic of ['orders', 'payments']) await groups.commit('billing', { topic, partition: 0, offset: 0 })
+  expect((await load('orders')).byPartition).toEqual([0, 0, 0])
+  for (const partition of [1, 1, 2]) await kafka.producer().send('orders', { value: 'new', partition })
+  await groups.commit('billing', { topic: 'orders', partition: 0, offset: 1 })
+  await expect.poll(async () => isBusy((await load('orders')).read), { timeout: 50_000 }).toBe(true)
+  await expect.poll(async () => (await load('orders')).byPartition, { timeout: 50_000 }).toEqual([0, 2, 1])
+  const [orders, payments] = [await load('orders'), await load('payments')]
+  expect([orders.written, payments.written, payments.read].map(isBusy)).toEqual([true, false, false])
 })

@@ -1,6 +1,7 @@
-import type { PartitionRow, TopicList, TopicPage } from '../api-types.ts'
+import type { PartitionRow, TopicList, TopicLoad, TopicPage } from '../api-types.ts'
 import { Body } from '../http/body.ts'
 import { ApiError, type Call, type Route } from '../http/route.ts'
+import { CHART_PARTS } from '../watch/history.ts'
 import type { Round, TopicState } from '../watch/round.ts'
 import { groupRow, topicRow, topicRows } from './rows.ts'
 
@@ -38,6 +39,13 @@ export const topicRoutes: readonly Route[] = [
     summary: 'One topic with its partitions and the groups that read it',
     answer: 'TopicPage',
     run: topicPage,
+  },
+  {
+    method: 'GET',
+    path: '/api/topics/{topic}/load',
+    summary: 'How fast a topic was written and read in the last ten minutes, and which partitions got the records',
+    answer: 'TopicLoad',
+    run: topicLoad,
   },
   {
     method: 'PATCH',
@@ -118,6 +126,14 @@ async function topicPage({ watcher, path }: Call): Promise<TopicPage> {
     return lag.length === 0 ? [] : [groupRow({ ...group, lag }, round, watcher)]
   })
   return { time: round.time, topic: topicRow(topic, round, watcher), parts: partitionRows(topic, round), readers }
+}
+
+async function topicLoad({ watcher, path }: Call): Promise<TopicLoad> {
+  const round = await watcher.latest()
+  const topic = find(round, path['topic']!)
+  const rates = (series: string): TopicLoad['read'] =>
+    watcher.history.rates(`${series} ${topic.info.name}`, round.time, undefined, CHART_PARTS)
+  return { time: round.time, written: rates('written'), read: rates('consumed'), ...watcher.partitionWrites.of(topic) }
 }
 
 export function find(round: Round, name: string): TopicState {

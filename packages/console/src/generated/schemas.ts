@@ -606,6 +606,46 @@ export const schemas: Readonly<Record<string, object>> = {
       "readers"
     ]
   },
+  "TopicLoad": {
+    "type": "object",
+    "properties": {
+      "time": {
+        "type": "number"
+      },
+      "written": {
+        "$ref": "#/components/schemas/Recent",
+        "description": "Records per second, for the last ten minutes in 120 parts. `read` adds up the commits of all groups."
+      },
+      "read": {
+        "$ref": "#/components/schemas/Recent"
+      },
+      "byPartition": {
+        "type": "array",
+        "items": {
+          "anyOf": [
+            {
+              "type": "number"
+            },
+            {
+              "type": "null"
+            }
+          ]
+        },
+        "description": "The records that each partition has got since `since`. null if its leader did not answer."
+      },
+      "since": {
+        "type": "number"
+      }
+    },
+    "required": [
+      "time",
+      "written",
+      "read",
+      "byPartition",
+      "since"
+    ],
+    "description": "How much a topic is written and read."
+  },
   "PartitionRow": {
     "type": "object",
     "properties": {

@@ -14,15 +14,22 @@ export function writtenSince(before: Round | null, { info, starts, ends }: Topic
   return written
 }
 
+interface Progress {
+  read: number
+  written: number
+  readonly readByTopic: Map<string, number>
+}
+
 /** Only partitions whose position was known in both rounds count. */
-export function progressSince(before: Round | null, { groupId, lag }: GroupState): { read: number; written: number } {
-  const progress = { read: 0, written: 0 }
+export function progressSince(before: Round | null, { groupId, lag }: GroupState): Progress {
+  const progress: Progress = { read: 0, written: 0, readByTopic: new Map() }
   const old = new Map((before?.groups.get(groupId)?.lag ?? []).map((one) => [`${one.topic} ${one.partition}`, one]))
   for (const { topic, partition, committed, end } of lag ?? []) {
     const then = old.get(`${topic} ${partition}`)
-    if (then === undefined) continue
-    progress.written += Math.max(0, end - then.end)
-    if (committed !== null && then.committed !== null) progress.read += Math.max(0, committed - then.committed)
+    const read = committed === null || then?.committed == null ? 0 : Math.max(0, committed - then.committed)
+    progress.written += Math.max(0, end - (then?.end ?? end))
+    progress.read += read
+    progress.readByTopic.set(topic, (progress.readByTopic.get(topic) ?? 0) + read)
   }
   return progress
 }

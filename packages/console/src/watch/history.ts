@@ -5,6 +5,8 @@ import type { Recent } from '../api-types.ts'
 const ROUNDS = 300
 const RECENT_MS = 600_000
 const PARTS = 30
+/** A large chart has more parts than the small ones in tables. */
+export const CHART_PARTS = 120
 
 export class History {
   readonly #times = new Float64Array(ROUNDS).fill(Number.NaN)

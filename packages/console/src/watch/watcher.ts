@@ -7,6 +7,7 @@ import { eventsBetween } from './events.ts'
 import { behindOf, unreadOf } from './group-status.ts'
 import { progressSince, writtenSince } from './growth.ts'
 import { History } from './history.ts'
+import { PartitionWrites } from './partition-writes.ts'
 import { lookAround, type Round } from './round.ts'
 
 const INTERVAL_MS = 2000
@@ -26,6 +27,7 @@ export class Watcher {
   readonly active: Set<string> = new Set()
   /** When the newest record of a topic was written, for topics that grew since the first round. */
   readonly lastWrites: Map<string, number> = new Map()
+  readonly partitionWrites: PartitionWrites = new PartitionWrites()
   readonly pulse: Pulse
   outage: Outage | null = null
   /** Records that were written and read since the first round. */
@@ -106,6 +108,7 @@ export class Watcher {
     const before = this.#latest
     history.begin(round.time)
     history.set('nothing', 0)
+    this.partitionWrites.update(round)
     for (const [name, topic] of round.topics) {
       const growth = writtenSince(before, topic)
       this.#count(`written ${name}`, growth)
@@ -118,7 +121,8 @@ export class Watcher {
       const behind = behindOf(group)
       history.set(`behind ${id}`, behind === null ? null : behind / 1000)
       history.set(`unread ${id}`, unreadOf(group))
-      const { read, written } = progressSince(before, group)
+      const { read, written, readByTopic } = progressSince(before, group)
+      for (const [topic, records] of readByTopic) this.#count(`consumed ${topic}`, records)
       this.#count(`read ${id}`, read)
       this.#count(`written for ${id}`, written)
       this.#count('read', read)

@@ -29,6 +29,7 @@ export function TopicFrame({ name, children }: TopicFrameProps): VNode {
         label="Topic"
         tabs={[
           { title: 'Messages', href: path },
+          { title: 'Overview', href: `${path}/overview` },
           ...(live.data?.topic.isDeadLetter === true ? [{ title: 'Failed records', href: `${path}/failures` }] : []),
           { title: 'Partitions', href: `${path}/partitions` },
           { title: 'Producers', href: `${path}/producers` },

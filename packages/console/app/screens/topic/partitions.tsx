@@ -4,7 +4,7 @@ import { bytes, count, UNKNOWN } from '../../format.ts'
 import { type Column, Table } from '../../parts/table.tsx'
 import { TopicFrame } from './head.tsx'
 
-function recordsOf({ start, end }: PartitionRow): number | null {
+export function recordsOf({ start, end }: PartitionRow): number | null {
   return start === null || end === null ? null : Number(BigInt(end) - BigInt(start))
 }
 

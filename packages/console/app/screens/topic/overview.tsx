@@ -1,0 +1,87 @@
+/** A topic at a glance: how fast it is written and read, which partitions do the work, and who uses it. */
+import type { VNode } from 'preact'
+import type { Recent, TopicLoad, TopicPage } from '../../../src/api-types.ts'
+import { ago, bytes, UNKNOWN } from '../../format.ts'
+import { Failure } from '../../parts/notice.tsx'
+import { RecentCharts } from '../../parts/recent-charts.tsx'
+import { useLive } from '../../state/live.ts'
+import { VolumeChart } from '../records/volume.tsx'
+import { TopicFrame } from './head.tsx'
+import { PartitionStrip } from './strip.tsx'
+import { Readers, Writers } from './users.tsx'
+
+const DAY_S = 86_400
+const LOADING: Recent = [null, null]
+
+export function TopicOverview({ name }: { readonly name: string }): VNode {
+  return <TopicFrame name={name}>{({ data }) => data !== null && <Overview page={data} />}</TopicFrame>
+}
+
+function Overview({ page }: { readonly page: TopicPage }): VNode {
+  const path = `/topics/${encodeURIComponent(page.topic.name)}`
+  const { data: load, error } = useLive<TopicLoad>(`/api${path}/load`).value
+  return (
+    <>
+      {error !== null && (
+        <section>
+          <Failure text={error} />
+        </section>
+      )}
+      <div class="answer">
+        <Facts page={page} />
+        <RecentCharts
+          time={load?.time ?? page.time}
+          written={load?.written ?? LOADING}
+          read={load?.read ?? LOADING}
+          height={128}
+        />
+      </div>
+      <PartitionStrip parts={page.parts} load={load} />
+      <div class="halves">
+        <Writers topic={page.topic.name} path={path} />
+        <Readers groups={page.readers} path={path} />
+      </div>
+      <section class="only-shown" aria-labelledby="volume">
+        <div class="bar">
+          <h2 id="volume">Volume</h2>
+          <span class="soft">By the timestamps of the records.</span>
+          <a class="link end" href={path}>
+            Read the records
+          </a>
+        </div>
+        <VolumeChart path={`/api${path}`} records={[]} reached={null} chosen="" />
+      </section>
+    </>
+  )
+}
+
+/** The head of the page has the other facts. */
+function Facts({ page: { topic, parts, time } }: { readonly page: TopicPage }): VNode {
+  const size = topic.bytes === null || Number(topic.records) === 0 ? null : Number(topic.bytes) / Number(topic.records)
+  const leaders = [...new Set(parts.flatMap(({ leader }) => leader ?? []))].sort((a, b) => a - b)
+  // The sizes are some seconds older than the offsets, so a new topic has records without a size.
+  const about = (value: number | null): string =>
+    value === null || size === 0 ? UNKNOWN : `≈ ${bytes(Math.round(value))}`
+  return (
+    <dl>
+      <div>
+        <dt>Last write</dt>
+        <dd>{topic.lastWrite === null ? 'none seen yet' : ago(topic.lastWrite, time)}</dd>
+      </div>
+      <div>
+        <dt>One record on disk</dt>
+        <dd>{about(size)}</dd>
+      </div>
+      <div>
+        <dt>One day at this speed</dt>
+        <dd>{about(size === null || topic.written === null ? null : size * topic.written * DAY_S)}</dd>
+      </div>
+      <div>
+        <dt>Leaders</dt>
+        <dd>
+          {leaders.length === 0 ? 'none' : `${leaders.length === 1 ? 'broker' : 'brokers'} ${leaders.join(', ')}`}
+        </dd>
+      </div>
+    </dl>
+  )
+}

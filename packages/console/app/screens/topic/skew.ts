@@ -1,0 +1,27 @@
+/** Says whether the partitions of a topic have the same load. */
+
+/** With fewer records or bytes, chance decides which partition has the most. */
+const ENOUGH = 100
+/** A partition is hot from this multiple of the average of the others on. */
+const HOT = 2
+
+interface Skew {
+  readonly text: string
+  /** The partition that has much more than the others. */
+  readonly hot: number | null
+}
+
+/** `values` has a number for each partition. null means unknown. */
+export function skewOf(values: readonly (number | null)[]): Skew {
+  const known = values.filter((value) => value !== null)
+  const total = known.reduce((sum, value) => sum + value, 0)
+  if (known.length === 0) return { text: 'The numbers are unknown.', hot: null }
+  if (total === 0) return { text: 'There are none.', hot: null }
+  if (known.length === 1) return { text: '', hot: null }
+  const most = known.reduce((a, b) => Math.max(a, b))
+  const at = values.indexOf(most)
+  const isHot = most >= ENOUGH && most >= (HOT * (total - most)) / (known.length - 1)
+  const percent = (share: number): string => `${Number((share * 100).toPrecision(2))}\u00a0%`
+  const text = `Partition ${at} has the most: ${percent(most / total)}. An even share is ${percent(1 / known.length)}.`
+  return { text, hot: isHot ? at : null }
+}

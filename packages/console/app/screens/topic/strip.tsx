@@ -1,0 +1,66 @@
+/** One bar for each partition, so that a partition with too much load stands out. */
+import type { VNode } from 'preact'
+import type { PartitionRow, TopicLoad } from '../../../src/api-types.ts'
+import { bytes, count, timeOfDay } from '../../format.ts'
+import { Choice } from '../../parts/choice.tsx'
+import { query } from '../../state/route.ts'
+import { recordsOf } from './partitions.tsx'
+import { skewOf } from './skew.ts'
+
+/** With more partitions, the bars are narrow and have no text. */
+const MAX_LABELS = 32
+const MEASURES = [
+  { id: '', label: 'New records' },
+  { id: 'records', label: 'All records' },
+  { id: 'size', label: 'Size' },
+]
+
+interface StripProps {
+  readonly parts: readonly PartitionRow[]
+  readonly load: TopicLoad | null
+}
+
+interface Measured {
+  readonly title: string
+  readonly values: readonly (number | null)[]
+  readonly words: (value: number | null) => string
+}
+
+function measure({ parts, load }: StripProps): Measured {
+  if (query('load') === 'records') return { title: 'All records.', values: parts.map(recordsOf), words: count }
+  if (query('load') === 'size') {
+    const values = parts.map((part) => (part.bytes === null ? null : Number(part.bytes)))
+    return { title: 'Bytes on disk.', values, words: bytes }
+  }
+  const values = parts.map(({ partition }) => load?.byPartition[partition] ?? null)
+  return { title: load === null ? '' : `Records since ${timeOfDay(load.since)}.`, values, words: count }
+}
+
+export function PartitionStrip(props: StripProps): VNode {
+  const { title, values, words } = measure(props)
+  const { text, hot } = skewOf(values)
+  const most = values.reduce((high: number, value) => Math.max(high, value ?? 0), 1)
+  const isDense = values.length > MAX_LABELS
+  return (
+    <section aria-labelledby="load">
+      <div class="bar">
+        <h2 id="load">Load of the partitions</h2>
+        <span class="end" />
+        <Choice label="Kind of load" name="load" options={MEASURES} />
+      </div>
+      <p class="strip-words soft">
+        {title} {title !== '' && <span class={hot === null ? '' : 'warn-text'}>{text}</span>}
+      </p>
+      <ol class={isDense ? 'strip dense' : 'strip'} aria-labelledby="load">
+        {values.map((value, at) => (
+          <li key={at} class={at === hot ? 'hot' : ''} title={`Partition ${at}: ${words(value)}`}>
+            <i class={value === null ? 'unknown' : ''} style={{ '--at': `${((value ?? 0) / most) * 100}%` }} />
+            <span class={isDense ? 'hidden' : ''}>
+              <small>#{at}</small> {words(value)}
+            </span>
+          </li>
+        ))}
+      </ol>
+    </section>
+  )
+}

@@ -1,0 +1,80 @@
+/** The first writers and readers of a topic. Their own tabs have all of them, with more facts. */
+import type { ComponentChildren, VNode } from 'preact'
+import type { ClientList, GroupRow } from '../../../src/api-types.ts'
+import { count, UNKNOWN } from '../../format.ts'
+import { Behind } from '../../parts/distance.tsx'
+import { Failure } from '../../parts/notice.tsx'
+import { Silent } from '../../parts/silent.tsx'
+import { GroupState } from '../../parts/status.tsx'
+import { useLive } from '../../state/live.ts'
+import { clientKey } from '../clients.tsx'
+
+const SHOWN = 5
+
+export function Writers({ topic, path }: { readonly topic: string; readonly path: string }): VNode {
+  const { data, error } = useLive<ClientList>('/api/clients').value
+  const writers = data?.clients?.filter(({ writes }) => writes.includes(topic)) ?? []
+  const nobody =
+    data?.clients === null
+      ? 'Only the console inside a broker of Ottla knows the producers. It shows them if you may describe the cluster.'
+      : 'Nobody writes this topic now.'
+  const rows = writers.map((client) => (
+    <li key={clientKey(client)}>
+      <span class="name">{client.id || UNKNOWN}</span>
+      <span class="data soft">{client.host}</span>
+    </li>
+  ))
+  return (
+    <Some title="Who writes" rows={rows} all={`${path}/producers`} nobody={data === null ? '' : nobody}>
+      <Silent brokers={data?.silent ?? []} />
+      {error !== null && <Failure text={error} />}
+    </Some>
+  )
+}
+
+export function Readers({ groups, path }: { readonly groups: readonly GroupRow[]; readonly path: string }): VNode {
+  // The order must not change with each new number.
+  const rank = ({ status, members }: GroupRow): number =>
+    status === 'behind' || status === 'stopped' ? 0 : members > 0 ? 1 : 2
+  const rows = groups
+    .toSorted((a, b) => rank(a) - rank(b) || (a.id < b.id ? -1 : 1))
+    .map(({ id, status, behindMs, lateMs }) => (
+      <li key={id}>
+        <a class="name" href={`/groups/${encodeURIComponent(id)}`}>
+          {id}
+        </a>
+        <GroupState status={status} />
+        <span class="n">
+          <Behind ms={behindMs} lateMs={lateMs} /> <span class="dim wide">behind</span>
+        </span>
+      </li>
+    ))
+  return <Some title="Who reads" rows={rows} all={`${path}/consumers`} nobody="No group reads this topic." />
+}
+
+interface SomeProps {
+  readonly title: string
+  readonly rows: readonly VNode[]
+  /** The address of the whole list. */
+  readonly all: string
+  /** The text for an empty list. */
+  readonly nobody: string
+  readonly children?: ComponentChildren
+}
+
+function Some({ title, rows, all, nobody, children }: SomeProps): VNode {
+  return (
+    <section aria-label={title}>
+      <div class="bar">
+        <h2>{title}</h2>
+        {rows.length > SHOWN && (
+          <a class="link end" href={all}>
+            Show all {count(rows.length)}
+          </a>
+        )}
+      </div>
+      <ul class="some">{rows.length === 0 ? <li class="soft">{nobody}</li> : rows.slice(0, SHOWN)}</ul>
+      {children}
+    </section>
+  )
+}

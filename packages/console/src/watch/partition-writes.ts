@@ -1,0 +1,30 @@
+/** How many records each partition has got in the last minutes. A history for each partition would need too much memory. */
+import type { Round, TopicState } from './round.ts'
+
+const STEP_MS = 300_000
+
+type Mark = Pick<Round, 'time' | 'topics'>
+
+/** Keeps two old rounds. The counts begin at the older one, which is five to ten minutes old. */
+export class PartitionWrites {
+  #older: Mark | null = null
+  #newer: Mark | null = null
+
+  update({ time, topics }: Mark): void {
+    if (this.#newer !== null && time - this.#newer.time < STEP_MS) return
+    this.#older = this.#newer ?? { time, topics }
+    this.#newer = { time, topics }
+  }
+
+  /** Call it only after the first `update`. */
+  of({ info, ends }: TopicState): { since: number; byPartition: (number | null)[] } {
+    const { time, topics } = this.#older!
+    const old = topics.get(info.name)
+    const byPartition = info.partitions.map(({ index }) => {
+      const isNew = old?.info.id !== info.id || index >= old.info.partitions.length
+      const [from, to] = [isNew ? 0 : old.ends.get(index), ends.get(index)]
+      return from === undefined || to === undefined ? null : Math.max(0, to - from)
+    })
+    return { since: time, byPartition }
+  }
+}
