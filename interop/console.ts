@@ -13,7 +13,7 @@ import { followLive, readWithKeys, scrollLongList, sendBack, writeAndFind } from
 import { readTopicSchemas, schemaLife } from './lib/console-schemas.ts'
 import { readTopology } from './lib/console-streams.ts'
 import { openDotGroup, shareFilter, usePalette, warnColleague } from './lib/console-team.ts'
-import { readTopicOverview } from './lib/console-topic.ts'
+import { readTopicAccess, readTopicOverview } from './lib/console-topic.ts'
 import { writeLines, writeMadeUp } from './lib/console-write.ts'
 import { type Child, startChild, stopChild, until } from './lib/process.ts'
 import { freshKafka } from './targets/kafka.ts'
@@ -88,6 +88,7 @@ const pages: readonly (readonly [path: string, text: string | RegExp])[] = [
   ['/topics/demo-orders/producers', /ago$|^now$|Nobody can ask/],
   ['/topics/demo-orders/consumers', 'demo-billing'],
   ['/topics/demo-orders/settings', 'cleanup.policy'],
+  ['/topics/demo-orders/access', 'Everybody may do everything'],
   ['/groups', 'demo-billing'],
   ['/groups/demo-billing', 'Records per second'],
   ['/groups/demo-billing/move', 'Stop the consumers first'],
@@ -287,6 +288,8 @@ await runChecks(
     'a streams program shows its steps': () => readTopology(shown.Ottla.page, bootstrap),
     'users see only what they may, after a login': async () =>
       await logInAndOut((await open(browser, secured.address)).page),
+    'a topic shows who may use it, and through which rule': async () =>
+      await readTopicAccess((await open(browser, secured.address)).page),
     'a cluster that does not answer is named, and the last numbers stay': async () => {
       await kafka.kill()
       await shown['Apache Kafka'].page.getByText(/No broker answers since/).waitFor()

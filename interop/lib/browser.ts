@@ -55,6 +55,12 @@ export async function launchBrowser(): Promise<Browser> {
   return await chromium.launch({ executablePath: '/usr/bin/chromium', args: ['--no-sandbox'] })
 }
 
+/** Calls the API from the page, with its login. */
+export async function send(page: Page, method: string, url: string, body: object): Promise<void> {
+  const request = { method, headers: { 'content-type': 'application/json' }, body: JSON.stringify(body) }
+  await page.evaluate(`fetch(${JSON.stringify(url)}, ${JSON.stringify(request)}).then(({ ok }) => ok)`)
+}
+
 interface Violation {
   readonly id: string
   readonly help: string

@@ -1,5 +1,5 @@
 // Checks of the console's pages about groups. They need the demo.
-import type { Page } from './browser.ts'
+import { type Page, send } from './browser.ts'
 
 /** The button moves the group to the positions of the preview. So the preview of an earlier choice must not stay. */
 export async function dropOldPreview(page: Page): Promise<void> {
@@ -15,19 +15,15 @@ export async function dropOldPreview(page: Page): Promise<void> {
 /** Every client can choose the name of a group, and an administrator pastes the command into a shell. */
 export async function quoteGroupName(page: Page): Promise<void> {
   const path = `/groups/${encodeURIComponent('a/b; echo $(id)')}`
-  const send = async (method: string, url: string, body: object): Promise<void> => {
-    const request = { method, headers: { 'content-type': 'application/json' }, body: JSON.stringify(body) }
-    await page.evaluate(`fetch(${JSON.stringify(url)}, ${JSON.stringify(request)}).then(({ ok }) => ok)`)
-  }
   await page.goto('/groups')
-  await send('POST', `/api${path}/offsets`, { offsets: [{ topic: 'demo-orders', partition: 0, offset: '0' }] })
+  await send(page, 'POST', `/api${path}/offsets`, { offsets: [{ topic: 'demo-orders', partition: 0, offset: '0' }] })
   try {
     await page.goto(`${path}/move`)
     const command = await page.getByText(/group reset/).innerText()
     if (!command.includes("reset 'a/b; echo $(id)' --to")) throw new Error(`the name has no quotes: ${command}`)
   } finally {
     await page.goto('/groups')
-    await send('DELETE', `/api${path}`, {})
+    await send(page, 'DELETE', `/api${path}`, {})
   }
 }
 

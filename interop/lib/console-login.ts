@@ -46,7 +46,7 @@ export async function securedProperties(): Promise<string> {
   return file
 }
 
-async function logIn(page: Page, name: string, password: string): Promise<void> {
+export async function logIn(page: Page, name: string, password: string): Promise<void> {
   // The page before the login can have a field with the same label.
   await page.getByRole('heading', { name: 'Log in' }).waitFor()
   await page.getByLabel('Name').fill(name)

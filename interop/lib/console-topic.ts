@@ -1,5 +1,6 @@
 // Checks of the tabs of a topic.
-import type { Page } from './browser.ts'
+import { accessProblems, type Page, send } from './browser.ts'
+import { logIn } from './console-login.ts'
 
 /** It needs the demo. Only a console inside a broker knows the producers. */
 export async function readTopicOverview(page: Page, isInBroker: boolean): Promise<void> {
@@ -20,4 +21,31 @@ export async function readTopicOverview(page: Page, isInBroker: boolean): Promis
     .getByRole('list', { name: 'Load of the partitions' })
     .getByText(/^#0 .*B$/)
     .waitFor()
+}
+
+/** It needs the broker with the users admin and alice. */
+export async function readTopicAccess(page: Page): Promise<void> {
+  await page.goto('/topics')
+  await logIn(page, 'admin', 'admin-secret')
+  await page.getByRole('heading', { name: 'Topics' }).waitFor()
+  await send(page, 'POST', '/api/topics', { name: 'invoices' })
+  await page.goto('/topics/invoices/access')
+  await page.getByText('There is no rule. Only super users may use the topic.').waitFor()
+  const rule = { principal: 'User:alice', resource: 'topic', name: 'invoices' }
+  const acls = [
+    { ...rule, operation: 'all', pattern: 'prefixed', name: 'inv' },
+    { ...rule, operation: 'write', permission: 'deny', host: '10.0.0.9' },
+  ]
+  await send(page, 'POST', '/api/acls', { acls })
+  await page.getByRole('row', { name: /^admin super user Yes Yes/ }).waitFor()
+  await page.getByRole('row', { name: /^alice from 10.0.0.9 Yes rule 1 Denied rule 2/ }).waitFor()
+  await page.getByRole('row', { name: /^everybody else No No/ }).waitFor()
+  await page.getByText('Rule 1 alice may do everything with all topics that begin with inv').waitFor()
+  const problems = await accessProblems(page, 'the access to a topic')
+  if (problems.length > 0) throw new Error(problems.join('; '))
+  await page.getByRole('button', { name: 'Log out' }).click()
+  await logIn(page, 'alice', 'alice-secret')
+  await page.getByRole('heading', { name: 'Log in' }).waitFor({ state: 'detached' })
+  await page.goto('/topics/invoices/access')
+  await page.getByText('You may not see users and permissions').waitFor()
 }

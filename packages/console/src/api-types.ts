@@ -533,6 +533,35 @@ export interface AccessAnswer {
   readonly knowsSuperUsers: boolean
 }
 
+/** Who may use one topic. */
+export interface TopicAccess {
+  /** The rules that are about the topic. null if the cluster has no authorizer, so that everybody may do everything. */
+  readonly rules: readonly AclRow[] | null
+  /** The super users, the users that the rules name, and last `User:*` for all others. */
+  readonly users: readonly UserAccess[]
+  /** False if the console cannot know the super users, and whether a topic without rules is open for everybody. */
+  readonly knowsSuperUsers: boolean
+}
+
+export interface UserAccess {
+  readonly principal: string
+  /** The address of the client. `*` means all addresses that have no entry of their own. */
+  readonly host: string
+  readonly read: Verdict
+  readonly write: Verdict
+  readonly changeSettings: Verdict
+  readonly addPartitions: Verdict
+  /** For the topic and for its records. */
+  readonly delete: Verdict
+}
+
+export interface Verdict {
+  readonly isAllowed: boolean
+  readonly reason: 'rule' | 'no rule' | 'no rule about it' | 'super user'
+  /** The rule that decides. */
+  readonly rule: AclRow | null
+}
+
 export interface UserList {
   readonly users: readonly UserRow[]
 }

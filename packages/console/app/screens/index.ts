@@ -90,6 +90,11 @@ export const screens: readonly Screen[] = [
   { path: '/topics/{name}/consumers', title: 'Consumers of a topic', show: TopicConsumers },
   { path: '/topics/{name}/schema', title: 'Schema of a topic', show: schemaPage('TopicSchemas') },
   { path: '/topics/{name}/settings', title: 'Settings of a topic', show: TopicSettings },
+  {
+    path: '/topics/{name}/access',
+    title: 'Access to a topic',
+    show: lazy(async () => (await import('./topic/access.tsx')).TopicAccess),
+  },
   { path: '/groups/{name}', title: 'Consumer group', show: Group },
   { path: '/groups/{name}/topology', title: 'Topology of a program', show: Group },
   { path: '/groups/{name}/move', title: 'Move a position', show: MoveGroup },

@@ -1,5 +1,6 @@
 /** Answers "may this user do that?" with the rule that decides, like Apache Kafka's authorizer. */
 import type { Acl } from '@ottla/client'
+import type { Verdict } from '../api-types.ts'
 
 export interface AccessQuestion extends Pick<Acl, 'principal' | 'operation' | 'resource' | 'name'> {
   /** The address of the client. null means any address. */
@@ -18,6 +19,20 @@ export interface AuthorizerSettings {
 const INCLUDED: Partial<Record<Acl['operation'], readonly Acl['operation'][]>> = {
   describe: ['read', 'write', 'delete', 'alter'],
   'describe-configs': ['alter-configs'],
+}
+
+/** Like `decide`, also for super users and for resources without rules. `settings` is null if they are unknown. */
+export function verdictOf(
+  acls: readonly Acl[],
+  settings: AuthorizerSettings | null,
+  question: AccessQuestion,
+): Verdict {
+  if (settings?.superUsers.has(question.principal) === true)
+    return { isAllowed: true, reason: 'super user', rule: null }
+  const rule = decide(acls, question)
+  if (rule !== null) return { isAllowed: rule.permission === 'allow', reason: 'rule', rule }
+  const isOpen = settings?.allowsWithoutAcl === true && !acls.some((acl) => isAbout(acl, question))
+  return { isAllowed: isOpen, reason: isOpen ? 'no rule about it' : 'no rule', rule }
 }
 
 /** Returns the deciding rule. A rule that denies something wins over all others. null means that no rule fits. */

@@ -1,8 +1,9 @@
 /** The calls about users and their permissions. */
 import { type Acl, KafkaError } from '@ottla/client'
 import { aclOf, inWords } from '../access/acl.ts'
-import { type AccessQuestion, decide, isAbout } from '../access/decide.ts'
-import type { AccessAnswer, AclList, UserList } from '../api-types.ts'
+import { type AccessQuestion, verdictOf } from '../access/decide.ts'
+import { topicAccess } from '../access/topic.ts'
+import type { AccessAnswer, AclList, TopicAccess, UserList } from '../api-types.ts'
 import { Body } from '../http/body.ts'
 import { ApiError, type Call, type Route } from '../http/route.ts'
 import { done } from './topics.ts'
@@ -50,6 +51,13 @@ export const accessRoutes: readonly Route[] = [
     },
     answer: 'AccessAnswer',
     run: check,
+  },
+  {
+    method: 'GET',
+    path: '/api/topics/{topic}/access',
+    summary: 'Who may read, write and change a topic, and the rules that decide',
+    answer: 'TopicAccess',
+    run: async (call): Promise<TopicAccess> => topicAccess(await aclsOf(call), call.authorizer, call.path['topic']!),
   },
   {
     method: 'GET',
@@ -115,20 +123,9 @@ async function check(call: Call): Promise<AccessAnswer> {
   const { principal, operation, resource, name } = aclOf(new Body(Object.fromEntries(query)))
   const question: AccessQuestion = { principal, operation, resource, name, host: query.get('host') }
   const acls = await aclsOf(call)
-  const verdict = (isAllowed: boolean, reason: AccessAnswer['reason'], rule: Acl | null = null): AccessAnswer => ({
-    isAllowed,
-    reason,
-    rule,
-    knowsSuperUsers: authorizer !== null,
-  })
-  if (acls === null) return verdict(true, 'no authorizer')
-  if (authorizer?.superUsers.has(principal) === true) return verdict(true, 'super user')
-  const answerTo = (asked: AccessQuestion): AccessAnswer => {
-    const rule = decide(acls, asked)
-    if (rule !== null) return verdict(rule.permission === 'allow', 'rule', rule)
-    const isOpen = authorizer?.allowsWithoutAcl === true && !acls.some((acl) => isAbout(acl, asked))
-    return verdict(isOpen, isOpen ? 'no rule about it' : 'no rule')
-  }
+  const knowsSuperUsers = authorizer !== null
+  if (acls === null) return { isAllowed: true, reason: 'no authorizer', rule: null, knowsSuperUsers }
+  const answerTo = (asked: AccessQuestion): AccessAnswer => ({ ...verdictOf(acls, authorizer, asked), knowsSuperUsers })
   const own = answerTo(question)
   if (own.isAllowed || resource !== 'topic' || operation !== 'create') return own
   // A user with CREATE for the cluster may create every topic, also against a rule about the topic.

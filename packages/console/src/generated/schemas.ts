@@ -2234,6 +2234,119 @@ export const schemas: Readonly<Record<string, object>> = {
       "knowsSuperUsers"
     ]
   },
+  "TopicAccess": {
+    "type": "object",
+    "properties": {
+      "rules": {
+        "anyOf": [
+          {
+            "type": "array",
+            "items": {
+              "$ref": "#/components/schemas/AclRow"
+            }
+          },
+          {
+            "type": "null"
+          }
+        ],
+        "description": "The rules that are about the topic. null if the cluster has no authorizer, so that everybody may do everything."
+      },
+      "users": {
+        "type": "array",
+        "items": {
+          "$ref": "#/components/schemas/UserAccess"
+        },
+        "description": "The super users, the users that the rules name, and last `User:*` for all others."
+      },
+      "knowsSuperUsers": {
+        "type": "boolean",
+        "description": "False if the console cannot know the super users, and whether a topic without rules is open for everybody."
+      }
+    },
+    "required": [
+      "rules",
+      "users",
+      "knowsSuperUsers"
+    ],
+    "description": "Who may use one topic."
+  },
+  "UserAccess": {
+    "type": "object",
+    "properties": {
+      "principal": {
+        "type": "string"
+      },
+      "host": {
+        "type": "string",
+        "description": "The address of the client. `*` means all addresses that have no entry of their own."
+      },
+      "read": {
+        "$ref": "#/components/schemas/Verdict"
+      },
+      "write": {
+        "$ref": "#/components/schemas/Verdict"
+      },
+      "changeSettings": {
+        "$ref": "#/components/schemas/Verdict"
+      },
+      "addPartitions": {
+        "$ref": "#/components/schemas/Verdict"
+      },
+      "delete": {
+        "$ref": "#/components/schemas/Verdict",
+        "description": "For the topic and for its records."
+      }
+    },
+    "required": [
+      "principal",
+      "host",
+      "read",
+      "write",
+      "changeSettings",
+      "addPartitions",
+      "delete"
+    ]
+  },
+  "Verdict": {
+    "type": "object",
+    "properties": {
+      "isAllowed": {
+        "type": "boolean"
+      },
+      "reason": {
+        "anyOf": [
+          {
+            "const": "rule"
+          },
+          {
+            "const": "no rule"
+          },
+          {
+            "const": "no rule about it"
+          },
+          {
+            "const": "super user"
+          }
+        ]
+      },
+      "rule": {
+        "anyOf": [
+          {
+            "$ref": "#/components/schemas/AclRow"
+          },
+          {
+            "type": "null"
+          }
+        ],
+        "description": "The rule that decides."
+      }
+    },
+    "required": [
+      "isAllowed",
+      "reason",
+      "rule"
+    ]
+  },
   "UserList": {
     "type": "object",
     "properties": {

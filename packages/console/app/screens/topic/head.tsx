@@ -36,6 +36,7 @@ export function TopicFrame({ name, children }: TopicFrameProps): VNode {
           { title: 'Consumers', href: `${path}/consumers` },
           { title: 'Schema', href: `${path}/schema` },
           { title: 'Settings', href: `${path}/settings` },
+          { title: 'Access', href: `${path}/access` },
         ]}
       />
       {live.error !== null && (

@@ -1,0 +1,106 @@
+/** Who may read, write and change a topic, and which rule decides. */
+import type { VNode } from 'preact'
+import type { TopicAccess as Access, AclRow, UserAccess, Verdict } from '../../../src/api-types.ts'
+import { type Column, Table } from '../../parts/table.tsx'
+import { useLive } from '../../state/live.ts'
+import { AccessFailure } from '../access/head.tsx'
+import { NoAuthorizer } from '../access/rules.tsx'
+import { sentence, user } from '../access/words.ts'
+import { TopicFrame } from './head.tsx'
+
+const QUESTIONS = [
+  ['read', 'Read', ''],
+  ['write', 'Write', ''],
+  ['changeSettings', 'Change settings', ''],
+  ['addPartitions', 'Add partitions', 'wide'],
+  ['delete', 'Delete', ''],
+] as const
+
+export function TopicAccess({ name }: { readonly name: string }): VNode {
+  return <TopicFrame name={name}>{({ data }) => data !== null && <Permissions topic={name} />}</TopicFrame>
+}
+
+function Permissions({ topic }: { readonly topic: string }): VNode | null {
+  const { data, error } = useLive<Access>(`/api/topics/${encodeURIComponent(topic)}/access`).value
+  if (error !== null) return <AccessFailure text={error} />
+  if (data === null) return null
+  const { rules, users, knowsSuperUsers } = data
+  if (rules === null) return <NoAuthorizer />
+  return (
+    <>
+      {(knowsSuperUsers || rules.length > 0) && (
+        <section>
+          <Table
+            label="Users of the topic"
+            kind="permissions"
+            columns={columnsOf(users, rules)}
+            rows={users}
+            keyOf={({ principal, host }) => `${principal} ${host}`}
+          />
+          <p class="more">
+            A rule that denies something wins over all other rules. A consumer also needs a permission for its group.{' '}
+            {!knowsSuperUsers &&
+              'Super users may do everything. They are missing here, because a client cannot see their list.'}
+          </p>
+        </section>
+      )}
+      <section aria-labelledby="rules">
+        <div class="bar">
+          <h2 id="rules">Rules about this topic</h2>
+          <a class="button end" href={`/access/add?name=${encodeURIComponent(topic)}`}>
+            Add permission
+          </a>
+        </div>
+        <ol class="some numbered">
+          {rules.map((rule, at) => (
+            <li key={at}>
+              <span class="dim">Rule {at + 1}</span> <span>{sentence(rule)}</span>
+            </li>
+          ))}
+          {rules.length === 0 && <li class="soft">There is no rule. {withoutRules(data)}</li>}
+        </ol>
+      </section>
+    </>
+  )
+}
+
+function withoutRules({ users, knowsSuperUsers }: Access): string {
+  if (!knowsSuperUsers) {
+    return 'Only super users may use the topic, unless the brokers have allow.everyone.if.no.acl.found=true. A client cannot see this setting.'
+  }
+  return users.at(-1)!.read.isAllowed
+    ? 'Everybody may use the topic, because of allow.everyone.if.no.acl.found=true. The first rule ends that.'
+    : 'Only super users may use the topic.'
+}
+
+function columnsOf(users: readonly UserAccess[], rules: readonly AclRow[]): Column<UserAccess>[] {
+  const numbers = new Map(rules.map((rule, at) => [JSON.stringify(rule), at + 1]))
+  const withHosts = new Set(users.filter(({ host }) => host !== '*').map(({ principal }) => principal))
+  const isAlone = users.every(({ principal }) => principal === 'User:*')
+  const nameOf = (row: UserAccess): string => (row.principal === 'User:*' && !isAlone ? 'everybody else' : user(row))
+  const noteOf = ({ principal, host, read }: UserAccess): string => {
+    if (read.reason === 'super user') return 'super user'
+    return host !== '*' ? `from ${host}` : withHosts.has(principal) ? 'from other addresses' : ''
+  }
+  const answer = ({ isAllowed, rule }: Verdict): VNode => (
+    <span title={rule === null ? undefined : sentence(rule)}>
+      <span class={isAllowed ? 'name' : 'dim'}>{isAllowed ? 'Yes' : rule === null ? 'No' : 'Denied'}</span>{' '}
+      {rule !== null && <small>rule&nbsp;{numbers.get(JSON.stringify(rule))}</small>}
+    </span>
+  )
+  return [
+    {
+      id: 'user',
+      head: 'User',
+      cell: (row) => (
+        <>
+          <span class="name" title={row.principal}>
+            {nameOf(row)}
+          </span>{' '}
+          <small>{noteOf(row)}</small>
+        </>
+      ),
+    },
+    ...QUESTIONS.map(([id, head, kind]) => ({ id, head, kind, cell: (row: UserAccess) => answer(row[id]) })),
+  ]
+}

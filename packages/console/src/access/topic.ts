@@ -1,0 +1,48 @@
+/** Answers "who may use this topic?". */
+import type { Acl } from '@ottla/client'
+import type { TopicAccess, UserAccess, Verdict } from '../api-types.ts'
+import { type AuthorizerSettings, isAbout, verdictOf } from './decide.ts'
+
+const EVERYBODY = 'User:*'
+
+/** `acls` is null if the cluster has no authorizer. */
+export function topicAccess(
+  acls: readonly Acl[] | null,
+  settings: AuthorizerSettings | null,
+  name: string,
+): TopicAccess {
+  const knowsSuperUsers = settings !== null
+  if (acls === null) return { rules: null, users: [], knowsSuperUsers }
+  const topic = { resource: 'topic', name } as const
+  // Brokers list the rules in any order.
+  const keyOf = (acl: Acl): string => Object.values(acl).join(' ')
+  const rules = acls.filter((acl) => isAbout(acl, topic)).sort((a, b) => (keyOf(a) < keyOf(b) ? -1 : 1))
+  const byUser = Map.groupBy(rules, ({ principal }) => principal)
+  const named = [...byUser.keys()].filter((principal) => principal !== EVERYBODY).sort()
+  const users = [...new Set([...(settings?.superUsers ?? []), ...named, EVERYBODY])].flatMap((principal) => {
+    const own = [...new Set([principal, EVERYBODY])].flatMap((one) => byUser.get(one) ?? [])
+    // A rule about another user closes the topic for this one, too.
+    const known = settings && { ...settings, allowsWithoutAcl: settings.allowsWithoutAcl && rules.length === 0 }
+    const from = (host: string): UserAccess => {
+      const may = (operation: Acl['operation']): Verdict =>
+        verdictOf(own, known, { ...topic, principal, host, operation })
+      return {
+        principal,
+        host,
+        read: may('read'),
+        write: may('write'),
+        changeSettings: may('alter-configs'),
+        addPartitions: may('alter'),
+        delete: may('delete'),
+      }
+    }
+    const usual = from('*')
+    const special = [...new Set(own.map(({ host }) => host))].sort().map(from)
+    return [...special.filter((one) => answersOf(one) !== answersOf(usual)), usual]
+  })
+  return { rules, users, knowsSuperUsers }
+}
+
+function answersOf({ read, write, changeSettings, addPartitions, delete: remove }: UserAccess): string {
+  return [read, write, changeSettings, addPartitions, remove].map(({ isAllowed }) => isAllowed).join()
+}
