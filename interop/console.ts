@@ -7,6 +7,7 @@ import { nodeBinary } from './lib/cache.ts'
 import { type Checks, runChecks } from './lib/checks.ts'
 import { dropOldPreview, followFlow, moveStoppedGroup, quoteGroupName, readLag } from './lib/console-groups.ts'
 import { logInAndOut, securedProperties } from './lib/console-login.ts'
+import { watchMembers } from './lib/console-members.ts'
 import { markTransactions, missPartition, readPacked, searchAtFullSpeed } from './lib/console-messages.ts'
 import { readAlerts, readAudit, readCharts } from './lib/console-operation.ts'
 import { followLive, readWithKeys, scrollLongList, sendBack, writeAndFind } from './lib/console-records.ts'
@@ -91,6 +92,9 @@ const pages: readonly (readonly [path: string, text: string | RegExp])[] = [
   ['/topics/demo-orders/access', 'Everybody may do everything'],
   ['/groups', 'demo-billing'],
   ['/groups/demo-billing', 'Records per second'],
+  ['/groups/demo-analytics/members', 'demo-shipments: 0'],
+  ['/groups/demo-billing/rebalances', 'seen since'],
+  ['/groups/demo-labels/settings', 'share.auto.offset.reset'],
   ['/groups/demo-billing/move', 'Stop the consumers first'],
   ['/groups/demo-analytics/move', 'Effect'],
   ['/flow', 'demo-analytics'],
@@ -285,6 +289,9 @@ await runChecks(
       ),
     'messages: a record shows MessagePack and CBOR': () => readPacked(shown.Ottla.page, bootstrap),
     'the palette has prefixes, recent choices and times': () => usePalette(shown.Ottla.page),
+    'Ottla: groups show their members, rebalances and settings': () => watchMembers(shown.Ottla.page, bootstrap, true),
+    'Apache Kafka: groups show their members, rebalances and settings': () =>
+      watchMembers(shown['Apache Kafka'].page, kafka.bootstrap, false),
     'a streams program shows its steps': () => readTopology(shown.Ottla.page, bootstrap),
     'users see only what they may, after a login': async () =>
       await logInAndOut((await open(browser, secured.address)).page),

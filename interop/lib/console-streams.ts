@@ -22,9 +22,16 @@ export async function readTopology(page: Page, bootstrap: string): Promise<void>
     await page.getByRole('row', { name: /^use-them after only-long .* 2 0 0$/ }).waitFor()
     const problems = await accessProblems(page, 'a topology')
     if (problems.length > 0) throw new Error(problems.join('; '))
+    await page.goto('/groups/long-words/members')
+    await page.getByRole('row', { name: / 1 words: 0$/ }).waitFor()
+    await page.goto('/groups/long-words/settings')
+    await page.getByText('streams.num.standby.replicas').waitFor()
+    await page.goto('/groups/long-words/topology')
   } finally {
     await streams.close()
     await running
   }
   await page.getByText('The program does not run').waitFor()
+  await page.getByRole('link', { name: 'Rebalances' }).click()
+  await page.getByRole('row', { name: / left 0 1 / }).waitFor()
 }

@@ -237,6 +237,42 @@ export interface MemberRow {
   /** The `group.instance.id`. */
   readonly instanceId: string | null
   readonly partitions: number
+  readonly assigned: readonly AssignedPartitions[]
+}
+
+export interface AssignedPartitions {
+  readonly topic: string
+  readonly partitions: readonly number[]
+}
+
+/** The rebalances of a group that this console has seen. Brokers keep no such list. */
+export interface RebalanceList {
+  readonly time: number
+  /** The list has nothing from before this time. null if the coordinator has not described the group yet. */
+  readonly since: number | null
+  /** The newest one is the first. */
+  readonly rebalances: readonly Rebalance[]
+}
+
+export interface Rebalance {
+  /** When the console saw it first. */
+  readonly time: number
+  readonly isOver: boolean
+  /** The console looks only now and then, so it knows only limits for the duration. `atMostMs` is null if it has not seen both ends. */
+  readonly atLeastMs: number
+  readonly atMostMs: number | null
+  readonly joined: SomeMembers
+  readonly left: SomeMembers
+  /** The number of members after it. */
+  readonly members: number
+  /** The number of partitions that have other members than before. null if the console has not seen both ends. */
+  readonly moved: number | null
+}
+
+export interface SomeMembers {
+  readonly count: number
+  /** The first ones, each with its `group.instance.id` or else its client id. */
+  readonly names: readonly string[]
 }
 
 export interface GroupPart {

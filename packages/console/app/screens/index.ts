@@ -16,7 +16,7 @@ import { ConnectorSettings, ConnectorTasks } from './connect/connector.tsx'
 import { CreateConnector } from './connect/create.tsx'
 import { Connectors } from './connect/list.tsx'
 import { CreateTopic } from './create-topic.tsx'
-import { Group } from './group/group.tsx'
+import type * as GroupPages from './group/group.tsx'
 import { MoveGroup } from './group/move.tsx'
 import { Groups } from './groups.tsx'
 import { PlanMoves } from './moves/plan.tsx'
@@ -45,6 +45,8 @@ const schemaPage = (name: keyof typeof SchemaPages): Screen['show'] =>
   lazy(async () => (await import('./schemas/index.ts'))[name])
 
 const WriteRecord = lazy(async () => (await import('./records/write.tsx')).WriteRecord)
+const groupPage = (name: keyof typeof GroupPages): Screen['show'] =>
+  lazy(async () => (await import('./group/group.tsx'))[name])
 
 export const screens: readonly Screen[] = [
   { path: '/', title: 'Overview', show: Overview, key: 'o' },
@@ -95,8 +97,11 @@ export const screens: readonly Screen[] = [
     title: 'Access to a topic',
     show: lazy(async () => (await import('./topic/access.tsx')).TopicAccess),
   },
-  { path: '/groups/{name}', title: 'Consumer group', show: Group },
-  { path: '/groups/{name}/topology', title: 'Topology of a program', show: Group },
+  { path: '/groups/{name}', title: 'Consumer group', show: groupPage('Group') },
+  { path: '/groups/{name}/members', title: 'Members of a group', show: groupPage('GroupMembers') },
+  { path: '/groups/{name}/rebalances', title: 'Rebalances of a group', show: groupPage('GroupRebalances') },
+  { path: '/groups/{name}/settings', title: 'Settings of a group', show: groupPage('GroupSettings') },
+  { path: '/groups/{name}/topology', title: 'Topology of a program', show: groupPage('GroupTopology') },
   { path: '/groups/{name}/move', title: 'Move a position', show: MoveGroup },
   { path: '/cluster/{name}', title: 'Broker', show: BrokerSettings, within: '/settings' },
 ]

@@ -1,9 +1,10 @@
 import { expect, it } from 'vitest'
+import type { GroupPage, RebalanceList, Settings } from '../api-types.ts'
 import { openConsole } from '../console.test-support.ts'
 
-async function post(url: string, body: object): Promise<unknown> {
+async function post(url: string, body: object, method = 'POST'): Promise<unknown> {
   const headers = { 'content-type': 'application/json' }
-  return await (await fetch(url, { method: 'POST', headers, body: JSON.stringify(body) })).json()
+  return await (await fetch(url, { method, headers, body: JSON.stringify(body) })).json()
 }
 
 it('refuses an offset that it could only round', async () => {
@@ -22,4 +23,36 @@ it.each([-1, -3_600_000])('plans the first record for the time %i before 1970', 
   expect(await post(`${url}/api/groups/billing/plan`, { topics: ['orders'], time })).toMatchObject({
     offsets: [{ offset: '0' }],
   })
+})
+
+it.each(['classic', 'consumer', 'share'] as const)('sees a member join and leave a %s group', async (type) => {
+  const { url, kafka } = await openConsole([{ name: 'orders', partitions: 2 }])
+  const get = async <T>(path: string): Promise<T> => (await (await fetch(`${url}/api/groups${path}`)).json()) as T
+  const newest = async (): Promise<unknown> =>
+    (await get<Partial<RebalanceList>>('/billing/rebalances')).rebalances?.[0]
+  const poll = { timeout: 50_000 }
+  await get('')
+  const options = { groupId: 'billing', topics: ['orders'] }
+  const consumer = type === 'share' ? kafka.shareConsumer(options) : kafka.consumer({ ...options, groupProtocol: type })
+  const running = consumer.run({ eachRecord: async () => {} })
+  await expect
+    .poll(async () => await get<GroupPage>('/billing'), poll)
+    .toMatchObject({ state: 'Stable', members: [{ assigned: [{ topic: 'orders', partitions: [0, 1] }] }] })
+  const { clientId } = (await get<GroupPage>('/billing')).members[0]!
+  const { rebalances } = await get<RebalanceList>('/billing/rebalances')
+  expect(rebalances.flatMap(({ joined }) => joined.names)).toEqual([clientId])
+  await consumer.close()
+  await running
+  await expect.poll(newest, poll).toMatchObject({ left: { names: [clientId] }, members: 0, moved: 2 })
+})
+
+it('changes a setting of a group, and shows its origin', async () => {
+  const { url } = await openConsole([])
+  const name = 'share.auto.offset.reset'
+  const change = async (body: object): Promise<unknown> =>
+    ((await post(`${url}/api/groups/workers/settings`, body, 'PATCH')) as Settings).entries.find(
+      (one) => one.name === name,
+    )
+  expect(await change({ set: { [name]: 'earliest' } })).toMatchObject({ value: 'earliest', origin: 'group' })
+  expect(await change({ reset: [name] })).toMatchObject({ value: 'latest', origin: 'default' })
 })

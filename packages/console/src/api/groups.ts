@@ -1,5 +1,5 @@
 import type { PlannedOffset, ResetTarget } from '@ottla/client'
-import type { Deliveries, GroupList, GroupPage, InFlight, ResetPlan } from '../api-types.ts'
+import type { Deliveries, GroupList, GroupPage, InFlight, RebalanceList, ResetPlan } from '../api-types.ts'
 import { Body } from '../http/body.ts'
 import { groupOfPart } from '../http/group-path.ts'
 import { ApiError, type Call, type Route } from '../http/route.ts'
@@ -37,6 +37,16 @@ export const groupRoutes: readonly Route[] = [
         call.watcher,
         group.type.toLowerCase() === 'share' ? await work(call, round) : null,
       )
+    },
+  },
+  {
+    method: 'GET',
+    path: '/api/groups/{group}/rebalances',
+    summary: 'The rebalances of a group that this console has seen',
+    answer: 'RebalanceList',
+    run: async ({ watcher, path }): Promise<RebalanceList> => {
+      const round = await watcher.latest()
+      return { time: round.time, ...watcher.rebalances.of(find(round, groupOfPart(path['group']!)).groupId) }
     },
   },
   {
@@ -154,6 +164,10 @@ function groupPage(group: GroupState, round: Round, watcher: Watcher, share: Sha
       host: host.replace(/^\//, ''),
       instanceId,
       partitions: assignment.length,
+      assigned: Array.from(
+        Map.groupBy(assignment, ({ topic }) => topic),
+        ([topic, some]) => ({ topic, partitions: some.map(({ partition }) => partition).sort((a, b) => a - b) }),
+      ),
     })),
     parts: (lag ?? []).map((one) => ({
       topic: one.topic,

@@ -1,15 +1,19 @@
-/** The settings of topics and brokers, with their origin. */
+/** The settings of topics, groups and brokers, with their origin. */
 import type { ConfigResource } from '@ottla/client'
 import type { Settings } from '../api-types.ts'
 import { Body } from '../http/body.ts'
+import { groupOfPart } from '../http/group-path.ts'
 import { ApiError, type Call, type Route } from '../http/route.ts'
 import { done } from './topics.ts'
 
 /** A broker that hangs must not keep the page waiting. */
 const TIMEOUT_MS = 5000
 
-export const settingRoutes: readonly Route[] = (['topic', 'broker'] as const).flatMap((type): Route[] => {
-  const resourceOf = ({ path }: Call): ConfigResource => ({ type, name: path[type]! })
+export const settingRoutes: readonly Route[] = (['topic', 'group', 'broker'] as const).flatMap((type): Route[] => {
+  const resourceOf = ({ path }: Call): ConfigResource => ({
+    type,
+    name: type === 'group' ? groupOfPart(path[type]!) : path[type]!,
+  })
   return [
     {
       method: 'GET',
@@ -29,7 +33,7 @@ export const settingRoutes: readonly Route[] = (['topic', 'broker'] as const).fl
         await call.kafka.admin().configs.change(resourceOf(call), { set, reset })
         // Values may be passwords, so the log has only names.
         const changes = [...Object.keys(set), ...reset].join(', ')
-        await done(call, 'settings changed', { [type]: call.path[type]!, changes })
+        await done(call, 'settings changed', { [type]: resourceOf(call).name, changes })
         return await settingsOf(call, resourceOf(call))
       },
     },

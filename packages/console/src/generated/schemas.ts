@@ -1012,6 +1012,12 @@ export const schemas: Readonly<Record<string, object>> = {
       },
       "partitions": {
         "type": "number"
+      },
+      "assigned": {
+        "type": "array",
+        "items": {
+          "$ref": "#/components/schemas/AssignedPartitions"
+        }
       }
     },
     "required": [
@@ -1019,7 +1025,134 @@ export const schemas: Readonly<Record<string, object>> = {
       "clientId",
       "host",
       "instanceId",
+      "partitions",
+      "assigned"
+    ]
+  },
+  "AssignedPartitions": {
+    "type": "object",
+    "properties": {
+      "topic": {
+        "type": "string"
+      },
+      "partitions": {
+        "type": "array",
+        "items": {
+          "type": "number"
+        }
+      }
+    },
+    "required": [
+      "topic",
       "partitions"
+    ]
+  },
+  "RebalanceList": {
+    "type": "object",
+    "properties": {
+      "time": {
+        "type": "number"
+      },
+      "since": {
+        "anyOf": [
+          {
+            "type": "number"
+          },
+          {
+            "type": "null"
+          }
+        ],
+        "description": "The list has nothing from before this time. null if the coordinator has not described the group yet."
+      },
+      "rebalances": {
+        "type": "array",
+        "items": {
+          "$ref": "#/components/schemas/Rebalance"
+        },
+        "description": "The newest one is the first."
+      }
+    },
+    "required": [
+      "time",
+      "since",
+      "rebalances"
+    ],
+    "description": "The rebalances of a group that this console has seen. Brokers keep no such list."
+  },
+  "Rebalance": {
+    "type": "object",
+    "properties": {
+      "time": {
+        "type": "number",
+        "description": "When the console saw it first."
+      },
+      "isOver": {
+        "type": "boolean"
+      },
+      "atLeastMs": {
+        "type": "number",
+        "description": "The console looks only now and then, so it knows only limits for the duration. `atMostMs` is null if it has not seen both ends."
+      },
+      "atMostMs": {
+        "anyOf": [
+          {
+            "type": "number"
+          },
+          {
+            "type": "null"
+          }
+        ]
+      },
+      "joined": {
+        "$ref": "#/components/schemas/SomeMembers"
+      },
+      "left": {
+        "$ref": "#/components/schemas/SomeMembers"
+      },
+      "members": {
+        "type": "number",
+        "description": "The number of members after it."
+      },
+      "moved": {
+        "anyOf": [
+          {
+            "type": "number"
+          },
+          {
+            "type": "null"
+          }
+        ],
+        "description": "The number of partitions that have other members than before. null if the console has not seen both ends."
+      }
+    },
+    "required": [
+      "time",
+      "isOver",
+      "atLeastMs",
+      "atMostMs",
+      "joined",
+      "left",
+      "members",
+      "moved"
+    ]
+  },
+  "SomeMembers": {
+    "type": "object",
+    "properties": {
+      "count": {
+        "type": "number"
+      },
+      "names": {
+        "type": "array",
+        "items": {
+          "type": "string"
+        },
+        "description": "The first ones, each with its `group.instance.id` or else its client id."
+      }
+    },
+    "required": [
+      "count",
+      "names"
     ]
   },
   "GroupPart": {

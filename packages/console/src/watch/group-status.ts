@@ -22,10 +22,14 @@ export function behindOf({ lag }: GroupState): number | null {
   return ages.length === 0 ? null : Math.max(0, ...ages)
 }
 
+export function isRebalancing({ state }: Pick<GroupState, 'state'>): boolean {
+  return /Rebalance|Assigning|Reconciling/.test(state)
+}
+
 /** `hadMembers`: the group had members since the console began to watch. */
 export function statusOf(group: GroupState, hadMembers: boolean): GroupStatus {
   if (group.lag === null) return 'unknown'
-  if (/Rebalance|Assigning|Reconciling/.test(group.state)) return 'rebalancing'
+  if (isRebalancing(group)) return 'rebalancing'
   if (group.members.length === 0) return hadMembers && unreadOf(group)! > 0 ? 'stopped' : 'no members'
   return (behindOf(group) ?? 0) >= lateMsOf(group) ? 'behind' : 'keeps up'
 }

@@ -51,6 +51,8 @@ export interface TopicState {
 export interface GroupState extends ListedGroup {
   readonly members: readonly GroupMember[]
   readonly assignor: string
+  /** False if the coordinator did not describe the group in this round. Then `members` is old or empty. */
+  readonly isDescribed: boolean
   /** null if the broker does not know offsets of this type of group, or if it does not answer. */
   readonly lag: readonly PartitionLag[] | null
 }
@@ -137,7 +139,8 @@ async function contentOf(
   const groups = answered?.groups ?? new Map<string, GroupState>()
   // Groups without an answer still exist, but nobody knows how far they are.
   for (const [id, group] of before?.groups ?? []) {
-    if ((answered === null || silent.has(group.coordinator)) && !groups.has(id)) groups.set(id, { ...group, lag: null })
+    if ((answered === null || silent.has(group.coordinator)) && !groups.has(id))
+      groups.set(id, { ...group, isDescribed: false, lag: null })
   }
   const topics = new Map(infos.map((info) => [info.name, { info, ...offsets(info.name) }]))
   const hasConnect = topics.has('connect-configs') || (answered ?? before)?.hasConnect === true
@@ -224,5 +227,6 @@ async function stateOf(admin: Admin, listed: ListedGroup, isLed: IsLed): Promise
   ])
   const { members = [], assignor = '', state = listed.state } = described.succeeded[0] ?? {}
   const isUnknown = lag === null || (lag.succeeded.length === 0 && leftOut.length > 0)
-  return { ...listed, state, members, assignor, lag: isUnknown ? null : lag.succeeded }
+  const isDescribed = described.succeeded.length > 0
+  return { ...listed, state, members, assignor, isDescribed, lag: isUnknown ? null : lag.succeeded }
 }

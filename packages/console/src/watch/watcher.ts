@@ -8,6 +8,7 @@ import { behindOf, unreadOf } from './group-status.ts'
 import { progressSince, writtenSince } from './growth.ts'
 import { History } from './history.ts'
 import { PartitionWrites } from './partition-writes.ts'
+import { RebalanceLog } from './rebalances.ts'
 import { lookAround, type Round } from './round.ts'
 
 const INTERVAL_MS = 2000
@@ -28,6 +29,7 @@ export class Watcher {
   /** When the newest record of a topic was written, for topics that grew since the first round. */
   readonly lastWrites: Map<string, number> = new Map()
   readonly partitionWrites: PartitionWrites = new PartitionWrites()
+  readonly rebalances: RebalanceLog = new RebalanceLog()
   readonly pulse: Pulse
   outage: Outage | null = null
   /** Records that were written and read since the first round. */
@@ -109,6 +111,7 @@ export class Watcher {
     history.begin(round.time)
     history.set('nothing', 0)
     this.partitionWrites.update(round)
+    this.rebalances.update(round)
     for (const [name, topic] of round.topics) {
       const growth = writtenSince(before, topic)
       this.#count(`written ${name}`, growth)

@@ -1,112 +1,51 @@
-/** One consumer group: how far it is behind, since when, and which member is the reason. */
-
+/** The tabs of a group. Their code is loaded together, when somebody opens the first one. */
 import type { VNode } from 'preact'
-import type { GroupPage } from '../../../src/api-types.ts'
-import { groupPart } from '../../../src/http/group-path.ts'
-import { plural } from '../../format.ts'
-import { Action } from '../../parts/action.tsx'
-import { Failure } from '../../parts/notice.tsx'
-import { GroupState } from '../../parts/status.tsx'
-import { Tabs } from '../../parts/tabs.tsx'
-import { call } from '../../state/api.ts'
-import { useLive } from '../../state/live.ts'
-import { address, go } from '../../state/route.ts'
+import { GroupFrame } from './head.tsx'
 import { isShared } from './is-shared.ts'
 import { GroupLag } from './lag.tsx'
+import { Members } from './members.tsx'
 import { Positions } from './positions.tsx'
+import { Rebalances } from './rebalances.tsx'
+import { Settings } from './settings.tsx'
 import { SharedWork } from './shared.tsx'
 import { Topology } from './topology.tsx'
 
-export function Group({ name: id }: { readonly name: string }): VNode {
-  const path = groupPart(id)
-  const { data, error } = useLive<GroupPage>(`/api/groups/${path}`).value
-  const isTopology = address.value.pathname === `/groups/${path}/topology`
+interface TabProps {
+  readonly name: string
+}
+
+/** How far the group is behind, since when, and which member is the reason. */
+export function Group({ name }: TabProps): VNode {
+  return (
+    <GroupFrame id={name}>
+      {(data) => (
+        <>
+          <GroupLag data={data} />
+          {isShared(data) ? <SharedWork data={data} /> : <Positions data={data} />}
+        </>
+      )}
+    </GroupFrame>
+  )
+}
+
+export function GroupMembers({ name }: TabProps): VNode {
+  return <GroupFrame id={name}>{(data) => <Members data={data} />}</GroupFrame>
+}
+
+export function GroupRebalances({ name }: TabProps): VNode {
+  return <GroupFrame id={name}>{() => <Rebalances id={name} />}</GroupFrame>
+}
+
+export function GroupSettings({ name }: TabProps): VNode {
+  return <GroupFrame id={name}>{({ group }) => <Settings group={group} />}</GroupFrame>
+}
+
+export function GroupTopology({ name }: TabProps): VNode {
+  // The last report of a program stays when its group is gone.
   return (
     <>
-      <div class="head">
-        <h1>{id}</h1>
-        {data !== null && <GroupState status={data.group.status} />}
-        <span class="end" />
-        {data !== null && data.group.members === 0 && <Delete id={id} />}
-        {data !== null && (
-          <a class="button" href={`/groups/${path}/move`}>
-            Move position
-          </a>
-        )}
-      </div>
-      <Facts data={data} />
-      {(isTopology || data?.hasTopology === true) && (
-        <Tabs
-          label="Group"
-          tabs={[
-            { title: 'Lag', href: `/groups/${path}` },
-            { title: 'Topology', href: `/groups/${path}/topology` },
-          ]}
-        />
-      )}
-      {error !== null && (
-        <section>
-          <Failure text={error}>
-            <a class="button small" href="/groups">
-              All groups
-            </a>
-          </Failure>
-        </section>
-      )}
-      {isTopology && <Topology group={id} />}
-      {data !== null && !isTopology && <GroupLag data={data} />}
-      {data !== null && !isTopology && (isShared(data) ? <SharedWork data={data} /> : <Positions data={data} />)}
+      <GroupFrame id={name} />
+      <Topology group={name} />
     </>
-  )
-}
-
-function Facts({ data }: { readonly data: GroupPage | null }): VNode {
-  if (data === null) return <p class="facts" />
-  const { group, assignor, coordinator, state } = data
-  return (
-    <p class="facts">
-      {group.type !== '' && (
-        <span>
-          type <b>{group.type.toLowerCase()}</b>
-        </span>
-      )}
-      <span>{plural(group.members, 'member')}</span>
-      {group.topics.length > 0 && (
-        <span>
-          reads{' '}
-          {group.topics.map((topic, at) => (
-            <span key={topic}>
-              {at > 0 && ', '}
-              <a class="link" href={`/topics/${encodeURIComponent(topic)}`}>
-                {topic}
-              </a>
-            </span>
-          ))}
-        </span>
-      )}
-      <span>
-        state <b>{state}</b>
-      </span>
-      {assignor !== '' && (
-        <span>
-          assignor <b>{assignor}</b>
-        </span>
-      )}
-      <span>
-        coordinator <b>broker {coordinator}</b>
-      </span>
-    </p>
-  )
-}
-
-function Delete({ id }: { readonly id: string }): VNode {
-  const run = async (): Promise<void> => {
-    await call(`/api/groups/${groupPart(id)}`, { method: 'DELETE', body: {} })
-    go('/groups')
-  }
-  return (
-    <Action label="Delete" title={`Delete the group ${id}`} typed={id} run={run}>
-      <p>Its positions are lost. If its consumers start again, they begin as a new group. Records are not deleted.</p>
-    </Action>
   )
 }

@@ -17,18 +17,11 @@ export function Positions({ data }: { readonly data: GroupPage }): VNode {
       </section>
     )
   }
-  const idle = data.members.filter(({ partitions }) => partitions === 0)
   return (
     <>
       {data.group.topics.map((topic) => (
         <Topic key={topic} topic={topic} data={data} />
       ))}
-      {idle.length > 0 && (
-        <p class="more">
-          {plural(idle.length, 'member')} without partitions: {idle.map(({ clientId }) => clientId).join(', ')}. There
-          are more members than partitions.
-        </p>
-      )}
     </>
   )
 }

@@ -1,6 +1,6 @@
 /** A share group is a work queue: its members share the records of each partition, so the page shows the work and not who reads what. */
 import type { VNode } from 'preact'
-import type { Deliveries, GroupPage, GroupPart, MemberRow } from '../../../src/api-types.ts'
+import type { Deliveries, GroupPage, GroupPart } from '../../../src/api-types.ts'
 import { count, plural, UNKNOWN } from '../../format.ts'
 import { Behind } from '../../parts/distance.tsx'
 import { type Column, Table } from '../../parts/table.tsx'
@@ -34,12 +34,6 @@ const partColumns: readonly Column<GroupPart>[] = [
     by: ({ behindMs }) => behindMs,
     cell: ({ behindMs }) => <Behind ms={behindMs} />,
   },
-]
-
-const memberColumns: readonly Column<MemberRow>[] = [
-  { id: 'client', head: 'Client id', cell: ({ clientId }) => <span class="name">{clientId}</span> },
-  { id: 'host', head: 'Address', kind: 'data', cell: ({ host }) => host },
-  { id: 'partitions', head: 'Partitions', kind: 'n', cell: ({ partitions }) => partitions },
 ]
 
 const deliveryColumns: readonly Column<Deliveries>[] = [
@@ -83,7 +77,7 @@ function DeliveryCounts({ deliveries }: Pick<GroupPage, 'deliveries'>): VNode {
 }
 
 export function SharedWork({ data }: { readonly data: GroupPage }): VNode {
-  const { parts, members, deadLetters } = data
+  const { parts, deadLetters } = data
   return (
     <>
       <section aria-labelledby="work">
@@ -101,14 +95,6 @@ export function SharedWork({ data }: { readonly data: GroupPage }): VNode {
             rows={parts}
             keyOf={({ topic, partition }) => `${topic} ${partition}`}
           />
-        )}
-      </section>
-      <section aria-labelledby="members">
-        <h2 id="members">Members</h2>
-        {members.length === 0 ? (
-          <p class="soft">Nobody works for this group now.</p>
-        ) : (
-          <Table label="Members" kind="nodes" columns={memberColumns} rows={members} keyOf={({ id }) => id} />
         )}
       </section>
       <section aria-labelledby="failed">

@@ -1,4 +1,4 @@
-/** The settings of a topic or broker, with their origin. A click on a value changes it. */
+/** The settings of a topic, group or broker, with their origin. A click on a value changes it. */
 import { useSignal } from '@preact/signals'
 import type { VNode } from 'preact'
 import { useEffect } from 'preact/hooks'
@@ -16,6 +16,7 @@ import { fromWords, inWords, unitsHint } from './units.ts'
 
 const ORIGINS: Readonly<Record<string, string>> = {
   topic: 'this topic',
+  group: 'this group',
   connector: 'this connector',
   'dynamic-broker': 'this broker, changed while it ran',
   'dynamic-default-broker': 'all brokers, changed while they ran',
@@ -36,9 +37,11 @@ interface SettingsProps {
   readonly path: string
   /** Only Kafka's own settings can be sorted into areas. */
   readonly hasAreas?: boolean
+  /** Leaves out the settings with other names. */
+  readonly only?: RegExp
 }
 
-export function SettingsTable({ path, hasAreas = false }: SettingsProps): VNode {
+export function SettingsTable({ path, hasAreas = false, only }: SettingsProps): VNode {
   const settings = useSignal<Settings | null>(null)
   const error = useSignal<string | null>(null)
   useEffect(() => {
@@ -54,7 +57,7 @@ export function SettingsTable({ path, hasAreas = false }: SettingsProps): VNode 
   const change = async (body: object): Promise<void> => {
     settings.value = await call<Settings>(path, { method: 'PATCH', body })
   }
-  const all = settings.value?.entries ?? null
+  const all = settings.value?.entries.filter(({ name }) => only?.test(name) ?? true) ?? null
   const onlyChanged = query('show') === 'changed'
   const isWanted = filterOfPage()
   const shown =

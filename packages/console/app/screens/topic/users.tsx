@@ -1,6 +1,8 @@
 /** The first writers and readers of a topic. Their own tabs have all of them, with more facts. */
+
 import type { ComponentChildren, VNode } from 'preact'
 import type { ClientList, GroupRow } from '../../../src/api-types.ts'
+import { groupPart } from '../../../src/http/group-path.ts'
 import { count, UNKNOWN } from '../../format.ts'
 import { Behind } from '../../parts/distance.tsx'
 import { Failure } from '../../parts/notice.tsx'
@@ -40,7 +42,7 @@ export function Readers({ groups, path }: { readonly groups: readonly GroupRow[]
     .toSorted((a, b) => rank(a) - rank(b) || (a.id < b.id ? -1 : 1))
     .map(({ id, status, behindMs, lateMs }) => (
       <li key={id}>
-        <a class="name" href={`/groups/${encodeURIComponent(id)}`}>
+        <a class="name" href={`/groups/${groupPart(id)}`}>
           {id}
         </a>
         <GroupState status={status} />

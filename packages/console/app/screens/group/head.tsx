@@ -1,0 +1,113 @@
+/** The head of all pages about one group. */
+
+import type { ComponentChildren, VNode } from 'preact'
+import type { GroupPage } from '../../../src/api-types.ts'
+import { groupPart } from '../../../src/http/group-path.ts'
+import { plural } from '../../format.ts'
+import { Action } from '../../parts/action.tsx'
+import { Failure } from '../../parts/notice.tsx'
+import { GroupState } from '../../parts/status.tsx'
+import { Tabs } from '../../parts/tabs.tsx'
+import { call } from '../../state/api.ts'
+import { useLive } from '../../state/live.ts'
+import { address, go } from '../../state/route.ts'
+
+interface GroupFrameProps {
+  readonly id: string
+  readonly children?: (data: GroupPage) => ComponentChildren
+}
+
+export function GroupFrame({ id, children }: GroupFrameProps): VNode {
+  const path = groupPart(id)
+  const { data, error } = useLive<GroupPage>(`/api/groups/${path}`).value
+  const isTopology = address.value.pathname === `/groups/${path}/topology`
+  return (
+    <>
+      <div class="head">
+        <h1>{id}</h1>
+        {data !== null && <GroupState status={data.group.status} />}
+        <span class="end" />
+        {data !== null && data.group.members === 0 && <Delete id={id} />}
+        {data !== null && (
+          <a class="button" href={`/groups/${path}/move`}>
+            Move position
+          </a>
+        )}
+      </div>
+      <Facts data={data} />
+      <Tabs
+        label="Group"
+        tabs={[
+          { title: 'Lag', href: `/groups/${path}` },
+          { title: 'Members', href: `/groups/${path}/members` },
+          { title: 'Rebalances', href: `/groups/${path}/rebalances` },
+          { title: 'Settings', href: `/groups/${path}/settings` },
+          ...(isTopology || data?.hasTopology === true
+            ? [{ title: 'Topology', href: `/groups/${path}/topology` }]
+            : []),
+        ]}
+      />
+      {error !== null && (
+        <section>
+          <Failure text={error}>
+            <a class="button small" href="/groups">
+              All groups
+            </a>
+          </Failure>
+        </section>
+      )}
+      {data !== null && children?.(data)}
+    </>
+  )
+}
+
+function Facts({ data }: { readonly data: GroupPage | null }): VNode {
+  if (data === null) return <p class="facts" />
+  const { group, assignor, coordinator, state } = data
+  return (
+    <p class="facts">
+      {group.type !== '' && (
+        <span>
+          type <b>{group.type.toLowerCase()}</b>
+        </span>
+      )}
+      <span>{plural(group.members, 'member')}</span>
+      {group.topics.length > 0 && (
+        <span>
+          reads{' '}
+          {group.topics.map((topic, at) => (
+            <span key={topic}>
+              {at > 0 && ', '}
+              <a class="link" href={`/topics/${encodeURIComponent(topic)}`}>
+                {topic}
+              </a>
+            </span>
+          ))}
+        </span>
+      )}
+      <span>
+        state <b>{state}</b>
+      </span>
+      {assignor !== '' && (
+        <span>
+          assignor <b>{assignor}</b>
+        </span>
+      )}
+      <span>
+        coordinator <b>broker {coordinator}</b>
+      </span>
+    </p>
+  )
+}
+
+function Delete({ id }: { readonly id: string }): VNode {
+  const run = async (): Promise<void> => {
+    await call(`/api/groups/${groupPart(id)}`, { method: 'DELETE', body: {} })
+    go('/groups')
+  }
+  return (
+    <Action label="Delete" title={`Delete the group ${id}`} typed={id} run={run}>
+      <p>Its positions are lost. If its consumers start again, they begin as a new group. Records are not deleted.</p>
+    </Action>
+  )
+}

@@ -1,0 +1,91 @@
+/** The members of a group, with their programs and their partitions. */
+import type { VNode } from 'preact'
+import type { ClientList, ClientRow, GroupPage, MemberRow } from '../../../src/api-types.ts'
+import { UNKNOWN } from '../../format.ts'
+import { Filter, filterOfPage } from '../../parts/filter.tsx'
+import { Silent } from '../../parts/silent.tsx'
+import { type Column, Table } from '../../parts/table.tsx'
+import { useLive } from '../../state/live.ts'
+import { libraryOf, ranges } from './member-words.ts'
+
+function assignedOf({ assigned }: MemberRow): string {
+  return assigned.map(({ topic, partitions }) => `${topic}: ${ranges(partitions)}`).join('; ')
+}
+
+function columnsOf(clients: readonly ClientRow[], isRebalancing: boolean): Column<MemberRow>[] {
+  const library = (member: MemberRow): string => libraryOf(member, clients) || UNKNOWN
+  const assigned = (member: MemberRow): VNode => {
+    if (member.partitions > 0) return <span title={assignedOf(member)}>{assignedOf(member)}</span>
+    return <span class="is idle">{isRebalancing ? 'Waits for the rebalance' : 'Idle'}</span>
+  }
+  return [
+    {
+      id: 'client',
+      head: 'Client id',
+      by: ({ clientId }) => clientId,
+      cell: ({ id, clientId, instanceId }) => (
+        <span title={`${clientId}\nMember id: ${id}`}>
+          <b>{clientId || UNKNOWN}</b> {instanceId !== null && <small>instance {instanceId}</small>}
+        </span>
+      ),
+    },
+    { id: 'host', head: 'Address', kind: 'data wide host', by: ({ host }) => host, cell: ({ host }) => host },
+    { id: 'library', head: 'Library', kind: 'wide library', by: library, cell: library },
+    {
+      id: 'count',
+      head: 'Partitions',
+      kind: 'n wide',
+      by: ({ partitions }) => partitions,
+      cell: ({ partitions }) => partitions,
+    },
+    { id: 'assigned', head: 'Assigned', kind: 'assigned', cell: assigned },
+  ]
+}
+
+export function Members({ data: { members, group } }: { readonly data: GroupPage }): VNode {
+  const { data, error } = useLive<ClientList>('/api/clients').value
+  if (members.length === 0) {
+    const isUnknown = group.status === 'unknown'
+    return (
+      <section class="empty">
+        <h2>{isUnknown ? 'No members are known' : 'No members'}</h2>
+        <p>
+          {isUnknown
+            ? 'The brokers did not answer all questions about this group.'
+            : 'No consumer of this group runs now. The group keeps its positions.'}
+        </p>
+      </section>
+    )
+  }
+  const isRebalancing = group.status === 'rebalancing'
+  const isWanted = filterOfPage()
+  const shown = members
+    .filter((member) => isWanted(member.clientId, member.instanceId ?? '', member.host, assignedOf(member)))
+    .sort((a, b) => (`${a.clientId} ${a.id}` < `${b.clientId} ${b.id}` ? -1 : 1))
+  return (
+    <>
+      <div class="bar tools">
+        <Filter placeholder="Filter by name, address or topic" />
+      </div>
+      <Table
+        label="Members"
+        kind="members"
+        columns={columnsOf(data?.clients ?? [], isRebalancing)}
+        rows={shown}
+        keyOf={({ id }) => id}
+      />
+      {shown.length === 0 && <p class="more">No member matches the filter.</p>}
+      {!isRebalancing && members.some(({ partitions }) => partitions === 0) && (
+        <p class="more">
+          An idle member has no partition to read. Usually the group has more members than its topics have partitions.
+        </p>
+      )}
+      <p class="more wide">
+        {error !== null && `The libraries may be missing: ${error}`}
+        {data?.clients === null &&
+          'Only the console inside a broker of Ottla knows the libraries. It shows them if you may describe the cluster.'}
+        <Silent brokers={data?.silent ?? []} />
+      </p>
+    </>
+  )
+}

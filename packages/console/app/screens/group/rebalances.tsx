@@ -1,0 +1,66 @@
+/** When the members of a group got other partitions, as far as the console has seen it. */
+
+import type { VNode } from 'preact'
+import type { Rebalance, RebalanceList } from '../../../src/api-types.ts'
+import { groupPart } from '../../../src/http/group-path.ts'
+import { count, moment, plural } from '../../format.ts'
+import { Failure } from '../../parts/notice.tsx'
+import { type Column, Table } from '../../parts/table.tsx'
+import { useLive } from '../../state/live.ts'
+import { change, howLong } from './member-words.ts'
+
+/** The console does not know the milliseconds. */
+function second(time: number): string {
+  return moment(time).replace(/\.\d+$/, '')
+}
+
+const columns: readonly Column<Rebalance>[] = [
+  { id: 'time', head: 'Seen at', kind: 'time', cell: ({ time }) => second(time) },
+  { id: 'change', head: 'Change', cell: (one) => <span title={change(one)}>{change(one)}</span> },
+  { id: 'members', head: 'Members after', kind: 'n wide', cell: ({ members }) => count(members) },
+  { id: 'moved', head: 'Partitions moved', kind: 'n wide', cell: ({ moved }) => count(moved) },
+  { id: 'duration', head: 'Duration', kind: 'n', cell: (one) => (one.isOver ? howLong(one) : <b>{howLong(one)}</b>) },
+]
+
+export function Rebalances({ id }: { readonly id: string }): VNode | null {
+  const { data, error } = useLive<RebalanceList>(`/api/groups/${groupPart(id)}/rebalances`).value
+  if (error !== null) return <Failure text={error} />
+  if (data === null) return null
+  const { since, rebalances, time } = data
+  if (since === null) {
+    return (
+      <section class="empty">
+        <h2>The coordinator has not described this group yet</h2>
+        <p>The list begins with its first answer.</p>
+      </section>
+    )
+  }
+  const share = (ms: number): string => `${(ms / Math.max(1, time - since)) * 100}%`
+  return (
+    <section aria-labelledby="rebalances">
+      <h2 id="rebalances">
+        {rebalances.length === 0 ? 'No rebalance' : plural(rebalances.length, 'rebalance')} seen since {second(since)}
+      </h2>
+      <p class="soft">
+        Brokers keep no list, so this console looks at the group every 2 to 30 seconds. It misses a short rebalance that
+        changes nothing, and shows several quick ones as one.
+      </p>
+      <div class="timeline" aria-hidden="true">
+        {rebalances.map((one) => (
+          <i key={one.time} style={{ '--at': share(one.time - since), '--for': share(one.atLeastMs) }} />
+        ))}
+        <span>{second(since)}</span>
+        <b>now</b>
+      </div>
+      {rebalances.length > 0 && (
+        <Table
+          label="Rebalances"
+          kind="rebalances"
+          columns={columns}
+          rows={rebalances}
+          keyOf={(one) => String(one.time)}
+        />
+      )}
+    </section>
+  )
+}

@@ -1,0 +1,141 @@
+/** Finds rebalances by comparing the rounds. A rebalance between two rounds is found only if it has changed members or partitions. */
+import type { GroupMember } from '@ottla/client'
+import type { Rebalance, RebalanceList, SomeMembers } from '../api-types.ts'
+import { isRebalancing } from './group-status.ts'
+import type { GroupState, Round } from './round.ts'
+
+const MAX_OF_GROUP = 100
+const MAX_OF_ALL = 2000
+const MAX_NAMES = 10
+/** While its coordinator changes, a group can be missing in the list. */
+const FORGET_MS = 60_000
+const NOBODY: SomeMembers = { count: 0, names: [] }
+
+type Members = readonly GroupMember[]
+type Seen = Pick<GroupState, 'state' | 'members' | 'isDescribed'>
+
+interface Watched {
+  since: number
+  /** The members in the last round that described the group. */
+  members: Members
+  /** The last round without a rebalance. null if the console has seen none yet. */
+  calm: { readonly members: Members; readonly time: number } | null
+  running: Rebalance | null
+  /** The oldest one is the first. */
+  readonly over: Rebalance[]
+  missingSince: number | null
+}
+
+export class RebalanceLog {
+  readonly #groups = new Map<string, Watched>()
+  /** The group of each rebalance that is over, the oldest first. */
+  readonly #owners = new Map<Rebalance, Watched>()
+  /** The time of the last round, if all brokers have listed their groups in it. */
+  #listedAt: number | null = null
+
+  update({ time, groups, silent }: Pick<Round, 'time' | 'silent'> & { groups: ReadonlyMap<string, Seen> }): void {
+    for (const [id, watched] of this.#groups) {
+      watched.missingSince = groups.has(id) ? null : (watched.missingSince ?? time)
+      if (time - (watched.missingSince ?? time) < FORGET_MS) continue
+      for (const rebalance of watched.over) this.#owners.delete(rebalance)
+      this.#groups.delete(id)
+    }
+    let isComplete = silent.size === 0
+    for (const [id, group] of groups) {
+      if (group.isDescribed) this.#compare(this.#groups.get(id) ?? this.#begin(id, group, time), group, time)
+      else if (!this.#groups.has(id)) isComplete = false
+    }
+    this.#listedAt = isComplete ? time : null
+  }
+
+  of(id: string): Omit<RebalanceList, 'time'> {
+    const { since = null, over = [], running = null } = this.#groups.get(id) ?? {}
+    return { since, rebalances: [...over, ...(running === null ? [] : [running])].reverse() }
+  }
+
+  /** A group that was not in the last list is new, so its members have just joined. */
+  #begin(id: string, group: Seen, now: number): Watched {
+    const [time, members] = this.#listedAt === null ? [now, group.members] : [this.#listedAt, []]
+    const calm = this.#listedAt === null && isRebalancing(group) ? null : { members, time }
+    const watched: Watched = { since: time, members, calm, running: null, over: [], missingSince: null }
+    this.#groups.set(id, watched)
+    return watched
+  }
+
+  #compare(watched: Watched, group: Seen, time: number): void {
+    const { members } = group
+    const { calm, running, members: before } = watched
+    const isOver = !isRebalancing(group)
+    watched.members = members
+    if (isOver) watched.calm = { members, time }
+    if (isOver && running === null && isSame(before, members)) return
+    const seen: Rebalance = {
+      time: running?.time ?? time,
+      atLeastMs: isOver ? (running?.atLeastMs ?? 0) : time - (running?.time ?? time),
+      isOver,
+      atMostMs: isOver && calm !== null ? time - calm.time : null,
+      joined: withMore(running?.joined ?? NOBODY, onlyIn(members, before)),
+      left: withMore(running?.left ?? NOBODY, onlyIn(before, members)),
+      members: members.length,
+      moved: isOver && calm !== null ? movedBetween(calm.members, members) : null,
+    }
+    watched.running = isOver ? null : seen
+    // Without a change, the coordinator has only listed the members or partitions in another order.
+    if (isOver && (running !== null || seen.joined.count + seen.left.count + seen.moved! > 0)) this.#keep(watched, seen)
+  }
+
+  #keep(watched: Watched, rebalance: Rebalance): void {
+    watched.over.push(rebalance)
+    this.#owners.set(rebalance, watched)
+    if (watched.over.length > MAX_OF_GROUP) this.#dropOldest(watched)
+    if (this.#owners.size > MAX_OF_ALL) this.#dropOldest(this.#owners.values().next().value!)
+  }
+
+  #dropOldest(watched: Watched): void {
+    const oldest = watched.over.shift()!
+    this.#owners.delete(oldest)
+    watched.since = oldest.time + oldest.atLeastMs
+  }
+}
+
+/** A member with an instance id gets a new member id when it starts again, but the group does not rebalance. */
+function idOf({ instanceId, memberId }: GroupMember): string {
+  return instanceId ?? memberId
+}
+
+/** The quick answer for the usual round, in which nothing has changed. */
+function isSame(before: Members, after: Members): boolean {
+  const isEqual = ({ memberId, assignment }: GroupMember, at: number): boolean => {
+    const old = before[at]!
+    if (old.memberId !== memberId || old.assignment.length !== assignment.length) return false
+    return old.assignment.every(
+      ({ topic, partition }, n) => topic === assignment[n]!.topic && partition === assignment[n]!.partition,
+    )
+  }
+  return before.length === after.length && after.every(isEqual)
+}
+
+function onlyIn(these: Members, others: Members): Members {
+  const ids = new Set(others.map(idOf))
+  return these.filter((member) => !ids.has(idOf(member)))
+}
+
+function withMore({ count, names }: SomeMembers, more: Members): SomeMembers {
+  const all = [...names, ...more.map(({ instanceId, clientId }) => instanceId ?? clientId)]
+  return { count: count + more.length, names: all.slice(0, MAX_NAMES) }
+}
+
+/** In a share group, a partition can have several members. */
+function movedBetween(before: Members, after: Members): number {
+  const pairsOf = (members: Members): Map<string, string> =>
+    new Map(
+      members.flatMap((member) =>
+        member.assignment.map(({ topic, partition }) => [
+          `${topic} ${partition} ${idOf(member)}`,
+          `${topic} ${partition}`,
+        ]),
+      ),
+    )
+  const [then, now] = [pairsOf(before), pairsOf(after)]
+  return new Set([...then, ...now].filter(([pair]) => then.has(pair) !== now.has(pair)).map(([, place]) => place)).size
+}
