@@ -33,6 +33,7 @@ export const settingRoutes: readonly Route[] = (['topic', 'group', 'broker'] as 
         await call.kafka.admin().configs.change(resourceOf(call), { set, reset })
         // Values may be passwords, so the log has only names.
         const changes = [...Object.keys(set), ...reset].join(', ')
+        call.watcher.forgetSettings()
         await done(call, 'settings changed', { [type]: resourceOf(call).name, changes })
         return await settingsOf(call, resourceOf(call))
       },

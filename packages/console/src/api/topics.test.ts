@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest'
-import type { TopicLoad } from '../api-types.ts'
+import type { TopicLoad, TopicPage } from '../api-types.ts'
 import { openConsole } from '../console.test-support.ts'
 
 it('also empties a partition that another program has just added', async () => {
@@ -27,4 +27,13 @@ it('counts the new records of each partition, and what groups read of this topic
   await expect.poll(async () => (await load('orders')).byPartition, { timeout: 50_000 }).toEqual([0, 2, 1])
   const [orders, payments] = [await load('orders'), await load('payments')]
   expect([orders.written, payments.written, payments.read].map(isBusy)).toEqual([true, false, false])
+})
+
+it('has the new retention in the first answer after a change', async () => {
+  const { url } = await openConsole(['orders'])
+  const path = `${url}/api/topics/orders`
+  await fetch(path)
+  const body = JSON.stringify({ set: { 'retention.ms': '3600000' } })
+  await fetch(`${path}/settings`, { method: 'PATCH', headers: { 'content-type': 'application/json' }, body })
+  expect(((await (await fetch(path)).json()) as TopicPage).topic.retentionMs).toBe('3600000')
 })

@@ -76,8 +76,14 @@ const SERVICE_GROUPS: ReadonlySet<string> = new Set(['sr', 'connect'])
 const TOPICS_IN_REQUEST = 500
 const GROUPS_AT_ONCE = 8
 
-/** Rejects if no broker answers. */
-export async function lookAround(kafka: Kafka, pulse: Pulse, clock: Clock, before: Round | null): Promise<Round> {
+/** Rejects if no broker answers. With `wantsAll`, the round also asks for the slow facts. */
+export async function lookAround(
+  kafka: Kafka,
+  pulse: Pulse,
+  clock: Clock,
+  before: Round | null,
+  wantsAll: boolean,
+): Promise<Round> {
   const admin = kafka.admin()
   // After this, the client avoids a broker that has begun to hang.
   if (before !== null) await pulse.silentOf(runningOf(before.cluster))
@@ -94,7 +100,7 @@ export async function lookAround(kafka: Kafka, pulse: Pulse, clock: Clock, befor
     const brokers = running.filter((id) => !silent.has(id))
     if (brokers.length === 0) throw silent.get(running[0]!)?.error ?? new Error('the controller has fenced all brokers')
     const started = clock.monotonic()
-    const content = await pulse.whileAnswering(brokers, contentOf(kafka, clock, brokers, silent, before))
+    const content = await pulse.whileAnswering(brokers, contentOf(kafka, clock, brokers, silent, before, wantsAll))
     if (content === null) continue
     const workMs = Math.max(0, answerMs + clock.monotonic() - started - (silent.size > 0 ? GROUPS_MS : 0))
     return { time: clock.now(), answerMs, workMs, cluster, silent, ...content }
@@ -112,6 +118,7 @@ async function contentOf(
   brokers: readonly number[],
   silent: Round['silent'],
   before: Round | null,
+  wantsAll: boolean,
 ): Promise<Pick<Round, 'topics' | 'groups' | 'slow' | 'hasConnect'>> {
   const admin = kafka.admin()
   const listed = await admin.topics.list({ internal: true, ...CALL })
@@ -122,6 +129,7 @@ async function contentOf(
   const isLed = ({ topic, partition }: TopicPartition): boolean =>
     brokers.includes(byName.get(topic)?.partitions[partition]?.leader ?? -1)
   const isFresh =
+    !wantsAll &&
     before?.topics.size === infos.length &&
     before.slow.brokers.join() === brokers.join() &&
     clock.now() - before.slow.time < SLOW_MS

@@ -42,6 +42,8 @@ export class Watcher {
   #timer: Timer | null = null
   #lastReader = 0
   #lastWorkMs = Infinity
+  /** So many of the next rounds ask for the settings, even if the known ones are new. */
+  #fullRounds = 0
   #isClosed = false
 
   /** `looked` is called after each look at the cluster, also if no broker has answered. */
@@ -76,6 +78,11 @@ export class Watcher {
     await this.#running
   }
 
+  /** Call it after a change of settings. Two rounds ask for them, because the first one may ask a broker that does not have the change yet. */
+  forgetSettings(): void {
+    this.#fullRounds = 2
+  }
+
   close(): void {
     this.#isClosed = true
     this.#timer?.cancel()
@@ -84,8 +91,10 @@ export class Watcher {
   async #look(): Promise<void> {
     this.#timer?.cancel()
     let workMs = 0
+    const wantsAll = this.#fullRounds > 0
+    if (wantsAll) this.#fullRounds--
     try {
-      const round = await lookAround(this.#kafka, this.pulse, this.#clock, this.#latest)
+      const round = await lookAround(this.#kafka, this.pulse, this.#clock, this.#latest, wantsAll)
       const begin = this.#clock.monotonic()
       this.#remember(round)
       workMs = round.workMs + this.#clock.monotonic() - begin
