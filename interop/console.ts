@@ -6,6 +6,7 @@ import { accessProblems, type Browser, launchBrowser, type Page } from './lib/br
 import { nodeBinary } from './lib/cache.ts'
 import { type Checks, runChecks } from './lib/checks.ts'
 import { dropOldPreview, followFlow, moveStoppedGroup, quoteGroupName, readLag } from './lib/console-groups.ts'
+import { hangOneBroker } from './lib/console-hanging.ts'
 import { logInAndOut, securedProperties } from './lib/console-login.ts'
 import { watchMembers } from './lib/console-members.ts'
 import { markTransactions, missPartition, readPacked, searchAtFullSpeed } from './lib/console-messages.ts'
@@ -236,6 +237,15 @@ async function stopDemo({ page }: Shown): Promise<void> {
   await page.getByText('ready for your first topic').waitFor()
 }
 
+async function withConsole(brokers: string, use: (page: Page) => Promise<void>): Promise<void> {
+  const { child, address } = await startOttla(['console', '-b', brokers, '--port', '0'], /(http:\/\/\S+)/)
+  try {
+    await use((await open(browser, address)).page)
+  } finally {
+    await stopChild(child)
+  }
+}
+
 const shown = { Ottla: await open(browser, ottla.address), 'Apache Kafka': await open(browser, beside.address) }
 const checks: Checks = Object.fromEntries(
   Object.entries(shown).flatMap(([name, one]) => [
@@ -297,6 +307,7 @@ await runChecks(
       await logInAndOut((await open(browser, secured.address)).page),
     'a topic shows who may use it, and through which rule': async () =>
       await readTopicAccess((await open(browser, secured.address)).page),
+    'a banner names a broker that hangs, until it answers again': () => hangOneBroker(withConsole),
     'a cluster that does not answer is named, and the last numbers stay': async () => {
       await kafka.kill()
       await shown['Apache Kafka'].page.getByText(/No broker answers since/).waitFor()
