@@ -23,7 +23,10 @@ function madeUp(maker: Maker, sizes: Sizes, type: Avro, place: Place): unknown {
     if (!sizes.has(type) && place.trail.includes(type)) throw new MadeUpError(place, 'contains itself without an end')
     const inside = maker.enter(place, [type], shortName(type.name))
     return Object.fromEntries(
-      type.fields.map((field) => [field.name, madeUp(maker, sizes, field.type, fieldOf(inside, field.name))]),
+      type.fields.map((field) => [
+        maker.copy(place, field.name),
+        madeUp(maker, sizes, field.type, fieldOf(inside, field.name)),
+      ]),
     )
   }
   if (type.kind === 'union') return madeUp(maker, sizes, chosenBranch(maker, sizes, type, place), place)
@@ -32,7 +35,7 @@ function madeUp(maker: Maker, sizes: Sizes, type: Avro, place: Place): unknown {
     return Object.fromEntries(entries(type.values).map((one) => [plausibleText(maker, TOP), one]))
   if (type.kind !== 'enum') return simple(maker, type, place)
   if (type.symbols.length === 0) throw new MadeUpError(place, 'is an enum without symbols')
-  return maker.oneOf(type.symbols)
+  return maker.copy(place, maker.oneOf(type.symbols))
 }
 
 function chosenBranch(maker: Maker, sizes: Sizes, { branches }: Union, place: Place): Avro {

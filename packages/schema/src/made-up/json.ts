@@ -79,14 +79,15 @@ function candidate(attempt: Attempt): unknown {
   const views = [...attempt.views]
   if (views.some(({ kind }) => kind === 'nothing')) throw new MadeUpError(attempt.place, 'allows no value')
   const lists = views.flatMap((view) => (view.kind === 'enum' ? [view.values] : []))
-  if (lists.length > 0) return maker.oneOf(lists.toSorted((a, b) => a.length - b.length)[0]!) ?? null
+  if (lists.length > 0)
+    return maker.copy(attempt.place, maker.oneOf(lists.toSorted((a, b) => a.length - b.length)[0]!) ?? null)
   const typed = views.filter(isTyped)
   const examples = valuesOf(typed, 'examples').flat()
   // Without `type`, a keyword only hints at the type.
   const named = typed.filter(({ keywords }) => keywords['type'] !== undefined)
   const kind = (named[0] ?? typed[0])?.kind ?? (number === 0 ? 'string' : maker.oneOf(KINDS))
   const isContainer = kind === 'object' || kind === 'array'
-  if (examples.length > 0 && number === (isContainer ? 1 : 0)) return maker.oneOf(examples)
+  if (examples.length > 0 && number === (isContainer ? 1 : 0)) return maker.copy(attempt.place, maker.oneOf(examples))
   const place = number < TRIES / 3 ? attempt.place : { ...attempt.place, words: '' }
   switch (kind) {
     case 'null':
@@ -147,7 +148,7 @@ function madeUpObject({ maker, place, number, views }: Attempt, typed: readonly 
   const add = (name: string, make: typeof madeUp): void => {
     if (values.has(name)) return
     const conditions = typed.map((view) => propertyView(view, name))
-    const value = make(maker, conditions, fieldOf(inside, name))
+    const value = make(maker, conditions, fieldOf(inside, maker.copy(place, name)))
     if (value === undefined) return
     values.set(name, value)
     const needs: unknown = dependent.get(name)

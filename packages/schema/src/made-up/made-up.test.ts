@@ -249,3 +249,24 @@ it.each<[Type, unknown, RegExp]>([
 ])('names the field if it finds no value: %s %#', (type, schema, message) => {
   expect(() => valuesOf(type, schema)).toThrow(message)
 })
+
+const LONG = 'x'.repeat(20_000)
+const many = (items: object): object => ({ type: 'array', minItems: 200, items })
+const hundred = Array.from({ length: 100 }, (_, at) => at + 1)
+const repeating = (type: object): object =>
+  record('A', { first: type, ...Object.fromEntries(hundred.map((at) => [`f${at}`, 'B'])) })
+const usingB = `message A { ${hundred.map((at) => `required B f${at} = ${at};`).join(' ')} }`
+
+// Larger schemas of this kind need more memory than a thread has, and that ends the whole process.
+it.each<[string, Type, unknown]>([
+  ['constant', 'JSON', many({ const: LONG })],
+  ['example', 'JSON', many({ type: 'string', examples: [LONG] })],
+  ['name', 'JSON', many({ type: 'object', required: [LONG] })],
+  ['pattern', 'JSON', many({ type: 'string', pattern: `^(${'x'.repeat(30)}){300}$` })],
+  ['name', 'AVRO', repeating(record('B', { [LONG]: 'int' }))],
+  ['symbol', 'AVRO', repeating({ type: 'enum', name: 'B', symbols: [LONG] })],
+  ['name', 'PROTOBUF', `${usingB} message B { required int32 ${LONG} = 1; }`],
+  ['symbol', 'PROTOBUF', `${usingB} enum B { ${LONG} = 0; }`],
+])('refuses a value that repeats a long %s of its schema: %s', (_, type, schema) => {
+  expect(() => valuesOf(type, schema, [], 1)).toThrow(/makes the value too large$/)
+})

@@ -42,6 +42,8 @@ const ENOUGH = { parts: 500, depth: 10, repeats: 2 }
 /** A value that needs more is refused. */
 export const MAX_PARTS = 20_000
 const MAX_DEPTH = 60
+/** For the names, symbols and constants of the schema. A small schema can repeat a long one thousands of times. */
+const MAX_COPIED_CHARACTERS = 1_000_000
 const BYTES_PER_PART = 16
 const GAP_SHARE = 0.15
 
@@ -50,6 +52,7 @@ export class Maker {
   readonly random: () => number
   readonly #isComplete: boolean
   #parts = 0
+  #copied = 0
 
   constructor({ random, now, isComplete }: MadeUpOptions) {
     this.random = random
@@ -58,7 +61,7 @@ export class Maker {
   }
 
   get isExhausted(): boolean {
-    return this.#parts > MAX_PARTS
+    return this.#parts > MAX_PARTS || this.#copied > MAX_COPIED_CHARACTERS
   }
 
   /** Counts a part, which may have a size in bytes. Throws MadeUpError if the value gets too large or too deep. */
@@ -66,6 +69,13 @@ export class Maker {
     this.#parts += 1 + Math.floor(bytes / BYTES_PER_PART)
     if (place.depth > MAX_DEPTH) throw new MadeUpError(place, `needs more than ${MAX_DEPTH} levels`)
     if (this.isExhausted) throw new MadeUpError(place, 'makes the value too large')
+  }
+
+  /** Counts something that the value takes from the schema, and returns it. Throws MadeUpError if the value gets too large. */
+  copy<T>(place: Place, part: T): T {
+    this.#copied += JSON.stringify(part, null, 2).length
+    if (this.isExhausted) throw new MadeUpError(place, 'makes the value too large')
+    return part
   }
 
   /** True if the value should not grow any more at this place. */

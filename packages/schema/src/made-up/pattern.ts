@@ -24,10 +24,13 @@ export function textForPattern(maker: Maker, pattern: string, place: Place): str
       else choices.at(-1)!.push(repeated(token.startsWith('(') ? alternatives() : character(maker, token)))
     }
     return () =>
-      maker
-        .oneOf(choices)
-        .map((piece) => piece())
-        .join('')
+      maker.copy(
+        place,
+        maker
+          .oneOf(choices)
+          .map((piece) => piece())
+          .join(''),
+      )
   }
   const repeated = (piece: Piece): Piece => {
     const [sign, from, comma, to] = REPEAT.exec(tokens.at(-1) ?? '') ?? []

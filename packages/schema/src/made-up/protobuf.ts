@@ -46,7 +46,10 @@ function madeUpMessage(maker: Maker, parsed: ParsedProto, message: ProtoMessage,
   const chosen = new Set([...oneofs].flatMap(([name, fields]) => (name === null ? fields : [maker.oneOf(fields)])))
   const fields = possible.filter((field) => chosen.has(field) && !(field.proto3Optional === true && maker.skips()))
   return Object.fromEntries(
-    fields.map((field) => [field.name, madeUpField(maker, parsed, message, field, fieldOf(inside, field.name))]),
+    fields.map((field) => [
+      maker.copy(place, field.name),
+      madeUpField(maker, parsed, message, field, fieldOf(inside, field.name)),
+    ]),
   )
 }
 
@@ -70,7 +73,7 @@ function single(maker: Maker, parsed: ParsedProto, field: ProtoField, place: Pla
   if (field.type === ENUM) {
     const names = parsed.enumeration(typeName)!.value.map(({ name }) => name)
     const meaningful = names.filter((name) => !/(UNSPECIFIED|UNKNOWN)$/.test(name))
-    return maker.oneOf(meaningful.length > 0 ? meaningful : names)
+    return maker.copy(place, maker.oneOf(meaningful.length > 0 ? meaningful : names))
   }
   if (field.type === MESSAGE) {
     const message = parsed.message(typeName)!
