@@ -4,6 +4,7 @@ import { ApiError, type Call, type Route } from '../http/route.ts'
 import type { MadeUpValue, TopicSchema, WrittenRecords } from '../record-types.ts'
 import { fillIn } from '../records/placeholders.ts'
 import { encodedValues, madeUpExample, newestSchema, type WantedValue } from '../records/schema-writer.ts'
+import { schemaRights } from './schemas.ts'
 
 const MAX_RECORDS = 10_000
 /** The console may run inside a broker. It makes all copies before the cluster checks any permission. */
@@ -53,6 +54,7 @@ async function write(call: Call): Promise<WrittenRecords> {
   const body = new Body(call.body)
   const values = valuesOf(body, JSON.stringify(call.body).length)
   const topic = await existingTopic(call)
+  if (body.flag('madeUp')) await checkSchemaReader(call, topic, body.integer('schemaId'))
   const begin = clock.monotonic()
   const plain = values.map(({ text }, at) => recordOf(body, text, at + 1, clock.now()))
   const records = body.has('schemaId') ? await withSchema(call, body, plain, values) : plain
@@ -61,6 +63,15 @@ async function write(call: Call): Promise<WrittenRecords> {
   logger.log('info', 'console: records written', { topic, records: records.length })
   const ms = clock.monotonic() - begin
   return { partition, offset: offset === null ? null : String(offset), records: records.length, ms }
+}
+
+/** Made-up values show the fields, symbols and examples of their schema. */
+async function checkSchemaReader(call: Call, topic: string, schemaId: number): Promise<void> {
+  if ((await schemaRights(call)).mayRead) return
+  const { id, problem } = await newestSchema(call.registry, topic)
+  if (id === schemaId) return
+  const reason = problem ?? `schema ${schemaId} is not the newest one of ${topic}-value`
+  throw new ApiError(403, 'NO_SCHEMAS', `You need the permission READ for the topic _schemas, because ${reason}`)
 }
 
 /** The value of each record. `size` is the size of the request. */

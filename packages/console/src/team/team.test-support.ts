@@ -19,7 +19,10 @@ export async function ask(url: string, path: string, method = 'GET', body?: obje
 type Allow = (topic: string, ...operations: Acl['operation'][]) => Promise<void>
 
 /** A console whose user is no administrator. The user may do everything with a topic, until `allowOnly` names it. */
-export async function openGuardedConsole(topics: string[]): Promise<{ url: string; kafka: Kafka; allowOnly: Allow }> {
+export async function openGuardedConsole(
+  topics: string[],
+  registry?: string,
+): Promise<{ url: string; kafka: Kafka; allowOnly: Allow }> {
   const config = {
     'authorizer.class.name': 'org.apache.kafka.metadata.authorizer.StandardAuthorizer',
     'allow.everyone.if.no.acl.found': 'true',
@@ -41,5 +44,5 @@ export async function openGuardedConsole(topics: string[]): Promise<{ url: strin
     await expect.poll(() => acls.list({ resource: 'topic', name })).toHaveLength(1 + operations.length)
   }
   const rights = { maySeeCluster: false, isAdministrator: false }
-  return { url: await serveConsole(broker.bootstrapServers, undefined, undefined, undefined, rights), kafka, allowOnly }
+  return { url: await serveConsole(broker.bootstrapServers, registry, undefined, undefined, rights), kafka, allowOnly }
 }
