@@ -52,7 +52,7 @@ writeSection(values.out, '## Console', [
   ...(await searchRows('with a login, flushes each write', startNodeWithLogin, false)),
   '',
   "While producers write, a search decodes and filters in a process of Linux's class `SCHED_IDLE`. But the broker's main thread still reads the bytes, and a write that comes meanwhile waits.",
-  'So these searches read at most 2 MB/s, in parts of 32 KiB. Without a login they read directly from the log. With a login they use fetches, because fetches check the permissions.',
+  'So these searches read at most 1 MB/s, in parts of 32 KiB. Without a login they read directly from the log. With a login they use fetches, because fetches check the permissions.',
   '`ottla console` runs in a process of its own, so there the broker only answers the fetches.',
 ])
 

@@ -17,5 +17,5 @@ it('rests after a read only while producers write, and longer for a search than 
   await pace.read('list', read)
   now += 1000
   await pace.read('search', read)
-  expect(rests).toEqual([15, 3])
+  expect(rests).toEqual([30, 3])
 })

@@ -1,7 +1,7 @@
 import type { Clock } from '@ottla/base'
 
 /** The limits of all reads together while producers write, in bytes per ms. A search can go on for long. A plain list ends soon, and somebody waits for it. */
-const BYTES_PER_MS = { search: 2000, list: 10_000 }
+const BYTES_PER_MS = { search: 1000, list: 10_000 }
 /** Producers count as active for this time after their last write. */
 const ACTIVE_MS = 1000
 
