@@ -16,6 +16,19 @@ it('refuses an offset that it could only round', async () => {
   expect(await kafka.admin().groups.list()).toEqual([])
 })
 
+it('does not count the records that a move skips as read', async () => {
+  const { url, kafka } = await openConsole(['orders'])
+  await kafka.producer().sendBatch('orders', [
+    { value: 'a', partition: 0 },
+    { value: 'b', partition: 0 },
+  ])
+  for (const offset of ['0', '2']) {
+    await post(`${url}/api/groups/billing/offsets`, { offsets: [{ topic: 'orders', partition: 0, offset }] })
+  }
+  const { read, group } = (await (await fetch(`${url}/api/groups/billing`)).json()) as GroupPage
+  expect([group.unread, read.filter(Boolean)]).toEqual(['0', []])
+})
+
 // In Kafka's request, the time -1 means the end.
 it.each([-1, -3_600_000])('plans the first record for the time %i before 1970', async (time) => {
   const { url, kafka } = await openConsole(['orders'])

@@ -95,8 +95,13 @@ export const groupRoutes: readonly Route[] = [
         partition: one.integer('partition'),
         offset: one.integer('offset'),
       }))
-      await call.kafka.admin().groups.commit(group, offsets)
-      return await done(call, 'positions moved', { group, partitions: offsets.length })
+      call.watcher.moving.add(group)
+      try {
+        await call.kafka.admin().groups.commit(group, offsets)
+        return await done(call, 'positions moved', { group, partitions: offsets.length })
+      } finally {
+        call.watcher.moving.delete(group)
+      }
     },
   },
 ]

@@ -31,3 +31,12 @@ it('forgets what is older than its rounds', () => {
   for (let round = 1; round <= 600; round++) history.begin(round)
   expect(history.levels('old', 600).every((value) => value === null)).toBe(true)
 })
+
+it('has the highest value of earlier parts, and ends with the newest value', () => {
+  const history = new History()
+  for (const [time, value] of [9, 2, 8, 1].entries()) {
+    history.begin(time * 10_000)
+    history.set('behind', value)
+  }
+  expect(history.levels('behind', 30_000).slice(-2)).toEqual([9, 1])
+})

@@ -24,6 +24,8 @@ export class Watcher {
   readonly history: History = new History()
   /** The newest event is the first. */
   readonly events: ClusterEvent[] = []
+  /** The groups whose positions a user is moving. Skipped records must not count as read. */
+  readonly moving: Set<string> = new Set<string>()
   /** Groups that had members since the first round. */
   readonly active: Set<string> = new Set()
   /** When the newest record of a topic was written, for topics that grew since the first round. */
@@ -134,10 +136,11 @@ export class Watcher {
       history.set(`behind ${id}`, behind === null ? null : behind / 1000)
       history.set(`unread ${id}`, unreadOf(group))
       const { read, written, readByTopic } = progressSince(before, group)
-      for (const [topic, records] of readByTopic) this.#count(`consumed ${topic}`, records)
-      this.#count(`read ${id}`, read)
+      const share = this.moving.has(id) ? 0 : 1
+      for (const [topic, records] of readByTopic) this.#count(`consumed ${topic}`, share * records)
+      this.#count(`read ${id}`, share * read)
       this.#count(`written for ${id}`, written)
-      this.#count('read', read)
+      this.#count('read', share * read)
     }
     history.set('unread', sum(Array.from(round.groups.values(), (group) => unreadOf(group) ?? 0)))
     const sizes = round.slow.directories.flatMap(({ replicas }) => replicas.map(({ bytes }) => bytes))
