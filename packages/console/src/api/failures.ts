@@ -26,6 +26,7 @@ export const failureRoutes: readonly Route[] = [
     path: '/api/topics/{topic}/send-back',
     summary:
       'Writes failed records again to the topics that they came from, or to `target`. `only` is an entry of the failures. ' +
+      'With `only` and `after`, the id of a sending, it leaves out the records of that sending. ' +
       'With `delete`, the records are deleted afterwards. Ends when the caller leaves. Each line has the progress',
     answer: 'SentBack',
     run: run,
@@ -40,6 +41,7 @@ async function* run(call: Call): AsyncGenerator<SentBack> {
   const options = {
     topic,
     only: only && { reason: only.optional('reason'), origin: only.optional('origin') },
+    after: body.optional('after'),
     target: body.optional('target'),
     perSecond: body.has('perSecond') ? Math.max(1, body.integer('perSecond')) : null,
     isDeleting: body.flag('delete'),

@@ -4,7 +4,7 @@ import type { ProducerRecord } from '@ottla/client'
 import { ApiError, type Call } from '../http/route.ts'
 import type { SentBack } from '../record-types.ts'
 import type { DeadLetter } from '../search/dead-letters.ts'
-import { SendingNote } from '../team/sendings.ts'
+import { rangesAfter, SendingNote } from '../team/sendings.ts'
 import { rangesNow, readDeadLetters } from './read.ts'
 import { nameOf } from './reason-name.ts'
 
@@ -12,6 +12,8 @@ export interface SendBackOptions {
   readonly topic: string
   /** Only records with this reason and origin. null for all records. */
   readonly only: { readonly reason: string | null; readonly origin: string | null } | null
+  /** The id of an earlier sending. Only the records that came after it are sent. It needs `only`. */
+  readonly after: string | null
   /** Another topic than the one that each record came from. */
   readonly target: string | null
   readonly perSecond: number | null
@@ -24,8 +26,10 @@ const MAX_PIECE = 500
 
 export async function* sendBack(call: Call, options: SendBackOptions): AsyncGenerator<SentBack> {
   const { kafka, producer, clock, logger, signal } = call
-  const { topic, only, target, perSecond, isDeleting } = options
-  const ranges = await rangesNow(kafka, topic)
+  const { topic, only, after, target, perSecond, isDeleting } = options
+  if (after !== null && only === null) throw new ApiError(400, 'INVALID_REQUEST', '`after` needs `only`')
+  const present = await rangesNow(kafka, topic)
+  const ranges = after === null ? present : await rangesAfter(call, topic, present, after, nameOf(only!))
   // The producer would create a missing topic, and nobody would read the records there.
   const topics = new Set((await kafka.admin().topics.list({ signal })).map(({ name }) => name))
   if (target !== null && !topics.has(target)) {

@@ -46,6 +46,24 @@ it('remembers the reasons that were sent back, and knows when their records are 
   ])
 })
 
+it('sends only the records that came after an earlier sending', async () => {
+  const { kafka, fail, sendBack, sendings } = await setUp()
+  const only = { origin: 'orders', reason: null }
+  await fail('orders', 3)
+  await fail('returns')
+  await sendBack({ only })
+  await fail('orders', 2)
+  const after = (await sendings())[0]!.id
+  await sendBack({ only, after })
+  expect(await recordsIn(kafka, 'orders')).toBe(5)
+  await sendBack({ only, after: (await sendings())[0]!.id })
+  expect(await recordsIn(kafka, 'orders')).toBe(5)
+  // That sending did not include this reason, so its older records would be left out.
+  const refused = { error: { code: 'INVALID_REQUEST' } }
+  expect(await sendBack({ only: { origin: 'returns', reason: null }, after })).toMatchObject(refused)
+  expect(await sendBack({ after })).toMatchObject(refused)
+})
+
 it('has an entry while the records are sent, and their exact number after a cancel', async () => {
   const { url, kafka, fail, sendings } = await setUp()
   await fail('orders', 1000)

@@ -2,7 +2,7 @@
 import { randomUUID } from 'node:crypto'
 import type { Range } from '../failures/read.ts'
 import type { Body } from '../http/body.ts'
-import type { Call } from '../http/route.ts'
+import { ApiError, type Call } from '../http/route.ts'
 import type { Sending, Sendings } from '../team-types.ts'
 import { checkReader, Shelf } from './shelf.ts'
 
@@ -34,6 +34,26 @@ export async function sendingsOf(call: Call, topic: string): Promise<Sendings> {
     return { id, time, user, state, sent, what, reasons, isStillHere }
   })
   return { sendings, problem: null }
+}
+
+/** Leaves out the records that the topic had when an earlier sending began. That sending must be complete, and must include `reason`. */
+export async function rangesAfter(
+  call: Call,
+  topic: string,
+  ranges: readonly Range[],
+  id: string,
+  reason: string,
+): Promise<Range[]> {
+  const topicId = await checkReader(call, topic)
+  const earlier = (await shelfOf(call, topic).read()).get(id)
+  if (earlier?.topicId !== topicId || earlier.state !== 'done' || earlier.reasons?.includes(reason) !== true) {
+    throw new ApiError(
+      400,
+      'INVALID_REQUEST',
+      '`after` must be the id of a complete sending that includes the reason in `only`',
+    )
+  }
+  return ranges.map((range) => ({ ...range, from: Math.max(range.from, earlier.ends[range.partition] ?? 0) }))
 }
 
 /** The entry of one sending. Its methods do not throw, because records must also go back if the entry cannot be stored. */

@@ -96,7 +96,7 @@ export function RecordList({ control, isLive, chosen, file }: ListProps): VNode 
   const hasJsonKeys = records.at(isLive ? -1 : 0)?.key?.startsWith('{') === true
   const isNothing = records.length === 0 && !isRunning && search.value.searched === 0
   return (
-    <div class="list">
+    <div class="list" onClick={openRow}>
       {!isNothing && <Progress control={control} isLive={isLive} file={file} />}
       {isCommitted() && (
         <p class="soft isolation">
@@ -124,6 +124,13 @@ export function RecordList({ control, isLive, chosen, file }: ListProps): VNode 
       )}
     </div>
   )
+}
+
+/** A click anywhere in a row opens its record, unless the user selects a text. The keyboard uses the link in the row. */
+function openRow({ target }: MouseEvent): void {
+  const clicked = target as Element
+  if (clicked.closest('a') !== null || window.getSelection()?.isCollapsed === false) return
+  clicked.closest('tbody tr')?.querySelector('a')?.click()
 }
 
 const ISOLATIONS = [

@@ -40,7 +40,7 @@ const SOURCES = [
 type Source = (typeof SOURCES)[number]['id']
 
 export function WriteRecord({ name }: { readonly name: string }): VNode {
-  const path = `/api/topics/${encodeURIComponent(name)}/records`
+  const path = recordsPath(name)
   const from = query('from')
   const draft = useSignal<Draft | null>(from === '' ? NEW : null)
   const error = useSignal<string | null>(null)
@@ -58,13 +58,21 @@ export function WriteRecord({ name }: { readonly name: string }): VNode {
   return (
     <>
       <div class="head">
-        <h1>Write to {name}</h1>
+        <h1>{from === '' ? `Write to ${name}` : 'Edit and resend'}</h1>
       </div>
-      {from !== '' && <p class="facts">A copy of record {from}. The old one stays.</p>}
+      {from !== '' && (
+        <p class="facts">
+          A copy of record {from} of {name}. The old one stays.
+        </p>
+      )}
       {error.value !== null && <Failure text={error.value} />}
-      {draft.value !== null && <WriteForm topic={name} path={path} first={draft.value} isCopy={from !== ''} />}
+      {draft.value !== null && <WriteForm topic={name} first={draft.value} isCopy={from !== ''} />}
     </>
   )
+}
+
+function recordsPath(topic: string): string {
+  return `/api/topics/${encodeURIComponent(topic)}/records`
 }
 
 function draftOf({ key, value, headers }: WholeRecord): Draft {
@@ -100,7 +108,6 @@ function decodedOf(value: Payload | null): Draft['decoded'] {
 
 interface FormProps {
   readonly topic: string
-  readonly path: string
   readonly first: Draft
   readonly isCopy: boolean
 }
@@ -125,7 +132,7 @@ function valueFields({ source, text, schemaId }: Entered, first: Draft, shown: s
     : { value: first.value, schemaId }
 }
 
-function WriteForm({ topic, path, first, isCopy }: FormProps): VNode {
+function WriteForm({ topic, first, isCopy }: FormProps): VNode {
   const source = isCopy ? '' : (SOURCES.find(({ id }) => id === query('values'))?.id ?? '')
   const headers = useSignal(first.headers)
   const hasValue = useSignal(first.hasValue)
@@ -135,6 +142,8 @@ function WriteForm({ topic, path, first, isCopy }: FormProps): VNode {
   const schemaId = useSignal(first.decoded?.id ?? null)
   /** The schema of the example. Made-up values must not change the choice for the other sources. */
   const madeUpId = useSignal<number | null>(null)
+  /** The topic of the last written record. */
+  const target = useSignal(topic)
   const isBusy = useSignal(false)
   const result = useSignal<WrittenRecords | string | null>(null)
   const submit = async (event: SubmitEvent): Promise<void> => {
@@ -147,8 +156,9 @@ function WriteForm({ topic, path, first, isCopy }: FormProps): VNode {
       schemaId: (source === 'made-up' ? madeUpId : schemaId).value,
     }
     isBusy.value = true
+    const chosen = isCopy ? text('topic') : topic
     try {
-      result.value = await call<WrittenRecords>(path, {
+      result.value = await call<WrittenRecords>(recordsPath(chosen), {
         method: 'POST',
         body: {
           // An empty key would put all such records into one partition.
@@ -161,6 +171,7 @@ function WriteForm({ topic, path, first, isCopy }: FormProps): VNode {
           ...(fields.has('fillIn') ? { fillIn: true } : {}),
         },
       })
+      target.value = chosen
     } catch (failure) {
       result.value = (failure as Error).message
     }
@@ -170,6 +181,13 @@ function WriteForm({ topic, path, first, isCopy }: FormProps): VNode {
   return (
     <form class="form write" onSubmit={(event) => void submit(event)}>
       {!isCopy && <Choice label="Source of the records" name="values" options={SOURCES} />}
+      {isCopy && (
+        <label class="line">
+          Topic
+          <input class="field" name="topic" required autocomplete="off" spellcheck={false} defaultValue={topic} />
+          <span class="soft">To try a failed record again, enter the topic that it came from.</span>
+        </label>
+      )}
       <label class="line">
         Key{first.base64.includes('key') && ' in base64'}
         <input class="field data" name="key" autocomplete="off" spellcheck={false} defaultValue={first.key} />
@@ -223,7 +241,7 @@ function WriteForm({ topic, path, first, isCopy }: FormProps): VNode {
         <a class="button quiet" href={`/topics/${encodeURIComponent(topic)}`}>
           Back to the records
         </a>
-        <Result topic={topic} result={result.value} />
+        <Result topic={target.value} result={result.value} />
       </div>
     </form>
   )

@@ -162,12 +162,16 @@ function SendBack({ path, reasons, only, sendings, refresh, done }: SendBackProp
   const records = reasons.reduce((total, one) => total + one.records, 0)
   const names = reasons.map(nameOf)
   const last = lastSending(sendings, names)
+  const canContinue = only !== null && last?.state === 'done' && last.reasons !== null
+  const wantsNew = useSignal(true)
+  const after = canContinue && wantsNew.value ? last.id : null
   const progress = useSignal<SentBack | null>(null)
   const stop = useRef(new AbortController())
   const run = async (fields: FormData): Promise<void> => {
     const text = (name: string): string | null => (fields.get(name) as string | null) || null
     const body = {
       only,
+      after,
       target: text('target'),
       perSecond: text('perSecond'),
       ...(fields.has('delete') ? { delete: true } : {}),
@@ -178,7 +182,7 @@ function SendBack({ path, reasons, only, sendings, refresh, done }: SendBackProp
     // The page may have been open for a long time.
     const newest = lastSending(await refresh(), names)
     if (newest !== undefined && newest.id !== last?.id) {
-      throw new Error('Nothing was sent, because these records were sent back in the meantime. Read the warning above.')
+      throw new Error('Nothing was sent, because these records were sent back in the meantime. Read the text above.')
     }
     let end = null as SentBack | null
     try {
@@ -194,6 +198,7 @@ function SendBack({ path, reasons, only, sendings, refresh, done }: SendBackProp
       throw new Error(
         `${plural(skipped, 'record')} stayed here, because they name no topic that exists, or have too many headers.`,
       )
+    if (after !== null && end?.sent === 0) throw new Error('Nothing was sent, because no new records have this reason.')
   }
   const closed = (): void => {
     stop.current.abort()
@@ -202,13 +207,26 @@ function SendBack({ path, reasons, only, sendings, refresh, done }: SendBackProp
   return (
     <Action
       label={only === null ? 'Send all back' : last === undefined ? 'Send back' : 'Send again'}
-      title={`Send ${plural(records, 'record')} back`}
+      title={after === null ? `Send ${plural(records, 'record')} back` : 'Send the new records back'}
       run={run}
     >
       {last !== undefined && (
-        <p class="warn-text">
-          {moment(last.time)}: {sendingInWords(last)} If you go on, consumers get these records twice.
+        <p class={after === null ? 'warn-text' : ''}>
+          {moment(last.time)}: {sendingInWords(last)}
+          {after === null && ' If you go on, consumers get these records twice.'}
         </p>
+      )}
+      {canContinue && (
+        <label class="check">
+          <input
+            type="checkbox"
+            checked={wantsNew.value}
+            onInput={({ currentTarget }) => {
+              wantsNew.value = currentTarget.checked
+            }}
+          />
+          Only the records that have failed since then
+        </label>
       )}
       <p>Each record is written again to the topic that it came from, without the headers about its failure.</p>
       <label class="line">
@@ -234,19 +252,21 @@ function SendBack({ path, reasons, only, sendings, refresh, done }: SendBackProp
       ) : (
         <p class="soft">The records also stay here. So do not send them twice.</p>
       )}
-      <Progress progress={progress} records={records} closed={closed} />
+      <Progress progress={progress} records={after === null ? records : null} closed={closed} />
     </Action>
   )
 }
 
 interface ProgressProps {
   readonly progress: Signal<SentBack | null>
-  readonly records: number
+  /** null if the number is not known. */
+  readonly records: number | null
   /** Called when the dialog closes. */
   readonly closed: () => void
 }
 
 function Progress({ progress: { value }, records, closed }: ProgressProps): VNode {
   useEffect(() => closed, [])
-  return <p role="status">{value === null ? '' : `${count(value.sent)} of ${count(records)} sent`}</p>
+  const total = records === null ? '' : ` of ${count(records)}`
+  return <p role="status">{value === null ? '' : `${count(value.sent)}${total} sent`}</p>
 }
