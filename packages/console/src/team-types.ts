@@ -1,4 +1,4 @@
-/** What the API answers about the things that all users of a cluster share. This file must not import anything except other types of the API. */
+/** The answers of the API about shared filters and sendings. This file must not import anything except other types of the API. */
 
 export interface NamedFilter {
   readonly name: string

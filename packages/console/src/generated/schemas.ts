@@ -4124,7 +4124,7 @@ export const schemas: Readonly<Record<string, object>> = {
       "name",
       "filter"
     ],
-    "description": "What the API answers about the things that all users of a cluster share. This file must not import anything except other types of the API."
+    "description": "The answers of the API about shared filters and sendings. This file must not import anything except other types of the API."
   },
   "SharedFilters": {
     "type": "object",

@@ -1,4 +1,4 @@
-/** The pages use them, too. */
+/** The limits of shared filters. The API and the pages both check them. */
 export const MAX_NAME = 60
 export const MAX_FILTER = 2000
 /** For each topic. */

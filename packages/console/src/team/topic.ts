@@ -1,2 +1,2 @@
-/** The compacted topic that has what the users of the console share. */
+/** The compacted topic for shared filters and sendings. */
 export const TEAM_TOPIC = '_ottla-console'

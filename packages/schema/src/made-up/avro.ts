@@ -5,7 +5,7 @@ import { ByteWriter } from '../bytes.ts'
 import { bytesInJson, entryOf, fieldOf, MAX_PARTS, MadeUpError, type Maker, type Place, TOP } from './maker.ts'
 import { DAY_MS, plausibleDecimal, plausibleLong, plausibleNumber, plausibleText, plausibleTime } from './plausible.ts'
 
-/** The number of parts in the smallest value of each record. A record is missing if it has no value with an end. */
+/** The number of parts in the smallest value of each record. A record that must always contain itself has no entry. */
 type Sizes = ReadonlyMap<RecordType, number>
 
 export function avroMaker(type: Avro): (maker: Maker) => unknown {

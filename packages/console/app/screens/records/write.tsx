@@ -112,7 +112,7 @@ interface FormProps {
   readonly isCopy: boolean
 }
 
-/** What the user has entered for the value. */
+/** The input of the user for the value. */
 interface Entered {
   readonly source: Source
   /** null: the record has no value. */

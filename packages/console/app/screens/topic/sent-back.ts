@@ -1,4 +1,4 @@
-/** What the users have sent back from a dead letter topic. */
+/** Finds and describes earlier sendings from a dead letter topic. */
 import type { Sending } from '../../../src/team-types.ts'
 import { plural } from '../../format.ts'
 
