@@ -2,7 +2,7 @@ import type { PartitionLog } from '@ottla/log'
 import { ErrorCode } from '@ottla/protocol'
 import { expect, it } from 'vitest'
 import type { Broker } from './broker.ts'
-import { copyBatches, copyFromLeader } from './copy-batches.ts'
+import { copyBatches, holdFromLeader } from './copy-batches.ts'
 import { batch, EPOCH, lead, makeDisk, openLog, type TestDisk, TOPIC } from './partition.test-support.ts'
 import { ACKS_ALL, type Partition } from './partition.ts'
 
@@ -42,10 +42,11 @@ it('copies nothing above the high watermark, and gives null outside of the log',
   expect(await clock.drive(copyBatches(log, 2, 1 << 20))).toBeNull()
 })
 
-it('copyFromLeader copies only from a partition that this broker leads', async () => {
+it('holdFromLeader reads only from a partition that this broker leads', async () => {
   const { clock, log, partition, stored } = await filled()
   const replicas = [{ log, isLeader: false }, partition, ErrorCode.UNKNOWN_TOPIC_OR_PARTITION]
   const broker = { replicas: { findByName: (_: string, index: number) => replicas[index] } } as unknown as Broker
-  const copies = replicas.map((_, index) => copyFromLeader(broker, { topic: TOPIC, partition: index }, 2, 1))
-  expect(await clock.drive(Promise.all(copies))).toEqual([null, stored[1], null])
+  const reads = replicas.map((_, index) => holdFromLeader(broker, { topic: TOPIC, partition: index }, 2, 1))
+  const held = await clock.drive(Promise.all(reads))
+  expect(held.map((one) => one?.chunks)).toEqual([undefined, [stored[1]], undefined])
 })

@@ -1,32 +1,40 @@
-/** Reads of a log for code that keeps the bytes. Fetches send the log's own memory instead. */
-import type { PartitionLog } from '@ottla/log'
+/** Reads of a log for code that is not a fetch. */
+import type { PartitionLog, ReadResult } from '@ottla/log'
 import { ErrorCode } from '@ottla/protocol'
 import type { Broker } from './broker.ts'
+
+/** Whole batches in the log's own memory. They are valid until `release`, which the reader must call once. */
+export type HeldBatches = Pick<ReadResult, 'chunks' | 'release'>
 
 /**
  * Copies about `maxBytes` of whole batches below the high watermark, from the one that contains `offset`. The first batch is copied even if it is larger.
  * Resolves to null if the offset is outside of the log, or if the disk fails.
  */
 export async function copyBatches(log: PartitionLog, offset: number, maxBytes: number): Promise<Buffer | null> {
-  const reading = log.read(offset, maxBytes, { limitOffset: log.highWatermark })
-  // Bytes from memory are valid only until the next `await`.
-  const result = reading instanceof Promise ? await reading : reading
-  if (result.errorCode !== ErrorCode.NONE) return null
-  // The release gives the buffer of a file read back for the next read.
-  result.retain()
-  const bytes = Buffer.concat(result.chunks)
-  result.release()
+  const held = await holdBatches(log, offset, maxBytes)
+  if (held === null) return null
+  const bytes = Buffer.concat(held.chunks)
+  held.release()
   return bytes
 }
 
-/** Like `copyBatches`, and also null if this broker does not lead the partition. It checks no permission and counts for no quota. */
-export async function copyFromLeader(
+/** Like `copyBatches`, but without the copy. Also null if this broker does not lead the partition. It checks no permission and counts for no quota. */
+export async function holdFromLeader(
   { replicas }: Broker,
   place: { readonly topic: string; readonly partition: number },
   offset: number,
   maxBytes: number,
-): Promise<Buffer | null> {
+): Promise<HeldBatches | null> {
   const replica = replicas.findByName(place.topic, place.partition)
   if (typeof replica === 'number' || !replica.isLeader || replica.log === null) return null
-  return await copyBatches(replica.log, offset, maxBytes)
+  return await holdBatches(replica.log, offset, maxBytes)
+}
+
+async function holdBatches(log: PartitionLog, offset: number, maxBytes: number): Promise<HeldBatches | null> {
+  const reading = log.read(offset, maxBytes, { limitOffset: log.highWatermark })
+  // Without `retain`, bytes from memory are valid only until the next `await`.
+  const result = reading instanceof Promise ? await reading : reading
+  if (result.errorCode !== ErrorCode.NONE) return null
+  result.retain()
+  return result
 }

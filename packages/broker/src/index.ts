@@ -9,7 +9,7 @@ export {
 export { cleanerSettingsOf } from './cleaner-settings.ts'
 export { CoordinatorLog } from './coordinator-log.ts'
 export { Coordinators } from './coordinators.ts'
-export { copyFromLeader } from './copy-batches.ts'
+export { holdFromLeader } from './copy-batches.ts'
 export { isCordoned } from './cordoned-dirs.ts'
 export { DirectoryAssignments } from './directory-assignments.ts'
 export type { BrokerEvents } from './events.ts'

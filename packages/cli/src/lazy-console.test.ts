@@ -1,3 +1,4 @@
+import { readFileSync, readlinkSync } from 'node:fs'
 import { Kafka } from '@ottla/client'
 import { expect, it } from 'vitest'
 import { start } from './users.test-support.ts'
@@ -5,6 +6,11 @@ import { start } from './users.test-support.ts'
 interface Progress {
   readonly searched: number
   readonly isSlowed: boolean
+}
+
+function commandsOfChildren(): string {
+  const children = readFileSync(`/proc/${readlinkSync('/proc/thread-self')}/children`, 'utf8').match(/\d+/g) ?? []
+  return children.map((pid) => readFileSync(`/proc/${pid}/cmdline`, 'utf8')).join('\n')
 }
 
 it('searches the logs of its broker without fetches, and slowly while producers write unless the user wants the full speed', async () => {
@@ -30,6 +36,8 @@ it('searches the logs of its broker without fetches, and slowly while producers 
   await writing
   expect([slow, fast].map((lines) => lines.at(-1)!.searched)).toEqual([40, 40])
   expect([slow, fast].map((lines) => lines.some(({ isSlowed }) => isSlowed))).toEqual([true, false])
+  // The slow search has started the idle process.
+  if (process.platform === 'linux') expect(commandsOfChildren()).toContain('search/worker.ts')
   const fetches = async (): Promise<string[]> =>
     (await (await fetch(`${url}/metrics`)).text()).match(/^\w*totalfetchrequests\w*\{topic="orders"\} [1-9].*/gim) ?? []
   expect(await fetches()).toEqual([])

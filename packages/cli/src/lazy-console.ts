@@ -1,7 +1,7 @@
 /** The console of a node. Its code is loaded when the first page is opened, so that it does not delay the start. */
 import type { IncomingMessage, ServerResponse } from 'node:http'
 import type { Address, Clock, Logger, MetricRegistry } from '@ottla/base'
-import { type BrokerEvents, copyFromLeader } from '@ottla/broker'
+import { type BrokerEvents, holdFromLeader } from '@ottla/broker'
 import type { Kafka } from '@ottla/client'
 import type { Console } from '@ottla/console'
 import { MetricHistory, RecentAudit } from '@ottla/console/recorders'
@@ -160,7 +160,7 @@ export class LazyConsole {
         history: this.#history,
         writes: () => written.count,
         // With a login, only a request shows whether the user may read the topic.
-        read: user === null ? (place, offset, maxBytes) => copyFromLeader(node.broker, place, offset, maxBytes) : null,
+        read: user === null ? (place, offset, maxBytes) => holdFromLeader(node.broker, place, offset, maxBytes) : null,
         authorization: user === null ? null : basicHeader(user),
       },
     })

@@ -2,7 +2,7 @@ import { type FetchedBatches, fetchBatches, KafkaError } from '@ottla/client'
 import { ApiError, type Call } from '../http/route.ts'
 import type { RecordReader, WholeRecord } from '../record-types.ts'
 import type { Round } from '../watch/round.ts'
-import { type Batches, withOutcomes } from './outcomes.ts'
+import { type Batches, committedBatches } from './outcomes.ts'
 
 interface Place {
   readonly topic: string
@@ -27,7 +27,7 @@ async function batchAt({ kafka, signal }: Call, place: Place): Promise<Batches> 
   const read = (isCommitted: boolean): Promise<FetchedBatches> =>
     fetchBatches(kafka.engine, place, place.offset, 1, { isCommitted, signal })
   try {
-    return await withOutcomes(await read(true), async () => (await read(false)).bytes)
+    return committedBatches(await read(true)) ?? { bytes: (await read(false)).bytes, outcomes: 'open' }
   } catch (error) {
     throw error instanceof KafkaError && error.code === 'OFFSET_OUT_OF_RANGE' ? missing(place) : error
   }

@@ -7,8 +7,7 @@ export interface Batches {
   readonly outcomes: Outcomes
 }
 
-/** Only a fetch of committed records names the aborted transactions. It gets nothing from the first open transaction on, so `readPlain` reads there. */
-export async function withOutcomes(committed: FetchedBatches, readPlain: () => Promise<Buffer>): Promise<Batches> {
-  const { bytes, aborted } = committed
-  return nextBatch(bytes, 0) > 0 ? { bytes, outcomes: aborted } : { bytes: await readPlain(), outcomes: 'open' }
+/** Only a fetch of committed records names the aborted transactions. It gets nothing from the first open transaction on. Then this returns null, and a plain read must follow. */
+export function committedBatches({ bytes, aborted }: FetchedBatches): Batches | null {
+  return nextBatch(bytes, 0) > 0 ? { bytes, outcomes: aborted } : null
 }

@@ -1,18 +1,20 @@
 import type { Clock } from '@ottla/base'
 
 /** The limits of all reads together while producers write, in bytes per ms. A search can go on for long. A plain list ends soon, and somebody waits for it. */
-const BYTES_PER_MS = { search: 1000, list: 10_000 }
+const BYTES_PER_MS = { search: 2000, list: 10_000 }
 /** Producers count as active for this time after their last write. */
 const ACTIVE_MS = 1000
 
+export type ReadKind = keyof typeof BYTES_PER_MS
+
 /**
- * Leaves time for the broker in the same process. All searches read one after the other. While producers write to the broker, a rest
+ * Leaves time for the broker in the same process. All searches read one after the other, and so do all lists. While producers write to the broker, a rest
  * follows each read.
  */
 export class Pace {
   readonly #clock: Clock
   readonly #writes: () => number
-  #free: Promise<void> = Promise.resolve()
+  readonly #free: Record<ReadKind, Promise<void>> = { search: Promise.resolve(), list: Promise.resolve() }
   #lastWrites: number
   #writtenAt = Number.NEGATIVE_INFINITY
 
@@ -23,20 +25,23 @@ export class Pace {
     this.#lastWrites = writes()
   }
 
-  async read(kind: keyof typeof BYTES_PER_MS, work: () => Promise<Buffer>): Promise<Buffer> {
-    const before = this.#free
+  /** The `size` of the result is in bytes. `signal` ends the rest, so that a new search does not wait for one that the user has given up. */
+  async read<T extends { readonly size: number }>(
+    kind: ReadKind,
+    signal: AbortSignal,
+    work: () => Promise<T>,
+  ): Promise<T> {
+    const before = this.#free[kind]
     const { promise, resolve: rested } = Promise.withResolvers<void>()
-    this.#free = promise
+    this.#free[kind] = promise
     await before
     let size = 0
     try {
-      const bytes = await work()
-      size = bytes.length
-      return bytes
+      const result = await work()
+      size = result.size
+      return result
     } finally {
-      const restMs = this.hasProducers() ? size / BYTES_PER_MS[kind] : 0
-      if (restMs < 1) rested()
-      else this.#clock.schedule(restMs, rested)
+      this.#rest(this.hasProducers() ? size / BYTES_PER_MS[kind] : 0, signal, rested)
     }
   }
 
@@ -44,5 +49,19 @@ export class Pace {
     const [writes, now] = [this.#writes(), this.#clock.monotonic()]
     if (writes !== this.#lastWrites) [this.#lastWrites, this.#writtenAt] = [writes, now]
     return now - this.#writtenAt < ACTIVE_MS
+  }
+
+  #rest(ms: number, signal: AbortSignal, rested: () => void): void {
+    if (ms < 1 || signal.aborted) {
+      rested()
+      return
+    }
+    const end = (): void => {
+      timer.cancel()
+      signal.removeEventListener('abort', end)
+      rested()
+    }
+    const timer = this.#clock.schedule(ms, end)
+    signal.addEventListener('abort', end)
   }
 }

@@ -48,7 +48,10 @@ function expectMarked(records: readonly RecordRow[], count: number): void {
 }
 
 function readerOf(engine: Engine): WalkOptions['readOwn'] {
-  return async (place, offset, maxBytes) => (await fetchBatches(engine, place, offset, maxBytes)).bytes
+  return async (place, offset, maxBytes) => ({
+    chunks: [(await fetchBatches(engine, place, offset, maxBytes)).bytes],
+    release: () => {},
+  })
 }
 
 it('marks the records of transactions in each kind of walk', async () => {

@@ -1,4 +1,5 @@
 import type { Engine } from '@ottla/client'
+import { inOnePiece } from '@ottla/protocol'
 import { searchBatches } from '../search/batches.ts'
 import type { WalkOptions } from './walk.ts'
 
@@ -7,7 +8,7 @@ export function walkOptions(engine: Engine, changes: Partial<WalkOptions>): Walk
   return {
     engine,
     leaders: { guard: (_topic, _partitions, work) => work() },
-    search: (job) => Promise.resolve(searchBatches(job, null)),
+    search: (job) => Promise.resolve(searchBatches({ ...job, bytes: inOnePiece(job.bytes) }, null)),
     startOf: () => Promise.resolve(0),
     topic: 'orders',
     filter: '',

@@ -1,7 +1,10 @@
+import type { Engine } from '@ottla/client'
+import { BatchBuilder } from '@ottla/protocol'
 import { expect, it } from 'vitest'
+import type { HeldBatches } from '../brokers/facts.ts'
 import { openConsole } from '../console.test-support.ts'
 import { walkOptions } from './walk.test-support.ts'
-import { PartitionWalk } from './walk.ts'
+import { PartitionWalk, type WalkOptions } from './walk.ts'
 
 it.each([false, true])('goes on when the oldest records are deleted, backwards: %s', async (isBackwards) => {
   const { kafka } = await openConsole([{ name: 'orders', partitions: 1 }])
@@ -13,4 +16,22 @@ it.each([false, true])('goes on when the oldest records are deleted, backwards: 
   await admin.topics.deleteRecords([{ topic: 'orders', partition: 0, offset: 5 }])
   await walk.readAll()
   expect(walk.found.map(({ offset }) => offset)).toEqual(isBackwards ? ['7', '6', '5'] : ['5', '6', '7'])
+})
+
+it("releases the broker's memory after each job, also if the job fails", async () => {
+  const builder = new BatchBuilder({})
+  builder.append(1, null, Buffer.from('a book'))
+  const chunks = [builder.build()]
+  const events: string[] = []
+  const readOwn = async (): Promise<HeldBatches> => ({ chunks, release: () => void events.push('released') })
+  const plain = walkOptions({} as Engine, { readOwn })
+  const search: WalkOptions['search'] = async (job) => {
+    await new Promise(setImmediate)
+    events.push('searched')
+    return await plain.search(job)
+  }
+  await new PartitionWalk({ ...plain, search }, 0, 0, 1).readAll()
+  const failing = { ...plain, search: () => Promise.reject(new Error('no memory')) }
+  await expect(new PartitionWalk(failing, 0, 0, 1).readAll()).rejects.toThrow('no memory')
+  expect(events).toEqual(['searched', 'released', 'released'])
 })

@@ -1,18 +1,20 @@
 /** Walks through one partition, from the newest record to the oldest or the other way round. */
 import { sleep } from '@ottla/base'
 import { type Engine, type FetchedBatches, fetchBatches, KafkaError } from '@ottla/client'
-import type { OwnBroker } from '../brokers/facts.ts'
+import { lengthOf } from '@ottla/protocol'
+import type { HeldBatches, OwnBroker } from '../brokers/facts.ts'
 import type { LeftOut, RecordRow } from '../record-types.ts'
-import type { SearchJob, SearchResult } from '../search/batches.ts'
+import type { SearchResult } from '../search/batches.ts'
+import type { ChunkedJob } from '../search/messages.ts'
 import type { Outcomes } from '../search/transactions.ts'
 import { type Leaders, Unreadable } from './leaders.ts'
-import { type Batches, withOutcomes } from './outcomes.ts'
+import { type Batches, committedBatches } from './outcomes.ts'
 import type { Pace } from './pace.ts'
 
 export interface WalkOptions {
   readonly engine: Engine
   readonly leaders: Pick<Leaders, 'guard'>
-  readonly search: (job: SearchJob) => Promise<SearchResult>
+  readonly search: (job: ChunkedJob) => Promise<SearchResult>
   /** The oldest offset that a partition has now. */
   readonly startOf: (partition: number) => Promise<number>
   readonly topic: string
@@ -28,11 +30,21 @@ export interface WalkOptions {
   readonly signal: AbortSignal
 }
 
+interface Read {
+  readonly held: HeldBatches
+  /** In bytes. */
+  readonly size: number
+  readonly outcomes: Outcomes
+}
+
 /** The first read is small, so that the first records appear soon. The next ones grow. */
 const FIRST_READ_BYTES = 32 * 1024
 const MAX_READ_BYTES = 512 * 1024
-/** The broker in the same process cannot answer its producers while it copies the bytes of a read. */
-const GENTLE_READ_BYTES = { search: 32 * 1024, list: 128 * 1024 }
+/**
+ * Each read interrupts the broker in the same process, so a search makes few and large ones. The main thread does not copy their bytes. It copies those of a
+ * list, so these reads are small.
+ */
+const GENTLE_READ_BYTES = { search: 1024 * 1024, list: 128 * 1024 }
 const FIRST_WINDOW = 16
 const MAX_GROWTH = 8
 const WINDOW_SHARE = 0.85
@@ -151,30 +163,21 @@ export class PartitionWalk {
   }
 
   async #searchAt(offset: number, from: number, to: number): Promise<SearchResult> {
-    const { engine, search, topic, filter, columns, isWhole, isCommitted, pace } = this.#options
+    const { engine, search, topic, filter, columns, isWhole, isCommitted, pace, signal } = this.#options
     const { partition } = this
     const kind = filter === '' ? 'list' : 'search'
     for (;;) {
       const hasAsked = this.#hasTransactions
-      const batches = await this.#pacedRead(kind, offset)
+      const read = (): Promise<Read> => this.#readAt(offset)
+      const { held, size, outcomes } = await (pace?.read(kind, signal, read) ?? read())
       const isGentle = pace?.hasProducers() === true
-      const result = await search({
-        ...batches,
-        topic,
-        partition,
-        from,
-        to,
-        filter,
-        columns,
-        isWhole,
-        isCommitted,
-        isGentle,
-      })
+      const job = { topic, partition, from, to, filter, columns, isWhole, isCommitted, isGentle, outcomes }
+      const result = await search({ ...job, bytes: held.chunks }).finally(() => held.release())
       this.isSlowed = isGentle
-      this.bytes += batches.bytes.length
+      this.bytes += size
       this.#hasTransactions = result.hasTransactions
       if (result.hasTransactions && !hasAsked) continue
-      if (result.hasTransactions && isCommitted && batches.outcomes === 'open') {
+      if (result.hasTransactions && isCommitted && outcomes === 'open') {
         // A new leader does not know yet that these transactions have ended.
         await sleep(engine.world.clock, NEW_LEADER_MS)
         continue
@@ -185,19 +188,7 @@ export class PartitionWalk {
     }
   }
 
-  async #pacedRead(kind: 'list' | 'search', offset: number): Promise<Batches> {
-    const { pace } = this.#options
-    if (pace === null) return await this.#readAt(offset)
-    let outcomes: Outcomes = 'open'
-    const bytes = await pace.read(kind, async () => {
-      const batches = await this.#readAt(offset)
-      outcomes = batches.outcomes
-      return batches.bytes
-    })
-    return { bytes, outcomes }
-  }
-
-  async #readAt(offset: number): Promise<Batches> {
+  async #readAt(offset: number): Promise<Read> {
     const { engine, leaders, topic, readOwn, signal } = this.#options
     signal.throwIfAborted()
     const place = { topic, partition: this.partition }
@@ -205,9 +196,14 @@ export class PartitionWalk {
       leaders.guard(topic, [place.partition], () =>
         fetchBatches(engine, place, offset, this.#readBytes, { isCommitted, lane: LANE, signal }),
       )
-    const readPlain = async (): Promise<Buffer> =>
-      (await readOwn?.(place, offset, this.#readBytes)) ?? (await fetch(false)).bytes
-    if (this.#hasTransactions) return await withOutcomes(await fetch(true), readPlain)
-    return { bytes: await readPlain(), outcomes: 'open' }
+    const committed = this.#hasTransactions ? committedBatches(await fetch(true)) : null
+    if (committed !== null) return fetched(committed)
+    const held = (await readOwn?.(place, offset, this.#readBytes)) ?? null
+    if (held !== null) return { held, size: lengthOf(held.chunks), outcomes: 'open' }
+    return fetched({ bytes: (await fetch(false)).bytes, outcomes: 'open' })
   }
+}
+
+function fetched({ bytes, outcomes }: Batches): Read {
+  return { held: { chunks: [bytes], release: () => {} }, size: bytes.length, outcomes }
 }

@@ -1,9 +1,11 @@
-import { readFileSync } from 'node:fs'
+import { readFileSync, readlinkSync } from 'node:fs'
 import { type Clock, silentLogger } from '@ottla/base'
 import { BatchBuilder } from '@ottla/protocol'
 import { describe, expect, it, onTestFinished } from 'vitest'
-import type { SearchJob, SearchResult } from './batches.ts'
+import type { SearchResult } from './batches.ts'
 import { IdleProcess } from './idle-process.ts'
+import type { ChunkedJob } from './messages.ts'
+import { MAX_FILE_BYTES } from './shared-file.ts'
 import { SearchThread } from './thread.ts'
 
 const REGISTRY = 'http://127.0.0.1:1'
@@ -11,28 +13,43 @@ const SCHED_IDLE = '5'
 /** The process gets almost no time while other tests run. */
 const SLOW = { timeout: 240_000, interval: 50 }
 
-function jobOf(): SearchJob {
+/** The bytes are in two chunks. */
+function jobOf(totals = [5, 50, 7], note = ''): ChunkedJob {
   const builder = new BatchBuilder({})
-  for (const total of [5, 50, 7]) builder.append(1, null, Buffer.from(JSON.stringify({ total })))
+  for (const total of totals) builder.append(1, null, Buffer.from(JSON.stringify({ total, note })))
+  const batch = builder.build()
   const place = { topic: 'orders', partition: 0, from: 0, to: 3, outcomes: [], isCommitted: false }
-  return { ...place, bytes: builder.build(), filter: 'total > 10', columns: [], isWhole: false, isGentle: true }
+  return {
+    ...place,
+    bytes: [batch.subarray(0, 20), batch.subarray(20)],
+    filter: 'total > 10',
+    columns: [],
+    isWhole: false,
+    isGentle: true,
+  }
 }
 
 function offsetsOf(result: SearchResult | null): string[] | undefined {
   return result?.records.map(({ offset }) => offset)
 }
 
-/** The timers fire only when the test calls `fireTimers`. */
-function open(chrt = 'chrt'): { idle: IdleProcess; thread: SearchThread; warnings: string[]; fireTimers: () => void } {
+/** The timers fire only when the test calls `fireTimers`, which returns their number. */
+function open(chrt = 'chrt'): {
+  idle: IdleProcess
+  thread: SearchThread
+  warnings: string[]
+  fireTimers: () => number
+} {
   const timers = new Set<() => void>()
   const schedule = (_ms: number, fire: () => void): { cancel: () => void } => {
     timers.add(fire)
     return { cancel: () => timers.delete(fire) }
   }
-  const fireTimers = (): void => {
+  const fireTimers = (): number => {
     const due = [...timers]
     timers.clear()
     for (const fire of due) fire()
+    return due.length
   }
   const clock = { schedule } as unknown as Clock
   const warnings: string[] = []
@@ -53,7 +70,7 @@ describe.runIf(process.platform === 'linux')('the idle process', () => {
 
     process.kill(pid, 'SIGSTOP')
     const late = thread.run(jobOf())
-    fireTimers()
+    await expect.poll(fireTimers, SLOW).toBe(1)
     expect(offsetsOf(await late)).toEqual(['1'])
     // The next jobs do not wait for the process.
     expect(await idle.run(jobOf())).toBeNull()
@@ -66,6 +83,20 @@ describe.runIf(process.platform === 'linux')('the idle process', () => {
     expect(offsetsOf(await lost)).toEqual(['1'])
     await idle.run(jobOf())
     expect(idle.pid).not.toBeOneOf([pid, null])
+    expect(warnings).toEqual([])
+  })
+
+  it('gives each job its own bytes, and leaves a job that is too large to the thread', SLOW, async () => {
+    const { idle, thread, warnings } = open()
+    await expect.poll(async () => offsetsOf(await idle.run(jobOf())), SLOW).toEqual(['1'])
+    const jobs = [jobOf([50, 5, 50], 'x'.repeat(100_000)), jobOf([5, 5, 50]), jobOf([50])]
+    const results = await Promise.all(jobs.map((job) => idle.run(job)))
+    expect(results.map(offsetsOf)).toEqual([['0', '2'], ['2'], ['0']])
+
+    const large = jobOf([50], 'x'.repeat(MAX_FILE_BYTES))
+    expect(await idle.run(large)).toBeNull()
+    expect(offsetsOf(await thread.run(large))).toEqual(['0'])
+    expect(readlinkSync(`/proc/${idle.pid!}/fd/0`)).toMatch(/^\/dev\/shm\/.* \(deleted\)$/)
     expect(warnings).toEqual([])
   })
 

@@ -1,16 +1,28 @@
 import { type ChildProcess, spawn } from 'node:child_process'
 import { fileURLToPath } from 'node:url'
 import type { Clock, Logger, Timer } from '@ottla/base'
-import type { SearchJob, SearchResult } from './batches.ts'
-import { type Answer, JOB_TIMEOUT_MS, MAX_HEAP_MB, type Question, type Started, WORKER_CODE } from './messages.ts'
+import { lengthOf } from '@ottla/protocol'
+import type { SearchResult } from './batches.ts'
+import {
+  type Answer,
+  type ChunkedJob,
+  type FileQuestion,
+  JOB_TIMEOUT_MS,
+  MAX_HEAP_MB,
+  type Started,
+  WORKER_CODE,
+} from './messages.ts'
+import { MAX_FILE_BYTES, SharedFile } from './shared-file.ts'
 
-/** A job takes about a millisecond. After this time, the machine seems to have no processor free. */
+/** A job takes about ten milliseconds. After this time, the machine seems to have no processor free. */
 const PATIENCE_MS = 500
 
-interface Waiting {
-  readonly resolve: (result: SearchResult | null) => void
-  timer: Timer
-  isLate: boolean
+interface Child {
+  readonly process: ChildProcess
+  readonly file: SharedFile
+  isReady: boolean
+  /** The job that the process has not answered yet. The file has its bytes, so no other job can begin. */
+  running: { readonly resolve: (result: SearchResult | null) => void; timer: Timer } | null
 }
 
 export interface IdleProcessOptions {
@@ -30,37 +42,28 @@ export interface IdleProcessOptions {
  */
 export class IdleProcess {
   readonly #options: IdleProcessOptions
-  readonly #waiting = new Map<number, Waiting>()
-  #child: ChildProcess | null = null
-  #isReady = false
+  #child: Child | null = null
   #mayStart = true
-  #lastId = 0
+  #lastTurn: Promise<unknown> = Promise.resolve()
 
   constructor(options: IdleProcessOptions) {
     this.#options = options
   }
 
   get pid(): number | null {
-    return this.#child?.pid ?? null
+    return this.#child?.process.pid ?? null
   }
 
-  /** Resolves to null if the process is still starting, cannot start, has failed or is late. Then the caller must do the job in another way. */
-  async run(job: SearchJob): Promise<SearchResult | null> {
+  /**
+   * Resolves to null if the process is still starting, cannot start, has failed or is late, or if the job is too large. Then the caller must do the job in
+   * another way.
+   */
+  async run(job: ChunkedJob): Promise<SearchResult | null> {
     if (this.#child === null && this.#mayStart) this.#start()
-    if (!this.#isReady || [...this.#waiting.values()].some(({ isLate }) => isLate)) return null
-    const { clock, registry } = this.#options
-    const id = ++this.#lastId
-    return await new Promise((resolve) => {
-      const giveUp = (): void => {
-        waiting.isLate = true
-        waiting.timer = clock.schedule(JOB_TIMEOUT_MS, () => this.#stop())
-        resolve(null)
-      }
-      const waiting: Waiting = { resolve, timer: clock.schedule(PATIENCE_MS, giveUp), isLate: false }
-      this.#waiting.set(id, waiting)
-      // This process needs no pauses, because Linux interrupts it.
-      this.#child!.send({ id, job: { ...job, isGentle: false }, registry } satisfies Question)
-    })
+    if (lengthOf(job.bytes) > MAX_FILE_BYTES) return null
+    const turn = this.#lastTurn.then(() => this.#ask(job))
+    this.#lastTurn = turn
+    return await turn
   }
 
   close(): void {
@@ -68,61 +71,85 @@ export class IdleProcess {
     this.#stop()
   }
 
+  async #ask({ bytes, ...job }: ChunkedJob): Promise<SearchResult | null> {
+    const child = this.#child
+    if (child === null || !child.isReady || child.running !== null) return null
+    try {
+      await child.file.write(bytes)
+    } catch (error) {
+      if (this.#child === child) this.#giveUp((error as Error).message)
+    }
+    if (this.#child !== child) return null
+    const { clock, registry } = this.#options
+    return await new Promise((resolve) => {
+      const beLate = (): void => {
+        running.timer = clock.schedule(JOB_TIMEOUT_MS, () => this.#stop())
+        resolve(null)
+      }
+      const running = (child.running = { resolve, timer: clock.schedule(PATIENCE_MS, beLate) })
+      // This process needs no pauses, because Linux interrupts it.
+      child.process.send({ job: { ...job, isGentle: false }, size: lengthOf(bytes), registry } satisfies FileQuestion)
+    })
+  }
+
   #start(): void {
     const args = [`--max-old-space-size=${MAX_HEAP_MB}`, fileURLToPath(WORKER_CODE), this.#options.chrt ?? 'chrt']
-    let child: ChildProcess
+    let file: SharedFile | null = null
     try {
-      child = spawn(process.execPath, args, {
-        stdio: ['ignore', 'ignore', 'ignore', 'ipc'],
+      file = new SharedFile()
+      const started = spawn(process.execPath, args, {
+        stdio: [file.fd, 'ignore', 'ignore', 'ipc'],
         serialization: 'advanced',
       })
+      this.#child = { process: started, file, isReady: false, running: null }
     } catch (error) {
-      this.#ended((error as Error).message)
+      file?.close()
+      this.#giveUp((error as Error).message)
       return
     }
-    this.#child = child
+    this.#listen(this.#child)
+  }
+
+  #listen(child: Child): void {
     const ended = (reason: string): void => {
-      if (this.#child === child) this.#ended(reason)
-    }
-    child.on('error', (error) => ended(error.message))
-    child.on('exit', (status, signal) => ended(`the process has ended with ${signal ?? `the status ${status!}`}`))
-    child.on('message', (message: Answer | Started) => {
       if (this.#child !== child) return
-      if ('id' in message) this.#answered(message)
-      else if (message.problem === null) this.#isReady = true
-      else this.#ended(message.problem)
-    })
-    child.unref()
-    child.channel?.unref()
-  }
-
-  #answered(answer: Answer): void {
-    const waiting = this.#waiting.get(answer.id)!
-    this.#waiting.delete(answer.id)
-    waiting.timer.cancel()
-    // After an error, the caller repeats the job and reports the error itself.
-    waiting.resolve('result' in answer ? (answer.result as SearchResult) : null)
-  }
-
-  /** If the process has worked before, the next job starts a new one. */
-  #ended(reason: string): void {
-    if (!this.#isReady) {
-      this.#mayStart = false
-      const message =
-        'console: searches delay producers more, because the process for them did not start. It needs `chrt` of util-linux'
-      this.#options.logger.log('warn', message, { reason })
+      // If the process has worked before, the next job starts a new one.
+      if (child.isReady) this.#stop()
+      else this.#giveUp(reason)
     }
-    this.#stop()
+    child.process.on('error', (error) => ended(error.message))
+    child.process.on('exit', (status, signal) =>
+      ended(`the process has ended with ${signal ?? `the status ${status!}`}`),
+    )
+    child.process.on('message', (message: Answer | Started) => {
+      // After an error, the caller repeats the job and reports the error itself.
+      if (!('problem' in message)) finish(child, 'result' in message ? (message.result as SearchResult) : null)
+      else if (message.problem === null) child.isReady = true
+      else ended(message.problem)
+    })
+    child.process.unref()
+    child.process.channel?.unref()
+  }
+
+  #giveUp(reason: string): void {
+    const message =
+      'console: searches delay producers more, because the process for them does not work. It needs `chrt` of util-linux, and 2 MiB in /dev/shm'
+    this.#options.logger.log('warn', message, { reason })
+    this.close()
   }
 
   #stop(): void {
-    this.#child?.kill('SIGKILL')
+    const child = this.#child
+    if (child === null) return
     this.#child = null
-    this.#isReady = false
-    for (const { resolve, timer } of this.#waiting.values()) {
-      timer.cancel()
-      resolve(null)
-    }
-    this.#waiting.clear()
+    child.process.kill('SIGKILL')
+    child.file.close()
+    finish(child, null)
   }
+}
+
+function finish(child: Child, result: SearchResult | null): void {
+  child.running?.timer.cancel()
+  child.running?.resolve(result)
+  child.running = null
 }

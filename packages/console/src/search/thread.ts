@@ -1,9 +1,10 @@
 import { Worker } from 'node:worker_threads'
 import type { Clock, Timer } from '@ottla/base'
+import { type BytesLike, lengthOf } from '@ottla/protocol'
 import type { ValuesJob, ValuesResult } from '../records/schema-values.ts'
-import type { SearchJob, SearchResult } from './batches.ts'
+import type { SearchResult } from './batches.ts'
 import type { IdleProcess } from './idle-process.ts'
-import { type Answer, JOB_TIMEOUT_MS, MAX_HEAP_MB, type Question, WORKER_CODE } from './messages.ts'
+import { type Answer, type ChunkedJob, JOB_TIMEOUT_MS, MAX_HEAP_MB, type Question, WORKER_CODE } from './messages.ts'
 import type { RecordJob, RecordResult } from './one-record.ts'
 
 const CLOSED = 'The console has been closed'
@@ -31,33 +32,32 @@ export class SearchThread {
     this.#registry = registry
   }
 
-  async run(job: SearchJob): Promise<SearchResult> {
+  async run(job: ChunkedJob): Promise<SearchResult> {
     // A list without a filter ends soon, so it is not worth the start of a process.
     const result = job.isGentle && job.filter !== '' ? await this.#idle?.run(job) : null
-    return result ?? ((await this.#send(job)) as SearchResult)
+    return result ?? ((await this.#send({ ...job, bytes: copyOf(job.bytes) })) as SearchResult)
   }
 
   async find(job: RecordJob): Promise<RecordResult> {
-    return (await this.#send(job)) as RecordResult
+    return (await this.#send({ ...job, bytes: new Uint8Array(job.bytes) })) as RecordResult
   }
 
   async encode(job: ValuesJob): Promise<ValuesResult> {
     return (await this.#send(job)) as ValuesResult
   }
 
+  /** The memory of `job.bytes` goes to the thread, so it must be a copy. */
   async #send(job: Question['job']): Promise<unknown> {
     if (this.#isClosed) throw new Error(CLOSED)
     const worker = (this.#worker ??= this.#start())
     const id = ++this.#lastId
-    // The thread gets its own copy. The client may use the memory of the answer again.
-    const copy = 'bytes' in job ? { ...job, bytes: new Uint8Array(job.bytes) } : job
     return await new Promise((resolve, reject) => {
       const timer = this.#clock.schedule(JOB_TIMEOUT_MS, () =>
         this.#stop('The search needs too long for these records'),
       )
       this.#waiting.set(id, { resolve, reject, timer })
-      const message: Question = { id, job: copy, registry: this.#registry }
-      worker.postMessage(message, 'bytes' in copy ? [copy.bytes.buffer as ArrayBuffer] : [])
+      const message: Question = { id, job, registry: this.#registry }
+      worker.postMessage(message, 'bytes' in job ? [job.bytes.buffer as ArrayBuffer] : [])
     })
   }
 
@@ -70,7 +70,7 @@ export class SearchThread {
   #start(): Worker {
     const worker = new Worker(WORKER_CODE, { resourceLimits: { maxOldGenerationSizeMb: MAX_HEAP_MB } })
     worker.unref()
-    worker.on('message', (answer: Answer) => {
+    worker.on('message', (answer: Answer & { readonly id: number }) => {
       const waiting = this.#waiting.get(answer.id)
       if (waiting === undefined) return
       this.#waiting.delete(answer.id)
@@ -94,4 +94,12 @@ export class SearchThread {
     }
     this.#waiting.clear()
   }
+}
+
+/** Unlike `Buffer.concat`, this never takes memory from Node's shared pool. */
+function copyOf(bytes: BytesLike): Buffer {
+  const copy = Buffer.allocUnsafeSlow(lengthOf(bytes))
+  let at = 0
+  for (const chunk of Buffer.isBuffer(bytes) ? [bytes] : bytes) at += chunk.copy(copy, at)
+  return copy
 }

@@ -5,9 +5,10 @@ import { setPriority } from 'node:os'
 import { parentPort } from 'node:worker_threads'
 import { schemaValues } from '../records/schema-values.ts'
 import { type SearchJob, type SearchResult, searchBatches } from './batches.ts'
-import type { Answer, Question, Started } from './messages.ts'
+import type { Answer, FileQuestion, Question, Started } from './messages.ts'
 import { findRecord, type RecordJob, type RecordResult } from './one-record.ts'
 import { SchemaTexts } from './schema-texts.ts'
+import { readSharedFile } from './shared-file.ts'
 
 /** With a lower priority, a search would hardly move on a busy machine. */
 const LOW_PRIORITY = 10
@@ -23,11 +24,11 @@ async function search(job: SearchJob | RecordJob, registry: string): Promise<Sea
   return result
 }
 
-async function answerTo({ id, job, registry }: Question): Promise<Answer> {
+async function answerTo(job: Question['job'], registry: string): Promise<Answer> {
   try {
-    return { id, result: await ('schemaId' in job ? schemaValues(job, registry) : search(job, registry)) }
+    return { result: await ('schemaId' in job ? schemaValues(job, registry) : search(job, registry)) }
   } catch (error) {
-    return { id, error: error instanceof Error ? error.message : String(error) }
+    return { error: error instanceof Error ? error.message : String(error) }
   }
 }
 
@@ -52,11 +53,15 @@ function enterIdleClass(chrt: string): Started {
 }
 
 if (parentPort === null) {
-  process.on('message', (question: Question) => void answerTo(question).then((answer) => process.send!(answer)))
+  process.on('message', ({ job, size, registry }: FileQuestion) => {
+    void answerTo({ ...job, bytes: readSharedFile(size) }, registry).then((answer) => process.send!(answer))
+  })
   process.on('disconnect', () => process.exit())
   process.send!(enterIdleClass(process.argv[2]!))
 } else {
   const port = parentPort
-  port.on('message', (question: Question) => void answerTo(question).then((answer) => port.postMessage(answer)))
+  port.on('message', ({ id, job, registry }: Question) => {
+    void answerTo(job, registry).then((answer) => port.postMessage({ id, ...answer }))
+  })
   lowerPriority()
 }
