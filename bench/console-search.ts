@@ -14,6 +14,11 @@ const SETTLE_MS = 50
 const SPEED_MS = 4000
 /** No record fits, so the search reads the whole topic. */
 const FILTER = `filter=${encodeURIComponent('total > 100000 && status == "paid"')}`
+/**
+ * The newest records may be in memory, and the oldest ones in files. In all partitions, a round sees only the many small reads with which a search begins.
+ * In one partition, the reads grow sooner, so a round also sees the large ones.
+ */
+const STARTS = ['start=newest', 'start=oldest', 'start=newest&partition=0', 'start=oldest&partition=0']
 
 export interface Delays {
   /** The times until the writes were acknowledged, in ms: a round without a search, and the round with a search next to it. */
@@ -59,8 +64,7 @@ export class SearchTrial implements Disposable {
     }
     const pairs: Pair[] = []
     for (let at = 0; at < count; at++) {
-      // The newest records may be in memory, and the oldest ones in files.
-      const start = `${query}&start=${at % 2 === 0 ? 'newest' : 'oldest'}`
+      const start = `${query}&${STARTS[at % STARTS.length]!}`
       // The broker does some work at fixed intervals. With a fixed order, this work could always fall into the same case.
       const early = Math.random() < 0.5 ? await round('calm') : null
       const { result: changed } = await this.#whileSearching(start, () => round('searching'))

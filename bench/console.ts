@@ -1,6 +1,6 @@
 /**
  * Measures the console: its size, how fast long lists are, and whether a search delays the broker in the same process. Writes a section of
- * docs/performance.md. Each pair of rounds takes a second, and three brokers are measured.
+ * docs/performance.md. A pair of rounds takes a second, so the default needs over half an hour.
  *
  *     node_modules/.bin/node bench/console.ts [--out FILE] [--pairs N]
  */
@@ -20,11 +20,14 @@ const LIMIT_MS = 120_000
 const MAX_RISE = 1.05
 /** At full speed the rise is large, so fewer pairs show it. */
 const PAIRS_AT_FULL_SPEED = 40
+/** Without the noise of a disk, a fifth of the pairs is enough. */
+const SHARE_IN_MEMORY = 0.2
 
 const { values } = parseArgs({
-  options: { out: { type: 'string', default: 'docs/performance.md' }, pairs: { type: 'string', default: '600' } },
+  options: { out: { type: 'string', default: 'docs/performance.md' }, pairs: { type: 'string', default: '1000' } },
 })
 const pairs = Number(values.pairs)
+const pairsInMemory = Math.ceil(pairs * SHARE_IN_MEMORY)
 /** Other programs slow down everything that this measures. */
 const load = loadavg()[0]!.toFixed(1)
 using awake = keepProcessorsAwake()
@@ -38,7 +41,8 @@ writeSection(values.out, '## Console', [
   ...(await pageRows()),
   '',
   'The next table shows how much a search raises the 99th percentile of the time until a write is acknowledged. A producer writes a record each millisecond.',
-  `A round takes ${ROUND_MS} ms. Rounds with and without a search take turns in ${pairs} pairs, at full speed in ${PAIRS_AT_FULL_SPEED}. "Typical round" is the median of the rises of these pairs.`,
+  `A round takes ${ROUND_MS} ms. Rounds with and without a search take turns in ${pairs} pairs, with \`--memory\` in ${pairsInMemory}, at full speed in ${PAIRS_AT_FULL_SPEED}. "Typical round" is the median of the rises of these pairs.`,
+  'Each round with a search begins 50 ms after the start of a new one. Half of them search six partitions, and the others search one.',
   '"All writes" compares the 99th percentiles of all writes together. It also shows rare stalls, but stalls of the machine make it less exact.',
   awake === null
     ? 'Idle processors could go to sleep, which adds noise. Run the script as root on Linux to prevent that.'
@@ -47,12 +51,12 @@ writeSection(values.out, '## Console', [
   '',
   "| broker | typical round: ms without a search, and rise | all writes: ms without a search, and rise | work of the broker's main thread, without and with a search | records/s of the search |",
   '| --- | --- | --- | --- | --- |',
-  ...(await searchRows('default: flushes each write', (dir) => startConsoleNode(['--data', dir]), true)),
-  ...(await searchRows('`--memory`', () => startConsoleNode(['--memory']), false)),
-  ...(await searchRows('with a login, flushes each write', startNodeWithLogin, false)),
+  ...(await searchRows('default: flushes each write', (dir) => startConsoleNode(['--data', dir]), pairs, true)),
+  ...(await searchRows('`--memory`', () => startConsoleNode(['--memory']), pairsInMemory, false)),
+  ...(await searchRows('with a login, flushes each write', startNodeWithLogin, pairs, false)),
   '',
-  "While producers write, a search decodes and filters in a process of Linux's class `SCHED_IDLE`. But the broker's main thread still reads the bytes, and a write that comes meanwhile waits.",
-  'So these searches read at most 1 MB/s, in parts of 32 KiB. Without a login they read directly from the log. With a login they use fetches, because fetches check the permissions.',
+  "While producers write, a search decodes and filters in a process of Linux's class `SCHED_IDLE`. But each read still interrupts the broker's main thread, and a write that comes meanwhile waits.",
+  'So these searches read at most 2 MB/s, in parts that grow from 32 KiB to 1 MiB. Without a login they read directly from the log. With a login they use fetches, because fetches check the permissions.',
   '`ottla console` runs in a process of its own, so there the broker only answers the fetches.',
 ])
 
@@ -83,13 +87,14 @@ async function pageRows(): Promise<string[]> {
 async function searchRows(
   name: string,
   start: (dir: string) => Promise<ConsoleNode>,
+  count: number,
   withFullSpeed: boolean,
 ): Promise<string[]> {
   console.error(`measuring the broker: ${name}`)
   await using dir = await mkdtempDisposable(join(tmpdir(), 'ottla-bench-'))
   await using node = await start(dir.path)
   using trial = new SearchTrial(node)
-  const rows = [searchRow(name, await trial.delays(pairs, 'normal'), true)]
+  const rows = [searchRow(name, await trial.delays(count, 'normal'), true)]
   if (withFullSpeed)
     rows.push(
       searchRow('the same, after a click on "Full speed"', await trial.delays(PAIRS_AT_FULL_SPEED, 'full'), false),
