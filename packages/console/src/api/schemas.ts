@@ -10,6 +10,8 @@ import { done } from './topics.ts'
 const TOPIC = '_schemas'
 const NEW_SCHEMA = 'the schema `text` with the `type` AVRO, JSON or PROTOBUF, and maybe with `references`'
 
+type Permission = 'READ' | 'WRITE'
+
 export const schemaRoutes: readonly Route[] = [
   {
     method: 'GET',
@@ -112,15 +114,19 @@ export async function schemaRights(call: Call): Promise<{ mayRead: boolean; mayW
   return call.isAdministrator ? { mayRead: true, mayWrite: true } : await topicRights(call.kafka.engine, TOPIC)
 }
 
+/** Rejects if the user does not have the permission. Otherwise it resolves to true if the user may also change schemas. */
+export async function checkSchemaRight(call: Call, permission: Permission): Promise<boolean> {
+  const { mayRead, mayWrite } = await schemaRights(call)
+  if (permission === 'READ' ? mayRead : mayWrite) return mayWrite
+  throw new ApiError(403, 'NO_SCHEMAS', `You need the permission ${permission} for the topic ${TOPIC}`)
+}
+
 function needing(
-  permission: 'READ' | 'WRITE',
+  permission: Permission,
   run: (subjects: Subjects, call: Call, mayChange: boolean) => Promise<object>,
 ): Route['run'] {
   return async (call) => {
-    const { mayRead, mayWrite } = await schemaRights(call)
-    if (!(permission === 'READ' ? mayRead : mayWrite)) {
-      throw new ApiError(403, 'NO_SCHEMAS', `You need the permission ${permission} for the topic ${TOPIC}`)
-    }
+    const mayWrite = await checkSchemaRight(call, permission)
     // The parsers of schemas are large, and most consoles never need them.
     const [library, { topics }] = await Promise.all([import('../schemas/subjects.ts'), call.watcher.latest()])
     try {

@@ -4,7 +4,7 @@ import { ApiError, type Call, type Route } from '../http/route.ts'
 import type { MadeUpValue, TopicSchema, WrittenRecords } from '../record-types.ts'
 import { fillIn } from '../records/placeholders.ts'
 import { encodedValues, madeUpExample, newestSchema, type WantedValue } from '../records/schema-writer.ts'
-import { schemaRights } from './schemas.ts'
+import { checkSchemaRight } from './schemas.ts'
 
 const MAX_RECORDS = 10_000
 /** The console may run inside a broker. It makes all copies before the cluster checks any permission. */
@@ -27,14 +27,14 @@ export const writeRoutes: readonly Route[] = [
     path: '/api/topics/{topic}/schema',
     summary: 'The newest schema of the subject TOPIC-value',
     answer: 'TopicSchema',
-    run: async (call): Promise<TopicSchema> => await newestSchema(call.registry, await existingTopic(call)),
+    run: async (call): Promise<TopicSchema> => await newestSchema(call.registry, await topicForSchema(call)),
   },
   {
     method: 'GET',
     path: '/api/topics/{topic}/made-up-value',
     summary: 'Makes up a value that fits the newest schema of the subject TOPIC-value. Nothing is written',
     answer: 'MadeUpValue',
-    run: async (call): Promise<MadeUpValue> => await madeUpExample(call, await existingTopic(call)),
+    run: async (call): Promise<MadeUpValue> => await madeUpExample(call, await topicForSchema(call)),
   },
 ]
 
@@ -49,12 +49,16 @@ async function existingTopic({ kafka, path, signal }: Call): Promise<string> {
   return topic
 }
 
+async function topicForSchema(call: Call): Promise<string> {
+  await checkSchemaRight(call, 'READ')
+  return await existingTopic(call)
+}
+
 async function write(call: Call): Promise<WrittenRecords> {
   const { producer, clock, logger, signal } = call
   const body = new Body(call.body)
   const values = valuesOf(body, JSON.stringify(call.body).length)
   const topic = await existingTopic(call)
-  if (body.flag('madeUp')) await checkSchemaReader(call, topic, body.integer('schemaId'))
   const begin = clock.monotonic()
   const plain = values.map(({ text }, at) => recordOf(body, text, at + 1, clock.now()))
   const records = body.has('schemaId') ? await withSchema(call, body, plain, values) : plain
@@ -63,15 +67,6 @@ async function write(call: Call): Promise<WrittenRecords> {
   logger.log('info', 'console: records written', { topic, records: records.length })
   const ms = clock.monotonic() - begin
   return { partition, offset: offset === null ? null : String(offset), records: records.length, ms }
-}
-
-/** Made-up values show the fields, symbols and examples of their schema. */
-async function checkSchemaReader(call: Call, topic: string, schemaId: number): Promise<void> {
-  if ((await schemaRights(call)).mayRead) return
-  const { id, problem } = await newestSchema(call.registry, topic)
-  if (id === schemaId) return
-  const reason = problem ?? `schema ${schemaId} is not the newest one of ${topic}-value`
-  throw new ApiError(403, 'NO_SCHEMAS', `You need the permission READ for the topic _schemas, because ${reason}`)
 }
 
 /** The value of each record. `size` is the size of the request. */
@@ -112,6 +107,8 @@ async function withSchema(
 ): Promise<readonly ProducerRecord[]> {
   // Bytes and missing values need no schema.
   if (!body.flag('madeUp') && typeof records[0]!.value !== 'string') return records
+  // Made-up values and errors show the fields of the schema.
+  await checkSchemaRight(call, 'READ')
   const wanted = values.map(({ name }, at) => ({ name, text: records[at]!.value as string | null }))
   const encoded: ProducerRecord[] = []
   let size = 0
