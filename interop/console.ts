@@ -16,7 +16,7 @@ import { readTopicSchemas, schemaLife } from './lib/console-schemas.ts'
 import { readTopology } from './lib/console-streams.ts'
 import { openDotGroup, shareFilter, usePalette, warnColleague } from './lib/console-team.ts'
 import { readTopicAccess, readTopicOverview } from './lib/console-topic.ts'
-import { writeLines, writeMadeUp } from './lib/console-write.ts'
+import { writeLines, writeMadeUp, writeWithSchema } from './lib/console-write.ts'
 import { type Child, startChild, stopChild, until } from './lib/process.ts'
 import { freshKafka } from './targets/kafka.ts'
 
@@ -254,6 +254,7 @@ const checks: Checks = Object.fromEntries(
     [`${name}: every page shows its data and works on a phone`, () => everyPage(one, name === 'Ottla')],
     [`${name}: a topic is created, changed and deleted`, () => topicLife(one)],
     [`${name}: records are written, found and written again`, () => writeAndFind(one.page)],
+    [`${name}: a new record gets the schema of the demo by default`, () => writeWithSchema(one.page)],
     [`${name}: made-up records fit the schema of the demo`, () => writeMadeUp(one.page)],
     [`${name}: the lines of a file are written, but only to a topic of the demo`, () => writeLines(one.page)],
     [`${name}: the topics of the demo show their schemas`, () => readTopicSchemas(one.page)],

@@ -1,6 +1,7 @@
 // Checks of the form that writes many records. They need the demo, with a registry.
 import type { Page } from './browser.ts'
 import { problemsOf } from './console-schemas.ts'
+import { until } from './process.ts'
 
 async function write(page: Page, result: string | RegExp): Promise<void> {
   await page.getByRole('button', { name: 'Write', exact: true }).click()
@@ -18,8 +19,8 @@ export async function writeMadeUp(page: Page): Promise<void> {
   await page.getByRole('link', { name: 'Write a record' }).click()
   await page.getByLabel('Key').first().fill('made-up')
   await page.getByRole('button', { name: 'Make up a value' }).click()
-  await page.getByText(/Write the JSON with schema \d/).waitFor()
   const field = page.getByRole('textbox', { name: /^Value/ })
+  await until('the made-up value', 30_000, async () => (await field.inputValue()) || undefined)
   const example = JSON.parse(await field.inputValue()) as object
   await field.fill(JSON.stringify({ ...example, stars: 'many' }))
   await write(page, /does not fit schema \d+: stars/)
@@ -60,6 +61,21 @@ export async function writeLines(page: Page): Promise<void> {
   }`)
   await page.getByText('dropped.bin is not a text').waitFor()
   await page.getByRole('textbox', { name: /^Values/ }).fill('a')
-  await write(page, 'There is no topic "misspelled"')
+  await write(page, /^There is no topic "misspelled"/)
+  if (problems.length > 0) throw new Error(problems.join('; '))
+}
+
+export async function writeWithSchema(page: Page): Promise<void> {
+  await page.goto('/topics/demo-reviews/write')
+  await page.getByRole('textbox', { name: /^Value/ }).fill('{"stars":1}')
+  await write(page, /does not fit schema \d+/)
+  await page.getByLabel(/Write the JSON with schema \d/).click()
+  // The choice of the user stays after a look at another source.
+  await page.getByRole('link', { name: 'Made-up values' }).click()
+  await page.getByRole('link', { name: 'One value' }).click()
+  await page.getByText('Its consumers can fail on a value without it').waitFor()
+  const problems = await problemsOf(page, 'a value without its schema')
+  await page.goto('/topics/demo-orders/write')
+  await page.getByText('The console uses no schema: the registry has no subject demo-orders-value').waitFor()
   if (problems.length > 0) throw new Error(problems.join('; '))
 }

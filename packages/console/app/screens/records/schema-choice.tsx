@@ -1,55 +1,70 @@
 import { type Signal, useSignal } from '@preact/signals'
 import type { VNode } from 'preact'
+import { useEffect } from 'preact/hooks'
 import type { TopicSchema } from '../../../src/record-types.ts'
 import { call } from '../../state/api.ts'
 
-interface SchemaChoiceProps {
-  readonly topic: string
+interface ChosenSchema {
   /** The id of the schema for the value. null writes the text as it is. */
   readonly id: Signal<number | null>
+  /** The last answer about the schema of the topic. */
+  readonly found: TopicSchema | null
+  readonly isAsking: boolean
+  readonly choose: (isWanted: boolean) => Promise<void>
 }
 
-/** The registry is only asked after a click, because most clusters have none. */
-export function SchemaChoice({ topic, id }: SchemaChoiceProps): VNode {
+/** `first` is the choice at the start. A new record begins with `newest`, because consumers that expect a schema fail without it. */
+export function useSchema(topic: string, first: number | null | 'newest'): ChosenSchema {
+  const id = useSignal(first === 'newest' ? null : first)
   const found = useSignal<TopicSchema | null>(null)
-  const isAsking = useSignal(false)
+  const isAsking = useSignal(first === 'newest')
   const choose = async (isWanted: boolean): Promise<void> => {
-    isAsking.value = isWanted
-    found.value = isWanted
-      ? await call<TopicSchema>(`/api/topics/${encodeURIComponent(topic)}/schema`).catch(({ message }: Error) => ({
-          id: null,
-          text: '',
-          problem: message,
-        }))
-      : null
-    id.value = found.value?.id ?? null
+    if (!isWanted) {
+      id.value = null
+      return
+    }
+    isAsking.value = true
+    found.value = await call<TopicSchema>(`/api/topics/${encodeURIComponent(topic)}/schema`).catch(
+      ({ message }: Error) => ({ id: null, text: '', problem: message }),
+    )
+    id.value = found.value.id
     isAsking.value = false
   }
-  const { text = '', problem = null } = found.value ?? {}
+  useEffect(() => {
+    if (first === 'newest') void choose(true)
+  }, [])
+  return { id, found: found.value, isAsking: isAsking.value, choose }
+}
+
+export function SchemaChoice({ id, found, isAsking, choose }: ChosenSchema): VNode {
   return (
     <div>
       <label class="check">
         <input
           type="checkbox"
-          checked={id.value !== null || isAsking.value}
-          disabled={isAsking.value}
+          checked={id.value !== null}
+          disabled={isAsking}
           onInput={({ currentTarget }) => void choose(currentTarget.checked)}
         />
         {id.value === null
           ? 'Write the JSON with the newest schema of the topic'
           : `Write the JSON with schema ${id.value}`}
       </label>
-      {problem !== null && (
-        <p class="bad-text" role="alert">
-          No schema: {problem}
-        </p>
-      )}
-      {text !== '' && (
-        <details>
-          <summary>The schema</summary>
-          <pre class="data schema">{text}</pre>
-        </details>
-      )}
+      <div role="status">
+        {isAsking ? <p class="soft">Looking for a schema …</p> : <Found found={found} isUsed={id.value !== null} />}
+      </div>
     </div>
+  )
+}
+
+function Found({ found, isUsed }: Pick<ChosenSchema, 'found'> & { readonly isUsed: boolean }): VNode | null {
+  if (found === null) return null
+  if (found.id === null) return isUsed ? null : <p class="soft">The console uses no schema: {found.problem}</p>
+  if (!isUsed) return <p class="warn-text">The topic has a schema. Its consumers can fail on a value without it.</p>
+  return (
+    <details>
+      <summary>The schema</summary>
+      <pre class="data schema">{found.text}</pre>
+    </details>
   )
 }

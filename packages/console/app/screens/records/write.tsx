@@ -9,7 +9,7 @@ import { Choice } from '../../parts/choice.tsx'
 import { Failure } from '../../parts/notice.tsx'
 import { call } from '../../state/api.ts'
 import { query } from '../../state/route.ts'
-import { SchemaChoice } from './schema-choice.tsx'
+import { SchemaChoice, useSchema } from './schema-choice.tsx'
 import { MadeUpValues, OneValue, ValueLines, ValueText } from './values.tsx'
 
 interface Header {
@@ -139,7 +139,7 @@ function WriteForm({ topic, first, isCopy }: FormProps): VNode {
   const shown = pretty(first.value, isCopy)
   const value = useSignal(shown)
   const lines = useSignal('')
-  const schemaId = useSignal(first.decoded?.id ?? null)
+  const schema = useSchema(topic, isCopy ? (first.decoded?.id ?? null) : 'newest')
   /** The schema of the example. Made-up values must not change the choice for the other sources. */
   const madeUpId = useSignal<number | null>(null)
   /** The topic of the last written record. */
@@ -153,7 +153,7 @@ function WriteForm({ topic, first, isCopy }: FormProps): VNode {
     const entered: Entered = {
       source,
       text: source === 'lines' ? lines.value : hasValue.value ? value.value : null,
-      schemaId: (source === 'made-up' ? madeUpId : schemaId).value,
+      schemaId: (source === 'made-up' ? madeUpId : schema.id).value,
     }
     isBusy.value = true
     const chosen = isCopy ? text('topic') : topic
@@ -195,11 +195,11 @@ function WriteForm({ topic, first, isCopy }: FormProps): VNode {
       </label>
       {isBytes && <ValueText label="Value in base64" text={value} isDisabled={!hasValue.value} />}
       {source === '' && !isBytes && (
-        <OneValue topic={topic} text={value} schemaId={schemaId} isDisabled={!hasValue.value} />
+        <OneValue topic={topic} text={value} schemaId={schema.id} isDisabled={!hasValue.value} />
       )}
       {source === 'lines' && <ValueLines text={lines} />}
       {source === 'made-up' && <MadeUpValues topic={topic} schemaId={madeUpId} />}
-      {source !== 'made-up' && !isBytes && <SchemaChoice topic={topic} id={schemaId} />}
+      {source !== 'made-up' && !isBytes && <SchemaChoice {...schema} />}
       {source === '' && (
         <label class="check">
           <input
@@ -235,7 +235,10 @@ function WriteForm({ topic, first, isCopy }: FormProps): VNode {
         </span>
       </label>
       <div class="bar">
-        <button class="button main" disabled={isBusy.value || (source === 'made-up' && madeUpId.value === null)}>
+        <button
+          class="button main"
+          disabled={isBusy.value || (source === 'made-up' ? madeUpId.value === null : schema.isAsking)}
+        >
           Write
         </button>
         <a class="button quiet" href={`/topics/${encodeURIComponent(topic)}`}>
