@@ -20,6 +20,7 @@ export interface Locator {
   count(): Promise<number>
   innerText(): Promise<string>
   isDisabled(): Promise<boolean>
+  isChecked(): Promise<boolean>
   first(): Locator
 }
 

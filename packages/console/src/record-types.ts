@@ -126,6 +126,8 @@ export interface WrittenRecords {
   readonly offset: Int64 | null
   readonly records: number
   readonly ms: number
+  /** Why the cluster does not remember that a failed record was sent back. */
+  readonly notStored?: string
 }
 
 /** Why the records of a dead letter topic have failed. The most frequent reason is the first. */

@@ -25,7 +25,7 @@ export interface Sending {
   readonly sent: number
   /** The choice of the user in words. */
   readonly what: string
-  /** The origin and the reason of the records, each pair as a JSON list. null if they can have any reason. */
+  /** The origin and the reason of the records, each pair as a JSON list. null if they can have any reason. Empty for a single record. */
   readonly reasons: readonly string[] | null
   /** True if the dead letter topic can still have some of the records. */
   readonly isStillHere: boolean

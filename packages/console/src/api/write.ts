@@ -1,4 +1,5 @@
 import { type ProducerRecord, partial } from '@ottla/client'
+import { beginNote } from '../failures/send-one.ts'
 import { Body } from '../http/body.ts'
 import { ApiError, type Call, type Route } from '../http/route.ts'
 import type { MadeUpValue, TopicSchema, WrittenRecords } from '../record-types.ts'
@@ -18,7 +19,8 @@ export const writeRoutes: readonly Route[] = [
       'Writes a record with `key`, `value`, `headers` (a list of `name` and `value`) and `partition`, or several with `copies`. ' +
       '`base64` lists the fields that are in base64. With `fillIn`, {{seq}}, {{now}}, {{uuid}} and {{random}} are replaced. ' +
       'With `schemaId`, the value is JSON, and is written with this schema of the registry. ' +
-      'With `madeUp` and `schemaId`, each copy gets a new made-up value. With `eachLine`, each line of `value` is a record. The topic must exist',
+      'With `madeUp` and `schemaId`, each copy gets a new made-up value. With `eachLine`, each line of `value` is a record. The topic must exist. ' +
+      '`failed` has the `topic`, `partition` and `offset` of a dead letter. Then the sendings of that topic list this write',
     answer: 'WrittenRecords',
     run: write,
   },
@@ -62,11 +64,17 @@ async function write(call: Call): Promise<WrittenRecords> {
   const begin = clock.monotonic()
   const plain = values.map(({ text }, at) => recordOf(body, text, at + 1, clock.now()))
   const records = body.has('schemaId') ? await withSchema(call, body, plain, values) : plain
-  const written = await producer.sendBatch(topic, records, { signal })
+  const note = body.has('failed') ? await beginNote(call, body.object('failed'), topic) : null
+  const written = await producer.sendBatch(topic, records, { signal }).catch(async (error: unknown) => {
+    await note?.end('stopped', 0, [])
+    throw error
+  })
   const { partition, offset } = written[0]!
   logger.log('info', 'console: records written', { topic, records: records.length })
   const ms = clock.monotonic() - begin
-  return { partition, offset: offset === null ? null : String(offset), records: records.length, ms }
+  await note?.end('done', records.length, [])
+  const notStored = note?.problem == null ? {} : { notStored: note.problem }
+  return { partition, offset: offset === null ? null : String(offset), records: records.length, ms, ...notStored }
 }
 
 /** The value of each record. `size` is the size of the request. */

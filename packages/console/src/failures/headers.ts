@@ -2,7 +2,8 @@
 
 interface Header {
   readonly key: string
-  readonly value: Buffer | null
+  /** Bytes in the console, and a text in its pages. */
+  readonly value: { toString(): string } | null
 }
 
 const FAMILIES = [
@@ -55,7 +56,7 @@ export function kindOf({ reason }: Failure): string | null {
 }
 
 /** The headers that the record had before it failed. */
-export function withoutFailure(headers: readonly Header[]): Header[] {
+export function withoutFailure<T extends Header>(headers: readonly T[]): T[] {
   return headers.filter(({ key }) => !FAMILIES.some(({ prefix }) => key.startsWith(prefix)))
 }
 

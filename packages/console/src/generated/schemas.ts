@@ -3255,6 +3255,10 @@ export const schemas: Readonly<Record<string, object>> = {
       },
       "ms": {
         "type": "number"
+      },
+      "notStored": {
+        "type": "string",
+        "description": "Why the cluster does not remember that a failed record was sent back."
       }
     },
     "required": [
@@ -4208,7 +4212,7 @@ export const schemas: Readonly<Record<string, object>> = {
             "type": "null"
           }
         ],
-        "description": "The origin and the reason of the records, each pair as a JSON list. null if they can have any reason."
+        "description": "The origin and the reason of the records, each pair as a JSON list. null if they can have any reason. Empty for a single record."
       },
       "isStillHere": {
         "type": "boolean",

@@ -114,3 +114,21 @@ it('sends the records back if it may not store that, and says so', async () => {
   await allowOnly('dlq', 'describe')
   expect(await ask(url, 'dlq/sendings')).toMatchObject({ status: 403 })
 })
+
+it('remembers a single record that went back, but not its whole reason', async () => {
+  const { url, kafka, allowOnly, fail, sendings } = await setUp()
+  const resend = (topic: string, partition = 0) =>
+    ask(url, `${topic}/records`, 'POST', { value: 'b', failed: { topic: 'dlq', partition, offset: '1' } })
+  await fail('orders', 3)
+  await allowOnly('returns', 'describe')
+  expect(await resend('returns')).toMatchObject({ body: { error: { code: 'TOPIC_AUTHORIZATION_FAILED' } } })
+  expect(await resend('orders', 99)).toMatchObject({ status: 400 })
+  await resend('orders')
+  const what = expect.stringContaining('record 0:1') as string
+  expect(await sendings()).toMatchObject([{ state: 'done', sent: 1, what, reasons: [], isStillHere: true }])
+  await kafka.admin().topics.deleteRecords({ topic: 'dlq', partition: 0, offset: 2 })
+  expect(await sendings()).toMatchObject([{ isStillHere: false }])
+  await allowOnly(TEAM_TOPIC)
+  expect((await resend('orders')).body).toMatchObject({ notStored: expect.stringContaining('WRITE') as string })
+  expect(await recordsIn(kafka, 'orders')).toBe(2)
+})

@@ -9,6 +9,7 @@ import { Choice } from '../../parts/choice.tsx'
 import { Failure } from '../../parts/notice.tsx'
 import { call } from '../../state/api.ts'
 import { query } from '../../state/route.ts'
+import { type FailedCopy, failedCopyOf } from './failed-copy.ts'
 import { SchemaChoice, useSchema } from './schema-choice.tsx'
 import { MadeUpValues, OneValue, ValueLines, ValueText } from './values.tsx'
 
@@ -27,9 +28,20 @@ interface Draft {
   readonly base64: readonly ('key' | 'value' | 'headers')[]
   /** For a copy whose value the form shows as JSON: its schema, and its bytes in base64. */
   readonly decoded: { readonly id: number; readonly base64: string } | null
+  /** For the copy of a record in a dead letter topic. */
+  readonly failed: FailedCopy | null
 }
 
-const NEW: Draft = { key: '', hasKey: false, value: '', hasValue: true, headers: [], base64: [], decoded: null }
+const NEW: Draft = {
+  key: '',
+  hasKey: false,
+  value: '',
+  hasValue: true,
+  headers: [],
+  base64: [],
+  decoded: null,
+  failed: null,
+}
 
 const SOURCES = [
   { id: '', label: 'One value' },
@@ -48,7 +60,7 @@ export function WriteRecord({ name }: { readonly name: string }): VNode {
     if (from === '') return
     call<WholeRecord>(`${path}/${from.replace(':', '/')}?whole=1`).then(
       (record) => {
-        draft.value = draftOf(record)
+        draft.value = draftOf(name, record)
       },
       (failure: Error) => {
         error.value = failure.message
@@ -75,7 +87,10 @@ function recordsPath(topic: string): string {
   return `/api/topics/${encodeURIComponent(topic)}/records`
 }
 
-function draftOf({ key, value, headers }: WholeRecord): Draft {
+function draftOf(topic: string, record: WholeRecord): Draft {
+  const failed = failedCopyOf(topic, record)
+  const { key, value } = record
+  const { headers } = failed ?? record
   const all = headers.map((header) => header.value)
   const isBytes = (payloads: readonly (Payload | null)[]): boolean =>
     payloads.some((payload) => payload !== null && textOf(bytesOf(payload)) === null)
@@ -92,6 +107,7 @@ function draftOf({ key, value, headers }: WholeRecord): Draft {
     headers: headers.map((header) => ({ name: header.name, value: show('headers', header.value) })),
     base64,
     decoded,
+    failed,
   }
 }
 
@@ -139,7 +155,8 @@ function WriteForm({ topic, first, isCopy }: FormProps): VNode {
   const shown = pretty(first.value, isCopy)
   const value = useSignal(shown)
   const lines = useSignal('')
-  const schema = useSchema(topic, isCopy ? (first.decoded?.id ?? null) : 'newest')
+  const chosen = useSignal(first.failed?.origin ?? topic)
+  const schema = useSchema(chosen.value, isCopy ? (first.decoded?.id ?? null) : 'newest')
   /** The schema of the example. Made-up values must not change the choice for the other sources. */
   const madeUpId = useSignal<number | null>(null)
   /** The topic of the last written record. */
@@ -156,9 +173,9 @@ function WriteForm({ topic, first, isCopy }: FormProps): VNode {
       schemaId: (source === 'made-up' ? madeUpId : schema.id).value,
     }
     isBusy.value = true
-    const chosen = isCopy ? text('topic') : topic
+    const to = chosen.value
     try {
-      result.value = await call<WrittenRecords>(recordsPath(chosen), {
+      result.value = await call<WrittenRecords>(recordsPath(to), {
         method: 'POST',
         body: {
           // An empty key would put all such records into one partition.
@@ -169,9 +186,10 @@ function WriteForm({ topic, first, isCopy }: FormProps): VNode {
           ...(text('partition') === '' ? {} : { partition: text('partition') }),
           copies: text('copies'),
           ...(fields.has('fillIn') ? { fillIn: true } : {}),
+          failed: to === topic ? null : first.failed?.place,
         },
       })
-      target.value = chosen
+      target.value = to
     } catch (failure) {
       result.value = (failure as Error).message
     }
@@ -184,8 +202,22 @@ function WriteForm({ topic, first, isCopy }: FormProps): VNode {
       {isCopy && (
         <label class="line">
           Topic
-          <input class="field" name="topic" required autocomplete="off" spellcheck={false} defaultValue={topic} />
-          <span class="soft">To try a failed record again, enter the topic that it came from.</span>
+          <input
+            class="field"
+            name="topic"
+            required
+            autocomplete="off"
+            spellcheck={false}
+            value={chosen.value}
+            onInput={({ currentTarget }) => {
+              chosen.value = currentTarget.value
+            }}
+          />
+          <span class="soft">
+            {first.failed === null
+              ? 'The copy can also go to another topic.'
+              : 'The copy has no headers about the failure. Send it to the topic that the record came from.'}
+          </span>
         </label>
       )}
       <label class="line">
@@ -195,7 +227,7 @@ function WriteForm({ topic, first, isCopy }: FormProps): VNode {
       </label>
       {isBytes && <ValueText label="Value in base64" text={value} isDisabled={!hasValue.value} />}
       {source === '' && !isBytes && (
-        <OneValue topic={topic} text={value} schemaId={schema.id} isDisabled={!hasValue.value} />
+        <OneValue topic={chosen.value} text={value} schemaId={schema.id} isDisabled={!hasValue.value} />
       )}
       {source === 'lines' && <ValueLines text={lines} />}
       {source === 'made-up' && <MadeUpValues topic={topic} schemaId={madeUpId} />}
@@ -258,7 +290,7 @@ function Result({ topic, result }: { readonly topic: string; readonly result: Wr
       </span>
     )
   }
-  const { partition, offset, records, ms } = result
+  const { partition, offset, records, ms, notStored } = result
   const place = `${partition}:${offset}`
   return (
     <span role="status">
@@ -267,6 +299,12 @@ function Result({ topic, result }: { readonly topic: string; readonly result: Wr
         {place}
       </a>{' '}
       <span class="soft">in {ms < 1000 ? `${Math.ceil(ms)} ms` : duration(ms)}</span>
+      {notStored !== undefined && (
+        <span class="warn-text">
+          {' '}
+          The cluster could not store that you sent it back. So please tell your colleagues. {notStored}
+        </span>
+      )}
     </span>
   )
 }

@@ -216,6 +216,11 @@ function SendBack({ path, reasons, only, sendings, refresh, done }: SendBackProp
           {after === null && ' If you go on, consumers get these records twice.'}
         </p>
       )}
+      {sendings.some((one) => one.isStillHere && one.reasons?.length === 0) && (
+        <p class="warn-text">
+          Single records of this topic were already sent back. If they are among these, consumers get them twice.
+        </p>
+      )}
       {canContinue && (
         <label class="check">
           <input
@@ -246,8 +251,8 @@ function SendBack({ path, reasons, only, sendings, refresh, done }: SendBackProp
       </label>
       {only === null ? (
         <label class="check">
-          <input type="checkbox" name="delete" defaultChecked />
-          Then delete them here
+          <input type="checkbox" name="delete" />
+          Then delete them here. This cannot be undone
         </label>
       ) : (
         <p class="soft">The records also stay here. So do not send them twice.</p>

@@ -1,0 +1,22 @@
+import { failureOf, isDeadLetterTopic, withoutFailure } from '../../../src/failures/headers.ts'
+import type { WholeRecord } from '../../../src/record-types.ts'
+import { readable } from './payload.tsx'
+
+export interface FailedCopy {
+  /** The headers that the record had before it failed. */
+  readonly headers: WholeRecord['headers']
+  /** The topic that the record came from. '' if no header says it. */
+  readonly origin: string
+  readonly place: Pick<WholeRecord, 'partition' | 'offset'> & { readonly topic: string }
+}
+
+/** Prepares a record for its way back. Returns null if the topic is no dead letter topic. */
+export function failedCopyOf(topic: string, { headers, partition, offset }: WholeRecord): FailedCopy | null {
+  if (!isDeadLetterTopic(topic)) return null
+  const texts = headers.map((header) => ({ key: header.name, value: header.value && readable(header.value), header }))
+  return {
+    headers: withoutFailure(texts).map(({ header }) => header),
+    origin: failureOf(texts).origin ?? '',
+    place: { topic, partition, offset },
+  }
+}
