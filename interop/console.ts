@@ -14,7 +14,7 @@ import { readAlerts, readAudit, readCharts } from './lib/console-operation.ts'
 import { followLive, readWithKeys, scrollLongList, sendBack, writeAndFind } from './lib/console-records.ts'
 import { readTopicSchemas, schemaLife } from './lib/console-schemas.ts'
 import { readTopology } from './lib/console-streams.ts'
-import { openDotGroup, shareFilter, usePalette, warnColleague } from './lib/console-team.ts'
+import { openDotGroup, readOnPhone, shareFilter, usePalette, warnColleague } from './lib/console-team.ts'
 import { readTopicAccess, readTopicOverview } from './lib/console-topic.ts'
 import { writeLines, writeMadeUp, writeWithSchema } from './lib/console-write.ts'
 import { type Child, startChild, stopChild, until } from './lib/process.ts'
@@ -237,6 +237,15 @@ async function stopDemo({ page }: Shown): Promise<void> {
   await page.getByText('ready for your first topic').waitFor()
 }
 
+async function onPhone(page: Page, check: (page: Page) => Promise<void>): Promise<void> {
+  await page.setViewportSize(NARROW)
+  try {
+    await check(page)
+  } finally {
+    await page.setViewportSize(WIDE)
+  }
+}
+
 async function withConsole(brokers: string, use: (page: Page) => Promise<void>): Promise<void> {
   const { child, address } = await startOttla(['console', '-b', brokers, '--port', '0'], /(http:\/\/\S+)/)
   try {
@@ -263,7 +272,12 @@ const checks: Checks = Object.fromEntries(
     [`${name}: a failed record is sent back`, () => sendBack(one.page)],
     [`${name}: an alert names the failed records`, () => readAlerts(one.page)],
     [`${name}: the charts show the records of the demo`, () => readCharts(one.page)],
-    [`${name}: a long list has the right rows after a jump`, () => scrollLongList(one.page)],
+    [`${name}: a long list has the right rows after a jump`, () => scrollLongList(one.page, 'long-list')],
+    [
+      `${name}: a long list also has them on a phone`,
+      () => onPhone(one.page, (page) => scrollLongList(page, 'phone-list')),
+    ],
+    [`${name}: a phone shows whole keys and reasons`, () => onPhone(one.page, readOnPhone)],
     [`${name}: the preview of a reset belongs to the form`, () => dropOldPreview(one.page)],
     [`${name}: the command for a reset has the group in quotes`, () => quoteGroupName(one.page)],
     [`${name}: a stopped group is moved, and shows its next records`, () => moveStoppedGroup(one.page)],

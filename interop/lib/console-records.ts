@@ -44,11 +44,11 @@ export async function writeAndFind(page: Page): Promise<void> {
 }
 
 /** Only a part of a long list is in the page. After jumps and after small steps, this part must fill the window at once, and soon have the right rows. */
-export async function scrollLongList(page: Page): Promise<void> {
-  await writeTo(page, 'demo-shipments', { Key: 'long-list', Value: '{"number":"{{seq}}"}', Copies: '600' })
+export async function scrollLongList(page: Page, key: string): Promise<void> {
+  await writeTo(page, 'demo-shipments', { Key: key, Value: '{"number":"{{seq}}"}', Copies: '600' })
   await page.getByRole('button', { name: 'Write', exact: true }).click()
   await page.getByText('600 records written').waitFor()
-  await page.goto('/topics/demo-shipments?filter=long-list')
+  await page.goto(`/topics/demo-shipments?filter=${key}`)
   await page.getByRole('table', { name: 'Records' }).getByRole('link').first().waitFor()
   const problem = await page.evaluate<string | null>(`(async () => {
     const table = document.querySelector('table.records')

@@ -115,6 +115,27 @@ export async function warnColleague(page: Page, colleague: Page): Promise<void> 
   })
 }
 
+export async function readOnPhone(page: Page): Promise<void> {
+  const key = '0b9f6c1e-52d7-4a38-9c41-7e2d8f03a6b5'
+  const reason = 'The payment service refused the card, because its owner has not confirmed the address'
+  await withTopics(page, ['cards-dlq'], async () => {
+    const headers = [{ name: '__dlq.errors.message', value: reason }]
+    await callApi(page, 'POST', 'topics/cards-dlq/records', { key, value: 'a', headers })
+    for (const [path, text] of [
+      ['', key],
+      ['/failures', reason],
+    ] as const) {
+      await page.goto(`/topics/cards-dlq${path}`)
+      await page.getByRole('cell', { name: text }).waitFor()
+      await checkAccess(page, `${text} on a phone`)
+      const isCut = await page.evaluate<boolean>(
+        `((cell) => cell.scrollWidth > cell.clientWidth)(document.querySelector('td.cut'))`,
+      )
+      if (isCut) throw new Error(`a phone does not show all of ${text}`)
+    }
+  })
+}
+
 export async function usePalette(page: Page): Promise<void> {
   const type = async (text: string, first: string): Promise<void> => {
     await page.keyboard.press('Control+k')

@@ -27,14 +27,17 @@ interface TableProps<T> {
   readonly reusesRows?: boolean
   /** The key of the row that another part of the page shows. */
   readonly current?: string
+  /** The height of a row in pixels, if the styles of this table change it. */
+  readonly rowPx?: number
 }
 
 const LOADING_ROWS = 8
 
-export function Table<T>({ label, kind, columns, rows, keyOf, reusesRows = false, current }: TableProps<T>): VNode {
+export function Table<T>(props: TableProps<T>): VNode {
+  const { label, kind, columns, rows, keyOf, reusesRows = false, current, rowPx = ROW_PX } = props
   const table = useRef<HTMLTableElement>(null)
   const sorted = rows === null ? [] : sortRows(rows, columns, query('sort'))
-  const { from, to, isLong, slotOf } = useVisible(table, sorted.length)
+  const { from, to, isLong, slotOf } = useVisible(table, sorted.length, rowPx)
   return (
     <table ref={table} class={kind} aria-label={label} aria-rowcount={sorted.length + 1} aria-busy={rows === null}>
       <thead>
@@ -44,8 +47,11 @@ export function Table<T>({ label, kind, columns, rows, keyOf, reusesRows = false
           ))}
         </tr>
       </thead>
-      <Space rows={from} columns={columns.length} />
-      <tbody class={rows === null ? 'loading' : ''} style={isLong ? heldInWindow(from, to) : {}}>
+      <Space px={from * rowPx} columns={columns.length} />
+      <tbody
+        class={rows === null ? 'loading' : isLong ? '' : 'whole'}
+        style={isLong ? heldInWindow(from, to, rowPx) : {}}
+      >
         {rows === null && Array.from({ length: LOADING_ROWS }, (_, at) => <Loading key={at} columns={columns} />)}
         {sorted.slice(from, to).map((row, at) => (
           <tr
@@ -61,7 +67,7 @@ export function Table<T>({ label, kind, columns, rows, keyOf, reusesRows = false
           </tr>
         ))}
       </tbody>
-      <Space rows={sorted.length - to} columns={columns.length} />
+      <Space px={(sorted.length - to) * rowPx} columns={columns.length} />
     </table>
   )
 }
@@ -89,12 +95,12 @@ function Loading<T>({ columns }: { readonly columns: readonly Column<T>[] }): VN
 }
 
 /** Takes the place of rows that are not drawn. */
-function Space({ rows, columns }: { readonly rows: number; readonly columns: number }): VNode | null {
-  if (rows <= 0) return null
+function Space({ px, columns }: { readonly px: number; readonly columns: number }): VNode | null {
+  if (px <= 0) return null
   return (
     <tbody aria-hidden="true">
       <tr class="space">
-        <td colSpan={columns} style={{ height: `${rows * ROW_PX}px` }} />
+        <td colSpan={columns} style={{ height: `${px}px` }} />
       </tr>
     </tbody>
   )
@@ -104,8 +110,8 @@ function Space({ rows, columns }: { readonly rows: number; readonly columns: num
  * The browser scrolls first and tells the page later. Without this style, a fast scroll would show empty space in between. With it, the old rows
  * stop at the edge of the window, and stay there until the new ones are drawn.
  */
-function heldInWindow(from: number, to: number): Record<string, string> {
-  const overhang = `min(0px, 100vh - ${(to - from) * ROW_PX}px)`
+function heldInWindow(from: number, to: number, rowPx: number): Record<string, string> {
+  const overhang = `min(0px, 100vh - ${(to - from) * rowPx}px)`
   // The first rows must not move up over the head of the table.
   return { position: 'sticky', top: overhang, bottom: from === 0 ? 'auto' : overhang }
 }
@@ -143,17 +149,18 @@ interface Visible {
  * A jump with the scroll bar replaces all rows, and another jump probably follows. So the table draws no extra rows after a jump. It also fills its
  * elements from the top, so that the browser does not have to move them.
  */
-function useVisible(table: { readonly current: HTMLElement | null }, count: number): Visible {
+function useVisible(table: { readonly current: HTMLElement | null }, count: number, rowPx: number): Visible {
   // It is negative while the table begins below the top of the window.
   const [first, setFirst] = useState(0)
   const [jump, setJump] = useState({ to: 0, isOver: true })
   const isLong = count > ALL_ROWS
+  const rowsInWindow = (): number => Math.ceil(window.innerHeight / rowPx)
   useEffect(() => {
     if (!isLong) return undefined
     let last = 0
     let timer = 0
     const update = (): void => {
-      const top = Math.floor(-((table.current?.getBoundingClientRect().top ?? 0) + HEAD_PX) / ROW_PX)
+      const top = Math.floor(-((table.current?.getBoundingClientRect().top ?? 0) + HEAD_PX) / rowPx)
       const isJump = Math.abs(top - last) > rowsInWindow()
       last = top
       window.clearTimeout(timer)
@@ -168,15 +175,11 @@ function useVisible(table: { readonly current: HTMLElement | null }, count: numb
       window.clearTimeout(timer)
       window.removeEventListener('scroll', update)
     }
-  }, [isLong])
+  }, [isLong, rowPx])
   if (!isLong) return { from: 0, to: count, isLong, slotOf: (row) => row }
   const most = rowsInWindow() + 3 * EXTRA_ROWS
   const from = jump.isOver ? Math.max(0, first - EXTRA_ROWS) : jump.to
   const to = jump.isOver ? Math.max(first, -EXTRA_ROWS) - EXTRA_ROWS + most : from + rowsInWindow() + 1
   const slotOf = (row: number): number => (((row - jump.to) % most) + most) % most
   return { from: Math.min(from, count), to: Math.min(to, count), isLong, slotOf }
-}
-
-function rowsInWindow(): number {
-  return Math.ceil(window.innerHeight / ROW_PX)
 }

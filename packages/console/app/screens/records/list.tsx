@@ -1,3 +1,4 @@
+import { signal } from '@preact/signals'
 import type { VNode } from 'preact'
 import { searchedText } from '../../../src/filter/wording.ts'
 import type { RecordRow } from '../../../src/record-types.ts'
@@ -58,14 +59,21 @@ function fieldColumns(): Column<RecordRow>[] {
   }))
 }
 
+const phone = window.matchMedia('(max-width: 760px)')
+const isPhone = signal(phone.matches)
+phone.addEventListener('change', () => {
+  isPhone.value = phone.matches
+})
+/** On a phone, a row has two lines. `records.css` has the same height. */
+const PHONE_ROW_PX = 48
+
 const NARROWEST_LETTER_PX = 7
 /** The least space that the frame and the other columns take, on a phone and on a wider screen. */
-const OTHER_PX = { narrow: 200, wide: 620 }
+const OTHER_PX = { narrow: 32, wide: 620 }
 
 /** The browser also lays out the text that a cell hides, which slows down scrolling. So a value ends soon after its cell. */
 function lettersInCell(): number {
-  const width = window.innerWidth
-  return Math.ceil((width - (width > 760 ? OTHER_PX.wide : OTHER_PX.narrow)) / NARROWEST_LETTER_PX)
+  return Math.ceil((window.innerWidth - (isPhone.value ? OTHER_PX.narrow : OTHER_PX.wide)) / NARROWEST_LETTER_PX)
 }
 
 function Value({
@@ -117,6 +125,7 @@ export function RecordList({ control, isLive, chosen, file }: ListProps): VNode 
           keyOf={placeOf}
           reusesRows={!isLive}
           current={chosen}
+          {...(isPhone.value ? { rowPx: PHONE_ROW_PX } : {})}
         />
       )}
       {records.length + held.length === 0 && !isLoading && error === null && (isLive || !isRunning) && (
