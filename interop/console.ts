@@ -237,6 +237,13 @@ async function stopDemo({ page }: Shown): Promise<void> {
   await page.getByText('ready for your first topic').waitFor()
 }
 
+async function chooseZone(): Promise<void> {
+  const page = await browser.newPage({ baseURL: ottla.address, timezoneId: 'UTC' })
+  await page.goto('/topics')
+  await page.getByLabel('Time zone').selectOption('utc')
+  await page.goto('about:blank')
+}
+
 async function onPhone(page: Page, check: (page: Page) => Promise<void>): Promise<void> {
   await page.setViewportSize(NARROW)
   try {
@@ -313,6 +320,7 @@ await runChecks(
         startOttla(['console', '-b', brokers, '--port', '0'], /(http:\/\/\S+)/),
       ),
     'messages: a record shows MessagePack and CBOR': () => readPacked(shown.Ottla.page, bootstrap),
+    'a browser in UTC also has the choice of the time zone': () => chooseZone(),
     'the palette has prefixes, recent choices and times': () => usePalette(shown.Ottla.page),
     'Ottla: groups show their members, rebalances and settings': () => watchMembers(shown.Ottla.page, bootstrap, true),
     'Apache Kafka: groups show their members, rebalances and settings': () =>

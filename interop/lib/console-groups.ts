@@ -45,6 +45,7 @@ export async function moveStoppedGroup(page: Page): Promise<void> {
 export async function readLag(page: Page, isInBroker: boolean): Promise<void> {
   await page.goto('/groups/demo-labels')
   await page.getByText('type share').waitFor()
+  await page.getByText('Catches up').waitFor()
   await page.getByText(isInBroker ? 'Brokers do not keep the counts' : 'A client cannot ask which records').waitFor()
   await page.getByRole('group', { name: 'Charts' }).press('ArrowLeft')
   await page.getByText(/ at \d\d:\d\d:\d\d$/).waitFor()
@@ -54,6 +55,7 @@ export async function followFlow(page: Page): Promise<void> {
   await page.goto('/flow')
   const picture = page.getByRole('region', { name: 'Picture of the flow' })
   await picture.getByText('demo-payments-dlq').waitFor()
+  if ((await picture.getByText('ottla-registry').count()) > 0) throw new Error('the flow has a client without an arrow')
   await picture.getByText('demo-shipments').click()
   await picture.getByText('demo-payments-dlq').waitFor({ state: 'detached' })
   await page.goto(page.url())

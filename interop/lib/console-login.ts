@@ -5,6 +5,7 @@ import { join } from 'node:path'
 import { freePort } from '../../tools/free-port.mjs'
 import { accessProblems, type Page } from './browser.ts'
 import { rootDir } from './cache.ts'
+import { problemsOf } from './console-schemas.ts'
 
 /** Writes the server.properties of a broker with the users admin, who may do everything, and alice, who may do nothing. */
 export async function securedProperties(): Promise<string> {
@@ -70,6 +71,11 @@ export async function logInAndOut(page: Page): Promise<void> {
   await page.getByText('You may not see the audit log').waitFor()
   await page.goto('/schemas')
   await page.getByText('You may not see schemas').waitFor()
+  await page.goto('/topics/orders/write')
+  await page.getByText('The console uses no schema: You need the permission READ').waitFor()
+  await page.getByRole('button', { name: 'Log out' }).waitFor()
+  problems.push(...(await problemsOf(page, 'a page after the login')))
+  if (problems.length > 0) throw new Error(problems.join('; '))
   await page.goto('/create-topic?name=orders')
   await page.getByRole('button', { name: 'Create topic' }).click()
   await page

@@ -138,7 +138,9 @@ export async function sendBack(page: Page): Promise<void> {
     .click()
   await page.getByRole('dialog').getByRole('button', { name: 'Send back' }).click()
   await page.getByRole('dialog').waitFor({ state: 'detached' })
-  await page.getByText('Somebody sent 1 record back: the printer is on fire').waitFor()
+  await page
+    .getByText('sent 1 record back for another try. The reason of the failure was “the printer is on fire”')
+    .waitFor()
   await page.locator('button:focus').getByText('Send again').waitFor()
   await page.goto(`/topics/demo-orders?filter=${encodeURIComponent('key == "sent-back"')}`)
   await page.getByText('1 match').waitFor()

@@ -73,7 +73,7 @@ export async function warnColleague(page: Page, colleague: Page): Promise<void> 
       await one.getByText('1 record failed').waitFor()
     }
     await send(page)
-    await page.getByText('Somebody sent 1 record back: no paper').waitFor()
+    await page.getByText('sent 1 record back for another try. The reason of the failure was “no paper”').waitFor()
     await send(colleague)
     await colleague.getByRole('alert').getByText('Nothing was sent').waitFor()
     const onlyNew = colleague.getByLabel('Only the records that have failed since then')

@@ -101,7 +101,8 @@ export interface TopicList {
   readonly topics: readonly TopicRow[]
 }
 
-export type GroupStatus = 'keeps up' | 'behind' | 'stopped' | 'no members' | 'rebalancing' | 'unknown'
+/** `not late yet`: the lag grows, but it is still below the limit of the group. */
+export type GroupStatus = 'keeps up' | 'not late yet' | 'behind' | 'stopped' | 'no members' | 'rebalancing' | 'unknown'
 
 export interface GroupRow {
   readonly id: string
@@ -136,11 +137,11 @@ export interface TopicPage {
   readonly parts: readonly PartitionRow[]
   /** How far each group is behind in this topic. */
   readonly readers: readonly GroupRow[]
+  readonly load: TopicLoad
 }
 
 /** How much a topic is written and read. */
 export interface TopicLoad {
-  readonly time: number
   /** Records per second, for the last ten minutes in 120 parts. `read` adds up the commits of all groups. */
   readonly written: Recent
   readonly read: Recent

@@ -23,7 +23,7 @@ export interface Sending {
   readonly state: 'started' | 'stopped' | 'done'
   /** 0 while the state is `started`. */
   readonly sent: number
-  /** The choice of the user in words. */
+  /** The choice of the user, in whole sentences. */
   readonly what: string
   /** The origin and the reason of the records, each pair as a JSON list. null if they can have any reason. Empty for a single record. */
   readonly reasons: readonly string[] | null

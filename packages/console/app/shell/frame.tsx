@@ -31,7 +31,10 @@ function Page(): VNode {
       <div>
         <header class="top">
           <button class="jump" type="button" onClick={openPalette}>
-            Go to topic, group, page <kbd>{IS_MAC ? '⌘K' : 'Ctrl K'}</kbd>
+            <span>
+              Go to<span class="wide"> topic, group, page</span>
+            </span>{' '}
+            <kbd>{IS_MAC ? '⌘K' : 'Ctrl K'}</kbd>
           </button>
           <Time />
           <Theme />

@@ -22,21 +22,17 @@ export function Time(): VNode {
   return (
     <span class="clock end">
       <b>{timeOfDay(now.value, true)}</b>{' '}
-      {own === 'UTC' ? (
-        own
-      ) : (
-        <select
-          class="quiet"
-          aria-label="Time zone"
-          value={zone.value}
-          onChange={({ currentTarget }) => {
-            zone.value = currentTarget.value
-          }}
-        >
-          <option value="">{own}</option>
-          <option value="utc">UTC</option>
-        </select>
-      )}
+      <select
+        class="quiet"
+        aria-label="Time zone"
+        value={zone.value}
+        onChange={({ currentTarget }) => {
+          zone.value = currentTarget.value
+        }}
+      >
+        <option value="">{own === 'UTC' ? 'Local (UTC)' : own}</option>
+        <option value="utc">UTC</option>
+      </select>
     </span>
   )
 }

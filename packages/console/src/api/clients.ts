@@ -2,8 +2,9 @@
 import type { BrokerFacts, ClientList, ClientRow, Flow } from '../api-types.ts'
 import type { AllBrokers } from '../brokers/others.ts'
 import { ApiError, type Call, type Route } from '../http/route.ts'
-import { behindOf, statusOf } from '../watch/group-status.ts'
+import { behindOf } from '../watch/group-status.ts'
 import type { Round } from '../watch/round.ts'
+import { groupRow } from './rows.ts'
 
 /** A streams program writes these topics for itself. They would hide the way of the records. */
 const OF_STREAMS = /-(changelog|repartition|topology-reports)$/
@@ -89,16 +90,17 @@ async function flow({ watcher, brokers, signal }: Call): Promise<Flow> {
     topics: topics.map(({ name }) => ({ name, perSecond: watcher.history.speed(`written ${name}`, round.time) })),
     groups: Array.from(round.groups.values(), (group) => ({
       id: group.groupId,
-      status: statusOf(group, watcher.active.has(group.groupId)),
+      status: groupRow(group, round, watcher).status,
       behindMs: behindOf(group),
       reads: shown([...new Set((group.lag ?? []).map(({ topic }) => topic))]),
       writes: shown(
         (rows ?? []).filter(({ groups }) => groups.includes(group.groupId)).flatMap(({ writes }) => writes),
       ),
     })),
+    // A client that writes only hidden topics would have no arrow. The schema registry is such a client.
     producers:
       rows
-        ?.filter(({ writes, groups }) => writes.length > 0 && groups.length === 0)
+        ?.filter(({ writes, groups }) => shown(writes).length > 0 && groups.length === 0)
         .map(({ id, writes }) => ({ id, writes: shown(writes) })) ?? null,
   }
 }

@@ -104,16 +104,18 @@ export function groupTrend(group: GroupState, time: number, history: Watcher['hi
 export function groupRow(group: GroupState, { time }: Round, { history, active }: Watcher): GroupRow {
   const { groupId: id, type, lag, members } = group
   const unread = unreadOf(group)
+  const status = statusOf(group, active.has(id))
+  const trend = groupTrend(group, time, history).word
   return {
     id,
     type,
-    status: statusOf(group, active.has(id)),
+    status: status === 'keeps up' && trend === 'grows' ? 'not late yet' : status,
     members: members.length,
     topics: [...new Set((lag ?? []).map(({ topic }) => topic))],
     unread: unread === null ? null : String(unread),
     behindMs: behindOf(group),
     lateMs: lateMsOf(group),
-    trend: groupTrend(group, time, history).word,
+    trend,
     recent: history.levels(`behind ${id}`, time),
   }
 }

@@ -15,7 +15,7 @@ it('also empties a partition that another program has just added', async () => {
 it('counts the new records of each partition, and what groups read of this topic', async () => {
   const { url, kafka } = await openConsole([{ name: 'orders', partitions: 3 }, 'payments'])
   const load = async (topic: string): Promise<TopicLoad> =>
-    (await (await fetch(`${url}/api/topics/${topic}/load`)).json()) as TopicLoad
+    ((await (await fetch(`${url}/api/topics/${topic}`)).json()) as TopicPage).load
   const isBusy = (rates: TopicLoad['read']): boolean => rates.some((rate) => rate !== null && rate > 0)
   const { groups } = kafka.admin()
   await kafka.producer().send('orders', { value: 'old', partition: 0 })
@@ -36,4 +36,18 @@ it('has the new retention in the first answer after a change', async () => {
   const body = JSON.stringify({ set: { 'retention.ms': '3600000' } })
   await fetch(`${path}/settings`, { method: 'PATCH', headers: { 'content-type': 'application/json' }, body })
   expect(((await (await fetch(path)).json()) as TopicPage).topic.retentionMs).toBe('3600000')
+})
+
+it('counts written records in the first answer after the write, with the same numbers in all its parts', async () => {
+  const { url, kafka } = await openConsole(['orders'])
+  const path = `${url}/api/topics/orders`
+  await fetch(path)
+  const body = JSON.stringify({ value: 'a', copies: 3 })
+  await fetch(`${path}/records`, { method: 'POST', headers: { 'content-type': 'application/json' }, body })
+  const { topic, load } = (await (await fetch(path)).json()) as TopicPage
+  expect([topic.records, load.byPartition]).toEqual(['3', [3]])
+  expect(Number(topic.bytes)).toBeGreaterThan(0)
+  expect(load.written.at(-1)).toBe(topic.written)
+  await kafka.producer().send('orders', { value: 'from another program' })
+  expect(await (await fetch(path)).json()).toMatchObject({ topic: { records: '4' }, load: { byPartition: [4] } })
 })

@@ -2,8 +2,11 @@ import type { PartitionRow, TopicList, TopicLoad, TopicPage } from '../api-types
 import { Body } from '../http/body.ts'
 import { ApiError, type Call, type Route } from '../http/route.ts'
 import { CHART_PARTS } from '../watch/history.ts'
-import type { Round, TopicState } from '../watch/round.ts'
+import { offsetsOf, type Round, type TopicState } from '../watch/round.ts'
+import type { Watcher } from '../watch/watcher.ts'
 import { groupRow, topicRow, topicRows } from './rows.ts'
+
+const OFFSETS_MS = 500
 
 export const topicRoutes: readonly Route[] = [
   {
@@ -36,16 +39,9 @@ export const topicRoutes: readonly Route[] = [
   {
     method: 'GET',
     path: '/api/topics/{topic}',
-    summary: 'One topic with its partitions and the groups that read it',
+    summary: 'One topic with its partitions, its load in the last ten minutes, and the groups that read it',
     answer: 'TopicPage',
     run: topicPage,
-  },
-  {
-    method: 'GET',
-    path: '/api/topics/{topic}/load',
-    summary: 'How fast a topic was written and read in the last ten minutes, and which partitions got the records',
-    answer: 'TopicLoad',
-    run: topicLoad,
   },
   {
     method: 'PATCH',
@@ -117,23 +113,42 @@ export async function done(
   return {}
 }
 
-async function topicPage({ watcher, path }: Call): Promise<TopicPage> {
+/** The records on the page of a topic are newer than the last round. If a leader is slow, the offsets of the round stay. */
+async function withNewOffsets({ kafka, watcher }: Call, round: Round, topic: TopicState): Promise<TopicState> {
+  if (watcher.outage !== null || round.silent.size > 0) return topic
+  const asked = offsetsOf(kafka.admin(), [topic.info], ({ partition }) => topic.ends.has(partition))
+  const answer = await kafka.engine
+    .deadline(OFFSETS_MS)
+    .within(asked)
+    .catch(() => null)
+  return { ...topic, ...answer?.(topic.info.name) }
+}
+
+async function topicPage(call: Call): Promise<TopicPage> {
+  const { watcher, path } = call
   const round = await watcher.latest()
-  const topic = find(round, path['topic']!)
+  const topic = await withNewOffsets(call, round, find(round, path['topic']!))
   const { name } = topic.info
   const readers = [...round.groups.values()].flatMap((group) => {
     const lag = group.lag?.filter((one) => one.topic === name) ?? []
     return lag.length === 0 ? [] : [groupRow({ ...group, lag }, round, watcher)]
   })
-  return { time: round.time, topic: topicRow(topic, round, watcher), parts: partitionRows(topic, round), readers }
+  return {
+    time: round.time,
+    topic: topicRow(topic, round, watcher),
+    parts: partitionRows(topic, round),
+    readers,
+    load: loadOf(topic, round, watcher),
+  }
 }
 
-async function topicLoad({ watcher, path }: Call): Promise<TopicLoad> {
-  const round = await watcher.latest()
-  const topic = find(round, path['topic']!)
-  const rates = (series: string): TopicLoad['read'] =>
-    watcher.history.rates(`${series} ${topic.info.name}`, round.time, undefined, CHART_PARTS)
-  return { time: round.time, written: rates('written'), read: rates('consumed'), ...watcher.partitionWrites.of(topic) }
+function loadOf(topic: TopicState, { time }: Round, { history, partitionWrites }: Watcher): TopicLoad {
+  const rates = (kind: string): TopicLoad['read'] => {
+    const series = `${kind} ${topic.info.name}`
+    // The page shows the last part as "now". It must be the same speed as in the head of the page.
+    return history.rates(series, time, undefined, CHART_PARTS).with(-1, history.speed(series, time))
+  }
+  return { written: rates('written'), read: rates('consumed'), ...partitionWrites.of(topic) }
 }
 
 export function find(round: Round, name: string): TopicState {

@@ -69,6 +69,7 @@ async function write(call: Call): Promise<WrittenRecords> {
     await note?.end('stopped', 0, [])
     throw error
   })
+  call.watcher.outdate()
   const { partition, offset } = written[0]!
   logger.log('info', 'console: records written', { topic, records: records.length })
   const ms = clock.monotonic() - begin

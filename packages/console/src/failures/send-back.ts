@@ -90,12 +90,14 @@ export async function* sendBack(call: Call, options: SendBackOptions): AsyncGene
     const all = ranges.map(({ partition, to }) => ({ topic, partition, offset: to }))
     await kafka.admin().topics.deleteRecords(all)
   }
+  call.watcher.outdate()
   yield { ...progress(), deleted, isDone: true }
 }
 
 function inWords({ only, target }: SendBackOptions): string {
-  const reason = only === null ? 'all reasons' : (only.reason ?? 'reason not known')
-  return target === null ? reason : `${reason}, to ${target}`
+  const reason = only?.reason == null ? 'not known' : `“${only.reason}”`
+  const choice = only === null ? 'This included all reasons of failure.' : `The reason of the failure was ${reason}.`
+  return target === null ? choice : `${choice} The target was ${target}.`
 }
 
 function recordOf({ key, value, headers: list }: DeadLetter): ProducerRecord {

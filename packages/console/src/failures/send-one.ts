@@ -13,6 +13,6 @@ export async function beginNote(call: Call, failed: Body, target: string): Promi
   }
   const ranges = all.map((one) => ({ ...one, to: one.partition === partition ? offset + 1 : 0 }))
   const note = new SendingNote(call, topic)
-  await note.begin(`record ${partition}:${offset}, to ${target}`, [], ranges)
+  await note.begin(`This was a copy of record ${partition}:${offset}. The target was ${target}.`, [], ranges)
   return note
 }

@@ -437,6 +437,9 @@ export const schemas: Readonly<Record<string, object>> = {
         "const": "keeps up"
       },
       {
+        "const": "not late yet"
+      },
+      {
         "const": "behind"
       },
       {
@@ -451,7 +454,8 @@ export const schemas: Readonly<Record<string, object>> = {
       {
         "const": "unknown"
       }
-    ]
+    ],
+    "description": "`not late yet`: the lag grows, but it is still below the limit of the group."
   },
   "GroupRow": {
     "type": "object",
@@ -597,21 +601,22 @@ export const schemas: Readonly<Record<string, object>> = {
           "$ref": "#/components/schemas/GroupRow"
         },
         "description": "How far each group is behind in this topic."
+      },
+      "load": {
+        "$ref": "#/components/schemas/TopicLoad"
       }
     },
     "required": [
       "time",
       "topic",
       "parts",
-      "readers"
+      "readers",
+      "load"
     ]
   },
   "TopicLoad": {
     "type": "object",
     "properties": {
-      "time": {
-        "type": "number"
-      },
       "written": {
         "$ref": "#/components/schemas/Recent",
         "description": "Records per second, for the last ten minutes in 120 parts. `read` adds up the commits of all groups."
@@ -638,7 +643,6 @@ export const schemas: Readonly<Record<string, object>> = {
       }
     },
     "required": [
-      "time",
       "written",
       "read",
       "byPartition",
@@ -4198,7 +4202,7 @@ export const schemas: Readonly<Record<string, object>> = {
       },
       "what": {
         "type": "string",
-        "description": "The choice of the user in words."
+        "description": "The choice of the user, in whole sentences."
       },
       "reasons": {
         "anyOf": [

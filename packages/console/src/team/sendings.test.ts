@@ -41,7 +41,7 @@ it('remembers the reasons that were sent back, and knows when their records are 
   await sendBack({ target: 'orders', delete: true })
   await fail('orders')
   expect(await sendings()).toMatchObject([
-    { sent: 3, what: 'all reasons, to orders', isStillHere: false },
+    { sent: 3, what: 'This included all reasons of failure. The target was orders.', isStillHere: false },
     { sent: 2, isStillHere: false },
   ])
 })

@@ -189,7 +189,11 @@ type Offsets = Pick<TopicState, 'starts' | 'ends'>
 /** True if the partition has a leader that answers. */
 type IsLed = (partition: TopicPartition) => boolean
 
-async function offsetsOf(admin: Admin, infos: readonly TopicInfo[], isLed: IsLed): Promise<(topic: string) => Offsets> {
+export async function offsetsOf(
+  admin: Admin,
+  infos: readonly TopicInfo[],
+  isLed: IsLed,
+): Promise<(topic: string) => Offsets> {
   const led = infos.flatMap(({ name: topic, partitions }) =>
     partitions.map(({ index: partition }) => ({ topic, partition })).filter(isLed),
   )

@@ -46,6 +46,8 @@ export class Watcher {
   #lastWorkMs = Infinity
   /** So many of the next rounds ask for the settings, even if the known ones are new. */
   #fullRounds = 0
+  /** The number of calls of `outdate`, and how many of them came before the last look. */
+  readonly #outdated = { calls: 0, seen: 0 }
   #isClosed = false
 
   /** `looked` is called after each look at the cluster, also if no broker has answered. */
@@ -65,7 +67,7 @@ export class Watcher {
   async latest(): Promise<Round> {
     const wasIdle = this.#clock.now() - this.#lastReader > IDLE_AFTER_MS
     this.#lastReader = this.#clock.now()
-    if (this.#latest === null || wasIdle) await this.refresh()
+    if (this.#latest === null || wasIdle || this.#outdated.seen < this.#outdated.calls) await this.refresh()
     if (this.#latest === null) throw new Error(this.outage?.message ?? 'no broker has answered yet')
     return this.#latest
   }
@@ -85,6 +87,12 @@ export class Watcher {
     this.#fullRounds = 2
   }
 
+  /** Call it after a write of records. The next reader gets a new round with new sizes, so the writer does not have to wait for one. */
+  outdate(): void {
+    this.#outdated.calls++
+    this.#fullRounds = Math.max(1, this.#fullRounds)
+  }
+
   close(): void {
     this.#isClosed = true
     this.#timer?.cancel()
@@ -93,6 +101,7 @@ export class Watcher {
   async #look(): Promise<void> {
     this.#timer?.cancel()
     let workMs = 0
+    const { calls } = this.#outdated
     const wantsAll = this.#fullRounds > 0
     if (wantsAll) this.#fullRounds--
     try {
@@ -106,6 +115,7 @@ export class Watcher {
       const message = error instanceof Error ? error.message : String(error)
       this.outage = { since: this.outage?.since ?? this.#clock.now(), message }
     }
+    this.#outdated.seen = calls
     if (this.#isClosed) return
     this.#looked()
     const isRead = this.#clock.now() - this.#lastReader < IDLE_AFTER_MS

@@ -163,7 +163,7 @@ function Facts({
       {unread !== null && (
         <span>
           <a class="link" href={`/groups/${encodeURIComponent(`connect-${name}`)}`}>
-            {Number(unread) === 0 ? 'has read everything' : `${count(unread)} records behind`}
+            {Number(unread) === 0 ? 'no unread records' : `${count(unread)} records behind`}
           </a>
           {behindMs !== null && Number(unread) > 0 && `, ${duration(behindMs)}`}
         </span>

@@ -2,10 +2,10 @@ import { expect, it } from 'vitest'
 import { caughtUp } from './caught-up.ts'
 
 it.each([
-  ['0', 'steady', null, 'now'],
+  ['0', 'steady', null, 'nothing left to read'],
   ['2955', 'shrinks', 591_000, 'in 10 min'],
   ['80', 'grows', null, 'never at this speed'],
-  ['80', 'steady', null, 'up to 12 s ago'],
+  ['80', 'steady', null, 'stays about 12 s behind'],
   ['80', null, null, 'not measured yet'],
 ] as const)(
   'tells when a group that is not late has read %s records, if the trend is %s',

@@ -24,7 +24,7 @@ export function GroupLag({ data }: { readonly data: GroupPage }): VNode {
           <dd title={exact(group.unread)}>{count(group.unread)}</dd>
         </div>
         <div>
-          <dt>Has read everything</dt>
+          <dt>Catches up</dt>
           <dd>{caughtUp(group, data.caughtUpInMs)}</dd>
         </div>
         <div>

@@ -61,6 +61,7 @@ function Topic({ topic, data }: TopicProps): VNode {
           <Reader
             key={id}
             lateMs={lateMs}
+            isGrowing={data.group.trend === 'grows'}
             member={members.find((one) => one.id === id) ?? null}
             parts={here.filter(({ memberId }) => memberId === id)}
           />
@@ -85,21 +86,23 @@ function summary(parts: readonly GroupPart[], members: readonly MemberRow[], lat
 
 interface ReaderProps {
   readonly lateMs: number
+  /** True if the lag of the group grows. The console does not know the trend of each member. */
+  readonly isGrowing: boolean
   readonly member: MemberRow | null
   readonly parts: readonly GroupPart[]
 }
 
 /** How a member is doing in its partitions of one topic. */
-function MemberState({ parts, lateMs }: Omit<ReaderProps, 'member'>): VNode {
+function MemberState({ parts, lateMs, isGrowing }: Omit<ReaderProps, 'member'>): VNode {
   const isLate = parts.some(({ behindMs }) => behindMs !== null && behindMs >= lateMs)
   return (
     <p>
-      <GroupState status={isLate ? 'behind' : 'keeps up'} />
+      <GroupState status={isLate ? 'behind' : isGrowing ? 'not late yet' : 'keeps up'} />
     </p>
   )
 }
 
-function Reader({ member, parts, lateMs }: ReaderProps): VNode {
+function Reader({ member, parts, lateMs, isGrowing }: ReaderProps): VNode {
   return (
     <tbody>
       {parts.map(({ partition, committed, end, unread, behindMs }, at) => (
@@ -108,7 +111,7 @@ function Reader({ member, parts, lateMs }: ReaderProps): VNode {
             <th class="member" rowSpan={parts.length} scope="rowgroup">
               {member === null ? <span class="dim">nobody</span> : member.clientId}
               {member !== null && <small title={member.id}>{member.instanceId ?? member.host}</small>}
-              {member !== null && <MemberState parts={parts} lateMs={lateMs} />}
+              {member !== null && <MemberState parts={parts} lateMs={lateMs} isGrowing={isGrowing} />}
             </th>
           )}
           <td class="n">{partition}</td>

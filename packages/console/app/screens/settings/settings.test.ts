@@ -1,5 +1,6 @@
 import { expect, it } from 'vitest'
 import { byArea } from './areas.ts'
+import { isChanged, originOf } from './origin.ts'
 import { fromWords, settingsIn } from './units.ts'
 
 it('turns times and sizes with units into plain numbers', () => {
@@ -33,4 +34,13 @@ it('puts each setting into one area, also one that it does not know', () => {
     'Security: ssl.protocol',
     'Other: new.thing',
   ])
+})
+
+it.each([
+  ['1', 'dynamic-default-broker', false, 'default'],
+  ['2', 'dynamic-default-broker', true, 'all brokers'],
+  ['1', 'topic', true, 'this topic'],
+])('knows whether min.insync.replicas=%s from %s is a change', (value, origin, changed, words) => {
+  const setting = { name: 'min.insync.replicas', value, origin }
+  expect([isChanged(setting), originOf(setting)]).toEqual([changed, words])
 })

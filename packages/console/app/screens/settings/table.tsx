@@ -12,25 +12,8 @@ import { type Column, Table } from '../../parts/table.tsx'
 import { call } from '../../state/api.ts'
 import { query } from '../../state/route.ts'
 import { areaOf, byArea } from './areas.ts'
+import { isChanged, originOf } from './origin.ts'
 import { fromWords, inWords, unitsHint } from './units.ts'
-
-const ORIGINS: Readonly<Record<string, string>> = {
-  topic: 'this topic',
-  group: 'this group',
-  connector: 'this connector',
-  'dynamic-broker': 'this broker, changed while it ran',
-  'dynamic-default-broker': 'all brokers, changed while they ran',
-  'static-broker': 'set at the start of the broker',
-  default: 'default',
-}
-
-function originOf({ origin }: Setting): string {
-  return ORIGINS[origin] ?? origin
-}
-
-function isChanged({ origin }: Setting): boolean {
-  return origin !== 'default'
-}
 
 interface SettingsProps {
   /** The address of the settings in the API. */

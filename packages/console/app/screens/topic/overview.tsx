@@ -1,17 +1,14 @@
 /** A topic at a glance: how fast it is written and read, which partitions do the work, and who uses it. */
 import type { VNode } from 'preact'
-import type { Recent, TopicLoad, TopicPage } from '../../../src/api-types.ts'
+import type { TopicPage } from '../../../src/api-types.ts'
 import { ago, bytes, UNKNOWN } from '../../format.ts'
-import { Failure } from '../../parts/notice.tsx'
 import { RecentCharts } from '../../parts/recent-charts.tsx'
-import { useLive } from '../../state/live.ts'
 import { VolumeChart } from '../records/volume.tsx'
 import { TopicFrame } from './head.tsx'
 import { PartitionStrip } from './strip.tsx'
 import { Readers, Writers } from './users.tsx'
 
 const DAY_S = 86_400
-const LOADING: Recent = [null, null]
 
 export function TopicOverview({ name }: { readonly name: string }): VNode {
   return <TopicFrame name={name}>{({ data }) => data !== null && <Overview page={data} />}</TopicFrame>
@@ -19,22 +16,12 @@ export function TopicOverview({ name }: { readonly name: string }): VNode {
 
 function Overview({ page }: { readonly page: TopicPage }): VNode {
   const path = `/topics/${encodeURIComponent(page.topic.name)}`
-  const { data: load, error } = useLive<TopicLoad>(`/api${path}/load`).value
+  const { time, load } = page
   return (
     <>
-      {error !== null && (
-        <section>
-          <Failure text={error} />
-        </section>
-      )}
       <div class="answer">
         <Facts page={page} />
-        <RecentCharts
-          time={load?.time ?? page.time}
-          written={load?.written ?? LOADING}
-          read={load?.read ?? LOADING}
-          height={128}
-        />
+        <RecentCharts time={time} written={load.written} read={load.read} height={128} />
       </div>
       <PartitionStrip parts={page.parts} load={load} />
       <div class="halves">

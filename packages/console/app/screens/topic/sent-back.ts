@@ -10,7 +10,7 @@ export function lastSending(sendings: readonly Sending[], wanted: readonly strin
 }
 
 export function sendingInWords({ user, state, sent, what }: Sending): string {
-  const who = user?.replace(/^User:/, '') ?? 'Somebody'
-  if (state === 'started') return `${who} began to send records back: ${what}. This still runs, or it broke off.`
-  return `${who} sent ${plural(sent, 'record')} back: ${what}.${state === 'stopped' ? ' This stopped before the end.' : ''}`
+  const who = user?.replace(/^User:/, '') ?? 'A user of the console'
+  if (state === 'started') return `${who} began to send records back. ${what} This still runs, or it broke off.`
+  return `${who} sent ${plural(sent, 'record')} back for another try. ${what}${state === 'stopped' ? ' This stopped before the end.' : ''}`
 }

@@ -17,7 +17,7 @@ const MEASURES = [
 
 interface StripProps {
   readonly parts: readonly PartitionRow[]
-  readonly load: TopicLoad | null
+  readonly load: TopicLoad
 }
 
 interface Measured {
@@ -32,8 +32,8 @@ function measure({ parts, load }: StripProps): Measured {
     const values = parts.map((part) => (part.bytes === null ? null : Number(part.bytes)))
     return { title: 'Bytes on disk.', values, words: bytes }
   }
-  const values = parts.map(({ partition }) => load?.byPartition[partition] ?? null)
-  return { title: load === null ? '' : `Records since ${timeOfDay(load.since)}.`, values, words: count }
+  const values = parts.map(({ partition }) => load.byPartition[partition] ?? null)
+  return { title: `Records since ${timeOfDay(load.since)}.`, values, words: count }
 }
 
 export function PartitionStrip(props: StripProps): VNode {
@@ -49,7 +49,7 @@ export function PartitionStrip(props: StripProps): VNode {
         <Choice label="Kind of load" name="load" options={MEASURES} />
       </div>
       <p class="strip-words soft">
-        {title} {title !== '' && <span class={hot === null ? '' : 'warn-text'}>{text}</span>}
+        {title} <span class={hot === null ? '' : 'warn-text'}>{text}</span>
       </p>
       <ol class={isDense ? 'strip dense' : 'strip'} aria-labelledby="load">
         {values.map((value, at) => (

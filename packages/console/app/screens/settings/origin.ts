@@ -1,0 +1,28 @@
+/** Where the value of a setting comes from. */
+import type { Setting } from '../../../src/api-types.ts'
+
+type Entry = Pick<Setting, 'name' | 'value' | 'origin'>
+
+const ORIGINS: Readonly<Record<string, string>> = {
+  topic: 'this topic',
+  group: 'this group',
+  connector: 'this connector',
+  'dynamic-broker': 'this broker, changed while it ran',
+  'dynamic-default-broker': 'all brokers, changed while they ran',
+  'static-broker': 'set at the start of the broker',
+  default: 'default',
+}
+
+/** A new cluster stores `min.insync.replicas` for all brokers by itself. Brokers report that like a change by a user. */
+function isStoredByCluster({ name, origin }: Entry): boolean {
+  return name === 'min.insync.replicas' && origin === 'dynamic-default-broker'
+}
+
+export function isChanged(setting: Entry): boolean {
+  return isStoredByCluster(setting) ? setting.value !== '1' : setting.origin !== 'default'
+}
+
+export function originOf(setting: Entry): string {
+  if (isStoredByCluster(setting)) return isChanged(setting) ? 'all brokers' : 'default'
+  return ORIGINS[setting.origin] ?? setting.origin
+}

@@ -1,0 +1,21 @@
+import { expect, it } from 'vitest'
+import { History } from '../watch/history.ts'
+import type { GroupState, Round } from '../watch/round.ts'
+import type { Watcher } from '../watch/watcher.ts'
+import { groupRow } from './rows.ts'
+
+it.each([
+  [0, 5000, 'steady', 'keeps up'],
+  [10, 5000, 'grows', 'not late yet'],
+  [10, 20_000, 'grows', 'behind'],
+])('a lag that changes by %i in each round and is %i ms old %s, and the group is: %s', (step, lagMs, trend, status) => {
+  const history = new History()
+  for (let round = 0; round <= 20; round++) {
+    history.begin(round * 2000)
+    history.set('unread g', 5 + round * step)
+  }
+  const group = { groupId: 'g', type: 'classic', state: 'Stable', members: [{}], lag: [{ lag: 5, lagMs }] }
+  const watcher = { history, active: new Set() } as Watcher
+  const row = groupRow(group as unknown as GroupState, { time: 40_000 } as Round, watcher)
+  expect(row).toMatchObject({ trend, status })
+})
