@@ -1,4 +1,5 @@
 /** Fields of records as columns: `customer.city`. They are written like in filters. */
+import { jsonNumber } from '@ottla/base'
 import { type Candidate, Fields } from './fields.ts'
 import { type Expression, Parser } from './parse.ts'
 
@@ -19,5 +20,5 @@ function textOf(value: unknown): string | null {
   if (value === undefined || value === null) return null
   if (typeof value === 'string') return value
   if (typeof value === 'bigint') return String(value)
-  return JSON.stringify(value, (_, inner: unknown) => (typeof inner === 'bigint' ? String(inner) : inner))
+  return JSON.stringify(value, (_, inner: unknown) => (typeof inner === 'bigint' ? jsonNumber(String(inner)) : inner))
 }

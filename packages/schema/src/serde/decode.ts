@@ -1,3 +1,4 @@
+import { jsonNumber } from '@ottla/base'
 import { isAvro } from '../avro/avro.ts'
 import { avroMisfit, decodeAvro } from '../avro/decode.ts'
 import { isJson } from '../json/json.ts'
@@ -83,8 +84,11 @@ export function misfit(value: Framed): string | null {
   }
 }
 
-/** The decoded value as text for people. It is JSON, except for a single text. `large` writes whole numbers beyond 2^53. */
-export function readableText(value: unknown, large: (number: bigint) => unknown = String): string {
+/** The decoded value as text for people. It is JSON, except for a single text. `large` writes whole numbers beyond 2^53, by default as numbers with all digits. */
+export function readableText(
+  value: unknown,
+  large: (number: bigint) => unknown = (number) => jsonNumber(String(number)),
+): string {
   return typeof value === 'string' ? value : JSON.stringify(plain(value, large))
 }
 

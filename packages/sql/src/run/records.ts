@@ -1,4 +1,3 @@
-import { jsonNumber } from '@ottla/base'
 import type { ConsumerRecord, RecordHeaders } from '@ottla/client'
 import { decoded, type RegistryClient, readableText, SchemaError, unframe } from '@ottla/schema'
 import { SqlError } from '../errors.ts'
@@ -46,7 +45,7 @@ export class RecordReader {
       if (framed === null) return bytes.toString()
       if (framed.known.schemaType === 'JSON') return valueOf(framed.data.toString())
       const value = decoded(framed)
-      return typeof value === 'string' ? value : valueOf(readableText(value, (large) => jsonNumber(String(large))))
+      return typeof value === 'string' ? value : valueOf(readableText(value))
     } catch (error) {
       if (!(error instanceof SchemaError)) throw error
       throw new SqlError(`the record has a schema, but ${error.message}. Name the registry with --registry URL`)
