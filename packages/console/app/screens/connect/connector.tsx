@@ -6,6 +6,7 @@ import { Action } from '../../parts/action.tsx'
 import { ConnectorState } from '../../parts/status.tsx'
 import { type Column, Table } from '../../parts/table.tsx'
 import { Tabs } from '../../parts/tabs.tsx'
+import { TopicLinks } from '../../parts/topic-links.tsx'
 import { call } from '../../state/api.ts'
 import { useLive } from '../../state/live.ts'
 import { go } from '../../state/route.ts'
@@ -142,19 +143,7 @@ function Facts({
       <span>
         <b>{kind}</b>
       </span>
-      {topics.length > 0 && (
-        <span>
-          {type === 'sink' ? 'reads ' : 'writes '}
-          {topics.map((topic, at) => (
-            <span key={topic}>
-              {at > 0 && ', '}
-              <a class="link" href={`/topics/${encodeURIComponent(topic)}`}>
-                {topic}
-              </a>
-            </span>
-          ))}
-        </span>
-      )}
+      <TopicLinks verb={type === 'sink' ? 'reads' : 'writes'} topics={topics} />
       {perSecond !== null && (
         <span>
           <b>{rate(perSecond)}</b> records/s

@@ -8,6 +8,7 @@ import { Action } from '../../parts/action.tsx'
 import { Failure } from '../../parts/notice.tsx'
 import { GroupState } from '../../parts/status.tsx'
 import { Tabs } from '../../parts/tabs.tsx'
+import { TopicLinks } from '../../parts/topic-links.tsx'
 import { call } from '../../state/api.ts'
 import { useLive } from '../../state/live.ts'
 import { address, go } from '../../state/route.ts'
@@ -72,19 +73,7 @@ function Facts({ data }: { readonly data: GroupPage | null }): VNode {
         </span>
       )}
       <span>{plural(group.members, 'member')}</span>
-      {group.topics.length > 0 && (
-        <span>
-          reads{' '}
-          {group.topics.map((topic, at) => (
-            <span key={topic}>
-              {at > 0 && ', '}
-              <a class="link" href={`/topics/${encodeURIComponent(topic)}`}>
-                {topic}
-              </a>
-            </span>
-          ))}
-        </span>
-      )}
+      <TopicLinks verb="reads" topics={group.topics} />
       <span>
         state <b>{state}</b>
       </span>

@@ -1,0 +1,25 @@
+import type { VNode } from 'preact'
+
+/** A fact in the head of a page: `reads orders, payments`. */
+export function TopicLinks({
+  verb,
+  topics,
+}: {
+  readonly verb: string
+  readonly topics: readonly string[]
+}): VNode | null {
+  if (topics.length === 0) return null
+  return (
+    <span>
+      {verb}{' '}
+      {topics.map((topic, at) => (
+        <span key={topic}>
+          {at > 0 && ', '}
+          <a class="link" href={`/topics/${encodeURIComponent(topic)}`}>
+            {topic}
+          </a>
+        </span>
+      ))}
+    </span>
+  )
+}
