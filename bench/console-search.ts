@@ -10,6 +10,10 @@ import type { Pair } from './pairs.ts'
 export const ROUND_MS = 400
 /** The time in which a search gets going, or ends. */
 const SETTLE_MS = 50
+/** After this time, the reads of a slowed search in one partition have their full size. */
+const GROWN_MS = 350
+/** The time from one such read to the next. A round begins at a random point of it, so that the rounds see the usual number of reads. */
+const LARGE_READ_MS = 524
 /** A search reports its progress only a few times a second, so a round is too short to measure its speed. */
 const SPEED_MS = 4000
 /** No record fits, so the search reads the whole topic. */
@@ -48,23 +52,25 @@ export class SearchTrial implements Disposable {
     this.#searcher.kill()
   }
 
-  /** The two cases take turns in short rounds, so that other programs disturb both of them. */
-  async delays(count: number, speed: 'normal' | 'full'): Promise<Delays> {
+  /** The two cases take turns in short rounds, so that other programs disturb both of them. `phase` says which part of a search a round sees. */
+  async delays(count: number, speed: 'normal' | 'full', phase: 'start' | 'later' = 'start'): Promise<Delays> {
     const query = speed === 'full' ? '&speed=full' : ''
     // The compiler needs some time for the code of the broker and of the search.
     await this.#whileSearching(query, () => this.#write(SPEED_MS))
     const { searched } = await this.#whileSearching(query, () => this.#write(SPEED_MS))
     const busy = { calm: 0, searching: 0 }
     const round = async (kind: keyof typeof busy): Promise<Float64Array> => {
-      await this.#write(SETTLE_MS)
+      const isLater = phase === 'later' && kind === 'searching'
+      await this.#write(isLater ? GROWN_MS + Math.random() * LARGE_READ_MS : SETTLE_MS)
       const before = this.#mainThreadMs()
       const times = await this.#write(ROUND_MS)
       busy[kind] += (this.#mainThreadMs() - before) / (count * ROUND_MS)
       return times
     }
     const pairs: Pair[] = []
+    const starts = phase === 'start' ? STARTS : STARTS.filter((start) => start.includes('partition'))
     for (let at = 0; at < count; at++) {
-      const start = `${query}&${STARTS[at % STARTS.length]!}`
+      const start = `${query}&${starts[at % starts.length]!}`
       // The broker does some work at fixed intervals. With a fixed order, this work could always fall into the same case.
       const early = Math.random() < 0.5 ? await round('calm') : null
       const { result: changed } = await this.#whileSearching(start, () => round('searching'))

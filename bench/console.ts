@@ -12,12 +12,11 @@ import { launchBrowser } from '../interop/lib/browser.ts'
 import { keepProcessorsAwake } from './awake.ts'
 import { type ConsoleNode, RECORDS, startConsoleNode, startNodeWithLogin } from './console-node.ts'
 import { ATTEMPTS, filterTopics, scrollRecords, sizeOfFirstPage, TOPICS, WHEEL_PX } from './console-pages.ts'
-import { type Delays, ROUND_MS, SearchTrial } from './console-search.ts'
-import { overallRise, type Rise, typicalRise } from './pairs.ts'
+import { SEARCH_HEAD, searchRow, thousands, verdict } from './console-rows.ts'
+import { ROUND_MS, SearchTrial } from './console-search.ts'
 import { writeSection } from './report.ts'
 
 const LIMIT_MS = 120_000
-const MAX_RISE = 1.05
 /** At full speed the rise is large, so fewer pairs show it. */
 const PAIRS_AT_FULL_SPEED = 40
 /** Without the noise of a disk, a fifth of the pairs is enough. */
@@ -49,8 +48,7 @@ writeSection(values.out, '## Console', [
     : 'Idle processors did not go to sleep (`/dev/cpu_dma_latency`). So the times are short, and even a small delay shows.',
   'With a confidence of 95 %, the true rise is in the range in brackets. The goal of at most +5 % is met only if the whole range meets it.',
   '',
-  "| broker | typical round: ms without a search, and rise | all writes: ms without a search, and rise | work of the broker's main thread, without and with a search | records/s of the search |",
-  '| --- | --- | --- | --- | --- |',
+  ...SEARCH_HEAD,
   ...(await searchRows('default: flushes each write', (dir) => startConsoleNode(['--data', dir]), pairs, true)),
   ...(await searchRows('`--memory`', () => startConsoleNode(['--memory']), pairsInMemory, false)),
   ...(await searchRows('with a login, flushes each write', startNodeWithLogin, pairs, false)),
@@ -100,22 +98,4 @@ async function searchRows(
       searchRow('the same, after a click on "Full speed"', await trial.delays(PAIRS_AT_FULL_SPEED, 'full'), false),
     )
   return rows
-}
-
-function searchRow(name: string, { pairs: measured, busy, speed }: Delays, hasGoal: boolean): string {
-  const percent = (ratio: number): string => `${ratio < 1 ? '' : '+'}${((ratio - 1) * 100).toFixed(1)}`
-  const cell = ({ plain, ratio, low, high }: Rise): string => {
-    const result = high > MAX_RISE && low <= MAX_RISE ? 'not decided' : verdict(high <= MAX_RISE)
-    return `${plain.toFixed(2)}, ${percent(ratio)} % (${percent(low)} to ${percent(high)})${hasGoal ? `: ${result}` : ''}`
-  }
-  const work = `${(busy.calm * 100).toFixed(0)} %, ${(busy.searching * 100).toFixed(0)} %`
-  return `| ${name} | ${cell(typicalRise(measured))} | ${cell(overallRise(measured))} | ${work} | ${thousands(speed)} |`
-}
-
-function verdict(isMet: boolean): string {
-  return isMet ? 'met' : 'missed'
-}
-
-function thousands(count: number): string {
-  return (Math.round(count / 1000) * 1000).toLocaleString('en')
 }
