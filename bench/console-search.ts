@@ -19,8 +19,8 @@ const SPEED_MS = 4000
 /** No record fits, so the search reads the whole topic. */
 const FILTER = `filter=${encodeURIComponent('total > 100000 && status == "paid"')}`
 /**
- * The newest records may be in memory, and the oldest ones in files. In all partitions, a round sees only the many small reads with which a search begins.
- * In one partition, the reads grow sooner, so a round also sees the large ones.
+ * The newest records may be in memory, and the oldest ones in files. A search begins with small reads. If it reads all partitions, a round sees only these.
+ * If it reads one partition, the reads grow sooner, so a round also sees large ones.
  */
 const STARTS = ['start=newest', 'start=oldest', 'start=newest&partition=0', 'start=oldest&partition=0']
 

@@ -2,7 +2,7 @@
 
 interface Header {
   readonly key: string
-  /** Bytes in the console, and a text in its pages. */
+  /** The server passes bytes, and the pages pass a text. */
   readonly value: { toString(): string } | null
 }
 

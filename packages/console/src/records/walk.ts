@@ -41,8 +41,8 @@ interface Read {
 const FIRST_READ_BYTES = 32 * 1024
 const MAX_READ_BYTES = 512 * 1024
 /**
- * Each read interrupts the broker in the same process, so a search makes few and large ones. The main thread does not copy their bytes. It copies those of a
- * list, so these reads are small.
+ * Each read interrupts the broker in the same process, so a search makes few and large reads. A list makes smaller reads, because the main
+ * thread must copy their bytes.
  */
 const GENTLE_READ_BYTES = { search: 1024 * 1024, list: 128 * 1024 }
 const FIRST_WINDOW = 16

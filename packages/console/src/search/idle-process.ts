@@ -14,7 +14,7 @@ import {
 } from './messages.ts'
 import { MAX_FILE_BYTES, SharedFile } from './shared-file.ts'
 
-/** A job takes about ten milliseconds. After this time, the machine seems to have no processor free. */
+/** A job takes about ten milliseconds. If it takes this long, the machine seems to have no processor free. */
 const PATIENCE_MS = 500
 
 interface Child {

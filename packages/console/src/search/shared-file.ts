@@ -32,7 +32,7 @@ export class SharedFile {
     if ((await writing).bytesWritten < lengthOf(bytes)) throw new Error('/dev/shm is full')
   }
 
-  /** Waits for the write that is running. Otherwise a log could get the same descriptor, and with it the bytes. */
+  /** Waits for the write that is running. Otherwise a log file could get the same descriptor, and the write would damage that file. */
   close(): void {
     void this.#writing.then(() => closeSync(this.fd))
   }
