@@ -107,6 +107,7 @@ async function* search(call: Call, isWhole: boolean): AsyncGenerator<FoundRecord
     throw new ApiError(400, 'INVALID_REQUEST', `\`limit\` must be from 1 to ${MAX_LIMIT}`)
   const isBackwards = start === 'newest'
   const isCommitted = wantsCommitted(call)
+  const kind = filter === '' || start === 'live' ? 'list' : 'search'
   const admin = kafka.admin()
   const options = {
     engine: kafka.engine,
@@ -120,7 +121,7 @@ async function* search(call: Call, isWhole: boolean): AsyncGenerator<FoundRecord
     isWhole,
     isBackwards,
     isCommitted,
-    pace: query.get('speed') === 'full' ? null : pace,
+    pace: pace === null || query.get('speed') === 'full' ? null : pace.begin(kind, signal),
     readOwn,
     signal,
   }

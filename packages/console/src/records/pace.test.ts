@@ -1,9 +1,16 @@
 import type { Clock } from '@ottla/base'
 import { expect, it } from 'vitest'
-import { Pace } from './pace.ts'
+import { Pace, type PacedReads, type ReadKind } from './pace.ts'
 
 const NEVER = new AbortController().signal
+const STOPPED_CLOCK = { monotonic: () => 0, schedule: () => ({ cancel: () => {} }) } as unknown as Clock
 const read = async (): Promise<{ size: number }> => ({ size: 30_000 })
+
+async function afterHeadStart(pace: Pace, kind: ReadKind, signal = NEVER): Promise<PacedReads> {
+  const reads = pace.begin(kind, signal)
+  await reads.read(async () => ({ size: 1024 * 1024 }))
+  return reads
+}
 
 it('rests after a read only while producers write, and longer for a search than for a list', async () => {
   const rests: number[] = []
@@ -14,26 +21,39 @@ it('rests after a read only while producers write, and longer for a search than 
     return { cancel: () => {} }
   }
   const pace = new Pace({ monotonic: () => now, schedule } as unknown as Clock, () => writes)
-  await pace.read('search', NEVER, read)
+  const [search, list] = [await afterHeadStart(pace, 'search'), await afterHeadStart(pace, 'list')]
+  await search.read(read)
   writes++
-  await pace.read('search', NEVER, read)
-  await pace.read('list', NEVER, read)
+  await search.read(read)
+  await list.read(read)
   now += 1000
-  await pace.read('search', NEVER, read)
-  expect(rests).toEqual([15, 3])
+  await search.read(read)
+  expect(rests).toEqual([30, 3])
 })
 
 it('lets a search wait for the rest of another search until that one is given up, and a list does not wait', async () => {
-  const stoppedClock = { monotonic: () => 0, schedule: () => ({ cancel: () => {} }) } as unknown as Clock
   let writes = 0
-  const pace = new Pace(stoppedClock, () => writes++)
+  const pace = new Pace(STOPPED_CLOCK, () => writes++)
   const first = new AbortController()
-  await pace.read('search', first.signal, read)
+  await (await afterHeadStart(pace, 'search', first.signal)).read(read)
   let hasRead = false
-  const second = pace.read('search', NEVER, read).then(() => (hasRead = true))
-  await pace.read('list', NEVER, read)
+  const second = (await afterHeadStart(pace, 'search')).read(read).then(() => (hasRead = true))
+  await (await afterHeadStart(pace, 'list')).read(read)
   await new Promise(setImmediate)
   expect(hasRead).toBe(false)
   first.abort()
   await second
+})
+
+it('lets a new search read a megabyte at once, also while another search rests', async () => {
+  let writes = 0
+  const pace = new Pace(STOPPED_CLOCK, () => writes++)
+  await (await afterHeadStart(pace, 'search')).read(read)
+  const search = pace.begin('search', NEVER)
+  let bytes = 0
+  void (async () => {
+    for (let n = 0; n < 100; n++) bytes += (await search.read(read)).size
+  })()
+  await new Promise(setImmediate)
+  expect(bytes).toBe(1_050_000)
 })

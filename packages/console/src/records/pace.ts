@@ -1,15 +1,32 @@
 import type { Clock } from '@ottla/base'
 
-/** The limits of all reads together while producers write, in bytes per ms. A search can go on for long. A plain list ends soon, and somebody waits for it. */
-const BYTES_PER_MS = { search: 2000, list: 10_000 }
+/**
+ * The limits of all reads together while producers write, in bytes per ms. A search can go on for long, and must hardly change the 99th percentile of
+ * the writes. A plain list ends soon, and a live view must keep up with its topic.
+ */
+const BYTES_PER_MS = { search: 1000, list: 10_000 }
+/** Most searches look for a recent record. So each request reads this much at once, and the limit begins after that. */
+const HEAD_START_BYTES = 1024 * 1024
 /** Producers count as active for this time after their last write. */
 const ACTIVE_MS = 1000
 
 export type ReadKind = keyof typeof BYTES_PER_MS
 
+/** The reads of one request. */
+export interface PacedReads {
+  readonly kind: ReadKind
+  /** The `size` of the result is in bytes. */
+  read<T extends Sized>(work: () => Promise<T>): Promise<T>
+  hasProducers(): boolean
+}
+
+interface Sized {
+  readonly size: number
+}
+
 /**
- * Leaves time for the broker in the same process. All searches read one after the other, and so do all lists. While producers write to the broker, a rest
- * follows each read.
+ * Leaves time for the broker in the same process. After their head start, all searches read one after the other, and so do all lists. While producers write
+ * to the broker, a rest follows each of these reads.
  */
 export class Pace {
   readonly #clock: Clock
@@ -25,12 +42,22 @@ export class Pace {
     this.#lastWrites = writes()
   }
 
-  /** The `size` of the result is in bytes. `signal` ends the rest, so that a new search does not wait for one that the user has given up. */
-  async read<T extends { readonly size: number }>(
-    kind: ReadKind,
-    signal: AbortSignal,
-    work: () => Promise<T>,
-  ): Promise<T> {
+  /** `signal` ends a rest, so that other searches do not wait for one that the user has given up. */
+  begin(kind: ReadKind, signal: AbortSignal): PacedReads {
+    let headStart = HEAD_START_BYTES
+    return {
+      kind,
+      hasProducers: () => this.#hasProducers(),
+      read: async (work) => {
+        if (headStart <= 0) return await this.#readInTurn(kind, signal, work)
+        const result = await work()
+        headStart -= result.size
+        return result
+      },
+    }
+  }
+
+  async #readInTurn<T extends Sized>(kind: ReadKind, signal: AbortSignal, work: () => Promise<T>): Promise<T> {
     const before = this.#free[kind]
     const { promise, resolve: rested } = Promise.withResolvers<void>()
     this.#free[kind] = promise
@@ -41,11 +68,11 @@ export class Pace {
       size = result.size
       return result
     } finally {
-      this.#rest(this.hasProducers() ? size / BYTES_PER_MS[kind] : 0, signal, rested)
+      this.#rest(this.#hasProducers() ? size / BYTES_PER_MS[kind] : 0, signal, rested)
     }
   }
 
-  hasProducers(): boolean {
+  #hasProducers(): boolean {
     const [writes, now] = [this.#writes(), this.#clock.monotonic()]
     if (writes !== this.#lastWrites) [this.#lastWrites, this.#writtenAt] = [writes, now]
     return now - this.#writtenAt < ACTIVE_MS

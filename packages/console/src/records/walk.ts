@@ -9,7 +9,7 @@ import type { ChunkedJob } from '../search/messages.ts'
 import type { Outcomes } from '../search/transactions.ts'
 import { type Leaders, Unreadable } from './leaders.ts'
 import { type Batches, committedBatches } from './outcomes.ts'
-import type { Pace } from './pace.ts'
+import type { PacedReads } from './pace.ts'
 
 export interface WalkOptions {
   readonly engine: Engine
@@ -25,7 +25,7 @@ export interface WalkOptions {
   /** Skips the records of aborted transactions. The walk must end before the first open transaction. */
   readonly isCommitted: boolean
   /** null if the broker is in another process, or if the user wants the full speed. */
-  readonly pace: Pace | null
+  readonly pace: PacedReads | null
   readonly readOwn: OwnBroker['read']
   readonly signal: AbortSignal
 }
@@ -163,13 +163,12 @@ export class PartitionWalk {
   }
 
   async #searchAt(offset: number, from: number, to: number): Promise<SearchResult> {
-    const { engine, search, topic, filter, columns, isWhole, isCommitted, pace, signal } = this.#options
+    const { engine, search, topic, filter, columns, isWhole, isCommitted, pace } = this.#options
     const { partition } = this
-    const kind = filter === '' ? 'list' : 'search'
     for (;;) {
       const hasAsked = this.#hasTransactions
       const read = (): Promise<Read> => this.#readAt(offset)
-      const { held, size, outcomes } = await (pace?.read(kind, signal, read) ?? read())
+      const { held, size, outcomes } = await (pace?.read(read) ?? read())
       const isGentle = pace?.hasProducers() === true
       const job = { topic, partition, from, to, filter, columns, isWhole, isCommitted, isGentle, outcomes }
       const result = await search({ ...job, bytes: held.chunks }).finally(() => held.release())
@@ -183,7 +182,7 @@ export class PartitionWalk {
         continue
       }
       this.searched += result.searched
-      this.#readBytes = Math.min(isGentle ? GENTLE_READ_BYTES[kind] : MAX_READ_BYTES, this.#readBytes * 4)
+      this.#readBytes = Math.min(isGentle ? GENTLE_READ_BYTES[pace.kind] : MAX_READ_BYTES, this.#readBytes * 4)
       return result
     }
   }
