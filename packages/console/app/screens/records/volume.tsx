@@ -68,9 +68,7 @@ export function VolumeChart({ path, records, reached, chosen }: VolumeProps): VN
         {isFiltered && <path class="hits" d={marks(records, barAt, bars.length)} />}
       </svg>
       {isSearching && reached > from && (
-        <span class="reached" style={{ left: `${((reached - from) / (end - from)) * 100}%` }}>
-          searched back to {timeOfDay(reached)}
-        </span>
+        <Reached time={reached} percent={((reached - from) / (end - from)) * 100} />
       )}
       <figcaption class="ticks">
         {Array.from({ length: TICKS }, (_, at) => {
@@ -80,6 +78,17 @@ export function VolumeChart({ path, records, reached, chosen }: VolumeProps): VN
         <b>now</b>
       </figcaption>
     </figure>
+  )
+}
+
+/** The text is on the side of the line that has more room. */
+function Reached({ time, percent }: { readonly time: number; readonly percent: number }): VNode {
+  const isBefore = percent > 50
+  const place = isBefore ? { right: `${Math.max(0, 100 - percent)}%` } : { left: `${percent}%` }
+  return (
+    <span class={isBefore ? 'reached before' : 'reached'} style={place}>
+      searched back to {timeOfDay(time)}
+    </span>
   )
 }
 
