@@ -3,13 +3,15 @@ import { beginNote } from '../failures/send-one.ts'
 import { Body } from '../http/body.ts'
 import { ApiError, type Call, type Route } from '../http/route.ts'
 import type { MadeUpValue, TopicSchema, WrittenRecords } from '../record-types.ts'
-import { fillIn } from '../records/placeholders.ts'
+import { fillIn, placeholdersIn } from '../records/placeholders.ts'
 import { encodedValues, madeUpExample, newestSchema, type WantedValue } from '../records/schema-writer.ts'
 import { checkSchemaRight } from './schemas.ts'
 
 const MAX_RECORDS = 10_000
 /** The console may run inside a broker. It makes all copies before the cluster checks any permission. */
 const MAX_BYTES = 32 * 1024 * 1024
+/** For the headers and placeholders of all records together. Each takes about a microsecond, and the broker waits meanwhile. */
+const MAX_PARTS = 200_000
 
 export const writeRoutes: readonly Route[] = [
   {
@@ -89,12 +91,21 @@ function valuesOf(body: Body, size: number): WantedValue[] {
   const values = body.flag('eachLine') ? linesOf(body.text('value')) : [{ text, name: 'The value' }]
   // Each line gets its own copy of the key and the headers.
   const sizeOfCopy = size + (values.length - 1) * (size - JSON.stringify(text).length)
-  const fitting = Math.floor(Math.min(MAX_BYTES / sizeOfCopy, MAX_RECORDS / values.length))
+  const parts = partsOfCopy(body, values.length)
+  if (parts > MAX_PARTS) throw invalid(`One write can have at most ${MAX_PARTS} headers and placeholders`)
+  const fitting = Math.floor(Math.min(MAX_BYTES / sizeOfCopy, MAX_RECORDS / values.length, MAX_PARTS / parts))
   if (fitting === 0) throw invalid('the key and the headers are too large for so many lines')
   if (copies > fitting) {
     throw invalid(`${values.length > 1 ? 'these lines' : 'a record of this size'} can have at most ${fitting} copies`)
   }
   return Array.from({ length: copies }, () => values).flat()
+}
+
+function partsOfCopy(body: Body, lines: number): number {
+  const count = body.flag('fillIn') ? placeholdersIn : () => 0
+  let ofLine = count(body.optional('key'))
+  for (const header of body.has('headers') ? body.objects('headers') : []) ofLine += 1 + count(header.optional('value'))
+  return lines * ofLine + count(body.optional('value'))
 }
 
 function linesOf(text: string): WantedValue[] {

@@ -91,3 +91,15 @@ it('writes a record for each line that is not empty, within limits', async () =>
     expect(await refused).toMatchObject({ status: 400 })
   }
 })
+
+it('refuses so many headers and placeholders that the broker would stall', async () => {
+  const { url } = await openConsole(['orders'])
+  const write = async (body: object): Promise<string> => {
+    const request = { method: 'POST', headers: { 'content-type': 'application/json' }, body: JSON.stringify(body) }
+    return await (await fetch(`${url}/api/topics/orders/records`, request)).text()
+  }
+  const headers = Array.from({ length: 100 }, () => ({ name: 'a' }))
+  expect(await write({ value: '{{seq}}'.repeat(100), fillIn: true, copies: 2001 })).toContain('at most 2000 copies')
+  expect(await write({ value: 'a', headers, copies: 2001 })).toContain('at most 2000 copies')
+  expect(await write({ value: 'a\n'.repeat(2001), headers, eachLine: true })).toContain('headers and placeholders')
+})
