@@ -2,8 +2,9 @@
 import { jsonNumber } from '@ottla/base'
 import { type Candidate, Fields } from './fields.ts'
 import { type Expression, Parser } from './parse.ts'
+import { MAX_DECODED, TooLarge } from './too-large.ts'
 
-/** Returns the fields of a record as texts. null if the record does not have the field. */
+/** Returns the fields of a record as texts. null if the record does not have the field. Throws `TooLarge`. */
 export type Columns = (record: Candidate) => readonly (string | null)[]
 
 /** Throws a FilterError. */
@@ -12,7 +13,14 @@ export function columnsOf(columns: readonly string[]): Columns {
   const fields = new Fields(true)
   return (record) => {
     fields.set(record)
-    return expressions.map(({ read }) => textOf(read(fields)))
+    let characters = 0
+    return expressions.map(({ read }) => {
+      const text = textOf(read(fields))
+      // Many columns can name the same large field.
+      characters += text?.length ?? 0
+      if (characters > MAX_DECODED) throw new TooLarge()
+      return text
+    })
   }
 }
 

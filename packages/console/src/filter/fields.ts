@@ -1,4 +1,5 @@
 /** The parts of a record that a filter can name. Key and value are decoded only when a filter needs them. */
+import { checkJson } from './too-large.ts'
 
 export interface Candidate {
   readonly partition: number
@@ -53,9 +54,10 @@ export class Fields {
   }
 }
 
-/** The JSON value, or the text if the bytes are not JSON. */
+/** The JSON value, or the text if the bytes are not JSON. Throws `TooLarge`. */
 function decoded(bytes: Buffer | null, isExact: boolean): unknown {
   if (bytes === null) return null
+  checkJson(bytes)
   const text = bytes.toString()
   try {
     return isExact ? JSON.parse(text, exactNumber) : JSON.parse(text)

@@ -4,6 +4,7 @@ import { batchBaseOffset, batchMagic, lastOffsetOf, nextBatch } from '@ottla/pro
 import { columnsOf } from '../filter/columns.ts'
 import type { Candidate } from '../filter/fields.ts'
 import { filterOf } from '../filter/filter.ts'
+import { TooLarge } from '../filter/too-large.ts'
 import type { RecordRow, TransactionState } from '../record-types.ts'
 import { type DeadLetterJob, DeadLetters, type FoundDeadLetters } from './dead-letters.ts'
 import { eachRecord, headerProblem, type ReadRecord } from './each-record.ts'
@@ -104,12 +105,20 @@ export function searchBatches(job: SearchJob, texts: SchemaTexts | null): Search
     const record: Decoded = texts === null ? raw : withTexts(topic, raw, texts)
     oldest = Math.min(oldest, record.timestamp)
     newest = Math.max(newest, record.timestamp)
-    const problem = headerProblem(raw) ?? record.problem ?? null
-    // The filter cannot see the headers or the fields of such a record. So every search shows it.
-    if (problem === null && !fits(record)) return true
+    let problem = headerProblem(raw) ?? record.problem ?? null
+    let fields: readonly (string | null)[]
+    try {
+      // The filter cannot see the headers or the fields of a record with a problem. So every search shows it.
+      if (problem === null && !fits(record)) return true
+      fields = fieldsOf?.(record) ?? []
+    } catch (error) {
+      if (!(error instanceof TooLarge)) throw error
+      problem ??= error.message
+      fields = columns.map(() => null)
+    }
     const shown = isWhole ? wholeRow(record) : rowOf(record, SHOWN_BYTES)
     const plain = { ...shown, size, headers: raw.headerCount, problem }
-    const row = fieldsOf === null ? plain : { ...plain, fields: fieldsOf(record) }
+    const row = fieldsOf === null ? plain : { ...plain, fields }
     keep(row)
     rowBytes += bytesOf(row)
     return true

@@ -2,6 +2,7 @@
 import { setTimeout } from 'node:timers/promises'
 import type * as Library from '@ottla/schema'
 import type { KnownSchema, RegistryClient, SchemaName } from '@ottla/schema'
+import { checkJson, checkText, MAX_DECODED, TooLarge } from '../filter/too-large.ts'
 import type { SchemaText } from '../record-types.ts'
 import { REGISTRY_TIMEOUT_MS } from '../schemas/timeout.ts'
 
@@ -10,6 +11,7 @@ const MAX_WANTED = 20
 /** A search waits so long for the registry. Then it goes on without the schemas. */
 const WAIT_MS = 2000
 const SILENT = 'the schema registry does not answer'
+const TOO_LARGE = 'the record is too large to decode'
 
 const NAMES: Readonly<Record<string, string>> = { AVRO: 'Avro', JSON: 'JSON', PROTOBUF: 'Protobuf' }
 
@@ -32,13 +34,14 @@ export class SchemaTexts {
   }
 
   /**
-   * Returns null if the record has no schema, or one that is not loaded. While the registry is silent, it returns a sentence that says so.
+   * Returns null if the record has no schema, or one that is not loaded. If the registry is silent or the record is too large, it returns a sentence that says so.
    * `header` is the one that names the schema.
    */
   textOf(bytes: Buffer | null, header: Buffer | null | undefined): SchemaText | string | null {
     const found = this.read(bytes, header)
     // Many binary keys only look as if they had a schema. So the other reasons must not hide them in a list.
-    return typeof found === 'string' && !found.endsWith(`${SILENT}.`) ? null : found
+    if (typeof found !== 'string') return found
+    return found.endsWith(`${SILENT}.`) || found.endsWith(`${TOO_LARGE}.`) ? found : null
   }
 
   /** Like `textOf`, but returns every reason why bytes that seem to have a schema are not decoded. */
@@ -58,8 +61,14 @@ export class SchemaTexts {
     if (known === null) return `The bytes name schema ${id}, but the schema registry does not have it.`
     try {
       const { decoded, framed, readableText } = this.#library!
-      return { schema: `${NAMES[known.schemaType]} schema ${id}`, text: readableText(decoded(framed(named, known))) }
+      if (bytes.length > MAX_DECODED) throw new TooLarge()
+      const whole = framed(named, known)
+      if (known.schemaType === 'JSON') checkJson(whole.data)
+      const value = decoded(whole)
+      checkText(value)
+      return { schema: `${NAMES[known.schemaType]} schema ${id}`, text: readableText(value) }
     } catch (error) {
+      if (error instanceof TooLarge) return `The bytes name schema ${id}, but ${TOO_LARGE}.`
       return `The bytes name the ${NAMES[known.schemaType]} schema ${id}, but do not fit it: ${(error as Error).message}.`
     }
   }
