@@ -27,6 +27,8 @@ export interface FoundDeadLetters {
 
 /** About the memory of a copy or of a header, without the bytes. */
 const OBJECT_BYTES = 1000
+/** An origin or a reason needs only the beginning of its header. The text of a huge header would use up the memory of the thread. */
+const READ_BYTES = 16 * 1024
 
 export class DeadLetters {
   readonly #job: DeadLetterJob
@@ -41,7 +43,9 @@ export class DeadLetters {
   add(record: ReadRecord): number {
     const { only, isCopying } = this.#job
     const problem = headerProblem(record)
-    const failure = failureOf(record.headers)
+    const failure = failureOf(
+      record.headers.map(({ key, value }) => ({ key, value: value?.subarray(0, READ_BYTES) ?? null })),
+    )
     const { origin } = failure
     const reason = problem ?? kindOf(failure)
     if (only !== null && (only.origin !== origin || only.reason !== reason)) return 0
