@@ -87,3 +87,12 @@ it('keeps a record with too many headers, and sends the others', async () => {
   expect(await sendBack({ delete: true, target: 'orders' })).toMatchObject({ sent: 1, skipped: 1, deleted: false })
   expect(await valuesOf('orders')).toEqual(['b'])
 })
+
+it('writes to an internal topic only if the user names it as the target', async () => {
+  const { kafka, sendBack, valuesOf } = await setUp()
+  await kafka.admin().topics.create([{ name: '_schemas', partitions: 1 }])
+  await kafka.producer().send('orders.dlq', { value: 'forged', headers: { '__dlq.errors.topic': '_schemas' } })
+  expect(await sendBack({ delete: true })).toMatchObject({ sent: 0, skipped: 1, deleted: false })
+  expect(await valuesOf('_schemas')).toEqual([])
+  expect(await sendBack({ target: '_schemas' })).toMatchObject({ sent: 1 })
+})

@@ -35,7 +35,9 @@ export async function* sendBack(call: Call, options: SendBackOptions): AsyncGene
   if (target !== null && !topics.has(target)) {
     throw new ApiError(404, 'UNKNOWN_TOPIC_OR_PARTITION', `there is no topic "${target}"`)
   }
-  const hasTarget = ({ origin }: { readonly origin: string | null }): boolean => topics.has(target ?? origin ?? '')
+  // Any producer can forge an origin. It must not reach a topic such as `_schemas` with the permissions of this user.
+  const hasTarget = ({ origin }: { readonly origin: string | null }): boolean =>
+    target !== null || (origin !== null && !origin.startsWith('_') && topics.has(origin))
   const note = new SendingNote(call, topic)
   const names = new Set<string>()
   let [sent, skipped] = [0, 0]

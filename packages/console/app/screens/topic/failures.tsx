@@ -196,7 +196,7 @@ function SendBack({ path, reasons, only, sendings, refresh, done }: SendBackProp
     const skipped = end?.skipped ?? 0
     if (skipped > 0)
       throw new Error(
-        `${plural(skipped, 'record')} stayed here, because they name no topic that exists, or have too many headers.`,
+        `${plural(skipped, 'record')} stayed here, because they name no topic that exists, name an internal topic, or have too many headers.`,
       )
     if (after !== null && end?.sent === 0) throw new Error('Nothing was sent, because no new records have this reason.')
   }
