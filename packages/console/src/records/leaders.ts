@@ -1,5 +1,6 @@
 /** Keeps a search from waiting for partitions whose leader is gone or hangs. */
 import { type Kafka, type OffsetPosition, partial } from '@ottla/client'
+import { ErrorCode } from '@ottla/protocol'
 import type { Pulse } from '../brokers/pulse.ts'
 import { ApiError } from '../http/route.ts'
 import type { LeftOut } from '../record-types.ts'
@@ -64,7 +65,7 @@ export class Leaders {
     }
   }
 
-  /** Waits for `work`. Throws `Unreadable` as soon as one of the partitions has no leader that answers. */
+  /** Waits for `work`. Throws `Unreadable` as soon as one of the partitions has no leader that answers, and an `ApiError` if the topic is deleted. */
   async guard<T>(topic: string, partitions: readonly number[], work: () => Promise<T>): Promise<T> {
     const isDoubtful = (id: number | undefined): boolean => id !== undefined && (id < 0 || this.#pulse.isSilent(id))
     if (this.#leadersOf(topic, partitions).some(isDoubtful)) await this.#check(topic, partitions)
@@ -80,6 +81,9 @@ export class Leaders {
       .deadline(METADATA_MS)
       .within(engine.refresh([topic]))
       .catch(() => {})
+    // Otherwise the client would wait a minute for the topic, and other searches would wait for their turn meanwhile.
+    if (engine.metadata.topicError(topic) === ErrorCode.UNKNOWN_TOPIC_OR_PARTITION)
+      throw new ApiError(404, 'UNKNOWN_TOPIC_OR_PARTITION', `the topic "${topic}" has been deleted`)
     const leftOut = this.#leadersOf(topic, partitions).flatMap((id, at): LeftOut[] => {
       if (id === undefined || (id >= 0 && !silent.has(id))) return []
       return [{ partition: partitions[at]!, reason: id < 0 ? 'there is no leader' : `broker ${id} does not answer` }]

@@ -2,7 +2,9 @@ import type { Engine } from '@ottla/client'
 import { BatchBuilder } from '@ottla/protocol'
 import { expect, it } from 'vitest'
 import type { HeldBatches } from '../brokers/facts.ts'
+import { Pulse } from '../brokers/pulse.ts'
 import { openConsole } from '../console.test-support.ts'
+import { Leaders } from './leaders.ts'
 import { walkOptions } from './walk.test-support.ts'
 import { PartitionWalk, type WalkOptions } from './walk.ts'
 
@@ -16,6 +18,15 @@ it.each([false, true])('goes on when the oldest records are deleted, backwards: 
   await admin.topics.deleteRecords([{ topic: 'orders', partition: 0, offset: 5 }])
   await walk.readAll()
   expect(walk.found.map(({ offset }) => offset)).toEqual(isBackwards ? ['7', '6', '5'] : ['5', '6', '7'])
+})
+
+it('says that the topic has been deleted', async () => {
+  const { kafka } = await openConsole([{ name: 'orders', partitions: 1 }])
+  await kafka.producer().send('orders', { value: 'a book' })
+  const leaders = new Leaders(kafka, new Pulse(kafka.engine, kafka.engine.world.clock))
+  const walk = new PartitionWalk(walkOptions(kafka.engine, { leaders }), 0, 0, 1)
+  await kafka.admin().topics.delete('orders')
+  await expect(walk.readAll()).rejects.toThrow('the topic "orders" has been deleted')
 })
 
 it("releases the broker's memory after each job, also if the job fails", async () => {
