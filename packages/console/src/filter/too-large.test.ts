@@ -53,7 +53,7 @@ it.each([
     })
     onTestFinished(() => registry.close())
     const texts = new SchemaTexts(`http://127.0.0.1:${registry.address.port}`)
-    const read = (): unknown => texts.textOf(Buffer.concat([Buffer.from('0000000001', 'hex'), data]), undefined)
+    const read = (): unknown => texts.read(Buffer.concat([Buffer.from('0000000001', 'hex'), data]), undefined)
     do read()
     while (await texts.load())
     expect(read() === 'The bytes name schema 1, but the record is too large to decode.').toBe(true)

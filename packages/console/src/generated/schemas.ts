@@ -2948,6 +2948,17 @@ export const schemas: Readonly<Record<string, object>> = {
         },
         "description": "Partitions that could not be read, or not to their end. `next` does not have them."
       },
+      "undecoded": {
+        "anyOf": [
+          {
+            "type": "string"
+          },
+          {
+            "type": "null"
+          }
+        ],
+        "description": "Not null if the filter saw only the bytes of values that name a schema, so that matches may be missing. The text gives the reason for one of them."
+      },
       "isSlowed": {
         "type": "boolean",
         "description": "True while the search is slow, so that it delays producers less. `speed=full` turns this off."
@@ -2964,6 +2975,7 @@ export const schemas: Readonly<Record<string, object>> = {
       "reached",
       "skipped",
       "leftOut",
+      "undecoded",
       "isSlowed",
       "next"
     ],

@@ -20,6 +20,7 @@ export async function* follow(
   const positions = new Map<number, number>()
   const undecided = new Undecided(leaders, options)
   let [searched, bytes, skipped] = [0, 0, 0]
+  let undecoded: string | null = null
   while (!signal.aborted) {
     const decided = await undecided.decide(partition)
     const ends = await leaders.offsets(topic, partition, 'end', isCommitted)
@@ -35,6 +36,7 @@ export async function* follow(
     for (const walk of walks) {
       searched += walk.searched
       bytes += walk.bytes
+      undecoded ??= walk.undecoded
       undecided.add(walk.partition, walk.found)
       // The rest follows when the partition has a leader again.
       if (walk.leftOut.length > 0) positions.set(walk.partition, walk.position)
@@ -51,6 +53,7 @@ export async function* follow(
         ends.leftOut,
         walks.flatMap(({ leftOut }) => leftOut),
       ),
+      undecoded,
       isSlowed: walks.some(({ isSlowed }) => isSlowed),
       next: '',
     }

@@ -70,5 +70,6 @@ function report(
     atStart,
     walks.flatMap((walk) => walk.leftOut),
   )
-  return { records, searched, bytes, reached, skipped: 0, leftOut, isSlowed, next: next.join(',') }
+  const undecoded = walks.find((walk) => walk.undecoded !== null)?.undecoded ?? null
+  return { records, searched, bytes, reached, skipped: 0, leftOut, undecoded, isSlowed, next: next.join(',') }
 }

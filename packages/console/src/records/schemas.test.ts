@@ -107,3 +107,28 @@ it('names the reason at the first look if no registry runs', async () => {
   const { value } = (await (await fetch(`${url}/api/topics/orders/records/0/0`)).json()) as WholeRecord
   expect(value!.problem).toContain('does not answer')
 })
+
+async function lastLine(url: string, query: string): Promise<FoundRecords> {
+  const text = await (await fetch(`${url}/api/topics/orders/records?${query}`)).text()
+  return JSON.parse(text.trimEnd().split('\n').at(-1)!) as FoundRecords
+}
+
+it('says that a filter cannot see the fields if no registry runs', async () => {
+  const { url, kafka } = await openConsole(['orders'])
+  await kafka.producer().send('orders', { value: Buffer.from('00000000070a', 'hex') })
+  expect((await lastLine(url, 'filter=total>1')).undecoded).toContain('The bytes name schema 7, but')
+  expect((await lastLine(url, '')).undecoded).toBeNull()
+})
+
+it('finds a match behind many keys that only look as if they had a schema, and names a schema that is missing', async () => {
+  await using broker = await startKafka({ topics: [{ name: 'orders', partitions: 1 }] })
+  await using kafka = new Kafka({ brokers: broker.brokers, logger: 'error' })
+  const binaryKeys = Array.from({ length: 100 }, (_, n) => ({ key: Buffer.from([0, 1, 0, 0, n, 0]), value: 'plain' }))
+  const values = ['00000000070a', '00000000080a'].map((hex) => ({ value: Buffer.from(hex, 'hex') }))
+  await kafka.producer().sendBatch('orders', [...binaryKeys, ...values])
+  const url = await serveConsole(broker.bootstrapServers, await startRegistry())
+  expect(await lastLine(url, 'start=oldest&filter=total>1')).toMatchObject({
+    records: [{ value: '{"total":5}' }],
+    undecoded: 'The bytes name schema 8, but the schema registry does not have it.',
+  })
+})

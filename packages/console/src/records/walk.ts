@@ -63,6 +63,8 @@ export class PartitionWalk {
   isSlowed = false
   /** Has this partition if the walk has ended early, because it lost the leader. */
   leftOut: readonly LeftOut[] = []
+  /** Why the filter saw only the bytes of a value that names a schema. */
+  undecoded: string | null = null
   readonly #options: WalkOptions
   /** The next offset. A walk backwards has already searched this one. */
   #position: number
@@ -182,6 +184,7 @@ export class PartitionWalk {
         continue
       }
       this.searched += result.searched
+      this.undecoded ??= result.undecoded
       this.#readBytes = Math.min(isGentle ? GENTLE_READ_BYTES[pace.kind] : MAX_READ_BYTES, this.#readBytes * 4)
       return result
     }

@@ -5,11 +5,11 @@ import { columnsOf } from '../filter/columns.ts'
 import type { Candidate } from '../filter/fields.ts'
 import { filterOf } from '../filter/filter.ts'
 import { TooLarge } from '../filter/too-large.ts'
-import type { RecordRow, TransactionState } from '../record-types.ts'
+import type { RecordRow, SchemaText, TransactionState } from '../record-types.ts'
 import { type DeadLetterJob, DeadLetters, type FoundDeadLetters } from './dead-letters.ts'
 import { eachRecord, headerProblem, type ReadRecord } from './each-record.ts'
 import { internalText } from './internal-topics.ts'
-import { type SchemaTexts, schemaHeader } from './schema-texts.ts'
+import { replacesRecord, type SchemaTexts, schemaHeader } from './schema-texts.ts'
 import { type Outcomes, transactionStates } from './transactions.ts'
 
 export interface SearchJob {
@@ -49,6 +49,8 @@ export interface SearchResult {
   readonly newest: number | null
   /** True if the result depends on `outcomes`: a found or skipped record belongs to a transaction. */
   readonly hasTransactions: boolean
+  /** Why the filter saw only the bytes of a value that names a schema. */
+  readonly undecoded: string | null
   readonly deadLetters?: FoundDeadLetters
 }
 
@@ -84,6 +86,7 @@ export function searchBatches(job: SearchJob, texts: SchemaTexts | null): Search
   const stateOf = transactionStates(job.outcomes)
   let transaction: TransactionState | null = null
   let hasTransactions = false
+  let undecoded: string | null = null
   const keep = (row: RecordRow): void => {
     hasTransactions ||= transaction !== null
     records.push(transaction === null ? row : { ...row, transaction })
@@ -103,6 +106,7 @@ export function searchBatches(job: SearchJob, texts: SchemaTexts | null): Search
       return true
     }
     const record: Decoded = texts === null ? raw : withTexts(topic, raw, texts)
+    if (filter !== '') undecoded ??= record.undecoded ?? null
     oldest = Math.min(oldest, record.timestamp)
     newest = Math.max(newest, record.timestamp)
     let problem = headerProblem(raw) ?? record.problem ?? null
@@ -140,28 +144,32 @@ export function searchBatches(job: SearchJob, texts: SchemaTexts | null): Search
     if (problem !== null && last >= from && last < to) keep(damaged(partition, last, problem))
   }
   const times = { oldest: finite(oldest), newest: finite(newest) }
-  const result = { records, searched, usedBytes, first, next, isCut, hasTransactions, ...times }
+  const result = { records, searched, usedBytes, first, next, isCut, hasTransactions, undecoded, ...times }
   return letters === null ? result : { ...result, deadLetters: letters.found() }
 }
 
 interface Decoded extends Candidate {
-  /** Why the key or the value is not decoded. */
+  /** Why the list cannot show this record. */
   readonly problem?: string
+  /** Why the value is not decoded, although it names a schema. */
+  readonly undecoded?: string
 }
 
 /** Filters and columns see the decoded key and value. */
 function withTexts(topic: string, record: Candidate, texts: SchemaTexts): Decoded {
   const { key, value, headers } = record
-  const keyText = internalText(topic, record, 'key') ?? texts.textOf(key, schemaHeader(headers, 'key'))
-  const valueText = internalText(topic, record, 'value') ?? texts.textOf(value, schemaHeader(headers, 'value'))
+  const keyText = internalText(topic, record, 'key') ?? texts.read(key, schemaHeader(headers, 'key'), true)
+  const valueText = internalText(topic, record, 'value') ?? texts.read(value, schemaHeader(headers, 'value'))
   if (keyText === null && valueText === null) return record
-  if (typeof valueText === 'string') return { ...record, problem: valueText }
-  if (typeof keyText === 'string') return { ...record, problem: keyText }
-  return {
-    ...record,
-    key: keyText === null ? key : Buffer.from(keyText.text),
-    value: valueText === null ? value : Buffer.from(valueText.text),
+  for (const text of [valueText, keyText]) {
+    if (typeof text === 'string' && replacesRecord(text)) return { ...record, problem: text }
   }
+  const decoded = { ...record, key: bytesFor(key, keyText), value: bytesFor(value, valueText) }
+  return typeof valueText === 'string' ? { ...decoded, undecoded: valueText } : decoded
+}
+
+function bytesFor(stored: Buffer | null, read: SchemaText | string | null): Buffer | null {
+  return read === null || typeof read === 'string' ? stored : Buffer.from(read.text)
 }
 
 function finite(time: number): number | null {

@@ -22,7 +22,7 @@ export class SchemaTexts {
   #client: RegistryClient | null = null
   /** null: the registry does not have this schema. */
   readonly #known = new Map<string, KnownSchema | null>()
-  readonly #wanted = new Map<string, SchemaName>()
+  readonly #wanted = new Map<string, { readonly name: SchemaName; readonly isDoubtful: boolean }>()
   #mayHaveSchemas = false
   /** The last failure of the registry. */
   #failure: string | null = null
@@ -34,18 +34,10 @@ export class SchemaTexts {
   }
 
   /**
-   * Returns null if the record has no schema, or one that is not loaded. If the registry is silent or the record is too large, it returns a sentence that says so.
-   * `header` is the one that names the schema.
+   * Returns null if the bytes name no schema, and a sentence if they name one but are not decoded. `header` is the one that names the schema.
+   * Many binary keys only look as if they had a schema. With `isDoubtful`, such bytes leave room for the questions about other schemas.
    */
-  textOf(bytes: Buffer | null, header: Buffer | null | undefined): SchemaText | string | null {
-    const found = this.read(bytes, header)
-    // Many binary keys only look as if they had a schema. So the other reasons must not hide them in a list.
-    if (typeof found !== 'string') return found
-    return found.endsWith(`${SILENT}.`) || found.endsWith(`${TOO_LARGE}.`) ? found : null
-  }
-
-  /** Like `textOf`, but returns every reason why bytes that seem to have a schema are not decoded. */
-  read(bytes: Buffer | null, header: Buffer | null | undefined): SchemaText | string | null {
+  read(bytes: Buffer | null, header: Buffer | null | undefined, isDoubtful = false): SchemaText | string | null {
     // Most records begin with a letter or a bracket.
     if (bytes === null || (header === undefined && !(bytes[0]! <= 1 && bytes.length > 4))) return null
     this.#mayHaveSchemas = true
@@ -56,8 +48,10 @@ export class SchemaTexts {
     // No registry gives out this id. Such bytes are usually a small number with 64 bits.
     if (id === '0') return null
     const known = this.#known.get(id)
-    if (known === undefined && this.#wanted.size < MAX_WANTED) this.#wanted.set(id, name)
-    if (known === undefined) return `The bytes name schema ${id}, but ${this.#whyUnknown()}.`
+    if (known === undefined) {
+      if (this.#wanted.size < (isDoubtful ? MAX_WANTED / 2 : MAX_WANTED)) this.#wanted.set(id, { name, isDoubtful })
+      return `The bytes name schema ${id}, but ${this.#whyUnknown()}.`
+    }
     if (known === null) return `The bytes name schema ${id}, but the schema registry does not have it.`
     try {
       const { decoded, framed, readableText } = this.#library!
@@ -73,7 +67,7 @@ export class SchemaTexts {
     }
   }
 
-  /** Loads the schemas that `textOf` did not have. Resolves to true if another look shows more: a schema, or why it is missing. */
+  /** Loads the schemas that `read` did not have. Resolves to true if another look shows more: a schema, or why it is missing. */
   async load(): Promise<boolean> {
     if (!this.#mayHaveSchemas) return false
     if (this.#library === null) {
@@ -85,9 +79,12 @@ export class SchemaTexts {
     this.#wanted.clear()
     // Otherwise each job of a search would wait again.
     if (wanted.length === 0 || this.#overdue > 0) return false
-    const answers = Promise.all(wanted.map(([id, name]) => this.#ask(id, name)))
+    const answers = Promise.all(wanted.map(([id, { name }]) => this.#ask(id, name)))
     const found = await Promise.race([answers, setTimeout(WAIT_MS, null, { ref: false })])
-    if (found !== null) return found.includes(true)
+    // Another look also shows that a schema does not exist. After a full list, it would only bring more questions.
+    const hasReason =
+      wanted.length < MAX_WANTED && wanted.some(([id, { isDoubtful }]) => !isDoubtful && this.#known.has(id))
+    if (found !== null) return found.includes(true) || hasReason
     this.#overdue++
     void answers.then(() => this.#overdue--)
     return true
@@ -113,6 +110,11 @@ export class SchemaTexts {
   #whyUnknown(): string {
     return this.#overdue > 0 ? SILENT : (this.#failure ?? 'the schema registry was not asked yet')
   }
+}
+
+/** True if a list must show this sentence of `read` in place of the record. With other reasons, the record may just be binary, so the list shows its bytes. */
+export function replacesRecord(reason: string): boolean {
+  return reason.endsWith(`${SILENT}.`) || reason.endsWith(`${TOO_LARGE}.`)
 }
 
 /** Returns the header with the name of a schema. */

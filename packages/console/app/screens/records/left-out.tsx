@@ -5,11 +5,20 @@ import { leftOutInWords } from '../../../src/records/left-out.ts'
 /** Names the partitions whose records are missing in the list. */
 export function LeftOutNotice({ leftOut }: { readonly leftOut: readonly LeftOut[] }): VNode | null {
   if (leftOut.length === 0) return null
+  return <Incomplete text={`${leftOutInWords(leftOut)} The list and its export miss these records.`} />
+}
+
+export function UndecodedNotice({ reason }: { readonly reason: string | null }): VNode | null {
+  if (reason === null) return null
+  return <Incomplete text={`The filter cannot see the fields of some values, so matches may be missing. ${reason}`} />
+}
+
+function Incomplete({ text }: { readonly text: string }): VNode {
   return (
     <div class="gap">
       <div class="notice" role="status">
         <span class="is bad">Incomplete</span>
-        <p>{leftOutInWords(leftOut)} The list and its export miss these records.</p>
+        <p>{text}</p>
       </div>
     </div>
   )

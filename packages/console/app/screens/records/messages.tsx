@@ -5,7 +5,7 @@ import { useEffect, useRef } from 'preact/hooks'
 import { Failure } from '../../parts/notice.tsx'
 import { query } from '../../state/route.ts'
 import { RecordDetail } from './detail.tsx'
-import { LeftOutNotice, without } from './left-out.tsx'
+import { LeftOutNotice, UndecodedNotice, without } from './left-out.tsx'
 import { RecordList } from './list.tsx'
 import { QueryBar } from './query-bar.tsx'
 import { SavedFilters } from './saved-filters.tsx'
@@ -63,6 +63,7 @@ export function Messages({ name }: { readonly name: string }): VNode {
         </div>
       )}
       <LeftOutNotice leftOut={search.value.leftOut} />
+      <UndecodedNotice reason={search.value.undecoded} />
       <VolumeChart path={path} records={records} reached={reached} chosen={chosen} />
       <div class={chosen === '' ? 'browser' : 'browser split'} ref={list}>
         <RecordList

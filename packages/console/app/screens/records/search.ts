@@ -17,6 +17,7 @@ export interface Search {
   readonly reached: number | null
   readonly skipped: number
   readonly leftOut: readonly LeftOut[]
+  readonly undecoded: string | null
   readonly isSlowed: boolean
   /** True if a found record belongs to a transaction. */
   readonly hasTransactions: boolean
@@ -45,6 +46,7 @@ const NOTHING: Search = {
   reached: null,
   skipped: 0,
   leftOut: [],
+  undecoded: null,
   isSlowed: false,
   hasTransactions: false,
   next: '',
@@ -84,6 +86,7 @@ export function useSearch(path: string, isLive: boolean, isReading: () => boolea
           reached,
           skipped,
           leftOut: joined(before.leftOut, found.leftOut),
+          undecoded: before.undecoded ?? found.undecoded,
           isSlowed,
           hasTransactions: search.value.hasTransactions || found.records.some((one) => one.transaction !== undefined),
           next,

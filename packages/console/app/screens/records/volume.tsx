@@ -67,9 +67,7 @@ export function VolumeChart({ path, records, reached, chosen }: VolumeProps): VN
         <path class="here" d={draw((at) => at === here)} />
         {isFiltered && <path class="hits" d={marks(records, barAt, bars.length)} />}
       </svg>
-      {isSearching && reached > from && (
-        <Reached time={reached} percent={((reached - from) / (end - from)) * 100} />
-      )}
+      {isSearching && reached > from && <Reached time={reached} percent={((reached - from) / (end - from)) * 100} />}
       <figcaption class="ticks">
         {Array.from({ length: TICKS }, (_, at) => {
           const tick = from + (at * (end - from)) / TICKS
