@@ -143,6 +143,19 @@ async function startDemo({ page }: Shown): Promise<void> {
   await page.getByRole('table', { name: 'Consumer groups' }).getByText('demo-analytics').waitFor()
 }
 
+/** The browser measures how far things move. */
+async function loadWithoutJump(page: Page): Promise<void> {
+  await page.goto('/')
+  await page.getByRole('table', { name: 'Consumer groups' }).getByText('demo-analytics').waitFor()
+  const shift =
+    await page.evaluate<number>(`new Promise((resolve) => requestAnimationFrame(() => requestAnimationFrame(() => {
+    const observer = new PerformanceObserver(() => {})
+    observer.observe({ type: 'layout-shift', buffered: true })
+    resolve(observer.takeRecords().reduce((sum, { value }) => sum + value, 0))
+  })))`)
+  if (shift > 0.02) throw new Error(`the layout has moved by ${shift}`)
+}
+
 async function topicLife({ page }: Shown): Promise<void> {
   await page.goto('/topics')
   await page.getByRole('link', { name: 'Create topic' }).click()
@@ -216,6 +229,10 @@ async function onlyKeys({ page }: Shown): Promise<void> {
   await page.keyboard.type('order')
   await page.getByRole('link', { name: 'demo-shipments' }).waitFor({ state: 'detached' })
   await until('the filter is in the address', LIMIT_MS, () => page.url().endsWith('?filter=order') || undefined)
+  await page.keyboard.press('Escape')
+  await page.keyboard.press('j')
+  await page.locator('a:focus[href="/topics/demo-orders"]').waitFor()
+  if (!page.url().endsWith('?filter=order')) throw new Error('Escape has erased the filter')
   await page.keyboard.press('Control+k')
   await page.keyboard.type('demo-ship')
   await page.getByRole('option', { name: /demo-shipping/ }).waitFor()
@@ -266,6 +283,7 @@ const shown = { Ottla: await open(browser, ottla.address), 'Apache Kafka': await
 const checks: Checks = Object.fromEntries(
   Object.entries(shown).flatMap(([name, one]) => [
     [`${name}: the first page has examples and starts the demo`, () => startDemo(one)],
+    [`${name}: the overview does not jump when its data arrive`, () => loadWithoutJump(one.page)],
     // The pages are the same for both, so one check of their access is enough.
     [`${name}: every page shows its data and works on a phone`, () => everyPage(one, name === 'Ottla')],
     [`${name}: a topic is created, changed and deleted`, () => topicLife(one)],

@@ -47,6 +47,7 @@ export async function readLag(page: Page, isInBroker: boolean): Promise<void> {
   await page.getByText('type share').waitFor()
   await page.locator('.facts').getByRole('link', { name: 'demo-shipments' }).waitFor()
   await page.getByText('Catches up').waitFor()
+  await page.locator('.hero dd[title]').waitFor()
   await page.getByText(isInBroker ? 'Brokers do not keep the counts' : 'A client cannot ask which records').waitFor()
   await page.getByRole('group', { name: 'Charts' }).press('ArrowLeft')
   await page.getByText(/ at \d\d:\d\d:\d\d$/).waitFor()

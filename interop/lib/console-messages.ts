@@ -69,7 +69,7 @@ export async function markTransactions(page: Page, bootstrap: string): Promise<v
   await kafka.admin().topics.delete('transfers')
 }
 
-/** The only match is the oldest record. A slow search needs 20 seconds to get there. */
+/** The only match is the oldest record. A slow search needs over a minute to get there. */
 export async function searchAtFullSpeed(page: Page, bootstrap: string): Promise<void> {
   await using kafka = new Kafka({ brokers: [bootstrap], logger: 'error' })
   await kafka.admin().topics.create({ name: 'haystack', partitions: 1 })

@@ -69,6 +69,12 @@ export async function writeWithSchema(page: Page): Promise<void> {
   await page.goto('/topics/demo-reviews/write')
   await page.getByRole('textbox', { name: /^Value/ }).fill('{"stars":1}')
   await write(page, /does not fit schema \d+/)
+  const isInWindow = `document.querySelector('form [role=alert]').getBoundingClientRect().bottom < innerHeight + 1`
+  await until(
+    'the refusal is in the window',
+    30_000,
+    async () => (await page.evaluate<boolean>(isInWindow)) || undefined,
+  )
   await page.getByLabel(/Write the JSON with schema \d/).click()
   // The choice of the user stays after a look at another source.
   await page.getByRole('link', { name: 'Made-up values' }).click()

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest'
-import { ago, bytes, count, duration, exact, rate } from './format.ts'
+import { ago, bytes, count, duration, exact, exactDuration, rate } from './format.ts'
 
 it('writes numbers for people', () => {
   expect([0, 1819, 402_116, 1_100_000, 86_120_000, 248_000_000, 1_710_000_000].map(count)).toEqual([
@@ -28,4 +28,13 @@ it('writes numbers for people', () => {
 
 it('keeps all digits of an int64', () => {
   expect(exact('9223372036854775807')).toBe('9,223,372,036,854,775,807')
+})
+
+it.each([
+  [0, '0 s'],
+  [552_310, '9 min 12.31 s'],
+  [93_600_000, '1 day 2 h'],
+  [604_800_400, '7 days 0.4 s'],
+])('writes %d ms exactly', (ms, expected) => {
+  expect(exactDuration(ms)).toBe(expected)
 })

@@ -53,6 +53,15 @@ export function duration(ms: number | null): string {
   return `${WHOLE.format(Math.round(ms / DAY))} days`
 }
 
+/** `9 min 12.31 s`, `1 day 2 h` */
+export function exactDuration(ms: number | null): string {
+  if (ms === null) return 'unknown'
+  const whole = Math.round(ms)
+  const [days, hours, minutes] = [whole / DAY, (whole % DAY) / HOUR, (whole % HOUR) / MINUTE].map(Math.floor)
+  const parts = [plural(days!, 'day'), `${hours!} h`, `${minutes!} min`, `${(whole % MINUTE) / SECOND} s`]
+  return parts.filter((part) => !part.startsWith('0 ')).join(' ') || '0 s'
+}
+
 export function ago(time: number | null, now: number): string {
   if (time === null) return UNKNOWN
   return now - time < 3 * SECOND ? 'now' : `${duration(Math.max(0, now - time)).replace(/\.\d/, '')} ago`

@@ -1,6 +1,6 @@
 /** How far a reader is behind: a line that ends at "now", on a logarithmic scale of time. */
 import type { VNode } from 'preact'
-import { duration } from '../format.ts'
+import { duration, exactDuration } from '../format.ts'
 
 const FARTHEST_S = 400
 /** From this time on, a reader is late, unless its group has a limit of its own. */
@@ -35,5 +35,9 @@ export function Axis({ marks }: { readonly marks: readonly number[] }): VNode {
 }
 
 export function Behind({ ms, lateMs = LATE_MS }: DistanceProps): VNode {
-  return <span class={ms !== null && ms >= lateMs ? 'warn-text' : ''}>{duration(ms)}</span>
+  return (
+    <span class={ms !== null && ms >= lateMs ? 'warn-text' : ''} title={exactDuration(ms)}>
+      {duration(ms)}
+    </span>
+  )
 }

@@ -6,6 +6,7 @@ import type { AlertKind, AlertList, AlertRow, AlertRule } from '../../src/operat
 import { count, day, duration, plural, timeOfDay } from '../format.ts'
 import { Choice } from '../parts/choice.tsx'
 import { Command } from '../parts/command.tsx'
+import { Duration } from '../parts/duration.tsx'
 import { Failure } from '../parts/notice.tsx'
 import { type Column, Table } from '../parts/table.tsx'
 import { useLive } from '../state/live.ts'
@@ -53,7 +54,7 @@ const columnsAt = (now: number): readonly Column<AlertRow>[] => [
     head: 'For',
     kind: 'n',
     by: ({ since, until }) => (until ?? now) - since,
-    cell: ({ since, until }) => duration(Math.round(((until ?? now) - since) / 1000) * 1000),
+    cell: ({ since, until }) => <Duration ms={Math.round(((until ?? now) - since) / 1000) * 1000} />,
   },
 ]
 

@@ -1,6 +1,7 @@
 import type { VNode } from 'preact'
 import type { ClientList, ClientRow } from '../../src/api-types.ts'
-import { ago, plural, UNKNOWN } from '../format.ts'
+import { plural, UNKNOWN } from '../format.ts'
+import { Ago } from '../parts/duration.tsx'
 import { Filter, filterOfPage } from '../parts/filter.tsx'
 import { Failure } from '../parts/notice.tsx'
 import { Silent } from '../parts/silent.tsx'
@@ -35,7 +36,7 @@ export const clientColumns = (now: number): readonly Column<ClientRow>[] => [
     head: 'Connected',
     kind: 'n soft wide',
     by: ({ since }) => since,
-    cell: ({ since }) => ago(since, now),
+    cell: ({ since }) => <Ago time={since} now={now} />,
   },
 ]
 

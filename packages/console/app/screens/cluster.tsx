@@ -1,6 +1,7 @@
 import type { VNode } from 'preact'
 import type { BrokerRow, ClusterPage, DirectoryRow, QuorumNode, QuorumState } from '../../src/api-types.ts'
-import { bytes, count, duration, exact, UNKNOWN } from '../format.ts'
+import { bytes, count, exact, UNKNOWN } from '../format.ts'
+import { Duration } from '../parts/duration.tsx'
 import { Failure } from '../parts/notice.tsx'
 import { type Column, Table } from '../parts/table.tsx'
 import { useLive } from '../state/live.ts'
@@ -178,7 +179,15 @@ const nodeColumns = (quorum: QuorumState): readonly Column<QuorumNode>[] => [
     head: 'Up to date',
     kind: 'n',
     cell: (node) =>
-      isCaughtUp(quorum, node) ? 'now' : node.caughtUpMs === null ? UNKNOWN : `${duration(node.caughtUpMs)} ago`,
+      isCaughtUp(quorum, node) ? (
+        'now'
+      ) : node.caughtUpMs === null ? (
+        UNKNOWN
+      ) : (
+        <>
+          <Duration ms={node.caughtUpMs} /> ago
+        </>
+      ),
   },
 ]
 

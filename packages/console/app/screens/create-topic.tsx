@@ -93,12 +93,14 @@ export function CreateTopic(): VNode {
             required
             maxLength={249}
             pattern="[a-zA-Z0-9._\-]+"
-            title="Letters, digits, dots, hyphens and underscores"
             autocomplete="off"
             spellcheck={false}
             value={name}
             onInput={set('name')}
           />
+          <span class={/[^\w.-]/.test(name) ? 'bad-text' : 'soft'}>
+            Use only letters, digits, dots, hyphens and underscores.
+          </span>
         </label>
         <label class="line">
           Partitions

@@ -6,7 +6,7 @@ import { StartDemo } from './demo.tsx'
 import { snippets } from './snippets.ts'
 
 /** What to do while the cluster has no topics. */
-export function FirstMinute({ data: { bootstrap, command } }: { readonly data: Overview }): VNode {
+export function FirstMinute({ data: { bootstrap, command, user } }: { readonly data: Overview }): VNode {
   const chosen = snippets.find(({ id }) => id === query('client')) ?? snippets[0]!
   return (
     <>
@@ -23,6 +23,12 @@ export function FirstMinute({ data: { bootstrap, command } }: { readonly data: O
           ))}
         </nav>
         <Command text={chosen.code.replaceAll('ADDRESS', bootstrap).replaceAll('COMMAND', command)} />
+        {user !== null && (
+          <p class="soft">
+            This cluster needs a login. Add your client's settings for SASL and TLS. In a terminal, add{' '}
+            <code>--config client.properties</code>.
+          </p>
+        )}
       </section>
       <section aria-labelledby="look">
         <h2 id="look">Or look around first</h2>

@@ -1,13 +1,17 @@
 import type { TopicRow } from '../../src/api-types.ts'
-import { bytes, duration, UNKNOWN } from '../format.ts'
+import { bytes, duration, exact, exactDuration, UNKNOWN } from '../format.ts'
 
 /** Says how long a topic keeps its records: `7 days`, `Latest per key`. */
-export function keptFor({ cleanup, retentionMs, retentionBytes }: TopicRow): string {
+export function keptFor({ cleanup, retentionMs, retentionBytes }: TopicRow, isExact = false): string {
   if (cleanup === null) return UNKNOWN
   if (cleanup === 'compact') return 'Latest per key'
   const limits = [
-    ...(retentionMs === null || retentionMs === '-1' ? [] : [duration(Number(retentionMs))]),
-    ...(retentionBytes === null || retentionBytes === '-1' ? [] : [bytes(retentionBytes)]),
+    ...(retentionMs === null || retentionMs === '-1'
+      ? []
+      : [(isExact ? exactDuration : duration)(Number(retentionMs))]),
+    ...(retentionBytes === null || retentionBytes === '-1'
+      ? []
+      : [isExact ? `${exact(retentionBytes)} bytes` : bytes(retentionBytes)]),
   ]
   return limits.length === 0 ? 'No limit' : limits.join(' or ')
 }

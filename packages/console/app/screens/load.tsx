@@ -19,13 +19,13 @@ const tiles: readonly Tile[] = [
   { label: 'Answer of a broker', values: ({ answerMs }) => answerMs, words: (value) => `${value.toFixed(1)} ms` },
 ]
 
-export function LoadTiles({ load }: { readonly load: Load | null }): VNode {
+export function LoadTiles({ load }: { readonly load: Load }): VNode {
   return (
     <section aria-labelledby="load">
       <h2 id="load">Last 10 minutes</h2>
       <dl class="tiles">
         {tiles.map(({ label, values, words }) => {
-          const recent = load === null ? [null] : values(load)
+          const recent = values(load)
           const last = recent.findLast((value) => value !== null) ?? null
           const text = last === null ? UNKNOWN : words(last)
           const [number, ...unit] = text.split(' ')

@@ -1,8 +1,9 @@
 import type { VNode } from 'preact'
 import type { ClusterEvent, GroupRow, Overview as OverviewData } from '../../src/api-types.ts'
 import { groupPart, hrefOf } from '../../src/http/group-path.ts'
-import { count, duration, exact, plural, timeOfDay } from '../format.ts'
+import { count, exact, plural, timeOfDay } from '../format.ts'
 import { Axis, Behind, Distance } from '../parts/distance.tsx'
+import { Duration } from '../parts/duration.tsx'
 import { Failure } from '../parts/notice.tsx'
 import { type Column, Table } from '../parts/table.tsx'
 import { overview } from '../state/overview.ts'
@@ -20,17 +21,27 @@ export function Overview(): VNode {
     <>
       {error !== null && <Failure text={error} />}
       <Sentence data={data} />
-      {data?.isDemoRunning === true && <DemoRuns />}
-      {data !== null && data.topics > 0 && data.topics < FEW_TOPICS && !data.isDemoRunning && <OfferDemo />}
-      {data !== null && data.problems.length > 0 && <Attention data={data} />}
-      {data !== null && data.topics === 0 && <FirstMinute data={data} />}
-      {(data === null || data.topics > 0) && (
+      {/* The data decide which sections exist. Placeholders would jump when the data arrive. */}
+      {data !== null && <Sections data={data} />}
+    </>
+  )
+}
+
+function Sections({ data }: { readonly data: OverviewData }): VNode {
+  return (
+    <>
+      {data.isDemoRunning && <DemoRuns />}
+      {data.topics > 0 && data.topics < FEW_TOPICS && !data.isDemoRunning && <OfferDemo />}
+      {data.problems.length > 0 && <Attention data={data} />}
+      {data.topics === 0 ? (
+        <FirstMinute data={data} />
+      ) : (
         <>
           <div class="split">
             <Readers data={data} />
-            <Events events={data?.events ?? null} />
+            <Events events={data.events} />
           </div>
-          <LoadTiles load={data?.load ?? null} />
+          <LoadTiles load={data.load} />
         </>
       )}
     </>
@@ -81,6 +92,14 @@ function Readiness({ data: { problems, silent, groups: all } }: { readonly data:
       </a>
     )
   }
+  const down = problems.filter(({ kind }) => kind === 'broker').map(({ subject }) => subject)
+  if (down.length > 0) {
+    return (
+      <a class="bad-text" href="/cluster">
+        {down.length === 1 ? `Broker ${down[0]!} is` : `Brokers ${down.join(', ')} are`} down.
+      </a>
+    )
+  }
   const stopped = problems.filter(({ kind }) => kind === 'stopped').length
   if (groups === 0 && stopped > 0) {
     return (
@@ -113,7 +132,13 @@ function Attention({ data: { problems, time } }: { readonly data: OverviewData }
               <span>
                 <span class="name">{kind === 'broker' ? `Broker ${subject}` : subject}</span> {text}
               </span>
-              <span class="dim wide">{since === null ? '' : `for ${duration(time - since)}`}</span>
+              <span class="dim wide">
+                {since !== null && (
+                  <>
+                    for <Duration ms={time - since} />
+                  </>
+                )}
+              </span>
               <a class="button small" href={hrefOf(path, subject)}>
                 {action}
               </a>
@@ -170,25 +195,25 @@ export function topicsInWords(topics: readonly string[]): string {
   return topics.length > 2 ? `${shown}, ${topics.length - 2} more` : shown
 }
 
-function Readers({ data }: { readonly data: OverviewData | null }): VNode {
+function Readers({ data }: { readonly data: OverviewData }): VNode {
   return (
     <section aria-labelledby="readers">
       <div class="bar">
         <h2 id="readers">Distance to now</h2>
         <span class="soft wide">How far each group is behind the newest record</span>
       </div>
-      {data !== null && data.groups === 0 ? (
+      {data.groups === 0 ? (
         <p class="soft">No consumer group yet. A group appears here with its first commit.</p>
       ) : (
         <Table
           label="Consumer groups"
           kind="readers"
           columns={readerColumns}
-          rows={data?.readers ?? null}
+          rows={data.readers}
           keyOf={({ id }) => id}
         />
       )}
-      {data !== null && data.groups > data.readers.length && (
+      {data.groups > data.readers.length && (
         <p class="more">
           <a href="/groups">All {count(data.groups)} groups</a>
         </p>
@@ -199,13 +224,13 @@ function Readers({ data }: { readonly data: OverviewData | null }): VNode {
 
 const EVENT_KINDS = { broker: 'Broker', topic: 'Topic', group: 'Group' } as const
 
-function Events({ events }: { readonly events: readonly ClusterEvent[] | null }): VNode {
+function Events({ events }: { readonly events: readonly ClusterEvent[] }): VNode {
   return (
     <section aria-labelledby="recent">
       <h2 id="recent">What happened</h2>
-      {events?.length === 0 && <p class="soft">Nothing has changed since you opened this page.</p>}
+      {events.length === 0 && <p class="soft">Nothing has changed since you opened this page.</p>}
       <ul class="events">
-        {(events ?? []).map(({ time, kind, subject, text }) => (
+        {events.map(({ time, kind, subject, text }) => (
           <li key={`${time} ${kind} ${subject} ${text}`}>
             <time class="dim">{timeOfDay(time)}</time>
             <span>

@@ -1,9 +1,10 @@
 import type { VNode } from 'preact'
 import { useMemo } from 'preact/hooks'
 import type { TopicList, TopicRow } from '../../src/api-types.ts'
-import { ago, bytes, count, exact, plural, rate } from '../format.ts'
+import { bytes, count, exact, plural, rate } from '../format.ts'
 import { Choice } from '../parts/choice.tsx'
 import { Axis, Behind, Distance } from '../parts/distance.tsx'
+import { Ago } from '../parts/duration.tsx'
 import { Filter, filterOfPage } from '../parts/filter.tsx'
 import { Failure } from '../parts/notice.tsx'
 import { coarser, Spark } from '../parts/spark.tsx'
@@ -55,13 +56,18 @@ const columnsAt = (now: number): readonly Column<TopicRow>[] => [
     by: ({ partitions }) => partitions,
     cell: ({ partitions }) => partitions,
   },
-  { id: 'kept', head: 'Kept', kind: 'wide soft kept', cell: keptFor },
+  {
+    id: 'kept',
+    head: 'Kept',
+    kind: 'wide soft kept',
+    cell: (topic) => <span title={keptFor(topic, true)}>{keptFor(topic)}</span>,
+  },
   {
     id: 'last',
     head: 'Last write',
     kind: 'n wide soft',
     by: ({ lastWrite }) => lastWrite,
-    cell: ({ lastWrite }) => ago(lastWrite, now),
+    cell: ({ lastWrite }) => <Ago time={lastWrite} now={now} />,
   },
   {
     id: 'groups',

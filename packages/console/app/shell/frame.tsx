@@ -98,7 +98,10 @@ function Hint({ path }: { readonly path: string }): VNode | null {
   const { data } = overview.value
   if (data === null) return null
   if (path === '/topics') return <span class="dim">{count(data.topics)}</span>
-  if (path === '/cluster') return <span class="dim">{count(data.brokers)}</span>
+  if (path === '/cluster') {
+    const down = data.problems.filter(({ kind }) => kind === 'broker').length
+    return down > 0 ? <span class="bad-text">{down} down</span> : <span class="dim">{count(data.brokers)}</span>
+  }
   if (path === '/alerts' && data.problems.length > 0)
     return <span class="warn-text">{count(data.problems.length)}</span>
   if (path !== '/groups') return null

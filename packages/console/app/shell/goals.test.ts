@@ -27,8 +27,21 @@ it.each([
   ['settings of orders', ['/topics/demo-orders/settings']],
   ['reset group bill', ['/groups/demo-billing/move']],
   ['demo nothing', []],
+  ['dmord', ['/topics/demo-orders']],
+  ['#ordrs', ['/topics/demo-orders']],
+  ['dmbil', ['/groups/demo-billing']],
 ])('the palette finds %s', (text, expected) => {
   expect(findGoals(goals, text).map(({ href }) => href)).toEqual(expected)
+})
+
+it('shows the name with the smallest gaps first', () => {
+  const names = ['o-r-d-e-r-s', 'old-orders'].flatMap((name) => topicGoals({ name, isInternal: false }))
+  expect(findGoals(names, 'ordrs').map(({ name }) => name)).toEqual(['old-orders', 'o-r-d-e-r-s'])
+})
+
+it.each(['send back', 'failed', 'redrive'])('finds dead letters for %s', (text) => {
+  const all = [...goals, ...topicGoals({ name: 'orders.dlq', isInternal: false, isDeadLetter: true })]
+  expect(findGoals(all, text).map(({ href }) => href)).toEqual(['/topics/orders.dlq/failures'])
 })
 
 it('offers to search the settings for a word that can be a part of their names', () => {

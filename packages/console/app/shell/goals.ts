@@ -55,10 +55,19 @@ function action(of: Goal, title: string, page: string, words: string): Goal {
   return { name: `${title} ${of.name}`, kind: 'action', href: `${of.href}/${page}`, words: all, subject: of.name }
 }
 
-export function topicGoals({ name, isInternal }: { readonly name: string; readonly isInternal: boolean }): Goal[] {
+interface TopicFacts {
+  readonly name: string
+  readonly isInternal: boolean
+  readonly isDeadLetter?: boolean
+}
+
+export function topicGoals({ name, isInternal, isDeadLetter = false }: TopicFacts): Goal[] {
   const topic = namedGoal('topic', '/topics', name)
   const writing = isInternal ? [] : [action(topic, 'Write to', 'write', ' produce send publish record message')]
-  return [topic, ...writing, action(topic, 'Settings of', 'settings', SETTINGS)]
+  const failures = isDeadLetter
+    ? [action(topic, 'Failed records in', 'failures', ' send back redrive dead letters')]
+    : []
+  return [topic, ...writing, ...failures, action(topic, 'Settings of', 'settings', SETTINGS)]
 }
 
 export function groupGoals({ id }: { readonly id: string }): Goal[] {
@@ -83,7 +92,7 @@ export function withChoice(recent: readonly string[], href: string): readonly st
 
 /**
  * Each word of the text must be a part of the name, or the beginning of another word for the goal. An exact name comes first, then the recent
- * choices, and then the best of the others.
+ * choices, and then the best of the others. If nothing fits in this way, the text may leave out letters of a name.
  */
 export function findGoals(goals: readonly Goal[], text: string, recent: readonly string[] = []): Goal[] {
   const typed = text.trim().toLowerCase()
@@ -111,7 +120,27 @@ export function findGoals(goals: readonly Goal[], text: string, recent: readonly
     if (ranks[rank]!.length < SHOWN) ranks[rank]!.push(goal)
   }
   ranks[1]!.sort((a, b) => recent.indexOf(a.href) - recent.indexOf(b.href))
-  return ranks.flat().slice(0, SHOWN)
+  const found = ranks.flat()
+  if (found.length > 0) return found.slice(0, SHOWN)
+  const named = goals.filter(({ kind, subject }) => subject === undefined && kinds?.includes(kind) !== false)
+  return withGaps(named, wanted.replace(/\s/g, ''))
+}
+
+/** Finds the names that have these letters in this order. Those in which the letters are close together come first. */
+function withGaps(goals: readonly Goal[], letters: string): Goal[] {
+  const found: { readonly goal: Goal; readonly span: number }[] = []
+  for (const goal of goals) {
+    const name = goal.name.toLowerCase()
+    let end = 0
+    for (let at = 0; at < letters.length && end >= 0; at++) end = name.indexOf(letters[at]!, end) + 1 || -1
+    if (end < 0) continue
+    // The way back finds the latest beginning.
+    let begin = end
+    for (let at = letters.length - 1; at >= 0; at--) begin = name.lastIndexOf(letters[at]!, begin - 1)
+    found.push({ goal, span: end - begin })
+  }
+  found.sort((a, b) => a.span - b.span)
+  return found.slice(0, SHOWN).map(({ goal }) => goal)
 }
 
 /** The palette does not load the names of settings. The page of the settings searches them. */

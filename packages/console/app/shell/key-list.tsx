@@ -22,7 +22,7 @@ const KEYS: readonly Row[] = [
   ['j k', 'Next and previous row'],
   ['Enter', 'Open the row'],
   ['j k ↓ ↑', 'In an open record: next and previous record'],
-  ['Esc', 'Close a record or a dialog'],
+  ['Esc', 'Close a record or a dialog, or leave the filter'],
   ['?', 'Show this list'],
 ]
 

@@ -14,6 +14,12 @@ export function listenToKeys(): void {
       openPalette()
       return
     }
+    if (event.key === 'Escape' && (event.target as Element).matches('main .filter')) {
+      // The browser would erase the filter.
+      event.preventDefault()
+      focus('main', true)
+      return
+    }
     const isTyping = (event.target as Element).closest('input, textarea, select, dialog') !== null
     if (isTyping || event.metaKey || event.ctrlKey || event.altKey) return
     const page = event.timeStamp - wentAt < TOGETHER_MS ? screens.find(({ key }) => key === event.key) : undefined
@@ -38,8 +44,8 @@ function buttonFor({ key, target }: KeyboardEvent): HTMLElement | undefined {
   return buttons.find((button) => button.getAttribute('aria-keyshortcuts')!.split(' ').includes(key))
 }
 
-function focus(selector: string): void {
-  document.querySelector<HTMLElement>(selector)?.focus()
+function focus(selector: string, preventScroll = false): void {
+  document.querySelector<HTMLElement>(selector)?.focus({ preventScroll })
 }
 
 /** Moves the focus to the link of the next or previous row. Enter then opens it. */

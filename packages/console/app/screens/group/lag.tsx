@@ -1,6 +1,7 @@
 import type { VNode } from 'preact'
 import type { GroupPage } from '../../../src/api-types.ts'
-import { count, duration, exact, rate } from '../../format.ts'
+import { count, duration, exact, exactDuration, rate } from '../../format.ts'
+import { Duration } from '../../parts/duration.tsx'
 import { Plot } from '../../parts/plot.tsx'
 import { RecentCharts } from '../../parts/recent-charts.tsx'
 import { caughtUp } from './caught-up.ts'
@@ -15,7 +16,7 @@ export function GroupLag({ data }: { readonly data: GroupPage }): VNode {
       <dl>
         <div class={`hero ${isLate ? 'warn-text' : ''}`}>
           <dt>Behind</dt>
-          <dd>
+          <dd title={exactDuration(group.behindMs)}>
             {number} <small>{unit.join(' ')}</small>
           </dd>
         </div>
@@ -29,7 +30,15 @@ export function GroupLag({ data }: { readonly data: GroupPage }): VNode {
         </div>
         <div>
           <dt>Oldest unread expires</dt>
-          <dd>{data.expiresInMs === null ? 'never' : `in ${duration(data.expiresInMs)}`}</dd>
+          <dd>
+            {data.expiresInMs === null ? (
+              'never'
+            ) : (
+              <>
+                in <Duration ms={data.expiresInMs} />
+              </>
+            )}
+          </dd>
         </div>
       </dl>
       <LagCharts data={data} isLate={isLate} />

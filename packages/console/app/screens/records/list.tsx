@@ -77,7 +77,7 @@ function lettersInCell(): number {
 }
 
 function Value({
-  record: { value, problem },
+  record: { value, size, problem },
   letters,
 }: {
   readonly record: RecordRow
@@ -85,7 +85,10 @@ function Value({
 }): VNode {
   if (problem !== null) return <span class="is bad">{problem}</span>
   if (value === null) return <span class="dim">deletes the key</span>
-  return <>{value === '' ? <span class="dim">empty</span> : inOneLine(value).slice(0, letters)}</>
+  if (value === '') return <span class="dim">empty</span>
+  // Without its brace and quotes, an object that has no end would look correct.
+  const isBroken = size === value.length && !value.trimEnd().endsWith('}')
+  return <>{(isBroken ? value : inOneLine(value)).slice(0, letters)}</>
 }
 
 interface ListProps {

@@ -73,7 +73,7 @@ export function OneValue(props: ValueProps & { readonly isDisabled: boolean }): 
         <button class="button small" type="button" disabled={props.isDisabled} onClick={() => void makeUp()}>
           Make up a value
         </button>
-        <span class="soft">This needs a schema for the topic. The value replaces the text.</span>
+        <span class="soft">Replaces the text with an example for the schema of the topic.</span>
       </div>
       {problem !== null && <Failure text={problem} />}
     </div>

@@ -1,7 +1,7 @@
 /** Writes one record or many. It can begin with an existing one. */
 import { useSignal } from '@preact/signals'
 import type { VNode } from 'preact'
-import { useEffect } from 'preact/hooks'
+import { useEffect, useRef } from 'preact/hooks'
 import type { Payload, WholeRecord, WrittenRecords } from '../../../src/record-types.ts'
 import { bytesOf, schemaIdOf, textOf } from '../../bytes.ts'
 import { count, duration } from '../../format.ts'
@@ -283,9 +283,14 @@ function WriteForm({ topic, first, isCopy }: FormProps): VNode {
 }
 
 function Result({ topic, result }: { readonly topic: string; readonly result: WrittenRecords | string | null }): VNode {
+  const shown = useRef<HTMLSpanElement>(null)
+  // The button can be at the edge of the window, and then its answer is below that edge.
+  useEffect(() => {
+    if (result !== null) shown.current!.scrollIntoView({ block: 'nearest' })
+  }, [result])
   if (result === null || typeof result === 'string') {
     return (
-      <span class="bad-text" role="alert">
+      <span class="bad-text" role="alert" ref={shown}>
         {result}
       </span>
     )
@@ -293,7 +298,7 @@ function Result({ topic, result }: { readonly topic: string; readonly result: Wr
   const { partition, offset, records, ms, notStored } = result
   const place = `${partition}:${offset}`
   return (
-    <span role="status">
+    <span role="status" ref={shown}>
       {records === 1 ? 'Written to ' : `${count(records)} records written, the first one to `}
       <a class="link data" href={`/topics/${encodeURIComponent(topic)}?record=${place}`}>
         {place}

@@ -5,8 +5,9 @@ import { useEffect, useRef } from 'preact/hooks'
 import { nameOf } from '../../../src/failures/reason-name.ts'
 import type { FailureReason, Failures, SentBack } from '../../../src/record-types.ts'
 import type { Sending, Sendings } from '../../../src/team-types.ts'
-import { ago, count, moment, plural } from '../../format.ts'
+import { count, moment, plural } from '../../format.ts'
 import { Action } from '../../parts/action.tsx'
+import { Ago } from '../../parts/duration.tsx'
 import { Failure } from '../../parts/notice.tsx'
 import { type Column, Table } from '../../parts/table.tsx'
 import { call } from '../../state/api.ts'
@@ -128,7 +129,7 @@ function columnsOf(shared: Omit<SendBackProps, 'reasons' | 'only'>): readonly Co
         ),
     },
     { id: 'records', head: 'Records', kind: 'n', by: ({ records }) => records, cell: ({ records }) => count(records) },
-    { id: 'newest', head: 'Newest', kind: 'n wide soft', cell: ({ newest }) => ago(newest, Date.now()) },
+    { id: 'newest', head: 'Newest', kind: 'n wide soft', cell: ({ newest }) => <Ago time={newest} now={Date.now()} /> },
     {
       id: 'sent',
       head: 'Sent back',

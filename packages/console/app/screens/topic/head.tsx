@@ -82,7 +82,7 @@ function Facts({ topic }: { readonly topic: TopicRow | null }): VNode {
       <span>{plural(topic.partitions, 'partition')}</span>
       <span>{topic.replicas === 1 ? 'one copy' : `${topic.replicas} copies`}</span>
       <span>
-        kept: <b>{keptFor(topic)}</b>
+        kept: <b title={keptFor(topic, true)}>{keptFor(topic)}</b>
       </span>
     </p>
   )

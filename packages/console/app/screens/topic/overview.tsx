@@ -1,7 +1,8 @@
 /** A topic at a glance: how fast it is written and read, which partitions do the work, and who uses it. */
 import type { VNode } from 'preact'
 import type { TopicPage } from '../../../src/api-types.ts'
-import { ago, bytes, UNKNOWN } from '../../format.ts'
+import { bytes, UNKNOWN } from '../../format.ts'
+import { Ago } from '../../parts/duration.tsx'
 import { RecentCharts } from '../../parts/recent-charts.tsx'
 import { VolumeChart } from '../records/volume.tsx'
 import { TopicFrame } from './head.tsx'
@@ -53,7 +54,7 @@ function Facts({ page: { topic, parts, time } }: { readonly page: TopicPage }): 
     <dl>
       <div>
         <dt>Last write</dt>
-        <dd>{topic.lastWrite === null ? 'none seen yet' : ago(topic.lastWrite, time)}</dd>
+        <dd>{topic.lastWrite === null ? 'none seen yet' : <Ago time={topic.lastWrite} now={time} />}</dd>
       </div>
       <div>
         <dt>One record on disk</dt>
