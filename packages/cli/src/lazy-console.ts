@@ -159,8 +159,7 @@ export class LazyConsole {
         auditTopic: node.config.properties.get('ottla.audit.topic') || null,
         history: this.#history,
         writes: () => written.count,
-        // With a login, only a request shows whether the user may read the topic.
-        read: user === null ? (place, offset, maxBytes) => holdFromLeader(node.broker, place, offset, maxBytes) : null,
+        read: (place, offset, maxBytes) => holdFromLeader(node.broker, place, offset, maxBytes),
         authorization: user === null ? null : basicHeader(user),
       },
     })

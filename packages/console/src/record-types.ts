@@ -39,6 +39,7 @@ export interface FoundRecords {
   readonly records: readonly RecordRow[]
   /** Only in a live search. */
   readonly decided?: readonly DecidedRecord[]
+  /** A search that continues at `next` does not count these records again. */
   readonly searched: number
   readonly bytes: number
   /** All records from the start of the search up to this time were searched. null if nothing was searched yet, or if everything was. */

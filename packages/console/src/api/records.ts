@@ -123,6 +123,7 @@ async function* search(call: Call, isWhole: boolean): AsyncGenerator<FoundRecord
     isCommitted,
     pace: pace === null || query.get('speed') === 'full' ? null : pace.begin(kind, signal),
     readOwn,
+    hasLogin: call.user !== null,
     signal,
   }
   if (start === 'live') {

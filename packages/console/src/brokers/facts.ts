@@ -20,9 +20,9 @@ export interface OwnBroker {
   readonly writes: () => number
   /**
    * Reads whole batches from the broker's log, which costs its main thread much less than a fetch. Resolves to null if only a fetch can
-   * give the answer. null if each read needs a permission.
+   * give the answer. It checks no permission.
    */
-  readonly read: ((place: TopicPartition, offset: number, maxBytes: number) => Promise<HeldBatches | null>) | null
+  readonly read: (place: TopicPartition, offset: number, maxBytes: number) => Promise<HeldBatches | null>
   /** The header for HTTP requests to the other brokers. null if they do not ask for a login. */
   readonly authorization: string | null
 }

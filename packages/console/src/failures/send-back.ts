@@ -35,9 +35,8 @@ export async function* sendBack(call: Call, options: SendBackOptions): AsyncGene
   if (target !== null && !topics.has(target)) {
     throw new ApiError(404, 'UNKNOWN_TOPIC_OR_PARTITION', `there is no topic "${target}"`)
   }
-  // Any producer can forge an origin. It must not reach a topic such as `_schemas` with the permissions of this user.
   const hasTarget = ({ origin }: { readonly origin: string | null }): boolean =>
-    target !== null || (origin !== null && !origin.startsWith('_') && topics.has(origin))
+    target !== null || isTrusted(origin, topics)
   const note = new SendingNote(call, topic)
   const names = new Set<string>()
   let [sent, skipped] = [0, 0]
@@ -107,4 +106,9 @@ function recordOf({ key, value, headers: list }: DeadLetter): ProducerRecord {
   const headers = Object.create(null) as Record<string, (Uint8Array | null)[]>
   for (const header of list) (headers[header.key] ??= []).push(header.value)
   return { key, value, headers }
+}
+
+/** Any producer can forge an origin. It must not reach a topic such as `_schemas` with the permissions of this user. */
+function isTrusted(origin: string | null, topics: Pick<ReadonlySet<string>, 'has'>): boolean {
+  return origin !== null && !origin.startsWith('_') && topics.has(origin)
 }

@@ -2921,7 +2921,8 @@ export const schemas: Readonly<Record<string, object>> = {
         "description": "Only in a live search."
       },
       "searched": {
-        "type": "number"
+        "type": "number",
+        "description": "A search that continues at `next` does not count these records again."
       },
       "bytes": {
         "type": "number"

@@ -23,7 +23,7 @@ export interface Call {
   readonly thread: SearchThread
   /** null if the console is not inside a broker. */
   readonly pace: Pace | null
-  readonly readOwn: OwnBroker['read']
+  readonly readOwn: OwnBroker['read'] | null
   readonly leaders: Leaders
   readonly volumes: Volumes
   readonly demo: Demo

@@ -33,12 +33,15 @@ export async function* merge(
     const isEnd = left === 0 || open.length === 0
     if (isEnd || records.length > 0 || clock.monotonic() - reported > REPORT_MS) {
       reported = clock.monotonic()
-      const reached = isEnd && left > 0 ? null : (open[0]?.reached ?? null)
+      // The walks may be further than the limit. But the user sees no match after the last record.
+      const isCut = left === 0 && walks.some(({ next }) => next !== null)
+      const reached = isCut ? records.at(-1)!.time : (open[0]?.reached ?? null)
       yield report(walks, leftOut, records.splice(0), reached)
     }
     if (isEnd) return
     // Only the half that is behind goes on. Otherwise a small partition would be searched years back while a large one is still at today.
-    const behind = Math.min(PARALLEL, Math.ceil(open.length / 2))
+    // The reads of a slowed search wait for each other anyway. With one at a time, the user sees the progress after each of them.
+    const behind = open[0]!.isSlowed ? 1 : Math.min(PARALLEL, Math.ceil(open.length / 2))
     await Promise.all(open.slice(0, behind).map((walk) => walk.read()))
   }
 }
@@ -61,7 +64,7 @@ function report(
   let [searched, bytes] = [0, 0]
   const next: string[] = []
   for (const walk of walks) {
-    searched += walk.searched
+    searched += walk.passed
     bytes += walk.bytes
     if (walk.next !== null) next.push(`${walk.partition}:${walk.next}`)
   }

@@ -8,7 +8,7 @@ const read = async (): Promise<{ size: number }> => ({ size: 30_000 })
 
 async function afterHeadStart(pace: Pace, kind: ReadKind, signal = NEVER): Promise<PacedReads> {
   const reads = pace.begin(kind, signal)
-  await reads.read(async () => ({ size: 1024 * 1024 }))
+  await reads.read(async () => ({ size: 4 * 1024 * 1024 }))
   return reads
 }
 
@@ -28,7 +28,7 @@ it('rests after a read only while producers write, and longer for a search than 
   await list.read(read)
   now += 1000
   await search.read(read)
-  expect(rests).toEqual([30, 3])
+  expect(rests).toEqual([60, 3])
 })
 
 it('lets a search wait for the rest of another search until that one is given up, and a list does not wait', async () => {
@@ -45,15 +45,15 @@ it('lets a search wait for the rest of another search until that one is given up
   await second
 })
 
-it('lets a new search read a megabyte at once, also while another search rests', async () => {
+it('lets a new search read 4 MiB at once, also while another search rests', async () => {
   let writes = 0
   const pace = new Pace(STOPPED_CLOCK, () => writes++)
   await (await afterHeadStart(pace, 'search')).read(read)
   const search = pace.begin('search', NEVER)
   let bytes = 0
   void (async () => {
-    for (let n = 0; n < 100; n++) bytes += (await search.read(read)).size
+    for (let n = 0; n < 200; n++) bytes += (await search.read(read)).size
   })()
   await new Promise(setImmediate)
-  expect(bytes).toBe(1_050_000)
+  expect(bytes).toBe(4_200_000)
 })

@@ -4,9 +4,9 @@ import type { Clock } from '@ottla/base'
  * The limits of all reads together while producers write, in bytes per ms. A search can go on for long, and must hardly change the 99th percentile of
  * the writes. A plain list ends soon, and a live view must keep up with its topic.
  */
-const BYTES_PER_MS = { search: 1000, list: 10_000 }
+const BYTES_PER_MS = { search: 500, list: 10_000 }
 /** Most searches look for a recent record. So each request reads this much at once, and the limit begins after that. */
-const HEAD_START_BYTES = 1024 * 1024
+const HEAD_START_BYTES = 4 * 1024 * 1024
 /** Producers count as active for this time after their last write. */
 const ACTIVE_MS = 1000
 

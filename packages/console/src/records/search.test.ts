@@ -33,6 +33,12 @@ it('searches records of all partitions by time, newest first, and goes on where 
   const failed = await search(`${records}?filter=${encodeURIComponent('status == "failed" && id < 1000')}`)
   expect(keys(failed.records)).toEqual([900, 800, 700, 600, 500, 400, 300, 200, 100, 0].map((id) => `k${id}`))
   expect(failed.last).toMatchObject({ searched: 3000, next: '' })
+  for (const start of ['newest', 'oldest']) {
+    const query = `${records}?start=${start}&filter=failed&limit=`
+    const first = await search(`${query}7`)
+    expect(first.last.reached).toBe(first.records.at(-1)!.time)
+    expect(first.last.searched + (await search(`${query}99&after=${first.last.next}`)).last.searched).toBe(3000)
+  }
   const oldest = await search(`${records}?start=oldest&limit=10`)
   expect(keys(oldest.records)).toEqual(Array.from({ length: 10 }, (_, n) => `k${n}`))
   const [record] = (await search(`${records}?limit=1&columns=status,id,no.such,value`)).records

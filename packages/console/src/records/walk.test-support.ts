@@ -18,6 +18,7 @@ export function walkOptions(engine: Engine, changes: Partial<WalkOptions>): Walk
     isCommitted: false,
     pace: null,
     readOwn: null,
+    hasLogin: false,
     signal: new AbortController().signal,
     ...changes,
   }

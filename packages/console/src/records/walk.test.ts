@@ -4,6 +4,7 @@ import { expect, it } from 'vitest'
 import type { HeldBatches } from '../brokers/facts.ts'
 import { Pulse } from '../brokers/pulse.ts'
 import { openConsole } from '../console.test-support.ts'
+import { openGuardedConsole } from '../team/team.test-support.ts'
 import { Leaders } from './leaders.ts'
 import { walkOptions } from './walk.test-support.ts'
 import { PartitionWalk, type WalkOptions } from './walk.ts'
@@ -27,6 +28,26 @@ it('says that the topic has been deleted', async () => {
   const walk = new PartitionWalk(walkOptions(kafka.engine, { leaders }), 0, 0, 1)
   await kafka.admin().topics.delete('orders')
   await expect(walk.readAll()).rejects.toThrow('the topic "orders" has been deleted')
+})
+
+it('with a login, reads from the log only while a fetch shows that the user may read the topic', async () => {
+  const { kafka, allowOnly } = await openGuardedConsole(['orders'])
+  const builder = new BatchBuilder({})
+  builder.append(1, null, Buffer.from('from the log'))
+  for (let n = 0; n < 4; n++) await kafka.producer().send('orders', { value: 'x'.repeat(40_000), partition: 0 })
+  const sizes: number[] = []
+  const readOwn: WalkOptions['readOwn'] = async (_place, _offset, maxBytes) => {
+    sizes.push(maxBytes)
+    return { chunks: [builder.build()], release: () => {} }
+  }
+  const pace: WalkOptions['pace'] = { kind: 'search', read: (work) => work(), hasProducers: () => true }
+  const walk = new PartitionWalk(walkOptions(kafka.engine, { readOwn, pace, hasLogin: true }), 0, 0, 4)
+  for (let n = 0; n < 3; n++) await walk.read()
+  // The first read is a fetch.
+  expect(sizes).toEqual([256 * 1024, 1024 * 1024])
+  await allowOnly('orders', 'describe')
+  await expect(walk.read()).rejects.toMatchObject({ code: 'TOPIC_AUTHORIZATION_FAILED' })
+  expect(sizes).toHaveLength(2)
 })
 
 it("releases the broker's memory after each job, also if the job fails", async () => {

@@ -26,7 +26,10 @@ export interface WalkOptions {
   readonly isCommitted: boolean
   /** null if the broker is in another process, or if the user wants the full speed. */
   readonly pace: PacedReads | null
-  readonly readOwn: OwnBroker['read']
+  /** null if the broker is in another process. */
+  readonly readOwn: OwnBroker['read'] | null
+  /** True if the user needs a permission for the topic. Only a fetch checks it. */
+  readonly hasLogin: boolean
   readonly signal: AbortSignal
 }
 
@@ -76,6 +79,8 @@ export class PartitionWalk {
   #readBytes = FIRST_READ_BYTES
   /** True if the last read has found records of transactions. Only then, the next read asks how transactions have ended. */
   #hasTransactions = false
+  /** For each found record: how many records the walk has passed before it. */
+  readonly #ranks = new WeakMap<RecordRow, number>()
 
   constructor(options: WalkOptions, partition: number, position: number, end: number) {
     this.#options = options
@@ -99,6 +104,12 @@ export class PartitionWalk {
     const [first] = this.found
     if (first !== undefined) return Number(first.offset) + (this.#options.isBackwards ? 1 : 0)
     return this.isDone ? null : this.#position
+  }
+
+  /** The number of searched records before `next`. Another walk that continues there searches the others again. */
+  get passed(): number {
+    const [first] = this.found
+    return first === undefined ? this.searched : this.#ranks.get(first)!
   }
 
   async read(): Promise<void> {
@@ -156,6 +167,7 @@ export class PartitionWalk {
       oldest = Math.min(oldest, result.oldest ?? Infinity)
       at = result.next
     }
+    for (const row of found) this.#ranks.set(row, searched + Math.max(0, this.searched - 1 - this.#ranks.get(row)!))
     this.found = this.found.concat(found.reverse())
     if (oldest !== Infinity) this.reached = oldest
     this.#position = begin
@@ -183,24 +195,29 @@ export class PartitionWalk {
         await sleep(engine.world.clock, NEW_LEADER_MS)
         continue
       }
+      for (const [at, row] of result.records.entries()) this.#ranks.set(row, this.searched + result.ranks[at]!)
       this.searched += result.searched
       this.undecoded ??= result.undecoded
-      this.#readBytes = Math.min(isGentle ? GENTLE_READ_BYTES[pace.kind] : MAX_READ_BYTES, this.#readBytes * 4)
+      this.#readBytes = Math.min(isGentle ? GENTLE_READ_BYTES[pace.kind] : MAX_READ_BYTES, this.#readBytes * MAX_GROWTH)
       return result
     }
   }
 
   async #readAt(offset: number): Promise<Read> {
-    const { engine, leaders, topic, readOwn, signal } = this.#options
+    const { engine, leaders, topic, signal } = this.#options
     signal.throwIfAborted()
     const place = { topic, partition: this.partition }
-    const fetch = (isCommitted: boolean): Promise<FetchedBatches> =>
+    const fetch = (isCommitted: boolean, maxBytes = this.#readBytes): Promise<FetchedBatches> =>
       leaders.guard(topic, [place.partition], () =>
-        fetchBatches(engine, place, offset, this.#readBytes, { isCommitted, lane: LANE, signal }),
+        fetchBatches(engine, place, offset, maxBytes, { isCommitted, lane: LANE, signal }),
       )
     const committed = this.#hasTransactions ? committedBatches(await fetch(true)) : null
     if (committed !== null) return fetched(committed)
-    const held = (await readOwn?.(place, offset, this.#readBytes)) ?? null
+    const { readOwn, hasLogin, pace } = this.#options
+    // With a login, only the large reads of a slowed search use the log. A fetch of one batch comes first, and throws if the user may not read the topic.
+    const isLarge = this.isSlowed && pace?.kind === 'search' && this.#readBytes > FIRST_READ_BYTES
+    if (hasLogin && isLarge) await fetch(false, 1)
+    const held = readOwn === null || (hasLogin && !isLarge) ? null : await readOwn(place, offset, this.#readBytes)
     if (held !== null) return { held, size: lengthOf(held.chunks), outcomes: 'open' }
     return fetched({ bytes: (await fetch(false)).bytes, outcomes: 'open' })
   }

@@ -35,6 +35,8 @@ export interface SearchJob {
 export interface SearchResult {
   /** In the order of their offsets. */
   readonly records: readonly RecordRow[]
+  /** For each of `records`: how many records were searched before it. */
+  readonly ranks: readonly number[]
   readonly searched: number
   /** The bytes of the batches that begin before `to`. */
   readonly usedBytes: number
@@ -70,11 +72,11 @@ function giveWay(): void {
 }
 
 export function searchBatches(job: SearchJob, texts: SchemaTexts | null): SearchResult {
-  const { bytes, topic, partition, from, to, filter, columns, isWhole, isGentle, isCommitted, deadLetters } = job
+  const { bytes, topic, partition, from, to, filter, isGentle, isCommitted, deadLetters } = job
   const buffer = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length)
-  const fits = filterOf(filter)
-  const fieldsOf = columns.length === 0 ? null : columnsOf(columns)
+  const rowIfFitting = rowMaker(job)
   const records: RecordRow[] = []
+  const ranks: number[] = []
   const letters = deadLetters === undefined ? null : new DeadLetters(deadLetters)
   let searched = 0
   let usedBytes = 0
@@ -87,7 +89,8 @@ export function searchBatches(job: SearchJob, texts: SchemaTexts | null): Search
   let transaction: TransactionState | null = null
   let hasTransactions = false
   let undecoded: string | null = null
-  const keep = (row: RecordRow): void => {
+  const keep = (row: RecordRow, rank: number): void => {
+    ranks.push(rank)
     hasTransactions ||= transaction !== null
     records.push(transaction === null ? row : { ...row, transaction })
   }
@@ -97,8 +100,7 @@ export function searchBatches(job: SearchJob, texts: SchemaTexts | null): Search
       next = raw.offset
       return false
     }
-    const size = raw.value?.length ?? 0
-    steps += 1 + raw.headerCount + (size + (raw.key?.length ?? 0)) / 1024
+    steps += 1 + raw.headerCount + ((raw.value?.length ?? 0) + (raw.key?.length ?? 0)) / 1024
     searched++
     if (isGentle && searched % RECORDS_IN_TURN === 0) giveWay()
     if (letters !== null) {
@@ -109,21 +111,9 @@ export function searchBatches(job: SearchJob, texts: SchemaTexts | null): Search
     if (filter !== '') undecoded ??= record.undecoded ?? null
     oldest = Math.min(oldest, record.timestamp)
     newest = Math.max(newest, record.timestamp)
-    let problem = headerProblem(raw) ?? record.problem ?? null
-    let fields: readonly (string | null)[]
-    try {
-      // The filter cannot see the headers or the fields of a record with a problem. So every search shows it.
-      if (problem === null && !fits(record)) return true
-      fields = fieldsOf?.(record) ?? []
-    } catch (error) {
-      if (!(error instanceof TooLarge)) throw error
-      problem ??= error.message
-      fields = columns.map(() => null)
-    }
-    const shown = isWhole ? wholeRow(record) : rowOf(record, SHOWN_BYTES)
-    const plain = { ...shown, size, headers: raw.headerCount, problem }
-    const row = fieldsOf === null ? plain : { ...plain, fields }
-    keep(row)
+    const row = rowIfFitting(raw, record)
+    if (row === null) return true
+    keep(row, searched - 1)
     rowBytes += bytesOf(row)
     return true
   }
@@ -141,11 +131,33 @@ export function searchBatches(job: SearchJob, texts: SchemaTexts | null): Search
     }
     const problem = eachRecord(buffer.subarray(at, at + size), { partition, from, to }, visit)
     // A damaged batch is shown in its place. The others can still be read.
-    if (problem !== null && last >= from && last < to) keep(damaged(partition, last, problem))
+    if (problem !== null && last >= from && last < to) keep(damaged(partition, last, problem), searched)
   }
   const times = { oldest: finite(oldest), newest: finite(newest) }
-  const result = { records, searched, usedBytes, first, next, isCut, hasTransactions, undecoded, ...times }
+  const result = { records, ranks, searched, usedBytes, first, next, isCut, hasTransactions, undecoded, ...times }
   return letters === null ? result : { ...result, deadLetters: letters.found() }
+}
+
+/** The returned function gives null for a record that does not fit the filter. */
+function rowMaker({ filter, columns, isWhole }: SearchJob): (raw: ReadRecord, record: Decoded) => RecordRow | null {
+  const fits = filterOf(filter)
+  const fieldsOf = columns.length === 0 ? null : columnsOf(columns)
+  return (raw, record) => {
+    let problem = headerProblem(raw) ?? record.problem ?? null
+    let fields: readonly (string | null)[] | undefined
+    try {
+      // The filter cannot see the headers or the fields of a record with a problem. So every search shows it.
+      if (problem === null && !fits(record)) return null
+      fields = fieldsOf?.(record)
+    } catch (error) {
+      if (!(error instanceof TooLarge)) throw error
+      problem ??= error.message
+      if (fieldsOf !== null) fields = columns.map(() => null)
+    }
+    const shown = isWhole ? wholeRow(record) : rowOf(record, SHOWN_BYTES)
+    const row = { ...shown, size: raw.value?.length ?? 0, headers: raw.headerCount, problem }
+    return fields === undefined ? row : { ...row, fields }
+  }
 }
 
 interface Decoded extends Candidate {
