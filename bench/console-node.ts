@@ -29,7 +29,7 @@ export async function startConsoleNode(storage: readonly string[]): Promise<Cons
   return await filled(node, ready[2]!, new Kafka({ brokers: [ready[1]!], logger: 'error' }))
 }
 
-/** A broker with passwords and ACLs, whose data are in `dir`. Its console searches with fetches. */
+/** A broker with passwords and ACLs, whose data are in `dir`. Its console must ask for permissions. */
 export async function startNodeWithLogin(dir: string): Promise<ConsoleNode> {
   const [port, controllerPort, httpPort] = [await freePort(), await freePort(), await freePort()]
   const file = join(dir, 'server.properties')

@@ -1,22 +1,31 @@
 /** The tables about the console. */
+import { RECORDS } from './console-node.ts'
 import type { Delays } from './console-search.ts'
-import { overallRise, type Rise, typicalRise } from './pairs.ts'
+import { type Rise, typicalRise } from './pairs.ts'
+import { median } from './report.ts'
 
 const MAX_RISE = 1.05
 
 export const SEARCH_HEAD: readonly string[] = [
-  "| broker | typical round: ms without a search, and rise | all writes: ms without a search, and rise | work of the broker's main thread, without and with a search | records/s of the search |",
-  '| --- | --- | --- | --- | --- |',
+  '| broker | p99 in the rests, ms | whole search, compared with its rests | the same, compared with a time without a search | first second, compared with the rests | records/s of the search |',
+  '| --- | --- | --- | --- | --- | --- |',
 ]
 
-export function searchRow(name: string, { pairs: measured, busy, speed }: Delays, hasGoal: boolean): string {
-  const percent = (ratio: number): string => `${ratio < 1 ? '' : '+'}${((ratio - 1) * 100).toFixed(1)}`
-  const cell = ({ plain, ratio, low, high }: Rise): string => {
-    const result = high > MAX_RISE && low <= MAX_RISE ? 'not decided' : verdict(high <= MAX_RISE)
-    return `${plain.toFixed(2)}, ${percent(ratio)} % (${percent(low)} to ${percent(high)})${hasGoal ? `: ${result}` : ''}`
-  }
-  const work = `${(busy.calm * 100).toFixed(0)} %, ${(busy.searching * 100).toFixed(0)} %`
-  return `| ${name} | ${cell(typicalRise(measured))} | ${cell(overallRise(measured))} | ${work} | ${thousands(speed)} |`
+export function searchRow(name: string, searches: readonly Delays[]): string {
+  const riseOf = (changed: 'all' | 'firstSecond', plain: 'resting' | 'calm'): Rise =>
+    typicalRise(searches.map((one) => ({ changed: one[changed], plain: one[plain] })))
+  const rises = [riseOf('all', 'resting'), riseOf('all', 'calm'), riseOf('firstSecond', 'resting')]
+  const cells = rises.map((rise) => {
+    const result = rise.high > MAX_RISE && rise.low <= MAX_RISE ? 'not decided' : verdict(rise.high <= MAX_RISE)
+    return `${inPercent(rise)}: ${result}`
+  })
+  const speed = (RECORDS / median(searches.map(({ ms }) => ms))) * 1000
+  return `| ${name} | ${rises[0]!.plain.toFixed(2)} | ${cells.join(' | ')} | ${thousands(speed)} |`
+}
+
+export function inPercent({ ratio, low, high }: Rise): string {
+  const percent = (one: number): string => `${one < 1 ? '' : '+'}${((one - 1) * 100).toFixed(1)}`
+  return `${percent(ratio)} % (${percent(low)} to ${percent(high)})`
 }
 
 export function verdict(isMet: boolean): string {
@@ -24,5 +33,5 @@ export function verdict(isMet: boolean): string {
 }
 
 export function thousands(count: number): string {
-  return (Math.round(count / 1000) * 1000).toLocaleString('en')
+  return (Math.round(count / 100) * 100).toLocaleString('en')
 }

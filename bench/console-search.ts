@@ -1,36 +1,41 @@
-/** Measures how much a search of the console delays the writes to the broker in the same process. */
+/** Measures how much a search of the console delays the writes to the broker in the same process. Linux only. */
 import { type ChildProcess, fork } from 'node:child_process'
 import { once } from 'node:events'
 import { readFileSync } from 'node:fs'
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { Producer } from '@ottla/client'
-import type { ConsoleNode } from './console-node.ts'
+import { type ConsoleNode, RECORDS } from './console-node.ts'
 import type { Pair } from './pairs.ts'
 
-export const ROUND_MS = 400
-/** The time in which a search gets going, or ends. */
-const SETTLE_MS = 50
-/** After this time, the reads of a slowed search in one partition have their full size. */
-const GROWN_MS = 350
-/** The time from one such read to the next. A round begins at a random point of it, so that the rounds see the usual number of reads. */
-const LARGE_READ_MS = 524
-/** A search reports its progress only a few times a second, so a round is too short to measure its speed. */
-const SPEED_MS = 4000
+/** The trial asks after each slice of time whether the search has worked in it. */
+export const SLICE_MS = 20
+export const CALM_MS = 15_000
+/** The request and its questions about the topic come before the first read. */
+const REQUEST_MS = 100
+/** The search counts producers as active for a second after their last write. */
+const QUIET_MS = 1100
 /** No record fits, so the search reads the whole topic. */
 const FILTER = `filter=${encodeURIComponent('total > 100000 && status == "paid"')}`
-/**
- * The newest records may be in memory, and the oldest ones in files. A search begins with small reads. If it reads all partitions, a round sees only these.
- * If it reads one partition, the reads grow sooner, so a round also sees large ones.
- */
-const STARTS = ['start=newest', 'start=oldest', 'start=newest&partition=0', 'start=oldest&partition=0']
+/** The newest records may be in memory, and the oldest ones in files. */
+const STARTS = ['start=newest', 'start=oldest']
 
+/** The times until writes were acknowledged, in ms. */
 export interface Delays {
-  /** The times until the writes were acknowledged, in ms: a round without a search, and the round with a search next to it. */
-  readonly pairs: readonly Pair[]
-  /** Records per second that the search reads meanwhile. */
-  readonly speed: number
-  /** The share of the time in which the broker's main thread runs, from 0 to 1. */
-  readonly busy: { readonly calm: number; readonly searching: number }
+  /** The writes after the search. */
+  readonly calm: Float64Array
+  /** All writes from the request to the end of the search. */
+  readonly all: Float64Array
+  /** Those of `all` in the rests between the reads. */
+  readonly resting: Float64Array
+  readonly firstSecond: Float64Array
+  /** The length of the search, in ms. */
+  readonly ms: number
+}
+
+interface Slice {
+  readonly times: number[]
+  /** True if the process that filters has run. */
+  readonly hasWorked: boolean
 }
 
 /** Writes to a node, with and without a search. */
@@ -52,60 +57,90 @@ export class SearchTrial implements Disposable {
     this.#searcher.kill()
   }
 
-  /** The two cases take turns in short rounds, so that other programs disturb both of them. `phase` says which part of a search a round sees. */
-  async delays(count: number, speed: 'normal' | 'full', phase: 'start' | 'later' = 'start'): Promise<Delays> {
-    const query = speed === 'full' ? '&speed=full' : ''
-    // The compiler needs some time for the code of the broker and of the search.
-    await this.#whileSearching(query, () => this.#write(SPEED_MS))
-    const { searched } = await this.#whileSearching(query, () => this.#write(SPEED_MS))
-    const busy = { calm: 0, searching: 0 }
-    const round = async (kind: keyof typeof busy): Promise<Float64Array> => {
-      const isLater = phase === 'later' && kind === 'searching'
-      await this.#write(isLater ? GROWN_MS + Math.random() * LARGE_READ_MS : SETTLE_MS)
-      const before = this.#mainThreadMs()
-      const times = await this.#write(ROUND_MS)
-      busy[kind] += (this.#mainThreadMs() - before) / (count * ROUND_MS)
-      return times
-    }
-    const pairs: Pair[] = []
-    const starts = phase === 'start' ? STARTS : STARTS.filter((start) => start.includes('partition'))
+  /** Searches the whole topic `count` times at the normal speed. */
+  async delays(count: number): Promise<Delays[]> {
+    // The broker starts the process that filters, and the compiler needs some time for the code.
+    await this.#writeWhile(sleep(QUIET_MS), null)
+    await this.#writeWhile(this.#search(STARTS[0]!), null)
+    const pid = childOf(this.#node.pid)
+    const found: Delays[] = []
     for (let at = 0; at < count; at++) {
-      const start = `${query}&${starts[at % starts.length]!}`
-      // The broker does some work at fixed intervals. With a fixed order, this work could always fall into the same case.
-      const early = Math.random() < 0.5 ? await round('calm') : null
-      const { result: changed } = await this.#whileSearching(start, () => round('searching'))
-      pairs.push({ plain: early ?? (await round('calm')), changed })
+      const begin = performance.now()
+      const slices = await this.#writeWhile(this.#search(STARTS[at % STARTS.length]!), pid)
+      const ms = performance.now() - begin
+      const calm = timesOf(await this.#writeWhile(sleep(CALM_MS), pid))
+      // The broker reads shortly before the process runs, and answers shortly after it.
+      const isResting = (_: Slice, index: number): boolean =>
+        index * SLICE_MS >= REQUEST_MS && slices.slice(index - 1, index + 2).every(({ hasWorked }) => !hasWorked)
+      const firstSecond = timesOf(slices.slice(0, 1000 / SLICE_MS))
+      found.push({ calm, all: timesOf(slices), resting: timesOf(slices.filter(isResting)), firstSecond, ms })
+      console.error(`  search ${at + 1} of ${count}`)
     }
-    return { pairs, speed: (searched / SPEED_MS) * 1000, busy }
+    return found
+  }
+
+  /** A search at full speed has no rests. It is so short that rounds with and without it can take turns quickly. */
+  async delaysAtFullSpeed(count: number): Promise<Pair[]> {
+    const pairs: Pair[] = []
+    for (let at = 0; at < count; at++) {
+      const begin = performance.now()
+      const changed = timesOf(await this.#writeWhile(this.#search('speed=full'), null))
+      pairs.push({ changed, plain: timesOf(await this.#writeWhile(sleep(performance.now() - begin), null)) })
+    }
+    return pairs
   }
 
   /** Returns the records per second of a search while nobody writes. */
   async speedAlone(): Promise<number> {
-    // The search is slow for a second after the last write.
-    await sleep(1100)
-    return ((await this.#whileSearching('', async () => await sleep(SPEED_MS))).searched / SPEED_MS) * 1000
+    await sleep(QUIET_MS)
+    const rounds = 20
+    const begin = performance.now()
+    for (let at = 0; at < rounds; at++) await this.#search('')
+    return ((rounds * RECORDS) / (performance.now() - begin)) * 1000
   }
 
-  async #whileSearching<T>(query: string, work: () => Promise<T>): Promise<{ result: T; searched: number }> {
-    this.#searcher.send(`${this.#node.address}/api/topics/events/records?${FILTER}${query}`)
-    const result = await work()
-    this.#searcher.send('stop')
+  async #search(query: string): Promise<void> {
+    this.#searcher.send(`${this.#node.address}/api/topics/events/records?${FILTER}&${query}`)
     const [searched] = (await once(this.#searcher, 'message')) as [number]
-    return { result, searched }
+    if (searched !== RECORDS) throw new Error(`the search has read ${searched} of ${RECORDS} records`)
   }
 
-  /** Writes a record each millisecond. Returns for each one the time until it is acknowledged, in ms. */
-  async #write(ms: number): Promise<Float64Array> {
-    const sent: Promise<number>[] = []
-    for (const end = performance.now() + ms; performance.now() < end; await sleep(1)) {
-      const from = performance.now()
-      sent.push(this.#producer.send('writes', { value: 'x'.repeat(500) }).then(() => performance.now() - from))
+  /** Writes a record each millisecond until `work` ends. `pid` is the process that filters. */
+  async #writeWhile(work: Promise<unknown>, pid: number | null): Promise<Slice[]> {
+    const state = { isOver: false }
+    void work.then(() => (state.isOver = true))
+    const slices: Slice[] = []
+    let last: Promise<unknown> = Promise.resolve()
+    let ran = pid === null ? '' : runTimeOf(pid)
+    for (let end = performance.now() + SLICE_MS; !state.isOver; end += SLICE_MS) {
+      const times: number[] = []
+      for (; performance.now() < end; await sleep(1)) {
+        const from = performance.now()
+        last = this.#producer
+          .send('writes', { value: 'x'.repeat(500) })
+          .then(() => times.push(performance.now() - from))
+      }
+      const before = ran
+      if (pid !== null) ran = runTimeOf(pid)
+      slices.push({ times, hasWorked: ran !== before })
     }
-    return Float64Array.from(await Promise.all(sent))
+    // The topic has one partition, so the answers come in order.
+    await last
+    return slices
   }
+}
 
-  /** The processor time of the broker's main thread so far, in ms. Linux only. */
-  #mainThreadMs(): number {
-    return Number.parseInt(readFileSync(`/proc/${this.#node.pid}/schedstat`, 'utf8'), 10) / 1e6
-  }
+function timesOf(slices: readonly Slice[]): Float64Array {
+  return Float64Array.from(slices.flatMap(({ times }) => times))
+}
+
+function childOf(pid: number): number {
+  const child = Number(readFileSync(`/proc/${pid}/task/${pid}/children`, 'utf8'))
+  if (!(child > 0)) throw new Error('the broker must have exactly one child, which filters. Is `chrt` installed?')
+  return child
+}
+
+/** The text changes whenever the process runs. */
+function runTimeOf(pid: number): string {
+  return readFileSync(`/proc/${pid}/schedstat`, 'utf8')
 }

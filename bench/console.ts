@@ -1,8 +1,8 @@
 /**
  * Measures the console: its size, how fast long lists are, and whether a search delays the broker in the same process. Writes a section of
- * docs/performance.md. A pair of rounds takes a second, so the default needs over half an hour.
+ * docs/performance.md. A slowed search takes a minute, so the default needs about 45 minutes.
  *
- *     node_modules/.bin/node bench/console.ts [--out FILE] [--pairs N]
+ *     node_modules/.bin/node bench/console.ts [--out FILE] [--searches N]
  */
 import { mkdtempDisposable } from 'node:fs/promises'
 import { cpus, loadavg, tmpdir } from 'node:os'
@@ -12,21 +12,18 @@ import { launchBrowser } from '../interop/lib/browser.ts'
 import { keepProcessorsAwake } from './awake.ts'
 import { type ConsoleNode, RECORDS, startConsoleNode, startNodeWithLogin } from './console-node.ts'
 import { ATTEMPTS, filterTopics, scrollRecords, sizeOfFirstPage, TOPICS, WHEEL_PX } from './console-pages.ts'
-import { SEARCH_HEAD, searchRow, thousands, verdict } from './console-rows.ts'
-import { ROUND_MS, SearchTrial } from './console-search.ts'
+import { inPercent, SEARCH_HEAD, searchRow, thousands, verdict } from './console-rows.ts'
+import { CALM_MS, SearchTrial, SLICE_MS } from './console-search.ts'
+import { typicalRise } from './pairs.ts'
 import { writeSection } from './report.ts'
 
 const LIMIT_MS = 120_000
-/** At full speed the rise is large, so fewer pairs show it. */
-const PAIRS_AT_FULL_SPEED = 40
-/** Without the noise of a disk, a fifth of the pairs is enough. */
-const SHARE_IN_MEMORY = 0.2
+const SEARCHES_AT_FULL_SPEED = 40
 
 const { values } = parseArgs({
-  options: { out: { type: 'string', default: 'docs/performance.md' }, pairs: { type: 'string', default: '1000' } },
+  options: { out: { type: 'string', default: 'docs/performance.md' }, searches: { type: 'string', default: '10' } },
 })
-const pairs = Number(values.pairs)
-const pairsInMemory = Math.ceil(pairs * SHARE_IN_MEMORY)
+const searches = Number(values.searches)
 /** Other programs slow down everything that this measures. */
 const load = loadavg()[0]!.toFixed(1)
 using awake = keepProcessorsAwake()
@@ -39,23 +36,25 @@ writeSection(values.out, '## Console', [
   '| --- | --- | --- |',
   ...(await pageRows()),
   '',
-  'The next table shows how much a search raises the 99th percentile of the time until a write is acknowledged. A producer writes a record each millisecond.',
-  `A round takes ${ROUND_MS} ms. Rounds with and without a search take turns in ${pairs} pairs, with \`--memory\` in ${pairsInMemory}, at full speed in ${PAIRS_AT_FULL_SPEED}. "Typical round" is the median of the rises of these pairs.`,
-  'Each round with a search begins 50 ms after the start of a new one. Half of them search six partitions, and the others search one.',
-  '"All writes" compares the 99th percentiles of all writes together. It also shows rare stalls, but stalls of the machine make it less exact.',
-  awake === null
-    ? 'Idle processors could go to sleep, which adds noise. Run the script as root on Linux to prevent that.'
-    : 'Idle processors did not go to sleep (`/dev/cpu_dma_latency`). So the times are short, and even a small delay shows.',
+  'The next table shows how much a search raises the 99th percentile (p99) of the time until a write is acknowledged. A producer writes a record each millisecond.',
+  `Each broker has ${searches} searches through all ${thousands(RECORDS)} records, half of them backwards. A cell has the median of their rises.`,
   'With a confidence of 95 %, the true rise is in the range in brackets. The goal of at most +5 % is met only if the whole range meets it.',
   '',
   ...SEARCH_HEAD,
-  ...(await searchRows('default: flushes each write', (dir) => startConsoleNode(['--data', dir]), pairs, true)),
-  ...(await searchRows('`--memory`', () => startConsoleNode(['--memory']), pairsInMemory, false)),
-  ...(await searchRows('with a login, flushes each write', startNodeWithLogin, pairs, false)),
+  await measure('default: flushes each write', onDisk, slowedRow),
+  await measure('`--memory`', () => startConsoleNode(['--memory']), slowedRow),
+  await measure('with a login, flushes each write', startNodeWithLogin, slowedRow),
   '',
-  "While producers write, a search decodes and filters in a process of Linux's class `SCHED_IDLE`. But each read still interrupts the broker's main thread, and a write that comes meanwhile waits.",
-  'So these searches read at most 2 MB/s, in parts that grow from 32 KiB to 1 MiB. Without a login they read directly from the log. With a login they use fetches, because fetches check the permissions.',
-  '`ottla console` runs in a process of its own, so there the broker only answers the fetches.',
+  '- "Whole search" has all writes from the request to the last answer.',
+  `- A slowed search reads once in two seconds and rests in between. "Rests" are the slices of ${SLICE_MS} ms in which the process that filters has not run, and their neighbours have not either.`,
+  '  The noise of the machine is the same in a search and in its rests, so this comparison is exact. But it cannot show an effect that lasts through the rests.',
+  `- The comparison with the ${CALM_MS / 1000} s after each search could show such an effect. But the p99 of a shared machine changes by itself from one period to the next, so its range is wide.`,
+  '- A search reads its first 4 MiB at once. This happens in the first second.',
+  awake === null
+    ? '- Idle processors could go to sleep, which adds noise. Run the script as root on Linux to prevent that.'
+    : '- Idle processors did not go to sleep (`/dev/cpu_dma_latency`). So the times are short, and even a small delay shows.',
+  '',
+  await measure('full speed', onDisk, fullSpeedSentence),
 ])
 
 async function pageRows(): Promise<string[]> {
@@ -82,20 +81,29 @@ async function pageRows(): Promise<string[]> {
   }
 }
 
-async function searchRows(
+function onDisk(dir: string): Promise<ConsoleNode> {
+  return startConsoleNode(['--data', dir])
+}
+
+async function slowedRow(trial: SearchTrial, name: string): Promise<string> {
+  return searchRow(name, await trial.delays(searches))
+}
+
+async function fullSpeedSentence(trial: SearchTrial): Promise<string> {
+  const rise = inPercent(typicalRise(await trial.delaysAtFullSpeed(SEARCHES_AT_FULL_SPEED)))
+  return `After a click on "Full speed", the rise for the default broker is ${rise}, compared with the time after each of ${SEARCHES_AT_FULL_SPEED} searches.`
+}
+
+async function measure(
   name: string,
   start: (dir: string) => Promise<ConsoleNode>,
-  count: number,
-  withFullSpeed: boolean,
-): Promise<string[]> {
+  describe: (trial: SearchTrial, name: string) => Promise<string>,
+): Promise<string> {
   console.error(`measuring the broker: ${name}`)
   await using dir = await mkdtempDisposable(join(tmpdir(), 'ottla-bench-'))
   await using node = await start(dir.path)
   using trial = new SearchTrial(node)
-  const rows = [searchRow(name, await trial.delays(count, 'normal'), true)]
-  if (withFullSpeed)
-    rows.push(
-      searchRow('the same, after a click on "Full speed"', await trial.delays(PAIRS_AT_FULL_SPEED, 'full'), false),
-    )
-  return rows
+  const line = await describe(trial, name)
+  console.error(line)
+  return line
 }

@@ -1,7 +1,7 @@
 /** Says how much a change raises the 99th percentile on a noisy machine, and how sure this result is. */
 import { median } from './report.ts'
 
-/** The times of two rounds that ran one directly after the other. */
+/** Times without and with the change, from about the same moment. */
 export interface Pair {
   readonly plain: Float64Array
   readonly changed: Float64Array
@@ -18,32 +18,19 @@ export interface Rise {
 
 const DRAWS = 1000
 
-/** Compares the two rounds of each pair, and takes the median. So a few rounds in which the machine stalls do not decide. */
+/** Compares the two sides of each pair, and takes the median. So a few pairs in which the machine stalls do not decide. */
 export function typicalRise(pairs: readonly Pair[]): Rise {
-  const ratios = pairs.map(({ plain, changed }) => p99([changed]) / p99([plain]))
-  return { ...withInterval(ratios, median), plain: median(pairs.map(({ plain }) => p99([plain]))) }
+  const ratios = pairs.map(({ plain, changed }) => p99(changed) / p99(plain))
+  return { ...withInterval(ratios), plain: median(pairs.map(({ plain }) => p99(plain))) }
 }
 
-/** Compares all times together. This also shows rare stalls by the change, but the stalls of the machine make it less exact. */
-export function overallRise(pairs: readonly Pair[]): Rise {
-  const ratioOf = (some: readonly Pair[]): number =>
-    p99(some.map(({ changed }) => changed)) / p99(some.map(({ plain }) => plain))
-  return { ...withInterval(pairs, ratioOf), plain: p99(pairs.map(({ plain }) => plain)) }
+/** The bootstrap method: draws from the ratios again and again, and looks how much the result varies. */
+function withInterval(ratios: readonly number[]): Omit<Rise, 'plain'> {
+  const draw = (): number[] => ratios.map(() => ratios[Math.floor(Math.random() * ratios.length)]!)
+  const medians = Float64Array.from({ length: DRAWS }, () => median(draw())).sort()
+  return { ratio: median(ratios), low: medians[DRAWS * 0.025]!, high: medians[DRAWS * 0.975]! }
 }
 
-/** The bootstrap method: draws from the items again and again, and looks how much the result varies. */
-function withInterval<T>(items: readonly T[], ratioOf: (some: readonly T[]) => number): Omit<Rise, 'plain'> {
-  const draw = (): T[] => items.map(() => items[Math.floor(Math.random() * items.length)]!)
-  const ratios = Float64Array.from({ length: DRAWS }, () => ratioOf(draw())).sort()
-  return { ratio: ratioOf(items), low: ratios[DRAWS * 0.025]!, high: ratios[DRAWS * 0.975]! }
-}
-
-function p99(rounds: readonly Float64Array[]): number {
-  const times = new Float64Array(rounds.reduce((count, { length }) => count + length, 0))
-  let at = 0
-  for (const round of rounds) {
-    times.set(round, at)
-    at += round.length
-  }
-  return times.sort()[Math.floor(times.length * 0.99)]!
+function p99(times: Float64Array): number {
+  return times.toSorted()[Math.floor(times.length * 0.99)]!
 }
