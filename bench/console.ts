@@ -47,7 +47,7 @@ writeSection(values.out, '## Console', [
   '',
   '- "Whole search" has all writes from the request to the last answer.',
   `- A slowed search reads once in two seconds and rests in between. "Rests" are the slices of ${SLICE_MS} ms in which the process that filters has not run, and their neighbours have not either.`,
-  '  The noise of the machine is the same in a search and in its rests, so this comparison is exact. But it cannot show an effect that lasts through the rests.',
+  '  The noise of the machine is the same in a search and in its rests, so this comparison has a narrow range. But it cannot show an effect that lasts through the rests.',
   `- The comparison with the ${CALM_MS / 1000} s after each search could show such an effect. But the p99 of a shared machine changes by itself from one period to the next, so its range is wide.`,
   '- A search reads its first 4 MiB at once. This happens in the first second.',
   awake === null
