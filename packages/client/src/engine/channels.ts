@@ -13,7 +13,7 @@ export class Channels {
   readonly #channels = new Map<string, Channel>()
   /** The channels without a lane, to find them without building a key for each request. */
   readonly #byAddress = new WeakMap<Address, Channel>()
-  /** When each address last gave no answer in time, on any lane. Monotonic ms. */
+  /** When a request to each address last timed out, on any lane. Monotonic ms. */
   readonly #timedOutAt = new Map<string, number>()
   #closed = false
 
@@ -45,16 +45,20 @@ export class Channels {
     const key = `${showAddress(address)}/${lane}`
     let channel = this.#channels.get(key)
     if (channel === undefined) {
-      const onTimeout = (): void => void this.#timedOutAt.set(showAddress(address), this.#options.clock.monotonic())
-      channel = new Channel({ ...this.#options, address, onTimeout })
+      channel = new Channel({ ...this.#options, address, onTimeout: () => this.noteTimeout(address) })
       this.#channels.set(key, channel)
     }
     if (lane === '') this.#byAddress.set(address, channel)
     return channel
   }
 
+  /** Call it when the broker gave no answer in time, or answered with REQUEST_TIMED_OUT. See `best`. */
+  noteTimeout(address: Address): void {
+    this.#timedOutAt.set(showAddress(address), this.#options.clock.monotonic())
+  }
+
   /**
-   * Chooses the channel for a request that any broker can answer. A broker that gave no answer in time may be cut off from the others, and then its
+   * Chooses the channel for a request that any broker can answer. A broker with a timeout may be cut off from the others, and then its
    * metadata is old. So it comes last for a while. Of the others, a connected broker with few open requests comes first. Addresses
    * with fewer failed attempts come earlier. Otherwise the client would try a dead address again whenever its short pause is over.
    */

@@ -132,6 +132,7 @@ export class Engine {
     }
     const errorCode = errorOf(answer)
     if (errorCode === ErrorCode.NONE) return answer
+    if (errorCode === ErrorCode.REQUEST_TIMED_OUT) this.noteTimeout(channel.address)
     const { errorMessage = null } = answer as { readonly errorMessage?: string | null }
     throw brokerError(errorCode, errorMessage, { request, address: showAddress(channel.address), ...topicOf(to) })
   }
@@ -175,6 +176,11 @@ export class Engine {
 
   channel(broker: { readonly host: string; readonly port: number }, lane?: string): Channel {
     return this.#channels.to(broker, lane)
+  }
+
+  /** Call it when a broker answers with REQUEST_TIMED_OUT. It may be cut off from the others, so the engine then asks another broker for metadata. */
+  noteTimeout(address: Address): void {
+    this.#channels.noteTimeout(address)
   }
 
   closeLane(lane: string): void {

@@ -1,4 +1,4 @@
-import { type Timer, ZERO_UUID } from '@ottla/base'
+import { type Address, type Timer, ZERO_UUID } from '@ottla/base'
 import {
   ErrorCode,
   errorInfo,
@@ -207,7 +207,7 @@ export class Sender {
         await channel.sendOnly(ProduceRequestType, request, { maxVersion })
         for (const { queue, batch } of batches) queue.answered(batch, NO_ANSWER)
       } else {
-        this.#answered(batches, await channel.request(ProduceRequestType, request, { maxVersion }))
+        this.#answered(batches, await channel.request(ProduceRequestType, request, { maxVersion }), channel.address)
       }
     } catch (error) {
       this.#failed(batches, leader, error)
@@ -236,14 +236,20 @@ export class Sender {
     return [{ transactionalId, acks, timeoutMs, topicData, unknownTags: null }, maxVersion]
   }
 
-  #answered(batches: readonly Sent[], answer: ProduceResponse): void {
+  #answered(batches: readonly Sent[], answer: ProduceResponse, from: Address): void {
     const left = [...batches]
     for (const { name, topicId, partitionResponses } of answer.responses) {
       const topic = name === '' ? (this.#engine.metadata.topicById(topicId)?.name ?? null) : name
       for (const result of partitionResponses) {
         // The results usually have the order of the batches, so this finds the first one.
         const at = left.findIndex(({ queue }) => queue.index === result.index && queue.topic === topic)
-        if (at >= 0) this.#settle(left.splice(at, 1)[0]!, result, answer)
+        if (at < 0) continue
+        if (result.errorCode === ErrorCode.REQUEST_TIMED_OUT) {
+          // A leader that is cut off from the others does not learn that it was replaced. Another broker knows the new leader.
+          this.#engine.noteTimeout(from)
+          this.#refresh(topic!)
+        }
+        this.#settle(left.splice(at, 1)[0]!, result, answer)
       }
     }
     // If a topic was created again in the meantime, its old id in the answer is unknown. So there is no result for its batches.
