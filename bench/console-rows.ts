@@ -7,14 +7,16 @@ import { median } from './report.ts'
 const MAX_RISE = 1.05
 
 export const SEARCH_HEAD: readonly string[] = [
-  '| broker | p99 in the rests, ms | whole search, compared with its rests | the same, compared with a time without a search | first second, compared with the rests | records/s of the search |',
+  '| broker | p99 without a search, ms | whole search, compared with the other broker | whole search, compared with its rests | first second, compared with the other broker | records/s of the search |',
   '| --- | --- | --- | --- | --- | --- |',
 ]
 
 export function searchRow(name: string, searches: readonly Delays[]): string {
-  const riseOf = (changed: 'all' | 'firstSecond', plain: 'resting' | 'calm'): Rise =>
-    typicalRise(searches.map((one) => ({ changed: one[changed], plain: one[plain] })))
-  const rises = [riseOf('all', 'resting'), riseOf('all', 'calm'), riseOf('firstSecond', 'resting')]
+  const rises = [
+    searches.map(({ whole }) => whole),
+    searches.map(({ whole, resting }) => ({ changed: whole.changed, plain: resting })),
+    searches.map(({ firstSecond }) => firstSecond),
+  ].map(typicalRise)
   const cells = rises.map((rise) => {
     const result = rise.high > MAX_RISE && rise.low <= MAX_RISE ? 'not decided' : verdict(rise.high <= MAX_RISE)
     return `${inPercent(rise)}: ${result}`

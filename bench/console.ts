@@ -1,6 +1,6 @@
 /**
  * Measures the console: its size, how fast long lists are, and whether a search delays the broker in the same process. Writes a section of
- * docs/performance.md. A slowed search takes a minute, so the default needs about 45 minutes.
+ * docs/performance.md. A slowed search takes a minute, so the default needs about 40 minutes.
  *
  *     node_modules/.bin/node bench/console.ts [--out FILE] [--searches N]
  */
@@ -13,7 +13,7 @@ import { keepProcessorsAwake } from './awake.ts'
 import { type ConsoleNode, RECORDS, startConsoleNode, startNodeWithLogin } from './console-node.ts'
 import { ATTEMPTS, filterTopics, scrollRecords, sizeOfFirstPage, TOPICS, WHEEL_PX } from './console-pages.ts'
 import { inPercent, SEARCH_HEAD, searchRow, thousands, verdict } from './console-rows.ts'
-import { CALM_MS, SearchTrial, SLICE_MS } from './console-search.ts'
+import { SearchTrial, SLICE_MS } from './console-search.ts'
 import { typicalRise } from './pairs.ts'
 import { writeSection } from './report.ts'
 
@@ -36,25 +36,26 @@ writeSection(values.out, '## Console', [
   '| --- | --- | --- |',
   ...(await pageRows()),
   '',
-  'The next table shows how much a search raises the 99th percentile (p99) of the time until a write is acknowledged. A producer writes a record each millisecond.',
-  `Each broker has ${searches} searches through all ${thousands(RECORDS)} records, half of them backwards. A cell has the median of their rises.`,
+  'The next table shows how much a search raises the 99th percentile (p99) of the time until a write is acknowledged.',
+  'Two equal brokers run side by side, and a program writes a record each millisecond to them in turn. One broker has a search, and they swap after each search.',
+  `Each row has ${searches} searches through all ${thousands(RECORDS)} records, half of them backwards. A cell has the median of their rises.`,
   'With a confidence of 95 %, the true rise is in the range in brackets. The goal of at most +5 % is met only if the whole range meets it.',
   '',
   ...SEARCH_HEAD,
-  await measure('default: flushes each write', onDisk, slowedRow),
-  await measure('`--memory`', () => startConsoleNode(['--memory']), slowedRow),
-  await measure('with a login, flushes each write', startNodeWithLogin, slowedRow),
+  await slowedRow('default: flushes each write', onDisk),
+  await slowedRow('`--memory`', () => startConsoleNode(['--memory'])),
+  await slowedRow('with a login, flushes each write', startNodeWithLogin),
   '',
   '- "Whole search" has all writes from the request to the last answer.',
+  '- The other broker has the same noise of the machine at the same time. This comparison shows each delay inside the broker, but not a delay of the whole machine.',
   `- A slowed search reads once in two seconds and rests in between. "Rests" are the slices of ${SLICE_MS} ms in which the process that filters has not run, and their neighbours have not either.`,
-  '  The noise of the machine is the same in a search and in its rests, so this comparison has a narrow range. But it cannot show an effect that lasts through the rests.',
-  `- The comparison with the ${CALM_MS / 1000} s after each search could show such an effect. But the p99 of a shared machine changes by itself from one period to the next, so its range is wide.`,
+  '  This comparison also shows a delay of the whole machine, but not a delay that lasts through the rests.',
   '- A search reads its first 4 MiB at once. This happens in the first second.',
   awake === null
     ? '- Idle processors could go to sleep, which adds noise. Run the script as root on Linux to prevent that.'
     : '- Idle processors did not go to sleep (`/dev/cpu_dma_latency`). So the times are short, and even a small delay shows.',
   '',
-  await measure('full speed', onDisk, fullSpeedSentence),
+  await fullSpeedSentence(),
 ])
 
 async function pageRows(): Promise<string[]> {
@@ -85,25 +86,26 @@ function onDisk(dir: string): Promise<ConsoleNode> {
   return startConsoleNode(['--data', dir])
 }
 
-async function slowedRow(trial: SearchTrial, name: string): Promise<string> {
-  return searchRow(name, await trial.delays(searches))
+async function slowedRow(name: string, start: (dir: string) => Promise<ConsoleNode>): Promise<string> {
+  console.error(`measuring the broker: ${name}`)
+  await using firstDir = await newDir()
+  await using secondDir = await newDir()
+  await using first = await start(firstDir.path)
+  await using second = await start(secondDir.path)
+  using trial = new SearchTrial(first, second)
+  const row = searchRow(name, await trial.delays(searches))
+  console.error(row)
+  return row
 }
 
-async function fullSpeedSentence(trial: SearchTrial): Promise<string> {
+async function fullSpeedSentence(): Promise<string> {
+  await using dir = await newDir()
+  await using node = await onDisk(dir.path)
+  using trial = new SearchTrial(node)
   const rise = inPercent(typicalRise(await trial.delaysAtFullSpeed(SEARCHES_AT_FULL_SPEED)))
   return `After a click on "Full speed", the rise for the default broker is ${rise}, compared with the time after each of ${SEARCHES_AT_FULL_SPEED} searches.`
 }
 
-async function measure(
-  name: string,
-  start: (dir: string) => Promise<ConsoleNode>,
-  describe: (trial: SearchTrial, name: string) => Promise<string>,
-): Promise<string> {
-  console.error(`measuring the broker: ${name}`)
-  await using dir = await mkdtempDisposable(join(tmpdir(), 'ottla-bench-'))
-  await using node = await start(dir.path)
-  using trial = new SearchTrial(node)
-  const line = await describe(trial, name)
-  console.error(line)
-  return line
+function newDir(): ReturnType<typeof mkdtempDisposable> {
+  return mkdtempDisposable(join(tmpdir(), 'ottla-bench-'))
 }
