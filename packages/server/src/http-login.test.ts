@@ -118,3 +118,25 @@ it('S59: a session of a program does not tell others whether they have guessed i
   }
   expect(await isKnown()).toBe(true)
 })
+
+it('S59: ends the session of a removed user who only reads a long answer, and sends no request', async () => {
+  const { clock, passwords, ended, isKnown } = setUp()
+  expect(await isKnown()).toBe(true)
+  await clock.runFor(6 * MINUTE)
+  passwords.delete('alice')
+  await clock.runFor(6 * MINUTE)
+  expect(ended).toEqual(['User:alice'])
+  expect(clock.pendingTimers).toBe(0)
+})
+
+it('S59: a user who logs in very often ends only their own sessions', async () => {
+  const { passwords, ended, login, isKnown } = setUp()
+  expect(await isKnown()).toBe(true)
+  passwords.set('eve', 'secret')
+  for (let n = 0; n < 1001; n++) {
+    const headers = { authorization: `Basic ${btoa('eve:secret')} ${n}` }
+    await login.userOf({ headers, socket: {} } as IncomingMessage, {} as ServerResponse)
+  }
+  expect(ended).toEqual(['User:eve', 'User:eve'])
+  login.close()
+})

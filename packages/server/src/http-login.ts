@@ -40,9 +40,11 @@ interface Credentials {
 }
 
 interface Session<U> extends Credentials {
+  /** The address from which the user has logged in. */
+  readonly host: string
   user: U
   readonly endsAtMs: number
-  checkAtMs: number
+  check: Timer | null
   idle: Timer | null
 }
 
@@ -64,7 +66,7 @@ export class HttpLogin<U extends HttpUser> {
     if (isFromOtherSite(request)) refuse(response, 403, 'OTHER_SITE', 'Another website has sent this request')
     else {
       const key = authorization === undefined ? cookieKey(tokenOf(request)) : basicKey(authorization, request)
-      const known = await this.#current(key, request)
+      const known = this.#current(key)
       if (known !== null) return known
       const given = authorization === undefined ? null : basicCredentials(authorization)
       const login = given === null ? null : this.#begin(key, given, request)
@@ -122,7 +124,7 @@ export class HttpLogin<U extends HttpUser> {
     const login = this.#queue.add(host, async () => {
       try {
         const user = await this.#options.find(given.name, given.password, host)
-        if (user !== null) this.#open(key, given, user)
+        if (user !== null) this.#open(key, given, host, user)
         return user
       } finally {
         this.#starting.delete(key)
@@ -132,34 +134,51 @@ export class HttpLogin<U extends HttpUser> {
     return login
   }
 
-  #open(key: string, { name, password }: Credentials, user: U): void {
-    const nowMs = this.#options.clock.monotonic()
-    const session = { name, password, user, endsAtMs: nowMs + LONGEST_MS, checkAtMs: nowMs + CHECK_MS, idle: null }
+  #open(key: string, { name, password }: Credentials, host: string, user: U): void {
+    const endsAtMs = this.#options.clock.monotonic() + LONGEST_MS
+    const session = { name, password, host, user, endsAtMs, check: null, idle: null }
     this.#sessions.set(key, session)
     this.#stay(key, session)
-    if (this.#sessions.size > MAX_SESSIONS) this.#end(this.#sessions.keys().next().value!)
+    this.#checkLater(key, session)
+    if (this.#sessions.size > MAX_SESSIONS) this.#end(this.#spareKey())
   }
 
-  async #current(key: string, request: IncomingMessage): Promise<U | null> {
+  /** The oldest session of the user who has the most. So nobody can log the others out by logging in very often. */
+  #spareKey(): string {
+    const byUser = Map.groupBy(this.#sessions, ([, { user }]) => user.principal)
+    const most = [...byUser.values()].reduce((a, b) => (b.length > a.length ? b : a))
+    return most[0]![0]
+  }
+
+  #current(key: string): U | null {
     const session = this.#sessions.get(key)
     if (session === undefined) return null
-    const { clock, find, ended } = this.#options
-    const nowMs = clock.monotonic()
-    if (nowMs >= session.checkAtMs) {
-      // Other requests of this session need not wait for the check.
-      session.checkAtMs = nowMs + CHECK_MS
-      const user = await find(session.name, session.password, clientHostOf(request))
-      if (user === null) this.#end(key)
-      // The rights of the user may have changed. An equal user stays the same object, because `ended` closes what belongs to it.
-      else if (this.#sessions.get(key) === session && !isDeepStrictEqual(user, session.user)) {
-        ended?.(session.user)
-        session.user = user
-      }
+    if (this.#options.clock.monotonic() >= session.endsAtMs) {
+      this.#end(key)
+      return null
     }
-    if (nowMs >= session.endsAtMs) this.#end(key)
-    if (!this.#sessions.has(key)) return null
     this.#stay(key, session)
     return session.user
+  }
+
+  /** The check does not wait for a request, because one answer can go on for long. If it fails, the next one decides. */
+  #checkLater(key: string, session: Session<U>): void {
+    session.check = this.#options.clock.schedule(CHECK_MS, () => {
+      this.#checkLater(key, session)
+      this.#check(key, session).catch(() => {})
+    })
+  }
+
+  async #check(key: string, session: Session<U>): Promise<void> {
+    const { find, ended } = this.#options
+    const user = await find(session.name, session.password, session.host)
+    if (this.#sessions.get(key) !== session) return
+    if (user === null) this.#end(key)
+    // The rights of the user may have changed. An equal user stays the same object, because `ended` closes what belongs to it.
+    else if (!isDeepStrictEqual(user, session.user)) {
+      ended?.(session.user)
+      session.user = user
+    }
   }
 
   #stay(key: string, session: Session<U>): void {
@@ -172,6 +191,7 @@ export class HttpLogin<U extends HttpUser> {
     if (session === undefined) return
     this.#sessions.delete(key)
     session.idle?.cancel()
+    session.check?.cancel()
     this.#options.ended?.(session.user)
   }
 }
