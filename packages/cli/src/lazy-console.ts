@@ -34,6 +34,12 @@ export interface LazyConsoleOptions {
   readonly address: (node: KafkaNode) => string
 }
 
+interface UsersConsole {
+  readonly opened: Promise<Console>
+  /** The answers that are not complete yet. Each session has its own user object. */
+  readonly sessions: Map<KnownUser | null, Set<ServerResponse>>
+}
+
 export class LazyConsole {
   /** The URL of the schema registry. */
   registry: string = defaultRegistry()
@@ -45,8 +51,11 @@ export class LazyConsole {
   readonly #clients = new Map<ConnectedClient, number>()
   readonly #audit = new RecentAudit()
   readonly #history: MetricHistory
-  /** Each user has a console of their own, whose client logs in as this user. Without a login, there is one for null. */
-  readonly #consoles = new Map<KnownUser | null, Promise<Console>>()
+  /**
+   * By `keyOf`. Each user has a console of their own, whose client logs in as this user. All sessions of the user share it, because it has a thread, a
+   * process and the limit for searches. Without a login, there is one for null.
+   */
+  readonly #consoles = new Map<string, UsersConsole>()
 
   constructor(options: LazyConsoleOptions) {
     this.#options = options
@@ -85,18 +94,24 @@ export class LazyConsole {
     })
   }
 
-  async #leave(user: KnownUser | null): Promise<void> {
-    const opened = await this.#consoles.get(user)
+  async #leave(user: KnownUser): Promise<void> {
+    const key = keyOf(user)
+    const shared = this.#consoles.get(key)
+    if (shared === undefined) return
+    for (const response of shared.sessions.get(user) ?? []) response.destroy()
+    shared.sessions.delete(user)
+    const opened = await shared.opened
     // A move of partitions may take longer than a session.
-    await opened?.movesEnded()
-    this.#consoles.delete(user)
-    await opened?.close()
+    await opened.movesEnded()
+    if (shared.sessions.size > 0 || this.#consoles.get(key) !== shared) return
+    this.#consoles.delete(key)
+    await opened.close()
   }
 
   async close(): Promise<void> {
     this.login?.close()
     this.#history.stop()
-    await Promise.all(Array.from(this.#consoles.values(), async (opened) => await (await opened).close()))
+    await Promise.all(Array.from(this.#consoles.values(), async ({ opened }) => await (await opened).close()))
   }
 
   async #answer(request: IncomingMessage, response: ServerResponse): Promise<void> {
@@ -104,12 +119,12 @@ export class LazyConsole {
     const node = this.#options.node()
     const path = request.url!.split('?')[0]!
     if (node === null) response.writeHead(503, { 'content-type': 'text/plain', 'retry-after': '1' }).end('starting\n')
-    else if (login === null) await (await this.#consoleOf(null, node)).handle(request, response)
+    else if (login === null) await (await this.#consoleOf(null, node, response)).handle(request, response)
     else if (path === SESSION_PATH) await login.answer(request, response)
     else if (path.startsWith('/api/')) {
       const user = await login.userOf(request, response)
       if (user === null) return
-      const opened = await this.#consoleOf(user, node)
+      const opened = await this.#consoleOf(user, node, response)
       await opened.handle(request, response, {
         maySeeCluster: login.maySeeCluster(user, request),
         isAdministrator: login.isAdministrator(user, request),
@@ -123,10 +138,15 @@ export class LazyConsole {
     return Array.from(this.#clients, ([one, since]) => ({ ...one, since, writes: [...one.writes] }))
   }
 
-  async #consoleOf(user: KnownUser | null, node: KafkaNode): Promise<Console> {
-    const known = this.#consoles.get(user) ?? this.#open(user, node)
-    this.#consoles.set(user, known)
-    return await known
+  /** `response` is cut off if the session ends first. */
+  async #consoleOf(user: KnownUser | null, node: KafkaNode, response: ServerResponse): Promise<Console> {
+    const key = keyOf(user)
+    const shared: UsersConsole = this.#consoles.get(key) ?? { opened: this.#open(user, node), sessions: new Map() }
+    this.#consoles.set(key, shared)
+    const answers = shared.sessions.get(user) ?? new Set()
+    shared.sessions.set(user, answers.add(response))
+    response.on('close', () => answers.delete(response))
+    return await shared.opened
   }
 
   async #open(user: KnownUser | null, node: KafkaNode): Promise<Console> {
@@ -164,6 +184,11 @@ export class LazyConsole {
       },
     })
   }
+}
+
+/** It contains the password, because the client of a console cannot change that. */
+function keyOf(user: KnownUser | null): string {
+  return JSON.stringify(user)
 }
 
 function basicHeader({ sasl }: KnownUser): string {

@@ -2,6 +2,7 @@
 import { once } from 'node:events'
 import { createServer } from 'node:http'
 import type { AddressInfo } from 'node:net'
+import { Console } from '@ottla/console'
 import { expect, it, onTestFinished, vi } from 'vitest'
 import { ADMIN, ALICE, basic, start, startBroker, USERS } from './users.test-support.ts'
 
@@ -55,6 +56,32 @@ it('S57 S59 S61: shows each user what this user may see', async () => {
   expect((await send('/api/session', { method: 'DELETE', headers: other })).status).toBe(403)
   expect((await send('/api/session', { method: 'DELETE', headers: { cookie } })).status).toBe(200)
   expect((await send('/api/topics', { headers: { cookie } })).status).toBe(401)
+})
+
+it('gives all sessions of a user one console, and ends only the answers of the session that ends', async () => {
+  const url = await serve()
+  const json = { 'content-type': 'application/json' }
+  const topic = JSON.stringify({ name: 'orders', partitions: 1 })
+  await fetch(`${url}/api/topics`, { method: 'POST', body: topic, headers: { ...json, ...ADMIN } })
+  const follow = async (): Promise<{ cookie: string; lines: ReadableStreamDefaultReader }> => {
+    const body = JSON.stringify({ name: 'admin', password: 'admin-secret' })
+    const login = await fetch(`${url}/api/session`, { method: 'POST', headers: json, body })
+    const cookie = login.headers.get('set-cookie')!.split(';')[0]!
+    const live = await fetch(`${url}/api/topics/orders/records?start=live`, { headers: { cookie } })
+    return { cookie, lines: live.body!.getReader() }
+  }
+  const handle = vi.spyOn(Console.prototype, 'handle')
+  onTestFinished(() => handle.mockRestore())
+  const [first, second] = [await follow(), await follow()]
+  expect(new Set(handle.mock.contexts).size).toBe(1)
+
+  await fetch(`${url}/api/session`, { method: 'DELETE', headers: { cookie: first.cookie } })
+  const readAll = async (): Promise<void> => {
+    while (!(await first.lines.read()).done);
+  }
+  await expect(readAll()).rejects.toThrow('terminated')
+  for (let n = 0; n < 3; n++) expect((await second.lines.read()).done).toBe(false)
+  await second.lines.cancel()
 })
 
 it('adds a user, who can log in', async () => {
