@@ -90,7 +90,11 @@ export async function* exported(call: Call): AsyncGenerator<RecordRow> {
   }
 }
 
-async function* search(call: Call, isWhole: boolean): AsyncGenerator<FoundRecords> {
+function search(call: Call, isWhole: boolean): AsyncGenerator<FoundRecords> {
+  return call.leaders.whileSameTopic(call.path['topic']!, searchByName(call, isWhole))
+}
+
+async function* searchByName(call: Call, isWhole: boolean): AsyncGenerator<FoundRecords> {
   const { kafka, clock, watcher, leaders, thread, pace, readOwn, path, query, signal } = call
   const topic = path['topic']!
   const filter = query.get('filter') ?? ''

@@ -1,5 +1,6 @@
 /** Keeps a search from waiting for partitions whose leader is gone or hangs. */
-import { type Kafka, type OffsetPosition, partial } from '@ottla/client'
+import type { Uuid } from '@ottla/base'
+import { type Kafka, KafkaError, type OffsetPosition, partial } from '@ottla/client'
 import { ErrorCode } from '@ottla/protocol'
 import type { Pulse } from '../brokers/pulse.ts'
 import { ApiError } from '../http/route.ts'
@@ -72,15 +73,47 @@ export class Leaders {
     return await this.#pulse.checking(work(), () => this.#check(topic, partitions))
   }
 
+  /** Passes on what a search finds. Throws an `ApiError` instead as soon as another topic has the name, because its offsets mean other records. */
+  async *whileSameTopic<T>(topic: string, found: AsyncIterable<T>): AsyncGenerator<T> {
+    let first = await this.#idOf(topic)
+    const check = async (): Promise<void> => {
+      const id = await this.#idOf(topic)
+      first ??= id
+      if (id !== null && id !== first)
+        throw new ApiError(409, 'TOPIC_REPLACED', `the topic "${topic}" has been deleted and created again`)
+    }
+    try {
+      for await (const one of found) {
+        await check()
+        yield one
+      }
+    } catch (error) {
+      // The new topic may not have the offset.
+      if (error instanceof KafkaError && error.code === 'OFFSET_OUT_OF_RANGE') await check()
+      throw error
+    }
+  }
+
+  /** null if the topic is unknown. */
+  async #idOf(topic: string): Promise<Uuid | null> {
+    await this.#refresh(topic)
+    return this.#kafka.engine.metadata.topic(topic)?.id ?? null
+  }
+
+  async #refresh(topic: string): Promise<void> {
+    const { engine } = this.#kafka
+    await engine
+      .deadline(METADATA_MS)
+      .within(engine.refresh([topic]))
+      .catch(() => {})
+  }
+
   async #check(topic: string, partitions: readonly number[]): Promise<void> {
     const { engine } = this.#kafka
     const ids = new Set(this.#leadersOf(topic, partitions).filter((id): id is number => id !== undefined && id >= 0))
     const silent = await this.#pulse.silentOf([...ids])
     // Another broker may lead by now. Without new metadata, the known leaders count.
-    await engine
-      .deadline(METADATA_MS)
-      .within(engine.refresh([topic]))
-      .catch(() => {})
+    await this.#refresh(topic)
     // Otherwise the client would wait a minute for the topic, and other searches would wait for their turn meanwhile.
     if (engine.metadata.topicError(topic) === ErrorCode.UNKNOWN_TOPIC_OR_PARTITION)
       throw new ApiError(404, 'UNKNOWN_TOPIC_OR_PARTITION', `the topic "${topic}" has been deleted`)

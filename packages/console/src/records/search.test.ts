@@ -100,3 +100,16 @@ it('says what is wrong with a search', async () => {
   expect(await wrong('start=soon')).toMatchObject({ error: { code: 'INVALID_REQUEST' } })
   expect(await wrong('start=time&at=noon')).toMatchObject({ error: { message: 'noon is not a time in ms since 1970' } })
 })
+
+it('stops when its topic is deleted and created again, and a new search shows the new topic', async () => {
+  const { url, kafka } = await openConsole([{ name: 'orders', partitions: 1 }])
+  const records = `${url}/api/topics/orders/records`
+  const live = await fetch(`${records}?start=live`, { signal: AbortSignal.timeout(10_000) })
+  await kafka.admin().topics.delete('orders')
+  await kafka.admin().topics.create([{ name: 'orders', partitions: 1 }])
+  await kafka.producer().send('orders', { key: 'new', value: 'a book' })
+  const text = await live.text()
+  expect(text).toContain('the topic \\"orders\\" has been deleted and created again')
+  expect(text).not.toContain('a book')
+  expect(keys((await search(records)).records)).toEqual(['new'])
+})
