@@ -18,7 +18,10 @@ export async function copyBatches(log: PartitionLog, offset: number, maxBytes: n
   return bytes
 }
 
-/** Like `copyBatches`, but without the copy. Also null if this broker does not lead the partition. It checks no permission and counts for no quota. */
+/**
+ * Like `copyBatches`, but without the copy. It checks no permission and counts for no quota. Also null if this broker does not lead the partition, or
+ * has no records at `offset`. A leader that is cut off from the others does not know that a new leader has more records.
+ */
 export async function holdFromLeader(
   { replicas }: Broker,
   place: { readonly topic: string; readonly partition: number },
@@ -27,6 +30,7 @@ export async function holdFromLeader(
 ): Promise<HeldBatches | null> {
   const replica = replicas.findByName(place.topic, place.partition)
   if (typeof replica === 'number' || !replica.isLeader || replica.log === null) return null
+  if (offset >= replica.log.highWatermark) return null
   return await holdBatches(replica.log, offset, maxBytes)
 }
 

@@ -4,7 +4,7 @@ import { type Kafka, KafkaError, type OffsetPosition, partial } from '@ottla/cli
 import { ErrorCode } from '@ottla/protocol'
 import type { Pulse } from '../brokers/pulse.ts'
 import { ApiError } from '../http/route.ts'
-import type { LeftOut } from '../record-types.ts'
+import type { FoundRecords, LeftOut } from '../record-types.ts'
 import { leftOutInWords } from './left-out.ts'
 
 const METADATA_MS = 1000
@@ -74,7 +74,7 @@ export class Leaders {
   }
 
   /** Passes on what a search finds. Throws an `ApiError` instead as soon as another topic has the name, because its offsets mean other records. */
-  async *whileSameTopic<T>(topic: string, found: AsyncIterable<T>): AsyncGenerator<T> {
+  async *whileSameTopic(topic: string, found: AsyncIterable<FoundRecords>): AsyncGenerator<FoundRecords> {
     let first = await this.#idOf(topic)
     const check = async (): Promise<void> => {
       const id = await this.#idOf(topic)
@@ -84,7 +84,8 @@ export class Leaders {
     }
     try {
       for await (const one of found) {
-        await check()
+        // Each request delays the producers. The progress of a slowed search shows no records, so it can do without the check.
+        if (!one.isSlowed || one.records.length > 0) await check()
         yield one
       }
     } catch (error) {
