@@ -82,7 +82,7 @@ const pages: readonly (readonly [path: string, text: string | RegExp])[] = [
   ['/', 'Distance to now'],
   ['/topics', 'demo-orders'],
   ['/topics/demo-orders', 'Partition:offset'],
-  ['/topics/demo-orders?record=0:0', 'Who has read it'],
+  ['/topics/demo-orders?record=0:0', 'Where the groups are'],
   ['/topics/demo-orders/write', 'Copies'],
   ['/topics/demo-payments-dlq/failures', 'Failed records'],
   ['/topics/demo-orders/overview', 'Records since'],

@@ -19,8 +19,12 @@ export function count(value: Int64 | number | null): string {
   return `${short(number / size)} ${unit}`
 }
 
-export function exact(value: Int64 | null): string {
-  return value === null ? 'unknown' : WHOLE.format(BigInt(value))
+export function exact(value: Int64 | number | null): string {
+  return value === null ? 'unknown' : WHOLE.format(typeof value === 'number' ? value : BigInt(value))
+}
+
+export function exactBytes(value: Int64 | number | null): string {
+  return value === null ? 'unknown' : `${exact(value)} bytes`
 }
 
 /** `9.8 GB` */

@@ -95,7 +95,7 @@ export interface WholeRecord {
 /** A group that reads the partition of a record. */
 export interface RecordReader {
   readonly group: string
-  /** Records that the group must read before this one. null if it has already read this one. */
+  /** Records that the group must read before this one. null if its position is after this one: it has read or skipped the record. */
   readonly before: Int64 | null
 }
 

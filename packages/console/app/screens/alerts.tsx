@@ -117,14 +117,16 @@ export function Alerts(): VNode {
           <Table label="Rules" kind="alerts" columns={ruleColumns} rows={data.rules} keyOf={({ kind }) => kind} />
         </section>
       )}
-      <section aria-labelledby="chat">
-        <h2 id="chat">Send alerts to a chat</h2>
-        <p class="soft">
-          This page sends nothing. Run this command as a service, so that it also tells you when the brokers are gone.
-          It works with Slack, Mattermost and Google Chat.
-        </p>
-        <Command text={`${command} watch -b ${bootstrap}${login} --after ${wait.id || '0s'} --webhook URL`} />
-      </section>
+      {(data !== null || error !== null) && (
+        <section aria-labelledby="chat">
+          <h2 id="chat">Send alerts to a chat</h2>
+          <p class="soft">
+            This page sends nothing. Run this command as a service, so that it also tells you when the brokers are gone.
+            It works with Slack, Mattermost and Google Chat.
+          </p>
+          <Command text={`${command} watch -b ${bootstrap}${login} --after ${wait.id || '0s'} --webhook URL`} />
+        </section>
+      )}
     </>
   )
 }

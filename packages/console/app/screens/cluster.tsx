@@ -1,6 +1,7 @@
 import type { VNode } from 'preact'
 import type { BrokerRow, ClusterPage, DirectoryRow, QuorumNode, QuorumState } from '../../src/api-types.ts'
-import { bytes, count, exact, UNKNOWN } from '../format.ts'
+import { count, UNKNOWN } from '../format.ts'
+import { Count, Size } from '../parts/amount.tsx'
 import { Duration } from '../parts/duration.tsx'
 import { Failure } from '../parts/notice.tsx'
 import { type Column, Table } from '../parts/table.tsx'
@@ -52,7 +53,7 @@ const brokerColumns: readonly Column<BrokerRow>[] = [
     head: 'Stored',
     kind: 'n',
     by: (broker) => (broker.bytes === null ? null : Number(broker.bytes)),
-    cell: (broker) => <span title={`${exact(broker.bytes)} bytes`}>{bytes(broker.bytes)}</span>,
+    cell: (broker) => <Size of={broker.bytes} />,
   },
   {
     id: 'skew',
@@ -146,8 +147,8 @@ const directoryColumns: readonly Column<DirectoryRow>[] = [
     ),
   },
   { id: 'copies', head: 'Replicas', kind: 'n wide', cell: (one) => count(one.error === null ? one.replicas : null) },
-  { id: 'stored', head: 'Stored', kind: 'n', cell: (one) => bytes(one.error === null ? one.bytes : null) },
-  { id: 'free', head: 'Disk free', kind: 'n wide', cell: ({ freeBytes }) => bytes(freeBytes) },
+  { id: 'stored', head: 'Stored', kind: 'n', cell: (one) => <Size of={one.error === null ? one.bytes : null} /> },
+  { id: 'free', head: 'Disk free', kind: 'n wide', cell: ({ freeBytes }) => <Size of={freeBytes} /> },
   { id: 'used', head: 'Disk used', kind: 'n wide', cell: ({ disk }) => percent(disk) },
 ]
 
@@ -173,7 +174,7 @@ const nodeColumns = (quorum: QuorumState): readonly Column<QuorumNode>[] => [
     head: 'Role',
     cell: ({ id, isVoter }) => (id === quorum.leader ? 'leads' : isVoter ? 'votes' : 'observes'),
   },
-  { id: 'missing', head: 'Records behind', kind: 'n', cell: ({ missing }) => count(missing) },
+  { id: 'missing', head: 'Records behind', kind: 'n', cell: ({ missing }) => <Count of={missing} /> },
   {
     id: 'caught',
     head: 'Up to date',

@@ -1,7 +1,8 @@
 import type { VNode } from 'preact'
 import type { GroupList, GroupRow } from '../../src/api-types.ts'
 import { groupPart } from '../../src/http/group-path.ts'
-import { count, exact, plural, UNKNOWN } from '../format.ts'
+import { plural, UNKNOWN } from '../format.ts'
+import { Count } from '../parts/amount.tsx'
 import { Axis, Behind, Distance } from '../parts/distance.tsx'
 import { Filter, filterOfPage } from '../parts/filter.tsx'
 import { Failure } from '../parts/notice.tsx'
@@ -41,7 +42,7 @@ export const groupColumns: readonly Column<GroupRow>[] = [
     head: 'Records',
     kind: 'n wide',
     by: ({ unread }) => (unread === null ? null : Number(unread)),
-    cell: ({ unread }) => <span title={exact(unread)}>{count(unread)}</span>,
+    cell: ({ unread }) => <Count of={unread} />,
   },
   {
     id: 'behind',

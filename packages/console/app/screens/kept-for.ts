@@ -1,5 +1,5 @@
 import type { TopicRow } from '../../src/api-types.ts'
-import { bytes, duration, exact, exactDuration, UNKNOWN } from '../format.ts'
+import { bytes, duration, exactBytes, exactDuration, UNKNOWN } from '../format.ts'
 
 /** Says how long a topic keeps its records: `7 days`, `Latest per key`. */
 export function keptFor({ cleanup, retentionMs, retentionBytes }: TopicRow, isExact = false): string {
@@ -9,9 +9,7 @@ export function keptFor({ cleanup, retentionMs, retentionBytes }: TopicRow, isEx
     ...(retentionMs === null || retentionMs === '-1'
       ? []
       : [(isExact ? exactDuration : duration)(Number(retentionMs))]),
-    ...(retentionBytes === null || retentionBytes === '-1'
-      ? []
-      : [isExact ? `${exact(retentionBytes)} bytes` : bytes(retentionBytes)]),
+    ...(retentionBytes === null || retentionBytes === '-1' ? [] : [(isExact ? exactBytes : bytes)(retentionBytes)]),
   ]
   return limits.length === 0 ? 'No limit' : limits.join(' or ')
 }

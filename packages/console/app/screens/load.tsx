@@ -1,6 +1,6 @@
 import type { VNode } from 'preact'
 import type { Load, Recent } from '../../src/api-types.ts'
-import { bytes, count, rate, UNKNOWN } from '../format.ts'
+import { bytes, count, exact, exactBytes, rate, UNKNOWN } from '../format.ts'
 import { Spark } from '../parts/spark.tsx'
 
 interface Tile {
@@ -8,13 +8,15 @@ interface Tile {
   readonly values: (load: Load) => Recent
   /** The number and its unit. */
   readonly words: (value: number) => string
+  /** The text on hover, if `words` may round the number. */
+  readonly title?: (value: number) => string
 }
 
 const tiles: readonly Tile[] = [
   { label: 'Written', values: ({ written }) => written, words: (value) => `${rate(value)} records/s` },
   { label: 'Read by groups', values: ({ read }) => read, words: (value) => `${rate(value)} records/s` },
-  { label: 'Not read yet', values: ({ unread }) => unread, words: (value) => `${count(value)} records` },
-  { label: 'Stored, all replicas', values: ({ stored }) => stored, words: bytes },
+  { label: 'Not read yet', values: ({ unread }) => unread, words: (value) => `${count(value)} records`, title: exact },
+  { label: 'Stored, all replicas', values: ({ stored }) => stored, words: bytes, title: exactBytes },
   { label: 'Fullest disk', values: ({ disk }) => disk, words: (value) => `${Math.round(value * 100)} %` },
   { label: 'Answer of a broker', values: ({ answerMs }) => answerMs, words: (value) => `${value.toFixed(1)} ms` },
 ]
@@ -24,7 +26,7 @@ export function LoadTiles({ load }: { readonly load: Load }): VNode {
     <section aria-labelledby="load">
       <h2 id="load">Last 10 minutes</h2>
       <dl class="tiles">
-        {tiles.map(({ label, values, words }) => {
+        {tiles.map(({ label, values, words, title }) => {
           const recent = values(load)
           const last = recent.findLast((value) => value !== null) ?? null
           const text = last === null ? UNKNOWN : words(last)
@@ -32,7 +34,7 @@ export function LoadTiles({ load }: { readonly load: Load }): VNode {
           return (
             <div key={label}>
               <dt>{label}</dt>
-              <dd>
+              <dd title={last === null ? undefined : title?.(last)}>
                 <b>{number}</b> {unit.join(' ')}
                 <Spark values={recent} width={150} height={48} />
               </dd>

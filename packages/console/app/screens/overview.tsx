@@ -1,7 +1,8 @@
 import type { VNode } from 'preact'
 import type { ClusterEvent, GroupRow, Overview as OverviewData } from '../../src/api-types.ts'
 import { groupPart, hrefOf } from '../../src/http/group-path.ts'
-import { count, exact, plural, timeOfDay } from '../format.ts'
+import { count, plural, timeOfDay } from '../format.ts'
+import { Count } from '../parts/amount.tsx'
 import { Axis, Behind, Distance } from '../parts/distance.tsx'
 import { Duration } from '../parts/duration.tsx'
 import { Failure } from '../parts/notice.tsx'
@@ -181,7 +182,7 @@ const readerColumns: readonly Column<GroupRow>[] = [
     id: 'records',
     head: 'Records',
     kind: 'n soft wide',
-    cell: ({ unread }) => <span title={exact(unread)}>{count(unread)}</span>,
+    cell: ({ unread }) => <Count of={unread} />,
   },
 ]
 

@@ -1,7 +1,8 @@
 import type { VNode } from 'preact'
 import { useMemo } from 'preact/hooks'
 import type { TopicList, TopicRow } from '../../src/api-types.ts'
-import { bytes, count, exact, plural, rate } from '../format.ts'
+import { plural, rate } from '../format.ts'
+import { Count, Size } from '../parts/amount.tsx'
 import { Choice } from '../parts/choice.tsx'
 import { Axis, Behind, Distance } from '../parts/distance.tsx'
 import { Ago } from '../parts/duration.tsx'
@@ -40,14 +41,14 @@ const columnsAt = (now: number): readonly Column<TopicRow>[] => [
     head: 'Records ≈',
     kind: 'n wide',
     by: ({ records }) => (records === null ? null : Number(records)),
-    cell: ({ records }) => <span title={exact(records)}>{count(records)}</span>,
+    cell: ({ records }) => <Count of={records} />,
   },
   {
     id: 'size',
     head: 'Size',
     kind: 'n wide',
     by: ({ bytes: size }) => (size === null ? null : Number(size)),
-    cell: ({ bytes: size }) => <span title={`${exact(size)} bytes`}>{bytes(size)}</span>,
+    cell: ({ bytes: size }) => <Size of={size} />,
   },
   {
     id: 'partitions',
@@ -78,7 +79,7 @@ const columnsAt = (now: number): readonly Column<TopicRow>[] => [
   },
   {
     id: 'behind',
-    head: 'Behind',
+    head: <span title="The slowest group that has members">Behind</span>,
     kind: 'n',
     by: ({ behindMs }) => behindMs,
     cell: ({ behindMs }) => <Behind ms={behindMs} />,
@@ -182,7 +183,9 @@ function Facts({ topics }: { readonly topics: readonly TopicRow[] | null }): VNo
           'partition',
         )}
       </span>
-      <span>{bytes(total((topic) => Number(topic.bytes ?? 0)))} in one copy</span>
+      <span>
+        <Size of={total((topic) => Number(topic.bytes ?? 0))} /> in one copy
+      </span>
       <span>{rate(total(({ written }) => written ?? 0))} records/s</span>
     </p>
   )

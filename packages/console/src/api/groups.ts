@@ -1,5 +1,5 @@
 import type { PlannedOffset, ResetTarget } from '@ottla/client'
-import type { Deliveries, GroupList, GroupPage, InFlight, RebalanceList, ResetPlan } from '../api-types.ts'
+import type { GroupList, GroupPage, InFlight, RebalanceList, ResetPlan } from '../api-types.ts'
 import { Body } from '../http/body.ts'
 import { groupOfPart } from '../http/group-path.ts'
 import { ApiError, type Call, type Route } from '../http/route.ts'
@@ -10,6 +10,7 @@ import type { GroupState, Round } from '../watch/round.ts'
 import { sum, type Watcher } from '../watch/watcher.ts'
 import { notAvailable } from './cluster.ts'
 import { groupRow, groupRows, groupTrend } from './rows.ts'
+import { byCount, deliveriesOf, withRecordsInFlight } from './share-work.ts'
 import { done } from './topics.ts'
 
 export const groupRoutes: readonly Route[] = [
@@ -151,7 +152,8 @@ function targetOf(fields: Body): ResetTarget {
   throw new ApiError(400, 'INVALID_REQUEST', '`to` must be start or end')
 }
 
-function groupPage(group: GroupState, round: Round, watcher: Watcher, share: ShareWork | null): GroupPage {
+function groupPage(state: GroupState, round: Round, watcher: Watcher, share: ShareWork | null): GroupPage {
+  const group = withRecordsInFlight(state, share?.inFlight ?? [])
   const { groupId: id, members, lag } = group
   const { time } = round
   const { history } = watcher
@@ -181,14 +183,7 @@ function groupPage(group: GroupState, round: Round, watcher: Watcher, share: Sha
       end: String(one.end),
       unread: String(one.lag),
       behindMs: one.lagMs,
-      inFlight:
-        share?.inFlight == null
-          ? null
-          : sum(
-              share.inFlight
-                .filter(({ topic, partition }) => topic === one.topic && partition === one.partition)
-                .flatMap(({ deliveries }) => deliveries.map(({ acquired }) => acquired)),
-            ),
+      inFlight: share?.inFlight == null ? null : sum(deliveriesOf(share.inFlight, one).map(({ acquired }) => acquired)),
       memberId: one.member?.memberId ?? null,
     })),
     deadLetters: share?.deadLetters ?? null,
@@ -200,20 +195,6 @@ function groupPage(group: GroupState, round: Round, watcher: Watcher, share: Sha
     written: history.rates(`written for ${id}`, time, undefined, CHART_PARTS),
     read: history.rates(`read ${id}`, time, undefined, CHART_PARTS),
   }
-}
-
-/** Adds up the records of all partitions. */
-function byCount(inFlight: readonly InFlight[]): Deliveries[] {
-  const all = inFlight.flatMap(({ deliveries }) => deliveries)
-  const counts = [...new Set(all.map(({ deliveryCount }) => deliveryCount))].sort((a, b) => a - b)
-  return counts.map((deliveryCount) => {
-    const some = all.filter((one) => one.deliveryCount === deliveryCount)
-    return {
-      deliveryCount,
-      acquired: sum(some.map((one) => one.acquired)),
-      waiting: sum(some.map((one) => one.waiting)),
-    }
-  })
 }
 
 /** When retention removes the first record that the group has not read. */

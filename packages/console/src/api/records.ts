@@ -55,7 +55,7 @@ export const recordRoutes: readonly Route[] = [
   {
     method: 'GET',
     path: '/api/topics/{topic}/records/{partition}/{offset}',
-    summary: 'One record, and who has read it',
+    summary: 'One record, and which groups are past it',
     query: { whole: '1 returns all bytes of large values' },
     answer: 'WholeRecord',
     run: async (call): Promise<WholeRecord> => {

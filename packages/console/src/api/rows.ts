@@ -86,10 +86,14 @@ function readersOf({ groups }: Round): Map<string, { count: number; behindMs: nu
   return readers
 }
 
-/** The groups that are furthest behind come first. */
+/** Below this time, the order of groups would change with each round. */
+const CLOSE_MS = 5000
+
+/** The groups that are furthest behind come first. Those that are close to the end follow by name. */
 export function groupRows(round: Round, watcher: Watcher): GroupRow[] {
+  const distance = ({ behindMs }: GroupRow): number => (behindMs === null ? -1 : behindMs < CLOSE_MS ? 0 : behindMs)
   return Array.from(round.groups.values(), (group) => groupRow(group, round, watcher)).sort(
-    (a, b) => Number(b.members > 0) - Number(a.members > 0) || (b.behindMs ?? -1) - (a.behindMs ?? -1),
+    (a, b) => Number(b.members > 0) - Number(a.members > 0) || distance(b) - distance(a) || a.id.localeCompare(b.id),
   )
 }
 

@@ -3164,7 +3164,7 @@ export const schemas: Readonly<Record<string, object>> = {
             "type": "null"
           }
         ],
-        "description": "Records that the group must read before this one. null if it has already read this one."
+        "description": "Records that the group must read before this one. null if its position is after this one: it has read or skipped the record."
       }
     },
     "required": [

@@ -65,7 +65,7 @@ it('shows new records while it follows a topic', async () => {
   expect(text).not.toContain('"old"')
 })
 
-it('shows one record with its bytes, and who has read it', async () => {
+it('shows one record with its bytes, and which groups are past it', async () => {
   const { url, kafka } = await openConsole(['orders'])
   const value = Buffer.from([0, 255, 1])
   for (let n = 0; n < 3; n++) await kafka.producer().send('orders', { value, headers: { source: 'web' } })

@@ -1,8 +1,9 @@
 /** One connector: what its tasks do, why they have failed, and how far it is. */
 import type { ComponentChildren, VNode } from 'preact'
 import type { ConnectorPage, ConnectorPart, ConnectorPosition, ConnectorRow } from '../../../src/api-types.ts'
-import { count, duration, rate } from '../../format.ts'
+import { count, exact, rate } from '../../format.ts'
 import { Action } from '../../parts/action.tsx'
+import { Duration } from '../../parts/duration.tsx'
 import { ConnectorState } from '../../parts/status.tsx'
 import { type Column, Table } from '../../parts/table.tsx'
 import { Tabs } from '../../parts/tabs.tsx'
@@ -151,10 +152,14 @@ function Facts({
       )}
       {unread !== null && (
         <span>
-          <a class="link" href={`/groups/${encodeURIComponent(`connect-${name}`)}`}>
+          <a class="link" title={exact(unread)} href={`/groups/${encodeURIComponent(`connect-${name}`)}`}>
             {Number(unread) === 0 ? 'no unread records' : `${count(unread)} records behind`}
           </a>
-          {behindMs !== null && Number(unread) > 0 && `, ${duration(behindMs)}`}
+          {behindMs !== null && Number(unread) > 0 && (
+            <>
+              , <Duration ms={behindMs} />
+            </>
+          )}
         </span>
       )}
     </p>

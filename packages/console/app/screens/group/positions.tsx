@@ -1,7 +1,8 @@
 /** Where the group is in each partition, with the members that read them. */
 import type { VNode } from 'preact'
 import type { GroupPage, GroupPart, MemberRow } from '../../../src/api-types.ts'
-import { count, plural, UNKNOWN } from '../../format.ts'
+import { plural, UNKNOWN } from '../../format.ts'
+import { Count } from '../../parts/amount.tsx'
 import { Axis, Behind, Distance } from '../../parts/distance.tsx'
 import { GroupState } from '../../parts/status.tsx'
 import { NextRecords } from './next-records.tsx'
@@ -117,7 +118,9 @@ function Reader({ member, parts, lateMs, isGrowing }: ReaderProps): VNode {
           <td class="n">{partition}</td>
           <td class="n data wide">{committed ?? UNKNOWN}</td>
           <td class="n data wide">{end}</td>
-          <td class="n">{count(unread)}</td>
+          <td class="n">
+            <Count of={unread} />
+          </td>
           <td class="n">
             <Behind ms={behindMs} lateMs={lateMs} />
           </td>

@@ -2,6 +2,7 @@
 import type { VNode } from 'preact'
 import type { Deliveries, GroupPage, GroupPart } from '../../../src/api-types.ts'
 import { count, plural, UNKNOWN } from '../../format.ts'
+import { Count } from '../../parts/amount.tsx'
 import { Behind } from '../../parts/distance.tsx'
 import { type Column, Table } from '../../parts/table.tsx'
 
@@ -26,7 +27,13 @@ const partColumns: readonly Column<GroupPart>[] = [
     by: ({ inFlight }) => inFlight,
     cell: ({ inFlight }) => count(inFlight),
   },
-  { id: 'open', head: 'Not done', kind: 'n', by: ({ unread }) => Number(unread), cell: ({ unread }) => count(unread) },
+  {
+    id: 'open',
+    head: 'Not done',
+    kind: 'n',
+    by: ({ unread }) => Number(unread),
+    cell: ({ unread }) => <Count of={unread} />,
+  },
   {
     id: 'behind',
     head: 'Behind',

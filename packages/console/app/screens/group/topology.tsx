@@ -3,7 +3,7 @@
 import type { VNode } from 'preact'
 import type { Step, Topology as TopologyData } from '../../../src/api-types.ts'
 import { groupPart } from '../../../src/http/group-path.ts'
-import { count, plural, rate, UNKNOWN } from '../../format.ts'
+import { count, exact, plural, rate, UNKNOWN } from '../../format.ts'
 import { Failure } from '../../parts/notice.tsx'
 import { useLive } from '../../state/live.ts'
 import { inBranches, lanesOf } from './lanes.ts'
@@ -86,9 +86,11 @@ function Part({ steps, width, isRunning }: PartProps): VNode {
                 <Uses step={step} />
               </td>
               <td class="n">{known(rate(step.rate))}</td>
-              <td class="n wide soft">{known(count(step.records))}</td>
+              <td class="n wide soft" title={known(exact(step.records))}>
+                {known(count(step.records))}
+              </td>
               <td class={`n wide ${step.dropped > 0 ? '' : 'dim'}`}>{known(count(step.dropped))}</td>
-              <td class={`n ${step.lag > 0 ? '' : 'dim'}`}>
+              <td class={`n ${step.lag > 0 ? '' : 'dim'}`} title={known(exact(step.lag))}>
                 <span class={step.lag > Math.max(1, step.rate) * LATE_SECONDS ? 'is warn' : ''}>
                   {known(count(step.lag))}
                 </span>

@@ -1,7 +1,7 @@
 /** The partitions that are on their way to other brokers. */
 import type { VNode } from 'preact'
 import type { MoveJob, MoveList, MovingPartition } from '../../../src/api-types.ts'
-import { bytes, plural, UNKNOWN } from '../../format.ts'
+import { bytes, exact, exactBytes, plural, UNKNOWN } from '../../format.ts'
 import { Action } from '../../parts/action.tsx'
 import { Failure } from '../../parts/notice.tsx'
 import { type Column, Table } from '../../parts/table.tsx'
@@ -29,7 +29,10 @@ export function Moving(): VNode | null {
     <section aria-labelledby="moves">
       <div class="bar">
         <h2 id="moves">Moves</h2>
-        <span class="soft">
+        <span
+          class="soft"
+          title={data.job === null ? undefined : `${exact(data.job.copied)} of ${exactBytes(data.job.bytes)}`}
+        >
           {data.job === null ? `${plural(data.moves.length, 'partition')} on the way` : words(data.job)}
         </span>
         {isMoving && (

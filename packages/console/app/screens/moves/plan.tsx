@@ -3,7 +3,8 @@ import { useSignal } from '@preact/signals'
 import type { VNode } from 'preact'
 import { useEffect } from 'preact/hooks'
 import type { BrokerLoad, MovePlan, PlannedBroker, PlannedMove } from '../../../src/api-types.ts'
-import { bytes, count, plural } from '../../format.ts'
+import { bytes, count, exact, exactBytes, plural } from '../../format.ts'
+import { Size } from '../../parts/amount.tsx'
 import { Command } from '../../parts/command.tsx'
 import { Failure } from '../../parts/notice.tsx'
 import { type Column, Table } from '../../parts/table.tsx'
@@ -31,7 +32,16 @@ const brokerColumns: readonly Column<PlannedBroker>[] = [
   { id: 'broker', head: 'Broker', cell: ({ id }) => <span class="name">{id}</span> },
   { id: 'leads', head: 'Leads', kind: 'n', cell: change(({ leads }) => count(leads)) },
   { id: 'replicas', head: 'Replicas', kind: 'n', cell: change(({ replicas }) => count(replicas)) },
-  { id: 'bytes', head: 'Stored', kind: 'n', cell: change((load) => bytes(load.bytes)) },
+  {
+    id: 'bytes',
+    head: 'Stored',
+    kind: 'n',
+    cell: ({ before, after }) => (
+      <span title={`${exact(before.bytes)} → ${exactBytes(after.bytes)}`}>
+        {changed(bytes(before.bytes), bytes(after.bytes))}
+      </span>
+    ),
+  },
 ]
 
 const moveColumns: readonly Column<PlannedMove>[] = [
@@ -156,7 +166,9 @@ function Plan({ plan, drain, start }: PlanProps): VNode {
       <section>
         <div class="bar">
           <h2>{plural(plan.moves.length, 'partition')}</h2>
-          <span class="soft">{bytes(plan.bytes)} to copy</span>
+          <span class="soft">
+            <Size of={plan.bytes} /> to copy
+          </span>
         </div>
         <Table
           label="Partitions"

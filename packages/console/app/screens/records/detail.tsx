@@ -151,14 +151,14 @@ function Content({ record, loadAll, wholeValue }: ContentProps): VNode {
       )}
       {readers.length > 0 && (
         <>
-          <h3>Who has read it</h3>
+          <h3>Where the groups are</h3>
           <ul class="readby">
             {readers.map(({ group, before }) => (
               <li key={group}>
                 <span class={`is ${before === null ? 'ok' : 'idle'}`}>{group}</span>
                 <span class="soft">
                   {before === null
-                    ? 'has read it'
+                    ? 'is past it'
                     : before === '0'
                       ? 'reads it next'
                       : `not yet, ≈ ${count(before)} before it`}

@@ -175,7 +175,7 @@ function Progress({ control, isLive, file }: Omit<ListProps, 'chosen'>): VNode {
           {found} {word}
         </b>{' '}
         {isFiltered && (
-          <span class="soft" title={exact(String(searched))}>
+          <span class="soft" title={exact(searched)}>
             in {plural(searched, 'record')}
             {isRunning && !isLive && <span class="wide">, {rate(perSecond)} per second</span>}
           </span>

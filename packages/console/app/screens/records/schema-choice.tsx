@@ -46,9 +46,7 @@ export function SchemaChoice({ id, found, isAsking, choose }: ChosenSchema): VNo
           disabled={isAsking}
           onInput={({ currentTarget }) => void choose(currentTarget.checked)}
         />
-        {id.value === null
-          ? 'Write the JSON with the newest schema of the topic'
-          : `Write the JSON with schema ${id.value}`}
+        Write the JSON with {id.value === null ? 'the newest schema' : `schema ${id.value}`}
       </label>
       <div role="status">
         {isAsking ? <p class="soft">Looking for a schema …</p> : <Found found={found} isUsed={id.value !== null} />}

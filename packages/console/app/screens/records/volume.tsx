@@ -2,7 +2,7 @@ import { useSignal } from '@preact/signals'
 import type { VNode } from 'preact'
 import { useEffect } from 'preact/hooks'
 import type { RecordRow, Volume } from '../../../src/record-types.ts'
-import { day, duration, moment, timeOfDay } from '../../format.ts'
+import { count, day, duration, moment, plural, timeOfDay } from '../../format.ts'
 import { useLive } from '../../state/live.ts'
 import { go, query, withQuery } from '../../state/route.ts'
 
@@ -46,26 +46,27 @@ export function VolumeChart({ path, records, reached, chosen }: VolumeProps): VN
   const here = time === null ? -1 : barAt(time)
   const draw = (fits: (at: number) => boolean): string =>
     bars.map((value, at) => (fits(at) ? bar(value, at) : '')).join('')
-  const openAt = (event: MouseEvent): void => {
-    const { left, width } = (event.currentTarget as Element).getBoundingClientRect()
-    const at = Math.floor(((event.clientX - left) / width) * bars.length)
-    go(withQuery({ start: 'time', at: String(from + at * barMs), record: '' }))
-  }
+  const openAt = (at: number): void => go(withQuery({ start: 'time', at: String(at), record: '' }))
   return (
     <figure class="volume">
-      <span class="unit">≈ records per {duration(barMs)}</span>
+      <span class="unit">
+        ≈ records per {duration(barMs)}, at most {count(Math.max(...bars))}
+      </span>
       <svg
         viewBox={`0 0 ${bars.length * BAR} 84`}
         preserveAspectRatio="none"
         role="img"
         aria-label={`Records per ${duration(barMs)} since ${moment(from)}. The most are ${most}.`}
-        onClick={openAt}
       >
-        <title>Click to read from there on</title>
         <path class="unseen" d={draw((at) => at < seenFrom)} />
         <path class="seen" d={draw((at) => at >= seenFrom && at !== here)} />
         <path class="here" d={draw((at) => at === here)} />
         {isFiltered && <path class="hits" d={marks(records, barAt, bars.length)} />}
+        {bars.map((value, at) => (
+          <rect key={at} x={at * BAR} width={BAR} height={84} onClick={() => openAt(from + at * barMs)}>
+            <title>{`≈ ${plural(Math.round(value), 'record')} from ${moment(from + at * barMs)}. Click to read from there on.`}</title>
+          </rect>
+        ))}
       </svg>
       {isSearching && reached > from && <Reached time={reached} percent={((reached - from) / (end - from)) * 100} />}
       <figcaption class="ticks">
@@ -85,7 +86,7 @@ function Reached({ time, percent }: { readonly time: number; readonly percent: n
   const place = isBefore ? { right: `${Math.max(0, 100 - percent)}%` } : { left: `${percent}%` }
   return (
     <span class={isBefore ? 'reached before' : 'reached'} style={place}>
-      searched back to {timeOfDay(time)}
+      searched back to {timeOfDay(time, true)}
     </span>
   )
 }

@@ -1,7 +1,7 @@
 /** The head of all pages about one topic. */
 import type { ComponentChildren, VNode } from 'preact'
 import type { TopicPage, TopicRow } from '../../../src/api-types.ts'
-import { bytes, count, exact, plural, rate } from '../../format.ts'
+import { bytes, count, exact, exactBytes, plural, rate } from '../../format.ts'
 import { Failure } from '../../parts/notice.tsx'
 import { Tabs } from '../../parts/tabs.tsx'
 import { type Live, useLive } from '../../state/live.ts'
@@ -76,7 +76,7 @@ function Facts({ topic }: { readonly topic: TopicRow | null }): VNode {
           <b>≈ {count(topic.records)}</b> {topic.records === '1' ? 'record' : 'records'}
         </span>
       )}
-      <span title={`${exact(topic.bytes)} bytes`}>
+      <span title={exactBytes(topic.bytes)}>
         <b>{bytes(topic.bytes)}</b>
       </span>
       <span>{plural(topic.partitions, 'partition')}</span>

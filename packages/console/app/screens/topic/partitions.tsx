@@ -1,6 +1,7 @@
 import type { VNode } from 'preact'
 import type { PartitionRow } from '../../../src/api-types.ts'
-import { bytes, count, UNKNOWN } from '../../format.ts'
+import { UNKNOWN } from '../../format.ts'
+import { Count, Size } from '../../parts/amount.tsx'
 import { type Column, Table } from '../../parts/table.tsx'
 import { TopicFrame } from './head.tsx'
 
@@ -24,13 +25,13 @@ const columns: readonly Column<PartitionRow>[] = [
   { id: 'replicas', head: 'Replicas', cell: (part) => <Replicas part={part} /> },
   { id: 'start', head: 'First offset', kind: 'n data wide', cell: ({ start }) => start ?? UNKNOWN },
   { id: 'end', head: 'Next offset', kind: 'n data wide', cell: ({ end }) => end ?? UNKNOWN },
-  { id: 'records', head: 'Records ≈', kind: 'n', by: recordsOf, cell: (part) => count(recordsOf(part)) },
+  { id: 'records', head: 'Records ≈', kind: 'n', by: recordsOf, cell: (part) => <Count of={recordsOf(part)} /> },
   {
     id: 'size',
     head: 'Size',
     kind: 'n wide',
     by: ({ bytes: size }) => (size === null ? null : Number(size)),
-    cell: ({ bytes: size }) => bytes(size),
+    cell: ({ bytes: size }) => <Size of={size} />,
   },
 ]
 

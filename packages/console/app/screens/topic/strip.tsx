@@ -1,7 +1,7 @@
 /** One bar for each partition, so that a partition with too much load stands out. */
 import type { VNode } from 'preact'
 import type { PartitionRow, TopicLoad } from '../../../src/api-types.ts'
-import { bytes, count, timeOfDay } from '../../format.ts'
+import { bytes, count, exact, exactBytes, timeOfDay } from '../../format.ts'
 import { Choice } from '../../parts/choice.tsx'
 import { query } from '../../state/route.ts'
 import { recordsOf } from './partitions.tsx'
@@ -53,7 +53,11 @@ export function PartitionStrip(props: StripProps): VNode {
       </p>
       <ol class={isDense ? 'strip dense' : 'strip'} aria-labelledby="load">
         {values.map((value, at) => (
-          <li key={at} class={at === hot ? 'hot' : ''} title={`Partition ${at}: ${words(value)}`}>
+          <li
+            key={at}
+            class={at === hot ? 'hot' : ''}
+            title={`Partition ${at}: ${(words === bytes ? exactBytes : exact)(value)}`}
+          >
             <i class={value === null ? 'unknown' : ''} style={{ '--at': `${((value ?? 0) / most) * 100}%` }} />
             <span class={isDense ? 'hidden' : ''}>
               <small>#{at}</small> {words(value)}

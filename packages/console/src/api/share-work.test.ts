@@ -1,0 +1,17 @@
+import { expect, it } from 'vitest'
+import type { GroupState } from '../watch/round.ts'
+import { withRecordsInFlight } from './share-work.ts'
+
+it('counts the records in work as not done, also if they are newer than the lag', () => {
+  const lag = [0, 1].map((partition) => ({ topic: 'jobs', partition, committed: 10, end: 13, lag: 3 }))
+  const inFlight = [2, 4].map((acquired, partition) => ({
+    group: 'workers',
+    topic: 'jobs',
+    partition,
+    deliveries: [{ deliveryCount: 1, acquired, waiting: 1 }],
+  }))
+  expect(withRecordsInFlight({ lag } as unknown as GroupState, inFlight).lag).toMatchObject([
+    { end: 13, lag: 3 },
+    { end: 15, lag: 5 },
+  ])
+})

@@ -1,0 +1,36 @@
+/** Joins the records that members of a share group have with the lag of this group. */
+import type { Deliveries, InFlight } from '../api-types.ts'
+import type { GroupState } from '../watch/round.ts'
+import { sum } from '../watch/watcher.ts'
+
+/** The lag is up to some seconds older than `inFlight`. So it may not count all records that members have now, and this function adds them. */
+export function withRecordsInFlight(group: GroupState, inFlight: readonly InFlight[]): GroupState {
+  const lag = group.lag?.map((one) => {
+    const open = sum(deliveriesOf(inFlight, one).map(({ acquired, waiting }) => acquired + waiting))
+    return open <= one.lag ? one : { ...one, lag: open, end: one.end + open - one.lag }
+  })
+  return { ...group, lag: lag ?? null }
+}
+
+export function deliveriesOf(
+  inFlight: readonly InFlight[],
+  place: Pick<InFlight, 'topic' | 'partition'>,
+): Deliveries[] {
+  return inFlight
+    .filter(({ topic, partition }) => topic === place.topic && partition === place.partition)
+    .flatMap(({ deliveries }) => deliveries)
+}
+
+/** Adds up the records of all partitions. */
+export function byCount(inFlight: readonly InFlight[]): Deliveries[] {
+  const all = inFlight.flatMap(({ deliveries }) => deliveries)
+  const counts = [...new Set(all.map(({ deliveryCount }) => deliveryCount))].sort((a, b) => a - b)
+  return counts.map((deliveryCount) => {
+    const some = all.filter((one) => one.deliveryCount === deliveryCount)
+    return {
+      deliveryCount,
+      acquired: sum(some.map((one) => one.acquired)),
+      waiting: sum(some.map((one) => one.waiting)),
+    }
+  })
+}
