@@ -5,6 +5,7 @@ import { currentBundle } from '../tools/command.mjs'
 import { accessProblems, type Browser, launchBrowser, type Page } from './lib/browser.ts'
 import { nodeBinary } from './lib/cache.ts'
 import { type Checks, runChecks } from './lib/checks.ts'
+import { checkFinish } from './lib/console-finish.ts'
 import { dropOldPreview, followFlow, moveStoppedGroup, quoteGroupName, readLag } from './lib/console-groups.ts'
 import { hangOneBroker } from './lib/console-hanging.ts'
 import { logInAndOut, securedProperties } from './lib/console-login.ts'
@@ -143,19 +144,6 @@ async function startDemo({ page }: Shown): Promise<void> {
   await page.getByRole('table', { name: 'Consumer groups' }).getByText('demo-analytics').waitFor()
 }
 
-/** The browser measures how far things move. */
-async function loadWithoutJump(page: Page): Promise<void> {
-  await page.goto('/')
-  await page.getByRole('table', { name: 'Consumer groups' }).getByText('demo-analytics').waitFor()
-  const shift =
-    await page.evaluate<number>(`new Promise((resolve) => requestAnimationFrame(() => requestAnimationFrame(() => {
-    const observer = new PerformanceObserver(() => {})
-    observer.observe({ type: 'layout-shift', buffered: true })
-    resolve(observer.takeRecords().reduce((sum, { value }) => sum + value, 0))
-  })))`)
-  if (shift > 0.02) throw new Error(`the layout has moved by ${shift}`)
-}
-
 async function topicLife({ page }: Shown): Promise<void> {
   await page.goto('/topics')
   await page.getByRole('link', { name: 'Create topic' }).click()
@@ -283,9 +271,16 @@ const shown = { Ottla: await open(browser, ottla.address), 'Apache Kafka': await
 const checks: Checks = Object.fromEntries(
   Object.entries(shown).flatMap(([name, one]) => [
     [`${name}: the first page has examples and starts the demo`, () => startDemo(one)],
-    [`${name}: the overview does not jump when its data arrive`, () => loadWithoutJump(one.page)],
-    // The pages are the same for both, so one check of their access is enough.
+    // The pages are the same for both, so one check of their access and their layout is enough.
     [`${name}: every page shows its data and works on a phone`, () => everyPage(one, name === 'Ottla')],
+    ...(name === 'Ottla'
+      ? [
+          [
+            'Ottla: no page jumps when its data arrive, and sizes have exact values',
+            async () => await checkFinish(await one.colleague(), pages, [WIDE, NARROW]),
+          ],
+        ]
+      : []),
     [`${name}: a topic is created, changed and deleted`, () => topicLife(one)],
     [`${name}: records are written, found and written again`, () => writeAndFind(one.page)],
     [`${name}: a new record gets the schema of the demo by default`, () => writeWithSchema(one.page)],

@@ -13,7 +13,8 @@ export interface Locator {
   click(): Promise<void>
   fill(text: string): Promise<void>
   press(key: string): Promise<void>
-  waitFor(options?: { readonly state?: 'visible' | 'detached' }): Promise<void>
+  locator(selector: string): Locator
+  waitFor(options?: { readonly state?: 'visible' | 'attached' | 'detached' }): Promise<void>
   selectOption(value: string): Promise<unknown>
   setInputFiles(file: { readonly name: string; readonly mimeType: string; readonly buffer: Buffer }): Promise<void>
   inputValue(): Promise<string>
@@ -22,6 +23,12 @@ export interface Locator {
   isDisabled(): Promise<boolean>
   isChecked(): Promise<boolean>
   first(): Locator
+}
+
+interface Route {
+  request(): { url(): string }
+  fetch(): Promise<unknown>
+  fulfill(options: { readonly response: unknown }): Promise<void>
 }
 
 export interface Page {
@@ -35,6 +42,7 @@ export interface Page {
   setViewportSize(size: { readonly width: number; readonly height: number }): Promise<void>
   screenshot(options: { readonly path: string }): Promise<unknown>
   url(): string
+  route(pattern: string, handle: (route: Route) => Promise<void>): Promise<void>
   readonly keyboard: { press(key: string): Promise<void>; type(text: string): Promise<void> }
   on(event: 'console', listener: (message: { type(): string; text(): string }) => void): void
   on(event: 'pageerror', listener: (error: Error) => void): void
