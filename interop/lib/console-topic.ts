@@ -21,6 +21,14 @@ export async function readTopicOverview(page: Page, isInBroker: boolean): Promis
     .getByRole('list', { name: 'Load of the partitions' })
     .getByText(/^#0 .*B$/)
     .waitFor()
+  if (!isInBroker) return
+  await page.goto('/topics/demo-orders/producers')
+  const shop = page.getByRole('row', { name: /^demo-shop/ })
+  await shop
+    .locator('td.n')
+    .first()
+    .getByText(/^[1-9]/)
+    .waitFor()
 }
 
 /** It needs the broker with the users admin and alice. */

@@ -85,7 +85,7 @@ describe('activity lines', () => {
       (line) => lines.push(line.replace(/^ {2}\d\d:\d\d:\d\d /, '')),
       () => now,
     )
-    const more = { principal: 'User:ANONYMOUS', writes: new Set<string>() }
+    const more = { principal: 'User:ANONYMOUS', writes: new Map<string, number>() }
     const client = { id: 'a\nb', software: 'kafkajs', version: '2.2.4', host: '::1', ...more }
     events.clientConnected!(client)
     events.clientConnected!(client)

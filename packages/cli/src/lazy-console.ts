@@ -5,7 +5,6 @@ import { type BrokerEvents, holdFromLeader } from '@ottla/broker'
 import type { Kafka } from '@ottla/client'
 import type { Console } from '@ottla/console'
 import { MetricHistory, RecentAudit } from '@ottla/console/recorders'
-import type { ConnectedClient } from '@ottla/dispatch'
 import {
   authorizerSettings,
   isLoopback,
@@ -17,6 +16,7 @@ import {
   SESSION_PATH,
 } from '@ottla/server'
 import { defaultConnect } from './connect-server.ts'
+import { ConnectedClients } from './connected-clients.ts'
 import { NodeLogin } from './node-login.ts'
 import { ottlaCommand } from './own-command.ts'
 import { defaultRegistry } from './registry-server.ts'
@@ -48,7 +48,7 @@ export class LazyConsole {
   /** null if everybody may see everything. */
   readonly login: NodeLogin | null
   readonly #options: LazyConsoleOptions
-  readonly #clients = new Map<ConnectedClient, number>()
+  readonly #clients: ConnectedClients
   readonly #audit = new RecentAudit()
   readonly #history: MetricHistory
   /**
@@ -60,6 +60,7 @@ export class LazyConsole {
   constructor(options: LazyConsoleOptions) {
     this.#options = options
     const { node, clock, hasLogin, metrics } = options
+    this.#clients = new ConnectedClients(clock)
     this.#history = new MetricHistory(clock, metrics, () => this.#clients.size)
     this.login = hasLogin ? new NodeLogin(node, (user) => void this.#leave(user), clock, new NodeRandom()) : null
   }
@@ -74,7 +75,7 @@ export class LazyConsole {
     return {
       ...events,
       clientConnected: (client) => {
-        this.#clients.set(client, this.#options.clock.now())
+        this.#clients.add(client)
         events.clientConnected?.(client)
       },
       audited: (event) => this.#audit.add(event),
@@ -134,10 +135,6 @@ export class LazyConsole {
     else if (login.canLogIn(response)) await (await import('@ottla/console')).sendPage(request, response, path)
   }
 
-  #connections(): (Omit<ConnectedClient, 'writes'> & { since: number; writes: string[] })[] {
-    return Array.from(this.#clients, ([one, since]) => ({ ...one, since, writes: [...one.writes] }))
-  }
-
   /** `response` is cut off if the session ends first. */
   async #consoleOf(user: KnownUser | null, node: KafkaNode, response: ServerResponse): Promise<Console> {
     const key = keyOf(user)
@@ -174,7 +171,7 @@ export class LazyConsole {
       authorizer: authorizerSettings(node.config),
       own: {
         id: node.nodeId,
-        facts: () => ({ connections: this.#connections(), inFlight: node.broker.shares.partitions.deliveries() }),
+        facts: () => ({ connections: this.#clients.list(), inFlight: node.broker.shares.partitions.deliveries() }),
         audit: this.#audit,
         auditTopic: node.config.properties.get('ottla.audit.topic') || null,
         history: this.#history,

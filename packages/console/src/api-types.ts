@@ -388,6 +388,14 @@ export interface OpenConnection {
   readonly since: number
   /** Names of the topics that it has written. */
   readonly writes: readonly string[]
+  /** The average since the last call. null if this call was more than 30 s ago, or if the connection is new. */
+  readonly rates: readonly WriteRate[] | null
+}
+
+export interface WriteRate {
+  readonly topic: string
+  /** Written records. */
+  readonly perSecond: number
 }
 
 /** Records of a partition that consumers of a share group have and did not finish. */
@@ -508,6 +516,8 @@ export interface ClientRow {
   readonly brokers: readonly number[]
   readonly since: number
   readonly writes: readonly string[]
+  /** One entry for each topic and connection. null if no connection has a speed yet: ask again after a second. */
+  readonly rates: readonly WriteRate[] | null
   /** The groups in which it is a member. */
   readonly groups: readonly string[]
 }

@@ -13,8 +13,8 @@ export interface ClientDescription {
 /** A client with an open connection. The node uses the same object as long as the connection is open. */
 export interface ConnectedClient extends ClientDescription {
   readonly principal: string
-  /** Names of the topics that it has written over this connection. */
-  readonly writes: Set<string>
+  /** The number of records that it has written over this connection, by the name of the topic. */
+  readonly writes: Map<string, number>
 }
 
 /** A feature that a client has requested and that this server does not have. */

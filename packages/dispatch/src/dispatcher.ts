@@ -231,7 +231,7 @@ export class Dispatcher<Services extends object> implements ConnectionHandler<Co
   #announce(connection: Connection, clientId: string, apiKey: number): void {
     const { context } = connection
     if (context.client !== null || context.principal === '' || apiKey === ApiKey.ApiVersions) return
-    context.client = { ...clientOf(context, clientId), principal: context.principal, writes: new Set() }
+    context.client = { ...clientOf(context, clientId), principal: context.principal, writes: new Map() }
     this.#options.events.clientConnected?.(context.client)
   }
 

@@ -126,12 +126,7 @@ class ProduceWork {
     this.#request = request
     this.#call = call
     this.#problem = requestProblem(request, call.apiVersion, (id) => isAllowed(call, 'WRITE', 'TRANSACTIONAL_ID', id))
-    const { client } = call.connection
-    const names = request.topicData.map((topic) => {
-      const known = this.#topicOf(topic)?.name
-      if (known !== undefined) client?.writes.add(known)
-      return known ?? topic.name
-    })
+    const names = request.topicData.map((topic) => this.#topicOf(topic)?.name ?? topic.name)
     this.#allowed = call.authorize('WRITE', 'TOPIC', names)
   }
 
@@ -218,7 +213,7 @@ class ProduceWork {
     { index, records }: ProduceRequestPartitionProduceData,
     summary: RecordSummary | undefined,
   ): ProduceResponsePartitionProduceResponse {
-    const { broker, clientId, frame } = this.#call
+    const { broker, clientId, frame, connection } = this.#call
     const invalid = this.#batchError(topic, index, records)
     if (invalid === ErrorCode.OUT_OF_ORDER_SEQUENCE_NUMBER) {
       // In Kafka this error comes from the log, so the answer has the start of the log.
@@ -253,8 +248,11 @@ class ProduceWork {
     const answer = appended(index, result)
     if (errorCode !== ErrorCode.NONE) return answer
     if (!result.duplicate) {
+      const count = result.lastOffset - result.baseOffset + 1
+      const writes = connection.client?.writes
+      writes?.set(topic.name, (writes.get(topic.name) ?? 0) + count)
       topicMetrics.mark(topic.name, 'BytesInPerSec', records!.length)
-      topicMetrics.mark(topic.name, 'MessagesInPerSec', result.lastOffset - result.baseOffset + 1)
+      topicMetrics.mark(topic.name, 'MessagesInPerSec', count)
     }
     this.acknowledgements.add(answer, partition, result.lastOffset)
     return answer

@@ -1,6 +1,6 @@
 import type { VNode } from 'preact'
 import type { ClientList, ClientRow } from '../../src/api-types.ts'
-import { plural, UNKNOWN } from '../format.ts'
+import { plural, rate, UNKNOWN } from '../format.ts'
 import { Ago } from '../parts/duration.tsx'
 import { Filter, filterOfPage } from '../parts/filter.tsx'
 import { Failure } from '../parts/notice.tsx'
@@ -11,22 +11,41 @@ import { overview } from '../state/overview.ts'
 import { query, withQuery } from '../state/route.ts'
 import { topicsInWords } from './overview.tsx'
 
-export const clientColumns = (now: number): readonly Column<ClientRow>[] => [
+/** Records per second, to one topic or to all. */
+function writeRate({ rates }: ClientRow, only?: string): number | null {
+  return rates?.reduce((sum, { topic, perSecond }) => (topic === (only ?? topic) ? sum + perSecond : sum), 0) ?? null
+}
+
+export const clientColumns = (now: number, topic?: string): readonly Column<ClientRow>[] => [
   {
     id: 'name',
     head: 'Client id',
     by: ({ id }) => id,
-    cell: ({ id }) => <span class="name">{id === '' ? UNKNOWN : id}</span>,
+    cell: ({ id, host, principal }) => (
+      <>
+        <span class="name">{id === '' ? UNKNOWN : id}</span>
+        <small class="narrow">
+          {principal.replace('User:', '')} at {host}
+        </small>
+      </>
+    ),
   },
   { id: 'software', head: 'Library', by: ({ software }) => software, cell: ({ software }) => software || UNKNOWN },
   { id: 'host', head: 'Address', kind: 'data wide', by: ({ host }) => host, cell: ({ host }) => host },
   { id: 'user', head: 'User', kind: 'soft wide', cell: ({ principal }) => principal.replace('User:', '') },
   { id: 'writes', head: 'Writes', kind: 'wide', cell: ({ writes }) => topicsInWords(writes) || UNKNOWN },
+  {
+    id: 'rate',
+    head: 'Records/s',
+    kind: 'n',
+    by: (client) => writeRate(client, topic),
+    cell: (client) => (client.writes.length === 0 ? UNKNOWN : rate(writeRate(client, topic))),
+  },
   { id: 'reads', head: 'Member of', kind: 'wide', cell: ({ groups }) => topicsInWords(groups) || UNKNOWN },
   {
     id: 'connections',
     head: 'Connections',
-    kind: 'n',
+    kind: 'n wide',
     by: ({ connections }) => connections,
     cell: ({ connections }) => connections,
   },

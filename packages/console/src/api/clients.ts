@@ -52,7 +52,7 @@ export async function ownBroker({ kafka, brokers }: Call): Promise<[brokers: All
 function clientRows(facts: readonly BrokerFacts[], { groups }: Round): ClientRow[] {
   const rows = new Map<string, ClientRow>()
   const all = facts.flatMap(({ broker, connections }) => connections.map((one) => ({ ...one, broker })))
-  for (const { id, software, version, host, principal, since, writes, broker } of all) {
+  for (const { id, software, version, host, principal, since, writes, rates, broker } of all) {
     const key = JSON.stringify([id, software, version, host, principal])
     const row = rows.get(key)
     rows.set(key, {
@@ -64,6 +64,7 @@ function clientRows(facts: readonly BrokerFacts[], { groups }: Round): ClientRow
       brokers: [...new Set([...(row?.brokers ?? []), broker])],
       since: Math.min(since, row?.since ?? since),
       writes: [...new Set([...(row?.writes ?? []), ...writes])].sort(),
+      rates: rates === null ? (row?.rates ?? null) : [...(row?.rates ?? []), ...rates],
       groups: row?.groups ?? groupsOf(id, groups),
     })
   }

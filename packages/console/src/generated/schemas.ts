@@ -1614,6 +1614,20 @@ export const schemas: Readonly<Record<string, object>> = {
           "type": "string"
         },
         "description": "Names of the topics that it has written."
+      },
+      "rates": {
+        "anyOf": [
+          {
+            "type": "array",
+            "items": {
+              "$ref": "#/components/schemas/WriteRate"
+            }
+          },
+          {
+            "type": "null"
+          }
+        ],
+        "description": "The average since the last call. null if this call was more than 30 s ago, or if the connection is new."
       }
     },
     "required": [
@@ -1623,7 +1637,24 @@ export const schemas: Readonly<Record<string, object>> = {
       "host",
       "principal",
       "since",
-      "writes"
+      "writes",
+      "rates"
+    ]
+  },
+  "WriteRate": {
+    "type": "object",
+    "properties": {
+      "topic": {
+        "type": "string"
+      },
+      "perSecond": {
+        "type": "number",
+        "description": "Written records."
+      }
+    },
+    "required": [
+      "topic",
+      "perSecond"
     ]
   },
   "InFlight": {
@@ -2103,6 +2134,20 @@ export const schemas: Readonly<Record<string, object>> = {
           "type": "string"
         }
       },
+      "rates": {
+        "anyOf": [
+          {
+            "type": "array",
+            "items": {
+              "$ref": "#/components/schemas/WriteRate"
+            }
+          },
+          {
+            "type": "null"
+          }
+        ],
+        "description": "One entry for each topic and connection. null if no connection has a speed yet: ask again after a second."
+      },
       "groups": {
         "type": "array",
         "items": {
@@ -2120,6 +2165,7 @@ export const schemas: Readonly<Record<string, object>> = {
       "brokers",
       "since",
       "writes",
+      "rates",
       "groups"
     ],
     "description": "The connections of one client."

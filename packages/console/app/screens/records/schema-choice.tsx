@@ -48,7 +48,7 @@ export function SchemaChoice({ id, found, isAsking, choose }: ChosenSchema): VNo
         />
         Write the JSON with {id.value === null ? 'the newest schema' : `schema ${id.value}`}
       </label>
-      <div role="status">
+      <div class="schema-state" role="status">
         {isAsking ? <p class="soft">Looking for a schema …</p> : <Found found={found} isUsed={id.value !== null} />}
       </div>
     </div>

@@ -31,7 +31,7 @@ function Producers({ topic }: { readonly topic: string }): VNode {
         <Table
           label="Producers"
           kind="clients"
-          columns={clientColumns(data?.time ?? 0).filter(({ id }) => id !== 'writes')}
+          columns={clientColumns(data?.time ?? 0, topic).filter(({ id }) => id !== 'writes')}
           rows={rows}
           keyOf={clientKey}
         />
