@@ -5,7 +5,7 @@ import { currentBundle } from '../tools/command.mjs'
 import { accessProblems, type Browser, launchBrowser, type Page } from './lib/browser.ts'
 import { nodeBinary } from './lib/cache.ts'
 import { type Checks, runChecks } from './lib/checks.ts'
-import { checkFinish } from './lib/console-finish.ts'
+import { finishProblems } from './lib/console-finish.ts'
 import { dropOldPreview, followFlow, moveStoppedGroup, quoteGroupName, readLag } from './lib/console-groups.ts'
 import { hangOneBroker } from './lib/console-hanging.ts'
 import { logInAndOut, securedProperties } from './lib/console-login.ts'
@@ -121,7 +121,7 @@ const pages: readonly (readonly [path: string, text: string | RegExp])[] = [
   ['/nothing', 'There is no such page'],
 ]
 
-async function everyPage({ page, errors }: Shown, isChecked: boolean): Promise<void> {
+async function everyPage({ page, errors, colleague }: Shown, isChecked: boolean): Promise<void> {
   const found: string[] = []
   for (const [path, text] of pages) {
     await page.goto(path)
@@ -132,6 +132,7 @@ async function everyPage({ page, errors }: Shown, isChecked: boolean): Promise<v
     if (extra > 0) found.push(`${path} is ${extra} pixels too wide for a phone`)
     await page.setViewportSize(WIDE)
   }
+  if (isChecked) found.push(...(await finishProblems(await colleague(), pages, [WIDE, NARROW])))
   found.push(...errors)
   if (found.length > 0) throw new Error(`\n  ${found.join('\n  ')}`)
 }
@@ -273,14 +274,6 @@ const checks: Checks = Object.fromEntries(
     [`${name}: the first page has examples and starts the demo`, () => startDemo(one)],
     // The pages are the same for both, so one check of their access and their layout is enough.
     [`${name}: every page shows its data and works on a phone`, () => everyPage(one, name === 'Ottla')],
-    ...(name === 'Ottla'
-      ? [
-          [
-            'Ottla: no page jumps when its data arrive, and sizes have exact values',
-            async () => await checkFinish(await one.colleague(), pages, [WIDE, NARROW]),
-          ],
-        ]
-      : []),
     [`${name}: a topic is created, changed and deleted`, () => topicLife(one)],
     [`${name}: records are written, found and written again`, () => writeAndFind(one.page)],
     [`${name}: a new record gets the schema of the demo by default`, () => writeWithSchema(one.page)],

@@ -7,11 +7,11 @@ const ALLOWED_PX = 4
 const ANSWER_MS = 100
 
 /** Each of the `pages` has a text that it shows as soon as it has its data. */
-export async function checkFinish(
+export async function finishProblems(
   page: Page,
   pages: readonly (readonly [path: string, text: string | RegExp])[],
   sizes: readonly { readonly width: number; readonly height: number }[],
-): Promise<void> {
+): Promise<string[]> {
   // The answers come late, so each page is drawn first without its data. A page always gets the same answer, so a change of the cluster moves nothing.
   const answers = new Map<string, Promise<unknown>>()
   await page.route('**/api/**', async (route) => {
@@ -35,7 +35,7 @@ export async function checkFinish(
     }
   }
   await page.goto('about:blank')
-  if (found.length > 0) throw new Error(`\n  ${found.join('\n  ')}`)
+  return found
 }
 
 /** Asks the browser what has moved up or down since the page was opened. Rows do not count, because they replace the grey rows of a table that is loading. */
