@@ -36,7 +36,12 @@ export const groupColumns: readonly Column<GroupRow>[] = [
   },
   { id: 'status', head: 'Status', by: ({ status }) => status, cell: ({ status }) => <GroupState status={status} /> },
   { id: 'members', head: 'Members', kind: 'n wide', by: ({ members }) => members, cell: ({ members }) => members },
-  { id: 'reads', head: 'Reads', kind: 'soft wide cut', cell: ({ topics }) => topicsInWords(topics) },
+  {
+    id: 'reads',
+    head: 'Reads',
+    kind: 'soft wide cut',
+    cell: ({ topics }) => <span title={topics.join(', ')}>{topicsInWords(topics)}</span>,
+  },
   {
     id: 'records',
     head: 'Records',
