@@ -33,6 +33,7 @@ export const clientColumns = (now: number, topic?: string): readonly Column<Clie
   { id: 'software', head: 'Library', by: ({ software }) => software, cell: ({ software }) => software || UNKNOWN },
   { id: 'host', head: 'Address', kind: 'data wide', by: ({ host }) => host, cell: ({ host }) => host },
   { id: 'user', head: 'User', kind: 'soft wide', cell: ({ principal }) => principal.replace('User:', '') },
+  { id: 'reads', head: 'Member of', kind: 'wide', cell: ({ groups }) => topicsInWords(groups) || UNKNOWN },
   { id: 'writes', head: 'Writes', kind: 'wide', cell: ({ writes }) => topicsInWords(writes) || UNKNOWN },
   {
     id: 'rate',
@@ -41,7 +42,6 @@ export const clientColumns = (now: number, topic?: string): readonly Column<Clie
     by: (client) => writeRate(client, topic),
     cell: (client) => (client.writes.length === 0 ? UNKNOWN : rate(writeRate(client, topic))),
   },
-  { id: 'reads', head: 'Member of', kind: 'wide', cell: ({ groups }) => topicsInWords(groups) || UNKNOWN },
   {
     id: 'connections',
     head: 'Connections',
