@@ -30,34 +30,24 @@ it('says that the topic has been deleted', async () => {
   await expect(walk.readAll()).rejects.toThrow('the topic "orders" has been deleted')
 })
 
-it.each([
-  ['before it shows a record', '', 1],
-  ['after some reads that find nothing', 'needle', 8],
-])('with a login, a walk that reads from the log sees a lost permission %s', async (_, filter, reads) => {
+it('with a login, reads from the log only while a fetch shows that the user may read the topic', async () => {
   const { kafka, allowOnly } = await openGuardedConsole(['orders'])
-  for (let n = 0; n < 12; n++) await kafka.producer().send('orders', { value: 'x'.repeat(40_000), partition: 0 })
-  const offsets: number[] = []
-  const readOwn: WalkOptions['readOwn'] = async (_place, offset) => {
-    offsets.push(offset)
-    const builder = new BatchBuilder({})
-    builder.append(1, null, Buffer.from('from the log'))
-    const batch = builder.build()
-    batch.writeBigInt64BE(BigInt(offset))
-    return { chunks: [batch], release: () => {} }
+  const builder = new BatchBuilder({})
+  builder.append(1, null, Buffer.from('from the log'))
+  for (let n = 0; n < 4; n++) await kafka.producer().send('orders', { value: 'x'.repeat(40_000), partition: 0 })
+  const sizes: number[] = []
+  const readOwn: WalkOptions['readOwn'] = async (_place, _offset, maxBytes) => {
+    sizes.push(maxBytes)
+    return { chunks: [builder.build()], release: () => {} }
   }
   const pace: WalkOptions['pace'] = { kind: 'search', read: (work) => work(), hasProducers: () => true }
-  const newWalk = (): PartitionWalk =>
-    new PartitionWalk(walkOptions(kafka.engine, { readOwn, pace, filter, hasLogin: true }), 0, 0, 12)
-  const walk = newWalk()
-  await walk.read()
-  const { found } = walk
-  await allowOnly('orders', 'describe')
+  const walk = new PartitionWalk(walkOptions(kafka.engine, { readOwn, pace, hasLogin: true }), 0, 0, 4)
+  for (let n = 0; n < 3; n++) await walk.read()
   // The first read is a fetch.
-  await expect(newWalk().read()).rejects.toMatchObject({ code: 'TOPIC_AUTHORIZATION_FAILED' })
-  expect(offsets).toEqual([])
-  await expect(walk.readAll()).rejects.toMatchObject({ code: 'TOPIC_AUTHORIZATION_FAILED' })
-  expect(offsets).toHaveLength(reads)
-  expect(walk.found).toEqual(found)
+  expect(sizes).toEqual([256 * 1024, 1024 * 1024])
+  await allowOnly('orders', 'describe')
+  await expect(walk.read()).rejects.toMatchObject({ code: 'TOPIC_AUTHORIZATION_FAILED' })
+  expect(sizes).toHaveLength(2)
 })
 
 it("releases the broker's memory after each job, also if the job fails", async () => {

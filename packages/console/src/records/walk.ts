@@ -38,8 +38,6 @@ interface Read {
   /** In bytes. */
   readonly size: number
   readonly outcomes: Outcomes
-  /** True if the user needs a permission, and this read has not checked it. */
-  readonly isUnchecked: boolean
 }
 
 /** The first read is small, so that the first records appear soon. The next ones grow. */
@@ -54,8 +52,6 @@ const FIRST_WINDOW = 16
 const MAX_GROWTH = 8
 const WINDOW_SHARE = 0.85
 const NEW_LEADER_MS = 200
-/** A search that finds nothing checks the permission after so many reads from the log. */
-const READS_PER_CHECK = 8
 const LANE = 'console-records'
 
 export class PartitionWalk {
@@ -83,7 +79,6 @@ export class PartitionWalk {
   #readBytes = FIRST_READ_BYTES
   /** True if the last read has found records of transactions. Only then, the next read asks how transactions have ended. */
   #hasTransactions = false
-  #uncheckedReads = 0
   /** For each found record: how many records the walk has passed before it. */
   readonly #ranks = new WeakMap<RecordRow, number>()
 
@@ -187,11 +182,10 @@ export class PartitionWalk {
     for (;;) {
       const hasAsked = this.#hasTransactions
       const read = (): Promise<Read> => this.#readAt(offset)
-      const { held, size, outcomes, isUnchecked } = await (pace?.read(read) ?? read())
+      const { held, size, outcomes } = await (pace?.read(read) ?? read())
       const isGentle = pace?.hasProducers() === true
       const job = { topic, partition, from, to, filter, columns, isWhole, isCommitted, isGentle, outcomes }
       const result = await search({ ...job, bytes: held.chunks }).finally(() => held.release())
-      if (isUnchecked) await this.#checkPermission(offset, result)
       this.isSlowed = isGentle
       this.bytes += size
       this.#hasTransactions = result.hasTransactions
@@ -210,35 +204,26 @@ export class PartitionWalk {
   }
 
   async #readAt(offset: number): Promise<Read> {
-    const { topic, signal, readOwn, hasLogin, pace } = this.#options
+    const { engine, leaders, topic, signal } = this.#options
     signal.throwIfAborted()
     const place = { topic, partition: this.partition }
-    const committed = this.#hasTransactions ? committedBatches(await this.#fetch(offset, this.#readBytes, true)) : null
+    const fetch = (isCommitted: boolean, maxBytes = this.#readBytes): Promise<FetchedBatches> =>
+      leaders.guard(topic, [place.partition], () =>
+        fetchBatches(engine, place, offset, maxBytes, { isCommitted, lane: LANE, signal }),
+      )
+    const committed = this.#hasTransactions ? committedBatches(await fetch(true)) : null
     if (committed !== null) return fetched(committed)
-    // With a login, only the large reads of a slowed search use the log. The first read of a walk is always a fetch, which checks the permission.
+    const { readOwn, hasLogin, pace } = this.#options
+    // With a login, only the large reads of a slowed search use the log. A fetch of one batch comes first, and throws if the user may not read the topic.
+    // Each read needs this check. Even a read that finds nothing tells the user that the filter has no match there.
     const isLarge = this.isSlowed && pace?.kind === 'search' && this.#readBytes > FIRST_READ_BYTES
+    if (hasLogin && isLarge) await fetch(false, 1)
     const held = readOwn === null || (hasLogin && !isLarge) ? null : await readOwn(place, offset, this.#readBytes)
-    if (held !== null) return { held, size: lengthOf(held.chunks), outcomes: 'open', isUnchecked: hasLogin }
-    return fetched({ bytes: (await this.#fetch(offset, this.#readBytes, false)).bytes, outcomes: 'open' })
-  }
-
-  /** Throws if the user has lost the permission. A fetch delays the producers, so a result with nothing to show needs one only now and then. */
-  async #checkPermission(offset: number, { records, undecoded }: SearchResult): Promise<void> {
-    const hasNews = records.length > 0 || (undecoded !== null && this.undecoded === null)
-    if (!hasNews && ++this.#uncheckedReads < READS_PER_CHECK) return
-    await this.#fetch(offset, 1, false)
-    this.#uncheckedReads = 0
-  }
-
-  #fetch(offset: number, maxBytes: number, isCommitted: boolean): Promise<FetchedBatches> {
-    const { engine, leaders, topic, signal } = this.#options
-    const { partition } = this
-    return leaders.guard(topic, [partition], () =>
-      fetchBatches(engine, { topic, partition }, offset, maxBytes, { isCommitted, lane: LANE, signal }),
-    )
+    if (held !== null) return { held, size: lengthOf(held.chunks), outcomes: 'open' }
+    return fetched({ bytes: (await fetch(false)).bytes, outcomes: 'open' })
   }
 }
 
 function fetched({ bytes, outcomes }: Batches): Read {
-  return { held: { chunks: [bytes], release: () => {} }, size: bytes.length, outcomes, isUnchecked: false }
+  return { held: { chunks: [bytes], release: () => {} }, size: bytes.length, outcomes }
 }
