@@ -31,6 +31,16 @@ async function metadataOf(kafka: string): Promise<MetadataResponse> {
 }
 
 describe('ottla dev', () => {
+  it('logs the changes that a user makes in the console', async () => {
+    const node = new Ottla(['dev', ...ANY_PORTS, '--memory', '--json', '--topic', 'orders:1'])
+    const { http } = await node.json()
+    const body = JSON.stringify({ offsets: [{ topic: 'orders', partition: 0, offset: '0' }] })
+    const headers = { 'content-type': 'application/json' }
+    expect((await fetch(`${http}/api/groups/billing/offsets`, { method: 'POST', headers, body })).status).toBe(200)
+    node.child.kill('SIGTERM')
+    expect((await node.ended).err).toMatch(/INFO +console: .* group=billing/)
+  })
+
   it('prints one line of JSON, serves clients, and keeps its data after SIGTERM', async () => {
     const data = scratchDir()
     const args = ['dev', ...ANY_PORTS, '--data', data, '--json']

@@ -31,6 +31,8 @@ export interface RunOptions {
   readonly clock: NodeClock
   readonly disk: Disk
   readonly logger: Logger
+  /** Gets a line for each change that a user makes in the console. Default: `logger`. */
+  readonly consoleLogger?: Logger
   readonly metrics: MetricRegistry
   readonly events?: BrokerEvents
   /** null: no HTTP server. */
@@ -90,7 +92,7 @@ export class RunningNode {
     const security = nodeSecurity(config, clock, logger.child('network'))
     const webConsole = new LazyConsole({
       clock,
-      logger,
+      logger: options.consoleLogger ?? logger,
       security,
       metrics: options.metrics,
       node: () => node,

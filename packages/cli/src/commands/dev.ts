@@ -37,6 +37,7 @@ export async function dev(options: DevOptions): Promise<void> {
     clock,
     disk: dataDir === null ? await memoryDisk(clock) : new NodeDisk(),
     logger: lineLogger(clock, 'warn', (line) => process.stderr.write(line)),
+    consoleLogger: lineLogger(clock, 'info', (line) => process.stderr.write(line)),
     metrics: new MetricRegistry(),
     ...(isQuiet
       ? {}
