@@ -18,6 +18,7 @@ export async function writeAndFind(page: Page): Promise<void> {
   await page.getByRole('button', { name: 'Write', exact: true }).click()
   await page.getByText('3 records written').waitFor()
   await page.goto('/topics/demo-orders')
+  await askForStart(page)
   await page.getByRole('searchbox').fill('key == "browser-test" && number > 1')
   await page.keyboard.press('Enter')
   await page.getByText('2 matches').waitFor()
@@ -41,6 +42,23 @@ export async function writeAndFind(page: Page): Promise<void> {
   await page.getByText('Written to').waitFor()
   if ((await page.evaluate<string>('document.title')) === 'broken')
     throw new Error('a value of a record was taken for HTML')
+}
+
+/** A start that needs a value asks for it, and shows no error meanwhile. */
+async function askForStart(page: Page): Promise<void> {
+  const start = page.getByRole('combobox', { name: 'Start' })
+  for (const [value, name] of [
+    ['time', 'Choose a time'],
+    ['group', 'Choose a group'],
+    ['offset', 'Enter an offset'],
+  ] as const) {
+    await start.selectOption(value)
+    await page.getByRole('heading', { name }).waitFor()
+  }
+  await page.getByRole('textbox', { name: 'Offset' }).fill('0')
+  await page.keyboard.press('Enter')
+  await page.getByRole('table', { name: 'Records' }).getByRole('link').first().waitFor()
+  await start.selectOption('')
 }
 
 /** Only a part of a long list is in the page. After jumps and after small steps, this part must fill the window at once, and soon have the right rows. */

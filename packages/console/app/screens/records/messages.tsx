@@ -13,6 +13,12 @@ import { useSearch } from './search.ts'
 import { VolumeChart } from './volume.tsx'
 
 const PARAMETERS = ['start', 'at', 'partition', 'filter', 'columns', 'speed', 'isolation'] as const
+/** These starts need a value. */
+const PROMPTS = new Map([
+  ['time', ['Choose a time', 'Enter it above, or click into the chart.']],
+  ['offset', ['Enter an offset', 'Without a partition, the list begins at this offset in each partition.']],
+  ['group', ['Choose a group', 'The list begins with the first record that the group has not committed.']],
+])
 
 export function Messages({ name }: { readonly name: string }): VNode {
   const path = `/api/topics/${encodeURIComponent(name)}`
@@ -24,7 +30,8 @@ export function Messages({ name }: { readonly name: string }): VNode {
   // A change of the parameters starts a new search, also if the user wants the same one again.
   const again = useSignal(0)
   const searched = `${path}/records?${parameters.toString()}&again=${again.value}`
-  const control = useSearch(searched, isLive, isReading)
+  const prompt = query('at') === '' ? PROMPTS.get(query('start')) : undefined
+  const control = useSearch(prompt === undefined ? searched : null, isLive, isReading)
   const { search, goOn } = control
   const { records, error, reached, isRunning } = search.value
   useEffect(() => {
@@ -66,12 +73,21 @@ export function Messages({ name }: { readonly name: string }): VNode {
       <UndecodedNotice reason={search.value.undecoded} />
       <VolumeChart path={path} records={records} reached={reached} chosen={chosen} />
       <div class={chosen === '' ? 'browser' : 'browser split'} ref={list}>
-        <RecordList
-          control={control}
-          isLive={isLive}
-          chosen={chosen}
-          file={`${path}/export?${parameters.toString()}${without(search.value.leftOut)}`}
-        />
+        {prompt === undefined ? (
+          <RecordList
+            control={control}
+            isLive={isLive}
+            chosen={chosen}
+            file={`${path}/export?${parameters.toString()}${without(search.value.leftOut)}`}
+          />
+        ) : (
+          <div class="list">
+            <section class="empty">
+              <h2>{prompt[0]}</h2>
+              <p>{prompt[1]}</p>
+            </section>
+          </div>
+        )}
         {chosen !== '' && <RecordDetail key={chosen} path={path} place={chosen} records={records} />}
       </div>
     </>

@@ -42,6 +42,7 @@ export function QueryBar({ topic }: { readonly topic: string }): VNode {
           </option>
         ))}
       </select>
+      <PartitionField key={`partition ${start}`} search={search} />
       <Position key={start} topic={topic} start={start} search={search} />
       <input
         class="field filter"
@@ -87,20 +88,17 @@ function Position({ topic, start, search }: PositionProps): VNode | null {
   }
   if (start === 'offset') {
     return (
-      <>
-        <PartitionField search={search} />
-        <input
-          class="field short"
-          inputMode="numeric"
-          aria-label="Offset"
-          placeholder="Offset"
-          defaultValue={at}
-          onChange={({ currentTarget }) => search({ at: currentTarget.value.trim() })}
-        />
-      </>
+      <input
+        class="field short"
+        inputMode="numeric"
+        aria-label="Offset"
+        placeholder="Offset"
+        defaultValue={at}
+        onChange={({ currentTarget }) => search({ at: currentTarget.value.trim() })}
+      />
     )
   }
-  return start === 'group' ? <GroupField topic={topic} search={search} /> : <PartitionField search={search} />
+  return start === 'group' ? <GroupField topic={topic} search={search} /> : null
 }
 
 function PartitionField({ search }: Pick<PositionProps, 'search'>): VNode {

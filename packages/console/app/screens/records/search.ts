@@ -57,8 +57,8 @@ const MAX_LIVE = 50_000
 const FIRST_PART = 200
 const NEXT_PART = 5000
 
-/** `path` has all parameters of the search except the position. `isReading` says that new records must not move the page. */
-export function useSearch(path: string, isLive: boolean, isReading: () => boolean): SearchControl {
+/** `path` has all parameters of the search except the position. Nothing is searched while it is null. `isReading` says that new records must not move the page. */
+export function useSearch(path: string | null, isLive: boolean, isReading: () => boolean): SearchControl {
   const search = useSignal<Search>(NOTHING)
   const end = useRef(new AbortController())
 
@@ -74,7 +74,7 @@ export function useSearch(path: string, isLive: boolean, isReading: () => boolea
     search.value = { ...before, isRunning: true, error: null }
     try {
       const limit = after === '' ? FIRST_PART : NEXT_PART
-      await readLines<FoundRecords>(`${path}&limit=${limit}&after=${after}`, { signal: mine.signal }, (found) => {
+      await readLines<FoundRecords>(`${path!}&limit=${limit}&after=${after}`, { signal: mine.signal }, (found) => {
         const { searched, reached, skipped, isSlowed, next } = found
         const perSecond = (searched / Math.max(1, performance.now() - begin)) * 1000
         change({
@@ -99,7 +99,8 @@ export function useSearch(path: string, isLive: boolean, isReading: () => boolea
   }
 
   useEffect(() => {
-    void run('')
+    if (path === null) search.value = { ...NOTHING, isRunning: false }
+    else void run('')
     return () => end.current.abort()
   }, [path])
 
