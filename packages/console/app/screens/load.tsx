@@ -28,7 +28,7 @@ export function LoadTiles({ load }: { readonly load: Load }): VNode {
       <dl class="tiles">
         {tiles.map(({ label, values, words, title }) => {
           const recent = values(load)
-          const last = recent.findLast((value) => value !== null) ?? null
+          const last = recent.at(-1) ?? null
           const text = last === null ? UNKNOWN : words(last)
           const [number, ...unit] = text.split(' ')
           return (

@@ -109,7 +109,7 @@ function Readiness({ data: { problems, silent, groups: all } }: { readonly data:
       </a>
     )
   }
-  if (groups === 0) return <>{all === 0 ? 'No consumer group yet.' : 'No running consumer is behind.'}</>
+  if (groups === 0) return <>{all === 0 ? 'No consumer group yet.' : 'No running consumer is falling behind.'}</>
   return (
     <a class="warn-text" href="/groups">
       {groups === 1 ? 'One consumer group is' : `${groups} consumer groups are`} falling behind.

@@ -93,7 +93,7 @@ async function flow({ watcher, brokers, signal }: Call): Promise<Flow> {
       id: group.groupId,
       status: groupRow(group, round, watcher).status,
       behindMs: behindOf(group),
-      reads: shown([...new Set((group.lag ?? []).map(({ topic }) => topic))]),
+      reads: shown(group.topics),
       writes: shown(
         (rows ?? []).filter(({ groups }) => groups.includes(group.groupId)).flatMap(({ writes }) => writes),
       ),

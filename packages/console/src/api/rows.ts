@@ -72,13 +72,13 @@ function sizesOf({ slow }: Round): Map<string, number> {
 
 function readersOf({ groups }: Round): Map<string, { count: number; behindMs: number | null }> {
   const readers = new Map<string, { count: number; behindMs: number | null }>()
-  for (const { lag, members } of groups.values()) {
-    for (const topic of new Set((lag ?? []).map((one) => one.topic))) {
+  for (const { lag, topics, members } of groups.values()) {
+    for (const topic of topics) {
       const all = readers.get(topic) ?? { count: 0, behindMs: null }
       readers.set(topic, all)
       all.count++
       if (members.length === 0) continue
-      for (const one of lag!) {
+      for (const one of lag ?? []) {
         if (one.topic === topic && one.lagMs !== null) all.behindMs = Math.max(all.behindMs ?? 0, one.lagMs)
       }
     }
@@ -106,7 +106,7 @@ export function groupTrend(group: GroupState, time: number, history: Watcher['hi
 }
 
 export function groupRow(group: GroupState, { time }: Round, { history, active }: Watcher): GroupRow {
-  const { groupId: id, type, lag, members } = group
+  const { groupId: id, type, topics, members } = group
   const unread = unreadOf(group)
   const status = statusOf(group, active.has(id))
   const trend = groupTrend(group, time, history).word
@@ -115,7 +115,7 @@ export function groupRow(group: GroupState, { time }: Round, { history, active }
     type,
     status: status === 'keeps up' && trend === 'grows' ? 'not late yet' : status,
     members: members.length,
-    topics: [...new Set((lag ?? []).map(({ topic }) => topic))],
+    topics,
     unread: unread === null ? null : String(unread),
     behindMs: behindOf(group),
     lateMs: lateMsOf(group),

@@ -130,8 +130,9 @@ async function topicPage(call: Call): Promise<TopicPage> {
   const topic = await withNewOffsets(call, round, find(round, path['topic']!))
   const { name } = topic.info
   const readers = [...round.groups.values()].flatMap((group) => {
-    const lag = group.lag?.filter((one) => one.topic === name) ?? []
-    return lag.length === 0 ? [] : [groupRow({ ...group, lag }, round, watcher)]
+    if (!group.topics.includes(name)) return []
+    const known = group.lag?.filter((one) => one.topic === name) ?? []
+    return [groupRow({ ...group, topics: [name], lag: known.length === 0 ? null : known }, round, watcher)]
   })
   return {
     time: round.time,

@@ -1,7 +1,7 @@
 import { silentLogger } from '@ottla/base'
-import { Kafka, nodeWorld } from '@ottla/client'
+import { Kafka, KafkaError, nodeWorld } from '@ottla/client'
 import { type RunningKafka, startKafka } from '@ottla/testing'
-import { expect, it, onTestFinished } from 'vitest'
+import { expect, it, onTestFinished, vi } from 'vitest'
 import type { ClusterPage, GroupList, MovePlan, Overview, TopicPage } from '../api-types.ts'
 import { serveConsole } from '../console.test-support.ts'
 import type { FoundRecords } from '../record-types.ts'
@@ -9,6 +9,7 @@ import { Leaders } from '../records/leaders.ts'
 import { merge } from '../records/merge.ts'
 import { walkOptions } from '../records/walk.test-support.ts'
 import { PartitionWalk } from '../records/walk.ts'
+import { lookAround } from '../watch/round.ts'
 import { FreezingNetwork } from './freezing-network.test-support.ts'
 import { Pulse } from './pulse.ts'
 
@@ -121,6 +122,9 @@ it('names a broker that hangs, and keeps the other numbers live', async () => {
   expect(ids.map((id) => groups.find((one) => one.id === id)?.unread)).toEqual(
     coordinators.map((id) => (id === 3 ? null : '2')),
   )
+  expect((await get<Overview>('/overview')).load.unread.at(-1)).toBeNull()
+  const { topic, readers } = await get<TopicPage>('/topics/single')
+  expect([topic.groups, readers.length]).toEqual([ids.length, ids.length])
   const { brokers, directories } = await get<ClusterPage>('/cluster')
   expect(brokers[2]).toMatchObject({ isAlive: true, isSilent: true, bytes: null, skew: null })
   expect(brokers[0]!.skew).toBeGreaterThan(0)
@@ -128,6 +132,21 @@ it('names a broker that hangs, and keeps the other numbers live', async () => {
   expect((await fetch(`${url}/api/moves/plan`)).status).toBe(503)
   thaw()
   await expect.poll(() => get('/overview'), POLL).toMatchObject({ silent: [], problems: [] })
+})
+
+it('keeps the groups and the other numbers if no list of groups comes in time', async () => {
+  const { kafka } = await scene()
+  const { clock } = kafka.engine.world
+  await kafka.admin().groups.commit('billing', [{ topic: 'single', partition: 0, offset: 0 }])
+  const pulse = new Pulse(kafka.engine, clock)
+  const before = await lookAround(kafka, pulse, clock, null, false)
+  const late = new KafkaError('REQUEST_TIMED_OUT', 'no answer in time', { retriable: true })
+  const admin = kafka.admin()
+  vi.spyOn(kafka, 'admin').mockReturnValue(admin)
+  vi.spyOn(admin.groups, 'list').mockRejectedValue(late)
+  const { groups, topics } = await lookAround(kafka, pulse, clock, before, false)
+  expect([...groups.values()]).toMatchObject([{ groupId: 'billing', topics: ['single'], lag: null }])
+  expect(topics.get('single')!.ends.size).toBe(3)
 })
 
 it('plans moves with the present leader, and only for a broker that exists', async () => {

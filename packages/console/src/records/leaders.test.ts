@@ -18,5 +18,7 @@ it('a slowed search without a match does not end as complete if its topic was re
     yield progress('')
   }
   const leaders = new Leaders(kafka, new Pulse(kafka.engine, kafka.engine.world.clock))
-  await expect(Array.fromAsync(leaders.whileSameTopic('orders', search()))).rejects.toThrow('created again')
+  const lines = leaders.whileSameTopic('orders', search())
+  await lines.next()
+  await expect(lines.next()).rejects.toThrow('created again')
 })

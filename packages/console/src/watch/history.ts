@@ -34,13 +34,14 @@ export class History {
     values[this.#round % ROUNDS] = value
   }
 
-  /** The highest value in each part of the last ten minutes. The last part has the newest value, because pages show it as "now". */
+  /** The highest value in each part of the last ten minutes. The last part has the newest value, because pages show it as "now". It is null if the last round has no value. */
   levels(name: string, now: number, parts: number = PARTS): Recent {
     const highest = Array.from({ length: parts }, (): number | null => null)
     for (const { time, value } of this.#samples(name)) {
       const at = parts - 1 - Math.floor((now - time) / (RECENT_MS / parts))
       if (at >= 0 && at < parts) highest[at] = at === parts - 1 ? value : Math.max(highest[at] ?? value, value)
     }
+    if (Number.isNaN(this.#series.get(name)?.[this.#round % ROUNDS])) highest[parts - 1] = null
     return highest
   }
 

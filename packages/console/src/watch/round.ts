@@ -5,6 +5,7 @@ import {
   type ClusterDescription,
   type GroupMember,
   type Kafka,
+  KafkaError,
   type ListedGroup,
   type LogDirectory,
   type PartitionLag,
@@ -55,6 +56,8 @@ export interface GroupState extends ListedGroup {
   readonly isDescribed: boolean
   /** null if the broker does not know offsets of this type of group, or if it does not answer. */
   readonly lag: readonly PartitionLag[] | null
+  /** The topics that the group reads. While `lag` is null, these are the last known ones. */
+  readonly topics: readonly string[]
 }
 
 export interface TopicConfigs {
@@ -66,6 +69,8 @@ export interface TopicConfigs {
 export const CALL = { totalTimeoutMs: 10_000 } as const
 /** A coordinator may answer only when all replicas have its last commits. That must not block the connection that all pages use. */
 const GROUP_CALL = { ...CALL, lane: 'console-groups' } as const
+/** For a share group, the coordinator asks another broker. If that one hangs, the other groups must not wait. */
+const SHARE_CALL = { ...CALL, lane: 'console-share-groups' } as const
 /** While a broker is silent, a round waits only so long for the groups. */
 const GROUPS_MS = 1000
 const SLOW_MS = 10_000
@@ -133,7 +138,11 @@ async function contentOf(
     before?.topics.size === infos.length &&
     before.slow.brokers.join() === brokers.join() &&
     clock.now() - before.slow.time < SLOW_MS
-  const asked = groupsOf(admin, brokers, isLed)
+  const asked = groupsOf(admin, brokers, isLed).catch((error: unknown) => {
+    // A slow coordinator must not look like an outage of the cluster. The known groups stay, without their numbers.
+    if (before !== null && error instanceof KafkaError && error.retriable) return null
+    throw error
+  })
   const [offsets, answered, slow] = await Promise.all([
     offsetsOf(admin, infos, isLed),
     silent.size === 0
@@ -147,7 +156,9 @@ async function contentOf(
   const groups = answered?.groups ?? new Map<string, GroupState>()
   // Groups without an answer still exist, but nobody knows how far they are.
   for (const [id, group] of before?.groups ?? []) {
-    if ((answered === null || silent.has(group.coordinator)) && !groups.has(id))
+    const found = groups.get(id)
+    if (found?.lag === null) groups.set(id, { ...found, topics: group.topics })
+    else if (found === undefined && (answered === null || silent.has(group.coordinator)))
       groups.set(id, { ...group, isDescribed: false, lag: null })
   }
   const topics = new Map(infos.map((info) => [info.name, { info, ...offsets(info.name) }]))
@@ -232,13 +243,15 @@ async function stateOf(admin: Admin, listed: ListedGroup, isLed: IsLed): Promise
     if (!isLed(partition)) leftOut.push(partition)
     return isLed(partition)
   }
+  const lagCall = listed.type === 'share' ? SHARE_CALL : GROUP_CALL
   const [described, lag] = await Promise.all([
     partial(admin.groups.describe(listed.groupId, GROUP_CALL)),
     // The group may have been deleted a moment ago.
-    partial(admin.groups.lag(listed.groupId, { time: true, only, ...GROUP_CALL })).catch(() => null),
+    partial(admin.groups.lag(listed.groupId, { time: true, only, ...lagCall })).catch(() => null),
   ])
   const { members = [], assignor = '', state = listed.state } = described.succeeded[0] ?? {}
   const isUnknown = lag === null || (lag.succeeded.length === 0 && leftOut.length > 0)
   const isDescribed = described.succeeded.length > 0
-  return { ...listed, state, members, assignor, isDescribed, lag: isUnknown ? null : lag.succeeded }
+  const topics = [...new Set([...(lag?.succeeded ?? []), ...leftOut].map(({ topic }) => topic))]
+  return { ...listed, state, members, assignor, isDescribed, topics, lag: isUnknown ? null : lag.succeeded }
 }

@@ -139,6 +139,7 @@ export class Watcher {
       if (!topic.info.isInternal) this.#count('written', growth)
       if (growth > 0) this.lastWrites.set(name, round.time)
     }
+    let readByAll = 0
     for (const group of round.groups.values()) {
       const { groupId: id } = group
       if (group.members.length > 0) this.active.add(id)
@@ -150,9 +151,14 @@ export class Watcher {
       for (const [topic, records] of readByTopic) this.#count(`consumed ${topic}`, share * records)
       this.#count(`read ${id}`, share * read)
       this.#count(`written for ${id}`, written)
-      this.#count('read', share * read)
+      readByAll += share * read
     }
-    history.set('unread', sum(Array.from(round.groups.values(), (group) => unreadOf(group) ?? 0)))
+    const groups = [...round.groups.values()]
+    // If the numbers of a group are missing, a sum would look like good news.
+    if (groups.every(({ lag, topics }) => lag !== null || topics.length === 0)) {
+      this.#count('read', readByAll)
+      history.set('unread', sum(groups.map((group) => unreadOf(group) ?? 0)))
+    }
     const sizes = round.slow.directories.flatMap(({ replicas }) => replicas.map(({ bytes }) => bytes))
     history.set('stored', round.silent.size > 0 ? null : sum(sizes))
     history.set('disk', fullestDisk(round))
