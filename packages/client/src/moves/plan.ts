@@ -98,7 +98,7 @@ class Plan {
       const { topic, partition, target } = entry
       throw new KafkaError(
         'INVALID_ARGUMENT',
-        `${topic}-${partition} has ${target.length} replicas, and no other broker can take the one of broker ${from}. Add a broker first`,
+        `${topic}-${partition} has ${target.length} ${target.length === 1 ? 'replica' : 'replicas'}, and no other broker can take the one of broker ${from}. Add a broker first`,
       )
     }
     const racks = ({ id }: Load): number => this.#racksOf([...others, id])
