@@ -1,4 +1,4 @@
-import { silentLogger } from '@ottla/base'
+import { type Clock, silentLogger } from '@ottla/base'
 import { Kafka, KafkaError, nodeWorld } from '@ottla/client'
 import { type RunningKafka, startKafka } from '@ottla/testing'
 import { expect, it, onTestFinished, vi } from 'vitest'
@@ -9,7 +9,7 @@ import { Leaders } from '../records/leaders.ts'
 import { merge } from '../records/merge.ts'
 import { walkOptions } from '../records/walk.test-support.ts'
 import { PartitionWalk } from '../records/walk.ts'
-import { lookAround } from '../watch/round.ts'
+import { CALL, lookAround } from '../watch/round.ts'
 import { FreezingNetwork } from './freezing-network.test-support.ts'
 import { Pulse } from './pulse.ts'
 
@@ -143,10 +143,17 @@ it('keeps the groups and the other numbers if no list of groups comes in time', 
   const late = new KafkaError('REQUEST_TIMED_OUT', 'no answer in time', { retriable: true })
   const admin = kafka.admin()
   vi.spyOn(kafka, 'admin').mockReturnValue(admin)
-  vi.spyOn(admin.groups, 'list').mockRejectedValue(late)
-  const { groups, topics } = await lookAround(kafka, pulse, clock, before, false)
+  const list = vi.spyOn(admin.groups, 'list').mockRejectedValue(late)
+  // For the round, the call takes all of its time.
+  const slowClock = {
+    now: () => clock.now(),
+    monotonic: () => clock.monotonic() + list.mock.calls.length * CALL.totalTimeoutMs,
+  } as Clock
+  const { groups, topics, workMs } = await lookAround(kafka, pulse, slowClock, before, false)
   expect([...groups.values()]).toMatchObject([{ groupId: 'billing', topics: ['single'], lag: null }])
   expect(topics.get('single')!.ends.size).toBe(3)
+  // Otherwise the watcher would take the cluster for a large one, and look less often.
+  expect(workMs).toBeLessThan(CALL.totalTimeoutMs)
 })
 
 it('plans moves with the present leader, and only for a broker that exists', async () => {

@@ -107,9 +107,17 @@ export async function lookAround(
     const started = clock.monotonic()
     const content = await pulse.whileAnswering(brokers, contentOf(kafka, clock, brokers, silent, before, wantsAll))
     if (content === null) continue
-    const workMs = Math.max(0, answerMs + clock.monotonic() - started - (silent.size > 0 ? GROUPS_MS : 0))
+    const ms = clock.monotonic() - started
+    const hasTimedOut = ms >= CALL.totalTimeoutMs && lacksGroupNumbers(content.groups)
+    const waitMs = silent.size > 0 ? GROUPS_MS : hasTimedOut ? CALL.totalTimeoutMs : 0
+    const workMs = Math.max(0, answerMs + ms - waitMs)
     return { time: clock.now(), answerMs, workMs, cluster, silent, ...content }
   }
+}
+
+/** True if a group reads topics, but its lag is unknown. */
+export function lacksGroupNumbers(groups: Round['groups']): boolean {
+  return [...groups.values()].some(({ lag, topics }) => lag === null && topics.length > 0)
 }
 
 function runningOf({ brokers }: ClusterDescription): number[] {

@@ -9,7 +9,7 @@ import { progressSince, writtenSince } from './growth.ts'
 import { History } from './history.ts'
 import { PartitionWrites } from './partition-writes.ts'
 import { RebalanceLog } from './rebalances.ts'
-import { lookAround, type Round } from './round.ts'
+import { lacksGroupNumbers, lookAround, type Round } from './round.ts'
 
 const INTERVAL_MS = 2000
 /** Without a reader, the history needs fewer points. */
@@ -153,11 +153,10 @@ export class Watcher {
       this.#count(`written for ${id}`, written)
       readByAll += share * read
     }
-    const groups = [...round.groups.values()]
     // If the numbers of a group are missing, a sum would look like good news.
-    if (groups.every(({ lag, topics }) => lag !== null || topics.length === 0)) {
+    if (!lacksGroupNumbers(round.groups)) {
       this.#count('read', readByAll)
-      history.set('unread', sum(groups.map((group) => unreadOf(group) ?? 0)))
+      history.set('unread', sum(Array.from(round.groups.values(), (group) => unreadOf(group) ?? 0)))
     }
     const sizes = round.slow.directories.flatMap(({ replicas }) => replicas.map(({ bytes }) => bytes))
     history.set('stored', round.silent.size > 0 ? null : sum(sizes))
