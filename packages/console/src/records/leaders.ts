@@ -41,6 +41,7 @@ export class Leaders {
     isCommitted = false,
   ): Promise<FoundOffsets> {
     const [info] = await this.#kafka.engine.topics([topic])
+    if (partition !== null && partition >= info!.partitions.length) await this.#checkPartition(topic, partition)
     const wanted = partition === null ? info!.partitions.map(({ index }) => index) : [partition]
     const isolation = isCommitted ? 'committed' : 'uncommitted'
     const leftOut: LeftOut[] = []
@@ -93,6 +94,14 @@ export class Leaders {
       if (error instanceof KafkaError && error.code === 'OFFSET_OUT_OF_RANGE') await check()
       throw error
     }
+  }
+
+  /** Somebody may have added the partition a moment ago, so this asks the cluster before it throws. */
+  async #checkPartition(topic: string, partition: number): Promise<void> {
+    await this.#refresh(topic)
+    const last = (this.#kafka.engine.metadata.topic(topic)?.partitions.length ?? Infinity) - 1
+    if (partition > last)
+      throw new ApiError(404, 'NOT_FOUND', `there is no partition ${partition}. The last one of "${topic}" is ${last}`)
   }
 
   /** null if the topic is unknown. */

@@ -97,6 +97,7 @@ it('says what is wrong with a search', async () => {
   const wrong = async (query: string): Promise<unknown> =>
     (await fetch(`${url}/api/topics/orders/records?${query}`)).json()
   expect(await wrong(`filter=${encodeURIComponent('a > > 1')}`)).toMatchObject({ error: { code: 'INVALID_FILTER' } })
+  expect(await wrong('partition=99')).toMatchObject({ error: { code: 'NOT_FOUND' } })
   expect(await wrong('start=soon')).toMatchObject({ error: { code: 'INVALID_REQUEST' } })
   expect(await wrong('start=time&at=noon')).toMatchObject({ error: { message: 'noon is not a time in ms since 1970' } })
 })
