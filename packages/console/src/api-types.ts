@@ -17,6 +17,8 @@ export interface Overview {
   readonly topics: number
   readonly partitions: number
   readonly groups: number
+  /** False if groups may be missing, because a broker does not answer. */
+  readonly hasAllGroups: boolean
   /** What a person should look at, the worst first. */
   readonly problems: readonly Problem[]
   /** The groups that are furthest behind. */
@@ -90,7 +92,8 @@ export interface TopicRow {
   readonly cleanup: string | null
   readonly retentionMs: Int64 | null
   readonly retentionBytes: Int64 | null
-  readonly groups: number
+  /** null if the console does not know all groups, because a broker does not answer. */
+  readonly groups: number | null
   /** The time of the slowest group that has members. */
   readonly behindMs: number | null
   readonly health: 'ok' | 'missing replicas' | 'offline'

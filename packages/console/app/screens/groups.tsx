@@ -10,6 +10,7 @@ import { coarser, Spark } from '../parts/spark.tsx'
 import { GroupState } from '../parts/status.tsx'
 import { type Column, Table } from '../parts/table.tsx'
 import { useLive } from '../state/live.ts'
+import { overview } from '../state/overview.ts'
 import { topicsInWords } from './overview.tsx'
 
 const MARKS = [300_000, 60_000, 10_000, 1000]
@@ -78,6 +79,7 @@ export const groupColumns: readonly Column<GroupRow>[] = [
 export function Groups(): VNode {
   const { data, error } = useLive<GroupList>('/api/groups').value
   const groups = data?.groups ?? null
+  const hasAll = overview.value.data?.hasAllGroups !== false
   const isWanted = filterOfPage()
   const shown = groups?.filter(({ id, type, topics }) => isWanted(id, type, ...topics)) ?? null
   return (
@@ -86,10 +88,10 @@ export function Groups(): VNode {
         <h1>Consumers</h1>
       </div>
       <p class="facts">
-        <span>{groups === null ? '' : plural(groups.length, 'group')}</span>
+        <span>{groups === null ? '' : plural(groups.length, hasAll ? 'group' : 'known group')}</span>
       </p>
       {error !== null && <Failure text={error} />}
-      {groups?.length === 0 ? (
+      {groups?.length === 0 && hasAll ? (
         <section class="empty">
           <h2>No consumer groups yet</h2>
           <p>A group appears here when its first consumer joins.</p>
@@ -100,7 +102,7 @@ export function Groups(): VNode {
             <Filter placeholder="Filter by group, type or topic" />
           </div>
           <Table label="Consumer groups" kind="groups" columns={groupColumns} rows={shown} keyOf={({ id }) => id} />
-          {shown?.length === 0 && <p class="more">No group matches the filter.</p>}
+          {shown?.length === 0 && hasAll && <p class="more">No group matches the filter.</p>}
         </>
       )}
     </>

@@ -32,7 +32,7 @@ function Sections({ data }: { readonly data: OverviewData }): VNode {
   return (
     <>
       {data.isDemoRunning && <DemoRuns />}
-      {data.topics > 0 && data.topics < FEW_TOPICS && !data.isDemoRunning && <OfferDemo />}
+      {data.topics > 0 && data.topics < FEW_TOPICS && !data.isDemoRunning && data.hasAllGroups && <OfferDemo />}
       {data.problems.length > 0 && <Attention data={data} />}
       {data.topics === 0 ? (
         <FirstMinute data={data} />
@@ -204,7 +204,11 @@ function Readers({ data }: { readonly data: OverviewData }): VNode {
         <span class="soft wide">How far each group is behind the newest record</span>
       </div>
       {data.groups === 0 ? (
-        <p class="soft">No consumer group yet. A group appears here with its first commit.</p>
+        <p class="soft">
+          {data.hasAllGroups
+            ? 'No consumer group yet. A group appears here with its first commit.'
+            : 'The groups are unknown, because a broker does not answer.'}
+        </p>
       ) : (
         <Table
           label="Consumer groups"

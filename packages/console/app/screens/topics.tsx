@@ -1,7 +1,7 @@
 import type { VNode } from 'preact'
 import { useMemo } from 'preact/hooks'
 import type { TopicList, TopicRow } from '../../src/api-types.ts'
-import { plural, rate } from '../format.ts'
+import { plural, rate, UNKNOWN } from '../format.ts'
 import { Count, Size } from '../parts/amount.tsx'
 import { Choice } from '../parts/choice.tsx'
 import { Axis, Behind, Distance } from '../parts/distance.tsx'
@@ -75,7 +75,7 @@ const columnsAt = (now: number): readonly Column<TopicRow>[] => [
     head: 'Groups',
     kind: 'n wide',
     by: ({ groups }) => groups,
-    cell: ({ groups }) => (groups === 0 ? <span class="dim">none</span> : groups),
+    cell: ({ groups }) => (groups === 0 ? <span class="dim">none</span> : (groups ?? UNKNOWN)),
   },
   {
     id: 'behind',

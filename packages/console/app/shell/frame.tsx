@@ -1,7 +1,7 @@
 /** The frame around every page. */
 import type { VNode } from 'preact'
 import { useEffect, useRef } from 'preact/hooks'
-import { count } from '../format.ts'
+import { count, UNKNOWN } from '../format.ts'
 import { screenAt, screens } from '../screens/index.ts'
 import { needsLogin } from '../state/api.ts'
 import { overview } from '../state/overview.ts'
@@ -106,7 +106,11 @@ function Hint({ path }: { readonly path: string }): VNode | null {
     return <span class="warn-text">{count(data.problems.length)}</span>
   if (path !== '/groups') return null
   const behind = data.problems.filter(({ kind }) => kind === 'behind').length
-  return behind > 0 ? <span class="warn-text">{behind} behind</span> : <span class="dim">{count(data.groups)}</span>
+  return behind > 0 ? (
+    <span class="warn-text">{behind} behind</span>
+  ) : (
+    <span class="dim">{data.hasAllGroups ? count(data.groups) : UNKNOWN}</span>
+  )
 }
 
 function NotFound(): VNode {

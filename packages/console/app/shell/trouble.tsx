@@ -4,9 +4,10 @@ import { overview } from '../state/overview.ts'
 
 /** Warns that the numbers of a page are old or incomplete, because brokers do not answer. */
 export function Trouble(): VNode | null {
-  const { outage = null, silent = [] } = overview.value.data ?? {}
+  const { outage = null, silent = [], hasAllGroups } = overview.value.data ?? {}
   if (outage === null && silent.length === 0) return null
   const ids = silent.join(', ')
+  const groups = hasAllGroups === false ? 'Groups may be missing.' : 'The lag of groups may be unknown.'
   return (
     <div class="notice" role="status">
       <span class="is bad">No answer</span>
@@ -14,8 +15,8 @@ export function Trouble(): VNode | null {
         {outage !== null
           ? `No broker has answered since ${timeOfDay(outage.since)}. The numbers on this page are from before.`
           : silent.length === 1
-            ? `Broker ${ids} does not answer. The numbers leave out its partitions. The lag of groups may be unknown.`
-            : `Brokers ${ids} do not answer. The numbers leave out their partitions. The lag of groups may be unknown.`}
+            ? `Broker ${ids} does not answer. The numbers leave out its partitions. ${groups}`
+            : `Brokers ${ids} do not answer. The numbers leave out their partitions. ${groups}`}
       </p>
     </div>
   )

@@ -134,8 +134,9 @@ const DEAD_LETTERS = 'errors.deadletterqueue.topic.name'
 
 function find(round: Round, id: string): GroupState {
   const group = round.groups.get(id)
-  if (group === undefined) throw new ApiError(404, 'GROUP_ID_NOT_FOUND', `there is no group "${id}"`)
-  return group
+  if (group !== undefined) return group
+  if (round.hasAllGroups) throw new ApiError(404, 'GROUP_ID_NOT_FOUND', `there is no group "${id}"`)
+  throw new ApiError(503, 'COORDINATOR_NOT_AVAILABLE', `the group "${id}" may be on a broker that does not answer`)
 }
 
 function inText({ topic, partition, before, offset }: PlannedOffset): ResetPlan['offsets'][number] {

@@ -24,6 +24,7 @@ export function overview(
     topics: topics.length,
     partitions: topics.reduce((total, { partitions }) => total + partitions.length, 0),
     groups: groups.size,
+    hasAllGroups: round.hasAllGroups,
     problems: [...connectors, ...problemsOf(round, watcher)].sort((a, b) => Number(b.isBad) - Number(a.isBad)),
     readers: groupRows(round, watcher).slice(0, SHOWN_READERS),
     events: events.slice(0, SHOWN_EVENTS),

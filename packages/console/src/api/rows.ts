@@ -40,7 +40,7 @@ function rowsOf(round: Round, { history, lastWrites }: Watcher): (topic: TopicSt
       ...(lastWrites.has(name) ? speeds(`written ${name}`) : idle),
       lastWrite: lastWrites.get(name) ?? null,
       ...(round.slow.configs.get(name) ?? UNKNOWN),
-      groups: groups?.count ?? 0,
+      groups: round.hasAllGroups ? (groups?.count ?? 0) : null,
       behindMs: groups?.behindMs ?? null,
       health: healthOf(topic),
     }

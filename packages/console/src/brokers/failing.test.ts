@@ -134,6 +134,17 @@ it('names a broker that hangs, and keeps the other numbers live', async () => {
   await expect.poll(() => get('/overview'), POLL).toMatchObject({ silent: [], problems: [] })
 })
 
+it('does not say that there are no groups if a broker hangs from the start', async () => {
+  const { get, freeze, thaw } = await scene()
+  freeze()
+  const { hasAllGroups, load } = await get<Overview>('/overview')
+  expect([hasAllGroups, load.unread.at(-1)]).toEqual([false, null])
+  expect(await get('/topics/single')).toMatchObject({ topic: { groups: null } })
+  expect(await get('/groups/billing')).toMatchObject({ error: { code: 'COORDINATOR_NOT_AVAILABLE' } })
+  thaw()
+  await expect.poll(() => get('/topics/single'), POLL).toMatchObject({ topic: { groups: 0 } })
+})
+
 it('keeps the groups and the other numbers if no list of groups comes in time', async () => {
   const { kafka } = await scene()
   const { clock } = kafka.engine.world

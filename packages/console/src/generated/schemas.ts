@@ -47,6 +47,10 @@ export const schemas: Readonly<Record<string, object>> = {
       "groups": {
         "type": "number"
       },
+      "hasAllGroups": {
+        "type": "boolean",
+        "description": "False if groups may be missing, because a broker does not answer."
+      },
       "problems": {
         "type": "array",
         "items": {
@@ -101,6 +105,7 @@ export const schemas: Readonly<Record<string, object>> = {
       "topics",
       "partitions",
       "groups",
+      "hasAllGroups",
       "problems",
       "readers",
       "events",
@@ -367,7 +372,15 @@ export const schemas: Readonly<Record<string, object>> = {
         ]
       },
       "groups": {
-        "type": "number"
+        "anyOf": [
+          {
+            "type": "number"
+          },
+          {
+            "type": "null"
+          }
+        ],
+        "description": "null if the console does not know all groups, because a broker does not answer."
       },
       "behindMs": {
         "anyOf": [

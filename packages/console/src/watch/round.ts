@@ -28,6 +28,8 @@ export interface Round {
   /** By name, in the order of the names. */
   readonly topics: ReadonlyMap<string, TopicState>
   readonly groups: ReadonlyMap<string, GroupState>
+  /** False if a broker has been silent since the first round. Then its groups are missing. */
+  readonly hasAllGroups: boolean
   readonly slow: SlowFacts
   /** True if the cluster has a group or the usual topic of Kafka Connect. */
   readonly hasConnect: boolean
@@ -108,16 +110,16 @@ export async function lookAround(
     const content = await pulse.whileAnswering(brokers, contentOf(kafka, clock, brokers, silent, before, wantsAll))
     if (content === null) continue
     const ms = clock.monotonic() - started
-    const hasTimedOut = ms >= CALL.totalTimeoutMs && lacksGroupNumbers(content.groups)
+    const hasTimedOut = ms >= CALL.totalTimeoutMs && lacksGroupNumbers(content)
     const waitMs = silent.size > 0 ? GROUPS_MS : hasTimedOut ? CALL.totalTimeoutMs : 0
     const workMs = Math.max(0, answerMs + ms - waitMs)
     return { time: clock.now(), answerMs, workMs, cluster, silent, ...content }
   }
 }
 
-/** True if a group reads topics, but its lag is unknown. */
-export function lacksGroupNumbers(groups: Round['groups']): boolean {
-  return [...groups.values()].some(({ lag, topics }) => lag === null && topics.length > 0)
+/** True if groups are missing, or if a group reads topics and its lag is unknown. */
+export function lacksGroupNumbers({ groups, hasAllGroups }: Pick<Round, 'groups' | 'hasAllGroups'>): boolean {
+  return !hasAllGroups || [...groups.values()].some(({ lag, topics }) => lag === null && topics.length > 0)
 }
 
 function runningOf({ brokers }: ClusterDescription): number[] {
@@ -132,7 +134,7 @@ async function contentOf(
   silent: Round['silent'],
   before: Round | null,
   wantsAll: boolean,
-): Promise<Pick<Round, 'topics' | 'groups' | 'slow' | 'hasConnect'>> {
+): Promise<Pick<Round, 'topics' | 'groups' | 'hasAllGroups' | 'slow' | 'hasConnect'>> {
   const admin = kafka.admin()
   const listed = await admin.topics.list({ internal: true, ...CALL })
   // The client must know the same leaders.
@@ -171,7 +173,8 @@ async function contentOf(
   }
   const topics = new Map(infos.map((info) => [info.name, { info, ...offsets(info.name) }]))
   const hasConnect = topics.has('connect-configs') || (answered ?? before)?.hasConnect === true
-  return { topics, groups, slow, hasConnect }
+  const hasAllGroups = before?.hasAllGroups === true || (silent.size === 0 && answered !== null)
+  return { topics, groups, hasAllGroups, slow, hasConnect }
 }
 
 async function slowFacts(

@@ -154,7 +154,7 @@ export class Watcher {
       readByAll += share * read
     }
     // If the numbers of a group are missing, a sum would look like good news.
-    if (!lacksGroupNumbers(round.groups)) {
+    if (!lacksGroupNumbers(round)) {
       this.#count('read', readByAll)
       history.set('unread', sum(Array.from(round.groups.values(), (group) => unreadOf(group) ?? 0)))
     }

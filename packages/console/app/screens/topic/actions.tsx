@@ -19,7 +19,8 @@ export function TopicActions({ topic }: { readonly topic: TopicRow }): VNode | n
     await call(path, { method: 'DELETE', body: {} })
     go('/topics')
   }
-  const readers = groups === 0 ? '' : ` ${groups === 1 ? 'One group reads' : `${groups} groups read`} this topic.`
+  const readers =
+    groups === 0 || groups === null ? '' : ` ${groups === 1 ? 'One group reads' : `${groups} groups read`} this topic.`
   return (
     <div class="bar">
       <a class="button" href={`/topics/${encodeURIComponent(name)}/write`}>

@@ -7,7 +7,7 @@ export function TopicConsumers({ name }: { readonly name: string }): VNode {
   return (
     <TopicFrame name={name}>
       {({ data }) =>
-        data?.readers.length === 0 ? (
+        data?.topic.groups === 0 ? (
           <section class="empty">
             <h2>Nobody reads this topic</h2>
             <p>A consumer group appears here with its first member or its first commit.</p>

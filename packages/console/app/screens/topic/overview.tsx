@@ -27,7 +27,7 @@ function Overview({ page }: { readonly page: TopicPage }): VNode {
       <PartitionStrip parts={page.parts} load={load} />
       <div class="halves">
         <Writers topic={page.topic.name} path={path} />
-        <Readers groups={page.readers} path={path} />
+        <Readers page={page} path={path} />
       </div>
       <section class="only-shown" aria-labelledby="volume">
         <div class="bar">

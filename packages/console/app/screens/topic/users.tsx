@@ -1,7 +1,7 @@
 /** The first writers and readers of a topic. Their own tabs have all of them, with more facts. */
 
 import type { ComponentChildren, VNode } from 'preact'
-import type { ClientList, GroupRow } from '../../../src/api-types.ts'
+import type { ClientList, GroupRow, TopicPage } from '../../../src/api-types.ts'
 import { groupPart } from '../../../src/http/group-path.ts'
 import { count, UNKNOWN } from '../../format.ts'
 import { Behind } from '../../parts/distance.tsx'
@@ -34,11 +34,11 @@ export function Writers({ topic, path }: { readonly topic: string; readonly path
   )
 }
 
-export function Readers({ groups, path }: { readonly groups: readonly GroupRow[]; readonly path: string }): VNode {
+export function Readers({ page, path }: { readonly page: TopicPage; readonly path: string }): VNode {
   // The order must not change with each new number.
   const rank = ({ status, members }: GroupRow): number =>
     status === 'behind' || status === 'stopped' ? 0 : members > 0 ? 1 : 2
-  const rows = groups
+  const rows = page.readers
     .toSorted((a, b) => rank(a) - rank(b) || (a.id < b.id ? -1 : 1))
     .map(({ id, status, behindMs, lateMs }) => (
       <li key={id}>
@@ -51,7 +51,9 @@ export function Readers({ groups, path }: { readonly groups: readonly GroupRow[]
         </span>
       </li>
     ))
-  return <Some title="Who reads" rows={rows} all={`${path}/consumers`} nobody="No group reads this topic." />
+  const nobody =
+    page.topic.groups === null ? 'Unknown, because a broker does not answer.' : 'No group reads this topic.'
+  return <Some title="Who reads" rows={rows} all={`${path}/consumers`} nobody={nobody} />
 }
 
 interface SomeProps {
