@@ -135,6 +135,7 @@ export async function copyTables(postgres: Postgres, mariaDb: MariaDb, bootstrap
       }
     }
     for (const copy of copies) await (round === KILLS ? isEqual(copy, worker) : hasNewRows(copy, worker, round))
+    for (const [at, { from }] of copies.entries()) if (from === 'stock') await hasEndedSnapshot(`source-${at}`, worker)
     if (worker.output().includes(PASSWORD)) throw new Error('the worker has logged the password')
     await (round === KILLS ? worker.stop() : worker.kill())
   }
@@ -144,6 +145,16 @@ async function hasNewRows({ sql, to }: Copy, { output }: ConnectWorker, round: n
   // The table does not exist before the first record.
   const look = (): Promise<string> => sql(`SELECT count(*) FROM ${to} WHERE id >= ${round * ROWS}`).catch(() => '0')
   await until(`${to} has new rows`, LIMIT_MS, async () => ((await look()) === '0' ? undefined : true), output)
+}
+
+/** Without a stored offset, the next worker makes a second snapshot. That one would not see the rows that are deleted meanwhile. */
+async function hasEndedSnapshot(connector: string, worker: ConnectWorker): Promise<void> {
+  const look = async (): Promise<true | undefined> => {
+    const text = JSON.stringify(await worker.ask('GET', `/connectors/${connector}/offsets`))
+    const hasEnded = text.includes('"snapshot_completed":true') || !text.includes('"snapshot":')
+    return (text.includes('"offset":') && hasEnded) || undefined
+  }
+  await until(`${connector} has stored the end of its snapshot`, LIMIT_MS, look, worker.output)
 }
 
 async function isEqual({ sql, from, to }: Copy, { output }: ConnectWorker): Promise<void> {
