@@ -85,7 +85,7 @@ export class Leaders {
     }
     try {
       for await (const one of found) {
-        // Each request delays the producers. The progress of a slowed search shows no records, so it can do without the check.
+        // Each request delays the producers. So a slowed search checks the topic only when it shows records, and at its end.
         if (!one.isSlowed || one.records.length > 0 || one.next === '') await check()
         yield one
       }

@@ -18,6 +18,7 @@ export function eventsBetween(before: Round, after: Round): ClusterEvent[] {
   }
   for (const name of before.topics.keys()) if (!after.topics.has(name)) add('topic', name, 'deleted')
   for (const [id, group] of after.groups) {
+    // The group may have been on a silent broker, so it may not be new.
     if (!before.hasAllGroups && !before.groups.has(id)) continue
     const text = groupChange(before.groups.get(id), group)
     if (text !== null) add('group', id, text)

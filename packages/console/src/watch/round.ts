@@ -28,7 +28,7 @@ export interface Round {
   /** By name, in the order of the names. */
   readonly topics: ReadonlyMap<string, TopicState>
   readonly groups: ReadonlyMap<string, GroupState>
-  /** False if a broker has been silent since the first round. Then its groups are missing. */
+  /** False until all brokers have listed their groups in one round. Before that, groups may be missing. */
   readonly hasAllGroups: boolean
   readonly slow: SlowFacts
   /** True if the cluster has a group or the usual topic of Kafka Connect. */

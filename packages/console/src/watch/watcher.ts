@@ -153,7 +153,7 @@ export class Watcher {
       this.#count(`written for ${id}`, written)
       readByAll += share * read
     }
-    // If the numbers of a group are missing, a sum would look like good news.
+    // If the numbers of a group are missing, the sums would be too low. So they stay unknown.
     if (!lacksGroupNumbers(round)) {
       this.#count('read', readByAll)
       history.set('unread', sum(Array.from(round.groups.values(), (group) => unreadOf(group) ?? 0)))
