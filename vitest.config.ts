@@ -1,14 +1,14 @@
 import { configDefaults, defineConfig } from 'vitest/config'
 
-const ALL = ['packages/*/{src,app}/**/*.test.ts', 'tools/**/*.test.ts', 'examples/**/*.test.ts', 'bench/*.test.ts']
+const ALL = ['packages/*/*/{src,app}/**/*.test.ts', 'tools/**/*.test.ts', 'examples/**/*.test.ts', 'bench/*.test.ts']
 /** These try thousands of random or hostile inputs, and need half of the time. `npm run test:long` runs them. */
 const LONG = [
-  'packages/sim/src/{sim,campaign,shrink}.test.ts',
+  'packages/app/simulator/src/{sim,campaign,shrink}.test.ts',
   // These are short, but need their own process: a simulation replaces gzip and zstd.
-  'packages/sim/src/{cut-off-leader,fixed-codecs}.test.ts',
-  'packages/*/src/**/{crash,damage,fuzz,hostile-*}.test.ts',
-  'packages/log/src/log-move.test.ts',
-  'packages/cli/src/commands/debug-batches.test.ts',
+  'packages/app/simulator/src/{cut-off-leader,fixed-codecs}.test.ts',
+  'packages/*/*/src/**/{crash,damage,fuzz,hostile-*}.test.ts',
+  'packages/cluster/log/src/log-move.test.ts',
+  'packages/app/cli/src/debug/debug-batches.test.ts',
 ]
 
 export default defineConfig({

@@ -10,7 +10,7 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { parseArgs } from 'node:util'
 import { setFlagsFromString } from 'node:v8'
 import { runInNewContext } from 'node:vm'
-import type { Kafka as OttlaKafka } from '../packages/client/src/index.ts'
+import type { Kafka as OttlaKafka } from '../packages/clients/client/src/index.ts'
 import { median, writeSection } from './report.ts'
 import { startServer } from './servers.ts'
 

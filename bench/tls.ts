@@ -10,7 +10,7 @@ const RECORD_BYTES = 1024
 const WARM_UP_COUNT = 700_000
 const COUNT = 400_000
 
-const CERTIFICATES = join(import.meta.dirname, '..', 'packages', 'server', 'testdata', 'tls')
+const CERTIFICATES = join(import.meta.dirname, '..', 'packages', 'cluster', 'server', 'testdata', 'tls')
 const CA = join(CERTIFICATES, 'ca.pem')
 const SETTINGS = [
   'listener.security.protocol.map=CONTROLLER:PLAINTEXT,PLAINTEXT:SSL',

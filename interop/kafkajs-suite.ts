@@ -116,7 +116,7 @@ module.exports = class extends Environment {
 
 async function useDropIn(dir: string): Promise<void> {
   const outfile = join(dir, 'drop-in.js')
-  const stdin = { contents: DROP_IN, resolveDir: join(rootDir, 'packages', 'ottla') }
+  const stdin = { contents: DROP_IN, resolveDir: join(rootDir, 'packages', 'app', 'ottla') }
   await build({
     stdin,
     bundle: true,

@@ -5,7 +5,7 @@
 export const notYet: readonly string[] = [
   'Two-phase commit of transactions (KIP-939): InitProducerId with `enable2Pc` is refused, as in a cluster that does not allow it.',
   'Changing `listeners` while the broker runs: the answer is INVALID_REQUEST.',
-  'Some configurations that can change while the broker runs are accepted and have no effect, for example the numbers of threads. The broker logs a warning when one is set, and DescribeConfigs says it in their documentation. `packages/metadata/src/configs/without-effect.ts` lists them.',
+  'Some configurations that can change while the broker runs are accepted and have no effect, for example the numbers of threads. The broker logs a warning when one is set, and DescribeConfigs says it in their documentation. `packages/cluster/metadata/src/configs/without-effect.ts` lists them.',
   'The SASL mechanism GSSAPI in the broker.',
   'SaslHandshake version 0, which clients before Kafka 1.0 use: the answer is UNSUPPORTED_VERSION.',
 ]

@@ -9,7 +9,7 @@ import { type Checks, runChecks } from './lib/checks.ts'
 import { runCommand, startChild, stopChild, until } from './lib/process.ts'
 
 const LIMIT_MS = 60_000
-const MAIN = join(rootDir, 'packages', 'cli', 'src', 'main.ts')
+const MAIN = join(rootDir, 'packages', 'app', 'cli', 'src', 'main.ts')
 const RULES = join(rootDir, 'deploy', 'prometheus', 'alerts.yml')
 
 interface Dashboard {

@@ -12,7 +12,7 @@ import { Tally } from './lib/tally.ts'
 
 const { values: options } = parseArgs({ options: { target: { type: 'string', default: 'kafka' } } })
 const program = options.target === 'ottla' ? OTTLA : apacheKafka('4.4.0')
-const MAIN = join(rootDir, 'packages', 'cli', 'src', 'main.ts')
+const MAIN = join(rootDir, 'packages', 'app', 'cli', 'src', 'main.ts')
 /** A limit for a program that hangs, many times longer than the work takes. */
 const LIMIT_MS = 120_000
 const TOPIC = 'orders'

@@ -46,7 +46,7 @@ function startReceiver(port: number): Child {
 async function startBroker(env: Record<string, string>): Promise<{ broker: Child; http: string }> {
   const [kafkaPort, httpPort] = [await freePort(), await freePort()]
   const ports = ['--kafka-port', kafkaPort, '--http-port', httpPort, '--registry-port', 0, '--connect-port', 0]
-  const args = [join(rootDir, 'packages', 'ottla', 'workspace.mjs'), 'dev', '--memory', ...ports.map(String)]
+  const args = [join(rootDir, 'packages', 'app', 'ottla', 'workspace.mjs'), 'dev', '--memory', ...ports.map(String)]
   const broker = startChild(nodeBinary, args, { OTEL_METRIC_EXPORT_INTERVAL: '200', ...env })
   children.push(broker)
   const http = `http://127.0.0.1:${httpPort}`

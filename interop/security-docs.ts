@@ -29,7 +29,7 @@ function keysOf(settings: string): Record<string, string> {
 
 const dir = mkdtempSync(join(tmpdir(), 'interop-docs-'))
 for (const name of ['node.pem', 'ca.pem']) {
-  copyFileSync(join(rootDir, 'packages', 'server', 'testdata', 'tls', name), join(dir, name))
+  copyFileSync(join(rootDir, 'packages', 'cluster', 'server', 'testdata', 'tls', name), join(dir, name))
 }
 const [port, controllerPort] = [await freePort(), await freePort()]
 const here = (settings: string): string =>

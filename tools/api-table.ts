@@ -21,16 +21,16 @@ const files = (path: string): string[] => readdirSync(join(root, path)).toSorted
 const handlersOf = (...packages: string[]): ReadonlySet<string> =>
   new Set(
     packages.flatMap((name) =>
-      files(`packages/${name}/src/handlers`).flatMap((file) => /^(\d{3})-[a-z-]+\.ts$/.exec(file)?.[1] ?? []),
+      files(`packages/cluster/${name}/src/handlers`).flatMap((file) => /^(\d{3})-[a-z-]+\.ts$/.exec(file)?.[1] ?? []),
     ),
   )
 const byBrokers = handlersOf('broker', 'dispatch')
 const byControllers = handlersOf('controller')
 
-const rows = files('packages/protocol/tables/apis').flatMap((file) => {
+const rows = files('packages/core/protocol/tables/apis').flatMap((file) => {
   const number = /^(\d{3})-/.exec(file)?.[1]
   if (number === undefined) return []
-  const text = readFileSync(join(root, 'packages/protocol/tables/apis', file), 'utf8')
+  const text = readFileSync(join(root, 'packages', 'core', 'protocol', 'tables', 'apis', file), 'utf8')
   const name = /^api \d+ (\S+)/m.exec(text)![1]
   const key = Number(number)
   const step = LATER.find(([, keys]) => keys.includes(key))?.[0] ?? 'administration'

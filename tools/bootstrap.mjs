@@ -5,7 +5,7 @@ import { existsSync, readFileSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { isatty } from 'node:tty'
 import { fileURLToPath } from 'node:url'
-import { npmProcess } from '../packages/ottla/npm-process.mjs'
+import { npmProcess } from '../packages/app/ottla/npm-process.mjs'
 
 export const root = dirname(dirname(fileURLToPath(import.meta.url)))
 /** How often this process checks in ms whether its parent process still runs. */

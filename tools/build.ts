@@ -5,7 +5,7 @@
  */
 import { spawnSync } from 'node:child_process'
 import { copyFileSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
-import { join, relative } from 'node:path'
+import { basename, join, relative } from 'node:path'
 import { build, type Metafile } from 'esbuild'
 import { bundleCommand, NOT_BUNDLED, TARGET } from './build/command.mjs'
 import { bundleConsole } from './build/console.mjs'
@@ -19,7 +19,7 @@ const OPTIONAL: ReadonlySet<string> = new Set(['lmdb'])
  * Folders below `packages/` that become tarballs. Their entry points are the `exports` of their package.json; a folder
  * that does not exist yet is left out. All other packages of the workspace are bundled into these.
  */
-const PUBLISHED: readonly string[] = ['ottla', 'client']
+const PUBLISHED: readonly string[] = ['app/ottla', 'clients/client']
 /** The package with the `ottla` command. */
 const COMMAND_PACKAGE = 'ottla'
 
@@ -54,7 +54,7 @@ async function writePackage(
   versions: ReadonlyMap<string, string>,
 ): Promise<string> {
   const from = join(root, 'packages', folder)
-  const to = join(dist, 'npm', folder)
+  const to = join(dist, 'npm', basename(folder))
   mkdirSync(to, { recursive: true })
   const bundles = [await bundleExports(from, to, manifest)]
   const isCommand = manifest.name === COMMAND_PACKAGE

@@ -22,7 +22,7 @@ const isLong = process.argv[2] === '--long'
 
 const checks: readonly Step[] = [
   { name: 'types', command: bin('.bin', 'tsc'), args: ['-p', '.'] },
-  { name: 'types of pages', command: bin('.bin', 'tsc'), args: ['-p', 'packages/console/app'] },
+  { name: 'types of pages', command: bin('.bin', 'tsc'), args: ['-p', 'packages/services/console/app'] },
   { name: 'format', command: bin('.bin', 'biome'), args: ['check', '.'] },
   { name: 'lint', command: bin('.bin', 'oxlint'), args: ['--type-aware', '--quiet'] },
   { name: 'unused code', command: process.execPath, args: [bin('knip', 'bin', 'knip.js'), '--no-config-hints'] },

@@ -64,7 +64,9 @@ function stateOfSources() {
   add(join(root, 'tools', 'build', 'command.mjs'))
   add(join(root, 'tools', 'build', 'console.mjs'))
   const packages = join(root, 'packages')
-  for (const name of readdirSync(packages).sort()) {
+  const groups = readdirSync(packages, { withFileTypes: true }).filter((entry) => entry.isDirectory())
+  const folders = groups.flatMap((group) => readdirSync(join(packages, group.name)).map((one) => join(group.name, one)))
+  for (const name of folders.sort()) {
     const manifest = join(packages, name, 'package.json')
     if (!existsSync(manifest)) continue
     add(manifest)

@@ -4,7 +4,7 @@
  */
 
 import { parseArgs } from 'node:util'
-import { fuzz } from '../packages/protocol/src/fuzz.test-support.ts'
+import { fuzz } from '../packages/core/protocol/src/fuzz.test-support.ts'
 
 const { values } = parseArgs({
   options: { seed: { type: 'string', default: '1' }, inputs: { type: 'string', default: '300000' } },

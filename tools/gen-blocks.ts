@@ -1,12 +1,12 @@
 /**
- * Compiles packages/protocol/src/compression/block-decoders.wat: `node tools/gen-blocks.ts`. Run it after every change of that file. `--check` writes nothing,
+ * Compiles packages/core/protocol/src/compression/block-decoders.wat: `node tools/gen-blocks.ts`. Run it after every change of that file. `--check` writes nothing,
  * and fails if the result is not up to date.
  */
 import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import wabt from 'wabt'
 
-const COMPRESSION = join(import.meta.dirname, '..', 'packages', 'protocol', 'src', 'compression')
+const COMPRESSION = join(import.meta.dirname, '..', 'packages', 'core', 'protocol', 'src', 'compression')
 const COMPILED = join(COMPRESSION, 'block-decoders.wasm.ts')
 const LINE = 120
 

@@ -1,8 +1,8 @@
-// Writes packages/metadata/src/configs/generated.ts from the tables in packages/metadata/tables/configs.
+// Writes packages/cluster/metadata/src/configs/generated.ts from the tables in packages/cluster/metadata/tables/configs.
 import { readFileSync, writeFileSync } from 'node:fs'
-import { CONFIG_TABLES, configTableModule } from '../packages/metadata/src/configs/table-module.ts'
+import { CONFIG_TABLES, configTableModule } from '../packages/cluster/metadata/src/configs/table-module.ts'
 
-const metadata = new URL('../packages/metadata/', import.meta.url)
+const metadata = new URL('../packages/cluster/metadata/', import.meta.url)
 const tables = CONFIG_TABLES.map(({ name, file }) => ({
   name,
   text: readFileSync(new URL(`tables/configs/${file}`, metadata), 'utf8'),

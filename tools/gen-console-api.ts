@@ -1,8 +1,8 @@
-// Writes packages/console/src/generated/schemas.ts: the types of the console's answers as JSON Schema, for its OpenAPI description.
+// Writes packages/services/console/src/generated/schemas.ts: the types of the console's answers as JSON Schema, for its OpenAPI description.
 import { readFileSync, writeFileSync } from 'node:fs'
 import { parseSync } from 'oxc-parser'
 
-const source = new URL('../packages/console/src/', import.meta.url)
+const source = new URL('../packages/services/console/src/', import.meta.url)
 const target = new URL('generated/schemas.ts', source)
 const FILES = ['api-types.ts', 'record-types.ts', 'operation-types.ts', 'schema-types.ts', 'team-types.ts']
 

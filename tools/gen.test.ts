@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { parseTable } from '../packages/protocol/src/table/parse.ts'
+import { parseTable } from '../packages/core/protocol/src/table/parse.ts'
 import { tableCode } from './gen/message-code.ts'
 import { staleFiles } from './gen.ts'
 

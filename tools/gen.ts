@@ -1,5 +1,5 @@
 /**
- * Writes packages/protocol/src/generated from packages/protocol/tables: `node tools/gen.ts`. Run it after every change of a
+ * Writes packages/core/protocol/src/generated from packages/core/protocol/tables: `node tools/gen.ts`. Run it after every change of a
  * table. `--check` writes nothing, and fails if a file is not up to date.
  */
 
@@ -7,7 +7,7 @@ import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync
 import { dirname, join } from 'node:path'
 import { generatedFiles } from './gen/files.ts'
 
-const PROTOCOL = join(import.meta.dirname, '..', 'packages', 'protocol')
+const PROTOCOL = join(import.meta.dirname, '..', 'packages', 'core', 'protocol')
 
 /** Paths below src/generated that are missing, outdated, or have no table any more. */
 export function staleFiles(): string[] {

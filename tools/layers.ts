@@ -24,7 +24,7 @@ const nodeParts: readonly string[] = below(
   'protocol',
   'net',
   'log',
-  'rsm',
+  'state-machine',
   'raft',
   'metadata',
   'dispatch',
@@ -36,27 +36,27 @@ const nodeParts: readonly string[] = below(
 export const layers: Readonly<Record<string, Layer>> = {
   base: { level: 0, pure: true, imports: [] },
   protocol: { level: 1, pure: true, imports: below('base') },
-  world: { level: 1, pure: true, imports: below('base', 'protocol') },
+  'io-sim': { level: 1, pure: true, imports: below('base', 'protocol') },
   schema: { level: 1, pure: true, imports: below('base'), entryPoints: ['/avro', '/serdes'] },
   http: { level: 1, pure: false, imports: [] },
   net: { level: 2, pure: true, imports: below('base', 'protocol') },
-  // Brokers and clients share the real clock and network. A client must not need the native packages of the server.
-  node: { level: 2, pure: false, imports: below('base'), tests: below('net') },
+  // Brokers and clients share the real clock and network. The disk has its own entry point, because a client must not need its native package.
+  'io-node': { level: 2, pure: false, imports: below('base'), tests: below('net'), entryPoints: ['/disk'] },
   log: { level: 2, pure: true, imports: below('base', 'protocol'), entryPoints: ['/simulation'] },
-  state: { level: 2, pure: false, imports: below('base') },
-  rsm: { level: 2, pure: true, imports: below('base') },
+  'streams-state': { level: 2, pure: false, imports: below('base') },
+  'state-machine': { level: 2, pure: true, imports: below('base') },
   raft: {
     level: 3,
     pure: true,
-    imports: below('base', 'protocol', 'net', 'log', 'rsm'),
+    imports: below('base', 'protocol', 'net', 'log', 'state-machine'),
     entryPoints: ['/simulation'],
   },
   metadata: { level: 3, pure: true, imports: below('base', 'protocol') },
-  // Pure except for its default: `new Kafka()` without a world uses the one of `node`.
+  // Pure except for its default: `new Kafka()` without a world uses the one of `io-node`.
   client: {
     level: 3,
     pure: true,
-    imports: below('base', 'protocol', 'net', 'node'),
+    imports: below('base', 'protocol', 'net', 'io-node'),
     tests: below('testing'),
     entryPoints: ['/kafkajs', '/moves', '/sasl'],
   },
@@ -73,7 +73,7 @@ export const layers: Readonly<Record<string, Layer>> = {
   streams: {
     level: 4,
     pure: true,
-    imports: below('base', 'http', 'protocol', 'client', 'state'),
+    imports: below('base', 'http', 'protocol', 'client', 'streams-state'),
     tests: below('testing'),
     entryPoints: ['/testing'],
   },
@@ -96,13 +96,13 @@ export const layers: Readonly<Record<string, Layer>> = {
   controller: {
     level: 4,
     pure: true,
-    imports: below('base', 'protocol', 'net', 'raft', 'metadata', 'rsm', 'dispatch'),
+    imports: below('base', 'protocol', 'net', 'raft', 'metadata', 'state-machine', 'dispatch'),
     entryPoints: ['/simulation'],
   },
   coordinator: {
     level: 4,
     pure: true,
-    imports: below('base', 'protocol', 'metadata', 'rsm'),
+    imports: below('base', 'protocol', 'metadata', 'state-machine'),
     entryPoints: ['/simulation'],
   },
   broker: {
@@ -113,7 +113,7 @@ export const layers: Readonly<Record<string, Layer>> = {
       'protocol',
       'net',
       'log',
-      'rsm',
+      'state-machine',
       'raft',
       'metadata',
       'dispatch',
@@ -123,9 +123,13 @@ export const layers: Readonly<Record<string, Layer>> = {
     entryPoints: ['/simulation'],
   },
   // A node logs in to other nodes like a client. Brokers check records by the rules of the registry.
-  server: { level: 6, pure: false, imports: below(...nodeParts, 'node', 'client', 'registry') },
-  testing: { level: 7, pure: false, imports: below(...nodeParts, 'server', 'world'), tests: below('client') },
-  sim: { level: 7, pure: false, imports: below(...nodeParts, 'client', 'node', 'server', 'world', 'testing') },
+  server: { level: 6, pure: false, imports: below(...nodeParts, 'io-node', 'client', 'registry') },
+  testing: { level: 7, pure: false, imports: below(...nodeParts, 'server', 'io-sim'), tests: below('client') },
+  simulator: {
+    level: 7,
+    pure: false,
+    imports: below(...nodeParts, 'client', 'io-node', 'server', 'io-sim', 'testing'),
+  },
   cli: {
     level: 7,
     pure: false,
@@ -138,7 +142,7 @@ export const layers: Readonly<Record<string, Layer>> = {
       'schema',
       'server',
       'sql',
-      'world',
+      'io-sim',
       'testing',
     ),
   },
@@ -150,4 +154,4 @@ export const layers: Readonly<Record<string, Layer>> = {
 }
 
 /** Packages that the tests of any package may import: the simulated world. */
-export const testOnlyImports: readonly string[] = ['world']
+export const testOnlyImports: readonly string[] = ['io-sim']

@@ -4,7 +4,7 @@ import { nodeBinary, rootDir } from '../lib/cache.ts'
 import type { Checks } from '../lib/checks.ts'
 import { runCommand } from '../lib/process.ts'
 
-const MAIN = join(rootDir, 'packages', 'cli', 'src', 'main.ts')
+const MAIN = join(rootDir, 'packages', 'app', 'cli', 'src', 'main.ts')
 
 /** A command line, and what it reads from standard input. Words are separated by one space. */
 type Line = string | readonly [line: string, stdin: string]

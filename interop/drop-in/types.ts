@@ -34,7 +34,7 @@ function checks(declarations: string): { name: string; code: string }[] {
 const dir = mkdtempSync(join(tmpdir(), 'interop-types-'))
 try {
   const all = checks(readFileSync(join(npmModules, 'kafkajs', 'types', 'index.d.ts'), 'utf8'))
-  const ours = join(rootDir, 'packages', 'client', 'src', 'kafkajs.ts')
+  const ours = join(rootDir, 'packages', 'clients', 'client', 'src', 'kafkajs.ts')
   const lines = all.map(({ name, code }) => `export const of${name} = ${code}`)
   const head = [
     "import type * as Theirs from 'kafkajs'",

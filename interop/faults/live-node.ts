@@ -37,7 +37,7 @@ export class LiveNode {
 
   /** `maxOpenFiles` sets the limit of open files for the process, like `ulimit -n`. */
   spawn(durability: string, maxOpenFiles?: number): Child {
-    const main = join(rootDir, 'packages', 'cli', 'src', 'main.ts')
+    const main = join(rootDir, 'packages', 'app', 'cli', 'src', 'main.ts')
     const dev = ['dev', '--kafka-port', String(this.port), '--http-port', '0', '--data', this.dir, '--json']
     const args = this.#properties === null ? [...dev, '--durability', durability] : ['start', '-c', this.#properties]
     if (maxOpenFiles === undefined) return startChild(nodeBinary, [main, ...args])

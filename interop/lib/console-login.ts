@@ -11,7 +11,7 @@ import { problemsOf } from './console-schemas.ts'
 export async function securedProperties(): Promise<string> {
   const dir = mkdtempSync(join(tmpdir(), 'interop-login-'))
   process.on('exit', () => rmSync(dir, { recursive: true, force: true }))
-  const tls = join(rootDir, 'packages', 'server', 'testdata', 'tls')
+  const tls = join(rootDir, 'packages', 'cluster', 'server', 'testdata', 'tls')
   const [port, controllerPort, httpPort] = [await freePort(), await freePort(), await freePort()]
   const keys = {
     'process.roles': 'broker,controller',

@@ -15,7 +15,7 @@ export interface Program {
   readonly start: readonly string[]
 }
 
-const MAIN = join(rootDir, 'packages', 'cli', 'src', 'main.ts')
+const MAIN = join(rootDir, 'packages', 'app', 'cli', 'src', 'main.ts')
 export const OTTLA: Program = {
   name: 'Ottla',
   command: nodeBinary,

@@ -6,7 +6,7 @@ import { cacheDir, classes, jars, nodeBinary, npmModules, pythonModules, rootDir
 import { runCommand } from '../lib/process.ts'
 import { TOOL_JVM } from '../lib/tools.ts'
 
-export const CERTIFICATES: string = join(rootDir, 'packages', 'server', 'testdata', 'tls')
+export const CERTIFICATES: string = join(rootDir, 'packages', 'cluster', 'server', 'testdata', 'tls')
 
 export interface Login {
   readonly bootstrap: string

@@ -12,7 +12,7 @@ import { Served, type Target } from './target.ts'
 /** The command to test. `OTTLA_INTEROP_COMMAND` replaces it; it is split at spaces. */
 const command: readonly string[] = process.env['OTTLA_INTEROP_COMMAND']?.split(' ') ?? [
   nodeBinary,
-  join(rootDir, 'packages', 'cli', 'src', 'main.ts'),
+  join(rootDir, 'packages', 'app', 'cli', 'src', 'main.ts'),
 ]
 
 export function ottlaChild(args: readonly string[], cwd?: string): Child {

@@ -22,11 +22,11 @@ export const NOT_BUNDLED = ['@node-rs/crc32', 'fs-native-extensions', 'lmdb', 'p
 export async function bundleCommand(outdir) {
   const { metafile } = await build({
     entryPoints: [
-      { in: join(root, 'packages', 'cli', 'src', 'main.ts'), out: 'command' },
+      { in: join(root, 'packages', 'app', 'cli', 'src', 'main.ts'), out: 'command' },
       // The worker of the console's searches. It needs a file with this name.
-      { in: join(root, 'packages', 'console', 'src', 'search', 'worker.ts'), out: 'console-search' },
+      { in: join(root, 'packages', 'services', 'console', 'src', 'search', 'worker.ts'), out: 'console-search' },
       // The threads of a broker for compressed batches.
-      { in: join(root, 'packages', 'server', 'src', 'node', 'summary-thread.ts'), out: 'summary-thread' },
+      { in: join(root, 'packages', 'cluster', 'server', 'src', 'threads', 'summary-thread.ts'), out: 'summary-thread' },
     ],
     outdir,
     bundle: true,

@@ -5,7 +5,7 @@ import { fileURLToPath } from 'node:url'
 import { build } from 'esbuild'
 
 const root = fileURLToPath(new URL('../..', import.meta.url))
-const app = join(root, 'packages', 'console', 'app')
+const app = join(root, 'packages', 'services', 'console', 'app')
 
 /** Writes the files into `outdir`. Resolves to esbuild's metafile. */
 export async function bundleConsole(outdir) {

@@ -22,15 +22,15 @@ describe('the type declarations of a published package', () => {
       mkdirSync(dirname(file), { recursive: true })
       writeFileSync(file, text)
     }
-    emitted('shop/src/index.d.ts', `export * from './order/lines.ts'\n`)
-    emitted('shop/src/order/lines.d.ts', `import type { Order } from '../order.ts'\nexport type Lines = Order[]\n`)
-    emitted('shop/src/order.d.ts', `export type Order = string\n`)
+    emitted('app/shop/src/index.d.ts', `export * from './order/lines.ts'\n`)
+    emitted('app/shop/src/order/lines.d.ts', `import type { Order } from '../order.ts'\nexport type Lines = Order[]\n`)
+    emitted('app/shop/src/order.d.ts', `export type Order = string\n`)
     const shop = {
-      folder: 'shop',
+      folder: 'app/shop',
       manifest: { name: 'shop', exports: { '.': './src/index.ts' } },
     } as unknown as Package
-    copyDeclarations(join(scratch, 'emitted'), scratch, 'shop', [shop])
-    const written = (path: string): string => readFileSync(join(scratch, 'types/shop', path), 'utf8')
+    copyDeclarations(join(scratch, 'emitted'), scratch, 'app/shop', [shop])
+    const written = (path: string): string => readFileSync(join(scratch, 'types/app/shop', path), 'utf8')
     expect(written('index.d.ts')).toContain(`from './order/lines.js'`)
     expect(written('order/lines.d.ts')).toContain(`from '../order.js'`)
     expect(written('order.d.ts')).toContain('type Order')

@@ -54,8 +54,8 @@ export function copyDeclarations(emitted: string, to: string, folder: string, pa
   }
 }
 
-/** `log/format` -> `<emitted>/log/src/format.d.ts` */
+/** `cluster/log/format` -> `<emitted>/cluster/log/src/format.d.ts` */
 function sourceOf(emitted: string, path: string): string {
-  const [folder, ...rest] = path.split('/')
-  return join(emitted, folder!, 'src', `${rest.join('/')}.d.ts`)
+  const [group, folder, ...rest] = path.split('/')
+  return join(emitted, group!, folder!, 'src', `${rest.join('/')}.d.ts`)
 }

@@ -1,7 +1,7 @@
 /** The packages of the workspace, with the exports, `engines` and dependencies that they are published with. */
-import { existsSync, readdirSync, readFileSync } from 'node:fs'
+import { existsSync, globSync, readdirSync, readFileSync } from 'node:fs'
 import { isBuiltin } from 'node:module'
-import { join } from 'node:path'
+import { dirname, join } from 'node:path'
 
 export const root: string = join(import.meta.dirname, '..', '..')
 
@@ -19,7 +19,7 @@ export interface Manifest {
 }
 
 export interface Package {
-  /** The folder below `packages/`. */
+  /** The folder below `packages/`, for example `cluster/log`. */
   readonly folder: string
   readonly manifest: Manifest
 }
@@ -27,7 +27,9 @@ export interface Package {
 /** All packages except private and empty ones. Throws if an export has no source file. */
 export function readPackages(): Package[] {
   const found: Package[] = []
-  for (const folder of readdirSync(join(root, 'packages')).sort()) {
+  for (const folder of globSync('*/*/package.json', { cwd: join(root, 'packages') })
+    .map((file) => dirname(file))
+    .sort()) {
     const manifest = JSON.parse(readFileSync(join(root, 'packages', folder, 'package.json'), 'utf8')) as Manifest
     if (manifest.private === true || !hasSources(folder)) continue
     for (const file of Object.values(manifest.exports)) {

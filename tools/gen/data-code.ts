@@ -1,6 +1,6 @@
 /** Generates TypeScript for the lists: errors, APIs, features. */
 
-import { isEmpty, type Table } from '../../packages/protocol/src/table/schema.ts'
+import { isEmpty, type Table } from '../../packages/core/protocol/src/table/schema.ts'
 
 function rows(text: string): string[][] {
   return text

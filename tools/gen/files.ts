@@ -1,9 +1,9 @@
-/** All generated files of packages/protocol: the path below `src/generated/` and the text. */
+/** All generated files of packages/core/protocol: the path below `src/generated/` and the text. */
 
 import { readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { parseTable } from '../../packages/protocol/src/table/parse.ts'
-import type { Table } from '../../packages/protocol/src/table/schema.ts'
+import { parseTable } from '../../packages/core/protocol/src/table/parse.ts'
+import type { Table } from '../../packages/core/protocol/src/table/schema.ts'
 import { apiKeysCode, apiTableCode, errorsCode, featuresCode } from './data-code.ts'
 import { tableCode } from './message-code.ts'
 import { framedRecordsCode, keyedRecordsCode, registryCode, tableTextCode } from './registry-code.ts'

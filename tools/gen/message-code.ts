@@ -1,6 +1,6 @@
 /** Generates TypeScript for one table: interfaces, functions to create, read and write, and message types. */
 
-import { UNKNOWN_TAG_BYTES } from '../../packages/protocol/src/bytes/limits.ts'
+import { UNKNOWN_TAG_BYTES } from '../../packages/core/protocol/src/bytes/limits.ts'
 import {
   contains,
   type Field,
@@ -12,7 +12,7 @@ import {
   type Message,
   type Table,
   type Versions,
-} from '../../packages/protocol/src/table/schema.ts'
+} from '../../packages/core/protocol/src/table/schema.ts'
 import { chooseExpression, chooseStatements, describeVersions, rangeCondition, runs } from './ranges.ts'
 import {
   elementMemory,

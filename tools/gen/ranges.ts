@@ -1,6 +1,6 @@
 /** Generates code that depends on the version. Neighboring versions with the same code share a branch. */
 
-import { MAX_VERSION, type Versions } from '../../packages/protocol/src/table/schema.ts'
+import { MAX_VERSION, type Versions } from '../../packages/core/protocol/src/table/schema.ts'
 
 export interface Run {
   readonly first: number

@@ -6,7 +6,7 @@ import {
   INTEGER_BYTES,
   OBJECT_BYTES,
   SLOT_BYTES,
-} from '../../packages/protocol/src/bytes/limits.ts'
+} from '../../packages/core/protocol/src/bytes/limits.ts'
 import {
   contains,
   type Field,
@@ -18,7 +18,7 @@ import {
   type Message,
   type Struct,
   type Versions,
-} from '../../packages/protocol/src/table/schema.ts'
+} from '../../packages/core/protocol/src/table/schema.ts'
 
 export interface StructModel {
   readonly message: Message

@@ -28,10 +28,10 @@ const everywhere: readonly Ban[] = [
 
 /** Files of pure packages that may make such a call, with the reason. */
 const exempt: Readonly<Record<string, string>> = {
-  'packages/protocol/src/compression/zlib.ts': 'zlib, synchronous: a pure function of its input',
-  'packages/client/src/kafkajs/surroundings.ts': 'programs written for KafkaJS expect its log on the console',
-  'packages/streams/src/cluster/threads.ts': 'only programs with `numStreamThreads` start worker threads',
-  'packages/streams/src/dsl/print.ts': 'the step `print` writes to the console, as in Java',
+  'packages/core/protocol/src/compression/zlib.ts': 'zlib, synchronous: a pure function of its input',
+  'packages/clients/client/src/kafkajs/surroundings.ts': 'programs written for KafkaJS expect its log on the console',
+  'packages/clients/streams/src/cluster/threads.ts': 'only programs with `numStreamThreads` start worker threads',
+  'packages/clients/streams/src/dsl/print.ts': 'the step `print` writes to the console, as in Java',
 }
 
 export function banned(files: readonly SourceFile[]): Finding[] {

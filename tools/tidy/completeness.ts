@@ -7,12 +7,14 @@ export function apis(files: readonly SourceFile[]): Finding[] {
   const handlers = new Set(
     files.flatMap(
       (file) =>
-        /^packages\/(?:broker|controller|dispatch)\/src\/handlers\/(\d{3})-[a-z-]+\.ts$/.exec(file.path)?.[1] ?? [],
+        /^packages\/cluster\/(?:broker|controller|dispatch)\/src\/handlers\/(\d{3})-[a-z-]+\.ts$/.exec(
+          file.path,
+        )?.[1] ?? [],
     ),
   )
   const findings: Finding[] = []
   for (const file of files) {
-    const match = /^packages\/protocol\/tables\/apis\/(\d{3})-([a-z-]+)\.txt$/.exec(file.path)
+    const match = /^packages\/core\/protocol\/tables\/apis\/(\d{3})-([a-z-]+)\.txt$/.exec(file.path)
     if (match === null) continue
     const [, number, name] = match as unknown as [string, string, string]
     const row = new RegExp(`^\\| ${Number(number)} \\|[^|]*\\| ([^|]*)\\|`, 'm').exec(design)
@@ -35,7 +37,7 @@ export function apis(files: readonly SourceFile[]): Finding[] {
 export function scripts(files: readonly SourceFile[]): Finding[] {
   const findings: Finding[] = []
   for (const file of files) {
-    if (!/^packages\/[^/]+\/testdata\/[^/]+\.txt$/.test(file.path)) continue
+    if (!/^packages\/[^/]+\/[^/]+\/testdata\/[^/]+\.txt$/.test(file.path)) continue
     const owner = packageOf(file.path)
     const name = file.path.split('/').at(-1)!
     const run = files.some(
@@ -55,7 +57,7 @@ export function documents(files: readonly SourceFile[]): Finding[] {
   const reasons = files.find((file) => file.path === 'docs/dependencies.md')?.text ?? ''
   const findings: Finding[] = []
   for (const file of files) {
-    if (file.path !== 'package.json' && !/^packages\/[^/]+\/package\.json$/.test(file.path)) continue
+    if (file.path !== 'package.json' && !/^packages\/[^/]+\/[^/]+\/package\.json$/.test(file.path)) continue
     const readme = file.path.replace('package.json', 'README.md')
     if (!paths.has(readme)) findings.push({ path: file.path, line: 0, message: `there is no ${readme}` })
     const json = JSON.parse(file.text) as Record<string, Record<string, string> | undefined>

@@ -37,9 +37,9 @@ export function readFiles(root: string): SourceFile[] {
   return files
 }
 
-/** `packages/log/src/x.ts` -> `log`. null for files outside packages. */
+/** `packages/cluster/log/src/x.ts` -> `log`. null for files outside packages. */
 export function packageOf(path: string): string | null {
-  return /^packages\/([^/]+)\//.exec(path)?.[1] ?? null
+  return /^packages\/[^/]+\/([^/]+)\//.exec(path)?.[1] ?? null
 }
 
 export function isTest(path: string): boolean {

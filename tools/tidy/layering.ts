@@ -35,7 +35,7 @@ function importProblem(
 ): string | null {
   const layer = table[from]!
   if (target.startsWith('.')) {
-    const depth = path.split('/').length - 3
+    const depth = path.split('/').length - 4
     const ups = target.split('/').filter((part) => part === '..').length
     return ups >= depth + 1 ? `reaches outside its package: import ${target} by package name` : null
   }

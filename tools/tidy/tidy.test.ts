@@ -11,8 +11,8 @@ const messages = (findings: readonly Finding[]): string[] => findings.map((findi
 
 describe('layering', () => {
   it('allows only imports that go down', () => {
-    expect(layering([file('packages/log/src/a.ts', `import { x } from '@ottla/base'\n`)])).toEqual([])
-    expect(messages(layering([file('packages/log/src/a.ts', `import { x } from '@ottla/broker'\n`)]))).toEqual([
+    expect(layering([file('packages/cluster/log/src/a.ts', `import { x } from '@ottla/base'\n`)])).toEqual([])
+    expect(messages(layering([file('packages/cluster/log/src/a.ts', `import { x } from '@ottla/broker'\n`)]))).toEqual([
       'log may not import broker (tools/layers.ts)',
     ])
   })
@@ -23,44 +23,52 @@ describe('layering', () => {
       `export { a } from '@ottla/server'\n`,
       `const a = await import('@ottla/server')\n`,
     ]
-    for (const text of bad) expect(layering([file('packages/base/src/a.ts', text)]), text).toHaveLength(1)
+    for (const text of bad) expect(layering([file('packages/core/base/src/a.ts', text)]), text).toHaveLength(1)
   })
   it('allows only imports of the index of a package', () => {
     expect(
-      messages(layering([file('packages/log/src/a.ts', `import { x } from '@ottla/base/src/heap.ts'\n`)])),
+      messages(layering([file('packages/cluster/log/src/a.ts', `import { x } from '@ottla/base/src/heap.ts'\n`)])),
     ).toEqual(['imports a file inside base: import from @ottla/base instead'])
-    expect(layering([file('packages/log/src/a.ts', `import { x } from '../../base/src/heap.ts'\n`)])).toHaveLength(1)
+    expect(
+      layering([file('packages/cluster/log/src/a.ts', `import { x } from '../../raft/src/index.ts'\n`)]),
+    ).toHaveLength(1)
   })
   it('lets tests use the simulated world', () => {
-    expect(layering([file('packages/log/src/a.test.ts', `import { SimDisk } from '@ottla/world'\n`)])).toEqual([])
-    expect(layering([file('packages/log/src/a.ts', `import { SimDisk } from '@ottla/world'\n`)])).toHaveLength(1)
+    expect(layering([file('packages/cluster/log/src/a.test.ts', `import { SimDisk } from '@ottla/io-sim'\n`)])).toEqual(
+      [],
+    )
+    expect(layering([file('packages/cluster/log/src/a.ts', `import { SimDisk } from '@ottla/io-sim'\n`)])).toHaveLength(
+      1,
+    )
   })
   it('checks package.json against the table', () => {
-    expect(layering([file('packages/base/package.json', '{"dependencies":{"@ottla/log":"0.1.0"}}')])).toHaveLength(1)
+    expect(layering([file('packages/core/base/package.json', '{"dependencies":{"@ottla/log":"0.1.0"}}')])).toHaveLength(
+      1,
+    )
   })
 })
 
 describe('banned', () => {
   it('shows the replacement', () => {
-    expect(messages(banned([file('packages/log/src/a.ts', 'const t = Date.now()')]))).toEqual([
+    expect(messages(banned([file('packages/cluster/log/src/a.ts', 'const t = Date.now()')]))).toEqual([
       'Date.now is banned here: use clock.now()',
     ])
   })
   it('ignores comments, tests and packages that are not pure', () => {
-    expect(banned([file('packages/log/src/a.ts', '// Date.now() would jump\n/* setTimeout( */')])).toEqual([])
-    expect(banned([file('packages/log/src/a.test.ts', 'Date.now()')])).toEqual([])
-    expect(banned([file('packages/server/src/a.ts', 'Date.now()')])).toEqual([])
+    expect(banned([file('packages/cluster/log/src/a.ts', '// Date.now() would jump\n/* setTimeout( */')])).toEqual([])
+    expect(banned([file('packages/cluster/log/src/a.test.ts', 'Date.now()')])).toEqual([])
+    expect(banned([file('packages/cluster/server/src/a.ts', 'Date.now()')])).toEqual([])
   })
   it('finds forgotten notes in comments', () => {
-    expect(banned([file('packages/server/src/a.ts', `// ${'TO'}${'DO'}: later`)])).toHaveLength(1)
+    expect(banned([file('packages/cluster/server/src/a.ts', `// ${'TO'}${'DO'}: later`)])).toHaveLength(1)
   })
 })
 
 describe('functions', () => {
   it('accepts seventy lines and refuses more', () => {
     const body = (lines: number): string => `export function f(): void {\n${'  g()\n'.repeat(lines - 2)}}\n`
-    expect(functions([file('packages/log/src/a.ts', body(70))])).toEqual([])
-    expect(messages(functions([file('packages/log/src/a.ts', body(71))]))).toEqual([
+    expect(functions([file('packages/cluster/log/src/a.ts', body(70))])).toEqual([])
+    expect(messages(functions([file('packages/cluster/log/src/a.ts', body(71))]))).toEqual([
       'the function has 71 lines, but the limit is 70: split it',
     ])
   })
@@ -74,8 +82,8 @@ describe('words', () => {
 })
 
 describe('completeness', () => {
-  const table = file('packages/protocol/tables/apis/012-heartbeat.txt', '')
-  const handler = file('packages/broker/src/handlers/012-heartbeat.ts', '')
+  const table = file('packages/core/protocol/tables/apis/012-heartbeat.txt', '')
+  const handler = file('packages/cluster/broker/src/handlers/012-heartbeat.ts', '')
   const design = (status: string): SourceFile => file('docs/design.md', `| 12 | Heartbeat | ${status} |\n`)
   it('requires a correct row for each API', () => {
     expect(apis([table, handler])).toHaveLength(1)
@@ -85,16 +93,16 @@ describe('completeness', () => {
     expect(apis([table, design('transactions')])).toEqual([])
   })
   it('requires a test for each script', () => {
-    const script = file('packages/rsm/testdata/revert.txt', '')
+    const script = file('packages/cluster/state-machine/testdata/revert.txt', '')
     expect(scripts([script])).toHaveLength(1)
-    expect(scripts([script, file('packages/rsm/src/a.test.ts', `run('revert.txt')`)])).toEqual([])
+    expect(scripts([script, file('packages/cluster/state-machine/src/a.test.ts', `run('revert.txt')`)])).toEqual([])
   })
   it('requires a README for each package and a reason for each dependency', () => {
-    const manifest = file('packages/log/package.json', '{"dependencies":{"left-pad":"1.0.0"}}')
+    const manifest = file('packages/cluster/log/package.json', '{"dependencies":{"left-pad":"1.0.0"}}')
     expect(documents([manifest])).toHaveLength(2)
-    const rest = [file('packages/log/README.md', ''), file('docs/dependencies.md', '`left-pad` pads')]
+    const rest = [file('packages/cluster/log/README.md', ''), file('docs/dependencies.md', '`left-pad` pads')]
     expect(documents([manifest, ...rest])).toEqual([])
-    const loose = file('packages/log/package.json', '{"dependencies":{"left-pad":"^1.0.0"}}')
+    const loose = file('packages/cluster/log/package.json', '{"dependencies":{"left-pad":"^1.0.0"}}')
     expect(messages(documents([loose, ...rest]))).toEqual(['left-pad ^1.0.0: pin it exactly'])
   })
 })

@@ -1,0 +1,135 @@
+/** `ottla dev`: a node for development. It formats its directory itself, and prints a banner and a line for each event. */
+import { join, resolve } from 'node:path'
+import { type Disk, DiskError, MetricRegistry } from '@ottla/base'
+import { BrokerConfig } from '@ottla/metadata'
+import {
+  createTopics,
+  devProperties,
+  ListenError,
+  lineLogger,
+  NodeClock,
+  NodeDisk,
+  type TopicSpec,
+} from '@ottla/server'
+import { activityLines } from '../activity.ts'
+import { banner, bannerJson, type Started, styleFor } from '../banner.ts'
+import { CliError } from '../cli-error.ts'
+import { DEFAULT_DIR, type DevOptions, ignoreByGit, otherPort, shortest, topicOf } from '../dev-options.ts'
+import { CONNECTORS_TOPIC, type DevServices, runConnectors, startDevServices } from '../dev-services.ts'
+import { devCommand, ottlaCommand } from '../own-command.ts'
+import { RunningNode } from '../run-node.ts'
+
+const HOST = '127.0.0.1'
+
+export async function dev(options: DevOptions): Promise<void> {
+  const topics = options.topic.map(topicOf)
+  const dataDir = options.memory === true ? null : resolve(options.data ?? DEFAULT_DIR)
+  const clock = new NodeClock()
+  const isQuiet = options.json === true
+  const running = await RunningNode.start({
+    config: new BrokerConfig(
+      devProperties({
+        logDir: dataDir === null ? '/kafka' : join(dataDir, 'kafka'),
+        kafkaPort: options.kafkaPort,
+        config: { 'ottla.durability': options.durability },
+      }),
+    ),
+    clock,
+    disk: dataDir === null ? await memoryDisk(clock) : new NodeDisk(),
+    logger: lineLogger(clock, 'warn', (line) => process.stderr.write(line)),
+    consoleLogger: lineLogger(clock, 'info', (line) => process.stderr.write(line)),
+    metrics: new MetricRegistry(),
+    ...(isQuiet
+      ? {}
+      : {
+          events: activityLines(
+            (line) => process.stdout.write(line),
+            () => clock.now(),
+          ),
+        }),
+    http: { host: HOST, port: options.httpPort },
+    remedies: {
+      port: (port) => `Stop that process, or start a second node: ${secondNode(options, otherPort(port))}`,
+      directory: `Stop that process, or start a second node: ${secondNode(options, options.kafkaPort)}`,
+    },
+    node: { formatIfEmpty: true, bindControllerListeners: false },
+  }).catch(async (error: Error) => {
+    const isPortBusy = error.cause instanceof ListenError && error.cause.code === 'EADDRINUSE'
+    if (!isPortBusy || dataDir === null || !(await isInUse(dataDir))) throw error
+    throw new CliError(
+      `Ottla already runs here: port ${options.kafkaPort} and the data in ${shortest(dataDir)} are in use. Use it, stop it, or start a second node: ${secondNode(options, otherPort(options.kafkaPort))}`,
+    )
+  })
+  let services: DevServices
+  try {
+    if (dataDir !== null && options.data === undefined) await ignoreByGit(dataDir)
+    await createTopics(running.node.broker, topics)
+    services = await startServices(running, options)
+  } catch (error) {
+    await running.close()
+    throw error
+  }
+  const started = startedOf(running, services, dataDir, topics)
+  process.stdout.write(isQuiet ? bannerJson(started) : banner(started, styleFor(process.stdout, process.env)))
+  if (running.node.broker.metadata.image.topics.topic(CONNECTORS_TOPIC) !== undefined) runConnectors(services.connect)
+  process.exitCode = await running.untilStopped((why) => {
+    if (!isQuiet) process.stdout.write(`  stopping (${why})\n`)
+  })
+}
+
+/** True if another node uses the directory. */
+async function isInUse(dataDir: string): Promise<boolean> {
+  try {
+    const lock = await new NodeDisk().lock(join(dataDir, 'kafka', '.lock'))
+    await lock.release()
+    return false
+  } catch (error) {
+    return error instanceof DiskError && error.code === 'ELOCKED'
+  }
+}
+
+/** A command that works while another node runs with the default port and directory. */
+function secondNode(options: DevOptions, port: number): string {
+  const where = options.memory === true ? '--memory' : `--data ${DEFAULT_DIR}/${port}`
+  return `${devCommand()} --kafka-port ${port} ${where}`
+}
+
+async function startServices(running: RunningNode, options: DevOptions): Promise<DevServices> {
+  const services = await startDevServices(options, () => [addressOf(running)])
+  running.useServices(services)
+  // The user hears of a wrong file now, and not when the first request comes.
+  if (options.connector.length > 0) await services.connect.open()
+  return services
+}
+
+function addressOf(running: RunningNode): string {
+  const { host, port } = running.node.addresses.get('PLAINTEXT')!
+  return `${host}:${port}`
+}
+
+function startedOf(
+  running: RunningNode,
+  { registry, connect }: DevServices,
+  dataDir: string | null,
+  topics: readonly TopicSpec[],
+): Started {
+  const { host, port } = running.http!
+  return {
+    kafka: addressOf(running),
+    http: `http://${host}:${port}`,
+    registry: registry.url,
+    connect: connect.url,
+    data: dataDir,
+    shownData: dataDir === null ? null : shortest(dataDir),
+    clusterId: running.node.clusterId,
+    readyMs: Math.round(performance.now()),
+    topic: topics[0]?.name ?? 'hello',
+    command: ottlaCommand(),
+    memoryCommand: `${devCommand()} --memory`,
+  }
+}
+
+async function memoryDisk(clock: NodeClock): Promise<Disk> {
+  const { MemoryDisk } = await import('@ottla/io-sim')
+  return new MemoryDisk(clock)
+}

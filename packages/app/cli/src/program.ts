@@ -1,0 +1,217 @@
+/** The subcommands of `ottla` and their options. The files in `commands/` do the work. */
+import { Command, Help, InvalidArgumentError, Option } from 'commander'
+import type { StartOptions } from './commands/start.ts'
+import type { StorageFormatOptions } from './commands/storage-format.ts'
+import type { StorageInfoOptions } from './commands/storage-info.ts'
+import type { DebugLogOptions } from './debug/debug-log.ts'
+import type { DevOptions } from './dev-options.ts'
+import { addLazyCommands } from './lazy-commands.ts'
+import { helpAsTyped } from './own-command.ts'
+import { port } from './port.ts'
+import { VERSION } from './version.ts'
+
+/** Exit code for wrong arguments. */
+const USAGE_ERROR = 2
+/** Each is a process, and `ottla dev` gives each a port in a row. */
+const MAX_LOCAL_BROKERS = 9
+
+export function program(): Command {
+  const root = new Command('ottla')
+  root
+    .description('Apache Kafka in TypeScript')
+    .version(VERSION, '-V, --version')
+    .showHelpAfterError('(--help shows all commands and options)')
+    .enablePositionalOptions()
+    .configureOutput({
+      writeOut: (text) => void process.stdout.write(helpAsTyped(text)),
+      writeErr: (text) => void process.stderr.write(helpAsTyped(text)),
+    })
+    .configureHelp({ optionDescription: descriptionOf })
+    .exitOverride(({ exitCode }) => process.exit(exitCode === 0 ? 0 : USAGE_ERROR))
+    .addHelpText('after', EXAMPLES)
+  addDev(root)
+  addLazyCommands(root)
+  addStart(root)
+  addStorage(root)
+  addDebug(root)
+  root
+    .helpCommand(false)
+    .command('help')
+    .description('shows the help of a command')
+    .argument('[command...]')
+    .action(async (names: string[]) => void (await root.parseAsync([...names, '--help'], { from: 'user' })))
+  return root
+}
+
+/** Options that may be repeated begin with an empty list. The help does not show it as their default. */
+function descriptionOf(option: Option): string {
+  const isEmptyList = Array.isArray(option.defaultValue) && option.defaultValue.length === 0
+  return isEmptyList ? option.description : new Help().optionDescription(option)
+}
+
+const EXAMPLES = `
+Examples:
+  ottla dev                                     a broker on 127.0.0.1:9092, its data in ./.ottla
+  ottla dev --memory --topic orders:6           nothing on disk, with a new topic
+  ottla topic create orders -p 6                with any Kafka cluster: -b host:port
+  ottla group lag                               shows how far consumers are behind
+  ottla start -c server.properties              a node with a configuration of Apache Kafka
+  ottla storage format -t $(ottla storage random-uuid) -c server.properties --standalone
+  ottla debug log data/kafka/orders-0/00000000000000000000.log`
+
+function addDev(root: Command): void {
+  root
+    .command('dev')
+    .description('starts a broker for development on this machine')
+    .option('--brokers <count>', 'a cluster of so many processes, with three copies of each topic', brokerCount, 1)
+    .option('--kafka-port <port>', 'port of the Kafka listener; 0 takes a free one', port, 9092)
+    .option('--http-port <port>', 'port of the console and of /metrics; 0 takes a free one', port, 8080)
+    .option('--registry-port <port>', 'port of the schema registry (default: 8081); 0 takes a free one', port)
+    .option('--connect-port <port>', 'port of Kafka Connect (default: 8083); 0 takes a free one', port)
+    .option('--connector <file or package>', 'a connector of your own for Kafka Connect; may be repeated', collect, [])
+    .addOption(new Option('--port <port>').hideHelp().argParser(whichPort))
+    .addOption(new Option('--data <dir>', 'directory for the data (default: ./.ottla)').conflicts('memory'))
+    .option('--memory', 'keep everything in memory')
+    .option('--topic <name:partitions>', 'creates this topic at the start; may be repeated', collect, [])
+    .addOption(
+      new Option(
+        '--durability <policy>',
+        'acknowledged records survive a power loss (fsync) or only a killed process (os)',
+      )
+        .choices(['fsync', 'interval', 'os'])
+        .default('fsync'),
+    )
+    .option('--json', 'print the banner as one line of JSON, and nothing else')
+    .addHelpText(
+      'after',
+      `
+Some defaults differ from Apache Kafka: internal topics have one partition and one replica, and a new group does not wait for
+more members (group.initial.rebalance.delay.ms=0).
+
+Examples:
+  ottla dev --topic orders:6 --topic payments:3
+  ottla dev --brokers 3                         then kill one of them, and see how clients go on
+  ottla dev --kafka-port 19092 --http-port 18080 --data ./scratch`,
+    )
+    .action(async (options: DevOptions) => {
+      if (options.brokers > 1) await (await import('./commands/dev-cluster.ts')).devCluster(options)
+      else await (await import('./commands/dev.ts')).dev(options)
+    })
+}
+
+function addStart(root: Command): void {
+  root
+    .command('start')
+    .description('starts a node with a server.properties that was written for Apache Kafka')
+    .requiredOption('-c, --config <file>', 'server.properties')
+    .option('--override <key=value>', 'replaces one key of the file; may be repeated', collect, [])
+    .addHelpText(
+      'after',
+      `
+Keys that only Ottla has, in the same file:
+  ottla.durability=fsync|interval|os    when records are flushed to disk (default fsync: before the acknowledgement; os: as in Apache Kafka)
+  ottla.allow.remote.plaintext=true     other machines may connect, without authentication
+  ottla.audit.topic=audit               a topic that gets all changes, refused requests and failed logins (default: only the log)
+  ottla.http.address=127.0.0.1:8080     the console, /metrics, /healthz and /readyz (default: none)
+
+Example:
+  ottla start -c server.properties --override log.retention.hours=24`,
+    )
+    .action(async (options: StartOptions) => await (await import('./commands/start.ts')).start(options))
+}
+
+function addStorage(root: Command): void {
+  const storage = root
+    .command('storage')
+    .description('formats the directories of a node and shows their state, like kafka-storage')
+  storage
+    .command('format')
+    .description('formats the directories of a node')
+    .requiredOption('-t, --cluster-id <id>', 'id of the cluster, for example from random-uuid')
+    .requiredOption('-c, --config <file>', 'server.properties')
+    .option('-s, --standalone', 'the node is the only voter of its quorum')
+    .option('-r, --release-version <version>', 'use the features of this release, for example 4.2 (default: 4.3-IV0)')
+    .option('-f, --feature <name=level>', 'level of one feature; may be repeated', collect, [])
+    .option('-g, --ignore-formatted', 'do not change directories that are formatted already')
+    .option('-I, --initial-controllers <list>', 'the voters of the quorum: id@host:port:directoryId,...')
+    .option('-N, --no-initial-controllers', 'the node joins an existing quorum')
+    .option('-S, --add-scram <user>', 'SCRAM-SHA-256=[name=USER,password=PASSWORD]; may be repeated', collect, [])
+    .action(
+      async (options: StorageFormatOptions) =>
+        await (await import('./commands/storage-format.ts')).storageFormat(options),
+    )
+  storage
+    .command('info')
+    .description('shows which cluster and node the directories belong to')
+    .requiredOption('-c, --config <file>', 'server.properties')
+    .action(
+      async (options: StorageInfoOptions) => await (await import('./commands/storage-info.ts')).storageInfo(options),
+    )
+  storage
+    .command('random-uuid')
+    .description('prints a random id for a cluster')
+    .action(async () => (await import('./commands/storage-uuid.ts')).storageUuid())
+}
+
+function addDebug(root: Command): void {
+  const debug = root.command('debug').description("shows Kafka's messages and files in readable form")
+  const lines = async (): Promise<AsyncIterable<string>> => (await import('./lines.ts')).linesOf(process.stdin)
+  debug
+    .command('message')
+    .description('reads lines {"type","version","hex"}, and prints each message as JSON and encoded again')
+    .action(async () => {
+      const { debugMessage } = await import('./debug/debug-message.ts')
+      await debugMessage(await lines(), printLine)
+    })
+  debug
+    .command('batches')
+    .description('reads lines {"hex"} with record batches, and prints their content')
+    .action(async () => {
+      const { debugBatches } = await import('./debug/debug-batches.ts')
+      await debugBatches(await lines(), printLine)
+    })
+  debug
+    .command('log')
+    .description('prints a segment, index, snapshot or checkpoint as kafka-dump-log does')
+    .argument('<file...>', 'files of a log directory')
+    .addOption(
+      new Option(
+        '--decoder <name>',
+        'format of keys and values (default: chosen by the name of the directory)',
+      ).choices([
+        'string',
+        'offsets',
+        'transaction-log',
+        'share-group-state',
+        'cluster-metadata',
+        'remote-log-metadata',
+      ]),
+    )
+    .option('--skip-record-metadata', 'print only the key and payload of records')
+    .option('--index-sanity-check', 'only check indexes, as a starting broker does')
+    .option('--verify-index-only', 'compare indexes with their segments, without printing them')
+    .action(async (files: string[], options: DebugLogOptions) => {
+      const { debugLog } = await import('./debug/debug-log.ts')
+      for (const file of files) await debugLog(file, printLine, options)
+    })
+}
+
+function printLine(line: string): void {
+  process.stdout.write(`${line}\n`)
+}
+
+function collect(value: string, before: readonly string[]): string[] {
+  return [...before, value]
+}
+
+function whichPort(): never {
+  throw new InvalidArgumentError('Write --kafka-port, or --http-port for the port of the metrics.')
+}
+
+function brokerCount(text: string): number {
+  const value = Number(text)
+  if (!/^\d+$/.test(text) || value < 1 || value > MAX_LOCAL_BROKERS) {
+    throw new InvalidArgumentError(`A cluster on this machine has 1 to ${MAX_LOCAL_BROKERS} brokers.`)
+  }
+  return value
+}

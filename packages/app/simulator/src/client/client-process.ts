@@ -1,0 +1,46 @@
+/** A process that uses Ottla's own client, on a machine of its own. */
+import { silentLogger, sleep } from '@ottla/base'
+import { Kafka } from '@ottla/client'
+import { nodeCryptography } from '@ottla/io-node'
+import { ProcessClock, type SimHost } from '@ottla/io-sim'
+import { BROKER_PORT, hostsOf } from '../shapes.ts'
+import type { World } from '../world.ts'
+
+export class ClientProcess {
+  readonly kafka: Kafka
+  readonly clock: ProcessClock
+  readonly #world: World
+  readonly #host: SimHost
+
+  /** `machine` may have had other processes before. */
+  constructor(world: World, machine: string, life = 0) {
+    this.#world = world
+    this.#host = world.network.host(machine)
+    this.clock = new ProcessClock(world.clock)
+    this.kafka = new Kafka({
+      brokers: hostsOf(world.shape, 'broker').map((host) => `${host}:${BROKER_PORT}`),
+      world: {
+        clock: this.clock,
+        random: world.random.fork(`${machine} ${life}`),
+        network: this.#host,
+        cryptography: nodeCryptography,
+        logger: silentLogger,
+      },
+    })
+  }
+
+  /** SIGKILL. */
+  kill(): void {
+    this.clock.kill()
+    this.#host.kill()
+  }
+
+  /** SIGSTOP, and SIGCONT after this time. */
+  async pause(ms: number): Promise<void> {
+    this.clock.pause()
+    this.#host.pause()
+    await sleep(this.#world.clock, ms)
+    this.#host.resume()
+    this.clock.resume()
+  }
+}

@@ -1,0 +1,224 @@
+/**
+ * The machine of a client, with a connection to each broker that it needs. It finds leaders through Metadata and coordinators
+ * through FindCoordinator, like a real client. Producer, consumer and admin use it.
+ */
+import { NetworkError, sleep } from '@ottla/base'
+import type { SimRandom } from '@ottla/io-sim'
+import { PeerConnection } from '@ottla/net'
+import {
+  createFindCoordinatorRequest,
+  createMetadataRequest,
+  ErrorCode,
+  FindCoordinatorRequestType,
+  FindCoordinatorResponseType,
+  type MessageType,
+  MetadataRequestType,
+  MetadataResponseType,
+  ProtocolError,
+} from '@ottla/protocol'
+import { keyOf, type PartitionRef } from '../history.ts'
+import { BROKER_PORT, hostOf, hostsOf } from '../shapes.ts'
+import type { World } from '../world.ts'
+
+/** Virtual ms after which a client gives up connecting. No fault lasts that long. */
+const REACH_LIMIT_MS = 300_000
+/** The first version of Metadata with topic ids. */
+const FIRST_METADATA_WITH_IDS = 10
+const FIRST_FIND_WITH_TYPE = 1
+const FIRST_FIND_WITH_KEYS = 4
+
+/** The kinds of coordinators in FindCoordinator. */
+export const KeyType = { GROUP: 0, TRANSACTION: 1 } as const
+
+/** After these errors, the client looks for the leader or the coordinator again, because it may have moved to another broker. */
+const STALE: ReadonlySet<number> = new Set([
+  ErrorCode.NOT_LEADER_OR_FOLLOWER,
+  ErrorCode.NOT_COORDINATOR,
+  ErrorCode.COORDINATOR_NOT_AVAILABLE,
+  ErrorCode.LEADER_NOT_AVAILABLE,
+  ErrorCode.FENCED_LEADER_EPOCH,
+  ErrorCode.UNKNOWN_LEADER_EPOCH,
+  ErrorCode.UNKNOWN_TOPIC_OR_PARTITION,
+  ErrorCode.UNKNOWN_TOPIC_ID,
+  ErrorCode.KAFKA_STORAGE_ERROR,
+  ErrorCode.REQUEST_TIMED_OUT,
+])
+
+/** No broker could be reached for `REACH_LIMIT_MS`. */
+export class Unreachable extends Error {
+  override name = 'Unreachable'
+}
+
+export class Client {
+  readonly name: string
+  readonly world: World
+  readonly random: SimRandom
+  readonly #timeoutMs: number
+  readonly #peers = new Map<string, PeerConnection>()
+  /** The machine of each leader by partition. */
+  readonly #leaders = new Map<string, string>()
+  /** The machine of each coordinator by key type and key. */
+  readonly #coordinators = new Map<string, string>()
+
+  constructor(world: World, name: string, timeoutMs?: number) {
+    this.world = world
+    this.name = name
+    this.random = world.random.fork(name)
+    this.#timeoutMs = timeoutMs ?? this.random.pick([1_500, 4_000, 15_000])
+  }
+
+  /** A connection to any broker. Throws Unreachable. */
+  async anyone(): Promise<PeerConnection> {
+    const { clock, shape } = this.world
+    const deadline = clock.monotonic() + REACH_LIMIT_MS
+    while (clock.monotonic() < deadline) {
+      const open = [...this.#peers.values()].filter(({ closed }) => !closed)
+      if (open.length > 0) return this.random.pick(open)
+      const peer = await this.#reach(this.random.pick(hostsOf(shape, 'broker')))
+      if (peer !== null) return peer
+    }
+    throw new Unreachable(`${this.name} did not reach a broker within ${REACH_LIMIT_MS} ms`)
+  }
+
+  /**
+   * A connection to the leader of the partition. If no broker knows one, for example after the topic was deleted, a connection to any
+   * broker. Throws Unreachable.
+   */
+  async leader(at: PartitionRef): Promise<PeerConnection> {
+    return await this.#responsible(this.#leaders, keyOf(at), () => this.#findLeaders())
+  }
+
+  /** False if the client knows that another machine leads the partition. */
+  mayLead(broker: string, at: PartitionRef): boolean {
+    return (this.#leaders.get(keyOf(at)) ?? broker) === broker
+  }
+
+  /** A connection to the coordinator of a group or of a transactional id. Looking for it creates its internal topic. Throws Unreachable. */
+  async coordinator(key: string, keyType: number = KeyType.GROUP): Promise<PeerConnection> {
+    const name = `${keyType} ${key}`
+    for (;;) {
+      const peer = await this.#responsible(this.#coordinators, name, () => this.#findCoordinator(key, keyType))
+      if (this.#coordinators.has(name)) return peer
+      await this.pause(200)
+    }
+  }
+
+  /** Tell the client each error code, so that it looks again for leaders and coordinators when they have moved. */
+  heard(errorCode: number): void {
+    if (STALE.has(errorCode)) this.#forget()
+  }
+
+  /** A random version that both sides support, not below `least`. Old versions are used too, because old clients exist. */
+  versionFor(peer: PeerConnection, type: MessageType<unknown>, least: number): number {
+    const highest = peer.versionFor(type)
+    if (highest === null || highest < least) throw new ProtocolError(`no version of ${type.name} at or above ${least}`)
+    return this.random.chance(0.5) ? highest : least + this.random.below(highest - least + 1)
+  }
+
+  /** Sends one request once, to any broker by default. Throws NetworkError if its outcome is unknown, and Unreachable. */
+  async call<Q, R>(
+    types: { readonly request: MessageType<Q>; readonly response: MessageType<R> },
+    least: number,
+    body: (version: number) => Q,
+    to?: PeerConnection,
+  ): Promise<{ readonly answer: R; readonly version: number; readonly broker: string }> {
+    const peer = to ?? (await this.anyone())
+    const version = this.versionFor(peer, types.request as MessageType<unknown>, least)
+    const answer = await peer.request(types.request, types.response, version, body(version))
+    return { answer, version, broker: peer.address.host }
+  }
+
+  async pause(atMostMs: number): Promise<void> {
+    await sleep(this.world.clock, this.random.float() * atMostMs)
+  }
+
+  close(): void {
+    for (const peer of this.#peers.values()) peer.close()
+    this.#peers.clear()
+  }
+
+  #forget(): void {
+    this.#leaders.clear()
+    this.#coordinators.clear()
+  }
+
+  async #responsible(
+    known: ReadonlyMap<string, string>,
+    key: string,
+    find: () => Promise<void>,
+  ): Promise<PeerConnection> {
+    // The broker that was responsible may be dead, and another one may have taken over.
+    for (let attempt = 0; attempt < 2; attempt++) {
+      if (!known.has(key)) await find()
+      const host = known.get(key)
+      const peer = host === undefined ? null : await this.#reach(host)
+      if (peer !== null) return peer
+      this.#forget()
+    }
+    return await this.anyone()
+  }
+
+  /** null if the broker does not answer. */
+  async #reach(host: string): Promise<PeerConnection | null> {
+    const { clock, network } = this.world
+    const known = this.#peers.get(host)
+    if (known !== undefined && !known.closed) return known
+    // The connection broke. Perhaps another broker has taken over, so look again before the next request.
+    if (this.#peers.delete(host)) this.#forget()
+    try {
+      const peer = await PeerConnection.connect({
+        network: network.host(this.name),
+        address: { host, port: BROKER_PORT },
+        clock,
+        clientId: this.name,
+        requestTimeoutMs: this.#timeoutMs,
+      })
+      await peer.apiVersions('ottla-sim', '1')
+      this.#peers.set(host, peer)
+      return peer
+    } catch (error) {
+      if (!(error instanceof NetworkError)) throw error
+      await sleep(clock, 20 + this.random.below(200))
+      return null
+    }
+  }
+
+  async #findLeaders(): Promise<void> {
+    const types = { request: MetadataRequestType, response: MetadataResponseType }
+    try {
+      const { answer } = await this.call(types, FIRST_METADATA_WITH_IDS, () => createMetadataRequest({ topics: null }))
+      for (const { topicId, partitions } of answer.topics) {
+        for (const { partitionIndex, leaderId } of partitions) {
+          if (leaderId >= 0) this.#leaders.set(`${topicId}/${partitionIndex}`, hostOf(leaderId))
+        }
+      }
+    } catch (error) {
+      networkErrorName(error)
+    }
+  }
+
+  async #findCoordinator(key: string, keyType: number): Promise<void> {
+    const types = { request: FindCoordinatorRequestType, response: FindCoordinatorResponseType }
+    try {
+      const { answer, version } = await this.call(
+        types,
+        keyType === KeyType.GROUP ? 0 : FIRST_FIND_WITH_TYPE,
+        (asked) =>
+          createFindCoordinatorRequest({
+            keyType,
+            ...(asked >= FIRST_FIND_WITH_KEYS ? { coordinatorKeys: [key] } : { key }),
+          }),
+      )
+      const found = version >= FIRST_FIND_WITH_KEYS ? answer.coordinators[0]! : answer
+      if (found.errorCode === ErrorCode.NONE) this.#coordinators.set(`${keyType} ${key}`, hostOf(found.nodeId))
+    } catch (error) {
+      networkErrorName(error)
+    }
+  }
+}
+
+/** The name of a network error for the history. Throws other errors again. */
+export function networkErrorName(error: unknown): string {
+  if (error instanceof NetworkError) return error.code
+  throw error
+}

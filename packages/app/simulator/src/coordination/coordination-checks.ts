@@ -1,0 +1,166 @@
+/** Watches the logs and the coordinators in the memory of all brokers, and passes what they commit and load to the rules. It changes nothing. */
+import { GroupShard, groupRecordCodec } from '@ottla/coordinator'
+import { ShardHosts, TransactionShard } from '@ottla/coordinator/simulation'
+import { PartitionLog } from '@ottla/log'
+import { Runtime } from '@ottla/state-machine'
+import { BrokenRules } from '../broken-rules.ts'
+import type { Violation } from '../checkers/index.ts'
+import type { History } from '../history.ts'
+import { together, wrapMethod } from '../replace-method.ts'
+import { type Batch, CommittedBatches, nameOf } from './committed-batches.ts'
+import { COORDINATION_RULES } from './coordination-rules.ts'
+import { GroupRules } from './group-rules.ts'
+import { differenceOfGroups, differenceOfTransactions, transactionCodec } from './loaded-state.ts'
+import { TransactionRules } from './transaction-rules.ts'
+
+const GROUP_TOPIC = '__consumer_offsets'
+const TRANSACTION_TOPIC = '__transaction_state'
+/** These topics have no transactions and no groups. The workloads also delete them, and use their names again. */
+const IGNORED = /^(topic-|__cluster_metadata|__share_group_state)/
+
+/** A shard that is being loaded. */
+interface Loading {
+  readonly partition: number
+  readonly endOffset: () => number
+}
+
+export class CoordinationChecks {
+  readonly #rules = new BrokenRules(COORDINATION_RULES)
+  readonly #batches = new CommittedBatches(this.#rules, (log, batch) => this.#committed(log, batch))
+  readonly #transactions = new TransactionRules(this.#rules)
+  readonly #groups: GroupRules
+  /** The committed batches of the internal topics, by partition. */
+  readonly #logs = new Map<string, Batch[]>()
+  readonly #loading = new WeakMap<object, Loading>()
+
+  constructor(history: History) {
+    this.#groups = new GroupRules(this.#rules, (id) => history.of('create-topic').find(({ topicId }) => topicId === id))
+  }
+
+  get violations(): Violation[] {
+    return this.#rules.violations
+  }
+
+  /** Watches all brokers of this process. Returns the function that ends it. */
+  watch(): () => void {
+    return together(this.#watchLogs(), this.#watchElections(), this.#watchShards())
+  }
+
+  #watchLogs(): () => void {
+    const batches = this.#batches
+    const advance = (log: PartitionLog): void => this.#advance(log)
+    return together(
+      wrapMethod(
+        PartitionLog.prototype,
+        'append',
+        (append) =>
+          function (this: PartitionLog, bytes, options) {
+            const result = append.call(this, bytes, options)
+            const isLeader = options.origin !== 'raft'
+            if (isLeader && !IGNORED.test(this.topic)) batches.appended(this, options.leaderEpoch, result, bytes)
+            return result
+          },
+      ),
+      wrapMethod(
+        PartitionLog.prototype,
+        'appendEndTxnMarker',
+        (append) =>
+          function (this: PartitionLog, marker) {
+            const result = append.call(this, marker)
+            batches.marked(this, marker, result)
+            return result
+          },
+      ),
+      wrapMethod(
+        PartitionLog.prototype,
+        'updateHighWatermark',
+        (update) =>
+          function (this: PartitionLog, offset) {
+            const after = update.call(this, offset)
+            if (!IGNORED.test(this.topic)) advance(this)
+            return after
+          },
+      ),
+    )
+  }
+
+  /** A shard does not know its partition. But an election begins to load it before the call returns. */
+  #watchElections(): () => void {
+    const loading = this.#loading
+    let partition = -1
+    return together(
+      wrapMethod(
+        ShardHosts.prototype,
+        'elect',
+        (elect) =>
+          function (this: typeof ShardHosts.prototype, elected, ...more) {
+            partition = elected
+            return elect.call(this, elected, ...more)
+          },
+      ),
+      wrapMethod(
+        Runtime.prototype,
+        'load',
+        (load) =>
+          function (this: typeof Runtime.prototype) {
+            loading.set(this.shard as object, { partition, endOffset: () => this.nextOffset() })
+            return load.call(this)
+          },
+      ),
+    )
+  }
+
+  #watchShards(): () => void {
+    const compare = (shard: GroupShard | TransactionShard): void => this.#compare(shard)
+    return together(
+      wrapMethod(
+        GroupShard.prototype,
+        'loaded',
+        (loaded) =>
+          function (this: GroupShard, now) {
+            compare(this)
+            loaded.call(this, now)
+          },
+      ),
+      wrapMethod(
+        TransactionShard.prototype,
+        'loaded',
+        (loaded) =>
+          function (this: TransactionShard) {
+            compare(this)
+            loaded.call(this)
+          },
+      ),
+    )
+  }
+
+  #advance(log: PartitionLog): void {
+    this.#batches.advance(log)
+    if (log.highWatermark === this.#batches.endOf(log)) this.#transactions.shown(nameOf(log), log)
+  }
+
+  #committed(log: PartitionLog, batch: Batch): void {
+    const name = nameOf(log)
+    if (batch.producerId >= 0) this.#transactions.written(name, batch)
+    if (log.topic === GROUP_TOPIC) {
+      this.#groups.stored(batch.records.map(({ key, value }) => groupRecordCodec.decode(key, value)!))
+    } else if (log.topic === TRANSACTION_TOPIC) {
+      for (const { key, value } of batch.records) {
+        const record = transactionCodec.decode(key, value)!
+        this.#transactions.stored(record.transactionalId, record.value)
+      }
+    } else return
+    if (!this.#logs.has(name)) this.#logs.set(name, [])
+    this.#logs.get(name)!.push(batch)
+  }
+
+  #compare(shard: GroupShard | TransactionShard): void {
+    const { partition, endOffset } = this.#loading.get(shard)!
+    const isOfGroups = shard instanceof GroupShard
+    const name = nameOf({ topic: isOfGroups ? GROUP_TOPIC : TRANSACTION_TOPIC, partition })
+    const end = endOffset()
+    const batches = (this.#logs.get(name) ?? []).filter(({ baseOffset }) => baseOffset < end)
+    const difference = isOfGroups ? differenceOfGroups(shard, batches) : differenceOfTransactions(shard, batches)
+    this.#rules.must(isOfGroups ? 'G9' : 'T12', difference === null, () => `at ${end} of ${name}, ${difference}`)
+  }
+}

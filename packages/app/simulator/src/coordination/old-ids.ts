@@ -1,0 +1,27 @@
+/** No run is long enough to use up the 32767 epochs of a producer id. So every second transactional id begins shortly before its last epoch. */
+import { TransactionShard } from '@ottla/coordinator/simulation'
+import type { SimRandom } from '@ottla/io-sim'
+import { wrapMethod } from '../replace-method.ts'
+import { LAST_EPOCH } from './transaction-rules.ts'
+
+const MOST_EPOCHS_LEFT = 12
+
+/** Changes all coordinators of this process. Returns the function that restores them. */
+export function ageTransactionalIds(ofWorld: SimRandom): () => void {
+  const random = ofWorld.fork('old ids')
+  return wrapMethod(
+    TransactionShard.prototype,
+    'initProducerId',
+    (init) =>
+      function (this: TransactionShard, id, ...more) {
+        const decision = init.call(this, id, ...more)
+        const { records, reply } = decision
+        if (this.transactions.has(id) || typeof reply === 'string' || random.chance(0.5)) return decision
+        const producerEpoch = LAST_EPOCH - random.below(MOST_EPOCHS_LEFT)
+        return {
+          records: records.map((record) => ({ ...record, value: { ...record.value!, producerEpoch } })),
+          reply: { ...reply, producerEpoch },
+        }
+      },
+  )
+}

@@ -1,0 +1,350 @@
+/**
+ * All requests of the clients and their answers, in order. Checkers know nothing else. An operation gets two places in this
+ * order: when it is sent and when it is answered. Two operations overlap unless one was answered before the other was sent.
+ */
+
+import type { Trace } from '@ottla/io-sim'
+import type { RecordHeader } from '@ottla/protocol'
+import type { CompactedOp } from './compaction-op.ts'
+import { type ConsumerOp, consumerAnswerOf } from './consumer-ops.ts'
+import { type GroupOp, groupAnswerOf } from './group-ops.ts'
+import type { ProbeOp } from './probe-op.ts'
+import { type ShareOp, shareAnswerOf } from './share-ops.ts'
+import type { Fault } from './swarm.ts'
+import type { LedgerOp, MovesOp, TransactionOp } from './transaction-ops.ts'
+
+/**
+ * `ok`: the operation succeeded. `refused`: it certainly had no effect. `unknown`: it may have had its effect, or may have it
+ * later, because the connection broke, the time ran out, or the error does not tell.
+ */
+export type Outcome = 'ok' | 'refused' | 'unknown'
+
+/** One partition of one topic. A later topic with the same name has another id. */
+export interface PartitionRef {
+  readonly topic: string
+  readonly topicId: string
+  readonly partition: number
+}
+
+export interface SentRecord {
+  /** Unique in a history. The record's value begins with it. */
+  readonly id: string
+  readonly key: Buffer | null
+  readonly value: Buffer
+  readonly headers: readonly RecordHeader[]
+  /** ms */
+  readonly timestamp: number
+}
+
+export interface SeenRecord {
+  readonly offset: number
+  readonly key: Buffer | null
+  readonly value: Buffer | null
+  readonly headers: readonly RecordHeader[]
+  readonly timestamp: number
+  /** True if the broker replaced the producer's timestamp by its own. */
+  readonly logAppendTime: boolean
+  readonly leaderEpoch: number
+}
+
+/** One batch with all its repetitions. */
+export interface ProduceOp {
+  readonly kind: 'produce'
+  readonly at: PartitionRef
+  readonly producer: string
+  readonly records: readonly SentRecord[]
+  readonly acks: number
+  /** True if the broker can recognize repetitions. */
+  readonly idempotent: boolean
+  /** True if at least one request contained the topic's name instead of its id. The same applies to the fields below. */
+  byName: boolean
+  /** The number of times it was sent. */
+  attempts: number
+  /** The offset of the first record. -1 if it was not acknowledged, and with acks=0. */
+  baseOffset: number
+}
+
+/** The part of a Fetch response for one partition. */
+export interface ReadOp {
+  readonly kind: 'read'
+  readonly at: PartitionRef
+  readonly fetchOffset: number
+  readonly byName: boolean
+  /** True if the partition was already in the fetch session. */
+  readonly inSession: boolean
+  /** True for the last reading, after all writes. */
+  readonly final: boolean
+  /** True if the response contained the partition. Within a session it may be left out. */
+  answered: boolean
+  records: SeenRecord[]
+  /** -1 if it was not in the response. */
+  highWatermark: number
+  logStartOffset: number
+  /** A description of damaged bytes, or null. */
+  damage: string | null
+}
+
+/** One ListOffsets. */
+export interface OffsetsOp {
+  readonly kind: 'offsets'
+  readonly at: PartitionRef
+  readonly byName: true
+  readonly asked: 'earliest' | 'latest' | number
+  offset: number
+  timestamp: number
+  leaderEpoch: number
+}
+
+export interface CommitOp {
+  readonly kind: 'commit'
+  readonly at: PartitionRef
+  byName: boolean
+  readonly group: string
+  /** -1 for a group without members. */
+  readonly generation: number
+  readonly memberId: string
+  readonly offset: number
+}
+
+/** One OffsetFetch. An offset of -1 means that there is none. */
+export interface CommittedOp {
+  readonly kind: 'committed'
+  readonly at: PartitionRef
+  byName: boolean
+  readonly group: string
+  offset: number
+}
+
+export interface CreateTopicOp {
+  readonly kind: 'create-topic'
+  readonly topic: string
+  readonly partitions: number
+  topicId: string
+}
+
+export interface DeleteTopicOp {
+  readonly kind: 'delete-topic'
+  readonly topic: string
+  readonly topicId: string
+}
+
+/** `partitions` is the new total number. */
+export interface CreatePartitionsOp {
+  readonly kind: 'create-partitions'
+  readonly topic: string
+  readonly topicId: string
+  readonly partitions: number
+}
+
+/** From now on the node may delete old records of the topic. */
+export interface RetentionOp {
+  readonly kind: 'retention'
+  readonly topic: string
+  readonly topicId: string
+  readonly retentionMs: number
+}
+
+/** A Metadata request for all topics. The result has leader epochs by partition, by topic id. */
+export interface TopicsOp {
+  readonly kind: 'topics'
+  readonly final: boolean
+  shown: Map<string, { readonly topic: string; readonly leaderEpochs: readonly number[] }>
+}
+
+export interface DeleteRecordsOp {
+  readonly kind: 'delete-records'
+  readonly at: PartitionRef
+  readonly byName: true
+  readonly offset: number
+  lowWatermark: number
+}
+
+export interface ProducerIdOp {
+  readonly kind: 'producer-id'
+  readonly producer: string
+  producerId: number
+  producerEpoch: number
+}
+
+export interface RemoveVoterOp {
+  readonly kind: 'remove-voter'
+  readonly voterId: number
+}
+
+/** A fault. The operation ends when the fault is over. */
+export interface FaultOp {
+  readonly kind: 'fault'
+  readonly fault: Fault
+  /** The ids of the nodes with this fault. */
+  readonly nodes: readonly number[]
+}
+
+export type OpBody =
+  | ProduceOp
+  | ReadOp
+  | OffsetsOp
+  | CommitOp
+  | CommittedOp
+  | CreateTopicOp
+  | DeleteTopicOp
+  | CreatePartitionsOp
+  | RetentionOp
+  | TopicsOp
+  | DeleteRecordsOp
+  | ProducerIdOp
+  | RemoveVoterOp
+  | FaultOp
+  | GroupOp
+  | ConsumerOp
+  | ShareOp
+  | TransactionOp
+  | LedgerOp
+  | MovesOp
+  | CompactedOp
+  | ProbeOp
+
+export interface OpTimes {
+  readonly client: string
+  /** The place in the order of the history. */
+  readonly invoked: number
+  /** Infinity if there was no answer. */
+  completed: number
+  /** Virtual ms. */
+  readonly invokedMs: number
+  completedMs: number
+  outcome: Outcome
+  /** The name of the error code or of the network error. */
+  error: string | null
+  /** The machine of the broker that answered, for operations whose result can be different on each broker. */
+  broker: string | null
+}
+
+export type Op<B extends OpBody = OpBody> = B & OpTimes
+
+interface Sizes {
+  readonly brokers: number
+  /** Replicas of each partition. */
+  readonly copies: number
+}
+
+export class History {
+  readonly ops: Op[] = []
+  /** True if there are several brokers. Then one of them may learn of a change later than another. */
+  readonly hasSeveralBrokers: boolean
+  /** True if partitions have several replicas, so that they can get another leader. */
+  readonly isReplicated: boolean
+  readonly #trace: Trace | null
+  readonly #nowMs: () => number
+  readonly #byKind = new Map<OpBody['kind'], Op[]>()
+  #places = 0
+
+  constructor(nowMs: () => number, trace: Trace | null = null, cluster: Sizes = { brokers: 1, copies: 1 }) {
+    this.#nowMs = nowMs
+    this.hasSeveralBrokers = cluster.brokers > 1
+    this.isReplicated = cluster.copies > 1
+    this.#trace = trace
+  }
+
+  begin<B extends OpBody>(client: string, body: B): Op<B> {
+    const invokedMs = this.#nowMs()
+    const times: OpTimes = {
+      client,
+      invoked: this.#places++,
+      completed: Infinity,
+      invokedMs,
+      completedMs: Infinity,
+      outcome: 'unknown',
+      error: null,
+      broker: null,
+    }
+    const op = { ...body, ...times }
+    this.ops.push(op)
+    const sameKind = this.#byKind.get(body.kind)
+    if (sameKind === undefined) this.#byKind.set(body.kind, [op])
+    else sameKind.push(op)
+    this.#trace?.event('invoke', client, body.kind, op.invoked)
+    return op
+  }
+
+  end(op: Op, outcome: Outcome, error: string | null = null): void {
+    op.completed = this.#places++
+    op.completedMs = this.#nowMs()
+    op.outcome = outcome
+    op.error = error
+    this.#trace?.event('complete', op.client, op.kind, op.invoked, outcome, error ?? '', answerOf(op))
+    if (op.kind !== 'read' || this.#trace === null) return
+    for (const { offset, key, value, timestamp } of op.records) {
+      this.#trace.event('record', offset, timestamp, key ?? '-', value ?? '-')
+    }
+  }
+
+  of<K extends OpBody['kind']>(kind: K): readonly Op<Extract<OpBody, { kind: K }>>[] {
+    return (this.#byKind.get(kind) ?? []) as Op<Extract<OpBody, { kind: K }>>[]
+  }
+}
+
+/** The numbers in the response, for the trace. */
+function answerOf(op: Op): string {
+  switch (op.kind) {
+    case 'produce':
+      return `${nameOf(op.at)} ${op.baseOffset} ${op.attempts}`
+    case 'read':
+      return `${nameOf(op.at)} ${op.fetchOffset} ${op.highWatermark} ${op.logStartOffset} ${op.records.length}`
+    case 'offsets':
+      return `${nameOf(op.at)} ${op.asked} ${op.offset} ${op.timestamp} ${op.leaderEpoch}`
+    case 'commit':
+      return `${nameOf(op.at)} ${op.group} ${op.generation} ${op.offset}`
+    case 'committed':
+      return `${nameOf(op.at)} ${op.group} ${op.offset}`
+    case 'create-topic':
+    case 'delete-topic':
+      return `${op.topic} ${op.topicId}`
+    case 'create-partitions':
+      return `${op.topic} ${op.topicId} ${op.partitions}`
+    case 'retention':
+      return `${op.topic} ${op.topicId} ${op.retentionMs}`
+    case 'topics':
+      return [...op.shown].map(([id, { topic, leaderEpochs }]) => `${id} ${topic} ${leaderEpochs.join(',')}`).join(' ')
+    case 'delete-records':
+      return `${nameOf(op.at)} ${op.offset} ${op.lowWatermark}`
+    case 'producer-id':
+      return `${op.producerId} ${op.producerEpoch}`
+    case 'remove-voter':
+      return String(op.voterId)
+    case 'transaction':
+      return `${op.number} ${op.partitions.join(',')} ${op.commits}`
+    case 'ledger':
+      return `${op.read.map((names) => names.join(',')).join(' ')} ${[...op.offsets.values()].join(',')}`
+    case 'moves':
+      return `${op.sent.size} ${op.moved.join(',')}`
+    case 'compacted':
+      return [...op.read].map(([key, values]) => `${key} ${values.join(',')}`).join(' ')
+    case 'probe':
+      return `${op.step} ${op.subject} ${op.number}`
+    case 'fault':
+      return `${op.fault} ${op.nodes.join(',')}`
+    case 'join':
+    case 'sync':
+    case 'heartbeat':
+    case 'leave':
+    case 'settled':
+      return groupAnswerOf(op)
+    case 'consumer-heartbeat':
+    case 'hold':
+      return consumerAnswerOf(op)
+    case 'deliver':
+    case 'acknowledge':
+    case 'work':
+      return shareAnswerOf(op)
+  }
+}
+
+/** A text like `orders-0`, for messages. */
+export function nameOf(at: PartitionRef): string {
+  return `${at.topic}-${at.partition}`
+}
+
+/** A key for maps. It is unique for the partition, also if another topic gets the same name. */
+export function keyOf(at: PartitionRef): string {
+  return `${at.topicId}/${at.partition}`
+}

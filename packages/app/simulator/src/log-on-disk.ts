@@ -1,0 +1,91 @@
+/** The flushed batches of one log. This class reads them from the simulated disk, without the code of the node. */
+
+import type { SimDisk } from '@ottla/io-sim'
+import { batchBaseOffset, batchError, batchLeaderEpoch, batchNextOffset, nextBatch } from '@ottla/protocol'
+import type { StoredBatch } from '@ottla/raft/simulation'
+
+const SEGMENT = /^(\d{20})\.log$/
+
+export class LogOnDisk {
+  readonly #disk: SimDisk
+  readonly #dir: string
+  #batches: StoredBatch[] = []
+  #startOffset = 0
+  #endOffset = 0
+  /** The segment that is read now, and the place of the last batch in it. */
+  #segment: string | null = null
+  #lastAt = 0
+  #last: Buffer = Buffer.alloc(0)
+  /** The version of the disk at the last call. */
+  #version = -1
+
+  constructor(disk: SimDisk, dir: string) {
+    this.#disk = disk
+    this.#dir = dir
+  }
+
+  /** The start of the first segment at the first call. Later deletions do not matter. */
+  get startOffset(): number {
+    return this.#startOffset
+  }
+
+  get endOffset(): number {
+    return this.#endOffset
+  }
+
+  /** Reads what has changed since the last call. After a truncation, the result is another array. */
+  read(): readonly StoredBatch[] {
+    const { version } = this.#disk.durability
+    if (version === this.#version) return this.#batches
+    this.#version = version
+    if (this.#segment === null && !this.#begin()) return this.#batches
+    for (;;) {
+      const bytes = this.#disk.peekDurable(`${this.#dir}/${this.#segment}`, this.#lastAt)
+      if (bytes === null || !bytes.subarray(0, this.#last.length).equals(this.#last)) {
+        // The log was truncated, or it begins somewhere else.
+        if (!this.#begin()) return this.#batches
+        continue
+      }
+      this.#take(bytes)
+      const next = `${String(this.#endOffset).padStart(20, '0')}.log`
+      const more = next === this.#segment ? null : this.#disk.peekDurable(`${this.#dir}/${next}`)
+      // Only the last batch shows a truncation. So stay with it until the next segment has a batch.
+      if (more === null || nextBatch(more, 0) <= 0) return this.#batches
+      this.#enter(next)
+    }
+  }
+
+  #begin(): boolean {
+    this.#batches = []
+    this.#segment = null
+    const dir = this.#disk.tree.find(this.#dir)
+    const names = dir === null ? [] : [...this.#disk.tree.dir('list', this.#dir).entries.keys()]
+    const [first] = names.filter((name) => SEGMENT.test(name)).sort()
+    this.#startOffset = first === undefined ? 0 : Number(SEGMENT.exec(first)![1])
+    this.#endOffset = this.#startOffset
+    if (first === undefined) return false
+    this.#enter(first)
+    return true
+  }
+
+  #enter(segment: string): void {
+    this.#segment = segment
+    this.#lastAt = 0
+    this.#last = Buffer.alloc(0)
+  }
+
+  /** Adds the new batches in `bytes`. The first batch in `bytes` is the last one that is already known. */
+  #take(bytes: Buffer): void {
+    for (let at = this.#last.length; ; ) {
+      const size = nextBatch(bytes, at)
+      if (size <= 0 || batchError(bytes, at) !== null || batchBaseOffset(bytes, at) !== this.#endOffset) return
+      const batch = bytes.subarray(at, at + size)
+      const [baseOffset, endOffset] = [this.#endOffset, batchNextOffset(bytes, at)]
+      this.#batches.push({ baseOffset, endOffset, epoch: batchLeaderEpoch(bytes, at), bytes: batch })
+      this.#endOffset = endOffset
+      this.#lastAt += this.#last.length
+      this.#last = batch
+      at += size
+    }
+  }
+}

@@ -1,0 +1,55 @@
+/**
+ * The command. It runs each seed twice and prints a line for each. The last line is `N passed, N failed`. `--help` lists the
+ * options.
+ *
+ *     node packages/app/simulator/src/main.ts                 seeds from 1 on, for two minutes
+ *     node packages/app/simulator/src/main.ts --seed 47       one seed, with the node's log and all violations
+ *     node packages/app/simulator/src/main.ts --seeds 1..500 --jobs 2 --report docs/simulation.md
+ */
+import { writeFileSync } from 'node:fs'
+import { campaign, type OnOutcome, seedUnderWay, WORKER_FLAG, work } from './campaign.ts'
+import { type CommandLine, parseCommandLine, repeatCommand, USAGE, UsageError } from './command-line.ts'
+import { addToJournal, readJournal } from './journal.ts'
+import { Figures } from './report.ts'
+
+const isWorker = process.argv[2] === WORKER_FLAG
+const args = process.argv.slice(isWorker ? 3 : 2)
+
+function commandLine(): CommandLine {
+  try {
+    return parseCommandLine(args)
+  } catch (error) {
+    if (!(error instanceof UsageError)) throw error
+    console.error(`${error.message}\n${USAGE}`)
+    process.exit(2)
+  }
+}
+
+const command = commandLine()
+// Faults cause thousands of errors, and their stacks take time. Only a run of one seed prints stacks.
+if (!command.alone) Error.stackTraceLimit = 0
+if (command.help) {
+  console.log(USAGE)
+} else if (isWorker) {
+  work(command)
+} else {
+  const figures = new Figures()
+  process.on('unhandledRejection', (error) => {
+    console.error(`seed ${seedUnderWay()}: unexpected error`, error)
+    console.error(`  repeat: ${repeatCommand(seedUnderWay(), command)}`)
+    console.log(`${figures.passed} passed, ${figures.failed + 1} failed`)
+    process.exit(1)
+  })
+  const { journal } = command
+  const earlier = journal === null ? [] : readJournal(journal)
+  for (const outcome of earlier) figures.add(outcome)
+  const onOutcome: OnOutcome = (outcome) => {
+    figures.add(outcome)
+    if (journal !== null) addToJournal(journal, outcome)
+    console.log(outcome.lines.join('\n'))
+  }
+  await campaign(command, args, onOutcome, new Set(earlier.map(({ seed }) => seed)))
+  if (command.report !== null) writeFileSync(command.report, figures.page(command))
+  console.log(`${figures.passed} passed, ${figures.failed} failed`)
+  process.exitCode = figures.failed === 0 ? 0 : 1
+}

@@ -1,0 +1,299 @@
+/**
+ * Causes the faults that the swarm allows, one after the other, and ends each of them. All nodes run between two faults. A fault hits
+ * one node, several or all.
+ */
+import { sleep } from '@ottla/base'
+import type { PowerCutOptions, SimRandom } from '@ottla/io-sim'
+import { Admin } from './client/admin.ts'
+import { Client } from './client/client.ts'
+import type { Cluster } from './cluster.ts'
+import type { History } from './history.ts'
+import type { NodeProcess } from './node-process.ts'
+import type { QuorumChecks } from './quorum/quorum-checks.ts'
+import { type Fault, faultsIn, type Swarm } from './swarm.ts'
+import type { World } from './world.ts'
+
+const HOUR_MS = 3_600_000
+/** A controller with a new disk must become a voter again within this time in virtual ms. The same applies to a removed controller. */
+const JOIN_LIMIT_MS = 120_000
+
+/** A node did not start, did not stop, or gave up. */
+export class NodeFailure extends Error {
+  override name = 'NodeFailure'
+}
+
+export class Nemesis {
+  readonly #world: World
+  readonly #cluster: Cluster
+  readonly #quorum: QuorumChecks
+  readonly #history: History
+  readonly #swarm: Swarm
+  readonly #random: SimRandom
+  readonly #faults: readonly Fault[]
+  #over = false
+
+  constructor(world: World, cluster: Cluster, quorum: QuorumChecks, history: History, swarm: Swarm) {
+    this.#world = world
+    this.#cluster = cluster
+    this.#quorum = quorum
+    this.#history = history
+    this.#swarm = swarm
+    this.#random = world.random.fork('nemesis')
+    this.#faults = faultsIn(swarm.shape).filter((fault) => swarm.faults.has(fault))
+  }
+
+  /** Causes faults until `finish` is called. Resolves when the last fault has ended and all nodes run. Throws NodeFailure. */
+  async run(): Promise<void> {
+    while (!this.#over && this.#faults.length > 0) {
+      await sleep(this.#world.clock, this.#random.float() * this.#swarm.faultEveryMs)
+      for (const { id, fatal } of this.#cluster.nodes) {
+        if (fatal !== null) throw new NodeFailure(`node ${id} gave up: ${fatal.message}`)
+      }
+      if (!this.#over) await this.inflict(this.#random.pick(this.#faults), this.#victims())
+    }
+  }
+
+  finish(): void {
+    this.#over = true
+  }
+
+  /** Causes one fault and ends it. Network faults hit only the first victim. Some faults choose a node themselves. */
+  async inflict(fault: Fault, victims: readonly NodeProcess[]): Promise<void> {
+    const op = this.#history.begin('nemesis', { kind: 'fault', fault, nodes: victims.map(({ id }) => id) })
+    const each = async (harm: (node: NodeProcess) => Promise<void>): Promise<void> =>
+      void (await Promise.all(victims.map(harm)))
+    switch (fault) {
+      case 'crash':
+        for (const node of victims) node.kill()
+        await each((node) => this.#comeBack(node))
+        break
+      case 'power-cut':
+        for (const node of victims) node.powerCut(this.#cutOptions())
+        await each((node) => this.#comeBack(node))
+        break
+      case 'clean-restart':
+        await each((node) => this.#stopCleanly(node))
+        await each((node) => this.#comeBack(node))
+        break
+      case 'slow-disk':
+        await each((node) => this.#slowDisk(node))
+        break
+      case 'full-disk':
+        await each((node) => this.#fullDisk(node))
+        break
+      case 'failing-flush':
+        await each((node) => this.#failingFlush(node))
+        break
+      case 'pause':
+        await each((node) => this.#pause(node))
+        break
+      case 'reset':
+        this.#reset(victims[0]!)
+        break
+      case 'partition':
+        await this.#partition(victims[0]!)
+        break
+      case 'cut-off':
+        await this.#cutOff(victims[0]!)
+        break
+      case 'slow-network':
+        await this.#slowNetwork(victims[0]!)
+        break
+      case 'lost-disk':
+        await this.#loseDisk()
+        break
+      case 'change-voters':
+        await this.#changeVoters()
+        break
+      case 'wall-jump':
+        for (const node of victims) {
+          node.jumpWall(Math.floor((this.#random.float() - 0.5) * 2 * this.#random.pick([10, 60_000, 48 * HOUR_MS])))
+        }
+        break
+    }
+    this.#history.end(op, 'ok')
+  }
+
+  /** Mostly one node. Sometimes several, or all of them. */
+  #victims(): NodeProcess[] {
+    const { nodes } = this.#cluster
+    const first = this.#random.pick(nodes)
+    if (nodes.length === 1 || this.#random.chance(0.75)) return [first]
+    const share = this.#random.pick([0.5, 1])
+    return [first, ...nodes.filter((node) => node !== first && this.#random.chance(share))]
+  }
+
+  #cutOptions(): PowerCutOptions {
+    return {
+      writes: this.#random.pick(['none', 'prefix', 'any', 'any', 'all'] as const),
+      names: this.#random.pick(['none', 'prefix', 'any', 'any', 'all'] as const),
+      tearBytes: this.#swarm.tearBytes,
+    }
+  }
+
+  /** Starts the node after a while. Sometimes the node is killed again during the start. */
+  async #comeBack(node: NodeProcess): Promise<void> {
+    const { clock } = this.#world
+    await sleep(clock, this.#random.float() * this.#swarm.downMs)
+    for (;;) {
+      const dies = this.#random.chance(this.#swarm.crashWhileStarting)
+      if (dies) {
+        clock.schedule(this.#random.float() * 200, () => {
+          if (this.#swarm.faults.has('power-cut') && this.#random.chance(0.5)) node.powerCut(this.#cutOptions())
+          else node.kill()
+        })
+      }
+      const result = await this.#start(node)
+      // If the node will still be killed, wait for that before going on.
+      if (dies && result === 'up') await sleep(clock, 250)
+      if (node.up) return
+    }
+  }
+
+  async #start(node: NodeProcess): Promise<string> {
+    try {
+      return await node.start()
+    } catch (error) {
+      throw new NodeFailure(`node ${node.id} does not start: ${(error as Error).message}`, { cause: error })
+    }
+  }
+
+  async #stopCleanly(node: NodeProcess): Promise<void> {
+    try {
+      await node.stop()
+    } catch (error) {
+      throw new NodeFailure(`node ${node.id} does not stop: ${(error as Error).message}`, { cause: error })
+    }
+  }
+
+  async #slowDisk({ disk }: NodeProcess): Promise<void> {
+    const { latency } = disk
+    const factor = this.#random.pick([5, 50, 500])
+    const mostMs = this.#random.pick([50, 500, 3_000])
+    disk.latency = (operation, bytes) => Math.min(mostMs, factor * latency(operation, bytes))
+    await sleep(this.#world.clock, this.#random.float() * 2_000)
+    disk.latency = latency
+  }
+
+  /** Writes fail until there is room again. Sometimes the node dies before that. */
+  async #fullDisk(node: NodeProcess): Promise<void> {
+    const { disk } = node
+    disk.capacityBytes = disk.usedBytes + this.#random.below(5_000)
+    await sleep(this.#world.clock, this.#random.float() * 2_000)
+    const dies = this.#random.chance(0.3)
+    if (dies) node.kill()
+    disk.capacityBytes = Infinity
+    if (dies) await this.#comeBack(node)
+  }
+
+  /**
+   * A flush fails, and the kernel marks the unwritten pages as clean. The node must not acknowledge any unflushed data. After
+   * such an error the machine must restart, because nothing else restores a reliable state.
+   */
+  async #failingFlush(node: NodeProcess): Promise<void> {
+    const heal = node.disk.faults.add({
+      operation: 'sync',
+      path: this.#random.pick([/__cluster_metadata/, /\.log$/, /./]),
+      code: 'EIO',
+      skip: this.#random.below(20),
+      times: 1 + this.#random.below(3),
+    })
+    await sleep(this.#world.clock, this.#random.float() * 1_000)
+    heal()
+    node.powerCut(this.#cutOptions())
+    await this.#comeBack(node)
+  }
+
+  /** A controller gets an empty disk. It votes again when it has copied everything, so a majority of the disks always survives. */
+  async #loseDisk(): Promise<void> {
+    const node = this.#random.pick(this.#cluster.nodes.filter(({ roles }) => roles === 'controller'))
+    node.kill()
+    this.#quorum.diskLost(node)
+    await this.#cluster.replaceDisk(node)
+    await this.#comeBack(node)
+    await this.#untilVoters([node])
+  }
+
+  /** An operator removes two controllers from the quorum at the same time. They add themselves again. */
+  async #changeVoters(): Promise<void> {
+    const { controllers } = this.#cluster
+    const first = this.#random.below(controllers.length)
+    const removed = [controllers[first]!, controllers[(first + 1) % controllers.length]!]
+    const client = new Client(this.#world, 'operator')
+    const admin = new Admin(client, this.#history)
+    await Promise.all(removed.map((node) => admin.removeVoter(node.id, node.directoryId)))
+    client.close()
+    await this.#untilVoters(removed)
+  }
+
+  async #untilVoters(nodes: readonly NodeProcess[]): Promise<void> {
+    const { clock } = this.#world
+    const deadline = clock.monotonic() + JOIN_LIMIT_MS
+    while (!nodes.every((node) => this.#quorum.votes(node))) {
+      const ids = nodes.map(({ id }) => id).join(', ')
+      if (clock.monotonic() > deadline) throw new NodeFailure(`controllers ${ids} do not vote again`)
+      await sleep(clock, 100)
+    }
+  }
+
+  async #pause(node: NodeProcess): Promise<void> {
+    node.pause()
+    await sleep(this.#world.clock, this.#random.float() * this.#random.pick([200, 2_000, 12_000]))
+    node.resume()
+  }
+
+  /** The machine of a client, or of another node. */
+  #peerOf(node: NodeProcess): string {
+    const others = this.#cluster.nodes.filter((other) => other !== node)
+    if (others.length > 0 && this.#random.chance(0.5)) return this.#random.pick(others).host
+    return `client-${this.#random.below(this.#swarm.clients)}`
+  }
+
+  #reset(node: NodeProcess): void {
+    const peer = this.#peerOf(node)
+    const after = this.#random.chance(0.5) ? null : this.#random.below(2_000)
+    if (this.#random.chance(0.5)) this.#world.network.reset(peer, node.host, after)
+    else this.#world.network.reset(node.host, peer, after)
+  }
+
+  /** Cuts the network between two machines, in one direction or in both. */
+  async #partition(node: NodeProcess): Promise<void> {
+    const peer = this.#peerOf(node)
+    const oneWay = this.#random.chance(0.5)
+    await this.#cut(
+      (from, to) => (from === peer && to === node.host) || (!oneWay && from === node.host && to === peer),
+      4_000,
+    )
+  }
+
+  /** Cuts the network between one node and all others, in one direction or in both. Clients may still reach the node. */
+  async #cutOff({ host }: NodeProcess): Promise<void> {
+    const hosts = new Set(this.#cluster.nodes.map((node) => node.host))
+    const way = this.#random.pick(['in', 'out', 'both', 'both'] as const)
+    const withClients = this.#random.chance(0.3)
+    const isCut = (from: string, to: string): boolean => {
+      if (from === to || (!withClients && !(hosts.has(from) && hosts.has(to)))) return false
+      return (way !== 'out' && to === host) || (way !== 'in' && from === host)
+    }
+    await this.#cut(isCut, this.#random.pick([1_000, 4_000, 15_000]))
+  }
+
+  async #cut(isCut: (from: string, to: string) => boolean, mostMs: number): Promise<void> {
+    const heal = this.#world.network.partition(isCut)
+    await sleep(this.#world.clock, this.#random.float() * mostMs)
+    heal()
+  }
+
+  /** Packets from and to the node are lost, and TCP sends them again. So single segments are late, and connections overtake each other. */
+  async #slowNetwork({ host }: NodeProcess): Promise<void> {
+    const { network, clock } = this.#world
+    const { latency } = network
+    const lost = this.#random.pick([0.02, 0.1, 0.4])
+    network.latency = (from, to, bytes) => {
+      const isLost = (from === host || to === host) && this.#random.chance(lost)
+      return latency(from, to, bytes) + (isLost ? 200 * 2 ** this.#random.below(4) : 0)
+    }
+    await sleep(clock, this.#random.float() * 5_000)
+    network.latency = latency
+  }
+}

@@ -1,0 +1,111 @@
+/**
+ * The settings that a seed draws before the run: the size of the cluster, the kinds of faults, how often they happen, and the sizes in the nodes' config
+ * (for example of segments). Leaving out some kinds of faults finds bugs that a mixture of all would hide.
+ */
+import { SimRandom } from '@ottla/io-sim'
+import { hostsOf, type Shape } from './shapes.ts'
+import type { ExtraLoadName } from './workloads/extra-load.ts'
+
+export const FAULTS = [
+  'crash',
+  'power-cut',
+  'clean-restart',
+  'slow-disk',
+  'full-disk',
+  'failing-flush',
+  'reset',
+  'partition',
+  'wall-jump',
+  'pause',
+  'cut-off',
+  'slow-network',
+  'lost-disk',
+  'change-voters',
+] as const
+export type Fault = (typeof FAULTS)[number]
+
+/** Faults that need several controllers. */
+const OF_CLUSTERS: ReadonlySet<Fault> = new Set<Fault>(['cut-off', 'lost-disk', 'change-voters'])
+
+export interface Swarm {
+  readonly shape: Shape
+  /** Replicas of each partition. */
+  readonly copies: number
+  /** `min.insync.replicas` of the topics that clients create. */
+  readonly minIsr: number
+  readonly faults: ReadonlySet<Fault>
+  /** The longest time between two faults in ms. */
+  readonly faultEveryMs: number
+  /** The longest time in ms that a node stays down. */
+  readonly downMs: number
+  /** The probability that a node is killed again while it starts. */
+  readonly crashWhileStarting: number
+  /** The longest time in ms that a message or a disk operation takes. */
+  readonly networkMs: number
+  readonly diskMs: number
+  /** Torn writes end at a multiple of this number of bytes. */
+  readonly tearBytes: number
+  readonly clients: number
+  /** The longest pause of a client between two operations in ms. */
+  readonly thinkMs: number
+  readonly extraLoad: ExtraLoadName
+  /** Properties for server.properties. */
+  readonly nodeConfig: Readonly<Record<string, string>>
+}
+
+/** The faults that can happen in such a cluster. */
+export function faultsIn(shape: Shape): readonly Fault[] {
+  if (shape === '1') return FAULTS.filter((fault) => !OF_CLUSTERS.has(fault))
+  // A broker that loses its disk loses the only copy of its records.
+  return shape === '3' ? FAULTS.filter((fault) => fault !== 'lost-disk') : FAULTS
+}
+
+export function swarmOf(seed: number): Swarm {
+  const random = new SimRandom(seed).fork('swarm')
+  const faults = new Set(FAULTS.filter(() => random.chance(0.6)))
+  const shape = random.fork('shape').pick(['1', '1', '1', '3', '3+2', '3+3'] as const)
+  const brokers = hostsOf(shape, 'broker').length
+  return {
+    shape,
+    copies: random.fork('copies').pick([1, brokers, brokers]),
+    minIsr: random.fork('min isr').pick([1, 2, 2]),
+    faults,
+    faultEveryMs: random.pick([200, 700, 2_000]),
+    downMs: random.pick([10, 300, 2_000]),
+    crashWhileStarting: random.pick([0, 0, 0.3]),
+    networkMs: random.pick([0.2, 2, 30]),
+    diskMs: random.pick([0.2, 2, 15]),
+    tearBytes: random.pick([1, 512, 4096]),
+    clients: 8 + random.below(4),
+    // Elections take seconds, so a cluster needs more time for the same number of faults.
+    thinkMs: shape === '1' ? 20 : random.fork('think').pick([20, 200, 600]),
+    extraLoad: drawLoad(random),
+    nodeConfig: {
+      'broker.heartbeat.interval.ms': '300',
+      'broker.session.timeout.ms': random.pick(['1500', '9000']),
+      'offsets.topic.num.partitions': String(1 + random.below(3)),
+      'metadata.log.max.record.bytes.between.snapshots': random.pick(['500', '5000', '20971520']),
+      'log.index.interval.bytes': random.pick(['0', '128', '4096']),
+      'log.roll.ms': random.pick(['300', '3000', '604800000']),
+      'log.flush.offset.checkpoint.interval.ms': random.pick(['200', '60000']),
+      'replica.high.watermark.checkpoint.interval.ms': random.pick(['200', '5000']),
+      'log.message.timestamp.type': random.pick(['CreateTime', 'CreateTime', 'LogAppendTime']),
+      'max.incremental.fetch.session.cache.slots': random.pick(['1', '1000']),
+      'compression.type': random.pick(['producer', 'producer', 'uncompressed', 'gzip', 'snappy', 'lz4', 'zstd']),
+      'replica.lag.time.max.ms': random.fork('lag').pick(['500', '3000', '30000']),
+      'leader.imbalance.check.interval.seconds': random.fork('leader balance').pick(['1', '5', '300']),
+      'log.retention.check.interval.ms': random.pick(['100', '1000', '300000']),
+      'log.segment.delete.delay.ms': random.pick(['0', '500', '60000']),
+      'group.initial.rebalance.delay.ms': random.pick(['0', '0', '700']),
+    },
+  }
+}
+
+function drawLoad(random: SimRandom): ExtraLoadName {
+  const load = random
+    .fork('extra load')
+    .pick(['none', 'none', 'none', 'transactions', 'exactly-once', 'compaction'] as const)
+  if (load !== 'none') return load
+  if (random.fork('share group').chance(0.4)) return 'share-group'
+  return random.fork('consumer group').chance(0.5) ? 'consumer-group' : 'none'
+}

@@ -1,0 +1,133 @@
+/**
+ * A compacted topic. One producer writes single records, and another one writes transactions and aborts some of them. At the end, each key must
+ * have its last committed value, although the log cleaner has removed most of the older ones.
+ */
+import { sleep } from '@ottla/base'
+import type { Producer } from '@ottla/client'
+import type { SimRandom } from '@ottla/io-sim'
+import { Admin } from '../client/admin.ts'
+import { Client } from '../client/client.ts'
+import { ClientProcess } from '../client/client-process.ts'
+import type { CompactedValue } from '../compaction-op.ts'
+import type { History } from '../history.ts'
+import type { World } from '../world.ts'
+import type { ExtraLoad } from './extra-load.ts'
+
+const TOPIC = 'accounts'
+const KEYS = 8
+const END = 'end'
+/** With these configs, the cleaner has new work all the time. */
+const CONFIGS: Readonly<Record<string, string>> = {
+  'cleanup.policy': 'compact',
+  'segment.ms': '300',
+  'min.cleanable.dirty.ratio': '0.01',
+}
+/**
+ * `delete.retention.ms`: after this time, the cleaner removes the records that delete a key, and the markers of transactions. A follower that was away
+ * for longer never gets them. So it shows deleted values and aborted records when it becomes the leader, as in Apache Kafka. Wall clocks jump by days.
+ */
+const RETENTION_MS = { oneCopy: 500, severalCopies: 90 * 86_400_000 }
+
+/** Writes values for some keys. Resolves to false if they may be stored or not, and to null if they are certainly not valid. */
+type Write = (values: ReadonlyMap<string, CompactedValue>) => Promise<boolean | null>
+
+export class Compaction implements ExtraLoad {
+  readonly #world: World
+  readonly #history: History
+  readonly #thinkMs: number
+  /** By key: the values that may be the last one. */
+  readonly #last = new Map<string, CompactedValue[]>()
+  #over = false
+
+  constructor(world: World, history: History, thinkMs: number) {
+    this.#world = world
+    this.#history = history
+    this.#thinkMs = thinkMs
+  }
+
+  async prepare(): Promise<void> {
+    const client = new Client(this.#world, 'clerk')
+    const retentionMs = this.#world.copies === 1 ? RETENTION_MS.oneCopy : RETENTION_MS.severalCopies
+    const configs = { ...CONFIGS, 'delete.retention.ms': String(retentionMs) }
+    await new Admin(client, this.#history).createTopic(TOPIC, 1, configs)
+    client.close()
+  }
+
+  async run(): Promise<void> {
+    await Promise.all([this.#writeRecords('writer'), this.#writeTransactions('banker')])
+  }
+
+  finish(): void {
+    this.#over = true
+  }
+
+  async readAll(): Promise<void> {
+    const read = new Map<string, CompactedValue[]>()
+    const op = this.#history.begin('clerk', { kind: 'compacted', last: this.#last, read })
+    const { kafka } = new ClientProcess(this.#world, 'clerk')
+    await kafka.producer().send(TOPIC, { key: END, value: END })
+    const consumer = kafka.consumer({ isolationLevel: 'read_committed' })
+    consumer.assign([{ topic: TOPIC, partition: 0, offset: 'earliest' }])
+    for await (const { key, value } of consumer) {
+      const name = String(key)
+      if (name === END) break
+      read.set(name, [...(read.get(name) ?? []), value === null ? null : Number(String(value))])
+    }
+    await kafka.close()
+    this.#history.end(op, 'ok')
+  }
+
+  async #writeRecords(name: string): Promise<void> {
+    const producer = new ClientProcess(this.#world, name).kafka.producer()
+    await this.#write(name, 1, async (values) => {
+      const [[key, value]] = [...values] as [[string, CompactedValue]]
+      return await producer.send(TOPIC, recordOf(key, value)).then(
+        () => true,
+        () => false,
+      )
+    })
+  }
+
+  async #writeTransactions(name: string): Promise<void> {
+    const { kafka } = new ClientProcess(this.#world, name)
+    const random = this.#world.random.fork(`${name} decisions`)
+    const start = (): Producer => kafka.producer({ transactionalId: name, transactionTimeoutMs: 3_000 })
+    let producer = start()
+    await this.#write(name, 3, async (values) => {
+      let commits = false
+      try {
+        const transaction = await producer.beginTransaction()
+        await Promise.all([...values].map(([key, value]) => transaction.send(TOPIC, recordOf(key, value))))
+        // While a transaction is open, the cleaner must not look at its records.
+        if (random.chance(0.3)) await sleep(this.#world.clock, random.float() * 1_500)
+        commits = random.chance(0.7)
+        await (commits ? transaction.commit() : transaction.abort())
+        return commits ? true : null
+      } catch {
+        producer = start()
+        return commits ? false : null
+      }
+    })
+  }
+
+  /** Writes increasing numbers until `finish` is called. Some keys are deleted from time to time. */
+  async #write(name: string, mostKeys: number, write: Write): Promise<void> {
+    const random: SimRandom = this.#world.random.fork(`${name} values`)
+    for (let number = 1; !this.#over; number++) {
+      const values = new Map<string, CompactedValue>()
+      for (let count = 1 + random.below(mostKeys); count > 0; count--) {
+        values.set(`${name} ${random.below(KEYS)}`, random.chance(0.15) ? null : number)
+      }
+      const isValid = await write(values)
+      for (const [key, value] of values) {
+        if (isValid === true) this.#last.set(key, [value])
+        else if (isValid === false) this.#last.set(key, [...(this.#last.get(key) ?? [null]), value])
+      }
+      await sleep(this.#world.clock, random.float() * this.#thinkMs)
+    }
+  }
+}
+
+function recordOf(key: string, value: CompactedValue): { key: string; value: string | null } {
+  return { key, value: value === null ? null : String(value) }
+}

@@ -1,0 +1,160 @@
+/**
+ * Clients with transactions. They use Ottla's own client. A client whose transaction fails starts again with the same transactional id, while
+ * its old producer may still be running. One consumer reads during the whole run, and another one at the end.
+ */
+import { sleep } from '@ottla/base'
+import type { Kafka, KafkaError, Producer, Transaction } from '@ottla/client'
+import type { SimRandom } from '@ottla/io-sim'
+import { Admin } from '../client/admin.ts'
+import { Client } from '../client/client.ts'
+import { ClientProcess } from '../client/client-process.ts'
+import type { History, Op } from '../history.ts'
+import { type LedgerOp, type TransactionOp, transactionName } from '../transaction-ops.ts'
+import type { World } from '../world.ts'
+import type { ExtraLoad } from './extra-load.ts'
+
+const TOPIC = 'ledger'
+const PARTITIONS = 3
+const CLIENTS = 2
+const END = 'end'
+/** Virtual ms after which an open transaction must have been aborted, and its partitions can be read. */
+const READ_LIMIT_MS = 120_000
+/** The longest time by which a commit is late. */
+const LATE_MS = 2_000
+const TRANSACTION_TIMEOUTS_MS = [1_000, 30_000]
+
+export class Transactions implements ExtraLoad {
+  readonly #world: World
+  readonly #history: History
+  readonly #thinkMs: number
+  /** Ends the reading of the consumer that reads during the whole run. */
+  #reading: Promise<Op<LedgerOp>> | null = null
+  #over = false
+
+  constructor(world: World, history: History, thinkMs: number) {
+    this.#world = world
+    this.#history = history
+    this.#thinkMs = thinkMs
+  }
+
+  async prepare(): Promise<void> {
+    const client = new Client(this.#world, 'treasurer')
+    await new Admin(client, this.#history).createTopic(TOPIC, PARTITIONS)
+    client.close()
+  }
+
+  /** Runs all clients until `finish` is called. */
+  async run(): Promise<void> {
+    this.#reading = this.#read('witness')
+    await Promise.all(Array.from({ length: CLIENTS }, (_, n) => this.#work(`teller-${n}`)))
+  }
+
+  finish(): void {
+    this.#over = true
+  }
+
+  /** After the last fault: writes a last record to each partition, and reads everything up to it. */
+  async readAll(): Promise<void> {
+    const kafka = new ClientProcess(this.#world, 'treasurer').kafka
+    const producer = kafka.producer()
+    for (let partition = 0; partition < PARTITIONS; partition++) await producer.send(TOPIC, { value: END, partition })
+    await kafka.close()
+    const [witness, auditor] = [await this.#reading!, await this.#read('auditor')]
+    auditor.undelivered = await this.#undelivered()
+    for (const op of [witness, auditor]) this.#history.end(op, 'ok')
+  }
+
+  /** Waits until no decision is on its way to the partitions. Returns the transactional ids that are left. */
+  async #undelivered(): Promise<string[]> {
+    const { clock } = this.#world
+    const { kafka } = new ClientProcess(this.#world, 'inspector')
+    const deadline = clock.monotonic() + READ_LIMIT_MS
+    for (;;) {
+      const left = await kafka.admin().transactions.list({ states: ['PrepareCommit', 'PrepareAbort'] })
+      if (left.length > 0 && clock.monotonic() < deadline) {
+        await sleep(clock, 500)
+        continue
+      }
+      await kafka.close()
+      return left.map(({ transactionalId }) => transactionalId)
+    }
+  }
+
+  async #work(name: string): Promise<void> {
+    const random = this.#world.random.fork(name)
+    const { kafka } = new ClientProcess(this.#world, name)
+    let producer = this.#producer(kafka, name, random)
+    for (let number = 1; !this.#over; number++) {
+      const partitions = Array.from({ length: PARTITIONS }, (_, at) => at).filter(() => random.chance(0.6))
+      const op = this.#history.begin<TransactionOp>(name, { kind: 'transaction', number, partitions, commits: false })
+      try {
+        await this.#transact(producer, op, random)
+        this.#history.end(op, 'ok')
+      } catch (error) {
+        this.#history.end(op, 'unknown', (error as KafkaError).code ?? (error as Error).message)
+        producer = this.#producer(kafka, name, random)
+      }
+      await sleep(this.#world.clock, random.float() * this.#thinkMs)
+    }
+  }
+
+  async #transact(producer: Producer, op: Op<TransactionOp>, random: SimRandom): Promise<void> {
+    const transaction = await producer.beginTransaction()
+    const value = transactionName(op)
+    await Promise.all(op.partitions.map((partition) => transaction.send(TOPIC, { value, partition })))
+    const offset = { topic: TOPIC, partition: 0, offset: op.number }
+    await transaction.sendOffsets({ groupId: op.client }, [offset])
+    if (random.chance(0.3)) {
+      await transaction.abort()
+      return
+    }
+    op.commits = true
+    // The process stands still. When it goes on, another one has started with its id.
+    const isLate = random.chance(0.1)
+    const committed = this.#commit(transaction, isLate ? random.float() * LATE_MS : 0)
+    if (!isLate) return await committed
+    void committed.catch(() => {})
+    throw new Error('the commit is late')
+  }
+
+  async #commit(transaction: Transaction, afterMs: number): Promise<void> {
+    if (afterMs > 0) await sleep(this.#world.clock, afterMs)
+    await transaction.commit()
+  }
+
+  /** Reads all partitions up to their last record, and then the committed offsets. The caller ends the operation. */
+  async #read(name: string): Promise<Op<LedgerOp>> {
+    const read = Array.from({ length: PARTITIONS }, (): string[] => [])
+    const offsets = new Map<string, number>()
+    const op = this.#history.begin<LedgerOp>(name, { kind: 'ledger', read, offsets, stuck: [], undelivered: [] })
+    const { kafka } = new ClientProcess(this.#world, name)
+    const consumer = kafka.consumer({ isolationLevel: 'read_committed' })
+    consumer.assign(read.map((_, partition) => ({ topic: TOPIC, partition, offset: 'earliest' })))
+    const open = new Set(read.keys())
+    void this.#limit(() => consumer.stop())
+    for await (const { value, partition } of consumer) {
+      if (String(value) === END) open.delete(partition)
+      else read[partition]!.push(String(value))
+      if (open.size === 0) break
+    }
+    op.stuck = [...open]
+    for (let n = 0; n < CLIENTS; n++) {
+      const groupId = `teller-${n}`
+      const [committed] = await kafka.consumer({ groupId }).committed([{ topic: TOPIC, partition: 0 }])
+      offsets.set(groupId, Number(committed?.offset ?? -1))
+    }
+    await kafka.close()
+    return op
+  }
+
+  /** Calls `stop` if the reading takes too long after the last transaction. */
+  async #limit(stop: () => void): Promise<void> {
+    while (!this.#over) await sleep(this.#world.clock, 1_000)
+    await sleep(this.#world.clock, READ_LIMIT_MS)
+    stop()
+  }
+
+  #producer(kafka: Kafka, transactionalId: string, random: SimRandom): Producer {
+    return kafka.producer({ transactionalId, transactionTimeoutMs: random.pick(TRANSACTION_TIMEOUTS_MS) })
+  }
+}

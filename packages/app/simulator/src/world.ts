@@ -1,0 +1,62 @@
+/** The simulated world of one seed: one clock and one network for all machines, with one trace of everything that happens. */
+import { SimClock, SimDisk, SimNetwork, SimRandom, Trace } from '@ottla/io-sim'
+import { fixCodecs } from './fixed-codecs.ts'
+import type { Shape } from './shapes.ts'
+
+export interface World {
+  readonly shape: Shape
+  /** Replicas of each partition. */
+  readonly copies: number
+  /** `min.insync.replicas` of the topics that clients create. */
+  readonly minIsr: number
+  readonly random: SimRandom
+  readonly clock: SimClock
+  readonly trace: Trace
+  readonly network: SimNetwork
+  /** An empty disk for a machine. */
+  readonly newDisk: (machine: string) => SimDisk
+}
+
+export interface WorldOptions {
+  readonly seed: number
+  readonly shape: Shape
+  readonly copies: number
+  /** `min.insync.replicas` of the topics that clients create. */
+  readonly minIsr: number
+  /** The longest time in ms that a message or a disk operation takes. */
+  readonly networkMs: number
+  readonly diskMs: number
+  /** The number of trace lines to keep as text. */
+  readonly keepLines?: number
+}
+
+export function makeWorld({ seed, shape, copies, minIsr, networkMs, diskMs, keepLines = 0 }: WorldOptions): World {
+  fixCodecs()
+  const random = new SimRandom(seed)
+  // A whole node has long chains of awaits, so the clock waits until no microtasks are left.
+  const clock = new SimClock({ barrier: afterMicrotasks })
+  const trace = new Trace({ keepLines })
+  const delays = random.fork('delays')
+  const network = new SimNetwork({
+    clock,
+    trace,
+    latency: () => delays.float() * networkMs,
+    connectTimeoutMs: 3_000,
+  })
+  const newDisk = (machine: string): SimDisk =>
+    new SimDisk({ clock, random: random.fork(`disk ${machine}`), trace, latency: () => delays.float() * diskMs })
+  return { shape, copies, minIsr, random, clock, trace, network, newDisk }
+}
+
+let barriers = 0
+
+/**
+ * Resolves when no microtasks are left. Node runs a tick from a microtask at just that moment, and it costs less than a turn of the event loop. The
+ * loop still gets a turn now and then, so that the process hears signals and messages.
+ */
+function afterMicrotasks(): Promise<void> {
+  return new Promise((resolve) => {
+    if (++barriers % 1024 === 0) setImmediate(resolve)
+    else void Promise.resolve().then(() => process.nextTick(resolve))
+  })
+}

@@ -1,0 +1,20 @@
+/** Runs the program in docs/share-groups.md, and compares what it prints. */
+import { execFile } from 'node:child_process'
+import { readFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { promisify } from 'node:util'
+import { expect, it } from 'vitest'
+import { startKafka } from './index.ts'
+
+const page = readFileSync(join(import.meta.dirname, '../../../../docs/share-groups.md'), 'utf8')
+
+it('the program in docs/share-groups.md prints what the page says', async () => {
+  await using server = await startKafka()
+  const [, program] = /```ts\n(.*?)```/s.exec(page)!
+  const [, printed] = /```\n(cat\.png.*?)```/s.exec(page)!
+  expect(program).toContain("from 'ottla/client'")
+  const code = program!.replace("'ottla/client'", "'@ottla/client'").replace('127.0.0.1:9092', server.bootstrapServers)
+  const args = ['--input-type=module-typescript', '--eval', code]
+  const { stdout } = await promisify(execFile)(process.execPath, args, { cwd: import.meta.dirname })
+  expect(stdout).toBe(printed)
+})

@@ -1,0 +1,133 @@
+/** One broker of a test. It can be killed, and starts again with its data, because its disk is in memory. */
+import { type Logger, MetricRegistry, type Network } from '@ottla/base'
+import { MemoryDisk, ProcessNetwork, type SimHost } from '@ottla/io-sim'
+import { BrokerConfig } from '@ottla/metadata'
+import { KafkaNode, NodeClock, NodeNetwork, NodeRandom } from '@ottla/server'
+
+export interface RunningBroker {
+  /** `node.id`. */
+  readonly id: number
+  /** `127.0.0.1:port`, also after a restart. */
+  readonly address: string
+  readonly isRunning: boolean
+  /** Throws an error if the broker does not run. */
+  readonly node: KafkaNode
+  /** The metrics of this run of the broker, under Kafka's names. Throws an error if the broker does not run. */
+  readonly metrics: MetricRegistry
+  /** Ends the broker as `kill -9` does. Resolves when the other brokers have new leaders for its partitions. */
+  kill(): Promise<void>
+  /** Ends the broker as SIGTERM does: the other brokers take over first. */
+  stop(): Promise<void>
+  /** Starts the broker again, with the data that it had. Resolves when it serves clients. */
+  start(): Promise<void>
+}
+
+export interface TestBrokerOptions {
+  readonly id: number
+  /** 0: any free port. */
+  readonly port: number
+  readonly propertiesOf: (port: number) => ReadonlyMap<string, string>
+  readonly loggerOf: (clock: NodeClock) => Logger
+  /** The id of a cluster with other nodes. `host` is this broker's place in the network between them. */
+  readonly cluster: { readonly id: string; readonly host: SimHost } | null
+  /** Called after a kill with the epoch that the broker had. */
+  readonly onKilled: (brokerEpoch: number) => Promise<void>
+}
+
+/** One run of the broker. */
+interface Run {
+  readonly node: KafkaNode
+  readonly metrics: MetricRegistry
+  readonly clock: NodeClock
+  readonly clients: ProcessNetwork
+}
+
+export class TestBroker implements RunningBroker {
+  readonly id: number
+  readonly #options: TestBrokerOptions
+  readonly #disk = new MemoryDisk(new NodeClock())
+  #port: number
+  #run: Run | null = null
+
+  constructor(options: TestBrokerOptions) {
+    this.id = options.id
+    this.#options = options
+    this.#port = options.port
+  }
+
+  get address(): string {
+    return `127.0.0.1:${this.#port}`
+  }
+
+  get port(): number {
+    return this.#port
+  }
+
+  get isRunning(): boolean {
+    return this.#run !== null
+  }
+
+  get node(): KafkaNode {
+    return this.#running().node
+  }
+
+  get metrics(): MetricRegistry {
+    return this.#running().metrics
+  }
+
+  async start(): Promise<void> {
+    if (this.#run !== null) throw new Error(`broker ${this.id} runs already`)
+    const { cluster, propertiesOf, loggerOf } = this.#options
+    const clock = new NodeClock()
+    const clients = new ProcessNetwork(new NodeNetwork())
+    const metrics = new MetricRegistry()
+    const node = await KafkaNode.start({
+      config: new BrokerConfig(propertiesOf(this.#port)),
+      world: {
+        clock,
+        random: new NodeRandom(),
+        disk: this.#disk,
+        network: cluster === null ? clients : withPeers(clients, cluster.host),
+        logger: loggerOf(clock),
+      },
+      metrics,
+      formatIfEmpty: true,
+      ...(cluster === null ? {} : { clusterId: cluster.id }),
+      bindControllerListeners: false,
+    })
+    this.#port = node.addresses.get('PLAINTEXT')!.port
+    this.#run = { node, metrics, clock, clients }
+  }
+
+  async stop(): Promise<void> {
+    const run = this.#run
+    this.#run = null
+    await run?.node.stop()
+  }
+
+  async kill(): Promise<void> {
+    const { node, clock, clients } = this.#running()
+    const { brokerEpoch } = node.broker
+    this.#run = null
+    clients.kill()
+    this.#options.cluster?.host.kill()
+    clock.stop()
+    // Writes that have begun reach the disk. Nothing else of the broker runs after that.
+    await new Promise((resolve) => setImmediate(resolve))
+    this.#disk.releaseLocks()
+    await this.#options.onKilled(brokerEpoch)
+  }
+
+  #running(): Run {
+    if (this.#run === null) throw new Error(`broker ${this.id} does not run`)
+    return this.#run
+  }
+}
+
+/** Clients come over TCP. The nodes of a cluster reach each other in memory, by their names. */
+function withPeers(clients: Network, host: SimHost): Network {
+  return {
+    listen: (address, accept) => (address.host === host.name ? host : clients).listen(address, accept),
+    connect: (address) => host.connect(address),
+  }
+}

@@ -1,6 +1,0 @@
-/** CreateAcls, versions 1-3. The controller has the details. */
-import { CreateAclsRequestType } from '@ottla/protocol'
-import { forwarded } from '../forwarded.ts'
-import type { AnyHandler } from '../handler.ts'
-
-export const createAclsHandler: AnyHandler = forwarded(CreateAclsRequestType, { changesMetadata: true })

@@ -1,8 +1,0 @@
-/** AlterPartitionReassignments, versions 0-1. The controller has the details. */
-import { AlterPartitionReassignmentsRequestType } from '@ottla/protocol'
-import { forwarded } from '../forwarded.ts'
-import type { AnyHandler } from '../handler.ts'
-
-export const alterPartitionReassignmentsHandler: AnyHandler = forwarded(AlterPartitionReassignmentsRequestType, {
-  changesMetadata: true,
-})

@@ -1,6 +1,0 @@
-/** AlterClientQuotas, versions 0-1. The controller has the details. */
-import { AlterClientQuotasRequestType } from '@ottla/protocol'
-import { forwarded } from '../forwarded.ts'
-import type { AnyHandler } from '../handler.ts'
-
-export const alterClientQuotasHandler: AnyHandler = forwarded(AlterClientQuotasRequestType, { changesMetadata: true })

@@ -1,6 +1,0 @@
-/** AddRaftVoter, versions 0-1. The controller has the details. */
-import { AddRaftVoterRequestType } from '@ottla/protocol'
-import { forwarded } from '../forwarded.ts'
-import type { AnyHandler } from '../handler.ts'
-
-export const addRaftVoterHandler: AnyHandler = forwarded(AddRaftVoterRequestType, { changesMetadata: false })

@@ -1,8 +1,0 @@
-/** UnregisterController, version 0. The controller has the details. */
-import { UnregisterControllerRequestType } from '@ottla/protocol'
-import { forwarded } from '../forwarded.ts'
-import type { AnyHandler } from '../handler.ts'
-
-export const unregisterControllerHandler: AnyHandler = forwarded(UnregisterControllerRequestType, {
-  changesMetadata: true,
-})

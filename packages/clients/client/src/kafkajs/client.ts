@@ -1,0 +1,175 @@
+import { type ConnectionOptions, SocketNetwork } from '@ottla/io-node'
+import type { Exchange } from '@ottla/net'
+import { ApiKey, MetadataRequestType } from '@ottla/protocol'
+import { anyBroker } from '../engine/destination.ts'
+import { Engine } from '../engine/engine.ts'
+import { nodeWorld } from '../node-world.ts'
+import { authenticatorOf } from '../sasl/authenticate.ts'
+import type { ClientWorld } from '../world.ts'
+import { kafkaJsError } from './convert-error.ts'
+import { KafkaJSError, KafkaJSNonRetriableError } from './errors.ts'
+import { Events } from './events.ts'
+import { engineLogger } from './logger.ts'
+import { type Retry, retrying, retryOf, totalTimeMs } from './retry.ts'
+import { saslOptions } from './sasl.ts'
+import type { KafkaConfig, Logger, RetryOptions } from './types/client.ts'
+
+/** The events of producers, consumers and admins. */
+interface CommonEvents {
+  readonly CONNECT: string
+  readonly DISCONNECT: string
+  readonly REQUEST: string
+  readonly REQUEST_TIMEOUT: string
+}
+
+export interface ClientOptions<Names extends CommonEvents> {
+  readonly config: KafkaConfig
+  readonly logger: Logger
+  /** `producer`, `consumer` or `admin`. Errors contain it. */
+  readonly role: string
+  readonly events: Names
+  readonly retry?: RetryOptions | undefined
+  readonly metadataMaxAge?: number | undefined
+  /** Called after each answered request. */
+  readonly onExchange?: (exchange: Exchange) => void
+}
+
+/**
+ * The connections, events and logger of a producer, consumer or admin. In KafkaJS, each of them has its own. It connects with `connect()`, or when
+ * it is first used. After `disconnect()`, only `connect()` opens it again.
+ */
+export class Client<Names extends CommonEvents> {
+  readonly world: ClientWorld
+  readonly retry: Retry
+  readonly events: Events<Names>
+  readonly logger: Logger
+  /** The maximum time for a call with all its attempts, in ms. */
+  readonly callTimeoutMs: number
+  readonly #options: ClientOptions<Names>
+  #engine: Engine | null = null
+  #disconnected = false
+
+  constructor(options: ClientOptions<Names>) {
+    const { config, role, logger, events } = options
+    this.#options = options
+    this.world = worldOf(config, logger)
+    this.logger = logger.namespace(role[0]!.toUpperCase() + role.slice(1))
+    this.events = new Events(role, events, this.world.clock, this.logger)
+    this.retry = retryOf(config.retry, options.retry)
+    this.callTimeoutMs = totalTimeMs(this.retry, config.requestTimeout ?? DEFAULT_REQUEST_TIMEOUT_MS)
+  }
+
+  get isConnected(): boolean {
+    return this.#engine !== null
+  }
+
+  /** The engine for requests. Connects if necessary. Throws after `disconnect()`. */
+  get engine(): Engine {
+    if (this.#disconnected) throw new KafkaJSError(`The ${this.#options.role} is disconnected`)
+    this.#engine ??= this.#open()
+    return this.#engine
+  }
+
+  /** Resolves when a broker has answered. Throws KafkaJSNumberOfRetriesExceeded if no broker can be reached. */
+  async connect(): Promise<void> {
+    this.#disconnected = false
+    const request = MetadataRequestType.create({ topics: [] })
+    const ask = async () => await this.engine.attempt(MetadataRequestType, request, anyBroker)
+    try {
+      await retrying(this.world, this.retry, ask)
+    } catch (error) {
+      this.#close()
+      this.#disconnected = false
+      throw error
+    }
+    this.events.emit(this.events.names.CONNECT)
+  }
+
+  /** Allows connections again after `disconnect`. A consumer calls it when it restarts by itself. */
+  reopen(): void {
+    this.#disconnected = false
+  }
+
+  disconnect(): void {
+    this.#close()
+    this.events.emit(this.events.names.DISCONNECT)
+  }
+
+  /** Runs `work`, and converts its errors to those of KafkaJS. */
+  async run<T>(work: (engine: Engine) => Promise<T>): Promise<T> {
+    try {
+      return await work(this.engine)
+    } catch (error) {
+      throw kafkaJsError(error)
+    }
+  }
+
+  #close(): void {
+    this.#engine?.close()
+    this.#engine = null
+    this.#disconnected = true
+  }
+
+  #open(): Engine {
+    const { config, metadataMaxAge, logger } = this.#options
+    const { brokers, clientId = 'kafkajs', connectionTimeout = DEFAULT_CONNECT_TIMEOUT_MS, sasl } = config
+    const authenticate =
+      sasl === undefined ? {} : { authenticate: authenticatorOf(saslOptions(sasl, logger), this.world) }
+    const options = {
+      brokers: typeof brokers === 'function' ? brokers : checked(brokers),
+      clientId,
+      connectTimeoutMs: connectionTimeout,
+      requestTimeoutMs: config.requestTimeout ?? DEFAULT_REQUEST_TIMEOUT_MS,
+      callTimeoutMs: this.callTimeoutMs,
+      onExchange: (exchange: Exchange) => this.#report(exchange, clientId),
+      ...(metadataMaxAge === undefined ? {} : { metadataMaxAgeMs: metadataMaxAge }),
+      ...authenticate,
+    }
+    return new Engine(options, this.world)
+  }
+
+  #report(exchange: Exchange, clientId: string): void {
+    const { REQUEST, REQUEST_TIMEOUT } = this.events.names
+    const { address, apiKey, apiVersion, correlationId, sentAtMs, durationMs, answerBytes } = exchange
+    const request = {
+      broker: `${address.host}:${address.port}`,
+      clientId,
+      correlationId,
+      createdAt: sentAtMs,
+      sentAt: sentAtMs,
+      pendingDuration: 0,
+      apiName: API_NAMES.get(apiKey),
+      apiKey,
+      apiVersion,
+    }
+    if (answerBytes !== null) this.#options.onExchange?.(exchange)
+    if (answerBytes === null) this.events.emit(REQUEST_TIMEOUT, request)
+    else this.events.emit(REQUEST, { ...request, size: answerBytes, duration: Math.round(durationMs) })
+  }
+}
+
+const DEFAULT_CONNECT_TIMEOUT_MS = 1000
+const DEFAULT_REQUEST_TIMEOUT_MS = 30_000
+const API_NAMES: ReadonlyMap<number, string> = new Map(Object.entries(ApiKey).map(([name, key]) => [key, name]))
+
+function worldOf({ ssl, socketFactory }: KafkaConfig, logger: Logger): ClientWorld {
+  const world = nodeWorld({ logger: engineLogger(logger), ...(ssl === undefined ? {} : { tls: ssl }) })
+  if (socketFactory === undefined) return world
+  // Without TLS, KafkaJS passes null, and socket factories check that.
+  const options = (ssl === true ? {} : ssl || null) as ConnectionOptions
+  const network = new SocketNetwork(({ host, port }, onConnect) =>
+    socketFactory({ host, port, ssl: options, onConnect }),
+  )
+  return { ...world, network }
+}
+
+/** Checks `brokers`, because JavaScript programs have no types. */
+function checked(brokers: readonly string[] | undefined): readonly string[] {
+  if (!Array.isArray(brokers)) throw new KafkaJSNonRetriableError('Failed to connect: brokers should not be null')
+  if (brokers.length === 0) throw new KafkaJSNonRetriableError('Failed to connect: brokers array is empty')
+  const index = brokers.findIndex((one) => typeof one !== 'string' || one === '')
+  if (index < 0) return brokers as readonly string[]
+  throw new KafkaJSNonRetriableError(
+    `Failed to connect: broker at index ${index} is invalid "${typeof brokers[index]}"`,
+  )
+}

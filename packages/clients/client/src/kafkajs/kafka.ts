@@ -1,0 +1,39 @@
+import { NodeClock } from '@ottla/io-node'
+import { createAdmin } from './admin/admin.ts'
+import { logLevel } from './constants.ts'
+import { createConsumer } from './consumer/consumer.ts'
+import { createLogger } from './logger.ts'
+import { createProducer } from './producer.ts'
+import { consoleLogCreator } from './surroundings.ts'
+import type { Admin, AdminConfig } from './types/admin.ts'
+import type { KafkaConfig, Logger } from './types/client.ts'
+import type { Consumer, ConsumerConfig } from './types/consumer.ts'
+import type { Producer, ProducerConfig } from './types/producer.ts'
+
+/** The `Kafka` class of KafkaJS. Each producer, consumer and admin has its own connections. */
+export class Kafka {
+  readonly #config: KafkaConfig
+  readonly #logger: Logger
+
+  constructor(config: KafkaConfig) {
+    this.#config = config
+    const { logLevel: level = logLevel.INFO, logCreator = consoleLogCreator } = config
+    this.#logger = createLogger(new NodeClock(), level, logCreator)
+  }
+
+  producer(config: ProducerConfig = {}): Producer {
+    return createProducer(this.#config, this.#logger, config)
+  }
+
+  consumer(config: ConsumerConfig): Consumer {
+    return createConsumer(this.#config, this.#logger, config)
+  }
+
+  admin(config: AdminConfig = {}): Admin {
+    return createAdmin(this.#config, this.#logger, config)
+  }
+
+  logger(): Logger {
+    return this.#logger
+  }
+}

@@ -1,0 +1,79 @@
+import { NodeRandom } from '@ottla/io-node'
+import { murmur2 } from '../producer/murmur2.ts'
+import type { ICustomPartitioner, Message, PartitionMetadata } from './types/producer.ts'
+
+/**
+ * `DefaultPartitioner` chooses the same partition for a key as Java's producer. `LegacyPartitioner` chooses the same as KafkaJS 1. Records without a
+ * key go to the partitions in turn.
+ */
+export const Partitioners: {
+  DefaultPartitioner: ICustomPartitioner
+  LegacyPartitioner: ICustomPartitioner
+  /** The old name of `DefaultPartitioner`. */
+  JavaCompatiblePartitioner: ICustomPartitioner
+} = {
+  DefaultPartitioner: partitionerOf(murmur2),
+  LegacyPartitioner: partitionerOf(legacyMurmur2),
+  JavaCompatiblePartitioner: partitionerOf(murmur2),
+}
+
+function partitionerOf(hash: (key: Buffer) => number): ICustomPartitioner {
+  return () => {
+    const turns = new Map<string, number>()
+    return ({ topic, partitionMetadata, message }) => {
+      const { key, partition } = message
+      if (partition !== undefined && partition !== null) return partition
+      if (key !== undefined && key !== null) return positive(hash(bytesOf(key))) % partitionMetadata.length
+      const candidates = ledOf(partitionMetadata)
+      // Begin with a random partition. Otherwise many producers that start at the same time would all use the same one.
+      const turn = (turns.get(topic) ?? new NodeRandom().bytes(4).readUInt32BE()) + 1
+      turns.set(topic, turn)
+      return candidates[positive(turn) % candidates.length]!.partitionId
+    }
+  }
+}
+
+/** Returns the partitions with a leader, or all if none has one. */
+function ledOf(partitions: PartitionMetadata[]): PartitionMetadata[] {
+  // Usually all have one. Then this needs no new list for each message.
+  if (partitions.every(hasLeader)) return partitions
+  const led = partitions.filter(hasLeader)
+  return led.length > 0 ? led : partitions
+}
+
+function hasLeader({ leader }: PartitionMetadata): boolean {
+  return leader >= 0
+}
+
+function bytesOf(key: NonNullable<Message['key']>): Buffer {
+  return Buffer.isBuffer(key) ? key : Buffer.from(String(key))
+}
+
+function positive(number: number): number {
+  return number & 0x7fffffff
+}
+
+/**
+ * The murmur2 hash of KafkaJS 1. It multiplies JavaScript numbers, which are rounded above 2^53. This function must have the same rounding errors, so
+ * that keys stay in their partitions.
+ */
+export function legacyMurmur2(key: Buffer): number {
+  const { length } = key
+  let hash = SEED ^ length
+  for (let at = 0; at < length; at += 4) {
+    // Bytes after the end count as 0.
+    const word = (key[at] ?? 0) + ((key[at + 1] ?? 0) << 8) + ((key[at + 2] ?? 0) << 16) + ((key[at + 3] ?? 0) << 24)
+    const mixed = word * M
+    hash = (hash * M) ^ ((mixed ^ (mixed >>> 24)) * M)
+  }
+  const left = length % 4
+  const end = length - left
+  if (left === 3) hash ^= key[end + 2]! << 16
+  if (left >= 2) hash ^= key[end + 1]! << 8
+  if (left >= 1) hash = (hash ^ key[end]!) * M
+  hash = (hash ^ (hash >>> 13)) * M
+  return hash ^ (hash >>> 15)
+}
+
+const SEED = 0x9747b28c
+const M = 0x5bd1e995

@@ -1,0 +1,248 @@
+import { randomUuid, sleep } from '@ottla/base'
+import type { StateDir } from '@ottla/streams-state'
+import { StreamsError } from '../errors.ts'
+import { type QueryHandler, queryHandler } from '../queries/handler.ts'
+import { type Parts, Queries } from '../queries/queries.ts'
+import type { WindowRange } from '../queries/sent.ts'
+import type { StreamsMetrics } from '../runtime/task.ts'
+import type { KeyValueStore } from '../state/key-value-store.ts'
+import type { Topology } from '../topology/topology.ts'
+import type { Window } from '../windows.ts'
+import { GlobalStores } from './global-stores.ts'
+import { createInternalTopics } from './internal-topics.ts'
+import { OldMembers } from './old-members.ts'
+import { checkOptions, groupProtocolOf, type KafkaStreamsOptions } from './options.ts'
+import { canStartAgain } from './passing-errors.ts'
+import { Patterns } from './patterns.ts'
+import { ReadOnlyStore } from './read-only-store.ts'
+import { StreamThread } from './stream-thread.ts'
+import { joinFirstThread, OtherThread } from './threads.ts'
+
+/** After a failure that may pass, the work goes on after this time, in ms. */
+const PAUSE_MS = 500
+
+/** The value of a key in one window or session. */
+export interface WindowResult<V> {
+  readonly window: Window
+  readonly value: V
+}
+
+/**
+ * Runs a topology.
+ *
+ *     const streams = new KafkaStreams(builder.build(), { kafka, applicationId: 'sales' })
+ *     await streams.run()
+ */
+export class KafkaStreams {
+  /** While the program runs, its patterns have the topics that match. */
+  #topology: Topology
+  readonly #options: KafkaStreamsOptions
+  readonly #queries: Queries
+  readonly #groupProtocol: 'auto' | 'streams' | 'classic'
+  #metrics: StreamsMetrics = { droppedRecords: 0, restoredRecords: 0 }
+  #thread: StreamThread | null = null
+  /** Only the first thread of a process has others. */
+  #others: readonly OtherThread[] = []
+  #processId: string | null = null
+  #globals: GlobalStores | null = null
+  #stateDir: StateDir | null = null
+  #running: Promise<void> | null = null
+  #isClosed = false
+
+  constructor(topology: Topology, options: KafkaStreamsOptions) {
+    checkOptions(options)
+    this.#groupProtocol = groupProtocolOf(topology, options)
+    this.#topology = topology
+    this.#options = options
+    const { kafka, applicationId } = options
+    this.#queries = new Queries({
+      kafka,
+      applicationId,
+      topology: () => this.#topology,
+      partsOf: (store) => this.#partsOf(store),
+      processId: () => this.#processId,
+      threads: () => this.#others,
+    })
+  }
+
+  /** The numbers of this process since its start. */
+  metrics(): Readonly<StreamsMetrics> {
+    const all = [this.#metrics, ...this.#others.map(({ metrics }) => metrics)]
+    const sum = (name: keyof StreamsMetrics): number => all.reduce((total, one) => total + one[name], 0)
+    return { droppedRecords: sum('droppedRecords'), restoredRecords: sum('restoredRecords') }
+  }
+
+  /** Processes records until `close`. Rejects if a step fails. If only a broker fails, the work goes on as soon as possible. */
+  run(): Promise<void> {
+    this.#running ??= this.#run()
+    return this.#running
+  }
+
+  /** Finishes the current records, commits, and lets other processes take over. It does not close `kafka`, which keeps the process alive. */
+  async close(): Promise<void> {
+    await this.#stop()
+    // The caller of `run` gets its error.
+    await this.#running?.catch(() => {})
+    await this.#globals?.close()
+    await this.#stateDir?.close()
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    await this.close()
+  }
+
+  /** Returns the state in this process. With several processes, each has a part of the keys. Throws if the process has several threads. */
+  store<K, V>(name: string): ReadOnlyStore<K, V> {
+    if (!this.#topology.stores.has(name)) {
+      const names = [...this.#topology.stores.keys()].join(', ')
+      throw new StreamsError(`there is no store "${name}": the program has ${names === '' ? 'none' : names}`)
+    }
+    this.#refuseWindows(name)
+    const isGlobal = [...this.#topology.globalStores.values()].includes(name)
+    if ((this.#options.numStreamThreads ?? 1) > 1 && !isGlobal) {
+      throw new StreamsError(`other threads have a part of the store "${name}": use \`query\` or \`queryHandler\``)
+    }
+    return new ReadOnlyStore(() => [...this.#partsOf(name).values()] as unknown as KeyValueStore<K, V>[])
+  }
+
+  /** Finds the newest value of a key, also if another process has it. Resolves to null if there is none. Several processes need `applicationServer`. */
+  async query<K, V>(store: string, key: K): Promise<V | null> {
+    const codec = this.#queries.codecOf(store)
+    this.#refuseWindows(store)
+    const [found] = await this.#queries.find(store, codec.encodeKey(key), 1)
+    return found === undefined ? null : (codec.decodeValue(found.value) as V)
+  }
+
+  /** Finds the windows or sessions of a key, also if another process has it. The oldest comes first. `retentionMs` of the store says how long they stay. */
+  async queryWindows<K, V>(store: string, key: K, range: WindowRange = {}): Promise<WindowResult<V>[]> {
+    const codec = this.#queries.codecOf(store)
+    if (!this.#queries.hasWindows(store)) throw new StreamsError(`the store "${store}" has no windows: use \`query\``)
+    const found = await this.#queries.find(store, codec.encodeKey(key), Number.POSITIVE_INFINITY, range)
+    return found.map(({ window, value }) => ({ window: window!, value: codec.decodeValue(value) as V }))
+  }
+
+  /** Returns a function that answers queries over HTTP. */
+  queryHandler(): QueryHandler {
+    return queryHandler(this.#queries)
+  }
+
+  #refuseWindows(store: string): void {
+    if (this.#queries.hasWindows(store))
+      throw new StreamsError(`the store "${store}" has windows: use \`queryWindows\``)
+  }
+
+  #partsOf(store: string): Parts {
+    const global = this.#globals?.stores.get(store)
+    if (global !== undefined) return new Map([[0, global]])
+    const tasks = [...(this.#thread?.tasks.values() ?? [])]
+    return new Map(
+      tasks.flatMap(({ task }) => {
+        const part = task.stores.get(store)
+        return part === undefined ? [] : [[task.partition, part]]
+      }),
+    )
+  }
+
+  async #stop(): Promise<void> {
+    this.#isClosed = true
+    for (const other of this.#others) other.close()
+    await this.#thread?.close()
+  }
+
+  async #run(): Promise<void> {
+    const { kafka, applicationId, stateDir, numStreamThreads = 1, threadModule } = this.#options
+    const stop = (): void => void this.#stop()
+    const role = joinFirstThread({ applicationId, answer: (one) => this.#queries.answerInThread(one), close: stop })
+    if (stateDir !== undefined) {
+      // Only programs with a `stateDir` load the native database.
+      const state = await import('@ottla/streams-state').catch(withAdvice)
+      this.#stateDir = new state.StateDir(`${stateDir}/${applicationId}`)
+    }
+    if (role !== null) {
+      this.#metrics = role.metrics
+      return await this.#work(role.processId, role.number)
+    }
+    const newId = randomUuid(kafka.engine.world.random)
+    const processId = this.#stateDir?.processId(newId) ?? newId
+    this.#others = Array.from(
+      { length: numStreamThreads - 1 },
+      (_, at) => new OtherThread(threadModule!, { applicationId, processId, number: at + 2 }),
+    )
+    // If one thread ends, all of them end.
+    const ends = Promise.all(this.#others.map(({ ended }) => ended.finally(stop)))
+    try {
+      await this.#work(processId, 1)
+    } finally {
+      for (const other of this.#others) other.close()
+      await ends
+    }
+    for (const error of await ends) if (error !== null) throw error
+  }
+
+  /** The work of this thread. The first thread of a process has the number 1. */
+  async #work(processId: string, number: number): Promise<void> {
+    this.#processId = processId
+    const threadId = `${processId}-${number}`
+    const { kafka, applicationId, processingGuarantee = 'at_least_once' } = this.#options
+    const { clock, logger } = kafka.engine.world
+    const isExact = processingGuarantee === 'exactly_once_v2'
+    const commitIntervalMs = this.#options.commitIntervalMs ?? (isExact ? 100 : 30_000)
+    const purgeIntervalMs = this.#options.repartitionPurgeIntervalMs ?? 30_000
+    const oldMembers = new OldMembers(clock, logger, applicationId)
+    const transactionalId = isExact ? `${applicationId}-${threadId}` : null
+    const { reportIntervalMs = 5000, errorsDeadLetterQueueTopicName: deadLetterTopic } = this.#options
+    const patterns = new Patterns(kafka, applicationId, this.#topology)
+    const common = { applicationId, handlers: this.#options, metrics: this.#metrics }
+    while (!this.#isClosed) {
+      try {
+        this.#topology = await patterns.resolve()
+        await createInternalTopics(kafka, applicationId, this.#topology, {
+          deadLetterTopic,
+          hasReports: reportIntervalMs > 0,
+        })
+        const isolationLevel = isExact ? 'read_committed' : 'read_uncommitted'
+        this.#globals ??= await GlobalStores.open(
+          kafka,
+          { ...common, topology: this.#topology, logger, now: () => clock.now() },
+          { isolationLevel },
+        )
+        if (this.#isClosed) return
+        this.#thread = new StreamThread({
+          kafka,
+          topology: this.#topology,
+          ...common,
+          processId,
+          threadId,
+          groupProtocol: this.#groupProtocol,
+          reportIntervalMs,
+          transactionalId,
+          commitIntervalMs,
+          purgeIntervalMs,
+          sessionTimeoutMs: this.#options.sessionTimeoutMs,
+          applicationServer: this.#options.applicationServer,
+          numStandbyReplicas: this.#options.numStandbyReplicas ?? 0,
+          globals: this.#globals,
+          stateDir: this.#stateDir,
+        })
+        const thread = this.#thread
+        // The next thread reads the new topics too.
+        patterns.watch(() => void thread.close())
+        await thread.run().finally(() => patterns.stop())
+      } catch (error) {
+        if (OldMembers.refuse(error)) {
+          await oldMembers.wait(error)
+          continue
+        }
+        if (!canStartAgain(error)) throw error
+        logger.log('warn', 'the program continues at its last commit', { applicationId, reason: error.message })
+        await sleep(clock, PAUSE_MS)
+      }
+    }
+  }
+}
+
+/** The published package does not install the database, because most programs do not need it. */
+function withAdvice(cause: NodeJS.ErrnoException): never {
+  if (cause.code !== 'ERR_MODULE_NOT_FOUND') throw cause
+  throw new Error('`stateDir` needs a package that is not installed. Run: npm install lmdb@3', { cause })
+}

@@ -1,0 +1,146 @@
+import type { Kafka, RecordMetadata } from '@ottla/client'
+import type { StateDir, StateTable, TableMark } from '@ottla/streams-state'
+import { StreamsError } from '../errors.ts'
+import type { Task } from '../runtime/task.ts'
+import { changelogTopic } from '../runtime/topic-names.ts'
+import type { StoreBuilder } from '../state/store.ts'
+import { taskId } from './member-info.ts'
+
+/** A write to the disk takes some milliseconds, so it does not happen at each commit. */
+const INTERVAL_MS = 1000
+/** Brokers may delete the records of deleted keys after a day. A table that is older does not learn that these keys are deleted. */
+const MAX_AGE_MS = 24 * 60 * 60 * 1000
+
+/** If the changes of the tables need more memory than this, they are written before their time. */
+const MAX_CHANGED_BYTES = 64 * 1024 * 1024
+
+type SavedTask = Pick<Task, 'partition' | 'tables'>
+
+interface Range {
+  readonly from: number
+  readonly to: number
+}
+
+/** The state of a thread's tasks on disk. Knows how much of each changelog it contains. */
+export class SavedState {
+  readonly #kafka: Kafka
+  readonly #applicationId: string
+  readonly #dir: StateDir
+  /** The next offset of each changelog partition. null: not known, because the broker did not return it. */
+  readonly #offsets = new Map<string, number | null>()
+  /** The store of each changelog. */
+  readonly #stores = new Map<string, StoreBuilder>()
+  #next = 0
+
+  constructor(kafka: Kafka, applicationId: string, dir: StateDir) {
+    this.#kafka = kafka
+    this.#applicationId = applicationId
+    this.#dir = dir
+  }
+
+  open(store: StoreBuilder, partition: number): StateTable {
+    const { name } = store
+    // An earlier task may have left its offset. The new table must not be saved before it is complete.
+    this.#offsets.delete(`${changelogTopic(this.#applicationId, name)}/${partition}`)
+    this.#stores.set(changelogTopic(this.#applicationId, name), store)
+    return this.#dir.table(`${name}/${partition}`)
+  }
+
+  /** Returns the sum of the changelog offsets for each task of a sub-topology whose stores are all on disk. */
+  offsetSums(subTopology: number, stores: readonly StoreBuilder[]): [id: string, sum: number][] {
+    const changelogs = stores.map(({ name }) =>
+      this.#kafka.engine.metadata.topic(changelogTopic(this.#applicationId, name)),
+    )
+    return (changelogs[0]?.partitions ?? []).flatMap((_, partition) => {
+      const marks = stores.map(({ name }) => this.#dir.markOf(`${name}/${partition}`))
+      if (marks.some((mark, at) => mark === null || mark.topicId !== changelogs[at]?.id)) return []
+      return [[taskId(subTopology, partition), marks.reduce((sum, mark) => sum + mark!.offset, 0)]]
+    })
+  }
+
+  /** Returns the part of the changelog that the table does not have. If the table does not fit the changelog, it starts again with all records. */
+  missing(table: StateTable, topic: string, { from, to }: Range): number {
+    const { mark } = table
+    const { clock } = this.#kafka.engine.world
+    const { layout, restoreOnlyWrites } = this.#stores.get(topic)!
+    const isSame = mark !== null && mark.topicId === this.#idOf(topic) && mark.layout === layout
+    const fits = isSame && mark.offset >= from && mark.offset <= to
+    if (fits && (mark.offset === to || clock.now() - mark.savedAt < MAX_AGE_MS)) return mark.offset
+    if (restoreOnlyWrites) this.#dir.beginLoad(table)
+    else table.clear()
+    return from
+  }
+
+  /** The tables of this changelog partition are complete up to this offset. */
+  restored(topic: string, partition: number, offset: number): void {
+    this.#offsets.set(`${topic}/${partition}`, offset)
+  }
+
+  /** Call it with each answer of the producer. */
+  stored(results: readonly RecordMetadata[]): void {
+    // The records of one call for a changelog can belong to several tasks. Only the last one of each counts.
+    for (const [at, { topic, partition, offset }] of results.entries()) {
+      if (results[at + 1]?.partition === partition) continue
+      const id = `${topic}/${partition}`
+      if (this.#offsets.has(id)) this.#offsets.set(id, offset === null ? null : offset + 1)
+    }
+  }
+
+  /** True if the changes of these tasks need too much memory. */
+  isFull(tasks: readonly SavedTask[]): boolean {
+    let bytes = 0
+    for (const { tables } of tasks) for (const table of tables.values()) bytes += table.changedBytes
+    return bytes > MAX_CHANGED_BYTES
+  }
+
+  /** Writes the changes of a task that reads its changelogs, if they need too much memory. Kafka has committed them already. */
+  async saveRestored(task: SavedTask): Promise<void> {
+    if (this.isFull([task])) await this.#write([task])
+  }
+
+  /** Call it when a task has read its changelogs. Then its tables can be read. */
+  async endRestore(task: SavedTask): Promise<void> {
+    for (const one of this.#marksOf([task])) if (one.table.isLoading) await this.#dir.endLoad(one)
+  }
+
+  /** Call it when a task cannot read its changelogs. */
+  dropRestore({ tables }: SavedTask): void {
+    for (const table of tables.values()) this.#dir.dropLoad(table)
+  }
+
+  /** Writes the changes since the last time. Call it when everything is committed. `isLast`: the tasks go to another member. */
+  async save(active: readonly Task[], standby: readonly Task[], isLast: boolean): Promise<void> {
+    const { clock } = this.#kafka.engine.world
+    if (!isLast && clock.monotonic() < this.#next && !this.isFull(active)) return
+    this.#next = clock.monotonic() + INTERVAL_MS
+    // If another process on this machine has a standby's task, it may be further.
+    const refused = await this.#write([...active, ...standby])
+    if (active.some(({ tables }) => [...tables.values()].some((table) => refused.includes(table)))) {
+      throw new StreamsError('another program has written the same state: choose another `stateDir` or `applicationId`')
+    }
+  }
+
+  async #write(tasks: readonly SavedTask[]): Promise<StateTable[]> {
+    const changed = this.#marksOf(tasks).filter(({ table }) => table.hasChanges)
+    // Otherwise changes without an offset would ask for a write again and again.
+    for (const { tables } of tasks) for (const table of tables.values()) table.changedBytes = 0
+    return await this.#dir.write(changed)
+  }
+
+  /** Returns the tables whose offsets are known. */
+  #marksOf(tasks: readonly SavedTask[]): TableMark[] {
+    const savedAt = this.#kafka.engine.world.clock.now()
+    return tasks.flatMap(({ tables, partition }) =>
+      Array.from(tables).flatMap(([store, table]) => {
+        const topic = changelogTopic(this.#applicationId, store)
+        const offset = this.#offsets.get(`${topic}/${partition}`) ?? null
+        const { layout } = this.#stores.get(topic)!
+        return offset === null ? [] : { table, mark: { topicId: this.#idOf(topic), offset, savedAt, layout } }
+      }),
+    )
+  }
+
+  #idOf(topic: string): string {
+    return this.#kafka.engine.metadata.topic(topic)!.id
+  }
+}

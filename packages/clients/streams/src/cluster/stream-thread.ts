@@ -1,0 +1,399 @@
+import type { Clock } from '@ottla/base'
+import type { Consumer, Kafka, Producer, RecordBatch, TopicPartition, Transaction } from '@ottla/client'
+import type { StateDir } from '@ottla/streams-state'
+import type { ExceptionHandlers } from '../runtime/exception-handlers.ts'
+import { type StepCounts, type StreamsMetrics, Task } from '../runtime/task.ts'
+import { sourceTopics, topicName } from '../runtime/topic-names.ts'
+import type { SubTopology } from '../topology/sub-topologies.ts'
+import type { Topology } from '../topology/topology.ts'
+import { ActiveTask } from './active-task.ts'
+import { taskAssignor } from './assignor.ts'
+import type { GlobalStores } from './global-stores.ts'
+import { Input } from './input.ts'
+import { storesOf } from './internal-topics.ts'
+import { RUNNING, taskId } from './member-info.ts'
+import { decodeMetadata } from './offset-metadata.ts'
+import { resetOffsets } from './offset-reset.ts'
+import { Outbox } from './outbox.ts'
+import { isRebalancing } from './passing-errors.ts'
+import { RepartitionPurge } from './repartition-purge.ts'
+import { Reports } from './reports.ts'
+import { type RestoreOptions, restore } from './restore.ts'
+import { SavedState } from './saved-state.ts'
+import type { Part } from './share-tasks.ts'
+import { Standbys } from './standbys.ts'
+import { endpointOf, subtopologiesOf } from './streams-group.ts'
+
+export interface ThreadOptions {
+  readonly kafka: Kafka
+  readonly topology: Topology
+  readonly applicationId: string
+  readonly processId: string
+  readonly threadId: string
+  readonly groupProtocol: 'auto' | 'streams' | 'classic'
+  readonly reportIntervalMs: number
+  /** Set for exactly once. */
+  readonly transactionalId: string | null
+  readonly commitIntervalMs: number
+  readonly purgeIntervalMs: number
+  readonly sessionTimeoutMs: number | undefined
+  readonly globals: GlobalStores
+  /** null: the state is only in memory. */
+  readonly stateDir: StateDir | null
+  readonly applicationServer: string | undefined
+  readonly numStandbyReplicas: number
+  readonly handlers: ExceptionHandlers
+  readonly metrics: StreamsMetrics
+}
+
+/** The number of records that one task processes before the next task has its turn. */
+const RECORDS_AT_A_TIME = 500
+/** While records wait for others, look again after this time, in ms. */
+const LOOK_MS = 20
+
+/**
+ * One member of the group, with its tasks. Rounds of processing, commits, and changes of the assignment never happen at the same time: see `#alone`.
+ */
+export class StreamThread {
+  readonly tasks: Map<string, ActiveTask> = new Map()
+  readonly #options: ThreadOptions
+  readonly #clock: Clock
+  readonly #consumer: Consumer
+  readonly #producer: Producer
+  readonly #outbox: Outbox
+  readonly #saved: SavedState | null
+  readonly #restoring: RestoreOptions
+  readonly #standbys: Standbys
+  readonly #parts: readonly (SubTopology & Part)[]
+  readonly #purge: RepartitionPurge
+  readonly #inputs = new Map<string, Input>()
+  readonly #counts = new Map<string, StepCounts>()
+  readonly #reports: Reports
+  #transaction: Transaction | null = null
+  #last: Promise<unknown> = Promise.resolve()
+  #nextCommit: number
+  /** The time on the wall clock when a processor wants to be called. */
+  #nextTimer = Number.POSITIVE_INFINITY
+  #isAwake = false
+  #rouse: () => void = () => {}
+  #isClosed = false
+  #error: unknown = null
+
+  constructor(options: ThreadOptions) {
+    const { kafka, topology, applicationId, transactionalId, sessionTimeoutMs } = options
+    this.#options = options
+    this.#clock = kafka.engine.world.clock
+    this.#parts = topology.subTopologies().map((part) => ({
+      ...part,
+      topics: sourceTopics(applicationId, topology, part),
+      hasState: storesOf(topology, part).length > 0,
+    }))
+    this.#producer = kafka.producer(transactionalId === null ? {} : { transactionalId })
+    this.#saved = options.stateDir && new SavedState(kafka, applicationId, options.stateDir)
+    const { metrics } = options
+    this.#restoring = { kafka, applicationId, isolationLevel: this.#isolationLevel, saved: this.#saved, metrics }
+    this.#standbys = new Standbys({
+      ...this.#restoring,
+      open: (id) => this.#newStandby(id),
+      readCommittedTimes: (task) => this.#readCommittedTimes(task),
+    })
+    this.#outbox = new Outbox(this.#producer, (results) => this.#saved?.stored(results))
+    const repartitions = Array.from(topology.internalTopics, (name) => topicName(applicationId, topology, name))
+    this.#purge = new RepartitionPurge(kafka, new Set(repartitions), options.purgeIntervalMs)
+    this.#nextCommit = this.#clock.monotonic() + options.commitIntervalMs
+    this.#consumer = kafka.consumer({
+      groupId: applicationId,
+      topics: this.#topics,
+      autoOffsetReset: 'earliest',
+      autoCommit: false,
+      ...(sessionTimeoutMs !== undefined && {
+        sessionTimeoutMs,
+        heartbeatIntervalMs: Math.min(3000, sessionTimeoutMs / 3),
+      }),
+      isolationLevel: this.#isolationLevel,
+      groupProtocol: options.groupProtocol === 'streams' ? 'consumer' : options.groupProtocol,
+      streamsGroup: {
+        subtopologies: subtopologiesOf(applicationId, topology),
+        processId: options.processId,
+        userEndpoint: endpointOf(options.applicationServer),
+        onStandbyTasks: (tasks) =>
+          this.#standbys.assign(tasks.map(({ subtopologyId, partition }) => taskId(subtopologyId, partition))),
+      },
+      partitionAssignors: [
+        taskAssignor({
+          ...options,
+          parts: this.#parts,
+          applicationServer: options.applicationServer ?? '',
+          offsetSums: () => this.#offsetSums(),
+          onStandbyTasks: (tasks) => this.#standbys.assign(tasks),
+        }),
+      ],
+      onPartitionsAssigned: (partitions) => this.#open(partitions),
+      onPartitionsRevoked: (partitions) => this.#alone(() => this.#giveUp(partitions)),
+      onPartitionsLost: (partitions) => this.#alone(() => this.#lose(partitions)),
+    })
+    this.#reports = new Reports({
+      ...options,
+      intervalMs: options.reportIntervalMs,
+      counts: this.#counts,
+      tasks: () => Array.from(this.tasks.values(), ({ id, task }) => ({ id, waiting: (step) => task.waiting(step) })),
+      lags: () => this.#consumer.lag(),
+    })
+  }
+
+  /** Processes records until `close`. Rejects if that fails. Then another thread can continue at the last commit. */
+  async run(): Promise<void> {
+    const { metadata } = this.#options.kafka.engine
+    const partitions = this.#topics.map((topic) => metadata.topic(topic)?.partitions.length ?? 1)
+    const reading = this.#consumer.run({
+      eachBatch: (batch) => this.#take(batch),
+      autoResolve: false,
+      concurrency: partitions.reduce((sum, count) => sum + count, 0),
+    })
+    this.#standbys.start()
+    this.#reports.start()
+    reading.catch((error: unknown) => this.#fail(error))
+    try {
+      while (!this.#isClosed) {
+        if ((await this.#alone(() => this.#round())) === 0) await this.#rest()
+        else await new Promise<void>((resolve) => this.#clock.defer(resolve))
+      }
+    } catch (error) {
+      this.#fail(error)
+      this.#drop([...this.tasks.keys()])
+      await this.#consumer.close()
+    }
+    await this.#standbys.close()
+    await this.#reports.close()
+    await this.#producer.close()
+    if (this.#error !== null) throw this.#error as Error
+  }
+
+  /** Commits and leaves the group. */
+  async close(): Promise<void> {
+    // The loop of `run` goes on meanwhile, because it gives back the records that are left.
+    await this.#consumer.close()
+    this.#isClosed = true
+    this.#wake()
+  }
+
+  get #topics(): string[] {
+    return this.#parts.flatMap(({ topics }) => topics)
+  }
+
+  get #isolationLevel(): 'read_committed' | 'read_uncommitted' {
+    return this.#options.transactionalId === null ? 'read_uncommitted' : 'read_committed'
+  }
+
+  #alone<T>(work: () => T | Promise<T>): Promise<T> {
+    const result = this.#last.then(work)
+    this.#last = result.catch(() => {})
+    return result
+  }
+
+  #fail(error: unknown): void {
+    this.#error ??= error
+    this.#wake()
+  }
+
+  /** Returns the number of processed records. */
+  async #round(): Promise<number> {
+    if (this.#error !== null) throw this.#error as Error
+    this.#options.globals.check()
+    const now = this.#clock.monotonic()
+    const tasks = [...this.tasks.values()]
+    // Processors may write records when they start, and only a round begins a transaction for them.
+    for (const { task } of tasks) task.start()
+    this.#nextTimer = Math.min(...tasks.map(({ task }) => task.punctuate() ?? Number.POSITIVE_INFINITY))
+    for (const input of this.#inputs.values()) input.giveBackIfStale()
+    const hasWork = !this.#outbox.isEmpty || tasks.some(({ isWaiting }) => isWaiting)
+    if (hasWork) await this.#begin()
+    const counts = tasks.map((task) => task.process(RECORDS_AT_A_TIME, this.#consumer, now))
+    await this.#outbox.send(this.#transaction)
+    // The disk gets changes only after a commit.
+    const isFull = this.#saved?.isFull(tasks.map(({ task }) => task)) === true
+    if (now >= this.#nextCommit || isFull) await this.#commit()
+    return counts.reduce((sum, count) => sum + count, 0)
+  }
+
+  async #begin(): Promise<void> {
+    if (this.#options.transactionalId !== null) this.#transaction ??= await this.#producer.beginTransaction()
+  }
+
+  /** Waits for new records, or until something else is due. */
+  async #rest(): Promise<void> {
+    const isWaiting = [...this.tasks.values()].some((task) => task.isWaiting)
+    const untilCommit = Math.max(0, this.#nextCommit - this.#clock.monotonic())
+    if (!this.#isAwake) {
+      await new Promise<void>((resolve) => {
+        const untilTimer = Math.max(0, this.#nextTimer - this.#clock.now())
+        const timer = this.#clock.schedule(isWaiting ? LOOK_MS : Math.min(untilCommit, untilTimer), resolve)
+        this.#rouse = () => {
+          timer.cancel()
+          resolve()
+        }
+      })
+    }
+    this.#isAwake = false
+  }
+
+  #wake(): void {
+    this.#isAwake = true
+    this.#rouse()
+  }
+
+  async #take(batch: RecordBatch): Promise<void> {
+    const input = this.#inputs.get(`${batch.topic}/${batch.partition}`)
+    if (input === undefined || this.#error !== null) return
+    const done = input.offer(batch)
+    this.#wake()
+    await done
+  }
+
+  /** Stores the offsets of all tasks. Before that, all their output must be stored. */
+  async #commit(isLast = false): Promise<void> {
+    for (const { task } of this.tasks.values()) await task.finishCalls()
+    // `suppress` deletes its results from the changelog next. Without a transaction, a crash would lose those that are not stored before.
+    if (this.#transaction === null) await this.#outbox.flush(null)
+    for (const { task } of this.tasks.values()) await task.settle()
+    await this.#outbox.flush(this.#transaction)
+    this.#nextCommit = this.#clock.monotonic() + this.#options.commitIntervalMs
+    const tasks = [...this.tasks.values()]
+    const offsets = tasks.flatMap((task) => task.uncommitted(this.#consumer))
+    if (this.#transaction !== null) {
+      if (offsets.length > 0) await this.#transaction.sendOffsets(this.#consumer.groupMetadata, offsets)
+      await this.#transaction.commit()
+      this.#transaction = null
+    } else if (offsets.length > 0) {
+      try {
+        await this.#consumer.commit(offsets)
+      } catch (error) {
+        if (!isRebalancing(error)) throw error
+        return
+      }
+    }
+    for (const task of tasks) task.noteCommitted(offsets)
+    this.#purge.committed(offsets)
+    await this.#saved?.save(
+      tasks.map(({ task }) => task),
+      this.#standbys.tasks,
+      isLast,
+    )
+  }
+
+  async #open(partitions: readonly TopicPartition[]): Promise<void> {
+    // This ends a transaction that an earlier process with the same id has left open. Otherwise, reading the changelogs would wait for its timeout.
+    await this.#alone(() => this.#begin())
+    const opened = this.#parts.flatMap((part) => {
+      const own = partitions.filter(({ topic }) => part.topics.includes(topic))
+      return [...new Set(own.map(({ partition }) => partition))].map((number) =>
+        this.#openTask(
+          part,
+          number,
+          own.filter(({ partition }) => partition === number),
+        ),
+      )
+    })
+    await Promise.all(opened)
+  }
+
+  /** Tells the leader of a classic group how much of each task's state this member has. */
+  #offsetSums(): Map<string, number> {
+    const running = [...this.tasks].filter(([, { task }]) => task.stores.size > 0).map(([id]) => [id, RUNNING] as const)
+    const saved = this.#parts.flatMap(
+      (part) => this.#saved?.offsetSums(part.id, storesOf(this.#options.topology, part)) ?? [],
+    )
+    return new Map([...saved, ...this.#standbys.offsetSums(), ...running])
+  }
+
+  #newStandby(id: string): Task | null {
+    const [subTopology, partition] = id.split('_').map(Number)
+    // During an update of the program, the leader of a classic group may have another topology.
+    const part = this.#parts.find((one) => one.id === subTopology)
+    return part === undefined ? null : this.#newTask(part, partition!)
+  }
+
+  #newTask(part: SubTopology, partition: number): Task {
+    const { kafka, topology, applicationId, handlers, metrics } = this.#options
+    const saved = this.#saved
+    const id = taskId(part.id, partition)
+    const task = new Task({
+      topology,
+      nodes: part.nodes,
+      applicationId,
+      partition,
+      now: () => this.#clock.now(),
+      globalStores: this.#options.globals.stores,
+      logger: kafka.engine.world.logger,
+      handlers,
+      metrics,
+      counts: this.#counts,
+      partitionCount: (topic) =>
+        kafka.engine.metadata.topic(topic)?.partitions.length ??
+        kafka.engine.topics([topic], { create: true }).then(([info]) => info!.partitions.length),
+      openTable: saved === null ? undefined : (store) => saved.open(topology.stores.get(store)!, partition),
+      send: (record) => {
+        // Async functions may end after the task has moved away.
+        if (this.tasks.get(id)?.task === task) this.#outbox.add(record)
+      },
+      startsLater: true,
+      wake: () => this.#wake(),
+    })
+    return task
+  }
+
+  async #openTask(part: SubTopology, partition: number, partitions: readonly TopicPartition[]): Promise<void> {
+    const id = taskId(part.id, partition)
+    const copy = await this.#standbys.activate(id)
+    const task = copy?.task ?? this.#newTask(part, partition)
+    await this.#readCommittedTimes(task)
+    await restore(task, this.#restoring, copy?.offsets)
+    await resetOffsets(this.#consumer, part, partitions, this.#clock.now())
+    const inputs = partitions.map(({ topic }) => new Input(topic, partition))
+    for (const input of inputs) this.#inputs.set(`${input.topic}/${partition}`, input)
+    this.tasks.set(id, new ActiveTask(id, task, inputs))
+    this.#wake()
+  }
+
+  /** These times say which final results are passed on. The stores keep the windows of all others. */
+  async #readCommittedTimes({ topics, partition, offsetMetadata }: Task): Promise<void> {
+    if (!this.#options.topology.needsOffsetMetadata) return
+    const { metadata } = this.#options.kafka.engine
+    const inputs = topics.filter((topic) => partition < (metadata.topic(topic)?.partitions.length ?? 0))
+    const committed = await this.#consumer.committed(inputs.map((topic) => ({ topic, partition })))
+    for (const [name, time] of decodeMetadata(committed)) offsetMetadata.set(name, time)
+    offsetMetadata.noteCommitted()
+  }
+
+  /** Partitions move to another member. */
+  async #giveUp(partitions: readonly TopicPartition[]): Promise<void> {
+    if (this.#error === null) await this.#commit(true)
+    this.#drop(this.#tasksWith(partitions))
+  }
+
+  /** The group has removed this member, so others may have its tasks already. */
+  async #lose(partitions: readonly TopicPartition[]): Promise<void> {
+    this.#drop(this.#tasksWith(partitions))
+    if (this.#transaction === null) return
+    this.#outbox.clear()
+    await this.#transaction.abort()
+    this.#transaction = null
+  }
+
+  #tasksWith(partitions: readonly TopicPartition[]): string[] {
+    const has = ({ topic, partition }: TopicPartition): boolean =>
+      partitions.some((one) => one.topic === topic && one.partition === partition)
+    return [...this.tasks].filter(([, { inputs }]) => inputs.some(has)).map(([id]) => id)
+  }
+
+  #drop(ids: readonly string[]): void {
+    for (const id of ids) {
+      for (const input of this.tasks.get(id)!.inputs) {
+        input.close()
+        this.#inputs.delete(`${input.topic}/${input.partition}`)
+      }
+      this.tasks.delete(id)
+      this.#standbys.deactivate(id)
+    }
+  }
+}

@@ -1,0 +1,300 @@
+import type { Logger } from '@ottla/base'
+import type { StateTable } from '@ottla/streams-state'
+import type { Awaitable } from '../dsl/stream-steps.ts'
+import { ProcessingError } from '../errors.ts'
+import { type InputRecord, NO_HEADERS, type Origin, type OutputRecord, type StreamRecord, TIMER } from '../record.ts'
+import type { Changelog, StateStore } from '../state/store.ts'
+import { MemoryTable } from '../state/table.ts'
+import type { SubTopology } from '../topology/sub-topologies.ts'
+import { matches, type SinkNode, type SourceNode, type Topology, type TopologyNode } from '../topology/topology.ts'
+import { originOf, reader, sinkStep, sourceStep } from './edges.ts'
+import { canContinue, deadLetter, type ExceptionHandlers } from './exception-handlers.ts'
+import { OffsetMetadata } from './offset-metadata.ts'
+import { type CallOwner, isPromise, OrderedCalls } from './ordered-calls.ts'
+import type { ProcessorContext, Step } from './processor.ts'
+import { Punctuations } from './punctuations.ts'
+import { changelogTopic, sourceTopics, topicName } from './topic-names.ts'
+
+export interface TaskOptions {
+  readonly topology: Topology
+  /** The part of the topology that this task runs. */
+  readonly nodes: SubTopology['nodes']
+  readonly applicationId: string
+  readonly partition: number
+  /** The stores of global tables. All tasks share them. */
+  readonly globalStores: ReadonlyMap<string, StateStore>
+  readonly logger: Logger
+  /** The wall clock, in ms since 1970. */
+  readonly now: () => number
+  readonly handlers: ExceptionHandlers
+  readonly metrics: StreamsMetrics
+  /** Gets the numbers of each step. Tasks can share it. */
+  readonly counts?: Map<string, StepCounts>
+  readonly partitionCount: (topic: string) => Awaitable<number>
+  /** Opens the table of a store. Undefined: all state is only in memory. */
+  readonly openTable?: ((store: string) => StateTable) | undefined
+  /** Gets the output and the changes of the stores, in their order. */
+  readonly send: (record: OutputRecord) => void
+  /** True if the owner restores the stores first, and then calls `start`. */
+  readonly startsLater?: boolean
+  /** Called when an async function has ended. */
+  readonly wake?: () => void
+}
+
+/** The numbers of all tasks of a program. */
+export interface StreamsMetrics {
+  /** The records that were skipped, for example because they came too late, or because a function failed. */
+  droppedRecords: number
+  /** The changelog records that were read to complete the state. */
+  restoredRecords: number
+}
+
+export interface StepCounts {
+  records: number
+  dropped: number
+}
+
+interface Source {
+  readonly process: (record: InputRecord) => void
+  /** Set if the source chooses the times of its records. */
+  readonly read: ReturnType<typeof reader> | undefined
+}
+
+/** Processes the records of one partition in one part of a topology. */
+export class Task {
+  readonly partition: number
+  readonly stores: Map<string, StateStore> = new Map()
+  /** The tables of the stores on disk. */
+  readonly tables: Map<string, StateTable> = new Map()
+  /** The owner commits it with the offsets of the input. */
+  readonly offsetMetadata: OffsetMetadata = new OffsetMetadata()
+  readonly #options: TaskOptions
+  readonly #steps = new Map<string, Step>()
+  readonly #sources = new Map<string, Source>()
+  readonly #patterns: { readonly node: SourceNode; readonly context: ProcessorContext }[] = []
+  readonly #calls = new Map<string, OrderedCalls>()
+  readonly #counts: Map<string, StepCounts>
+  readonly #byStreamTime = new Punctuations()
+  readonly #byWallClock = new Punctuations()
+  #streamTime = -1
+  #open = 0
+  #error: Error | null = null
+  readonly #waiting: (() => void)[] = []
+  readonly #starts: (() => void)[] = []
+
+  constructor(options: TaskOptions) {
+    this.#options = options
+    this.partition = options.partition
+    this.#counts = options.counts ?? new Map<string, StepCounts>()
+    for (const node of options.nodes)
+      if (node.type === 'processor') for (const name of node.stores) this.#openStore(name)
+    // Each step needs the steps after it, and they come later in the list.
+    for (const node of options.nodes.toReversed()) this.#addStep(node)
+    if (!options.startsLater) this.start()
+  }
+
+  /** Creates the processors of the user, which may read their stores at once. Further calls do nothing. */
+  start(): void {
+    for (const run of this.#starts.splice(0)) run()
+  }
+
+  /** The number of records that wait for an async function. */
+  get open(): number {
+    return this.#open
+  }
+
+  /** The topics that the sources have named. */
+  get topics(): string[] {
+    const { applicationId, topology, nodes } = this.#options
+    return sourceTopics(applicationId, topology, { nodes })
+  }
+
+  /** The number of records that wait for an async function in this step. */
+  waiting(step: string): number {
+    return this.#calls.get(step)?.size ?? 0
+  }
+
+  reads(topic: string): boolean {
+    if (this.#sources.has(topic)) return true
+    const found = this.#patterns.find(({ node }) => matches(node, topic))
+    if (found === undefined || topic.startsWith(`${this.#options.applicationId}-`)) return false
+    this.#addSource(found.node, topic, found.context)
+    return true
+  }
+
+  /** Returns the time that decides which input has its turn. If the source cannot choose it at once, this is the time in the topic. */
+  timeOf(input: InputRecord): number {
+    const { read } = this.#sources.get(input.topic)!
+    try {
+      const record = read?.(input, originOf(input)) ?? input
+      if (!isPromise(record)) return record.timestamp
+      record.catch(() => {})
+    } catch {
+      // `process` gets the same error, and handles it.
+    }
+    return input.timestamp
+  }
+
+  /** Processes a record. Throws if that fails. Async functions may still run afterwards: see `settle`. */
+  process(record: InputRecord): void {
+    if (this.#error !== null) throw this.#error
+    const source = this.#sources.get(record.topic)!
+    // The time of a record counts also if the record cannot be read.
+    if (source.read === undefined) this.#advance(record.timestamp)
+    source.process(record)
+    this.#byStreamTime.run(this.#streamTime)
+  }
+
+  /** Calls the functions whose time on the wall clock has come. Returns the time of the next ones, or null if there are none. */
+  punctuate(): number | null {
+    this.#byWallClock.run(this.#options.now())
+    return this.#byWallClock.next
+  }
+
+  /** Call it before a commit. Resolves when no async function runs any more, and all output was sent. Rejects if a function has failed. */
+  async settle(): Promise<void> {
+    await this.finishCalls()
+    for (const store of this.stores.values()) store.flush?.()
+  }
+
+  /** Resolves when no async function runs any more. Rejects if a function has failed. */
+  async finishCalls(): Promise<void> {
+    if (this.#open > 0 && this.#error === null) await new Promise<void>((resolve) => this.#waiting.push(resolve))
+    if (this.#error !== null) throw this.#error
+  }
+
+  #advance(time: number): void {
+    if (time > this.#streamTime) this.#streamTime = time
+  }
+
+  #wake(): void {
+    for (const resolve of this.#waiting.splice(0)) resolve()
+  }
+
+  #openStore(name: string): void {
+    if (this.stores.has(name) || this.#options.globalStores.has(name)) return
+    const { topology, applicationId, partition, send, openTable } = this.#options
+    const topic = changelogTopic(applicationId, name)
+    const table = openTable?.(name)
+    if (table !== undefined) this.tables.set(name, table)
+    const log: Changelog = (key, value, timestamp, headers = NO_HEADERS) => {
+      send({ topic, partition, key, value, timestamp: timestamp ?? undefined, headers, refused: undefined })
+    }
+    this.stores.set(name, topology.storeOf(name).create(topic, log, table ?? new MemoryTable()))
+  }
+
+  #addStep(node: TopologyNode): void {
+    const { topology, applicationId } = this.#options
+    const context = this.#contextOf(node)
+    if (node.type === 'source') {
+      for (const topic of node.topics) this.#addSource(node, topicName(applicationId, topology, topic), context)
+      if (node.pattern !== undefined) this.#patterns.unshift({ node, context })
+      return
+    }
+    const step = node.type === 'sink' ? this.#sink(node, context) : node.supplier(context)
+    const guarded = this.#guarded(node, step, ({ origin }: StreamRecord) => origin, this.#countsOf(node))
+    this.#steps.set(node.name, guarded)
+  }
+
+  #addSource(node: SourceNode, topic: string, context: ProcessorContext): void {
+    const step = sourceStep(node, topic, context, (time) => this.#advance(time))
+    const read = node.timestampExtractor && reader(node, topic)
+    this.#sources.set(topic, { process: this.#guarded(node, step, originOf, this.#countsOf(node)), read })
+  }
+
+  #countsOf({ name }: TopologyNode): StepCounts {
+    const counts = this.#counts.get(name) ?? { records: 0, dropped: 0 }
+    this.#counts.set(name, counts)
+    return counts
+  }
+
+  #sink(node: SinkNode, context: ProcessorContext): Step {
+    const { topology, applicationId, send, handlers, partitionCount } = this.#options
+    const canSkip = (handlers.productionExceptionHandler ?? 'fail') !== 'fail'
+    const refused = canSkip ? (origin: Origin, error: unknown) => this.#skip(node, origin, error) : undefined
+    const topic = typeof node.topic === 'string' ? topicName(applicationId, topology, node.topic) : node.topic
+    return sinkStep(node, context, { topic, send, partitionCount, refused })
+  }
+
+  #contextOf(node: TopologyNode): ProcessorContext {
+    const after = this.#options.nodes.filter(({ parents }) => parents.includes(node.name))
+    const next = after.map(({ name }) => this.#steps.get(name)!)
+    const calls = new OrderedCalls(this.#ownerOf(node))
+    this.#calls.set(node.name, calls)
+    return {
+      forward: (record, to) => {
+        if (to !== undefined) this.#steps.get(to)!(record)
+        else for (const step of next) step(record)
+      },
+      call: (record, run, use) => calls.call(record, run, use),
+      store: <S extends StateStore>(name: string) =>
+        (this.stores.get(name) ?? this.#options.globalStores.get(name)) as S,
+      onStart: (run) => void this.#starts.push(run),
+      schedule: (type, intervalMs, run) => {
+        const punctuate = this.#guarded(node, run, () => TIMER, { records: 0 })
+        if (type === 'STREAM_TIME') return this.#byStreamTime.schedule(0, intervalMs, punctuate)
+        return this.#byWallClock.schedule(this.#options.now() + intervalMs, intervalMs, punctuate)
+      },
+      streamTime: () => this.#streamTime,
+      offsetMetadata: this.offsetMetadata,
+      now: this.#options.now,
+      drop: ({ origin }, reason) => this.#drop(node, origin, reason),
+    }
+  }
+
+  #ownerOf(node: TopologyNode): CallOwner {
+    return {
+      began: () => this.#open++,
+      ended: () => {
+        if (--this.#open === 0) this.#wake()
+        this.#options.wake?.()
+      },
+      failed: (origin, error) => {
+        try {
+          this.#skip(node, origin, error)
+          return true
+        } catch (failure) {
+          this.#error ??= failure as Error
+          this.#wake()
+          this.#options.wake?.()
+          return false
+        }
+      },
+    }
+  }
+
+  /** Skips a record that has failed, or throws an error with the name of the step and the input record. The program has chosen that. */
+  #skip(node: TopologyNode, origin: Origin, cause: unknown): void {
+    // A later step has decided already.
+    if (cause instanceof ProcessingError) throw cause
+    const { handlers, send } = this.#options
+    const error = new ProcessingError(node.name, origin, cause)
+    if (!canContinue(handlers, node.type, error)) throw error
+    this.#drop(node, origin, error.message)
+    const topic = handlers.errorsDeadLetterQueueTopicName
+    if (topic !== undefined) send(deadLetter(topic, origin, error))
+  }
+
+  #drop(node: TopologyNode, { topic, partition, offset }: Origin, reason: string): void {
+    const { logger, metrics } = this.#options
+    metrics.droppedRecords++
+    this.#countsOf(node).dropped++
+    logger.log('warn', 'a record was skipped', { reason, step: node.name, topic, partition, offset })
+  }
+
+  #guarded<R>(
+    node: TopologyNode,
+    step: (record: R) => void,
+    origin: (record: R) => Origin,
+    counts: { records: number },
+  ): (record: R) => void {
+    return (record) => {
+      counts.records++
+      try {
+        step(record)
+      } catch (error) {
+        this.#skip(node, origin(record), error)
+      }
+    }
+  }
+}

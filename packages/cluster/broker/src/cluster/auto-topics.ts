@@ -1,0 +1,194 @@
+/**
+ * Creates topics that clients use without creating them. Metadata requests create topics if `auto.create.topics.enable` allows it.
+ * FindCoordinator requests create internal topics. These requests wait a short time until the topic exists. Heartbeats of Streams applications create the internal
+ * topics of the application, and do not wait.
+ */
+import { settledWithin } from '@ottla/base'
+import type { BaseCall } from '@ottla/dispatch'
+import {
+  CreateTopicsRequestType,
+  createCreateTopicsRequest,
+  createCreateTopicsRequestCreatableTopic,
+  createCreateTopicsRequestCreatableTopicConfig,
+  ErrorCode,
+} from '@ottla/protocol'
+import type { Broker } from '../broker.ts'
+import { GROUP_TOPIC, INTERNAL_TOPICS, SHARE_STATE_TOPIC, TRANSACTION_TOPIC } from '../coordinators/internal-topics.ts'
+
+/** The maximum number of topics that are being created at the same time. Clients have to repeat requests for more. */
+const MAX_IN_FLIGHT = 10_000
+/** The maximum number of topics in one request to the controller. */
+const MAX_AT_ONCE = 100
+const TIMEOUT_MS = 30_000
+/** How long a client's request waits, in ms. The next requests of the same connection wait too. */
+const WAIT_MS = 3000
+/** The maximum number of topics whose failure is remembered, so that each one is logged only once. */
+const MAX_REPORTED = 1000
+/** A topic that could not be created for a Streams application is tried again after this time in ms. */
+const RETRY_MS = 10_000
+
+type NewTopic = ReturnType<typeof createCreateTopicsRequestCreatableTopic>
+
+/** The request that needs the topics. null for the broker's own topics. */
+type Cause = Pick<BaseCall, 'createdTopic'> | null
+
+interface Failure {
+  readonly reason: string
+  /** In ms of the monotonic clock. */
+  readonly at: number
+}
+
+export class AutoTopics {
+  readonly #broker: Broker
+  /** The topics that are being created, by name. */
+  readonly #inFlight = new Map<string, Promise<void>>()
+  readonly #failures = new Map<string, Failure>()
+
+  constructor(broker: Broker) {
+    this.#broker = broker
+  }
+
+  /** Resolves when clients can see the topics, when creating them has failed, or after WAIT_MS. */
+  async create(names: readonly string[], cause: Cause = null): Promise<void> {
+    this.#start(names, (name) => this.#topic(name), cause)
+    await settledWithin(
+      this.#broker.clock,
+      WAIT_MS,
+      Promise.all(names.flatMap((name) => this.#inFlight.get(name) ?? [])),
+    )
+  }
+
+  /** Begins to create the topics, and does not wait. Returns texts about topics that could not be created a short time ago. */
+  begin(topics: readonly NewTopic[], cause: Cause): string[] {
+    const now = this.#broker.clock.monotonic()
+    const failed = topics.flatMap(({ name }) => {
+      const failure = this.#failures.get(name)
+      return failure === undefined || now - failure.at > RETRY_MS ? [] : [{ name, reason: failure.reason }]
+    })
+    const wanted = new Map(topics.map((topic) => [topic.name, topic]))
+    for (const { name } of failed) wanted.delete(name)
+    this.#start([...wanted.keys()], (name) => wanted.get(name)!, cause)
+    return failed.map(({ name, reason }) => `${name} (${reason})`)
+  }
+
+  isBeingCreated(name: string): boolean {
+    return this.#inFlight.has(name)
+  }
+
+  #start(names: readonly string[], describe: (name: string) => NewTopic, cause: Cause): void {
+    const wanted = names.filter((name) => !this.#inFlight.has(name)).slice(0, MAX_IN_FLIGHT - this.#inFlight.size)
+    if (wanted.length === 0) return
+    const work = Promise.resolve().then(() => this.#makeAll(wanted, describe, cause))
+    for (const name of wanted) this.#inFlight.set(name, work)
+  }
+
+  /**
+   * Creates the topics in several parts, so that other requests are served in between. A small request can contain thousands of
+   * topics.
+   */
+  async #makeAll(names: readonly string[], describe: (name: string) => NewTopic, cause: Cause): Promise<void> {
+    for (let at = 0; at < names.length; at += MAX_AT_ONCE) {
+      await this.#make(names.slice(at, at + MAX_AT_ONCE), describe, cause)
+    }
+  }
+
+  /** Never rejects. */
+  async #make(names: readonly string[], describe: (name: string) => NewTopic, cause: Cause): Promise<void> {
+    const { controller, events, logger } = this.#broker
+    try {
+      const topics = names.map(describe)
+      const request = createCreateTopicsRequest({ topics, timeoutMs: TIMEOUT_MS })
+      const answer = await controller.send(CreateTopicsRequestType, request)
+      for (const { name, errorCode, errorMessage, numPartitions } of answer.topics) {
+        if (errorCode === ErrorCode.NONE) {
+          this.#failures.delete(name)
+          events.topicCreated?.({ name, partitions: numPartitions, automatic: true })
+          cause?.createdTopic(name)
+        } else if (errorCode !== ErrorCode.TOPIC_ALREADY_EXISTS) this.#report(name, errorCode, errorMessage)
+      }
+      await this.#broker.metadata.caughtUp()
+    } catch (error) {
+      logger.log('error', 'topics that clients requested could not be created', { topics: names, error })
+    } finally {
+      for (const name of names) this.#inFlight.delete(name)
+    }
+  }
+
+  #report(name: string, errorCode: number, errorMessage: string | null): void {
+    const isReported = this.#failures.has(name)
+    if (!isReported && this.#failures.size === MAX_REPORTED) this.#failures.clear()
+    this.#failures.set(name, { reason: errorMessage ?? `error ${errorCode}`, at: this.#broker.clock.monotonic() })
+    if (isReported) return
+    const remedy =
+      errorCode === ErrorCode.INVALID_REPLICATION_FACTOR
+        ? `start more brokers, or lower ${REPLICATION_FACTORS.get(name) ?? 'default.replication.factor'}`
+        : undefined
+    const fields = { topic: name, errorCode, errorMessage, ...(remedy === undefined ? {} : { remedy }) }
+    this.#broker.logger.log('warn', 'a topic that a client requested could not be created', fields)
+  }
+
+  #topic(name: string): NewTopic {
+    if (!INTERNAL_TOPICS.has(name))
+      return createCreateTopicsRequestCreatableTopic({ name, numPartitions: -1, replicationFactor: -1 })
+    const { partitions, replicas, configs } = internalSettings(this.#broker, name)
+    return createCreateTopicsRequestCreatableTopic({
+      name,
+      numPartitions: partitions,
+      replicationFactor: replicas,
+      configs: Object.entries(configs).map(([key, value]) =>
+        createCreateTopicsRequestCreatableTopicConfig({ name: key, value }),
+      ),
+    })
+  }
+}
+
+/** The configs for the number of replicas of internal topics. */
+const REPLICATION_FACTORS: ReadonlyMap<string, string> = new Map([
+  [GROUP_TOPIC, 'offsets.topic.replication.factor'],
+  [TRANSACTION_TOPIC, 'transaction.state.log.replication.factor'],
+  [SHARE_STATE_TOPIC, 'share.coordinator.state.topic.replication.factor'],
+])
+
+interface InternalSettings {
+  readonly partitions: number
+  readonly replicas: number
+  readonly configs: Readonly<Record<string, string>>
+}
+
+function internalSettings({ config }: Broker, name: string): InternalSettings {
+  const number = (key: string): number => config.number(key)
+  if (name === GROUP_TOPIC) {
+    return {
+      partitions: number('offsets.topic.num.partitions'),
+      replicas: number('offsets.topic.replication.factor'),
+      configs: {
+        'cleanup.policy': 'compact',
+        'segment.bytes': String(number('offsets.topic.segment.bytes')),
+        'compression.type': 'producer',
+      },
+    }
+  }
+  if (name === TRANSACTION_TOPIC) {
+    return {
+      partitions: number('transaction.state.log.num.partitions'),
+      replicas: number('transaction.state.log.replication.factor'),
+      configs: {
+        'cleanup.policy': 'compact',
+        'segment.bytes': String(number('transaction.state.log.segment.bytes')),
+        'compression.type': 'uncompressed',
+        'min.insync.replicas': String(number('transaction.state.log.min.isr')),
+        'unclean.leader.election.enable': 'false',
+      },
+    }
+  }
+  return {
+    partitions: number('share.coordinator.state.topic.num.partitions'),
+    replicas: number('share.coordinator.state.topic.replication.factor'),
+    configs: {
+      'cleanup.policy': 'delete',
+      'retention.ms': '-1',
+      'segment.bytes': String(number('share.coordinator.state.topic.segment.bytes')),
+      'min.insync.replicas': String(number('share.coordinator.state.topic.min.isr')),
+    },
+  }
+}

@@ -1,0 +1,241 @@
+/**
+ * A broker's registration with the controller, and the heartbeats that keep it (KIP-631):
+ *
+ *     registered, fenced --(it has read its own registration)--> unfenced --(wantShutDown)--> stopped
+ *                ^                                                  |
+ *                +--------------(the session has expired)-----------+
+ *
+ * If the process is suspended for too long, the broker is fenced. When the process continues, the broker sends heartbeats again and is
+ * unfenced with the same epoch.
+ */
+import { type Random, randomUuid, settledWithin, sleep, type Timer, type Uuid } from '@ottla/base'
+import {
+  BrokerHeartbeatRequestType,
+  BrokerRegistrationRequestType,
+  type BrokerRegistrationResponse,
+  createBrokerHeartbeatRequest,
+  createBrokerRegistrationRequest,
+  createBrokerRegistrationRequestFeature,
+  createBrokerRegistrationRequestListener,
+  ErrorCode,
+  errorInfo,
+  supportedFeatures,
+} from '@ottla/protocol'
+import type { Broker } from '../broker.ts'
+
+/** The description of a listener for the controller and for clients. */
+export interface AdvertisedListener {
+  readonly name: string
+  readonly host: string
+  readonly port: number
+  /** Code of the security protocol: 0 PLAINTEXT, 1 SSL, 2 SASL_PLAINTEXT, 3 SASL_SSL. */
+  readonly securityProtocol: number
+}
+
+export interface BrokerLifecycleOptions {
+  readonly broker: Broker
+  readonly random: Random
+  readonly listeners: readonly AdvertisedListener[]
+  /** Ids of the log directories that are online. */
+  readonly logDirs: readonly Uuid[]
+  /** The broker epoch before the last clean stop. -1 after an unclean stop. */
+  readonly previousBrokerEpoch: number
+  /** The ids of directories that went offline since the start. */
+  readonly offlineLogDirs: () => readonly Uuid[]
+  /** The ids of directories that should get no new replicas. */
+  readonly cordonedLogDirs: () => readonly Uuid[]
+  /** Resolves to true if there will be no active controller, because too few controllers run. */
+  readonly isQuorumLost: () => Promise<boolean>
+}
+
+/** The pause in ms between two attempts to register, and between two steps of a stop. */
+const RETRY_MS = 50
+/** The broker stops after this many ms even if the controller has not agreed. */
+const SHUTDOWN_TIMEOUT_MS = 10_000
+/** How often a broker that stops checks whether there is still a quorum. */
+const QUORUM_CHECK_MS = 250
+
+/** What the error of a registration means for the operator. */
+const REFUSALS: ReadonlyMap<number, string> = new Map([
+  [
+    ErrorCode.DUPLICATE_BROKER_REGISTRATION,
+    'because another broker with this node.id is running, or was until a moment ago',
+  ],
+  [ErrorCode.INCONSISTENT_CLUSTER_ID, 'because its directories belong to another cluster'],
+  [ErrorCode.INVALID_REGISTRATION, 'perhaps because its meta.properties was copied from another broker'],
+  [ErrorCode.UNSUPPORTED_VERSION, 'because the cluster uses features that this broker does not know'],
+])
+
+/** The controller refuses this broker. The message has the reason. */
+export class RegistrationError extends Error {
+  override name = 'RegistrationError'
+}
+
+export class BrokerLifecycle {
+  readonly #options: BrokerLifecycleOptions
+  readonly #incarnationId: Uuid
+  #timer: Timer | null = null
+  #heartbeat: Promise<void> = Promise.resolve()
+  #fenced = true
+  #stopping = false
+  #closed = false
+
+  constructor(options: BrokerLifecycleOptions) {
+    this.#options = options
+    this.#incarnationId = randomUuid(options.random)
+  }
+
+  get fenced(): boolean {
+    return this.#fenced
+  }
+
+  /** Registers the broker, waits until it has read its registration, and then until it is unfenced. Throws RegistrationError. */
+  async start(): Promise<void> {
+    const { broker } = this.#options
+    const deadline = broker.clock.monotonic() + broker.config.number('initial.broker.registration.timeout.ms')
+    broker.brokerEpoch = await this.#register(deadline)
+    // The epoch is the offset of the registration. The controller unfences a broker that has read it.
+    await broker.metadata.reached(broker.brokerEpoch)
+    while (!this.#closed) {
+      await this.#beat(false)
+      if (!this.#fenced) break
+      if (broker.clock.monotonic() >= deadline)
+        throw new RegistrationError('the controller does not unfence the broker')
+      await sleep(broker.clock, RETRY_MS)
+    }
+    // Clients see only brokers that are not fenced. Wait until they see this broker before the first request.
+    await broker.metadata.caughtUp()
+    this.#schedule()
+  }
+
+  /**
+   * Controlled shutdown: the controller chooses other leaders and then allows the broker to stop. Never throws, and ends after
+   * SHUTDOWN_TIMEOUT_MS at the latest.
+   */
+  async shutDown(): Promise<void> {
+    const { broker, isQuorumLost } = this.#options
+    if (this.#stopping || broker.brokerEpoch < 0) return
+    this.#stopping = true
+    this.#timer?.cancel()
+    let hasLeft = false
+    const leaving = this.#leave().then(() => {
+      hasLeft = true
+    })
+    const deadline = broker.clock.monotonic() + SHUTDOWN_TIMEOUT_MS
+    while (broker.clock.monotonic() < deadline) {
+      await settledWithin(broker.clock, QUORUM_CHECK_MS, leaving)
+      if (hasLeft) return
+      // In a cluster that stops as a whole, the last brokers find no active controller any more.
+      if (await isQuorumLost()) return
+    }
+    broker.logger.log('warn', 'the controller did not finish the controlled shutdown in time; the broker stops anyway')
+  }
+
+  /** Stops the heartbeats. Idempotent. */
+  close(): void {
+    this.#closed = true
+    this.#timer?.cancel()
+  }
+
+  async #leave(): Promise<void> {
+    const { broker } = this.#options
+    await this.#heartbeat
+    for (let attempt = 0; !this.#closed && !(await this.#beat(true)); attempt++) {
+      // The second heartbeat tells the controller that this broker knows the new leaders.
+      if (attempt === 0) await broker.metadata.caughtUp()
+      else await sleep(broker.clock, RETRY_MS)
+    }
+    if (!this.#closed) await broker.metadata.caughtUp()
+  }
+
+  async #register(deadline: number): Promise<number> {
+    const { broker } = this.#options
+    let hasWarned = false
+    for (;;) {
+      const answer = await broker.controller.send(BrokerRegistrationRequestType, this.#registration())
+      if (answer.errorCode === ErrorCode.NONE) return answer.brokerEpoch
+      if (!isRetriable(answer) || broker.clock.monotonic() >= deadline || this.#closed) {
+        throw new RegistrationError(this.#refusalText(answer.errorCode))
+      }
+      if (answer.errorCode === ErrorCode.DUPLICATE_BROKER_REGISTRATION && !hasWarned) {
+        hasWarned = true
+        broker.logger.log('warn', `${this.#refusalText(answer.errorCode)}. Waiting for the end of its session`)
+      }
+      await sleep(broker.clock, RETRY_MS)
+    }
+  }
+
+  #refusalText(errorCode: number): string {
+    const { broker } = this.#options
+    const why = REFUSALS.get(errorCode)
+    return `the controller refuses broker ${broker.id}: ${errorInfo(errorCode).name}${why === undefined ? '' : `, ${why}`}`
+  }
+
+  #registration(): ReturnType<typeof createBrokerRegistrationRequest> {
+    const { broker, listeners, logDirs, previousBrokerEpoch } = this.#options
+    return createBrokerRegistrationRequest({
+      brokerId: broker.id,
+      clusterId: broker.clusterId,
+      incarnationId: this.#incarnationId,
+      listeners: listeners.map((listener) => createBrokerRegistrationRequestListener(listener)),
+      features: supportedFeatures
+        .filter(({ listener }) => listener === 'broker')
+        .map(({ name, min, max }) =>
+          createBrokerRegistrationRequestFeature({ name, minSupportedVersion: min, maxSupportedVersion: max }),
+        ),
+      rack: broker.config.text('broker.rack'),
+      logDirs: [...logDirs],
+      previousBrokerEpoch,
+    })
+  }
+
+  #schedule(): void {
+    if (this.#stopping || this.#closed) return
+    const { broker } = this.#options
+    this.#timer = broker.clock.schedule(broker.config.number('broker.heartbeat.interval.ms'), () => {
+      this.#heartbeat = this.#beat(false).then(() => this.#schedule())
+    })
+  }
+
+  /**
+   * Sends one heartbeat. Returns true if the controller lets the broker stop. Errors are logged, and the next heartbeat tries
+   * again.
+   */
+  async #beat(wantShutDown: boolean): Promise<boolean> {
+    const { broker, offlineLogDirs, cordonedLogDirs } = this.#options
+    try {
+      const answer = await broker.controller.send(
+        BrokerHeartbeatRequestType,
+        createBrokerHeartbeatRequest({
+          brokerId: broker.id,
+          brokerEpoch: broker.brokerEpoch,
+          currentMetadataOffset: broker.metadata.appliedOffset,
+          wantFence: false,
+          wantShutDown,
+          offlineLogDirs: [...offlineLogDirs()],
+          cordonedLogDirs: [...cordonedLogDirs()],
+        }),
+      )
+      if (answer.errorCode !== ErrorCode.NONE) {
+        broker.logger.log('warn', 'a heartbeat was refused', { error: errorInfo(answer.errorCode).name })
+        // The controller does not know this broker, so there is nothing to shut down.
+        return (
+          answer.errorCode === ErrorCode.BROKER_ID_NOT_REGISTERED || answer.errorCode === ErrorCode.STALE_BROKER_EPOCH
+        )
+      }
+      if (answer.isFenced && !this.#fenced && !wantShutDown) {
+        broker.logger.log('warn', 'the broker is fenced because its session has expired')
+      }
+      this.#fenced = answer.isFenced
+      return answer.shouldShutDown
+    } catch (error) {
+      broker.logger.log('error', 'a heartbeat failed', { error })
+      return false
+    }
+  }
+}
+
+function isRetriable({ errorCode }: BrokerRegistrationResponse): boolean {
+  // DUPLICATE_BROKER_REGISTRATION often comes from an earlier run of this broker, whose session ends soon.
+  return errorCode === ErrorCode.NOT_CONTROLLER || errorCode === ErrorCode.DUPLICATE_BROKER_REGISTRATION
+}

@@ -1,0 +1,27 @@
+import type { RequestType } from '@ottla/protocol'
+import { type AnyHandler, type Call, handler } from '../handler.ts'
+
+interface ForwardedOptions<S> {
+  readonly changesMetadata: boolean
+  /** The answer if this broker itself refuses the request. */
+  readonly refusal?: (call: Call) => S | null
+}
+
+/**
+ * A handler that passes requests on to the active controller. With `changesMetadata`, the answer waits until this broker shows the change to
+ * its clients.
+ */
+export function forwarded<Q extends object, S extends object>(
+  type: RequestType<Q, S>,
+  { changesMetadata, refusal }: ForwardedOptions<S>,
+): AnyHandler {
+  const handle = async (request: Q, call: Call): Promise<S> => {
+    const { broker } = call
+    const refused = refusal?.(call) ?? null
+    if (refused !== null) return refused
+    const response = await broker.controller.forward(type, request, call)
+    if (changesMetadata) await broker.metadata.caughtUp()
+    return response
+  }
+  return handler<Q, S>({ request: type, response: type.response, handle })
+}

@@ -1,0 +1,32 @@
+/** Finds the address of a broker for a client, on the same listener that the client uses. */
+import type { ConnectionContext } from '@ottla/dispatch'
+import type { BrokerRegistration } from '@ottla/metadata'
+import type { Broker } from '../broker.ts'
+
+export interface NodeEndpoint {
+  readonly host: string
+  readonly port: number
+  readonly rack: string | null
+}
+
+/** null if the broker is not alive or does not have the listener. */
+export function endpointOf(broker: Broker, nodeId: number, connection: ConnectionContext): NodeEndpoint | null {
+  const registration = broker.metadata.image.cluster.broker(nodeId)
+  if (registration === undefined || registration.fenced) return null
+  return addressOf(broker, registration, connection)
+}
+
+/** Does the same for the registration of a broker, which may be fenced. */
+export function addressOf(
+  broker: Broker,
+  registration: BrokerRegistration,
+  connection: ConnectionContext,
+): NodeEndpoint | null {
+  const { rack } = registration
+  // If the broker advertises no address, return the one that the client has used, because it works.
+  if (registration.id === broker.id && broker.config.text('advertised.listeners') === null) {
+    return { host: connection.localHost, port: connection.localPort, rack }
+  }
+  const listener = registration.listeners.get(connection.listenerName)
+  return listener === undefined ? null : { host: listener.host, port: listener.port, rack }
+}

@@ -1,0 +1,141 @@
+/**
+ * The cluster metadata as this broker sees it. There are two images:
+ *
+ * - `newest` is the last image from the metadata log. Configs come from it.
+ * - `image` is the one that clients see. A new image appears here after this broker's partitions have applied it. So clients never see a
+ *   leader that cannot answer yet.
+ */
+import type { Clock } from '@ottla/base'
+import type { Durability } from '@ottla/log'
+import {
+  type BrokerConfig,
+  type BrokerConfigLayers,
+  ConfigResolver,
+  ConfigResourceType,
+  MetadataImage,
+} from '@ottla/metadata'
+import { type TopicConfig, topicConfigOf } from '../config/topic-config.ts'
+
+export interface MetadataViewOptions {
+  readonly config: BrokerConfig
+  readonly durability: Durability
+  readonly clock: Clock
+  /**
+   * The committed end of the metadata log after this call. If this node is the leader of the quorum, it knows the offset.
+   * Otherwise it has to ask the leader. 0 if no leader answers.
+   */
+  readonly committedMetadataOffset: () => number | Promise<number>
+}
+
+/** The maximum time in ms that a response waits for this broker's metadata. */
+const CATCH_UP_TIMEOUT_MS = 30_000
+
+export class MetadataView {
+  /** The configs of every resource in the newest image. */
+  readonly configs: ConfigResolver
+  readonly #options: MetadataViewOptions
+  readonly #topicConfigs = new Map<string, TopicConfig>()
+  #image: MetadataImage = MetadataImage.EMPTY
+  #newest: MetadataImage = MetadataImage.EMPTY
+  #waiting: { readonly offset: number; readonly done: () => void }[] = []
+
+  constructor(options: MetadataViewOptions) {
+    this.#options = options
+    this.configs = new ConfigResolver(() => this.configLayers())
+  }
+
+  /** The metadata that clients see. It never goes back. */
+  get image(): MetadataImage {
+    return this.#image
+  }
+
+  /** The newest metadata. This broker's partitions may not have applied it yet. */
+  get newest(): MetadataImage {
+    return this.#newest
+  }
+
+  /** The offset of the last metadata record in `image`. -1 before the first. */
+  get appliedOffset(): number {
+    return this.#image.provenance.lastContainedOffset
+  }
+
+  /** The broker configs that apply if a topic or group has no config of its own. */
+  configLayers(): BrokerConfigLayers {
+    const { config } = this.#options
+    const { configs } = this.#newest
+    return {
+      dynamicBroker: configs.of(ConfigResourceType.BROKER, String(config.nodeId)),
+      dynamicDefault: configs.of(ConfigResourceType.BROKER, ''),
+      staticBroker: config.describedProperties,
+    }
+  }
+
+  /** The parsed configs of a topic. They are kept until a config changes or the topic is deleted. */
+  topicConfig(topic: string): TopicConfig {
+    let parsed = this.#topicConfigs.get(topic)
+    if (parsed === undefined) {
+      const { durability } = this.#options
+      const own = this.#newest.configs.of(ConfigResourceType.TOPIC, topic)
+      const values = this.configs.topicValues(own)
+      parsed = topicConfigOf(values, durability, Number(this.configs.brokerValue('producer.id.expiration.ms')))
+      this.#topicConfigs.set(topic, parsed)
+    }
+    return parsed
+  }
+
+  /** Call this when configs have changed. Returns the topics that may still use old configs. */
+  forgetTopicConfigs(): string[] {
+    const topics = [...this.#topicConfigs.keys()]
+    this.#topicConfigs.clear()
+    return topics
+  }
+
+  /** Call this for each new image from the metadata log. */
+  received(image: MetadataImage): void {
+    this.#newest = image
+  }
+
+  /** Call this when this broker's partitions have applied the image. Clients see it from now on. */
+  show(image: MetadataImage, deletedTopics: readonly string[]): void {
+    this.#image = image
+    for (const topic of deletedTopics) this.#topicConfigs.delete(topic)
+    const reached = this.#waiting.filter(({ offset }) => offset <= this.appliedOffset)
+    this.#waiting = this.#waiting.filter(({ offset }) => offset > this.appliedOffset)
+    for (const { done } of reached) done()
+  }
+
+  /**
+   * Resolves when clients can see everything that the controller had committed before this call. Wait for this before you return
+   * a result from the controller, so that the client's next request sees the change. Kafka's brokers do not wait, and clients try
+   * again. So the wait always ends after half a minute.
+   */
+  async caughtUp(): Promise<void> {
+    await this.reached((await this.#options.committedMetadataOffset()) - 1)
+  }
+
+  /** Like `caughtUp`, if the offset of the record is known. */
+  reached(offset: number): Promise<void> {
+    if (this.appliedOffset >= offset) return Promise.resolve()
+    return new Promise((resolve) => {
+      const timer = this.#options.clock.schedule(CATCH_UP_TIMEOUT_MS, () => {
+        this.#waiting = this.#waiting.filter((other) => other !== waiting)
+        resolve()
+      })
+      const waiting = {
+        offset,
+        done: () => {
+          timer.cancel()
+          resolve()
+        },
+      }
+      this.#waiting.push(waiting)
+    })
+  }
+
+  /** Call it when the broker stops. Ends all waits, because there will be no more images. */
+  close(): void {
+    const waiting = this.#waiting
+    this.#waiting = []
+    for (const { done } of waiting) done()
+  }
+}

@@ -1,0 +1,44 @@
+/** Changes log levels of this broker (resources of the type BROKER_LOGGER). They are not stored: after a restart, the levels are the usual ones. */
+import { LogLevels } from '@ottla/base'
+import { ConfigOperation } from '@ottla/controller'
+import { ErrorCode } from '@ottla/protocol'
+import type { Broker } from '../broker.ts'
+import { foreignBroker, invalidRequest, type Refusal } from './config-changes.ts'
+
+interface Change {
+  readonly name: string
+  readonly configOperation: number
+  readonly value: string | null
+}
+
+/** Changes all levels, or none. Returns the reason if it changes none. */
+export function changeLogLevels(
+  broker: Broker,
+  brokerName: string,
+  changes: readonly Change[],
+  validateOnly: boolean,
+): Refusal | null {
+  const { levels } = broker.logger
+  const foreign = foreignBroker(broker, brokerName)
+  if (foreign !== null) return invalidRequest(foreign)
+  if (levels === undefined) return invalidRequest('The log levels of this broker cannot be changed dynamically.')
+  for (const change of changes) {
+    const refusal = refusalOf(levels, change)
+    if (refusal !== null) return refusal
+  }
+  if (!validateOnly) for (const { name, value } of changes) levels.set(name, value)
+  return null
+}
+
+function refusalOf(levels: LogLevels, { name, configOperation, value }: Change): Refusal | null {
+  if (configOperation !== ConfigOperation.SET && configOperation !== ConfigOperation.DELETE) {
+    return invalidRequest('A log level can only be set or deleted.')
+  }
+  const errorCode = ErrorCode.INVALID_CONFIG
+  if (!levels.has(name)) return { errorCode, errorMessage: `Logger ${name} does not exist!` }
+  if (configOperation === ConfigOperation.DELETE) {
+    return name === 'root' ? invalidRequest('The level of the root logger can only be set.') : null
+  }
+  if (LogLevels.isLevel(value!)) return null
+  return { errorCode, errorMessage: `${value} is not a log level. Use TRACE, DEBUG, INFO, WARN, ERROR or FATAL.` }
+}

@@ -1,0 +1,219 @@
+/**
+ * Uses a partition of an internal topic as the log of a coordinator's shard. One append is one batch. A batch is committed when
+ * the high watermark has passed it.
+ *
+ * The bytes are equal to those of Kafka's coordinators. The records of a producer's transaction are a transactional batch with
+ * the producer's id and epoch. A marker ends the transaction. The sequence number is 0 in every batch.
+ */
+import type { RecordCodec } from '@ottla/coordinator'
+import type { AppendResult, PartitionLog } from '@ottla/log'
+import {
+  BatchBuilder,
+  batchBaseOffset,
+  batchMagic,
+  batchMaxTimestamp,
+  batchNextOffset,
+  batchProducerEpoch,
+  batchProducerId,
+  batchSizeInBytes,
+  ControlRecordType,
+  ErrorCode,
+  isControlBatch,
+  isTransactional,
+  lastOffsetOf,
+  maxTimestampOf,
+  NO_PRODUCER_EPOCH,
+  NO_PRODUCER_ID,
+  nextBatch,
+  RecordCursor,
+  readControlRecordType,
+  readCoordinatorEpoch,
+  readLegacyRecords,
+} from '@ottla/protocol'
+import {
+  AppendError,
+  type EndTransaction,
+  type ReadBatch,
+  type ReplicatedLog,
+  type ReplicatedLogListener,
+  type TransactionalProducer,
+} from '@ottla/state-machine'
+import type { Partition } from '../replication/partition.ts'
+
+/** The number of bytes per read while a shard is loading. This is the default of `offsets.load.buffer.size`. */
+const LOAD_BUFFER_BYTES = 5 * 1024 * 1024
+
+export class CoordinatorLog<R> implements ReplicatedLog<R> {
+  readonly #partition: Partition
+  readonly #codec: RecordCodec<R>
+  readonly #listeners = new Set<ReplicatedLogListener>()
+  #ended: AppendError | null = null
+  /** The number of times that the partition lost records. One loss may affect many appends, but listeners are called once. */
+  #losses = 0
+  /** A log that has failed permanently keeps its unwritten records. For the shard, the log ends here. */
+  #lostFrom = Infinity
+
+  constructor(partition: Partition, codec: RecordCodec<R>) {
+    this.#partition = partition
+    this.#codec = codec
+    // The log may contain uncommitted records of an earlier leader epoch. Loading waits until they are committed.
+    const { log } = partition
+    if (log !== null && log.highWatermark < log.endOffset) this.#whenCommitted(log.highWatermark, log.endOffset)
+  }
+
+  get endOffset(): number {
+    return Math.min(this.#log().endOffset, this.#lostFrom)
+  }
+
+  get committedOffset(): number {
+    return this.#log().highWatermark
+  }
+
+  get ended(): AppendError | null {
+    return this.#ended
+  }
+
+  append(records: readonly R[], now: number, producer?: TransactionalProducer): number {
+    const builder = new BatchBuilder({ ...producer, baseSequence: 0, transactional: producer !== undefined })
+    for (const record of records) {
+      const { key, value } = this.#codec.encode(record)
+      builder.append(now, key, value)
+    }
+    return this.#take(() => this.#partition.appendAsCoordinator(builder.build()))
+  }
+
+  /** The marker gets the time of the partition's clock, not `now`. */
+  appendMarker(marker: EndTransaction): number {
+    return this.#take(() => this.#partition.appendMarker(marker))
+  }
+
+  subscribe(listener: ReplicatedLogListener): () => void {
+    this.#listeners.add(listener)
+    return () => this.#listeners.delete(listener)
+  }
+
+  async *read(fromOffset: number): AsyncIterable<ReadBatch<R>> {
+    const log = this.#log()
+    // A damaged log seems to be empty. A coordinator that loaded it would tell consumers that they have no offsets.
+    if (log.state === 'corrupt') throw new AppendError(ErrorCode.KAFKA_STORAGE_ERROR, 'the log is damaged')
+    const end = log.highWatermark
+    let offset = Math.max(fromOffset, log.logStartOffset)
+    const cursor = new RecordCursor()
+    while (offset < end) {
+      const reading = log.read(offset, LOAD_BUFFER_BYTES, { limitOffset: end })
+      // Bytes from memory are valid until the next `await`, so retain them first.
+      const result = reading instanceof Promise ? await reading : reading
+      if (result.errorCode !== ErrorCode.NONE) throw new AppendError(result.errorCode, `cannot read at ${offset}`)
+      if (result.sizeInBytes === 0) return
+      result.retain()
+      try {
+        for (const chunk of result.chunks) {
+          for (let at = 0; at < chunk.length; at += batchSizeInBytes(chunk, at)) {
+            if (nextBatch(chunk, at) <= 0) break
+            yield batchMagic(chunk, at) < 2 ? this.#decodeOld(chunk, at) : this.#decode(chunk, at, cursor)
+          }
+        }
+      } finally {
+        result.release()
+      }
+      offset = result.nextOffset
+    }
+  }
+
+  /** Closes the log, because this broker is no longer the leader. Idempotent. */
+  close(): void {
+    if (this.#ended !== null) return
+    this.#ended = new AppendError(ErrorCode.NOT_COORDINATOR, 'this broker no longer leads the partition')
+    for (const listener of this.#listeners) listener.ended(this.#ended)
+    this.#listeners.clear()
+  }
+
+  /** Appends, and returns the new end of the log. Throws AppendError if the partition refuses. */
+  #take(append: () => AppendResult | number): number {
+    if (this.#ended !== null) throw this.#ended
+    const result = append()
+    if (typeof result === 'number')
+      throw new AppendError(result, 'the partition does not accept appends of its coordinator')
+    const { errorCode, errorMessage, baseOffset, lastOffset } = result
+    if (errorCode !== ErrorCode.NONE) throw new AppendError(errorCode, errorMessage ?? 'the log refused an append')
+    this.#whenCommitted(baseOffset, lastOffset + 1)
+    return lastOffset + 1
+  }
+
+  #whenCommitted(baseOffset: number, end: number): void {
+    const losses = this.#losses
+    this.#partition.whenCommitted(end - 1, (code) => {
+      if (this.#ended !== null) return
+      if (code === ErrorCode.NONE) {
+        for (const listener of this.#listeners) listener.committed(this.committedOffset)
+      } else if (losses === this.#losses) {
+        this.#lost(baseOffset, code)
+      }
+    })
+  }
+
+  /** Reports that all records from `baseOffset` on are lost. Later appends are included and not reported again. */
+  #lost(baseOffset: number, code: number): void {
+    this.#losses++
+    if (this.#log().endOffset > baseOffset) this.#lostFrom = baseOffset
+    const error = new AppendError(code, 'the partition lost records before they were committed')
+    for (const listener of this.#listeners) listener.failed(baseOffset, error)
+  }
+
+  #decode(chunk: Buffer, at: number, cursor: RecordCursor): ReadBatch<R> {
+    const records: { offset: number; record: R }[] = []
+    let marker: ReadBatch<R>['marker'] = null
+    const control = isControlBatch(chunk, at)
+    cursor.open(chunk, at)
+    while (cursor.next()) {
+      const { key, value } = cursor
+      if (control) {
+        const committed = readControlRecordType(key) === ControlRecordType.COMMIT
+        marker = { committed, coordinatorEpoch: readCoordinatorEpoch(value) ?? -1 }
+      } else {
+        const record = this.#codec.decode(key, value)
+        if (record !== null) records.push({ offset: cursor.offset, record })
+      }
+    }
+    if (cursor.error !== null)
+      throw new AppendError(ErrorCode.CORRUPT_MESSAGE, `${cursor.error} at ${batchBaseOffset(chunk, at)}`)
+    return {
+      baseOffset: batchBaseOffset(chunk, at),
+      endOffset: batchNextOffset(chunk, at),
+      producerId: batchProducerId(chunk, at),
+      producerEpoch: batchProducerEpoch(chunk, at),
+      marker,
+      isTransactional: isTransactional(chunk, at),
+      timestamp: batchMaxTimestamp(chunk, at),
+      records,
+    }
+  }
+
+  /** Reads messages of magic 0 and 1 from before Kafka 0.11. Old clusters may still have them. */
+  #decodeOld(chunk: Buffer, at: number): ReadBatch<R> {
+    const read = readLegacyRecords(chunk, at)
+    const lastOffset = lastOffsetOf(chunk, at)
+    if (read.error !== null) throw new AppendError(ErrorCode.CORRUPT_MESSAGE, `${read.error} at ${lastOffset}`)
+    const records: { offset: number; record: R }[] = []
+    for (const { offset, key, value } of read.records) {
+      const record = this.#codec.decode(key, value)
+      if (record !== null) records.push({ offset, record })
+    }
+    return {
+      baseOffset: read.records[0]?.offset ?? lastOffset,
+      endOffset: lastOffset + 1,
+      producerId: NO_PRODUCER_ID,
+      producerEpoch: NO_PRODUCER_EPOCH,
+      marker: null,
+      isTransactional: false,
+      timestamp: maxTimestampOf(chunk, at),
+      records,
+    }
+  }
+
+  #log(): PartitionLog {
+    const log = this.#partition.log
+    if (log === null) throw new AppendError(ErrorCode.KAFKA_STORAGE_ERROR, 'the directory of the partition is offline')
+    return log
+  }
+}

@@ -1,0 +1,83 @@
+/**
+ * The coordinators of this broker. Each one stores its state in an internal topic. When this broker becomes the leader of a partition of
+ * that topic, the coordinator gets the partition as a `ReplicatedLog`. The coordinator is also told when the leadership ends.
+ *
+ * A new coordinator needs one line here: `register`.
+ */
+import type { Logger } from '@ottla/base'
+import type { Coordinator, GroupCoordinator, ShareCoordinator, TransactionCoordinator } from '@ottla/coordinator'
+import type { MetadataDelta, MetadataImage } from '@ottla/metadata'
+import type { Partition } from '../replication/partition.ts'
+import type { LeadershipListener } from '../replication/replica-manager.ts'
+import { CoordinatorLog } from './coordinator-log.ts'
+import { GROUP_TOPIC, SHARE_STATE_TOPIC, TRANSACTION_TOPIC } from './internal-topics.ts'
+
+interface Registered {
+  readonly coordinator: Pick<Coordinator<never>, 'onResignation' | 'onMetadataUpdate' | 'close'>
+  /** Creates the log of a partition and gives it to the coordinator. */
+  readonly elect: (partition: Partition) => { close(): void }
+}
+
+export class Coordinators implements LeadershipListener {
+  readonly groups: GroupCoordinator
+  readonly transactions: TransactionCoordinator
+  readonly shares: ShareCoordinator
+  readonly #logger: Logger
+  readonly #byTopic = new Map<string, Registered>()
+  /** The logs of all partitions of internal topics that this broker leads. */
+  readonly #logs = new Map<Partition, { close(): void }>()
+
+  constructor(
+    groups: GroupCoordinator,
+    transactions: TransactionCoordinator,
+    shares: ShareCoordinator,
+    logger: Logger,
+  ) {
+    this.groups = groups
+    this.transactions = transactions
+    this.shares = shares
+    this.#logger = logger
+    this.register(GROUP_TOPIC, groups)
+    this.register(TRANSACTION_TOPIC, transactions)
+    this.register(SHARE_STATE_TOPIC, shares)
+  }
+
+  /** Call this before the first image is applied, because past elections are not reported again. */
+  register<R>(topic: string, coordinator: Coordinator<R>): void {
+    this.#byTopic.set(topic, {
+      coordinator,
+      elect: (partition) => {
+        const log = new CoordinatorLog(partition, coordinator.codec)
+        coordinator.onElection(partition.index, log, partition.leaderEpoch).catch((error: unknown) => {
+          this.#logger.log('error', 'a coordinator cannot serve its partition', {
+            partition: `${topic}-${partition.index}`,
+            error,
+          })
+        })
+        return log
+      },
+    })
+  }
+
+  elected(partition: Partition): void {
+    const registered = this.#byTopic.get(partition.topic)
+    if (registered !== undefined) this.#logs.set(partition, registered.elect(partition))
+  }
+
+  resigned(partition: Partition): void {
+    const log = this.#logs.get(partition)
+    if (log === undefined) return
+    this.#logs.delete(partition)
+    this.#byTopic.get(partition.topic)!.coordinator.onResignation(partition.index)
+    log.close()
+  }
+
+  onMetadataUpdate(delta: MetadataDelta, image: MetadataImage): void {
+    for (const { coordinator } of this.#byTopic.values()) coordinator.onMetadataUpdate(delta, image)
+  }
+
+  /** Answers all waiting requests. */
+  close(): void {
+    for (const { coordinator } of this.#byTopic.values()) coordinator.close()
+  }
+}

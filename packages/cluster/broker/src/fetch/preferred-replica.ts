@@ -1,0 +1,37 @@
+/**
+ * Reading from the nearest replica (KIP-392). A consumer tells its rack, and the leader names a replica in the same rack. The consumer then
+ * fetches from that broker, up to the high watermark that the follower knows.
+ */
+import type { ClusterImage } from '@ottla/metadata'
+import type { Partition } from '../replication/partition.ts'
+
+export const RACK_AWARE_SELECTOR = 'org.apache.kafka.common.replica.RackAwareReplicaSelector'
+
+export interface Reader {
+  readonly rack: string
+  /** The listener that the consumer uses. A replica must have it, too. */
+  readonly listenerName: string
+}
+
+/** null if the consumer should stay with the leader. `fetchOffset` is the next record that it wants. */
+export function preferredReplica(
+  partition: Partition,
+  fetchOffset: number,
+  { rack, listenerName }: Reader,
+  cluster: ClusterImage,
+): number | null {
+  const { leaderRole, registration } = partition
+  if (leaderRole === null || cluster.broker(registration.leader)?.rack === rack) return null
+  let best: number | null = null
+  let bestEnd = fetchOffset - 1
+  for (const id of registration.isr) {
+    const broker = cluster.broker(id)
+    const isNear = id !== registration.leader && broker?.rack === rack && !broker.fenced
+    if (!isNear || !broker.listeners.has(listenerName)) continue
+    const end = leaderRole.isr.endOffsetOf(id)
+    if (end <= bestEnd) continue
+    best = id
+    bestEnd = end
+  }
+  return best
+}

@@ -1,0 +1,233 @@
+/**
+ * Reads the partitions of a fetch once and collects everything that can be answered now. A fetch that waits calls this again when
+ * it wakes up.
+ *
+ * The limits are counted like in Kafka. Partitions are read in the order of the request. The first batch of the first partition
+ * with data is always returned completely. Every other batch must fit into the rest of the request's limit and into the limit of
+ * its partition.
+ *
+ * Kafka also sends the beginning of the next batch. Ottla does not, because clients cannot use it and some fail on it. But these
+ * bytes are counted as if they had been sent, for `minBytes` and for the limits of other partitions.
+ */
+import type { AbortedTransaction, PartitionLog, ReadResult } from '@ottla/log'
+import { ErrorCode } from '@ottla/protocol'
+import type { Partition } from '../replication/partition.ts'
+import type { FetchTarget, TargetOutcome } from './session.ts'
+
+export interface FetchLimits {
+  /** The limit of the request, at most `fetch.max.bytes` of the broker. */
+  readonly maxBytes: number
+  readonly readCommitted: boolean
+  /**
+   * True for the debugging consumer (replica id -2), which reads up to the end of the log. Others read up to the high watermark.
+   */
+  readonly toLogEnd: boolean
+  /** True for consumers that know that they may read from followers (KIP-392). */
+  readonly fromFollowers: boolean
+  /** Followers wait if a limit on replication says so. */
+  readonly isHeldBack: (partition: Partition) => boolean
+  /** The replica from which this client should read the partition. null: this one. */
+  readonly preferredReplica: (partition: Partition, fetchOffset: number) => number | null
+}
+
+/** The result for one partition. */
+export interface PartitionOutcome extends TargetOutcome {
+  readonly partition: Partition | null
+  readonly lastStableOffset: number
+  /** The place where the client's records differ from the log (v12+). null if they do not. */
+  readonly diverging: { readonly epoch: number; readonly endOffset: number } | null
+  /** The consumer should read from this broker. null if it should stay here. */
+  readonly preferredReplica: number | null
+  /** null if the client did not ask for them, or if the read failed. */
+  readonly abortedTransactions: readonly AbortedTransaction[] | null
+  /** Retained. Call `release` when the bytes are sent or not needed. */
+  readonly records: ReadResult | null
+}
+
+/** True if the topic or partition does not exist. Kafka checks this before it reads anything. */
+export function isAbsent(errorCode: number): boolean {
+  return errorCode === ErrorCode.UNKNOWN_TOPIC_ID || errorCode === ErrorCode.UNKNOWN_TOPIC_OR_PARTITION
+}
+
+/** Finds the partition for a target, or returns an error code. */
+export type Resolve = (target: FetchTarget) => Partition | number
+
+/** The result of reading all partitions once. Its records are retained: call `release` if you do not use it. */
+export class FetchLook {
+  readonly outcomes: PartitionOutcome[] = []
+  /** The number of bytes that count against the limits. */
+  bytes = 0
+  /** True if there is an error or a diverging epoch. Then the fetch must be answered at once. */
+  urgent = false
+  /**
+   * The number of targets that do not exist. They are not a reason to answer at once, because the client would ask again without
+   * a pause.
+   */
+  absent = 0
+
+  add(outcome: PartitionOutcome, { maxBytes }: FetchTarget, limits: FetchLimits): void {
+    const { records } = outcome
+    if (records !== null && records.sizeInBytes > 0) {
+      const { cut, sizeInBytes } = records
+      this.bytes += cut ? Math.max(sizeInBytes, Math.min(maxBytes, this.left(limits))) : sizeInBytes
+    }
+    this.outcomes.push(outcome)
+    if (isAbsent(outcome.errorCode)) this.absent++
+    else if (outcome.errorCode !== ErrorCode.NONE || outcome.hasNotice) this.urgent = true
+  }
+
+  /** The rest of the request's limit. It can be negative only for the first partition. For the others it is at least 0. */
+  left({ maxBytes }: FetchLimits): number {
+    return this.outcomes.length === 0 ? maxBytes : Math.max(0, maxBytes - this.bytes)
+  }
+
+  release(): void {
+    for (const { records } of this.outcomes) records?.release()
+  }
+}
+
+/** Synchronous if all partitions can be read from memory. */
+export function lookAt(
+  targets: readonly FetchTarget[],
+  limits: FetchLimits,
+  resolve: Resolve,
+): FetchLook | Promise<FetchLook> {
+  const look = new FetchLook()
+  try {
+    for (let index = 0; index < targets.length; index++) {
+      const outcome = readTarget(targets[index]!, limits, look, resolve)
+      if (outcome instanceof Promise) return finish(look, outcome, targets, index, limits, resolve)
+      look.add(outcome, targets[index]!, limits)
+    }
+    return look
+  } catch (error) {
+    look.release()
+    throw error
+  }
+}
+
+async function finish(
+  look: FetchLook,
+  pending: Promise<PartitionOutcome>,
+  targets: readonly FetchTarget[],
+  from: number,
+  limits: FetchLimits,
+  resolve: Resolve,
+): Promise<FetchLook> {
+  try {
+    look.add(await pending, targets[from]!, limits)
+    for (let index = from + 1; index < targets.length; index++) {
+      const target = targets[index]!
+      look.add(await readTarget(target, limits, look, resolve), target, limits)
+    }
+    return look
+  } catch (error) {
+    look.release()
+    throw error
+  }
+}
+
+function readTarget(
+  target: FetchTarget,
+  limits: FetchLimits,
+  look: FetchLook,
+  resolve: Resolve,
+): PartitionOutcome | Promise<PartitionOutcome> {
+  const partition = resolve(target)
+  if (typeof partition === 'number') return failed(partition, null)
+  // In a fetch, any negative epoch means that the client does not know the epoch.
+  const epoch = Math.max(target.currentLeaderEpoch, -1)
+  const error = limits.fromFollowers ? partition.checkReplica(epoch) : partition.checkLeader(epoch)
+  if (error !== ErrorCode.NONE) return failed(error, partition)
+  const log = partition.log!
+  // A new leader may still be writing records of the last epoch to its file. A follower that has them must not remove them.
+  if (limits.toLogEnd && log.writtenOffset < partition.epochStartOffset) {
+    return failed(ErrorCode.NOT_LEADER_OR_FOLLOWER, partition)
+  }
+  if (target.fetchOffset < log.logStartOffset) return failed(ErrorCode.OFFSET_OUT_OF_RANGE, partition)
+  const diverging = divergence(log, target)
+  if (typeof diverging === 'number') return failed(diverging, partition)
+  if (diverging !== null) return served(partition, log, limits, null, diverging)
+  const preferredReplica = limits.preferredReplica(partition, target.fetchOffset)
+  if (preferredReplica !== null) {
+    return { ...served(partition, log, limits, null, null), preferredReplica, hasNotice: true }
+  }
+  const end = limits.toLogEnd ? log.writtenOffset : log.highWatermark
+  // Like Kafka, compare with the end of the log: between high watermark and end, the result is empty and not an error.
+  if (target.fetchOffset > log.writtenOffset) return failed(ErrorCode.OFFSET_OUT_OF_RANGE, partition)
+  if (limits.isHeldBack(partition)) return served(partition, log, limits, null, null)
+  const limitOffset = limits.readCommitted ? Math.min(end, log.lastStableOffset) : end
+  const minOneBatch = look.bytes === 0
+  if (target.fetchOffset >= limitOffset) return served(partition, log, limits, null, null)
+  const room = Math.min(target.maxBytes, look.left(limits))
+  // In Kafka, reading a negative number of bytes fails with an unexpected error. With 0, it returns the first batch.
+  if (room < 0) return failed(ErrorCode.UNKNOWN_SERVER_ERROR, partition)
+  if (room === 0 && !minOneBatch) return served(partition, log, limits, null, null)
+  const result = log.read(target.fetchOffset, room, { limitOffset, minOneBatch })
+  if (result instanceof Promise) return result.then((late) => fromLog(partition, log, limits, late))
+  return fromLog(partition, log, limits, result)
+}
+
+function fromLog(partition: Partition, log: PartitionLog, limits: FetchLimits, result: ReadResult): PartitionOutcome {
+  if (result.errorCode !== ErrorCode.NONE) return failed(result.errorCode, partition)
+  result.retain()
+  return served(partition, log, limits, result, null)
+}
+
+function served(
+  partition: Partition,
+  log: PartitionLog,
+  limits: FetchLimits,
+  records: ReadResult | null,
+  diverging: PartitionOutcome['diverging'],
+): PartitionOutcome {
+  let aborted: PartitionOutcome['abortedTransactions'] = null
+  if (limits.readCommitted && diverging === null) {
+    aborted =
+      records === null || records.sizeInBytes === 0
+        ? []
+        : log.abortedTransactions(records.baseOffset, records.nextOffset)
+  }
+  return {
+    partition,
+    errorCode: ErrorCode.NONE,
+    highWatermark: log.highWatermark,
+    lastStableOffset: log.lastStableOffset,
+    logStartOffset: log.logStartOffset,
+    hasRecords: records !== null && records.sizeInBytes > 0,
+    hasNotice: diverging !== null,
+    diverging,
+    preferredReplica: null,
+    abortedTransactions: aborted,
+    records,
+  }
+}
+
+function failed(errorCode: number, partition: Partition | null): PartitionOutcome {
+  return {
+    partition,
+    errorCode,
+    highWatermark: -1,
+    lastStableOffset: -1,
+    logStartOffset: -1,
+    hasRecords: false,
+    hasNotice: false,
+    diverging: null,
+    preferredReplica: null,
+    // As in Kafka, the list is empty if the partition does not exist, and null after other errors.
+    abortedTransactions: isAbsent(errorCode) ? [] : null,
+    records: null,
+  }
+}
+
+/**
+ * Compares the client's last epoch with the log. If the log already left that epoch at a lower offset, the client must truncate
+ * its records. An unknown epoch cannot be compared and is an error.
+ */
+function divergence(log: PartitionLog, target: FetchTarget): PartitionOutcome['diverging'] | number {
+  if (target.lastFetchedEpoch < 0) return null
+  const ours = log.endOffsetForEpoch(target.lastFetchedEpoch)
+  if (ours.epoch < 0) return ErrorCode.OFFSET_OUT_OF_RANGE
+  if (ours.epoch < target.lastFetchedEpoch || ours.endOffset < target.fetchOffset) return ours
+  return null
+}

@@ -1,0 +1,360 @@
+/**
+ * Fetch, versions 4-18, for consumers and for followers.
+ *
+ * - A follower gets all records that the leader has written, a consumer gets those below the high watermark. The offset that a
+ *   follower asks for tells the leader what it has stored. A broker that has no replica of the partition gets NOT_LEADER_OR_FOLLOWER.
+ * - The client needs READ on each topic, a follower needs CLUSTER_ACTION. Partitions of other topics are TOPIC_AUTHORIZATION_FAILED.
+ * - The answer waits until there are `minBytes`, a partition has an error, the client's history differs from the log, or `maxWaitMs` is
+ *   over.
+ * - v7: sessions (KIP-227). v9: leader epochs. v11: the leader may send a consumer to a follower in its rack (KIP-392). v12: the client
+ *   sends its last epoch, and the answer says where its history differs (KIP-595). v13: topic ids. v16: the answer has the new leader of a
+ *   partition that has moved (KIP-951).
+ * - A consumer above its quota gets an empty answer, and the time to wait.
+ * - Clients of old versions get zstd too, although they cannot read it. Kafka does the same.
+ */
+
+import { ZERO_UUID } from '@ottla/base'
+import { isAllowedOnCluster, whileConnected } from '@ottla/dispatch'
+import {
+  createFetchResponse,
+  createFetchResponseAbortedTransaction,
+  createFetchResponseEpochEndOffset,
+  createFetchResponseFetchableTopicResponse,
+  createFetchResponseLeaderIdAndEpoch,
+  createFetchResponseNodeEndpoint,
+  createFetchResponsePartitionData,
+  EMPTY_BYTES,
+  ErrorCode,
+  type FetchRequest,
+  FetchRequestType,
+  type FetchResponse,
+  type FetchResponsePartitionData,
+  FetchResponseType,
+} from '@ottla/protocol'
+import { endpointOf, type NodeEndpoint } from '../cluster/leader-endpoint.ts'
+import { preferredReplica, RACK_AWARE_SELECTOR } from '../fetch/preferred-replica.ts'
+import {
+  type FetchLimits,
+  type FetchLook,
+  isAbsent,
+  lookAt,
+  type PartitionOutcome,
+  type Resolve,
+} from '../fetch/read.ts'
+import type { FetchContext, FetchTarget } from '../fetch/session.ts'
+import { FetchWait, type FetchWork } from '../fetch/wait.ts'
+import type { Parked, Waiter } from '../fetch/waiters.ts'
+import { type Answered, type AnyHandler, type Call, handler } from '../handler.ts'
+import type { Partition } from '../replication/partition.ts'
+
+const FROM_FOLLOWERS = 11
+const BY_ID = 13
+const REPLICA_STATE = 15
+const CURRENT_LEADER = 16
+const READ_UNCOMMITTED = 0
+const READ_COMMITTED = 1
+/** `replicaId` of Kafka's debugging consumer. */
+const DEBUGGING_CONSUMER = -2
+/** The maximum time in ms that a fetch waits. It frees the memory of clients that disappeared without closing their connection. */
+const MAX_WAIT_MS = 300_000
+
+export const fetchHandler: AnyHandler = handler<FetchRequest, FetchResponse>({
+  request: FetchRequestType,
+  response: FetchResponseType,
+  handle: fetch,
+})
+
+function fetch(request: FetchRequest, call: Call): Answered<FetchResponse> {
+  const { broker, connection } = call
+  const context = broker.fetchSessions.open(
+    {
+      sessionId: request.sessionId,
+      sessionEpoch: request.sessionEpoch,
+      usesTopicIds: call.apiVersion >= BY_ID,
+      isFollower: replicaOf(request, call) >= 0,
+      principal: connection.principal,
+      targets: targetsOf(request, call),
+      forgotten: request.forgottenTopicsData.flatMap(({ topic, topicId, partitions }) =>
+        partitions.map((partition) => ({ topicId, topic, partition })),
+      ),
+      nameOf: (topicId) => broker.metadata.image.topics.topicById(topicId)?.name ?? null,
+    },
+    call.clock.monotonic(),
+  )
+  if ('errorCode' in context) {
+    const { errorCode } = context
+    if (errorCode === ErrorCode.UNKNOWN_SERVER_ERROR) return failedWhole(request, call.apiVersion, errorCode)
+    return createFetchResponse({ errorCode })
+  }
+  const resolve = resolverOf(request, call, context)
+  if (isReading(context, resolve) && !isIsolationLevel(request.isolationLevel)) {
+    return failedWhole(request, call.apiVersion, ErrorCode.UNKNOWN_SERVER_ERROR)
+  }
+  const wait = new FetchWait(new FetchAnswering(request, call, context, resolve))
+  const answer = wait.run()
+  if (!(answer instanceof Promise)) return answer
+  return whileConnected(connection, answer, () => wait.cancel())
+}
+
+function replicaOf(request: FetchRequest, call: Call): number {
+  return call.apiVersion >= REPLICA_STATE ? request.replicaState.replicaId : request.replicaId
+}
+
+/** True if a partition of the fetch exists. Otherwise Kafka does not check the isolation level. */
+function isReading({ targets }: FetchContext, resolve: Resolve): boolean {
+  return targets.some((target) => {
+    const found = resolve(target)
+    return typeof found !== 'number' || !isAbsent(found)
+  })
+}
+
+function isIsolationLevel(level: number): boolean {
+  return level === READ_UNCOMMITTED || level === READ_COMMITTED
+}
+
+/** The response if the fetch fails before it reads a partition. Old clients check only the errors of partitions. */
+function failedWhole(request: FetchRequest, apiVersion: number, errorCode: number): FetchResponse {
+  const response = createFetchResponse({ errorCode, sessionId: request.sessionId })
+  if (apiVersion >= BY_ID) return response
+  response.responses = request.topics.map(({ topic, partitions }) =>
+    createFetchResponseFetchableTopicResponse({
+      topic,
+      partitions: partitions.map(({ partition: partitionIndex }) =>
+        createFetchResponsePartitionData({ partitionIndex, errorCode, highWatermark: -1, records: EMPTY_BYTES }),
+      ),
+    }),
+  )
+  return response
+}
+
+/** Finds the partition of a target, or the error that says why the client cannot read it here. */
+function resolverOf(request: FetchRequest, call: Call, { targets }: FetchContext): Resolve {
+  const { broker, apiVersion } = call
+  const replicaId = replicaOf(request, call)
+  if (replicaId >= 0) {
+    const mayFollow = isAllowedOnCluster(call, 'CLUSTER_ACTION')
+    return (target) => (mayFollow ? followedBy(replicaId, target, call) : ErrorCode.TOPIC_AUTHORIZATION_FAILED)
+  }
+  const names = new Set(targets.flatMap(({ topic }) => topic ?? []))
+  const allowed = call.authorize('READ', 'TOPIC', [...names])
+  return (target) => {
+    if (target.topic === null) return ErrorCode.UNKNOWN_TOPIC_ID
+    if (!allowed.has(target.topic)) return ErrorCode.TOPIC_AUTHORIZATION_FAILED
+    const topic = broker.metadata.image.topics.topic(target.topic)
+    if (topic === undefined) return ErrorCode.UNKNOWN_TOPIC_OR_PARTITION
+    if (apiVersion >= BY_ID && topic.id !== target.topicId) return ErrorCode.INCONSISTENT_TOPIC_ID
+    if (!topic.partitions.has(target.partition)) return ErrorCode.UNKNOWN_TOPIC_OR_PARTITION
+    return broker.replicas.find(topic.id, target.partition)
+  }
+}
+
+function followedBy(replicaId: number, { topic, topicId, partition }: FetchTarget, call: Call): Partition | number {
+  const { id, replicas, metadata } = call.broker
+  if (topic === null) return ErrorCode.UNKNOWN_TOPIC_ID
+  const found = call.apiVersion >= BY_ID ? replicas.find(topicId, partition) : replicas.findByName(topic, partition)
+  if (typeof found === 'number') return found
+  // Use the newest metadata, because the follower may already know it. This broker may still be applying it.
+  const registration = metadata.newest.topics.partition(found.topicId, partition) ?? found.registration
+  // A broker does not follow itself.
+  const follows = replicaId !== id && registration.replicas.includes(replicaId)
+  return follows ? found : ErrorCode.NOT_LEADER_OR_FOLLOWER
+}
+
+/**
+ * Returns the partitions in the request. Their topic names are the current names of the topic ids, and a session keeps these names. If the
+ * request contains a partition twice, the last entry counts, but at the position of the first one.
+ */
+function targetsOf(request: FetchRequest, { broker, apiVersion }: Call): FetchTarget[] {
+  const { topics } = broker.metadata.image
+  const targets: FetchTarget[] = []
+  const placesOf = new Map<string, Map<number, number>>()
+  for (const { topic, topicId, partitions } of request.topics) {
+    const byId = apiVersion >= BY_ID
+    const name = byId ? (topics.topicById(topicId)?.name ?? null) : topic
+    const key = byId ? topicId : topic
+    let places = placesOf.get(key)
+    if (places === undefined) placesOf.set(key, (places = new Map<number, number>()))
+    for (const partition of partitions) {
+      const place = places.get(partition.partition) ?? targets.length
+      places.set(partition.partition, place)
+      targets[place] = {
+        topicId: byId ? topicId : ZERO_UUID,
+        topic: name,
+        partition: partition.partition,
+        currentLeaderEpoch: partition.currentLeaderEpoch,
+        fetchOffset: partition.fetchOffset,
+        lastFetchedEpoch: partition.lastFetchedEpoch,
+        logStartOffset: partition.logStartOffset,
+        maxBytes: partition.partitionMaxBytes,
+      }
+    }
+  }
+  return targets
+}
+
+/** Reads the partitions and builds the response. `FetchWait` decides when. */
+class FetchAnswering implements FetchWork<FetchResponse> {
+  readonly #request: FetchRequest
+  readonly #call: Call
+  readonly #context: FetchContext
+  readonly #resolve: Resolve
+  readonly #limits: FetchLimits
+  readonly #beganMs: number
+  readonly #replicaId: number
+  #hasLooked = false
+  /** The number of targets that did not exist at the first read. */
+  #absentAtFirst: number | null = null
+
+  constructor(request: FetchRequest, call: Call, context: FetchContext, resolve: Resolve) {
+    this.#request = request
+    this.#call = call
+    this.#context = context
+    this.#resolve = resolve
+    this.#beganMs = call.clock.monotonic()
+    this.#replicaId = replicaOf(request, call)
+    this.#limits = {
+      maxBytes: Math.min(
+        request.maxBytes,
+        call.broker.config.number('fetch.max.bytes'),
+        this.#replicaId < 0 ? call.broker.clientQuotas.maxFetchBytes(call) : Infinity,
+      ),
+      readCommitted: request.isolationLevel === READ_COMMITTED,
+      toLogEnd: this.#replicaId >= 0 || this.#replicaId === DEBUGGING_CONSUMER,
+      fromFollowers: this.#replicaId < 0 && call.apiVersion >= FROM_FOLLOWERS,
+      isHeldBack: (partition) =>
+        this.#replicaId >= 0 && call.broker.replicationQuota.holdsBack(partition, this.#replicaId),
+      preferredReplica: preferenceOf(request, call, this.#replicaId),
+    }
+  }
+
+  look(): FetchLook | Promise<FetchLook> {
+    const look = lookAt(this.#context.targets, this.#limits, this.#resolve)
+    if (this.#replicaId < 0 || this.#hasLooked) return look
+    this.#hasLooked = true
+    return look instanceof Promise ? look.then((late) => this.#noteFollower(late)) : this.#noteFollower(look)
+  }
+
+  /** Tells the partitions how far a follower has stored their records. An offset does not count if the follower's log differs. */
+  #noteFollower(look: FetchLook): FetchLook {
+    const { replicaId, replicaEpoch } = this.#request.replicaState
+    const brokerEpoch = replicaId === this.#replicaId ? replicaEpoch : -1
+    for (const [index, { partition, errorCode, diverging }] of look.outcomes.entries()) {
+      if (errorCode !== ErrorCode.NONE || diverging !== null) continue
+      const { fetchOffset, logStartOffset } = this.#context.targets[index]!
+      partition?.leaderRole?.followerStartsAt(this.#replicaId, logStartOffset)
+      partition?.leaderRole?.followerFetched(this.#replicaId, fetchOffset, brokerEpoch)
+    }
+    return look
+  }
+
+  isEnough(look: FetchLook): boolean {
+    if (look.urgent || this.#request.maxWaitMs <= 0) return true
+    // If a target did not exist from the start, the fetch waits. If a target was deleted since then, it is answered at once.
+    this.#absentAtFirst ??= look.absent
+    if (look.absent === look.outcomes.length || look.absent > this.#absentAtFirst) return true
+    return look.bytes >= Math.min(this.#request.minBytes, this.#limits.maxBytes)
+  }
+
+  park(partitions: readonly Partition[], waiter: Waiter): Parked {
+    const { broker, clock } = this.#call
+    // The time for reading files also counts.
+    const waited = clock.monotonic() - this.#beganMs
+    const delayMs = Math.max(0, Math.min(this.#request.maxWaitMs, MAX_WAIT_MS) - waited)
+    const keys = this.#replicaId < 0 ? partitions : partitions.flatMap(({ log }) => log ?? [])
+    return broker.fetchWaiters.park(keys, delayMs, waiter)
+  }
+
+  answer(look: FetchLook): FetchResponse {
+    const { clock, broker } = this.#call
+    const throttleTimeMs = this.#replicaId < 0 ? broker.clientQuotas.maySend(this.#call, sizeOf(look)) : 0
+    if (throttleTimeMs > 0) {
+      look.release()
+      const { errorCode, sessionId } = this.#context.answerNothing()
+      return createFetchResponse({ errorCode, sessionId, throttleTimeMs })
+    }
+    const answer = this.#context.answer(look.outcomes, clock.monotonic())
+    const response = createFetchResponse({ errorCode: answer.errorCode, sessionId: answer.sessionId })
+    const nodes = new Map<number, NodeEndpoint>()
+    for (const index of answer.include) {
+      const target = this.#context.targets[index]!
+      const outcome = look.outcomes[index]!
+      let topic = response.responses.at(-1)
+      if (topic === undefined || topic.topicId !== target.topicId || topic.topic !== (target.topic ?? '')) {
+        topic = createFetchResponseFetchableTopicResponse({ topic: target.topic ?? '', topicId: target.topicId })
+        response.responses.push(topic)
+      }
+      const data = partitionData(target, outcome)
+      this.#tellLeader(target, data, nodes)
+      topic.partitions.push(data)
+      if (target.topic !== null) this.#count(target.topic, outcome)
+      const { partition, records } = outcome
+      if (partition !== null && records !== null && this.#replicaId >= 0) {
+        this.#call.broker.replicationQuota.copied(partition, this.#replicaId, records.sizeInBytes)
+      }
+    }
+    response.nodeEndpoints = [...nodes].map(([nodeId, node]) => createFetchResponseNodeEndpoint({ nodeId, ...node }))
+    this.#call.onSent(() => look.release())
+    return response
+  }
+
+  #tellLeader(target: FetchTarget, data: FetchResponsePartitionData, nodes: Map<number, NodeEndpoint>): void {
+    const { broker, apiVersion, connection } = this.#call
+    const moved =
+      data.errorCode === ErrorCode.NOT_LEADER_OR_FOLLOWER || data.errorCode === ErrorCode.FENCED_LEADER_EPOCH
+    if (apiVersion < CURRENT_LEADER || !moved) return
+    const registration = broker.metadata.image.topics.partition(target.topicId, target.partition)
+    if (registration === undefined) return
+    const { leader: leaderId, leaderEpoch } = registration
+    data.currentLeader = createFetchResponseLeaderIdAndEpoch({ leaderId, leaderEpoch })
+    // Followers know the addresses of the other brokers.
+    const node = this.#replicaId >= 0 ? null : endpointOf(broker, leaderId, connection)
+    if (node !== null) nodes.set(leaderId, node)
+  }
+
+  #count(topic: string, outcome: PartitionOutcome): void {
+    const { topicMetrics, metadata } = this.#call.broker
+    // Clients can use any name. Only existing topics get their own metrics, so that they cannot fill the memory.
+    const known = metadata.image.topics.topic(topic) !== undefined
+    const mark = (
+      name: 'TotalFetchRequestsPerSec' | 'FailedFetchRequestsPerSec' | 'BytesOutPerSec',
+      count: number,
+    ): void => (known ? topicMetrics.mark(topic, name, count) : topicMetrics.all[name].mark(count))
+    mark('TotalFetchRequestsPerSec', 1)
+    if (outcome.errorCode !== ErrorCode.NONE) mark('FailedFetchRequestsPerSec', 1)
+    if (outcome.records !== null) mark('BytesOutPerSec', outcome.records.sizeInBytes)
+  }
+}
+
+function sizeOf({ outcomes }: FetchLook): number {
+  return outcomes.reduce((sum, { records }) => sum + (records?.sizeInBytes ?? 0), 0)
+}
+
+/** Chooses the replica for a consumer, if `replica.selector.class` is set and the consumer has a rack. */
+function preferenceOf(
+  { rackId: rack }: FetchRequest,
+  { broker, connection }: Call,
+  replicaId: number,
+): FetchLimits['preferredReplica'] {
+  const isSelecting = broker.config.text('replica.selector.class') === RACK_AWARE_SELECTOR
+  if (!isSelecting || rack === '' || replicaId >= 0) return () => null
+  const reader = { rack, listenerName: connection.listenerName }
+  return (partition, fetchOffset) => preferredReplica(partition, fetchOffset, reader, broker.metadata.image.cluster)
+}
+
+function partitionData(target: FetchTarget, outcome: PartitionOutcome): FetchResponsePartitionData {
+  const data = createFetchResponsePartitionData({
+    partitionIndex: target.partition,
+    errorCode: outcome.errorCode,
+    highWatermark: outcome.highWatermark,
+    lastStableOffset: outcome.lastStableOffset,
+    logStartOffset: outcome.logStartOffset,
+    abortedTransactions:
+      outcome.abortedTransactions?.map(({ producerId, firstOffset }) =>
+        createFetchResponseAbortedTransaction({ producerId, firstOffset }),
+      ) ?? null,
+    records: outcome.records?.chunks ?? EMPTY_BYTES,
+  })
+  if (outcome.preferredReplica !== null) data.preferredReadReplica = outcome.preferredReplica
+  if (outcome.diverging !== null) data.divergingEpoch = createFetchResponseEpochEndOffset(outcome.diverging)
+  return data
+}

@@ -1,0 +1,221 @@
+/**
+ * ListOffsets, versions 1-11 (KIP-79, KIP-98, KIP-207, KIP-320, KIP-734, KIP-405, KIP-1005, KIP-1023, KIP-1075).
+ *
+ * | timestamp | from version | answer |
+ * | --- | --- | --- |
+ * | -1 latest | 1 | high watermark, or last stable offset with read_committed; the log end for replicas and debuggers |
+ * | -2 earliest | 1 | log start |
+ * | -3 max timestamp | 7 | first record that has the largest timestamp |
+ * | -4 earliest local | 8 | log start: there is no tiered storage |
+ * | -5 latest tiered | 9 | -1 |
+ * | -6 earliest pending upload | 11 | -1 |
+ * | 0 and above | 1 | first record that is not older |
+ *
+ * - The client needs DESCRIBE on each topic.
+ * - The partition is UNSUPPORTED_VERSION for other negative timestamps, and for one of the table in an older version.
+ * - If clients cannot fetch the record yet, the answer is -1 without an error.
+ * - If the request names a partition twice, the answer has it once, with INVALID_REQUEST.
+ * - v4: leader epochs. A new leader may not know yet which records are committed, so its latest offset could be too low. Until it knows,
+ *   the error is OFFSET_NOT_AVAILABLE, or LEADER_NOT_AVAILABLE below v5.
+ * - v10: a timeout, which is only for tiered storage.
+ */
+import { DiskError } from '@ottla/base'
+import type { PartitionLog, TimestampOffset } from '@ottla/log'
+import {
+  createListOffsetsResponse,
+  createListOffsetsResponseListOffsetsPartitionResponse,
+  createListOffsetsResponseListOffsetsTopicResponse,
+  ErrorCode,
+  type ListOffsetsRequest,
+  type ListOffsetsRequestListOffsetsPartition,
+  ListOffsetsRequestType,
+  type ListOffsetsResponse,
+  type ListOffsetsResponseListOffsetsPartitionResponse,
+  type ListOffsetsResponseListOffsetsTopicResponse,
+  ListOffsetsResponseType,
+} from '@ottla/protocol'
+import { type Answered, type AnyHandler, type Call, handler } from '../handler.ts'
+import type { Partition } from '../replication/partition.ts'
+
+const LATEST = -1n
+const EARLIEST = -2n
+const MAX_TIMESTAMP = -3n
+const EARLIEST_LOCAL = -4n
+const LATEST_TIERED = -5n
+const EARLIEST_PENDING_UPLOAD = -6n
+
+const FIRST_VERSION: ReadonlyMap<bigint, number> = new Map([
+  [LATEST, 1],
+  [EARLIEST, 1],
+  [MAX_TIMESTAMP, 7],
+  [EARLIEST_LOCAL, 8],
+  [LATEST_TIERED, 9],
+  [EARLIEST_PENDING_UPLOAD, 11],
+])
+
+const LEADER_EPOCH = 4
+const OFFSET_NOT_AVAILABLE = 5
+const CONSUMER = -1
+const READ_UNCOMMITTED = 0
+const READ_COMMITTED = 1
+const MAX_TIME = 2n ** 63n - 1n
+/** The maximum number of searches by time that a request runs at once, because they read files. */
+const CONCURRENT_SEARCHES = 8
+
+export const listOffsetsHandler: AnyHandler = handler<ListOffsetsRequest, ListOffsetsResponse>({
+  request: ListOffsetsRequestType,
+  response: ListOffsetsResponseType,
+  handle: listOffsets,
+})
+
+type Wanted = ListOffsetsRequestListOffsetsPartition
+type PartitionAnswer = ListOffsetsResponseListOffsetsPartitionResponse
+
+function listOffsets(request: ListOffsetsRequest, call: Call): Answered<ListOffsetsResponse> {
+  const { isolationLevel } = request
+  if (isolationLevel !== READ_UNCOMMITTED && isolationLevel !== READ_COMMITTED) return failedWhole(request)
+  const topics: ListOffsetsResponseListOffsetsTopicResponse[] = []
+  const searches: (() => Promise<void>)[] = []
+  const wantedTopics = byTopic(request)
+  const allowed = call.authorize('DESCRIBE', 'TOPIC', [...wantedTopics.keys()])
+  for (const [name, wanted] of wantedTopics) {
+    const topic = createListOffsetsResponseListOffsetsTopicResponse({ name })
+    topics.push(topic)
+    for (const [partitionIndex, asked] of wanted) {
+      const answer = createListOffsetsResponseListOffsetsPartitionResponse({ partitionIndex })
+      topic.partitions.push(answer)
+      if (!allowed.has(name)) {
+        answer.errorCode = ErrorCode.TOPIC_AUTHORIZATION_FAILED
+        continue
+      }
+      const search = lookUp(name, asked, answer, request, call)
+      if (search !== null) searches.push(search)
+    }
+  }
+  const response = createListOffsetsResponse({ topics })
+  return searches.length === 0 ? response : runAll(searches).then(() => response)
+}
+
+/** Kafka fails for unknown isolation levels: every partition of the request gets UNKNOWN_SERVER_ERROR. */
+function failedWhole({ topics }: ListOffsetsRequest): ListOffsetsResponse {
+  const errorCode = ErrorCode.UNKNOWN_SERVER_ERROR
+  return createListOffsetsResponse({
+    topics: topics.map(({ name, partitions }) =>
+      createListOffsetsResponseListOffsetsTopicResponse({
+        name,
+        partitions: partitions.map(({ partitionIndex }) =>
+          createListOffsetsResponseListOffsetsPartitionResponse({ partitionIndex, errorCode }),
+        ),
+      }),
+    ),
+  })
+}
+
+/** The answer has no topics without partitions. A partition is null if the request names it more than once. */
+function byTopic({ topics }: ListOffsetsRequest): Map<string, Map<number, Wanted | null>> {
+  const found = new Map<string, Map<number, Wanted | null>>()
+  for (const { name, partitions } of topics) {
+    if (partitions.length === 0) continue
+    let wanted = found.get(name)
+    if (wanted === undefined) found.set(name, (wanted = new Map<number, Wanted | null>()))
+    for (const partition of partitions) {
+      const { partitionIndex } = partition
+      wanted.set(partitionIndex, wanted.has(partitionIndex) ? null : partition)
+    }
+  }
+  return found
+}
+
+/** Fills in the answer. If this needs a search in files, it returns the search, which fills in the answer later. */
+function lookUp(
+  topic: string,
+  wanted: Wanted | null,
+  answer: PartitionAnswer,
+  request: ListOffsetsRequest,
+  { broker, apiVersion }: Call,
+): (() => Promise<void>) | null {
+  const refuse = (errorCode: number): null => {
+    answer.errorCode = errorCode
+    return null
+  }
+  if (wanted === null) return refuse(ErrorCode.INVALID_REQUEST)
+  const { timestamp, currentLeaderEpoch } = wanted
+  if (timestamp < 0n && apiVersion < (FIRST_VERSION.get(timestamp) ?? Infinity)) {
+    return refuse(ErrorCode.UNSUPPORTED_VERSION)
+  }
+  const partition = broker.replicas.findByName(topic, wanted.partitionIndex)
+  if (typeof partition === 'number') return refuse(partition)
+  const error = partition.checkLeader(currentLeaderEpoch)
+  if (error !== ErrorCode.NONE) return refuse(error)
+  const log = partition.log!
+  if (timestamp === EARLIEST || timestamp === EARLIEST_LOCAL) {
+    found(answer, -1, log.logStartOffset, log.epochForOffset(log.logStartOffset), apiVersion)
+    return null
+  }
+  if (timestamp === LATEST_TIERED || timestamp === EARLIEST_PENDING_UPLOAD) return null
+  const unavailable = isBehindItsEpoch(partition, request)
+    ? apiVersion >= OFFSET_NOT_AVAILABLE
+      ? ErrorCode.OFFSET_NOT_AVAILABLE
+      : ErrorCode.LEADER_NOT_AVAILABLE
+    : ErrorCode.NONE
+  if (timestamp !== LATEST) return () => search(partition, wanted, answer, request, apiVersion, unavailable)
+  if (unavailable !== ErrorCode.NONE) return refuse(unavailable)
+  found(answer, -1, endFor(log, request), partition.leaderEpoch, apiVersion)
+  return null
+}
+
+async function search(
+  partition: Partition,
+  { timestamp, currentLeaderEpoch }: Wanted,
+  answer: PartitionAnswer,
+  request: ListOffsetsRequest,
+  apiVersion: number,
+  unavailable: number,
+): Promise<void> {
+  const log = partition.log!
+  const end = endFor(log, request)
+  let hit: TimestampOffset | null = null
+  try {
+    hit = await (timestamp === MAX_TIMESTAMP ? log.offsetOfMaxTimestamp() : log.offsetForTimestamp(Number(timestamp)))
+  } catch (error) {
+    if (!(error instanceof DiskError)) throw error
+    answer.errorCode = ErrorCode.KAFKA_STORAGE_ERROR
+    return
+  }
+  // The broker may have lost the partition during the search.
+  answer.errorCode = partition.checkLeader(currentLeaderEpoch)
+  if (answer.errorCode !== ErrorCode.NONE) return
+  if (hit !== null && hit.offset < end) found(answer, hit.timestamp, hit.offset, hit.leaderEpoch, apiVersion)
+  else answer.errorCode = unavailable
+}
+
+function found(
+  answer: PartitionAnswer,
+  timestamp: number,
+  offset: number,
+  leaderEpoch: number,
+  apiVersion: number,
+): void {
+  // A double cannot hold the largest int64 and becomes 2^63, which does not fit into the field.
+  answer.timestamp = timestamp >= 2 ** 63 ? MAX_TIME : BigInt(timestamp)
+  answer.offset = offset
+  if (apiVersion >= LEADER_EPOCH) answer.leaderEpoch = leaderEpoch
+}
+
+/** Consumers see what they may fetch. Replicas and debugging tools see everything that is written to the file. */
+function endFor(log: PartitionLog, { replicaId, isolationLevel }: ListOffsetsRequest): number {
+  if (replicaId !== CONSUMER) return log.writtenOffset
+  return isolationLevel === READ_COMMITTED ? log.lastStableOffset : log.highWatermark
+}
+
+function isBehindItsEpoch(partition: Partition, { replicaId }: ListOffsetsRequest): boolean {
+  return replicaId === CONSUMER && partition.highWatermark < partition.epochStartOffset
+}
+
+async function runAll(searches: readonly (() => Promise<void>)[]): Promise<void> {
+  const next = searches.values()
+  const worker = async (): Promise<void> => {
+    for (const search of next) await search()
+  }
+  await Promise.all(Array.from({ length: Math.min(CONCURRENT_SEARCHES, searches.length) }, worker))
+}

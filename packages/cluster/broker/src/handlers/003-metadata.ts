@@ -1,0 +1,257 @@
+/**
+ * Metadata, versions 0-13 (KIP-4, KIP-430, KIP-516, KIP-1102).
+ *
+ * - The client needs DESCRIBE on each topic. If it asks for all topics, the answer leaves out the others. If it asks for a topic by name, the
+ *   error is TOPIC_AUTHORIZATION_FAILED, even if the topic does not exist.
+ * - The answer lists the running brokers, with their addresses for the listener that the client uses. `controllerId` is a random one of
+ *   them, because every broker passes on requests to the controller.
+ * - v0: an empty list means all topics, and a partition with a replica on a stopped broker has the error REPLICA_NOT_AVAILABLE. Since v1,
+ *   null means all topics, and there is no such error.
+ * - If `auto.create.topics.enable` is on, a request for a missing topic creates it, and the client needs CREATE on the cluster or on
+ *   the topic. Since v4 the client may say that it does not want this.
+ * - The answer waits up to a few seconds until the new topic has leaders. After that the topic is LEADER_NOT_AVAILABLE. Apache Kafka
+ *   answers UNKNOWN_TOPIC_OR_PARTITION at once, and a KafkaJS consumer that starts before its producer crashes on it.
+ * - If the leader does not have the client's listener, the partition is LISTENER_NOT_FOUND, below v6 LEADER_NOT_AVAILABLE.
+ * - v8-10: authorized operations of the cluster, later in DescribeCluster. Since v8 also those of topics.
+ * - v10: topic ids in the answer. v12: topic ids in the request. If the request contains an id, the answer leaves out topics without an id,
+ *   as in Kafka.
+ * - v13: an error for the whole request, in addition to the errors of topics.
+ */
+import { type Uuid, ZERO_UUID } from '@ottla/base'
+import { allowedOperations, CLUSTER_NAME, isAllowedOnCluster, OPERATIONS_NOT_REQUESTED } from '@ottla/dispatch'
+import type { MetadataImage, PartitionRegistration, TopicImage } from '@ottla/metadata'
+import {
+  createMetadataResponse,
+  createMetadataResponseBroker,
+  createMetadataResponsePartition,
+  createMetadataResponseTopic,
+  ErrorCode,
+  type MetadataRequest,
+  type MetadataRequestTopic,
+  MetadataRequestType,
+  type MetadataResponse,
+  type MetadataResponsePartition,
+  type MetadataResponseTopic,
+  MetadataResponseType,
+} from '@ottla/protocol'
+import { endpointOf } from '../cluster/leader-endpoint.ts'
+import { hasListener, missingTopicError, offlineReplicas } from '../cluster/topic-metadata.ts'
+import { INTERNAL_TOPICS } from '../coordinators/internal-topics.ts'
+import { type AnyHandler, type Call, handler } from '../handler.ts'
+
+const REPORTS_LISTENER_NOT_FOUND = 6
+const CLUSTER_OPERATIONS_SINCE = 8
+const CLUSTER_OPERATIONS_UNTIL = 10
+const TAKES_TOPIC_IDS = 12
+const NO_LEADER = -1
+
+export const metadataHandler: AnyHandler = handler<MetadataRequest, MetadataResponse>({
+  request: MetadataRequestType,
+  response: MetadataResponseType,
+  handle: metadata,
+})
+
+function metadata(request: MetadataRequest, call: Call): MetadataResponse | Promise<MetadataResponse> {
+  const names = namesToCreate(request, call)
+  if (names.length === 0) return answer(request, call)
+  return call.broker.autoTopics.create(names, call).then(() => answer(request, call))
+}
+
+/** The missing topics that this request creates. */
+function namesToCreate(request: MetadataRequest, call: Call): string[] {
+  const { topics } = call.broker.metadata.image
+  const wanted = request.topics ?? []
+  if (refusalOf(wanted, call.apiVersion) !== ErrorCode.NONE) return []
+  if (!createsTopics(request, call) || wanted.some(({ topicId }) => topicId !== ZERO_UUID)) return []
+  const missing = [...new Set(wanted.map(({ name }) => name!))].filter((name) => topics.topic(name) === undefined)
+  if (missing.length === 0) return []
+  const allowed = call.authorize('DESCRIBE', 'TOPIC', missing)
+  const visible = missing.filter((name) => allowed.has(name))
+  const uncreatable = uncreatableTopics(visible, request, call)
+  return visible.filter(
+    (name) => !uncreatable.has(name) && missingTopicError(name) === ErrorCode.UNKNOWN_TOPIC_OR_PARTITION,
+  )
+}
+
+/** True if a request for a missing topic creates it. The broker and the client must both allow this. */
+function createsTopics(request: MetadataRequest, { broker }: Call): boolean {
+  return request.allowAutoTopicCreation && broker.config.boolean('auto.create.topics.enable')
+}
+
+function answer(request: MetadataRequest, call: Call): MetadataResponse {
+  const { broker, apiVersion, connection } = call
+  const { image } = broker.metadata
+  const all = request.topics === null || (apiVersion === 0 && request.topics.length === 0)
+  const wanted = request.topics ?? []
+  const refusal = refusalOf(wanted, apiVersion)
+  if (refusal !== ErrorCode.NONE) return refused(wanted, refusal)
+  const brokers = image.cluster.aliveBrokers().flatMap(({ id }) => {
+    const endpoint = endpointOf(broker, id, connection)
+    return endpoint === null ? [] : [createMetadataResponseBroker({ nodeId: id, ...endpoint })]
+  })
+  const response = createMetadataResponse({
+    brokers,
+    clusterId: broker.clusterId,
+    controllerId: randomAlive(call),
+    topics: all ? allTopics(request, call) : wantedTopics(wanted, request, call),
+  })
+  if (apiVersion >= CLUSTER_OPERATIONS_SINCE && apiVersion <= CLUSTER_OPERATIONS_UNTIL) {
+    if (request.includeClusterAuthorizedOperations) response.clusterAuthorizedOperations = clusterOperations(call)
+  }
+  return response
+}
+
+/** Kafka returns 0 to a client without permission to describe the cluster. */
+function clusterOperations(call: Call): number {
+  return isAllowedOnCluster(call, 'DESCRIBE') ? allowedOperations(call, 'CLUSTER', [CLUSTER_NAME])(CLUSTER_NAME) : 0
+}
+
+function allTopics(request: MetadataRequest, call: Call): MetadataResponseTopic[] {
+  const { topics } = call.broker.metadata.image
+  const names = topics.names()
+  const allowed = call.authorize('DESCRIBE', 'TOPIC', names)
+  const visible = names.filter((name) => allowed.has(name)).map((name) => topics.topic(name)!)
+  return described(visible, request, call)
+}
+
+function wantedTopics(
+  wanted: readonly MetadataRequestTopic[],
+  request: MetadataRequest,
+  call: Call,
+): MetadataResponseTopic[] {
+  const ids = new Set(wanted.map(({ topicId }) => topicId).filter((id) => id !== ZERO_UUID))
+  return ids.size > 0 ? topicsById([...ids], request, call) : topicsByName(wanted, request, call)
+}
+
+function topicsById(ids: readonly Uuid[], request: MetadataRequest, call: Call): MetadataResponseTopic[] {
+  const { topics } = call.broker.metadata.image
+  const known = ids.flatMap((id) => topics.topicById(id) ?? [])
+  const unknown = ids.filter((id) => topics.topicById(id) === undefined)
+  const names = known.map(({ name }) => name)
+  const allowed = call.authorize('DESCRIBE', 'TOPIC', names)
+  const visible = known.filter(({ name }) => allowed.has(name))
+  const denied = known.filter(({ name }) => !allowed.has(name))
+  // Hide the name. The client only knows the id.
+  const nameless = (topicId: Uuid, errorCode: number) => createMetadataResponseTopic({ errorCode, name: null, topicId })
+  return [
+    ...unknown.map((id) => nameless(id, ErrorCode.UNKNOWN_TOPIC_ID)),
+    ...described(visible, request, call),
+    ...denied.map(({ id }) => nameless(id, ErrorCode.TOPIC_AUTHORIZATION_FAILED)),
+  ]
+}
+
+function topicsByName(
+  wanted: readonly MetadataRequestTopic[],
+  request: MetadataRequest,
+  call: Call,
+): MetadataResponseTopic[] {
+  const { topics } = call.broker.metadata.image
+  const names = [...new Set(wanted.map(({ name }) => name!))]
+  const allowed = call.authorize('DESCRIBE', 'TOPIC', names)
+  const visible = names.filter((name) => allowed.has(name))
+  const known = visible.flatMap((name) => topics.topic(name) ?? [])
+  const missing = visible.filter((name) => topics.topic(name) === undefined)
+  const uncreatable = uncreatableTopics(missing, request, call)
+  const operationsOn = topicOperations(missing, request, call)
+  const isBeingCreated = (name: string): boolean =>
+    request.allowAutoTopicCreation && call.broker.autoTopics.isBeingCreated(name)
+  const errorCode = ErrorCode.TOPIC_AUTHORIZATION_FAILED
+  const denied = [...uncreatable, ...names.filter((name) => !allowed.has(name))]
+  return [
+    ...described(known, request, call),
+    ...missing
+      .filter((name) => !uncreatable.has(name))
+      .map((name) =>
+        createMetadataResponseTopic({
+          errorCode: isBeingCreated(name) ? ErrorCode.LEADER_NOT_AVAILABLE : missingTopicError(name),
+          name,
+          isInternal: INTERNAL_TOPICS.has(name),
+          topicAuthorizedOperations: operationsOn(name),
+        }),
+      ),
+    ...denied.map((name) => createMetadataResponseTopic({ errorCode, name })),
+  ]
+}
+
+/** The missing topics that the client has no permission to create. */
+function uncreatableTopics(missing: readonly string[], request: MetadataRequest, call: Call): ReadonlySet<string> {
+  if (missing.length === 0 || !createsTopics(request, call) || isAllowedOnCluster(call, 'CREATE')) return new Set()
+  const allowed = call.authorize('CREATE', 'TOPIC', missing)
+  return new Set(missing.filter((name) => !allowed.has(name)))
+}
+
+function topicOperations(names: readonly string[], request: MetadataRequest, call: Call): (name: string) => number {
+  return request.includeTopicAuthorizedOperations
+    ? allowedOperations(call, 'TOPIC', names)
+    : () => OPERATIONS_NOT_REQUESTED
+}
+
+function described(topics: readonly TopicImage[], request: MetadataRequest, call: Call): MetadataResponseTopic[] {
+  const names = topics.map(({ name }) => name)
+  const operationsOn = topicOperations(names, request, call)
+  return topics.map((topic) => describe(call.broker.metadata.image, topic, call, operationsOn(topic.name)))
+}
+
+function describe(image: MetadataImage, topic: TopicImage, call: Call, operations: number): MetadataResponseTopic {
+  return createMetadataResponseTopic({
+    name: topic.name,
+    topicId: topic.id,
+    isInternal: INTERNAL_TOPICS.has(topic.name),
+    partitions: [...topic.partitions].map(([index, partition]) => describePartition(image, index, partition, call)),
+    topicAuthorizedOperations: operations,
+  })
+}
+
+function describePartition(
+  image: MetadataImage,
+  partitionIndex: number,
+  partition: PartitionRegistration,
+  { apiVersion, connection }: Call,
+): MetadataResponsePartition {
+  const { cluster } = image
+  const { listenerName } = connection
+  const { leader, leaderEpoch } = partition
+  const isShown = (id: number) => apiVersion > 0 || hasListener(cluster, id, listenerName)
+  const replicaNodes = partition.replicas.filter(isShown)
+  const isrNodes = partition.isr.filter(isShown)
+  const described = createMetadataResponsePartition({
+    partitionIndex,
+    leaderId: leader,
+    leaderEpoch,
+    replicaNodes,
+    isrNodes,
+    offlineReplicas: offlineReplicas(cluster, partition, listenerName),
+  })
+  if (!hasListener(cluster, leader, listenerName)) {
+    const lacksListener = cluster.broker(leader) !== undefined && apiVersion >= REPORTS_LISTENER_NOT_FOUND
+    described.errorCode = lacksListener ? ErrorCode.LISTENER_NOT_FOUND : ErrorCode.LEADER_NOT_AVAILABLE
+    described.leaderId = NO_LEADER
+  } else if (replicaNodes.length < partition.replicas.length || isrNodes.length < partition.isr.length) {
+    described.errorCode = ErrorCode.REPLICA_NOT_AVAILABLE
+  }
+  return described
+}
+
+/** The id of a random broker that is alive. -1 if there is none. */
+export function randomAlive({ broker }: Call): number {
+  const alive = broker.metadata.image.cluster.aliveBrokers()
+  return alive.length === 0 ? -1 : alive[broker.random.below(alive.length)]!.id
+}
+
+/** The error of the whole request, or NONE. */
+function refusalOf(wanted: readonly MetadataRequestTopic[], apiVersion: number): number {
+  if (apiVersion < TAKES_TOPIC_IDS) {
+    const isBad = wanted.some(({ name, topicId }) => name === null || topicId !== ZERO_UUID)
+    return isBad ? ErrorCode.INVALID_REQUEST : ErrorCode.NONE
+  }
+  // Kafka fails with this error if a topic has neither a name nor an id.
+  const usesIds = wanted.some(({ topicId }) => topicId !== ZERO_UUID)
+  return !usesIds && wanted.some(({ name }) => name === null) ? ErrorCode.UNKNOWN_SERVER_ERROR : ErrorCode.NONE
+}
+
+function refused(wanted: readonly MetadataRequestTopic[], errorCode: number): MetadataResponse {
+  const topics = wanted.map(({ name, topicId }) =>
+    createMetadataResponseTopic({ errorCode, name: name ?? '', topicId }),
+  )
+  return createMetadataResponse({ errorCode, topics })
+}

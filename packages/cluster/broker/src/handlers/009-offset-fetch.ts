@@ -1,0 +1,117 @@
+/**
+ * OffsetFetch, versions 1-10 (KIP-88, KIP-320, KIP-447, KIP-709, KIP-848, KIP-1166).
+ *
+ * - The client needs DESCRIBE on the group and on each topic. If it asks for all topics, the answer leaves out the others.
+ * - An unknown group, topic or partition has offset -1 without an error.
+ * - v2: null topics mean all topics of the group, and the whole answer has an error code. v5: leader epochs.
+ * - v7: with `requireStable` the answer is UNSTABLE_OFFSET_COMMIT while a transaction that commits offsets is open.
+ * - v8: several groups in one request, each with an error of its own. v9: member id and epoch are checked.
+ * - v10: topics by id. An unknown id is UNKNOWN_TOPIC_ID.
+ */
+import { isAllowed } from '@ottla/dispatch'
+import {
+  createOffsetFetchResponse,
+  createOffsetFetchResponseGroup,
+  createOffsetFetchResponsePartition,
+  createOffsetFetchResponseTopic,
+  ErrorCode,
+  type OffsetFetchRequest,
+  OffsetFetchRequestType,
+  type OffsetFetchResponse,
+  OffsetFetchResponseType,
+} from '@ottla/protocol'
+import { groupContext } from '../coordinators/group-context.ts'
+import { type AnyHandler, type Call, handler } from '../handler.ts'
+
+const WHOLE_ERROR = 2
+const SEVERAL_GROUPS = 8
+
+export const offsetFetchHandler: AnyHandler = handler<OffsetFetchRequest, OffsetFetchResponse>({
+  request: OffsetFetchRequestType,
+  response: OffsetFetchResponseType,
+  // A few bytes in the request can lead to kilobytes in the answer, because offsets may have metadata.
+  asked: ({ topics, groups }) => [
+    ...partitionsOf('', topics),
+    ...groups.flatMap((group) => [group.groupId, ...partitionsOf(group.groupId, group.topics)]),
+  ],
+  handle: offsetFetch,
+})
+
+/** Reading offsets changes nothing. So read everything first, and then remove the parts that the client must not see. */
+async function offsetFetch(request: OffsetFetchRequest, call: Call): Promise<OffsetFetchResponse> {
+  const response = await call.broker.coordinators.groups.offsetFetch(request, groupContext(call))
+  if (call.apiVersion < SEVERAL_GROUPS) {
+    if (!isAllowed(call, 'DESCRIBE', 'GROUP', request.groupId)) return groupRefused(request, call.apiVersion)
+    return { ...response, topics: visible(response.topics, request.topics === null, call) }
+  }
+  const ids = response.groups.map(({ groupId }) => groupId)
+  const allowed = call.authorize('DESCRIBE', 'GROUP', ids)
+  const groups = response.groups.map((group, at) => {
+    const { groupId } = group
+    if (allowed.has(groupId))
+      return { ...group, topics: visible(group.topics, request.groups[at]!.topics === null, call) }
+    return createOffsetFetchResponseGroup({ groupId, errorCode: ErrorCode.GROUP_AUTHORIZATION_FAILED })
+  })
+  return { ...response, groups }
+}
+
+function groupRefused({ topics }: OffsetFetchRequest, apiVersion: number): OffsetFetchResponse {
+  const errorCode = ErrorCode.GROUP_AUTHORIZATION_FAILED
+  if (apiVersion >= WHOLE_ERROR) return createOffsetFetchResponse({ errorCode })
+  return createOffsetFetchResponse({
+    topics: (topics ?? []).map(({ name, partitionIndexes }) =>
+      createOffsetFetchResponseTopic({
+        name,
+        partitions: partitionIndexes.map((partitionIndex) =>
+          createOffsetFetchResponsePartition({ partitionIndex, committedOffset: -1n, metadata: '', errorCode }),
+        ),
+      }),
+    ),
+  })
+}
+
+interface AnsweredTopic {
+  readonly name: string
+  readonly topicId?: string
+  readonly partitions: {
+    committedOffset: bigint
+    committedLeaderEpoch: number
+    metadata: string | null
+    errorCode: number
+  }[]
+}
+
+/**
+ * If the client asked for all topics, topics without permission are left out. If it asked for them by name, their partitions get
+ * an error.
+ */
+function visible<T extends AnsweredTopic>(answered: T[], all: boolean, call: Call): T[] {
+  const { topics } = call.broker.metadata.image
+  const nameOf = ({ name, topicId }: T): string =>
+    name === '' && topicId !== undefined ? (topics.topicById(topicId)?.name ?? '') : name
+  const allowed = call.authorize('DESCRIBE', 'TOPIC', answered.map(nameOf))
+  const isVisible = (topic: T): boolean => nameOf(topic) === '' || allowed.has(nameOf(topic))
+  if (all) return answered.filter(isVisible)
+  for (const topic of answered) {
+    if (isVisible(topic)) continue
+    for (const partition of topic.partitions) {
+      partition.committedOffset = -1n
+      partition.committedLeaderEpoch = -1
+      partition.metadata = ''
+      partition.errorCode = ErrorCode.TOPIC_AUTHORIZATION_FAILED
+    }
+  }
+  return answered
+}
+
+type Topics = readonly {
+  readonly name: string
+  readonly topicId?: string
+  readonly partitionIndexes: readonly number[]
+}[]
+
+function partitionsOf(groupId: string, topics: Topics | null): string[] {
+  return (topics ?? []).flatMap(({ name, topicId, partitionIndexes }) =>
+    partitionIndexes.map((partition) => `${partition}:${topicId ?? ''}:${name}:${groupId}`),
+  )
+}

@@ -1,0 +1,96 @@
+/**
+ * DeleteRecords, versions 0-2 (KIP-107).
+ *
+ * - The client needs DELETE on each topic.
+ * - Offset -1 means the high watermark. An offset above it, or another negative one, is OFFSET_OUT_OF_RANGE. An offset below the
+ *   start of the log changes nothing, and the answer is the current start.
+ * - A topic that is only compacted is POLICY_VIOLATION, an internal one INVALID_TOPIC_EXCEPTION.
+ * - The new start is on disk before the client gets its answer. The low watermark is the smallest log start of the replicas. The answer waits until
+ *   the followers that are alive have deleted the records, too. If that takes longer than the request's timeout, it is REQUEST_TIMED_OUT.
+ * - If the request names a partition twice, the last offset counts.
+ */
+import {
+  createDeleteRecordsResponse,
+  createDeleteRecordsResponseDeleteRecordsPartitionResult,
+  createDeleteRecordsResponseDeleteRecordsTopicResult,
+  type DeleteRecordsRequest,
+  DeleteRecordsRequestType,
+  type DeleteRecordsResponse,
+  type DeleteRecordsResponseDeleteRecordsPartitionResult,
+  DeleteRecordsResponseType,
+  ErrorCode,
+} from '@ottla/protocol'
+import type { Broker } from '../broker.ts'
+import { INTERNAL_TOPICS } from '../coordinators/internal-topics.ts'
+import { type AnyHandler, type Call, handler } from '../handler.ts'
+import type { Partition } from '../replication/partition.ts'
+
+export const deleteRecordsHandler: AnyHandler = handler<DeleteRecordsRequest, DeleteRecordsResponse>({
+  request: DeleteRecordsRequestType,
+  response: DeleteRecordsResponseType,
+  handle: deleteRecords,
+})
+
+async function deleteRecords(request: DeleteRecordsRequest, call: Call): Promise<DeleteRecordsResponse> {
+  const offsets = new Map<string, Map<number, number>>()
+  for (const { name, partitions } of request.topics) {
+    // Kafka leaves a topic without partitions out of the answer.
+    if (partitions.length === 0) continue
+    let known = offsets.get(name)
+    if (known === undefined) offsets.set(name, (known = new Map<number, number>()))
+    for (const { partitionIndex, offset } of partitions) known.set(partitionIndex, offset)
+  }
+  const allowed = call.authorize('DELETE', 'TOPIC', [...offsets.keys()])
+  const topics = [...offsets].map(async ([name, partitions]) => {
+    const results = [...partitions].map(async ([partitionIndex, offset]) =>
+      allowed.has(name)
+        ? await deleteTo(call.broker, name, partitionIndex, offset, request.timeoutMs)
+        : createDeleteRecordsResponseDeleteRecordsPartitionResult({
+            partitionIndex,
+            lowWatermark: -1,
+            errorCode: ErrorCode.TOPIC_AUTHORIZATION_FAILED,
+          }),
+    )
+    return createDeleteRecordsResponseDeleteRecordsTopicResult({ name, partitions: await Promise.all(results) })
+  })
+  return createDeleteRecordsResponse({ topics: await Promise.all(topics) })
+}
+
+async function deleteTo(
+  broker: Broker,
+  topic: string,
+  partitionIndex: number,
+  offset: number,
+  timeoutMs: number,
+): Promise<DeleteRecordsResponseDeleteRecordsPartitionResult> {
+  const answer = (errorCode: number, lowWatermark = -1): DeleteRecordsResponseDeleteRecordsPartitionResult =>
+    createDeleteRecordsResponseDeleteRecordsPartitionResult({ partitionIndex, lowWatermark, errorCode })
+  const partition = broker.replicas.findByName(topic, partitionIndex)
+  if (partition === ErrorCode.UNKNOWN_TOPIC_OR_PARTITION) return answer(partition)
+  if (INTERNAL_TOPICS.has(topic)) return answer(ErrorCode.INVALID_TOPIC_EXCEPTION)
+  if (typeof partition === 'number') return answer(partition)
+  const error = partition.checkLeader(-1)
+  if (error !== ErrorCode.NONE) return answer(error)
+  const log = partition.log!
+  if (log.config.cleanupCompact && !log.config.cleanupDelete) return answer(ErrorCode.POLICY_VIOLATION)
+  const outcome = await partition.deleteRecordsTo(offset)
+  if (outcome !== ErrorCode.NONE) return answer(outcome)
+  const required = offset < 0 ? log.logStartOffset : offset
+  const followed = await whenFollowed(broker, partition, required, timeoutMs)
+  return answer(followed, partition.leaderRole?.lowWatermark ?? -1)
+}
+
+/** Resolves to NONE when no replica on a broker that is alive has records below `offset`, and to an error code if that does not come true. */
+function whenFollowed(broker: Broker, partition: Partition, offset: number, timeoutMs: number): Promise<number> {
+  return new Promise((resolve) => {
+    const attempt = (expired: boolean): boolean => {
+      const error = partition.checkLeader(-1)
+      if (error !== ErrorCode.NONE) resolve(error)
+      else if (partition.leaderRole!.lowWatermark >= offset) resolve(ErrorCode.NONE)
+      else if (expired) resolve(ErrorCode.REQUEST_TIMED_OUT)
+      else return false
+      return true
+    }
+    if (!attempt(false)) broker.deleteWaiters.park([partition], Math.max(0, timeoutMs), { attempt })
+  })
+}

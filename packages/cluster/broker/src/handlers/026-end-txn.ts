@@ -1,0 +1,42 @@
+/**
+ * EndTxn, versions 0-5 (KIP-98, KIP-890): commits or aborts a transaction.
+ *
+ * - The client needs WRITE on the transactional id.
+ * - The answer comes when the decision is stored. A little later the partitions get their markers. Then consumers with read_committed see the
+ *   records.
+ * - v5: the answer has a new epoch for the next transaction, and sometimes a new producer id.
+ * - A producer with an old epoch gets PRODUCER_FENCED. Below v2 it gets INVALID_PRODUCER_EPOCH instead.
+ */
+import { isAllowed } from '@ottla/dispatch'
+import {
+  createEndTxnResponse,
+  type EndTxnRequest,
+  EndTxnRequestType,
+  type EndTxnResponse,
+  EndTxnResponseType,
+  ErrorCode,
+} from '@ottla/protocol'
+import { type AnyHandler, type Call, handler } from '../handler.ts'
+import { fencedError } from '../transactions/errors.ts'
+
+const FENCED_ERROR = 2
+const NEW_EPOCH = 5
+
+export const endTxnHandler: AnyHandler = handler<EndTxnRequest, EndTxnResponse>({
+  request: EndTxnRequestType,
+  response: EndTxnResponseType,
+  handle: endTxn,
+})
+
+async function endTxn(request: EndTxnRequest, call: Call): Promise<EndTxnResponse> {
+  const { transactionalId, committed } = request
+  if (!isAllowed(call, 'WRITE', 'TRANSACTIONAL_ID', transactionalId)) {
+    return createEndTxnResponse({ errorCode: ErrorCode.TRANSACTIONAL_ID_AUTHORIZATION_FAILED })
+  }
+  if (transactionalId === '') return createEndTxnResponse({ errorCode: ErrorCode.INVALID_REQUEST })
+  const { transactions } = call.broker.coordinators
+  const clientVersion = call.apiVersion >= NEW_EPOCH ? 2 : 0
+  const result = await transactions.endTransaction(transactionalId, request, committed, clientVersion)
+  const errorCode = fencedError(result.errorCode, call.apiVersion >= FENCED_ERROR)
+  return createEndTxnResponse({ ...result, errorCode })
+}

@@ -1,0 +1,6 @@
+/** DeleteAcls, versions 1-3. The controller has the details. */
+import { DeleteAclsRequestType } from '@ottla/protocol'
+import { forwarded } from '../cluster/forwarded.ts'
+import type { AnyHandler } from '../handler.ts'
+
+export const deleteAclsHandler: AnyHandler = forwarded(DeleteAclsRequestType, { changesMetadata: true })

@@ -1,0 +1,118 @@
+/**
+ * DescribeLogDirs, versions 1-5 (KIP-113, KIP-827, KIP-1066).
+ *
+ * - The client needs DESCRIBE on the cluster.
+ * - The answer has every log directory, with the partitions in it that the client asked for. Null topics mean all partitions. An
+ *   offline directory is KAFKA_STORAGE_ERROR without partitions.
+ * - The lag of a replica is the distance from its end to the high watermark. A leader has lag 0.
+ * - A partition that moves to another directory is there too, as a future replica. Its lag is the number of records that the copy still needs.
+ * - v3: an error of the whole answer. v4: total and usable bytes of the file system, -1 if they are unknown.
+ * - v5: whether the directory is cordoned, which means that it gets no new replicas.
+ */
+import { DiskError } from '@ottla/base'
+import { isAllowedOnCluster } from '@ottla/dispatch'
+import type { LogDir, PartitionLog } from '@ottla/log'
+import {
+  createDescribeLogDirsResponse,
+  createDescribeLogDirsResponseDescribeLogDirsPartition,
+  createDescribeLogDirsResponseDescribeLogDirsResult,
+  createDescribeLogDirsResponseDescribeLogDirsTopic,
+  type DescribeLogDirsRequest,
+  DescribeLogDirsRequestType,
+  type DescribeLogDirsResponse,
+  type DescribeLogDirsResponseDescribeLogDirsResult,
+  type DescribeLogDirsResponseDescribeLogDirsTopic,
+  DescribeLogDirsResponseType,
+  ErrorCode,
+} from '@ottla/protocol'
+import type { Broker } from '../broker.ts'
+import { type AnyHandler, type Call, handler } from '../handler.ts'
+import { isCordoned } from '../replication/cordoned-dirs.ts'
+
+export const describeLogDirsHandler: AnyHandler = handler<DescribeLogDirsRequest, DescribeLogDirsResponse>({
+  request: DescribeLogDirsRequestType,
+  response: DescribeLogDirsResponseType,
+  handle: describeLogDirs,
+})
+
+async function describeLogDirs(request: DescribeLogDirsRequest, call: Call): Promise<DescribeLogDirsResponse> {
+  if (!isAllowedOnCluster(call, 'DESCRIBE')) {
+    return createDescribeLogDirsResponse({ errorCode: ErrorCode.CLUSTER_AUTHORIZATION_FAILED })
+  }
+  const { broker } = call
+  const byDir = topicsByDir(broker, wantedOf(request))
+  const results = await Promise.all(broker.replicas.logs.dirs.map((dir) => describe(broker, dir, byDir.get(dir))))
+  return createDescribeLogDirsResponse({ results })
+}
+
+async function describe(
+  broker: Broker,
+  dir: LogDir,
+  topics: ReadonlyMap<string, DescribeLogDirsResponseDescribeLogDirsTopic> | undefined,
+): Promise<DescribeLogDirsResponseDescribeLogDirsResult> {
+  const result = createDescribeLogDirsResponseDescribeLogDirsResult({
+    logDir: dir.path,
+    isCordoned: isCordoned(broker.metadata.configs, dir.path),
+  })
+  if (!dir.online) {
+    result.errorCode = ErrorCode.KAFKA_STORAGE_ERROR
+    return result
+  }
+  result.topics = [...(topics?.values() ?? [])]
+  try {
+    const { totalBytes, freeBytes } = await dir.space()
+    result.totalBytes = totalBytes
+    result.usableBytes = freeBytes
+  } catch (error) {
+    if (!(error instanceof DiskError)) throw error
+    broker.logger.log('warn', 'the free space of a log directory is unknown', { dir: dir.path, problem: error.message })
+  }
+  return result
+}
+
+/** The requested partitions by topic. null means all partitions. */
+function wantedOf({ topics }: DescribeLogDirsRequest): ReadonlyMap<string, ReadonlySet<number>> | null {
+  if (topics === null) return null
+  const wanted = new Map<string, Set<number>>()
+  for (const { topic, partitions } of topics) {
+    const known = wanted.get(topic)
+    if (known === undefined) wanted.set(topic, new Set(partitions))
+    else for (const partition of partitions) known.add(partition)
+  }
+  return wanted
+}
+
+type DescribedPartition = DescribeLogDirsResponseDescribeLogDirsTopic['partitions'][number]
+type TopicsByDir = Map<LogDir, Map<string, DescribeLogDirsResponseDescribeLogDirsTopic>>
+
+function topicsByDir(
+  { replicas: { logs } }: Broker,
+  wanted: ReadonlyMap<string, ReadonlySet<number>> | null,
+): TopicsByDir {
+  const byDir: TopicsByDir = new Map()
+  const add = (dir: LogDir, name: string, described: DescribedPartition): void => {
+    if (wanted !== null && wanted.get(name)?.has(described.partitionIndex) !== true) return
+    let topics = byDir.get(dir)
+    if (topics === undefined) byDir.set(dir, (topics = new Map<string, DescribeLogDirsResponseDescribeLogDirsTopic>()))
+    let topic = topics.get(name)
+    if (topic === undefined) topics.set(name, (topic = createDescribeLogDirsResponseDescribeLogDirsTopic({ name })))
+    topic.partitions.push(described)
+  }
+  for (const log of logs.logs()) {
+    const dir = logs.dirOf(log.topic, log.partition)
+    if (dir !== null) add(dir, log.topic, describePartition(log))
+  }
+  for (const { dir, topic, partition, copiedBytes, lag } of logs.moving()) {
+    const copy = { partitionIndex: partition, partitionSize: copiedBytes, offsetLag: lag, isFutureKey: true }
+    add(dir, topic, createDescribeLogDirsResponseDescribeLogDirsPartition(copy))
+  }
+  return byDir
+}
+
+function describePartition(log: PartitionLog): DescribedPartition {
+  return createDescribeLogDirsResponseDescribeLogDirsPartition({
+    partitionIndex: log.partition,
+    partitionSize: log.sizeInBytes,
+    offsetLag: Math.max(0, log.highWatermark - log.endOffset),
+  })
+}

@@ -1,0 +1,29 @@
+/** CreateDelegationToken, versions 1-3. The controller has the details. Only this broker knows if the client has itself logged in with a token. */
+import { type Call, mayManageTokens } from '@ottla/dispatch'
+import {
+  CreateDelegationTokenRequestType,
+  type CreateDelegationTokenResponse,
+  createCreateDelegationTokenResponse,
+  ErrorCode,
+} from '@ottla/protocol'
+import { forwarded } from '../cluster/forwarded.ts'
+import type { AnyHandler } from '../handler.ts'
+
+/** As in Apache Kafka, the answer names the client, and has no times. */
+function refused({ principal, apiVersion }: Call): CreateDelegationTokenResponse {
+  const [type, name] = principal.split(/:(.*)/s) as [string, string]
+  return createCreateDelegationTokenResponse({
+    errorCode: ErrorCode.DELEGATION_TOKEN_REQUEST_NOT_ALLOWED,
+    principalType: type,
+    principalName: name,
+    ...(apiVersion < 3 ? {} : { tokenRequesterPrincipalType: type, tokenRequesterPrincipalName: name }),
+    issueTimestampMs: -1,
+    expiryTimestampMs: -1,
+    maxTimestampMs: -1,
+  })
+}
+
+export const createDelegationTokenHandler: AnyHandler = forwarded(CreateDelegationTokenRequestType, {
+  changesMetadata: true,
+  refusal: (call) => (mayManageTokens(call) ? null : refused(call)),
+})

@@ -1,0 +1,13 @@
+/** RenewDelegationToken, versions 1-2. The controller has the details. Only this broker knows if the client has itself logged in with a token. */
+import { mayManageTokens } from '@ottla/dispatch'
+import { createRenewDelegationTokenResponse, ErrorCode, RenewDelegationTokenRequestType } from '@ottla/protocol'
+import { forwarded } from '../cluster/forwarded.ts'
+import type { AnyHandler } from '../handler.ts'
+
+const errorCode = ErrorCode.DELEGATION_TOKEN_REQUEST_NOT_ALLOWED
+
+export const renewDelegationTokenHandler: AnyHandler = forwarded(RenewDelegationTokenRequestType, {
+  changesMetadata: true,
+  refusal: (call) =>
+    mayManageTokens(call) ? null : createRenewDelegationTokenResponse({ errorCode, expiryTimestampMs: -1 }),
+})

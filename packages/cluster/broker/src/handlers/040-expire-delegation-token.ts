@@ -1,0 +1,13 @@
+/** ExpireDelegationToken, versions 1-2. The controller has the details. Only this broker knows if the client has itself logged in with a token. */
+import { mayManageTokens } from '@ottla/dispatch'
+import { createExpireDelegationTokenResponse, ErrorCode, ExpireDelegationTokenRequestType } from '@ottla/protocol'
+import { forwarded } from '../cluster/forwarded.ts'
+import type { AnyHandler } from '../handler.ts'
+
+const errorCode = ErrorCode.DELEGATION_TOKEN_REQUEST_NOT_ALLOWED
+
+export const expireDelegationTokenHandler: AnyHandler = forwarded(ExpireDelegationTokenRequestType, {
+  changesMetadata: true,
+  refusal: (call) =>
+    mayManageTokens(call) ? null : createExpireDelegationTokenResponse({ errorCode, expiryTimestampMs: -1 }),
+})

@@ -1,0 +1,6 @@
+/** AlterClientQuotas, versions 0-1. The controller has the details. */
+import { AlterClientQuotasRequestType } from '@ottla/protocol'
+import { forwarded } from '../cluster/forwarded.ts'
+import type { AnyHandler } from '../handler.ts'
+
+export const alterClientQuotasHandler: AnyHandler = forwarded(AlterClientQuotasRequestType, { changesMetadata: true })

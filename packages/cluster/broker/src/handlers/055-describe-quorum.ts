@@ -1,0 +1,6 @@
+/** DescribeQuorum, versions 0-2. Only the active controller knows how far the others have copied the metadata log. */
+import { DescribeQuorumRequestType } from '@ottla/protocol'
+import { forwarded } from '../cluster/forwarded.ts'
+import type { AnyHandler } from '../handler.ts'
+
+export const describeQuorumHandler: AnyHandler = forwarded(DescribeQuorumRequestType, { changesMetadata: false })

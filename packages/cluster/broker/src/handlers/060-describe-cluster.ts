@@ -1,0 +1,68 @@
+/**
+ * DescribeCluster, versions 0-2 (KIP-700, KIP-919, KIP-1073).
+ *
+ * - Every client may ask. Without DESCRIBE on the cluster, the answer has no authorized operations.
+ * - v1: the request says whether it is meant for a broker or a controller. This is a broker's listener, so the error is
+ *   MISMATCHED_ENDPOINT_TYPE if the request is meant for a controller. For an unknown type it is UNSUPPORTED_ENDPOINT_TYPE.
+ * - v2: on request, the answer also lists fenced brokers.
+ */
+import { allowedOperations, CLUSTER_NAME, isAllowedOnCluster, OPERATIONS_NOT_REQUESTED } from '@ottla/dispatch'
+import {
+  createDescribeClusterResponse,
+  createDescribeClusterResponseDescribeClusterBroker,
+  type DescribeClusterRequest,
+  DescribeClusterRequestType,
+  type DescribeClusterResponse,
+  DescribeClusterResponseType,
+  ErrorCode,
+} from '@ottla/protocol'
+import { addressOf } from '../cluster/leader-endpoint.ts'
+import { type AnyHandler, type Call, handler } from '../handler.ts'
+import { randomAlive } from './003-metadata.ts'
+
+const BROKERS = 1
+const CONTROLLERS = 2
+
+export const describeClusterHandler: AnyHandler = handler<DescribeClusterRequest, DescribeClusterResponse>({
+  request: DescribeClusterRequestType,
+  response: DescribeClusterResponseType,
+  handle: describeCluster,
+})
+
+function describeCluster(request: DescribeClusterRequest, call: Call): DescribeClusterResponse {
+  const { endpointType, includeFencedBrokers, includeClusterAuthorizedOperations } = request
+  if (endpointType === CONTROLLERS) {
+    return createDescribeClusterResponse({
+      errorCode: ErrorCode.MISMATCHED_ENDPOINT_TYPE,
+      errorMessage: 'The request was sent to an endpoint of type BROKER, but we wanted an endpoint of type CONTROLLER',
+    })
+  }
+  if (endpointType !== BROKERS) {
+    return createDescribeClusterResponse({
+      errorCode: ErrorCode.UNSUPPORTED_ENDPOINT_TYPE,
+      errorMessage: `Unsupported endpoint type ${endpointType}`,
+    })
+  }
+  const { broker, connection } = call
+  const brokers = [...broker.metadata.image.cluster.brokers.values()].flatMap((registration) => {
+    if (registration.fenced && !includeFencedBrokers) return []
+    const address = addressOf(broker, registration, connection)
+    if (address === null) return []
+    return createDescribeClusterResponseDescribeClusterBroker({
+      brokerId: registration.id,
+      ...address,
+      isFenced: registration.fenced,
+    })
+  })
+  return createDescribeClusterResponse({
+    endpointType: BROKERS,
+    clusterId: broker.clusterId,
+    controllerId: randomAlive(call),
+    brokers,
+    clusterAuthorizedOperations: includeClusterAuthorizedOperations ? operationsOn(call) : OPERATIONS_NOT_REQUESTED,
+  })
+}
+
+function operationsOn(call: Call): number {
+  return isAllowedOnCluster(call, 'DESCRIBE') ? allowedOperations(call, 'CLUSTER', [CLUSTER_NAME])(CLUSTER_NAME) : 0
+}

@@ -1,0 +1,153 @@
+/**
+ * ShareFetch, versions 1-2 (KIP-932): gives records to a member of a share group. No other member gets them until their lock ends.
+ *
+ * - The client needs READ on the group and on each topic. Only the leader of a partition answers.
+ * - Epoch 0 begins a session, -1 ends it, and the numbers between them continue it. A session ends with its connection.
+ * - The request may also contain acknowledgements, but not if it begins the session.
+ * - The answer waits until the member gets records, a partition has an error, or `maxWaitMs` is over. It has whole batches. `acquiredRecords`
+ *   says which records are for this member.
+ * - v2: the member can limit the number of records exactly (KIP-1206), and can renew locks (KIP-1222). A request that renews locks gets no records,
+ *   because waiting for them could take longer than the locks.
+ * - If there are too many sessions, the error comes after `maxWaitMs`, so that the client does not repeat the request without a pause.
+ */
+import { sleep } from '@ottla/base'
+import { whileConnected } from '@ottla/dispatch'
+import {
+  createShareFetchResponse,
+  createShareFetchResponseAcquiredRecords,
+  createShareFetchResponseLeaderIdAndEpoch,
+  createShareFetchResponseNodeEndpoint,
+  createShareFetchResponsePartitionData,
+  createShareFetchResponseShareFetchableTopicResponse,
+  ErrorCode,
+  errorInfo,
+  type ShareFetchRequest,
+  ShareFetchRequestType,
+  type ShareFetchResponse,
+  type ShareFetchResponsePartitionData,
+  ShareFetchResponseType,
+} from '@ottla/protocol'
+import { FetchWait } from '../fetch/wait.ts'
+import { type AnyHandler, type Call, handler } from '../handler.ts'
+import { type Acknowledged, acknowledgeAll } from '../share/acknowledging.ts'
+import { CurrentLeaders, checkMember, type FindPartition, findPartitionFor } from '../share/member-request.ts'
+import { MAX_WAIT_MS, type SharedRecords, ShareFetching } from '../share/share-fetching.ts'
+import { changePartitions, FINAL_EPOCH, INITIAL_EPOCH, type ShareSession } from '../share/share-sessions.ts'
+
+export const shareFetchHandler: AnyHandler = handler<ShareFetchRequest, ShareFetchResponse>({
+  request: ShareFetchRequestType,
+  response: ShareFetchResponseType,
+  handle: shareFetch,
+})
+
+async function shareFetch(request: ShareFetchRequest, call: Call): Promise<ShareFetchResponse | null> {
+  const { shares } = call.broker
+  const session = sessionFor(request, call)
+  if (typeof session === 'number') {
+    if (session === ErrorCode.SHARE_SESSION_LIMIT_REACHED) {
+      await sleep(call.clock, Math.min(request.maxWaitMs, MAX_WAIT_MS))
+    }
+    return createShareFetchResponse({ errorCode: session, errorMessage: errorInfo(session).text })
+  }
+  const { groupId, memberId, partitions } = session
+  const topicIds = [...request.topics, ...partitions.values()].map(({ topicId }) => topicId)
+  const find = findPartitionFor(topicIds, call)
+  const member = { groupId, memberId, mayRenew: request.isRenewAck }
+  const isLast = request.shareSessionEpoch === FINAL_EPOCH
+  const [acknowledged, records] = await Promise.all([
+    acknowledgeAll(call.broker, request.topics, member, find),
+    isLast || request.isRenewAck ? [] : recordsFor(request, session, find, call),
+  ])
+  if (isLast) void shares.end(session)
+  return records === null ? null : answerOf(session, records, acknowledged, call)
+}
+
+/** Returns the member's session, or the error for the whole request. */
+function sessionFor(request: ShareFetchRequest, call: Call): ShareSession | number {
+  const errorCode = checkMember(request, call)
+  if (errorCode !== ErrorCode.NONE) return errorCode
+  const { groupId, memberId, shareSessionEpoch: epoch, topics } = request
+  const { maxBytes, minBytes, maxRecords, maxWaitMs } = request
+  const asksForRecords = maxBytes !== 0 || minBytes !== 0 || maxRecords !== 0 || maxWaitMs !== 0
+  if (request.isRenewAck && asksForRecords) return ErrorCode.INVALID_REQUEST
+  const acknowledges = topics.some(({ partitions }) =>
+    partitions.some(({ acknowledgementBatches }) => acknowledgementBatches.length > 0),
+  )
+  if (epoch === INITIAL_EPOCH && acknowledges) return ErrorCode.INVALID_REQUEST
+  const { shares } = call.broker
+  const session =
+    epoch === INITIAL_EPOCH
+      ? shares.begin(groupId!, memberId!, call.connection)
+      : shares.sessions.next(groupId!, memberId!, epoch)
+  if (typeof session === 'number' || epoch === FINAL_EPOCH) return session
+  const added = topics.flatMap(({ topicId, partitions }) =>
+    partitions.map(({ partitionIndex: partition }) => ({ topicId, partition })),
+  )
+  const removed = request.forgottenTopicsData.flatMap(({ topicId, partitions }) =>
+    partitions.map((partition) => ({ topicId, partition })),
+  )
+  changePartitions(session, added, removed)
+  return session
+}
+
+/** Resolves to null if the client has disconnected. */
+async function recordsFor(
+  request: ShareFetchRequest,
+  session: ShareSession,
+  find: FindPartition,
+  call: Call,
+): Promise<readonly SharedRecords[] | null> {
+  const wait = new FetchWait(new ShareFetching(request, call, [...session.partitions.values()], find))
+  return await whileConnected(call.connection, Promise.resolve(wait.run()), () => wait.cancel())
+}
+
+/** The answer has only partitions with records, errors or acknowledgements. */
+function answerOf(
+  { groupId }: ShareSession,
+  records: readonly SharedRecords[],
+  acknowledged: readonly Acknowledged[],
+  call: Call,
+): ShareFetchResponse {
+  const { lockDurationMs } = call.broker.shares.partitions.settingsOf(groupId)
+  const response = createShareFetchResponse({ acquisitionLockTimeoutMs: lockDurationMs })
+  const leaders = new CurrentLeaders(call)
+  const dataOf = (topicId: string, partitionIndex: number): ShareFetchResponsePartitionData => {
+    let topic = response.responses.find((one) => one.topicId === topicId)
+    if (topic === undefined) {
+      topic = createShareFetchResponseShareFetchableTopicResponse({ topicId })
+      response.responses.push(topic)
+    }
+    let data = topic.partitions.find((one) => one.partitionIndex === partitionIndex)
+    if (data === undefined) {
+      data = createShareFetchResponsePartitionData({ partitionIndex })
+      topic.partitions.push(data)
+    }
+    return data
+  }
+  for (const { topicId, partition, errorCode, records: bytes, acquired } of records) {
+    if (errorCode === ErrorCode.NONE && acquired.length === 0) continue
+    const data = dataOf(topicId, partition)
+    data.errorCode = errorCode
+    data.errorMessage = messageOf(errorCode)
+    data.currentLeader = createShareFetchResponseLeaderIdAndEpoch(leaders.of({ topicId, partition }, errorCode))
+    data.records = bytes
+    data.acquiredRecords = acquired.map(({ first, last, deliveryCount }) =>
+      createShareFetchResponseAcquiredRecords({ firstOffset: first, lastOffset: last, deliveryCount }),
+    )
+  }
+  for (const { topicId, partition, errorCode } of acknowledged) {
+    const data = dataOf(topicId, partition)
+    data.acknowledgeErrorCode = errorCode
+    data.acknowledgeErrorMessage = messageOf(errorCode)
+  }
+  // The records belong to this member already, so it gets them even above its quota. But it has to wait before it gets more.
+  const chunks = records.flatMap((one) => one.records)
+  const bytes = chunks.reduce((sum, { length }) => sum + length, 0)
+  response.throttleTimeMs = call.broker.clientQuotas.sent(call, bytes)
+  response.nodeEndpoints = leaders.nodes.map(createShareFetchResponseNodeEndpoint)
+  return response
+}
+
+function messageOf(errorCode: number): string | null {
+  return errorCode === ErrorCode.NONE ? null : errorInfo(errorCode).text
+}

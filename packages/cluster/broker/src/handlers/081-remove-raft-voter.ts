@@ -1,0 +1,6 @@
+/** RemoveRaftVoter, version 0. The controller has the details. */
+import { RemoveRaftVoterRequestType } from '@ottla/protocol'
+import { forwarded } from '../cluster/forwarded.ts'
+import type { AnyHandler } from '../handler.ts'
+
+export const removeRaftVoterHandler: AnyHandler = forwarded(RemoveRaftVoterRequestType, { changesMetadata: false })

@@ -1,0 +1,10 @@
+/**
+ * ReadShareGroupStateSummary, versions 0-1 (KIP-932, KIP-1226): the start offsets of a share group. The group coordinator asks the share coordinator for
+ * administrators.
+ *
+ * - v1: the number of records after the start offset that the group has finished. It is needed for the lag.
+ */
+import type { AnyHandler } from '../handler.ts'
+import { shareStateHandler, summarizeShareState } from '../share/share-state-apis.ts'
+
+export const readShareGroupStateSummaryHandler: AnyHandler = shareStateHandler(summarizeShareState)

@@ -1,0 +1,8 @@
+/** UnregisterController, version 0. The controller has the details. */
+import { UnregisterControllerRequestType } from '@ottla/protocol'
+import { forwarded } from '../cluster/forwarded.ts'
+import type { AnyHandler } from '../handler.ts'
+
+export const unregisterControllerHandler: AnyHandler = forwarded(UnregisterControllerRequestType, {
+  changesMetadata: true,
+})

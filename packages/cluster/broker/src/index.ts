@@ -1,0 +1,24 @@
+export { Broker, type BrokerOptions } from './broker.ts'
+export {
+  type AdvertisedListener,
+  BrokerLifecycle,
+  type BrokerLifecycleOptions,
+  RegistrationError,
+} from './cluster/broker-lifecycle.ts'
+export { MetadataView } from './cluster/metadata-view.ts'
+export { factsOf } from './cluster/node-facts.ts'
+export { cleanerSettingsOf } from './config/cleaner-settings.ts'
+export { CoordinatorLog } from './coordinators/coordinator-log.ts'
+export { Coordinators } from './coordinators/coordinators.ts'
+export { holdFromLeader } from './fetch/copy-batches.ts'
+export type { BrokerServices } from './handler.ts'
+export { brokerHandlers } from './handlers/index.ts'
+export type { RecordRulesSource } from './record-rules/rules.ts'
+export { isCordoned } from './replication/cordoned-dirs.ts'
+export { DirectoryAssignments } from './replication/directory-assignments.ts'
+export { isReplicaOf } from './replication/owned-logs.ts'
+export { Partition } from './replication/partition.ts'
+export { RecoveredPartitions } from './replication/recovered-partitions.ts'
+export { ReplicaManager } from './replication/replica-manager.ts'
+export { AuditTopic } from './telemetry/audit-topic.ts'
+export type { BrokerEvents } from './telemetry/events.ts'

@@ -1,0 +1,51 @@
+/**
+ * A Produce request may contain a topic or partition several times. Like Kafka, combine topics with the same name. For a repeated
+ * partition, store the last readable records, and return the last error if some are unreadable.
+ */
+import {
+  ErrorCode,
+  type ProduceRequestPartitionProduceData,
+  type ProduceRequestTopicProduceData,
+} from '@ottla/protocol'
+import { recordsError } from './checks.ts'
+
+/** Each topic once, at the place of its first entry. */
+export function topicsOnce(
+  topics: readonly ProduceRequestTopicProduceData[],
+  byId: boolean,
+): Iterable<ProduceRequestTopicProduceData> {
+  if (topics.length < 2) return topics
+  const merged = new Map<string, ProduceRequestTopicProduceData>()
+  for (const topic of topics) {
+    const key = byId ? topic.topicId : topic.name
+    const known = merged.get(key)
+    // No other code uses the decoded request, so its lists may be changed.
+    if (known === undefined) merged.set(key, topic)
+    else for (const data of topic.partitionData) known.partitionData.push(data)
+  }
+  return merged.values()
+}
+
+export interface PartitionOnce {
+  /** The result of these records is the response. */
+  readonly answered: ProduceRequestPartitionProduceData
+  /** These records are stored first, without a result in the response. */
+  readonly silent: ProduceRequestPartitionProduceData | null
+}
+
+/** Each partition once, at the place of its first entry. */
+export function partitionsOnce(
+  partitions: readonly ProduceRequestPartitionProduceData[],
+  apiVersion: number,
+): readonly PartitionOnce[] {
+  if (partitions.length === 1) return [{ answered: partitions[0]!, silent: null }]
+  const byIndex = Map.groupBy(partitions, ({ index }) => index)
+  return [...byIndex.values()].map((all) => {
+    if (all.length === 1) return { answered: all[0]!, silent: null }
+    const isReadable = ({ records }: ProduceRequestPartitionProduceData): boolean =>
+      records !== null && recordsError(records, apiVersion) === ErrorCode.NONE
+    const unreadable = all.findLast((data) => !isReadable(data))
+    if (unreadable === undefined) return { answered: all.at(-1)!, silent: null }
+    return { answered: unreadable, silent: all.findLast(isReadable) ?? null }
+  })
+}

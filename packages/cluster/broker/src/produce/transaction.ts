@@ -1,0 +1,126 @@
+/** The part of a Produce request that waits for the transaction coordinator: the first records of a transaction in a partition. */
+import type { ProducerIdentity } from '@ottla/coordinator'
+import type { TopicImage } from '@ottla/metadata'
+import {
+  batchBaseSequence,
+  batchProducerEpoch,
+  batchProducerId,
+  ErrorCode,
+  isTransactional,
+  type ProduceRequest,
+  type ProduceRequestTopicProduceData,
+} from '@ottla/protocol'
+import type { Call } from '../handler.ts'
+import type { Partition } from '../replication/partition.ts'
+import { produceError } from '../transactions/errors.ts'
+import { recordsError } from './checks.ts'
+import { copyRecords } from './order.ts'
+
+/**
+ * Call this once, directly before the appends. The result is NONE for each partition, or the reason why it does not take the records.
+ * It is undefined for partitions in which the transaction does not begin with this request.
+ */
+export type JoinedTransaction = () => (topic: string, index: number) => number | undefined
+
+/** First version whose clients let the broker add partitions to the transaction (KIP-890). */
+const ADDS_PARTITIONS = 12
+
+interface Beginning {
+  readonly topic: string
+  readonly partition: Partition
+  readonly producer: ProducerIdentity
+  readonly sequence: number
+}
+
+/**
+ * Returns null if no transaction begins in a partition with this request. `topicOf` returns null for topics that the client may not write to.
+ *
+ * While this request waits, other requests may use the memory of its frame. So this function copies the records first.
+ */
+export function joinTransaction(
+  request: ProduceRequest,
+  call: Call,
+  topicOf: (topic: ProduceRequestTopicProduceData) => TopicImage | null,
+): Promise<JoinedTransaction> | null {
+  const beginnings = request.topicData.flatMap((topic) => beginningsIn(topic, topicOf(topic), call))
+  const first = beginnings[0]
+  if (first === undefined) return null
+  copyRecords(request, call.frame)
+  return join(request.transactionalId!, first.producer, beginnings, call)
+}
+
+/**
+ * Call this directly before the append of a batch for which the broker has not asked the coordinator. Its transaction was open when the request
+ * came, but a marker may have ended it while the request waited. Then the records would count for the next transaction, or never get a marker.
+ */
+export function endedError(partition: Partition | undefined, records: Buffer, call: Call): number {
+  return beginsTransaction(partition, records) && asksCoordinator(call) ? ErrorCode.INVALID_TXN_STATE : ErrorCode.NONE
+}
+
+function beginsTransaction(partition: Partition | undefined, records: Buffer): partition is Partition {
+  if (!isTransactional(records, 0) || partition === undefined || !partition.isLeader) return false
+  return partition.log?.hasOpenTransaction(batchProducerId(records, 0), batchProducerEpoch(records, 0)) === false
+}
+
+function asksCoordinator({ broker, apiVersion }: Call): boolean {
+  if (apiVersion >= ADDS_PARTITIONS) return true
+  return broker.metadata.configs.brokerValue('transaction.partition.verification.enable') === 'true'
+}
+
+function beginningsIn(data: ProduceRequestTopicProduceData, topic: TopicImage | null, call: Call): Beginning[] {
+  if (topic === null) return []
+  return data.partitionData.flatMap(({ index, records }) => {
+    if (records === null || recordsError(records, call.apiVersion) !== ErrorCode.NONE) return []
+    const partition = call.broker.replicas.get(topic.id, index)
+    if (!beginsTransaction(partition, records)) return []
+    const producer = { producerId: batchProducerId(records, 0), producerEpoch: batchProducerEpoch(records, 0) }
+    return [{ topic: topic.name, partition, producer, sequence: batchBaseSequence(records, 0) }]
+  })
+}
+
+async function join(
+  transactionalId: string,
+  producer: ProducerIdentity,
+  beginnings: readonly Beginning[],
+  call: Call,
+): Promise<JoinedTransaction> {
+  if (!asksCoordinator(call)) return () => () => ErrorCode.NONE
+  const { broker, apiVersion } = call
+  const adds = apiVersion >= ADDS_PARTITIONS
+  const isSameProducer = beginnings.every(({ producer: { producerId } }) => producerId === producer.producerId)
+  if (!isSameProducer) return () => () => ErrorCode.INVALID_PRODUCER_ID_MAPPING
+  const partitions = new Map<string, number[]>()
+  const joins = beginnings.map((beginning) => {
+    const { topic, partition } = beginning
+    partitions.set(topic, [...(partitions.get(topic) ?? []), partition.index])
+    return { beginning, isStillOpen: partition.joins.begin(producer, adds) }
+  })
+  const result = await broker.transactionGate.join({ transactionalId, producer, partitions, adds })
+  return () => {
+    const errors = new Map<string, number>()
+    for (const { beginning, isStillOpen } of joins) {
+      const { topic, partition } = beginning
+      const { index } = partition
+      const hasEnded = !isStillOpen()
+      const error = result(topic, index)
+      const code = error === ErrorCode.NONE && hasEnded ? ErrorCode.INVALID_TXN_STATE : error
+      errors.set(`${index}:${topic}`, inOrder(beginning, adds, produceError(code, apiVersion)))
+    }
+    return (topic, index) => errors.get(`${index}:${topic}`)
+  }
+}
+
+/**
+ * A producer sends several batches without waiting. If the first one has to be repeated, the second one must not get in before it. The log would
+ * take it from a producer that it does not know yet, and would then refuse the first one for ever. Returns `error` or OUT_OF_ORDER_SEQUENCE_NUMBER.
+ */
+function inOrder({ partition, producer, sequence }: Beginning, hasOwnEpoch: boolean, error: number): number {
+  if (partition.log?.knowsProducer(producer.producerId) !== false) return error
+  if (error === ErrorCode.NONE) {
+    // A transaction with its own epoch always begins with 0.
+    const isEarly = hasOwnEpoch ? sequence !== 0 : partition.joins.overtakes(producer, sequence)
+    return isEarly ? ErrorCode.OUT_OF_ORDER_SEQUENCE_NUMBER : error
+  }
+  if (error === ErrorCode.NOT_ENOUGH_REPLICAS) partition.joins.postpone(producer, sequence)
+  return error
+}

@@ -1,0 +1,66 @@
+/** Records that a broker itself writes to ordinary topics. */
+import { sleep } from '@ottla/base'
+import {
+  createProduceRequest,
+  createProduceRequestPartitionProduceData,
+  createProduceRequestTopicProduceData,
+  ErrorCode,
+  errorInfo,
+  ProduceRequestType,
+} from '@ottla/protocol'
+import type { Broker } from '../broker.ts'
+import { ACKS_ALL } from '../replication/partition.ts'
+
+const MAX_ATTEMPTS = 5
+const RETRY_MS = 1000
+const PRODUCE_TIMEOUT_MS = 30_000
+/** The oldest version of Produce with batches of magic 2. */
+const PRODUCE_VERSION = 3
+
+const RETRIABLE: ReadonlySet<number> = new Set([
+  ErrorCode.NOT_LEADER_OR_FOLLOWER,
+  ErrorCode.LEADER_NOT_AVAILABLE,
+  ErrorCode.NETWORK_EXCEPTION,
+  ErrorCode.NOT_ENOUGH_REPLICAS,
+])
+
+/**
+ * Writes a batch to a partition of the topic, on this broker or on another one. `hint` chooses the partition. Resolves when all in-sync replicas have the batch. Throws
+ * an error with the reason if that fails several times.
+ */
+export async function writeToTopic(broker: Broker, topic: string, hint: number, batch: Buffer): Promise<void> {
+  for (let attempt = 1; ; attempt++) {
+    const errorCode = await attemptOnce(broker, topic, hint, batch)
+    if (errorCode === ErrorCode.NONE) return
+    if (!RETRIABLE.has(errorCode) || attempt === MAX_ATTEMPTS) throw new Error(errorInfo(errorCode).text)
+    await sleep(broker.clock, RETRY_MS * 2 ** (attempt - 1))
+  }
+}
+
+/** Resolves to NONE or an error code. */
+async function attemptOnce(broker: Broker, name: string, hint: number, batch: Buffer): Promise<number> {
+  const { id, metadata, replicas, peers, logger } = broker
+  const topic = metadata.image.topics.topic(name)
+  if (topic === undefined) return ErrorCode.UNKNOWN_TOPIC_OR_PARTITION
+  const index = hint % topic.partitions.size
+  const leader = topic.partitions.get(index)!.leader
+  if (leader < 0) return ErrorCode.LEADER_NOT_AVAILABLE
+  if (leader === id) {
+    const partition = replicas.find(topic.id, index)
+    if (typeof partition === 'number') return partition
+    const result = partition.append(batch, ACKS_ALL, null)
+    if (typeof result === 'number') return result
+    if (result.errorCode !== ErrorCode.NONE) return result.errorCode
+    return await new Promise((resolve) => partition.whenAcknowledged(result.lastOffset, ACKS_ALL, resolve))
+  }
+  const data = createProduceRequestPartitionProduceData({ index, records: batch })
+  const topicData = [createProduceRequestTopicProduceData({ name, topicId: topic.id, partitionData: [data] })]
+  const request = createProduceRequest({ acks: ACKS_ALL, timeoutMs: PRODUCE_TIMEOUT_MS, topicData })
+  try {
+    const { responses } = await peers.request(leader, ProduceRequestType, request, PRODUCE_VERSION)
+    return responses[0]!.partitionResponses[0]!.errorCode
+  } catch (error) {
+    logger.log('debug', 'the leader of a partition does not answer', { broker: leader, error })
+    return ErrorCode.NETWORK_EXCEPTION
+  }
+}

@@ -1,0 +1,53 @@
+/**
+ * Limits how fast throttled replicas are copied, so that clients keep their bandwidth while partitions move (KIP-73). Replicas in the ISR are
+ * never held back. `leader.replication.throttled.rate` counts what this broker sends, `follower.replication.throttled.rate` what it copies.
+ */
+import type { Clock } from '@ottla/base'
+import type { MetadataView } from '../cluster/metadata-view.ts'
+import type { Partition } from '../replication/partition.ts'
+
+export interface ReplicationQuotaOptions {
+  readonly side: 'leader' | 'follower'
+  readonly brokerId: number
+  readonly clock: Clock
+  readonly metadata: MetadataView
+}
+
+export class ReplicationQuota {
+  readonly #options: ReplicationQuotaOptions
+  /** The number of bytes above the limit. It shrinks with time. While it is above 0, throttled replicas must wait. */
+  #excessBytes = 0
+  /** When `#excessBytes` was computed, on the monotonic clock. */
+  #countedAtMs = 0
+
+  constructor(options: ReplicationQuotaOptions) {
+    this.#options = options
+  }
+
+  /** True if the follower has to wait before it gets more records of this partition. */
+  holdsBack(partition: Partition, followerId: number): boolean {
+    return this.#isLimited(partition, followerId) && this.#excess() > 0
+  }
+
+  copied(partition: Partition, followerId: number, bytes: number): void {
+    if (bytes === 0 || !this.#isLimited(partition, followerId)) return
+    this.#excessBytes = this.#excess() + bytes
+  }
+
+  /** Reads the limit each time, because it can change. */
+  #excess(): number {
+    const { side, clock, metadata } = this.#options
+    const bytesPerSecond = Number(metadata.configs.brokerValue(`${side}.replication.throttled.rate`))
+    const nowMs = clock.monotonic()
+    this.#excessBytes = Math.max(0, this.#excessBytes - ((nowMs - this.#countedAtMs) * bytesPerSecond) / 1000)
+    this.#countedAtMs = nowMs
+    return this.#excessBytes
+  }
+
+  #isLimited({ topic, index, registration }: Partition, followerId: number): boolean {
+    const { side, brokerId, metadata } = this.#options
+    const throttled = metadata.topicConfig(topic).throttledReplicas[side]
+    if (throttled.size === 0) return false
+    return (throttled.has('*') || throttled.has(`${index}:${brokerId}`)) && !registration.isr.includes(followerId)
+  }
+}

@@ -1,0 +1,221 @@
+/**
+ * Refuses records that break a rule of their topic. The rules are in the topic of the schema registry, and every broker follows that topic.
+ *
+ * - The broker may know less than the client, which has just registered a schema. So it reads the topic to its end before it refuses anything.
+ * - After a start, all records wait until the rules are known, but not for long: one topic without a leader must not stop all others.
+ */
+import { settledWithin, sleep } from '@ottla/base'
+import type { RecordError } from '@ottla/log'
+import type { TopicImage } from '@ottla/metadata'
+import { batchError, ErrorCode, readRecords } from '@ottla/protocol'
+import type { Broker } from '../broker.ts'
+import { recordsError } from '../produce/checks.ts'
+import type { RecordCheck, RecordRules, RecordRulesSource } from './rules.ts'
+import { EARLIEST, LATEST, offsetOf, readFrom } from './topic-reader.ts'
+
+/** The maximum time in ms that records wait after the start of a broker. */
+const FIRST_READ_MS = 5_000
+const CATCH_UP_MS = 5_000
+/** The leader of the topic answers earlier if there is a new record. */
+const MAX_WAIT_MS = 5_000
+const RETRY_MS = 50
+const MAX_RETRY_MS = 1_000
+/** More bad records of a batch get no text. */
+const MAX_ERRORS = 100
+
+export interface WrittenBatch {
+  readonly topic: string
+  readonly records: Buffer
+}
+
+export interface Refusal {
+  readonly errorCode: number
+  readonly errorMessage: string
+  readonly recordErrors: readonly RecordError[]
+}
+
+export type Refusals = ReadonlyMap<Buffer, Refusal>
+
+/** Producers send the records again after this error. */
+const TRY_AGAIN: Refusal = {
+  errorCode: ErrorCode.REQUEST_TIMED_OUT,
+  errorMessage: 'This broker cannot read the newest schemas now, so it cannot check the records. Try again',
+  recordErrors: [],
+}
+
+export class RecordChecks {
+  readonly #broker: Broker
+  readonly #source: RecordRulesSource | null
+  /** null: no topic has a rule. */
+  #rules: RecordRules | null = null
+  /** The rules that get the records. They replace `#rules` when they have read the whole topic. */
+  #reading: RecordRules | null = null
+  #topicId: string | null = null
+  /** null: the next read begins with the first record. */
+  #next: number | null = null
+  #isRunning = false
+  #isClosed = false
+  /** null: the rules are known, or there are none. */
+  #firstRead: Promise<void> | null = null
+  #firstReadDone: () => void = () => {}
+  #progress: (() => void)[] = []
+
+  constructor(broker: Broker, source: RecordRulesSource | null) {
+    this.#broker = broker
+    this.#source = source
+  }
+
+  /** Call this when clients can see a new image. */
+  onMetadataUpdate(): void {
+    if (this.#source === null || this.#isRunning || this.#isClosed || this.#topic() === undefined) return
+    this.#isRunning = true
+    const { clock, logger } = this.#broker
+    const read = new Promise<void>((resolve) => {
+      this.#firstReadDone = resolve
+    })
+    this.#firstRead = settledWithin(clock, FIRST_READ_MS, read).then(() => {
+      if (this.#firstRead === null || this.#isClosed) return
+      this.#firstRead = null
+      const fields = { topic: this.#source!.topic }
+      logger.log('warn', 'the topic of the schemas cannot be read, so records are accepted without a check', fields)
+    })
+    void this.#follow()
+  }
+
+  /** False if all topics may have their batches now. Otherwise ask `refusals`. */
+  isInDoubt(batches: () => readonly WrittenBatch[]): boolean {
+    if (this.#firstRead !== null) return batches().some(({ topic }) => topic !== this.#source?.topic)
+    return this.#rules !== null && this.#refusals(batches()).size > 0
+  }
+
+  /** Resolves to the batches that their topics must not get. */
+  async refusals(batches: readonly WrittenBatch[]): Promise<Refusals> {
+    if (this.#firstRead !== null) await this.#firstRead
+    if (this.#isClosed) return new Map(batches.map(({ records }) => [records, TRY_AGAIN]))
+    const refused = this.#refusals(batches)
+    if (refused.size === 0) return refused
+    const { clock, logger } = this.#broker
+    let isCurrent = false
+    const catchUp = this.#catchUp().then(
+      () => {
+        isCurrent = true
+      },
+      (error: unknown) => logger.log('debug', 'the newest schemas cannot be read', { error }),
+    )
+    await settledWithin(clock, CATCH_UP_MS, catchUp)
+    return isCurrent ? this.#refusals(batches) : new Map([...refused.keys()].map((records) => [records, TRY_AGAIN]))
+  }
+
+  close(): void {
+    this.#isClosed = true
+    this.#firstReadDone()
+    this.#moved()
+  }
+
+  #refusals(batches: readonly WrittenBatch[]): Refusals {
+    const refusals = new Map<Buffer, Refusal>()
+    for (const { topic, records } of batches) {
+      const check = this.#rules?.checkOf(topic) ?? null
+      const refusal = check === null ? null : refusalOf(records, check)
+      if (refusal !== null) refusals.set(records, refusal)
+    }
+    return refusals
+  }
+
+  #topic(): TopicImage | undefined {
+    return this.#broker.metadata.image.topics.topic(this.#source!.topic)
+  }
+
+  async #catchUp(): Promise<void> {
+    const topic = this.#topic()
+    if (topic === undefined) return
+    const end = await offsetOf(this.#broker, topic, LATEST)
+    while (!this.#isClosed && (this.#next ?? 0) < end) {
+      await new Promise<void>((resolve) => this.#progress.push(resolve))
+    }
+    if (this.#isClosed) throw new Error('this broker stops')
+  }
+
+  #moved(): void {
+    const waiting = this.#progress
+    this.#progress = []
+    for (const resolve of waiting) resolve()
+  }
+
+  /** Reads the topic as long as it exists. Never rejects. */
+  async #follow(): Promise<void> {
+    const { clock, logger } = this.#broker
+    let retryMs = RETRY_MS
+    for (let topic = this.#topic(); topic !== undefined && !this.#isClosed; topic = this.#topic()) {
+      try {
+        await this.#read(topic)
+        retryMs = RETRY_MS
+      } catch (error) {
+        if (this.#isClosed) return
+        logger.log('debug', 'the topic of the schemas cannot be read; trying again', { topic: topic.name, error })
+        await sleep(clock, retryMs)
+        retryMs = Math.min(2 * retryMs, MAX_RETRY_MS)
+      }
+    }
+    this.#isRunning = false
+    this.#topicId = null
+    this.#known(null)
+  }
+
+  async #read(topic: TopicImage): Promise<void> {
+    const { id } = topic
+    if (id !== this.#topicId) {
+      this.#topicId = id
+      this.#next = null
+    }
+    if (this.#next === null) {
+      this.#reading = null
+      this.#next = await offsetOf(this.#broker, topic, EARLIEST)
+    }
+    const isWaiting = this.#firstRead === null && this.#reading === this.#rules
+    let result: Awaited<ReturnType<typeof readFrom>>
+    try {
+      result = await readFrom(this.#broker, topic, this.#next, isWaiting ? MAX_WAIT_MS : 0)
+    } catch (error) {
+      // The leader may have lost or deleted the records at this place.
+      if ((error as Error).message === 'OFFSET_OUT_OF_RANGE') this.#next = null
+      throw error
+    }
+    const { marker, open } = this.#source!
+    if (this.#reading === null && result.records.some(({ value }) => value?.includes(marker) === true)) {
+      this.#reading = await open()
+      this.#next = await offsetOf(this.#broker, topic, EARLIEST)
+      return
+    }
+    for (const { key, value, timestamp, offset } of result.records) {
+      try {
+        if (key !== null) this.#reading?.apply(String(key), value === null ? null : String(value), timestamp)
+      } catch (error) {
+        this.#broker.logger.log('warn', 'a record of the schemas is not valid', { topic: topic.name, offset, error })
+      }
+    }
+    this.#next = result.next
+    if (result.isAtEnd) this.#known(this.#reading)
+    this.#moved()
+  }
+
+  #known(rules: RecordRules | null): void {
+    this.#rules = rules
+    this.#firstRead = null
+    this.#firstReadDone()
+  }
+}
+
+/** Returns null if all records are good, and also for a damaged batch, which the log refuses. */
+function refusalOf(records: Buffer, check: RecordCheck): Refusal | null {
+  const isDamaged =
+    recordsError(records, Number.POSITIVE_INFINITY) !== ErrorCode.NONE || batchError(records, 0) !== null
+  const errors: RecordError[] = []
+  for (const [batchIndex, record] of (isDamaged ? [] : (readRecords(records, 0).records ?? [])).entries()) {
+    const message = check(record)
+    if (message !== null) errors.push({ batchIndex, message })
+    if (errors.length === MAX_ERRORS) break
+  }
+  if (errors.length === 0) return null
+  return { errorCode: ErrorCode.INVALID_RECORD, errorMessage: errors[0]!.message!, recordErrors: errors }
+}

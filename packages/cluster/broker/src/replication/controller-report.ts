@@ -1,0 +1,66 @@
+/**
+ * Reports facts about partitions of this broker to the controller. Repeats the report every second until the controller accepts it.
+ * `RecoveredPartitions` and `DirectoryAssignments` use this class.
+ */
+import type { Timer } from '@ottla/base'
+import type { LocalPartition } from '@ottla/metadata'
+import { ErrorCode, errorInfo } from '@ottla/protocol'
+import type { Broker } from '../broker.ts'
+
+const RETRY_MS = 1000
+
+export interface ControllerReportOptions {
+  readonly broker: Broker
+  /** The subject of the report, for log lines: "the directories of replicas". */
+  readonly subject: string
+  /**
+   * Sends the report for the partitions for which it is still true. Resolves to the response. null if there is nothing left to
+   * report.
+   */
+  readonly send: (partitions: readonly LocalPartition[]) => Promise<{ readonly errorCode: number }> | null
+}
+
+export class ControllerReport {
+  readonly #options: ControllerReportOptions
+  readonly #retries = new Set<Timer>()
+  #closed = false
+
+  constructor(options: ControllerReportOptions) {
+    this.#options = options
+  }
+
+  /** Never rejects. */
+  async tell(partitions: readonly LocalPartition[]): Promise<void> {
+    const { broker, subject, send } = this.#options
+    if (partitions.length === 0) return
+    // The logs of new partitions exist only after the image is applied.
+    await broker.whenIdle()
+    if (this.#closed) return
+    // The controller accepts reports of registered brokers only.
+    if (broker.brokerEpoch < 0) return this.#retry(partitions)
+    try {
+      const answer = await send(partitions)
+      if (answer === null || answer.errorCode === ErrorCode.NONE) return
+      const error = errorInfo(answer.errorCode).name
+      broker.logger.log('warn', `the controller refused a report of ${subject}; trying again`, { error })
+    } catch (error) {
+      broker.logger.log('error', `${subject} could not be reported to the controller; trying again`, { error })
+    }
+    this.#retry(partitions)
+  }
+
+  close(): void {
+    this.#closed = true
+    for (const timer of this.#retries) timer.cancel()
+    this.#retries.clear()
+  }
+
+  #retry(partitions: readonly LocalPartition[]): void {
+    if (this.#closed) return
+    const timer = this.#options.broker.clock.schedule(RETRY_MS, () => {
+      this.#retries.delete(timer)
+      void this.tell(partitions)
+    })
+    this.#retries.add(timer)
+  }
+}

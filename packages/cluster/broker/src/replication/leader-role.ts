@@ -1,0 +1,236 @@
+/**
+ * The work of a partition's leader: it appends batches, moves the high watermark, and acknowledges records. The object exists
+ * while this broker is the leader, also over several leader epochs. When `end` is called, all waiting requests get an error.
+ *
+ * The high watermark is the smallest log end of all replicas in the ISR. For this broker's own log, only stored records count. While
+ * the ISR is smaller than `min.insync.replicas`, the high watermark does not move.
+ */
+import { DeferredQueue } from '@ottla/base'
+import type { AppendResult, PartitionLog, Retainer } from '@ottla/log'
+import type { PartitionRegistration } from '@ottla/metadata'
+import { ErrorCode, type RecordSummary } from '@ottla/protocol'
+import type { EndTransaction } from '@ottla/state-machine'
+import { InSyncReplicas, type ReplicationRules } from './in-sync-replicas.ts'
+
+/** Values of `acks` in a produce request. The third value is 1: wait until the leader has stored the records. */
+export const ACKS_ALL = -1
+export const ACKS_NONE = 0
+
+export interface LeaderRoleOptions {
+  readonly brokerId: number
+  readonly log: PartitionLog
+  /** The current value of the topic's `min.insync.replicas`. */
+  readonly minInsyncReplicas: () => number
+  readonly rules: ReplicationRules
+  /** Called when the high watermark has moved or the log has failed. */
+  readonly moved: () => void
+  /** Called when followers can fetch more records. */
+  readonly written: () => void
+  /** Called when `isr.proposed` has a new ISR for the controller. */
+  readonly isrProposed: () => void
+}
+
+export class LeaderRole {
+  readonly isr: InSyncReplicas
+  readonly #options: LeaderRoleOptions
+  readonly #log: PartitionLog
+  #registration: PartitionRegistration
+  #epochStartOffset = 0
+  readonly #atFlush = new DeferredQueue()
+  readonly #atWatermark = new DeferredQueue()
+  /** The highest offset that a request waits for. */
+  #awaitedEnd = 0
+  /** The start of the log of each follower, as it said in its last fetch. */
+  readonly #followerStarts = new Map<number, number>()
+  readonly #unsubscribe: readonly (() => void)[]
+  #ended = false
+
+  constructor(options: LeaderRoleOptions, registration: PartitionRegistration) {
+    this.#options = options
+    this.#log = options.log
+    this.#registration = registration
+    this.isr = new InSyncReplicas(options.brokerId, options.rules, registration)
+    this.#beginEpoch()
+    this.#unsubscribe = [
+      this.#log.onFlushed(() => this.#advance()),
+      this.#log.onWritten(() => {
+        if (this.#registration.replicas.length > 1) options.written()
+      }),
+    ]
+    this.#advance()
+  }
+
+  /**
+   * The end of the log when this leader epoch began. Until the high watermark reaches it, it may be lower than the one that
+   * clients saw from the previous leader.
+   */
+  get epochStartOffset(): number {
+    return this.#epochStartOffset
+  }
+
+  /** Call this when the controller has changed the ISR, the replicas or the leader epoch, and this broker is still the leader. */
+  update(registration: PartitionRegistration): void {
+    const isNewEpoch = registration.leaderEpoch > this.#registration.leaderEpoch
+    this.#registration = registration
+    this.isr.update(registration)
+    if (isNewEpoch) this.#beginEpoch()
+    this.#advance()
+  }
+
+  /** A follower fetches from `endOffset`, so it has stored all records below it. `brokerEpoch` is -1 if it is unknown. */
+  followerFetched(brokerId: number, endOffset: number, brokerEpoch = -1): void {
+    const { highWatermark, writtenOffset } = this.#log
+    this.isr.fetched(brokerId, endOffset, brokerEpoch, writtenOffset)
+    // The high watermark of a new leader may be too low. All records that clients have read are below the start of its epoch. So a follower
+    // must have all records below that start before it joins the ISR.
+    const requiredEnd = Math.max(highWatermark, this.#epochStartOffset)
+    const mayJoin = !this.#hasUncheckedRecords(brokerId, endOffset)
+    if (mayJoin && this.isr.proposeJoin(brokerId, requiredEnd, !this.#hasEnoughReplicas())) this.#options.isrProposed()
+    this.#advance()
+  }
+
+  /**
+   * The leader knows no epochs below the start of its log. So it cannot check a follower whose records are all below this start. They may be
+   * records that were never committed, and as a leader the follower would show them. It deletes them when it gets the answer to this fetch.
+   */
+  #hasUncheckedRecords(brokerId: number, endOffset: number): boolean {
+    const start = this.#followerStarts.get(brokerId) ?? -1
+    return start >= 0 && start < endOffset && endOffset === this.#log.logStartOffset
+  }
+
+  /** The log of a follower starts here. */
+  followerStartsAt(brokerId: number, logStartOffset: number): void {
+    if (this.#followerStarts.get(brokerId) === logStartOffset) return
+    this.#followerStarts.set(brokerId, logStartOffset)
+    this.#options.moved()
+  }
+
+  /** No replica on a broker that is alive has records below this offset. -1 while a follower has not told where it starts. */
+  get lowWatermark(): number {
+    const { brokerId, rules } = this.#options
+    const others = this.#registration.replicas.filter((id) => id !== brokerId && rules.isEligible(id, -1))
+    return Math.min(this.#log.logStartOffset, ...others.map((id) => this.#followerStarts.get(id) ?? -1))
+  }
+
+  /** Followers that have been behind for too long leave the ISR. */
+  checkLag(): void {
+    if (!this.#ended && this.isr.proposeLeave(this.#log.writtenOffset)) this.#options.isrProposed()
+  }
+
+  /** Returns NOT_ENOUGH_REPLICAS if acks=all and the ISR is too small. Otherwise the result of the log. */
+  append(
+    batch: Buffer,
+    origin: 'client' | 'coordinator',
+    acks: number,
+    retainer: Retainer | null,
+    summary?: RecordSummary,
+  ): AppendResult | number {
+    if (acks === ACKS_ALL && !this.#hasEnoughReplicas()) return ErrorCode.NOT_ENOUGH_REPLICAS
+    return this.#log.append(batch, { origin, leaderEpoch: this.#registration.leaderEpoch, retainer, summary })
+  }
+
+  /** Appends the marker that ends a transaction. Markers come from coordinators, which always use acks=all. */
+  appendMarker(marker: EndTransaction): AppendResult | number {
+    if (!this.#hasEnoughReplicas()) return ErrorCode.NOT_ENOUGH_REPLICAS
+    return this.#log.appendEndTxnMarker({ ...marker, leaderEpoch: this.#registration.leaderEpoch })
+  }
+
+  /**
+   * Calls `done` with NONE when the records up to and including `lastOffset` are acknowledged: stored here (acks=1), or below
+   * the high watermark with enough replicas in the ISR (acks=all). If the ISR has become too small since the append, the
+   * records stay in the log and the producer gets NOT_ENOUGH_REPLICAS_AFTER_APPEND.
+   */
+  whenAcknowledged(lastOffset: number, acks: number, done: (errorCode: number) => void): void {
+    if (acks !== ACKS_ALL) {
+      this.#wait(this.#atFlush, this.#log.flushedOffset, lastOffset, done)
+      return
+    }
+    this.whenCommitted(lastOffset, (errorCode) => {
+      if (errorCode !== ErrorCode.NONE || this.#hasEnoughReplicas()) done(errorCode)
+      else done(ErrorCode.NOT_ENOUGH_REPLICAS_AFTER_APPEND)
+    })
+  }
+
+  /** Calls `done` with NONE when the records up to and including `lastOffset` are below the high watermark. */
+  whenCommitted(lastOffset: number, done: (errorCode: number) => void): void {
+    this.#wait(this.#atWatermark, this.#log.highWatermark, lastOffset, done)
+  }
+
+  /** This broker is no longer the leader, or the partition is deleted. */
+  end(errorCode: number): void {
+    this.#ended = true
+    for (const unsubscribe of this.#unsubscribe) unsubscribe()
+    this.#fail(0, errorCode)
+  }
+
+  #wait(queue: DeferredQueue, reached: number, lastOffset: number, done: (errorCode: number) => void): void {
+    if (lastOffset < reached) {
+      done(ErrorCode.NONE)
+      return
+    }
+    // The queue needs increasing offsets, but a repeated batch has an old one. So every request waits for the current end of the
+    // log.
+    const { endOffset } = this.#log
+    this.#awaitedEnd = Math.max(this.#awaitedEnd, endOffset)
+    queue.add(endOffset - 1, (failure) => done(failure === null ? ErrorCode.NONE : codeOf(failure)))
+  }
+
+  #hasEnoughReplicas(): boolean {
+    const { isr, replicas } = this.#registration
+    if (isr.length === replicas.length) return true
+    return isr.length >= Math.min(this.#options.minInsyncReplicas(), replicas.length)
+  }
+
+  #beginEpoch(): void {
+    this.#followerStarts.clear()
+    const { leaderEpoch } = this.#registration
+    this.#epochStartOffset = this.#log.endOffset
+    if (this.#log.latestEpoch < leaderEpoch) this.#log.assignLeaderEpoch(leaderEpoch)
+  }
+
+  /** Checks the log for newly stored, committed and lost records. */
+  #advance(): void {
+    if (this.#ended) return
+    const log = this.#log
+    if (!isServing(log)) {
+      this.#fail(0, ErrorCode.KAFKA_STORAGE_ERROR)
+      this.#options.moved()
+      return
+    }
+    this.#atFlush.completeTo(log.flushedOffset - 1)
+    // A full disk or a truncation removed records that a request waits for.
+    if (log.endOffset < this.#awaitedEnd) {
+      this.#awaitedEnd = log.endOffset
+      this.#fail(log.endOffset, ErrorCode.KAFKA_STORAGE_ERROR)
+    }
+    const before = log.highWatermark
+    if (this.#hasEnoughReplicas()) {
+      log.updateHighWatermark(this.isr.committedEnd(log.flushedOffset, log.writtenOffset))
+    }
+    this.#atWatermark.completeTo(log.highWatermark - 1)
+    if (log.highWatermark !== before) this.#options.moved()
+  }
+
+  #fail(fromOffset: number, errorCode: number): void {
+    const error = new LostError(errorCode)
+    this.#atFlush.failFrom(fromOffset, error)
+    this.#atWatermark.failFrom(fromOffset, error)
+  }
+}
+
+/** A log on a full disk still serves reads. It refuses appends by itself. */
+export function isServing(log: PartitionLog): boolean {
+  return log.state === 'online' || log.state === 'full'
+}
+
+class LostError extends Error {
+  readonly errorCode: number
+  constructor(errorCode: number) {
+    super(`the partition ended all waiting requests with error ${errorCode}`)
+    this.errorCode = errorCode
+  }
+}
+
+function codeOf(error: Error): number {
+  return error instanceof LostError ? error.errorCode : ErrorCode.KAFKA_STORAGE_ERROR
+}

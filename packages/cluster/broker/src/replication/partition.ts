@@ -1,0 +1,217 @@
+/**
+ * One replica of a partition on this broker: its log, and the role that the cluster metadata gives it.
+ *
+ * | role | appends | reads |
+ * | --- | --- | --- |
+ * | leader (`LeaderRole`) | yes | yes |
+ * | follower (`FollowerRole`) | NOT_LEADER_OR_FOLLOWER | only consumers, up to its high watermark (KIP-392) |
+ * | none, because there is no log | KAFKA_STORAGE_ERROR | KAFKA_STORAGE_ERROR |
+ *
+ * Only `becomeLeader`, `becomeFollower` and `close` change the role. `ReplicaManager` calls them when it applies an image.
+ */
+import type { Uuid } from '@ottla/base'
+import type { AppendResult, PartitionLog, Retainer } from '@ottla/log'
+import type { PartitionRegistration } from '@ottla/metadata'
+import { ErrorCode, type RecordSummary } from '@ottla/protocol'
+import type { EndTransaction } from '@ottla/state-machine'
+import { TransactionJoins } from '../transactions/joins.ts'
+import { FollowerRole } from './follower-role.ts'
+import type { ReplicationRules } from './in-sync-replicas.ts'
+import { ACKS_ALL, isServing, LeaderRole } from './leader-role.ts'
+
+export { ACKS_ALL, ACKS_NONE } from './leader-role.ts'
+
+export interface PartitionListener {
+  /** The high watermark, the log start or the role has changed. Requests that wait for this partition check again. */
+  moved(partition: Partition): void
+  /** Followers can fetch more records, or the role has changed. The waiting fetches of followers check again. */
+  written(partition: Partition): void
+  /** The leader proposes a new ISR, which is in `leaderRole.isr.proposed`. */
+  isrProposed(partition: Partition): void
+}
+
+export interface PartitionOptions {
+  readonly topic: string
+  readonly topicId: Uuid
+  readonly index: number
+  readonly brokerId: number
+  readonly registration: PartitionRegistration
+  /** null if the log could not be created or opened. */
+  readonly log: PartitionLog | null
+  /** The current value of the topic's `min.insync.replicas`. */
+  readonly minInsyncReplicas: () => number
+  readonly rules: ReplicationRules
+  readonly listener: PartitionListener
+}
+
+/** The client does not know the leader epoch. Other negative epochs are treated as old ones. */
+const ANY_EPOCH = -1
+
+export class Partition {
+  readonly topic: string
+  readonly topicId: Uuid
+  readonly index: number
+  /** null if the log could not be created or opened. */
+  readonly log: PartitionLog | null
+  /** Producers whose transactions are about to begin in this partition. */
+  readonly joins: TransactionJoins = new TransactionJoins()
+  readonly #options: PartitionOptions
+  #registration: PartitionRegistration
+  #leader: LeaderRole | null = null
+  #follower: FollowerRole | null = null
+
+  constructor(options: PartitionOptions) {
+    const { topic, topicId, index, log, registration } = options
+    this.topic = topic
+    this.topicId = topicId
+    this.index = index
+    this.log = log
+    this.#options = options
+    this.#registration = registration
+  }
+
+  get registration(): PartitionRegistration {
+    return this.#registration
+  }
+
+  get leaderEpoch(): number {
+    return this.#registration.leaderEpoch
+  }
+
+  get isLeader(): boolean {
+    return this.#leader !== null
+  }
+
+  /** null if this broker is not the leader. */
+  get leaderRole(): LeaderRole | null {
+    return this.#leader
+  }
+
+  /** null if this broker is not a follower. */
+  get followerRole(): FollowerRole | null {
+    return this.#follower
+  }
+
+  /** See `LeaderRole`. 0 if this broker is not the leader. */
+  get epochStartOffset(): number {
+    return this.#leader?.epochStartOffset ?? 0
+  }
+
+  /** -1 if there is no log. */
+  get highWatermark(): number {
+    return this.log?.highWatermark ?? -1
+  }
+
+  /** True if this broker is the leader and some replica is not in the ISR. */
+  get isUnderReplicated(): boolean {
+    return this.isLeader && this.#registration.isr.length < this.#registration.replicas.length
+  }
+
+  becomeLeader(registration: PartitionRegistration): void {
+    const { log } = this
+    this.#registration = registration
+    void this.#follower?.end()
+    this.#follower = null
+    if (this.#leader !== null) {
+      this.#leader.update(registration)
+    } else if (log !== null) {
+      const { brokerId, minInsyncReplicas, rules, listener } = this.#options
+      const moved = (): void => listener.moved(this)
+      const written = (): void => listener.written(this)
+      const isrProposed = (): void => listener.isrProposed(this)
+      const options = { brokerId, log, minInsyncReplicas, rules, moved, written, isrProposed }
+      this.#leader = new LeaderRole(options, registration)
+    }
+    this.#roleChanged()
+  }
+
+  becomeFollower(registration: PartitionRegistration): void {
+    this.#registration = registration
+    this.#endLeading(ErrorCode.NOT_LEADER_OR_FOLLOWER)
+    if (this.log !== null) this.#follower ??= new FollowerRole(this.log, () => this.#options.listener.moved(this))
+    this.#roleChanged()
+  }
+
+  /** Call this when the topic is deleted or the broker stops. Waiting requests get `errorCode`. Idempotent. */
+  close(errorCode: number): void {
+    this.#endLeading(errorCode)
+    void this.#follower?.end()
+    this.#follower = null
+    this.#roleChanged()
+  }
+
+  /**
+   * NONE if this broker is the leader in the given epoch (-1: any epoch). FENCED_LEADER_EPOCH for an older epoch,
+   * UNKNOWN_LEADER_EPOCH for a newer one (KIP-320).
+   */
+  checkLeader(currentLeaderEpoch: number): number {
+    const error = this.checkReplica(currentLeaderEpoch)
+    return error === ErrorCode.NONE && this.#leader === null ? ErrorCode.NOT_LEADER_OR_FOLLOWER : error
+  }
+
+  /** The same for a broker that leads or follows. */
+  checkReplica(currentLeaderEpoch: number): number {
+    if (currentLeaderEpoch !== ANY_EPOCH) {
+      if (currentLeaderEpoch < this.leaderEpoch) return ErrorCode.FENCED_LEADER_EPOCH
+      if (currentLeaderEpoch > this.leaderEpoch) return ErrorCode.UNKNOWN_LEADER_EPOCH
+    }
+    if (this.log === null) return ErrorCode.KAFKA_STORAGE_ERROR
+    if (this.#leader === null && this.#follower === null) return ErrorCode.NOT_LEADER_OR_FOLLOWER
+    return isServing(this.log) ? ErrorCode.NONE : ErrorCode.KAFKA_STORAGE_ERROR
+  }
+
+  /**
+   * Appends a client's batch. Returns the result of the log, or an error code if this broker cannot accept it. With acks=all it
+   * returns NOT_ENOUGH_REPLICAS if the ISR is smaller than `min.insync.replicas`. For `summary` see `AppendOptions`.
+   */
+  append(batch: Buffer, acks: number, retainer: Retainer | null, summary?: RecordSummary): AppendResult | number {
+    const error = this.checkLeader(ANY_EPOCH)
+    return error === ErrorCode.NONE ? this.#leader!.append(batch, 'client', acks, retainer, summary) : error
+  }
+
+  /** Appends a coordinator's batch with the rules of acks=all. */
+  appendAsCoordinator(batch: Buffer): AppendResult | number {
+    const error = this.checkLeader(ANY_EPOCH)
+    return error === ErrorCode.NONE ? this.#leader!.append(batch, 'coordinator', ACKS_ALL, null) : error
+  }
+
+  /** Appends the marker that ends a producer's transaction, with the rules of acks=all. */
+  appendMarker(marker: EndTransaction): AppendResult | number {
+    this.joins.ended(marker)
+    const error = this.checkLeader(ANY_EPOCH)
+    return error === ErrorCode.NONE ? this.#leader!.appendMarker(marker) : error
+  }
+
+  /** See `LeaderRole`. If this broker is not the leader, `done` gets the error at once. */
+  whenAcknowledged(lastOffset: number, acks: number, done: (errorCode: number) => void): void {
+    if (this.#leader === null) done(this.checkLeader(ANY_EPOCH))
+    else this.#leader.whenAcknowledged(lastOffset, acks, done)
+  }
+
+  /** See `LeaderRole`. If this broker is not the leader, `done` gets the error at once. */
+  whenCommitted(lastOffset: number, done: (errorCode: number) => void): void {
+    if (this.#leader === null) done(this.checkLeader(ANY_EPOCH))
+    else this.#leader.whenCommitted(lastOffset, done)
+  }
+
+  /** Deletes the records below `offset` (DeleteRecords). Resolves to an error code. */
+  async deleteRecordsTo(offset: number): Promise<number> {
+    const error = this.checkLeader(ANY_EPOCH)
+    if (error !== ErrorCode.NONE) return error
+    const result = await this.log!.deleteRecordsTo(offset)
+    this.#options.listener.moved(this)
+    return result
+  }
+
+  #roleChanged(): void {
+    this.#options.listener.moved(this)
+    this.#options.listener.written(this)
+  }
+
+  #endLeading(errorCode: number): void {
+    const leader = this.#leader
+    // Remove the role before answering, because the callbacks may look at the partition.
+    this.#leader = null
+    leader?.end(errorCode)
+  }
+}

@@ -1,0 +1,77 @@
+/**
+ * After an unclean election, a partition is marked as recovering until its leader reports that its log is valid (KIP-704). Here
+ * the log is always valid when the broker becomes leader, because opening it has already checked all unflushed data.
+ */
+import type { LocalPartition, MetadataDelta, MetadataPublisher } from '@ottla/metadata'
+import {
+  AlterPartitionRequestType,
+  type AlterPartitionResponse,
+  createAlterPartitionRequest,
+  createAlterPartitionRequestBrokerState,
+  createAlterPartitionRequestPartitionData,
+  createAlterPartitionRequestTopicData,
+  ErrorCode,
+} from '@ottla/protocol'
+import type { Broker } from '../broker.ts'
+import { ControllerReport } from './controller-report.ts'
+
+const RECOVERED = 0
+const RECOVERING = 1
+
+export class RecoveredPartitions implements MetadataPublisher {
+  readonly name = 'recovered-partitions'
+  readonly #broker: Broker
+  readonly #report: ControllerReport
+
+  constructor(broker: Broker) {
+    this.#broker = broker
+    this.#report = new ControllerReport({
+      broker,
+      subject: 'recovered partitions',
+      send: (partitions) => this.#send(partitions),
+    })
+  }
+
+  onMetadataUpdate(delta: MetadataDelta): void {
+    if (delta.topics === null) return
+    const { leaders } = delta.topics.localChanges(this.#broker.id)
+    void this.#report.tell(leaders.filter(({ registration }) => registration.leaderRecoveryState === RECOVERING))
+  }
+
+  close(): void {
+    this.#report.close()
+  }
+
+  /** Leaves out partitions that have a new leader epoch, because that change starts its own report. */
+  #send(partitions: readonly LocalPartition[]): Promise<AlterPartitionResponse> | null {
+    const { replicas, controller } = this.#broker
+    const sound = partitions.filter(({ topicId, partition, registration }) => {
+      const local = replicas.get(topicId, partition)
+      return local?.leaderEpoch === registration.leaderEpoch && local.checkLeader(-1) === ErrorCode.NONE
+    })
+    if (sound.length === 0) return null
+    return controller.send(AlterPartitionRequestType, this.#request(sound))
+  }
+
+  #request(partitions: readonly LocalPartition[]): ReturnType<typeof createAlterPartitionRequest> {
+    const { id: brokerId, brokerEpoch } = this.#broker
+    const byTopic = new Map<string, ReturnType<typeof createAlterPartitionRequestPartitionData>[]>()
+    for (const { topicId, partition: partitionIndex, registration } of partitions) {
+      const list = byTopic.get(topicId) ?? []
+      byTopic.set(topicId, list)
+      list.push(
+        createAlterPartitionRequestPartitionData({
+          partitionIndex,
+          leaderEpoch: registration.leaderEpoch,
+          partitionEpoch: registration.partitionEpoch,
+          newIsrWithEpochs: [createAlterPartitionRequestBrokerState({ brokerId, brokerEpoch })],
+          leaderRecoveryState: RECOVERED,
+        }),
+      )
+    }
+    const topics = [...byTopic].map(([topicId, data]) =>
+      createAlterPartitionRequestTopicData({ topicId, partitions: data }),
+    )
+    return createAlterPartitionRequest({ brokerId, brokerEpoch, topics })
+  }
+}

@@ -1,0 +1,286 @@
+/**
+ * Copies partitions from one leader broker. It sends one request at a time:
+ *
+ * 1. The request contains the end of each log, and the epoch of the last record.
+ * 2. The leader answers with the next records. If the logs differ, it answers with the offset where the difference begins (KIP-595). Then
+ *    this broker removes its records from there on.
+ * 3. When the new records are stored, the next request begins after them. So the leader knows that this broker has them.
+ */
+import { type Address, type Clock, type Logger, type Network, type Random, sleep } from '@ottla/base'
+import type { BrokerConfig } from '@ottla/metadata'
+import { type Authenticate, Channel } from '@ottla/net'
+import {
+  batchBaseOffset,
+  createFetchRequest,
+  createFetchRequestReplicaState,
+  createListOffsetsRequest,
+  createListOffsetsRequestListOffsetsPartition,
+  createListOffsetsRequestListOffsetsTopic,
+  ErrorCode,
+  errorInfo,
+  type FetchRequest,
+  FetchRequestType,
+  type FetchResponse,
+  type FetchResponsePartitionData,
+  inOnePiece,
+  ListOffsetsRequestType,
+} from '@ottla/protocol'
+import type { ReplicationQuota } from '../quotas/replication-quota.ts'
+import { FollowerFetchSession, type WantedPartition } from './follower-fetch-session.ts'
+import type { FollowerRole } from './follower-role.ts'
+import type { Partition } from './partition.ts'
+
+export interface ReplicaFetcherOptions {
+  readonly brokerId: number
+  readonly brokerEpoch: () => number
+  readonly quota: ReplicationQuota
+  readonly config: BrokerConfig
+  readonly network: Network
+  readonly authenticate?: Authenticate | undefined
+  readonly clock: Clock
+  readonly random: Random
+  readonly logger: Logger
+}
+
+/** The first version that has topic ids. Older leaders are not supported. */
+const BY_ID = 13
+/** The first version that contains the epoch of the follower's broker (KIP-903). */
+const REPLICA_STATE = 15
+const LATEST = -1n
+const EARLIEST = -2n
+/** The pause after an error, in ms. It doubles with each further error, up to `replica.fetch.backoff.ms`. */
+const FIRST_BACKOFF_MS = 50
+
+interface Followed {
+  readonly partition: Partition
+  failures: number
+  /** After an error, the partition is not fetched before this time. */
+  notBeforeMs: number
+}
+
+/** A partition in a fetch request. */
+interface Asked extends WantedPartition {
+  readonly followed: Followed
+  readonly role: FollowerRole
+}
+
+export class ReplicaFetcher {
+  readonly #options: ReplicaFetcherOptions
+  readonly #channel: Channel
+  readonly #session: FollowerFetchSession
+  readonly #followed = new Map<Partition, Followed>()
+  #failures = 0
+  #running: Promise<void> | null = null
+  #closed = false
+
+  constructor(options: ReplicaFetcherOptions, address: Address) {
+    const { config, brokerId } = options
+    this.#options = options
+    this.#session = new FollowerFetchSession(config.number('replica.fetch.max.bytes'))
+    this.#channel = new Channel({
+      ...options,
+      address,
+      clientId: `broker-${brokerId}-fetcher`,
+      softwareName: 'ottla',
+      softwareVersion: '0',
+      requestTimeoutMs: config.number('replica.socket.timeout.ms'),
+    })
+  }
+
+  get address(): Address {
+    return this.#channel.address
+  }
+
+  get isIdle(): boolean {
+    return this.#followed.size === 0
+  }
+
+  /** Begins to fetch a partition. Call it again when the partition has a new leader epoch. */
+  add(partition: Partition): void {
+    this.#followed.set(partition, { partition, failures: 0, notBeforeMs: 0 })
+    this.#running ??= this.#run()
+  }
+
+  remove(partition: Partition): void {
+    this.#followed.delete(partition)
+  }
+
+  /** Stops fetching. Resolves when this object no longer changes any log. */
+  async close(): Promise<void> {
+    this.#closed = true
+    this.#followed.clear()
+    this.#channel.close()
+    await this.#running
+  }
+
+  async #run(): Promise<void> {
+    // Wait until all partitions from the same metadata image are added, so that they share the first request.
+    await Promise.resolve()
+    while (!this.#closed && this.#followed.size > 0) {
+      const asked = this.#wanted()
+      if (asked.length === 0) await sleep(this.#options.clock, FIRST_BACKOFF_MS)
+      else await this.#fetch(asked)
+    }
+    this.#running = null
+  }
+
+  #wanted(): Asked[] {
+    const { clock, quota, brokerId, brokerEpoch } = this.#options
+    // Without the epoch, the controller cannot notice that this broker has restarted, and could add it to the ISR although it lost records.
+    if (brokerEpoch() < 0) return []
+    const now = clock.monotonic()
+    return [...this.#followed.values()].flatMap((followed) => {
+      const { partition, notBeforeMs } = followed
+      const { log, followerRole: role } = partition
+      if (log === null || role === null || notBeforeMs > now || log.state !== 'online') return []
+      // After a change of the leader, the last records of the old one may not be stored yet. The new leader must not count them.
+      if (log.flushedOffset < log.endOffset || quota.holdsBack(partition, brokerId)) return []
+      return {
+        followed,
+        role,
+        topicId: partition.topicId,
+        partition: partition.index,
+        currentLeaderEpoch: partition.leaderEpoch,
+        fetchOffset: log.endOffset,
+        lastFetchedEpoch: log.latestEpoch,
+        logStartOffset: log.logStartOffset,
+      }
+    })
+  }
+
+  async #fetch(asked: readonly Asked[]): Promise<void> {
+    const { clock, logger } = this.#options
+    let response: FetchResponse
+    try {
+      response = await this.#channel.request(FetchRequestType, (version) => this.#request(asked, version))
+      if (response.errorCode !== ErrorCode.NONE) throw new Error(errorInfo(response.errorCode).name)
+    } catch (error) {
+      this.#session.reset()
+      if (this.#closed) return
+      const { host, port } = this.address
+      logger.log('debug', 'a fetch from a leader failed; trying again', { leader: `${host}:${port}`, error })
+      await sleep(clock, this.#backoffMs(this.#failures++))
+      return
+    }
+    this.#failures = 0
+    this.#session.answered(response.sessionId)
+    const byKey = new Map(asked.map((one) => [`${one.topicId}/${one.partition}`, one]))
+    await Promise.all(
+      response.responses.flatMap(({ topicId, partitions }) =>
+        partitions.map(async (data) => {
+          const one = byKey.get(`${topicId}/${data.partitionIndex}`)
+          if (one !== undefined) await this.#take(one, data)
+        }),
+      ),
+    )
+  }
+
+  #request(asked: readonly Asked[], version: number): FetchRequest {
+    if (version < BY_ID) throw new Error('the leader is older than Kafka 3.1; this broker cannot copy its partitions')
+    const { brokerId, brokerEpoch, config } = this.#options
+    return createFetchRequest({
+      ...(version < REPLICA_STATE
+        ? { replicaId: brokerId }
+        : { replicaState: createFetchRequestReplicaState({ replicaId: brokerId, replicaEpoch: brokerEpoch() }) }),
+      maxWaitMs: config.number('replica.fetch.wait.max.ms'),
+      minBytes: config.number('replica.fetch.min.bytes'),
+      maxBytes: config.number('replica.fetch.response.max.bytes'),
+      ...this.#session.request(asked),
+    })
+  }
+
+  /** Never rejects. */
+  async #take(asked: Asked, data: FetchResponsePartitionData): Promise<void> {
+    const { followed, role } = asked
+    const { partition } = followed
+    // The partition may have a new leader by now. Then do not append the records of its previous leader.
+    if (role.ended || partition.leaderEpoch !== asked.currentLeaderEpoch || !this.#followed.has(partition)) return
+    try {
+      const code = await this.#follow(asked, data)
+      if (code === ErrorCode.NONE) followed.failures = 0
+      else this.#failed(followed, errorInfo(code).name)
+    } catch (error) {
+      this.#failed(followed, (error as Error).message)
+    }
+  }
+
+  async #follow(asked: Asked, data: FetchResponsePartitionData): Promise<number> {
+    const { role, currentLeaderEpoch } = asked
+    const { errorCode, divergingEpoch, records, highWatermark, logStartOffset } = data
+    if (errorCode === ErrorCode.OFFSET_OUT_OF_RANGE) return await this.#startAgain(asked)
+    if (errorCode !== ErrorCode.NONE) return errorCode
+    if (divergingEpoch.epoch >= 0) {
+      await role.truncate({ epoch: divergingEpoch.epoch, endOffset: Number(divergingEpoch.endOffset) })
+      return ErrorCode.NONE
+    }
+    const bytes = records === null ? Buffer.alloc(0) : inOnePiece(records)
+    this.#options.quota.copied(asked.followed.partition, this.#options.brokerId, bytes.length)
+    if (role.startsTooLateFor(bytes)) await role.startAt(batchBaseOffset(bytes, 0))
+    const appended = role.append(bytes, currentLeaderEpoch, highWatermark)
+    if (appended !== ErrorCode.NONE) return appended
+    await role.stored()
+    await role.followLogStart(logStartOffset)
+    return ErrorCode.NONE
+  }
+
+  /**
+   * The leader cannot read from the end of this log. Either it has deleted the records that would come next, or its log is shorter, as after an
+   * unclean election.
+   */
+  async #startAgain(asked: Asked): Promise<number> {
+    const { followed, role, fetchOffset } = asked
+    const end = await this.#askLeader(asked, LATEST)
+    const start = await this.#askLeader(asked, EARLIEST)
+    const errorCode = end.errorCode === ErrorCode.NONE ? start.errorCode : end.errorCode
+    if (errorCode !== ErrorCode.NONE) return errorCode
+    if (end.offset >= fetchOffset && start.offset <= fetchOffset) return ErrorCode.OFFSET_OUT_OF_RANGE
+    this.#options.logger.log('info', "the end of this replica is not in its leader's log; it starts again", {
+      partition: `${followed.partition.topic}-${followed.partition.index}`,
+      end: fetchOffset,
+      leaderStart: start.offset,
+      leaderEnd: end.offset,
+    })
+    if (start.offset > fetchOffset) await role.startAt(start.offset)
+    else await role.truncateTo(end.offset)
+    return ErrorCode.NONE
+  }
+
+  async #askLeader(
+    { followed, currentLeaderEpoch }: Asked,
+    timestamp: bigint,
+  ): Promise<{ readonly errorCode: number; readonly offset: number }> {
+    const { topic, index: partitionIndex } = followed.partition
+    const wanted = { partitionIndex, currentLeaderEpoch, timestamp }
+    const answer = await this.#channel.request(
+      ListOffsetsRequestType,
+      createListOffsetsRequest({
+        replicaId: this.#options.brokerId,
+        topics: [
+          createListOffsetsRequestListOffsetsTopic({
+            name: topic,
+            partitions: [createListOffsetsRequestListOffsetsPartition(wanted)],
+          }),
+        ],
+      }),
+    )
+    return answer.topics[0]!.partitions[0]!
+  }
+
+  #failed(followed: Followed, error: string): void {
+    const { clock, logger } = this.#options
+    const { partition } = followed
+    followed.notBeforeMs = clock.monotonic() + this.#backoffMs(followed.failures++)
+    // After a change, brokers get the new metadata at different times. So a few errors are normal.
+    logger.log(followed.failures > 5 ? 'warn' : 'debug', 'a replica cannot follow its leader; trying again', {
+      partition: `${partition.topic}-${partition.index}`,
+      error,
+    })
+  }
+
+  #backoffMs(failures: number): number {
+    return Math.min(
+      this.#options.config.number('replica.fetch.backoff.ms'),
+      FIRST_BACKOFF_MS * 2 ** Math.min(failures, 10),
+    )
+  }
+}

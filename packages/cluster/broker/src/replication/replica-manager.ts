@@ -1,0 +1,236 @@
+/**
+ * Creates, opens and deletes this broker's replicas, and sets their roles, as the metadata image requires. When `apply` resolves,
+ * all partitions that the image assigns to this broker can answer requests.
+ */
+import type { Clock, Logger, Metrics, Timer, Uuid } from '@ottla/base'
+import { DiskError } from '@ottla/base'
+import type { LogManager, PartitionLog } from '@ottla/log'
+import type { LocalPartition, TopicsDelta } from '@ottla/metadata'
+import { ErrorCode } from '@ottla/protocol'
+import type { MetadataView } from '../cluster/metadata-view.ts'
+import type { ReplicationRules } from './in-sync-replicas.ts'
+import { Partition, type PartitionListener } from './partition.ts'
+import type { ReplicaFetchers } from './replica-fetchers.ts'
+
+export interface ReplicaManagerOptions {
+  readonly brokerId: number
+  readonly metadata: MetadataView
+  readonly logs: LogManager
+  readonly rules: ReplicationRules
+  readonly fetchers: ReplicaFetchers
+  readonly clock: Clock
+  readonly logger: Logger
+  readonly metrics: Metrics
+  readonly listener: PartitionListener & LeadershipListener
+}
+
+/** Gets an event for every leader epoch in which this broker is the leader of a partition. */
+export interface LeadershipListener {
+  /** This broker became leader in a new epoch. Called once for each epoch, after the partition accepts appends. */
+  elected(partition: Partition): void
+  /** This broker is no longer the leader, or a new epoch begins. Called before the partition refuses appends. */
+  resigned(partition: Partition): void
+}
+
+export class ReplicaManager {
+  readonly logs: LogManager
+  readonly #options: ReplicaManagerOptions
+  readonly #byTopicId = new Map<Uuid, Map<number, Partition>>()
+  /** Looks regularly for followers that are behind. null if this broker leads no partition with several replicas. */
+  #lagCheck: Timer | null = null
+  #closing: Promise<unknown> | null = null
+
+  constructor(options: ReplicaManagerOptions) {
+    this.logs = options.logs
+    this.#options = options
+    this.#registerGauges()
+  }
+
+  get(topicId: Uuid, partition: number): Partition | undefined {
+    return this.#byTopicId.get(topicId)?.get(partition)
+  }
+
+  /**
+   * The replica of a partition that clients can see, or an error code: NOT_LEADER_OR_FOLLOWER if other brokers have it,
+   * UNKNOWN_TOPIC_OR_PARTITION if the topic is being deleted.
+   */
+  find(topicId: Uuid, partition: number): Partition | number {
+    const replica = this.get(topicId, partition)
+    if (replica !== undefined) return replica
+    const exists = this.#options.metadata.newest.topics.partition(topicId, partition) !== undefined
+    return exists ? ErrorCode.NOT_LEADER_OR_FOLLOWER : ErrorCode.UNKNOWN_TOPIC_OR_PARTITION
+  }
+
+  /** Like `find`, by topic name. Returns UNKNOWN_TOPIC_OR_PARTITION if clients cannot see the partition. */
+  findByName(name: string, partition: number): Partition | number {
+    const topic = this.#options.metadata.image.topics.topic(name)
+    if (topic === undefined || !topic.partitions.has(partition)) return ErrorCode.UNKNOWN_TOPIC_OR_PARTITION
+    return this.find(topic.id, partition)
+  }
+
+  *all(): Generator<Partition> {
+    for (const partitions of this.#byTopicId.values()) yield* partitions.values()
+  }
+
+  async apply(delta: TopicsDelta): Promise<void> {
+    const { deletes, leaders, followers } = delta.localChanges(this.#options.brokerId)
+    await this.#delete(deletes)
+    await Promise.all(leaders.map((local) => this.#lead(local)))
+    await Promise.all(followers.map((local) => this.#follow(local)))
+  }
+
+  /** Call this when the broker stops. Waiting requests are answered. The logs stay open. Their owner closes them after `whenClosed`. */
+  close(): void {
+    this.#lagCheck?.cancel()
+    const ended = [...this.all()].map((partition) => this.#end(partition, ErrorCode.NOT_LEADER_OR_FOLLOWER))
+    this.#closing = Promise.all([this.#options.fetchers.close(), ...ended])
+  }
+
+  /** After `close`: resolves when no fetch or truncation uses the logs any more. */
+  async whenClosed(): Promise<void> {
+    await this.#closing
+  }
+
+  async #lead(local: LocalPartition): Promise<void> {
+    const partition = await this.#partitionOf(local)
+    const { listener, fetchers } = this.#options
+    fetchers.forget(partition)
+    await partition.followerRole?.end()
+    const isNewEpoch = !partition.isLeader || partition.leaderEpoch !== local.registration.leaderEpoch
+    if (partition.isLeader && isNewEpoch) listener.resigned(partition)
+    partition.becomeLeader(local.registration)
+    if (partition.isLeader && isNewEpoch) listener.elected(partition)
+    if (local.registration.replicas.length > 1) this.#lagCheck ??= this.#scheduleLagCheck()
+  }
+
+  async #follow(local: LocalPartition): Promise<void> {
+    const partition = await this.#partitionOf(local)
+    if (partition.isLeader) this.#options.listener.resigned(partition)
+    partition.becomeFollower(local.registration)
+    this.#options.fetchers.follow(partition)
+  }
+
+  /** Waiting requests are answered at once. Resolves when no truncation uses the log any more. */
+  #end(partition: Partition, errorCode: number): Promise<void> {
+    if (partition.isLeader) this.#options.listener.resigned(partition)
+    this.#options.fetchers.forget(partition)
+    const ended = partition.followerRole?.end() ?? Promise.resolve()
+    partition.close(errorCode)
+    return ended
+  }
+
+  /** Runs twice in every `replica.lag.time.max.ms`, as in Kafka. */
+  #scheduleLagCheck(): Timer {
+    const { clock, rules } = this.#options
+    return clock.schedule(rules.lagTimeMaxMs / 2, () => {
+      const replicated = [...this.all()].filter(
+        ({ isLeader, registration }) => isLeader && registration.replicas.length > 1,
+      )
+      for (const { leaderRole } of replicated) leaderRole!.checkLag()
+      this.#lagCheck = replicated.length > 0 ? this.#scheduleLagCheck() : null
+    })
+  }
+
+  async #partitionOf({ topic, topicId, partition: index, registration }: LocalPartition): Promise<Partition> {
+    const known = this.get(topicId, index)
+    if (known !== undefined) return known
+    const { brokerId, listener, metadata, rules } = this.#options
+    const log = await this.#openLog(topic, topicId, index)
+    const minInsyncReplicas = (): number => metadata.topicConfig(topic).minInsyncReplicas
+    const partition = new Partition({
+      topic,
+      topicId,
+      index,
+      brokerId,
+      registration,
+      log,
+      minInsyncReplicas,
+      rules,
+      listener,
+    })
+    let siblings = this.#byTopicId.get(topicId)
+    if (siblings === undefined) this.#byTopicId.set(topicId, (siblings = new Map<number, Partition>()))
+    siblings.set(index, partition)
+    return partition
+  }
+
+  /** null if the log cannot be created. Then the partition answers KAFKA_STORAGE_ERROR. */
+  async #openLog(topic: string, topicId: Uuid, index: number): Promise<PartitionLog | null> {
+    const { logs, logger } = this.#options
+    try {
+      const found = logs.get(topic, index)
+      if (found !== null && (found.topicId === null || found.topicId === topicId)) return found
+      if (found !== null) {
+        logger.log('warn', 'a directory belongs to an older topic with the same name; it is renamed and kept', {
+          topic,
+          partition: index,
+          found: found.topicId,
+          expected: topicId,
+        })
+        // Like Kafka, keep the directory: if only partition.metadata is wrong, the records are still needed.
+        await logs.setStraysAside((log) => log !== found)
+      }
+      return await logs.create(topic, index, topicId)
+    } catch (error) {
+      if (!(error instanceof DiskError)) throw error
+      logger.log('error', 'the directory of a partition cannot be created; the partition is offline', {
+        topic,
+        partition: index,
+        error: error.message,
+      })
+      return null
+    }
+  }
+
+  async #delete(deletes: readonly { topic: string; topicId: Uuid; partition: number }[]): Promise<void> {
+    const { logs, logger } = this.#options
+    const forgotten = await Promise.all(
+      deletes.map(({ topic, topicId, partition }) => this.#forget(topic, topicId, partition)),
+    )
+    const gone = deletes.filter((_, index) => forgotten[index])
+    if (gone.length === 0) return
+    try {
+      await logs.delete(gone)
+    } catch (error) {
+      if (!(error instanceof DiskError)) throw error
+      logger.log('error', 'the directories of deleted partitions cannot be removed', {
+        partitions: gone.map(({ topic, partition }) => `${topic}-${partition}`).join(','),
+        error: error.message,
+      })
+    }
+  }
+
+  /** Removes the partition, so that no request finds it. Resolves to true if it has a log to delete. */
+  async #forget(topic: string, topicId: Uuid, index: number): Promise<boolean> {
+    const siblings = this.#byTopicId.get(topicId)
+    const partition = siblings?.get(index)
+    if (siblings === undefined || partition === undefined) return false
+    siblings.delete(index)
+    if (siblings.size === 0) {
+      this.#byTopicId.delete(topicId)
+      this.#options.metrics.remove({ topic })
+    }
+    await this.#end(partition, ErrorCode.UNKNOWN_TOPIC_OR_PARTITION)
+    return partition.log !== null
+  }
+
+  #registerGauges(): void {
+    const { metadata } = this.#options
+    /** How many in-sync replicas may still fail. */
+    const sparesOf = ({ topic, registration }: Partition): number =>
+      registration.isr.length - metadata.topicConfig(topic).minInsyncReplicas
+    const count = (test: (partition: Partition) => boolean): number => {
+      let n = 0
+      for (const partition of this.all()) if (test(partition)) n++
+      return n
+    }
+    const gauge = (name: string, test: (partition: Partition) => boolean): void =>
+      this.#options.metrics.gauge({ group: 'kafka.server', type: 'ReplicaManager', name }, () => count(test))
+    gauge('PartitionCount', () => true)
+    gauge('LeaderCount', (partition) => partition.isLeader)
+    gauge('UnderReplicatedPartitions', (partition) => partition.isUnderReplicated)
+    gauge('UnderMinIsrPartitionCount', (partition) => partition.isLeader && sparesOf(partition) < 0)
+    gauge('AtMinIsrPartitionCount', (partition) => partition.isLeader && sparesOf(partition) === 0)
+    gauge('OfflineReplicaCount', (partition) => partition.log === null)
+  }
+}

@@ -1,0 +1,123 @@
+/**
+ * Copies records that a share group has given up to its dead letter queue (KIP-1191). This is an ordinary topic, which the group's config names.
+ * The headers of a copy say where the record came from, and why the group has given it up.
+ *
+ * If copying is impossible, the log says why, and the group goes on without the copy, like in Apache Kafka. The record itself stays in its topic.
+ */
+import { ConfigResourceType } from '@ottla/metadata'
+import {
+  BatchBuilder,
+  CreateTopicsRequestType,
+  createCreateTopicsRequest,
+  createCreateTopicsRequestCreatableTopic,
+  createCreateTopicsRequestCreatableTopicConfig,
+  ErrorCode,
+  errorInfo,
+  type RecordHeader,
+} from '@ottla/protocol'
+import type { Broker } from '../broker.ts'
+import { writeToTopic } from '../produce/write-to-topic.ts'
+import type { Partition } from '../replication/partition.ts'
+import { type Original, originalsOf } from './originals.ts'
+import type { StateBatch } from './share-partition-state.ts'
+import type { ShareSettings } from './share-settings.ts'
+
+const CREATE_TIMEOUT_MS = 30_000
+const ENABLED = 'errors.deadletterqueue.group.enable'
+
+export class DeadLetterQueue {
+  readonly #broker: Broker
+
+  constructor(broker: Broker) {
+    this.#broker = broker
+  }
+
+  /** Resolves when the records are copied, or cannot be copied. */
+  async add(
+    groupId: string,
+    source: Partition,
+    batches: readonly StateBatch[],
+    settings: ShareSettings,
+  ): Promise<void> {
+    const topic = settings.deadLetterTopic
+    try {
+      const problem = await this.#prepare(topic)
+      if (problem !== null) throw new Error(problem)
+      for (const batch of batches) await this.#copy(groupId, source, batch, settings)
+    } catch (error) {
+      const fields = { group: groupId, topic: source.topic, partition: source.index, queue: topic, error }
+      this.#broker.logger.log('error', 'a share group gives up records without a copy in its dead letter queue', fields)
+    }
+  }
+
+  /** Creates the topic if it is missing and the config allows that. Resolves to the reason if the topic cannot be used. */
+  async #prepare(topic: string): Promise<string | null> {
+    const { metadata, controller } = this.#broker
+    const brokerValue = (name: string): string | null => metadata.configs.brokerValue(name)
+    const prefix = brokerValue('errors.deadletterqueue.topic.name.prefix') ?? ''
+    if (topic.startsWith('__')) return `${topic} is the name of an internal topic`
+    if (!topic.startsWith(prefix)) return `the name of the topic ${topic} must begin with ${prefix}`
+    if (metadata.image.topics.topic(topic) !== undefined) {
+      const own = metadata.newest.configs.of(ConfigResourceType.TOPIC, topic)
+      return metadata.configs.topicValue(own, ENABLED) === 'true' ? null : `set ${ENABLED}=true for the topic ${topic}`
+    }
+    const autoCreate = 'errors.deadletterqueue.auto.create.topics.enable'
+    if (brokerValue(autoCreate) !== 'true') return `create the topic ${topic}, or set ${autoCreate}=true`
+    const configs = Object.entries({ [ENABLED]: 'true', 'message.timestamp.type': 'CreateTime' }).map(([name, value]) =>
+      createCreateTopicsRequestCreatableTopicConfig({ name, value }),
+    )
+    const wanted = createCreateTopicsRequestCreatableTopic({
+      name: topic,
+      numPartitions: -1,
+      replicationFactor: -1,
+      configs,
+    })
+    const request = createCreateTopicsRequest({ topics: [wanted], timeoutMs: CREATE_TIMEOUT_MS })
+    const { errorCode, errorMessage } = (await controller.send(CreateTopicsRequestType, request)).topics[0]!
+    await metadata.caughtUp()
+    const isThere = errorCode === ErrorCode.NONE || errorCode === ErrorCode.TOPIC_ALREADY_EXISTS
+    return isThere ? null : `the topic ${topic} cannot be created: ${errorMessage ?? errorInfo(errorCode).text}`
+  }
+
+  async #copy(
+    groupId: string,
+    source: Partition,
+    { first, last, deliveryCount }: StateBatch,
+    { deadLetterTopic, copiesDeadLetters, maxDeliveryCount }: ShareSettings,
+  ): Promise<void> {
+    const { clock, metadata } = this.#broker
+    const isExhausted = deliveryCount >= maxDeliveryCount
+    const headersOf = (offset: number): RecordHeader[] =>
+      Object.entries({
+        '__dlq.errors.topic': source.topic,
+        '__dlq.errors.partition': String(source.index),
+        '__dlq.errors.offset': String(offset),
+        '__dlq.errors.group': groupId,
+        '__dlq.errors.delivery.count': String(deliveryCount),
+        '__dlq.errors.message': isExhausted
+          ? 'Offset delivery count exceeded the threshold.'
+          : 'Offset rejected by client.',
+      }).map(([key, value]) => ({ key, value: Buffer.from(value) }))
+    const { maxMessageBytes } = metadata.topicConfig(deadLetterTopic).log
+    let builder = new BatchBuilder()
+    const flush = async (): Promise<void> => {
+      const batch = builder.build()
+      builder = new BatchBuilder()
+      await writeToTopic(this.#broker, deadLetterTopic, source.index, batch)
+    }
+    const none: Original = { key: null, value: null }
+    for (let offset = first; offset <= last; ) {
+      const found = copiesDeadLetters ? await originalsOf(source.log!, offset, last) : { records: null, end: last }
+      for (; offset <= found.end; offset++) {
+        const headers = headersOf(offset)
+        const original = found.records?.get(offset) ?? none
+        const isTooLarge = BatchBuilder.sizeUpperBound(original.key, original.value, headers) > maxMessageBytes / 2
+        const { key, value } = isTooLarge ? none : original
+        const size = BatchBuilder.sizeUpperBound(key, value, headers)
+        if (builder.recordCount > 0 && builder.sizeInBytes + size > maxMessageBytes) await flush()
+        builder.append(clock.now(), key, value, headers)
+      }
+    }
+    await flush()
+  }
+}

@@ -1,0 +1,72 @@
+/** Everything that this broker does as the leader of partitions for share groups (KIP-932). */
+import type { ConnectionContext } from '@ottla/dispatch'
+import type { Broker } from '../broker.ts'
+import { Waiters } from '../fetch/waiters.ts'
+import type { Partition } from '../replication/partition.ts'
+import { DeadLetterQueue } from './dead-letter-queue.ts'
+import { ShareMetrics } from './share-metrics.ts'
+import type { SharePartition } from './share-partition.ts'
+import { SharePartitions } from './share-partitions.ts'
+import { type ShareSession, ShareSessions } from './share-sessions.ts'
+import { ShareStateSender } from './share-state-sender.ts'
+
+export class SharePartitionManager {
+  readonly partitions: SharePartitions
+  readonly sessions: ShareSessions
+  readonly metrics: ShareMetrics
+  /** Members wait for new records, and for records that other members release. */
+  readonly waiters: Waiters<Partition | SharePartition>
+  readonly #broker: Broker
+  readonly #byConnection = new WeakMap<ConnectionContext, Set<ShareSession>>()
+
+  constructor(broker: Broker) {
+    const { config, clock, metrics } = broker
+    this.#broker = broker
+    this.metrics = new ShareMetrics(metrics)
+    this.waiters = new Waiters(clock, metrics, 'ShareFetch')
+    this.sessions = new ShareSessions(config.number('group.share.max.share.sessions'), metrics)
+    this.partitions = new SharePartitions({
+      clock,
+      metrics,
+      logger: broker.logger.child('shares'),
+      metadata: broker.metadata,
+      persister: new ShareStateSender(broker),
+      deadLetters: new DeadLetterQueue(broker),
+      moved: (shared) => this.waiters.wake(shared),
+    })
+  }
+
+  /** Begins a session, which ends with the connection. Returns an error code if there are too many sessions. */
+  begin(groupId: string, memberId: string, connection: ConnectionContext): ShareSession | number {
+    const session = this.sessions.begin(groupId, memberId)
+    if (typeof session === 'number') return session
+    const known = this.#byConnection.get(connection)
+    if (known !== undefined) {
+      for (const old of known) if (!this.sessions.has(old)) known.delete(old)
+      known.add(session)
+      return session
+    }
+    const sessions = new Set([session])
+    this.#byConnection.set(connection, sessions)
+    const before = connection.onClosed
+    connection.onClosed = () => {
+      before?.()
+      for (const one of sessions) void this.end(one)
+    }
+    return session
+  }
+
+  /** The member has left, or its connection is closed. Other members get its records. */
+  async end(session: ShareSession): Promise<void> {
+    if (!this.sessions.end(session)) return
+    const { groupId, memberId } = session
+    const { replicas } = this.#broker
+    await Promise.all(
+      Array.from(session.partitions.values(), async ({ topicId, partition }) => {
+        const found = replicas.find(topicId, partition)
+        if (typeof found !== 'number') await this.partitions.find(groupId, found)?.release(memberId)
+      }),
+    )
+    if (!this.sessions.hasMembers(groupId)) this.partitions.forgetGroup(groupId)
+  }
+}

@@ -1,0 +1,186 @@
+/**
+ * One partition that this broker leads, for one share group. It keeps the state in memory, stores its changes, and ends the locks in time. The
+ * object belongs to one term of leadership.
+ */
+import type { Clock, Logger, Timer } from '@ottla/base'
+import { ErrorCode } from '@ottla/protocol'
+import { Batched } from '../cluster/batched.ts'
+import type { Partition } from '../replication/partition.ts'
+import type { AcquireRequest } from './acquire.ts'
+import type { DeadLetterQueue } from './dead-letter-queue.ts'
+import type { Deliveries } from './deliveries.ts'
+import { type Acknowledgement, type Change, SharePartitionState, type StateBatch } from './share-partition-state.ts'
+import type { ShareSettings } from './share-settings.ts'
+import type { ShareStatePersister } from './share-state-persister.ts'
+import { firstOffsetOf } from './start-offset.ts'
+import { StateStore } from './stored-state.ts'
+
+export interface SharePartitionOptions {
+  readonly groupId: string
+  readonly partition: Partition
+  readonly persister: ShareStatePersister
+  readonly deadLetters: DeadLetterQueue
+  readonly settings: () => ShareSettings
+  readonly clock: Clock
+  readonly logger: Logger
+  /** Called when members may get more records, and when the partition has ended. */
+  readonly moved: (partition: SharePartition) => void
+}
+
+/** After these errors, the state in memory is worthless. The next fetch reads the stored state again. */
+const ENDING: ReadonlySet<number> = new Set([
+  ErrorCode.NOT_LEADER_OR_FOLLOWER,
+  ErrorCode.GROUP_ID_NOT_FOUND,
+  ErrorCode.UNKNOWN_TOPIC_OR_PARTITION,
+])
+
+const NOTHING: Change = { batches: [] }
+
+export class SharePartition {
+  readonly groupId: string
+  readonly partition: Partition
+  readonly #options: SharePartitionOptions
+  readonly #store: StateStore
+  readonly #writes: Batched<readonly StateBatch[], number>
+  #stateEpoch = 0
+  /** null before the stored state is read. */
+  #state: SharePartitionState | null = null
+  #timer: Timer | null = null
+  #errorCode: number = ErrorCode.NONE
+
+  constructor(options: SharePartitionOptions) {
+    const { groupId, partition, persister } = options
+    this.groupId = groupId
+    this.partition = partition
+    this.#options = options
+    const { topicId, index, leaderEpoch } = partition
+    this.#store = new StateStore(persister, { groupId, topicId, partition: index, leaderEpoch })
+    this.#writes = new Batched((changes) => this.#write(changes))
+    this.#load().catch((error: unknown) => {
+      options.logger.log('error', 'a share group cannot read a partition', { group: groupId, error })
+      this.end(ErrorCode.KAFKA_STORAGE_ERROR)
+    })
+  }
+
+  /** The reason why this object has ended, or NONE. */
+  get errorCode(): number {
+    return this.#errorCode
+  }
+
+  get inFlightRecords(): number {
+    return this.#state?.inFlightRecords ?? 0
+  }
+
+  get deliveries(): Deliveries[] {
+    return this.#state?.deliveries ?? []
+  }
+
+  get inFlightBatches(): number {
+    return this.#state?.inFlightBatches ?? 0
+  }
+
+  /** The offset from which the next member should read the log. null if there is nothing for members now. */
+  nextFetchOffset(): number | null {
+    const log = this.partition.log!
+    if (this.#state === null) return null
+    if (log.logStartOffset > this.#state.startOffset) this.#state.logStartMoved(log.logStartOffset)
+    const offset = this.#state.nextFetchOffset
+    return offset !== null && offset < log.highWatermark ? offset : null
+  }
+
+  acquire(request: AcquireRequest): StateBatch[] {
+    if (this.#state === null) return []
+    const acquired = this.#state.acquire(request, this.#options.clock.monotonic())
+    this.#schedule()
+    return acquired
+  }
+
+  /** Resolves to NONE when the acknowledgements are stored, or to an error code. */
+  async acknowledge(memberId: string, acknowledgements: readonly Acknowledgement[]): Promise<number> {
+    if (this.#state === null) return ErrorCode.UNKNOWN_TOPIC_OR_PARTITION
+    const change = this.#state.acknowledge(memberId, acknowledgements, this.#options.clock.monotonic())
+    return typeof change === 'number' ? change : await this.#finish(this.#state, change)
+  }
+
+  /** The member has left. Resolves when others can get its records. */
+  async release(memberId: string): Promise<void> {
+    if (this.#state !== null) await this.#finish(this.#state, this.#state.release(memberId))
+  }
+
+  /** Call this when the broker does not lead the partition any more, or when nobody in the group needs it. */
+  end(errorCode: number): void {
+    if (this.#errorCode !== ErrorCode.NONE) return
+    this.#errorCode = errorCode
+    this.#state = null
+    this.#timer?.cancel()
+    this.#options.moved(this)
+  }
+
+  async #load(): Promise<void> {
+    const { partition, settings, clock, moved } = this.#options
+    const stored = await this.#store.read()
+    if (typeof stored === 'number') return this.end(stored)
+    const isNew = stored.startOffset < 0
+    const start = isNew
+      ? await firstOffsetOf(partition.log!, settings().autoOffsetReset, clock.now())
+      : stored.startOffset
+    if (this.#errorCode !== ErrorCode.NONE) return
+    this.#stateEpoch = stored.stateEpoch
+    this.#state = new SharePartitionState(start, stored.batches, settings)
+    // Without this, the next leader would choose another start, and the group would miss the records between them.
+    if (isNew) void this.#writes.add([])
+    this.#buryDeadLetters()
+    moved(this)
+  }
+
+  async #finish(state: SharePartitionState, change: Change): Promise<number> {
+    const errorCode = change.batches.length === 0 ? ErrorCode.NONE : await this.#writes.add(change.batches)
+    state.settle(change, errorCode === ErrorCode.NONE)
+    this.#buryDeadLetters()
+    this.#schedule()
+    this.#options.moved(this)
+    return errorCode
+  }
+
+  /** Copies records that the group has given up. Only then are they finished, so the next leader continues if this one dies. */
+  #buryDeadLetters(): void {
+    const state = this.#state
+    const change = state?.buryDeadLetters() ?? NOTHING
+    if (state === null || change.batches.length === 0) return
+    const { groupId, partition, deadLetters, settings, moved } = this.#options
+    void deadLetters.add(groupId, partition, change.batches, settings()).then(async () => {
+      await this.#writes.add(change.batches)
+      state.settle(change, true)
+      moved(this)
+    })
+  }
+
+  async #write(changes: readonly (readonly StateBatch[])[]): Promise<number[]> {
+    const state = this.#state
+    if (state === null) return changes.map(() => this.#errorCode)
+    const { startOffset, deliveryCompleteCount } = state
+    const errorCode = await this.#store.write(this.#stateEpoch, startOffset, deliveryCompleteCount, changes.flat())
+    if (ENDING.has(errorCode)) this.end(errorCode)
+    return changes.map(() => errorCode)
+  }
+
+  /** Sets the timer for the next lock that ends. */
+  #schedule(): void {
+    this.#timer?.cancel()
+    this.#timer = null
+    const next = this.#state?.nextExpiry ?? null
+    if (next === null) return
+    const { clock } = this.#options
+    this.#timer = clock.schedule(Math.max(0, next - clock.monotonic()), () => this.#expire())
+  }
+
+  #expire(): void {
+    const { clock, moved } = this.#options
+    const expired = this.#state!.expire(clock.monotonic())
+    // If this is not stored, a later leader counts one delivery less. That is harmless.
+    if (expired.length > 0) void this.#writes.add(expired)
+    this.#buryDeadLetters()
+    this.#schedule()
+    moved(this)
+  }
+}

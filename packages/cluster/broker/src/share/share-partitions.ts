@@ -1,0 +1,94 @@
+/** The share groups that read partitions of this broker. */
+import type { Clock, Logger, Metrics } from '@ottla/base'
+import { ErrorCode } from '@ottla/protocol'
+import type { MetadataView } from '../cluster/metadata-view.ts'
+import type { Partition } from '../replication/partition.ts'
+import type { DeadLetterQueue } from './dead-letter-queue.ts'
+import type { Deliveries } from './deliveries.ts'
+import { SharePartition } from './share-partition.ts'
+import { type ShareSettings, ShareSettingsCache } from './share-settings.ts'
+import type { ShareStatePersister } from './share-state-persister.ts'
+
+export interface SharePartitionsOptions {
+  readonly clock: Clock
+  readonly logger: Logger
+  readonly metrics: Metrics
+  readonly metadata: MetadataView
+  readonly persister: ShareStatePersister
+  readonly deadLetters: DeadLetterQueue
+  /** Called when members may get more records from a partition. */
+  readonly moved: (partition: SharePartition) => void
+}
+
+export class SharePartitions {
+  readonly #options: SharePartitionsOptions
+  readonly #settings: ShareSettingsCache
+  readonly #byPartition = new Map<Partition, Map<string, SharePartition>>()
+
+  constructor(options: SharePartitionsOptions) {
+    this.#options = options
+    this.#settings = new ShareSettingsCache(options.metadata)
+  }
+
+  settingsOf(groupId: string): ShareSettings {
+    return this.#settings.of(groupId)
+  }
+
+  find(groupId: string, partition: Partition): SharePartition | undefined {
+    return this.#byPartition.get(partition)?.get(groupId)
+  }
+
+  /** The unfinished records of all groups, in the partitions that this broker leads. */
+  deliveries(): { group: string; topic: string; partition: number; deliveries: Deliveries[] }[] {
+    return [...this.#byPartition].flatMap(([{ topic, index: partition }, groups]) =>
+      Array.from(groups, ([group, { deliveries }]) => ({ group, topic, partition, deliveries })),
+    )
+  }
+
+  /** Begins to read the stored state if the group is new here. This broker must be the leader of the partition. */
+  open(groupId: string, partition: Partition): SharePartition {
+    const known = this.find(groupId, partition)
+    if (known !== undefined) return known
+    let groups = this.#byPartition.get(partition)
+    if (groups === undefined) this.#byPartition.set(partition, (groups = new Map<string, SharePartition>()))
+    const settings = (): ShareSettings => this.#settings.of(groupId)
+    const opened = new SharePartition({ ...this.#options, groupId, partition, settings })
+    groups.set(groupId, opened)
+    const id = { group: 'kafka.server', type: 'SharePartitionMetrics', tags: tagsOf(opened) }
+    this.#options.metrics.gauge({ ...id, name: 'InFlightMessageCount' }, () => opened.inFlightRecords)
+    this.#options.metrics.gauge({ ...id, name: 'InFlightBatchCount' }, () => opened.inFlightBatches)
+    return opened
+  }
+
+  /** The next fetch of the group reads the stored state again. */
+  forget(shared: SharePartition): void {
+    const groups = this.#byPartition.get(shared.partition)
+    if (groups?.get(shared.groupId) !== shared) return
+    groups.delete(shared.groupId)
+    if (groups.size === 0) this.#byPartition.delete(shared.partition)
+    this.#options.metrics.remove(tagsOf(shared))
+    shared.end(ErrorCode.NOT_LEADER_OR_FOLLOWER)
+  }
+
+  /** No member of the group is connected to this broker. Administrators may change the offsets of the group now. */
+  forgetGroup(groupId: string): void {
+    for (const groups of this.#byPartition.values()) {
+      const shared = groups.get(groupId)
+      if (shared !== undefined) this.forget(shared)
+    }
+  }
+
+  /** This broker does not lead the partition any more, or a new leader epoch begins. */
+  resigned(partition: Partition): void {
+    for (const shared of this.#byPartition.get(partition)?.values() ?? []) this.forget(shared)
+  }
+
+  /** Call this when the broker stops. */
+  close(): void {
+    for (const partition of this.#byPartition.keys()) this.resigned(partition)
+  }
+}
+
+function tagsOf({ groupId, partition }: SharePartition): Readonly<Record<string, string>> {
+  return { group: groupId, topic: partition.topic, partition: String(partition.index) }
+}

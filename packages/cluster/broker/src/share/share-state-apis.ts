@@ -1,0 +1,107 @@
+/** The five APIs of the share coordinator (KIP-932). Brokers send them to the leaders of `__share_group_state`. */
+import {
+  deleteAnswer,
+  type FailedPartition,
+  initializeAnswer,
+  type Results,
+  readAnswer,
+  type ShareCoordinator,
+  type ShareStateAnswer,
+  type ShareStateRequest,
+  summaryAnswer,
+  writeAnswer,
+} from '@ottla/coordinator'
+import { isAllowedOnCluster } from '@ottla/dispatch'
+import * as protocol from '@ottla/protocol'
+import { ErrorCode, errorInfo } from '@ottla/protocol'
+import { type AnyHandler, handler } from '../handler.ts'
+
+export type AnyRequest = ShareStateRequest<{ readonly partition: number }>
+
+export interface ShareStateApi<Q extends AnyRequest, P extends FailedPartition, S extends object> {
+  readonly type: protocol.RequestType<Q, S>
+  /** Asks the coordinator of this broker. */
+  readonly ask: (coordinator: ShareCoordinator, request: Q) => Promise<S>
+  readonly answer: ShareStateAnswer<P, S>
+}
+
+export const initializeShareState: ShareStateApi<
+  protocol.InitializeShareGroupStateRequest,
+  protocol.InitializeShareGroupStateResponsePartitionResult,
+  protocol.InitializeShareGroupStateResponse
+> = {
+  type: protocol.InitializeShareGroupStateRequestType,
+  ask: (coordinator, request) => coordinator.initialize(request),
+  answer: initializeAnswer,
+}
+
+export const readShareState: ShareStateApi<
+  protocol.ReadShareGroupStateRequest,
+  protocol.ReadShareGroupStateResponsePartitionResult,
+  protocol.ReadShareGroupStateResponse
+> = {
+  type: protocol.ReadShareGroupStateRequestType,
+  ask: (coordinator, request) => coordinator.read(request),
+  answer: readAnswer,
+}
+
+export const writeShareState: ShareStateApi<
+  protocol.WriteShareGroupStateRequest,
+  protocol.WriteShareGroupStateResponsePartitionResult,
+  protocol.WriteShareGroupStateResponse
+> = {
+  type: protocol.WriteShareGroupStateRequestType,
+  ask: (coordinator, request) => coordinator.write(request),
+  answer: writeAnswer,
+}
+
+export const deleteShareState: ShareStateApi<
+  protocol.DeleteShareGroupStateRequest,
+  protocol.DeleteShareGroupStateResponsePartitionResult,
+  protocol.DeleteShareGroupStateResponse
+> = {
+  type: protocol.DeleteShareGroupStateRequestType,
+  ask: (coordinator, request) => coordinator.delete(request),
+  answer: deleteAnswer,
+}
+
+export const summarizeShareState: ShareStateApi<
+  protocol.ReadShareGroupStateSummaryRequest,
+  protocol.ReadShareGroupStateSummaryResponsePartitionResult,
+  protocol.ReadShareGroupStateSummaryResponse
+> = {
+  type: protocol.ReadShareGroupStateSummaryRequestType,
+  ask: (coordinator, request) => coordinator.summary(request),
+  answer: summaryAnswer,
+}
+
+/** The client needs CLUSTER_ACTION on the cluster. */
+export function shareStateHandler<Q extends AnyRequest, P extends FailedPartition, S extends object>({
+  type,
+  ask,
+  answer,
+}: ShareStateApi<Q, P, S>): AnyHandler {
+  return handler<Q, S>({
+    request: type,
+    response: type.response,
+    handle: async (request, call) => {
+      if (!isAllowedOnCluster(call, 'CLUSTER_ACTION')) {
+        return answer(failed(request, ErrorCode.CLUSTER_AUTHORIZATION_FAILED))
+      }
+      const { coordinators, metadata } = call.broker
+      // This broker may not know a new topic yet.
+      const isNew = request.topics.some(({ topicId }) => metadata.image.topics.topicById(topicId) === undefined)
+      if (isNew) await metadata.caughtUp()
+      return await ask(coordinators.shares, request)
+    },
+  })
+}
+
+/** The results if no partition of the request can be served. */
+export function failed({ topics }: AnyRequest, errorCode: number): Results<FailedPartition>[] {
+  const errorMessage = errorInfo(errorCode).text
+  return topics.map(({ topicId, partitions }) => ({
+    topicId,
+    partitions: partitions.map(({ partition }) => ({ partition, errorCode, errorMessage })),
+  }))
+}

@@ -1,0 +1,81 @@
+/**
+ * Sends the state of share groups to their coordinator. This is the leader of a partition of `__share_group_state`, and may be this broker itself.
+ * If the coordinator is moving or loading, the request is repeated for some time.
+ */
+import { sleep } from '@ottla/base'
+import { type FailedPartition, shareCoordinatorKey } from '@ottla/coordinator'
+import {
+  ErrorCode,
+  type ReadShareGroupStateRequest,
+  type ReadShareGroupStateResponse,
+  type WriteShareGroupStateRequest,
+  type WriteShareGroupStateResponse,
+} from '@ottla/protocol'
+import type { Broker } from '../broker.ts'
+import { SHARE_STATE_TOPIC } from '../coordinators/internal-topics.ts'
+import { type AnyRequest, failed, readShareState, type ShareStateApi, writeShareState } from './share-state-apis.ts'
+import type { ShareStatePersister } from './share-state-persister.ts'
+
+const RETRY_MS = 100
+const TIMEOUT_MS = 10_000
+
+const RETRIABLE: ReadonlySet<number> = new Set([
+  ErrorCode.NOT_COORDINATOR,
+  ErrorCode.COORDINATOR_NOT_AVAILABLE,
+  ErrorCode.COORDINATOR_LOAD_IN_PROGRESS,
+])
+
+interface AnyResponse {
+  readonly results: readonly { readonly partitions: readonly { readonly errorCode: number }[] }[]
+}
+
+export class ShareStateSender implements ShareStatePersister {
+  readonly #broker: Broker
+
+  constructor(broker: Broker) {
+    this.#broker = broker
+  }
+
+  read(request: ReadShareGroupStateRequest): Promise<ReadShareGroupStateResponse> {
+    return this.send(readShareState, request)
+  }
+
+  write(request: WriteShareGroupStateRequest): Promise<WriteShareGroupStateResponse> {
+    return this.send(writeShareState, request)
+  }
+
+  /** The request must be about one partition, because each partition of a group may have another coordinator. Never rejects. */
+  async send<Q extends AnyRequest, P extends FailedPartition, S extends AnyResponse>(
+    api: ShareStateApi<Q, P, S>,
+    request: Q,
+  ): Promise<S> {
+    const { clock } = this.#broker
+    const deadline = clock.monotonic() + TIMEOUT_MS
+    for (;;) {
+      const response = await this.#attempt(api, request)
+      const errorCode = response.results[0]!.partitions[0]!.errorCode
+      if (!RETRIABLE.has(errorCode) || clock.monotonic() >= deadline) return response
+      await sleep(clock, RETRY_MS)
+    }
+  }
+
+  async #attempt<Q extends AnyRequest, P extends FailedPartition, S extends AnyResponse>(
+    { type, ask, answer }: ShareStateApi<Q, P, S>,
+    request: Q,
+  ): Promise<S> {
+    const { id, coordinators, metadata, autoTopics, peers, logger } = this.#broker
+    const { topicId, partitions } = request.topics[0]!
+    const key = shareCoordinatorKey({ groupId: request.groupId, topicId, partition: partitions[0]!.partition })
+    if (metadata.image.topics.topic(SHARE_STATE_TOPIC) === undefined) await autoTopics.create([SHARE_STATE_TOPIC])
+    const index = coordinators.shares.partitionFor(key)
+    const leader = metadata.image.topics.topic(SHARE_STATE_TOPIC)?.partitions.get(index)?.leader ?? -1
+    if (leader === id) return await ask(coordinators.shares, request)
+    try {
+      if (leader >= 0) return await peers.request(leader, type, request, 0)
+    } catch (error) {
+      // This may also be a failed login. Nobody waits for some of these requests, so an error would stop the broker.
+      logger.log('debug', 'the coordinator of a share group does not answer', { broker: leader, error })
+    }
+    return answer(failed(request, ErrorCode.COORDINATOR_NOT_AVAILABLE))
+  }
+}

@@ -1,0 +1,87 @@
+/** The share coordinator and the leaders of partitions, for the group coordinator of this broker. Each of them may be another broker. */
+import type { Uuid } from '@ottla/base'
+import type { ShareOutcome, SharePartitionKey, ShareStateStore, ShareSummary } from '@ottla/coordinator'
+import {
+  createDeleteShareGroupStateRequestPartitionData,
+  createInitializeShareGroupStateRequestPartitionData,
+  createListOffsetsRequest,
+  createListOffsetsRequestListOffsetsPartition,
+  createListOffsetsRequestListOffsetsTopic,
+  createReadShareGroupStateSummaryRequestPartitionData,
+  ErrorCode,
+  errorInfo,
+  ListOffsetsRequestType,
+} from '@ottla/protocol'
+import type { Broker } from '../broker.ts'
+import { deleteShareState, initializeShareState, summarizeShareState } from './share-state-apis.ts'
+import { ShareStateSender } from './share-state-sender.ts'
+
+const LATEST = -1n
+
+export class BrokerShareStateStore implements ShareStateStore {
+  readonly #broker: Broker
+  readonly #sender: ShareStateSender
+
+  constructor(broker: Broker) {
+    this.#broker = broker
+    this.#sender = new ShareStateSender(broker)
+  }
+
+  async initialize(key: SharePartitionKey, stateEpoch: number, startOffset: number): Promise<ShareOutcome> {
+    const { partition } = key
+    const data = createInitializeShareGroupStateRequestPartitionData({ partition, stateEpoch, startOffset })
+    return only(await this.#sender.send(initializeShareState, requestFor(key, data)))
+  }
+
+  async delete(key: SharePartitionKey): Promise<ShareOutcome> {
+    const data = createDeleteShareGroupStateRequestPartitionData({ partition: key.partition })
+    return only(await this.#sender.send(deleteShareState, requestFor(key, data)))
+  }
+
+  async summary(key: SharePartitionKey): Promise<ShareSummary & ShareOutcome> {
+    const data = createReadShareGroupStateSummaryRequestPartitionData({ partition: key.partition })
+    return only(await this.#sender.send(summarizeShareState, requestFor(key, data)))
+  }
+
+  async endOffset(topicId: Uuid, index: number): Promise<{ offset: number } | ShareOutcome> {
+    const { id, metadata, replicas } = this.#broker
+    const topic = metadata.image.topics.topicById(topicId)
+    const leader = topic?.partitions.get(index)?.leader ?? -1
+    if (topic === undefined || leader < 0) return failure(ErrorCode.LEADER_NOT_AVAILABLE)
+    if (leader !== id) return await this.#remoteEndOffset(leader, topic.name, index)
+    const partition = replicas.find(topicId, index)
+    const errorCode = typeof partition === 'number' ? partition : partition.checkLeader(-1)
+    if (typeof partition === 'number' || errorCode !== ErrorCode.NONE) return failure(errorCode)
+    return { offset: partition.highWatermark }
+  }
+
+  async #remoteEndOffset(
+    leader: number,
+    name: string,
+    partitionIndex: number,
+  ): Promise<{ offset: number } | ShareOutcome> {
+    const partitions = [createListOffsetsRequestListOffsetsPartition({ partitionIndex, timestamp: LATEST })]
+    const topics = [createListOffsetsRequestListOffsetsTopic({ name, partitions })]
+    const request = createListOffsetsRequest({ replicaId: -1, topics })
+    try {
+      const response = await this.#broker.peers.request(leader, ListOffsetsRequestType, request, 1)
+      const { errorCode, offset } = response.topics[0]!.partitions[0]!
+      return errorCode === ErrorCode.NONE ? { offset } : failure(errorCode)
+    } catch (error) {
+      this.#broker.logger.log('debug', 'the leader of a partition does not answer', { broker: leader, error })
+      return failure(ErrorCode.LEADER_NOT_AVAILABLE)
+    }
+  }
+}
+
+function requestFor<P>({ groupId, topicId }: SharePartitionKey, data: P) {
+  return { groupId, topics: [{ topicId, partitions: [data], unknownTags: null }], unknownTags: null }
+}
+
+function only<R>({ results }: { readonly results: readonly { readonly partitions: readonly R[] }[] }): R {
+  return results[0]!.partitions[0]!
+}
+
+function failure(errorCode: number): ShareOutcome {
+  return { errorCode, errorMessage: errorInfo(errorCode).text }
+}

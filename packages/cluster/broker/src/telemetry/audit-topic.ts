@@ -1,0 +1,67 @@
+/** Writes the events of the audit log to a topic, as JSON. */
+import type { AuditEvent } from '@ottla/dispatch'
+import {
+  BatchBuilder,
+  CreateTopicsRequestType,
+  createCreateTopicsRequest,
+  createCreateTopicsRequestCreatableTopic,
+  ErrorCode,
+  errorInfo,
+} from '@ottla/protocol'
+import type { Broker } from '../broker.ts'
+import { writeToTopic } from '../produce/write-to-topic.ts'
+
+/** More events than this do not wait for the topic. They are still in the log. */
+const MAX_WAITING = 10_000
+const MAX_IN_BATCH = 500
+const CREATE_TIMEOUT_MS = 30_000
+
+export class AuditTopic {
+  readonly #broker: Broker
+  readonly #topic: string
+  #waiting: AuditEvent[] = []
+  #isWriting = false
+
+  constructor(broker: Broker, topic: string) {
+    this.#broker = broker
+    this.#topic = topic
+  }
+
+  add(event: AuditEvent): void {
+    if (this.#waiting.length < MAX_WAITING) this.#waiting.push(event)
+    if (!this.#isWriting) void this.#write()
+  }
+
+  async #write(): Promise<void> {
+    this.#isWriting = true
+    while (this.#waiting.length > 0) {
+      const events = this.#waiting.splice(0, MAX_IN_BATCH)
+      try {
+        await this.#createTopic()
+        const builder = new BatchBuilder()
+        for (const event of events) builder.append(event.time, null, Buffer.from(JSON.stringify(event)), [])
+        await writeToTopic(this.#broker, this.#topic, this.#broker.id, builder.build())
+      } catch (error) {
+        const fields = { topic: this.#topic, events: events.length, error }
+        this.#broker.logger.log('error', 'events are missing in the audit topic', fields)
+      }
+    }
+    this.#isWriting = false
+  }
+
+  async #createTopic(): Promise<void> {
+    const { metadata, controller } = this.#broker
+    if (metadata.image.topics.topic(this.#topic) !== undefined) return
+    const wanted = createCreateTopicsRequestCreatableTopic({
+      name: this.#topic,
+      numPartitions: -1,
+      replicationFactor: -1,
+    })
+    const request = createCreateTopicsRequest({ topics: [wanted], timeoutMs: CREATE_TIMEOUT_MS })
+    const { errorCode, errorMessage } = (await controller.send(CreateTopicsRequestType, request)).topics[0]!
+    if (errorCode !== ErrorCode.NONE && errorCode !== ErrorCode.TOPIC_ALREADY_EXISTS) {
+      throw new Error(errorMessage ?? errorInfo(errorCode).text)
+    }
+    await metadata.caughtUp()
+  }
+}

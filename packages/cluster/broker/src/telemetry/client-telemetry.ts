@@ -1,0 +1,188 @@
+/** Keeps the metrics that clients report about themselves (KIP-714), and shows them with the metrics of the broker. */
+import { type Clock, type Metrics, type Timer, type Uuid, ZERO_UUID } from '@ottla/base'
+import { type CompressionError, decompress, decompressionLimit, ErrorCode } from '@ottla/protocol'
+import type { MetadataView } from '../cluster/metadata-view.ts'
+import { type ClientMetric, readClientMetrics, TelemetryError } from './otlp.ts'
+import { type ClientProperties, isWanted, type Subscription, subscriptionOf } from './subscription.ts'
+
+interface Options {
+  readonly clock: Clock
+  readonly metrics: Metrics
+  readonly metadata: MetadataView
+  readonly maxBytes: number
+}
+
+/** A client that asks or reports. */
+export interface TelemetryClient {
+  readonly instanceId: Uuid
+  readonly properties: ClientProperties
+}
+
+interface Instance {
+  subscription: Subscription
+  askedAtMs: number
+  pushedAtMs: number
+  isTerminating: boolean
+  /** True if the last answer was an error after which the client asks again at once. */
+  mayAskAgain: boolean
+  readonly series: Map<string, { value: number }>
+  /** Forgets the client when it has sent nothing for some time. */
+  timer: Timer | null
+}
+
+interface Report {
+  readonly subscriptionId: number
+  readonly terminating: boolean
+  readonly compressionType: number
+  readonly metrics: Buffer
+}
+
+/** Anybody may report. So the number of clients, and of all their values together, has a limit. The oldest client makes room for a new one. */
+const MAX_INSTANCES = 2000
+const MAX_SERIES = 20_000
+/** Names and labels come from clients, and use memory. */
+const MAX_KEY_LENGTH = 1000
+const NEVER = -Infinity
+const HIGHEST_CODEC = 4
+
+export class ClientTelemetry {
+  readonly #options: Options
+  readonly #instances = new Map<Uuid, Instance>()
+  #series = 0
+
+  constructor(options: Options) {
+    this.#options = options
+  }
+
+  get maxBytes(): number {
+    return this.#options.maxBytes
+  }
+
+  /** The client asks what it should report. Returns an error code if it asks too often. */
+  subscribe(client: TelemetryClient): Subscription | number {
+    const instance = this.#instance(client)
+    const nowMs = this.#options.clock.monotonic()
+    const idleMs = nowMs - Math.max(instance.askedAtMs, instance.pushedAtMs)
+    if (idleMs < instance.subscription.intervalMs && !instance.mayAskAgain) return ErrorCode.THROTTLING_QUOTA_EXCEEDED
+    instance.subscription = this.#subscriptionOf(client)
+    instance.askedAtMs = nowMs
+    instance.mayAskAgain = false
+    this.#expireLater(client.instanceId, instance)
+    return instance.subscription
+  }
+
+  /** Takes a report. Returns an error code. */
+  push(client: TelemetryClient, report: Report): number {
+    if (client.instanceId === ZERO_UUID) return ErrorCode.INVALID_REQUEST
+    const instance = this.#instance(client)
+    if (instance.isTerminating) return ErrorCode.INVALID_REQUEST
+    const nowMs = this.#options.clock.monotonic()
+    const isEarly =
+      instance.askedAtMs <= instance.pushedAtMs && nowMs - instance.pushedAtMs < instance.subscription.intervalMs
+    if (isEarly && !report.terminating) return ErrorCode.THROTTLING_QUOTA_EXCEEDED
+    instance.pushedAtMs = nowMs
+    instance.isTerminating = report.terminating
+    this.#expireLater(client.instanceId, instance)
+    const errorCode = this.#take(client, instance, report)
+    instance.mayAskAgain =
+      errorCode === ErrorCode.UNKNOWN_SUBSCRIPTION_ID || errorCode === ErrorCode.UNSUPPORTED_COMPRESSION_TYPE
+    return errorCode
+  }
+
+  close(): void {
+    for (const { timer } of this.#instances.values()) timer?.cancel()
+    this.#instances.clear()
+  }
+
+  #take(client: TelemetryClient, instance: Instance, { subscriptionId, compressionType, metrics }: Report): number {
+    const subscription = this.#subscriptionOf(client)
+    if (subscriptionId !== subscription.id) return ErrorCode.UNKNOWN_SUBSCRIPTION_ID
+    if (compressionType < 0 || compressionType > HIGHEST_CODEC) return ErrorCode.UNSUPPORTED_COMPRESSION_TYPE
+    if (metrics.length > this.maxBytes) return ErrorCode.TELEMETRY_TOO_LARGE
+    try {
+      const data = decompress(
+        compressionType,
+        metrics,
+        Math.min(decompressionLimit(metrics.length), 10 * this.maxBytes),
+      )
+      for (const metric of readClientMetrics(data)) {
+        if (isWanted(subscription, metric.name)) this.#show(client, instance, metric)
+      }
+      return ErrorCode.NONE
+    } catch (error) {
+      if (error instanceof TelemetryError) return ErrorCode.INVALID_RECORD
+      if ((error as Error).name !== 'CompressionError') throw error
+      return (error as CompressionError).tooLarge ? ErrorCode.TELEMETRY_TOO_LARGE : ErrorCode.INVALID_RECORD
+    }
+  }
+
+  #show({ instanceId, properties }: TelemetryClient, instance: Instance, metric: ClientMetric): void {
+    const { value, isDelta } = metric
+    const name = shownName(metric.name)
+    const labels = Object.fromEntries(Object.entries(metric.labels).map(([label, text]) => [safeName(label), text]))
+    for (const label of ['', '__name__']) {
+      if (label in labels) throw new TelemetryError(`Prometheus does not accept the label "${label}"`)
+    }
+    const clientId = properties['client_id'] ?? ''
+    const key = JSON.stringify([name, labels])
+    if (key.length + clientId.length > MAX_KEY_LENGTH) return
+    let series = instance.series.get(key)
+    if (series === undefined) {
+      if (this.#series >= MAX_SERIES) return
+      this.#series++
+      series = { value: 0 }
+      instance.series.set(key, series)
+      const tags = { ...labels, client_id: clientId, client_instance_id: instanceId }
+      const shown = series
+      this.#options.metrics.gauge({ group: '', type: '', name, tags }, () => shown.value)
+    }
+    series.value = isDelta ? series.value + value : value
+  }
+
+  #instance(client: TelemetryClient): Instance {
+    let instance = this.#instances.get(client.instanceId)
+    if (instance !== undefined) return instance
+    if (this.#instances.size >= MAX_INSTANCES) this.#forget(this.#instances.keys().next().value!)
+    instance = {
+      subscription: this.#subscriptionOf(client),
+      askedAtMs: NEVER,
+      pushedAtMs: NEVER,
+      isTerminating: false,
+      mayAskAgain: false,
+      series: new Map(),
+      timer: null,
+    }
+    this.#instances.set(client.instanceId, instance)
+    this.#expireLater(client.instanceId, instance)
+    return instance
+  }
+
+  #subscriptionOf({ instanceId, properties }: TelemetryClient): Subscription {
+    const { newest, configs } = this.#options.metadata
+    return subscriptionOf(instanceId, properties, newest, configs)
+  }
+
+  #expireLater(id: Uuid, instance: Instance): void {
+    instance.timer?.cancel()
+    instance.timer = this.#options.clock.schedule(3 * instance.subscription.intervalMs, () => this.#forget(id))
+  }
+
+  #forget(id: Uuid): void {
+    const { timer, series } = this.#instances.get(id)!
+    timer?.cancel()
+    this.#instances.delete(id)
+    if (series.size === 0) return
+    this.#series -= series.size
+    this.#options.metrics.remove({ client_instance_id: id })
+  }
+}
+
+/** All metrics of Kafka's clients begin with `org`. The prefix of others keeps them apart from the metrics of the broker. */
+function shownName(name: string): string {
+  return safeName(name.startsWith('org.') ? name : `client.${name}`).toLowerCase()
+}
+
+/** Prometheus refuses the whole page if a name has other characters, or if a label occurs twice. */
+function safeName(name: string): string {
+  return name.replace(/^(?=\d)|\W/g, '_')
+}

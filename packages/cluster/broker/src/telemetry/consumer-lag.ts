@@ -1,0 +1,112 @@
+/**
+ * How far consumer groups are behind, under the names of kafka_exporter. A broker shows the partitions that it leads, because it has their records. It asks
+ * all coordinators for the committed offsets, but only while somebody reads the metrics.
+ */
+import type { MetricSample, Timer } from '@ottla/base'
+import type { PartitionLog } from '@ottla/log'
+import { ErrorCode, ListGroupsRequestType, maxTimestampOf, OffsetFetchRequestType } from '@ottla/protocol'
+import type { Broker } from '../broker.ts'
+import { copyBatches } from '../fetch/copy-batches.ts'
+
+const REFRESH_MS = 5000
+/** Prometheus reads the metrics at least once a minute. */
+const UNREAD_MS = 90_000
+/** The first version for several groups, and the last one with the names of topics. */
+const FIRST_VERSION = 8
+const BY_NAME = { ...OffsetFetchRequestType, maxVersion: 9 }
+
+interface Committed {
+  readonly groupId: string
+  readonly topic: string
+  readonly partition: number
+  readonly offset: number
+}
+
+export class ConsumerLag {
+  readonly #broker: Broker
+  #samples: readonly MetricSample[] = []
+  #readAt = 0
+  #timer: Timer | null = null
+  #closed = false
+
+  constructor(broker: Broker) {
+    this.#broker = broker
+    broker.metrics.source(() => this.#read())
+  }
+
+  close(): void {
+    this.#closed = true
+    this.#timer?.cancel()
+  }
+
+  #read(): readonly MetricSample[] {
+    const { clock } = this.#broker
+    this.#readAt = clock.monotonic()
+    this.#timer ??= clock.schedule(0, () => void this.#refresh())
+    return this.#samples
+  }
+
+  async #refresh(): Promise<void> {
+    const { clock, logger } = this.#broker
+    try {
+      this.#samples = await this.#measure()
+    } catch (error) {
+      // Another broker may just be stopping. The old values would hide that nobody knows the lag.
+      this.#samples = []
+      logger.log('debug', 'the lag of consumer groups is unknown for now', { error })
+    }
+    const isRead = clock.monotonic() - this.#readAt < UNREAD_MS
+    this.#timer = isRead && !this.#closed ? clock.schedule(REFRESH_MS, () => void this.#refresh()) : null
+  }
+
+  async #measure(): Promise<MetricSample[]> {
+    const { metadata, replicas, clock } = this.#broker
+    const live = [...metadata.image.cluster.brokers.values()].filter(({ fenced }) => !fenced)
+    const committed = (await Promise.all(live.map(({ id }) => this.#committedAt(id)))).flat()
+    const samples: MetricSample[] = []
+    for (const { groupId, topic, partition, offset } of committed) {
+      const replica = replicas.findByName(topic, partition)
+      if (typeof replica === 'number' || !replica.isLeader || replica.log === null) continue
+      const { log } = replica
+      // Records before the start are deleted, so they do not count.
+      const next = Math.max(offset, log.logStartOffset)
+      const lag = Math.max(0, log.highWatermark - next)
+      const writtenAt = lag === 0 ? null : await timestampAt(log, next)
+      const tags = { consumergroup: groupId, topic, partition: String(partition) }
+      const add = (group: string, name: string, value: number): void => {
+        samples.push({ id: { group, type: 'consumergroup', name, tags }, kind: 'gauge', value })
+      }
+      add('kafka', 'current_offset', offset)
+      add('kafka', 'lag', lag)
+      add('ottla', 'lag_seconds', writtenAt === null ? 0 : Math.max(0, clock.now() - writtenAt) / 1000)
+    }
+    return samples
+  }
+
+  /** The committed offsets of all groups that the broker coordinates. */
+  async #committedAt(brokerId: number): Promise<Committed[]> {
+    const { peers } = this.#broker
+    const listed = await peers.request(brokerId, ListGroupsRequestType, ListGroupsRequestType.create(), 0)
+    const groups = listed.groups
+      .filter(({ protocolType }) => protocolType !== 'share' && protocolType !== 'connect')
+      .map(({ groupId }) => ({ groupId, memberId: null, memberEpoch: -1, topics: null, unknownTags: null }))
+    if (groups.length === 0) return []
+    const answer = await peers.request(brokerId, BY_NAME, OffsetFetchRequestType.create({ groups }), FIRST_VERSION)
+    return answer.groups.flatMap(({ groupId, topics }) =>
+      topics.flatMap(({ name: topic, partitions }) =>
+        partitions
+          .filter(({ errorCode, committedOffset }) => errorCode === ErrorCode.NONE && committedOffset >= 0n)
+          .map(({ partitionIndex, committedOffset }) => {
+            return { groupId, topic, partition: partitionIndex, offset: Number(committedOffset) }
+          }),
+      ),
+    )
+  }
+}
+
+/** The time of the batch that contains the offset, in ms. null if there is no batch. */
+async function timestampAt(log: PartitionLog, offset: number): Promise<number | null> {
+  const bytes = await copyBatches(log, offset, 1)
+  const timestamp = bytes === null || bytes.length === 0 ? -1 : maxTimestampOf(bytes, 0)
+  return timestamp < 0 ? null : timestamp
+}

@@ -1,0 +1,130 @@
+/**
+ * A partition takes the first record of a transaction only if the coordinator knows that the partition belongs to it (KIP-890). Otherwise the
+ * partition would get no marker, and consumers with read_committed would wait for ever.
+ *
+ * Newer clients let the leader tell the coordinator (`adds`). Older clients tell it themselves, and the leader only checks.
+ */
+import { sleep } from '@ottla/base'
+import { contains, type ProducerIdentity, type TopicPartitions } from '@ottla/coordinator'
+import { UnsupportedRequestError } from '@ottla/net'
+import {
+  type AddPartitionsToTxnRequestAddPartitionsToTxnTransaction,
+  AddPartitionsToTxnRequestType,
+  type AddPartitionsToTxnResponseAddPartitionsToTxnResult,
+  createAddPartitionsToTxnRequest,
+  createAddPartitionsToTxnRequestAddPartitionsToTxnTopic,
+  createAddPartitionsToTxnRequestAddPartitionsToTxnTransaction,
+  ErrorCode,
+} from '@ottla/protocol'
+import type { Broker } from '../broker.ts'
+import { Batched } from '../cluster/batched.ts'
+import { TRANSACTION_TOPIC } from '../coordinators/internal-topics.ts'
+
+export interface JoinRequest {
+  readonly transactionalId: string
+  readonly producer: ProducerIdentity
+  readonly partitions: TopicPartitions
+  readonly adds: boolean
+}
+
+/** The result for each partition: NONE or an error code. */
+export type JoinResult = (topic: string, index: number) => number
+
+type Asked = AddPartitionsToTxnRequestAddPartitionsToTxnTransaction
+type Answer = AddPartitionsToTxnResponseAddPartitionsToTxnResult
+
+/** Brokers use AddPartitionsToTxn from this version on. */
+const FOR_BROKERS = 4
+/** The transaction version of clients that let the leader add their partitions. */
+const WITH_IMPLICIT_PARTITIONS = 2
+
+export class TransactionGate {
+  readonly #broker: Broker
+  readonly #byCoordinator = new Map<number, Batched<Asked, Answer | null>>()
+
+  constructor(broker: Broker) {
+    this.#broker = broker
+  }
+
+  async join(request: JoinRequest): Promise<JoinResult> {
+    const { transactionalId } = request
+    const { coordinators, metadata, id } = this.#broker
+    const index = coordinators.transactions.partitionFor(transactionalId)
+    const coordinator = metadata.image.topics.topic(TRANSACTION_TOPIC)?.partitions.get(index)?.leader ?? -1
+    if (coordinator < 0) return () => ErrorCode.COORDINATOR_NOT_AVAILABLE
+    return coordinator === id ? await this.#askHere(request) : await this.#askUntilReady(coordinator, request)
+  }
+
+  /** Asks again while the last transaction of the producer is being completed. This usually takes a few milliseconds. */
+  async #askUntilReady(coordinator: number, request: JoinRequest): Promise<JoinResult> {
+    const { clock, config } = this.#broker
+    const deadline = clock.monotonic() + config.number('add.partitions.to.txn.retry.backoff.max.ms')
+    for (;;) {
+      const result = await this.#askAt(coordinator, request)
+      const isBusy = Array.from(request.partitions).some(([topic, indexes]) =>
+        indexes.some((index) => result(topic, index) === ErrorCode.CONCURRENT_TRANSACTIONS),
+      )
+      if (!isBusy || clock.monotonic() >= deadline) return result
+      await sleep(clock, config.number('add.partitions.to.txn.retry.backoff.ms'))
+    }
+  }
+
+  async #askHere({ transactionalId, producer, partitions, adds }: JoinRequest): Promise<JoinResult> {
+    const { transactions } = this.#broker.coordinators
+    if (adds) {
+      const error = await transactions.addPartitions(transactionalId, producer, partitions, WITH_IMPLICIT_PARTITIONS)
+      return () => error
+    }
+    const result = await transactions.verifyPartitions(transactionalId, producer, partitions)
+    if (typeof result === 'number') return () => result
+    return (topic, index) => (contains(result, topic, index) ? ErrorCode.TRANSACTION_ABORTABLE : ErrorCode.NONE)
+  }
+
+  async #askAt(coordinator: number, request: JoinRequest): Promise<JoinResult> {
+    const { transactionalId, producer, partitions, adds } = request
+    const asked = createAddPartitionsToTxnRequestAddPartitionsToTxnTransaction({
+      transactionalId,
+      ...producer,
+      verifyOnly: !adds,
+      topics: Array.from(partitions, ([name, indexes]) =>
+        createAddPartitionsToTxnRequestAddPartitionsToTxnTopic({ name, partitions: [...indexes] }),
+      ),
+    })
+    try {
+      const answer = await this.#batchedFor(coordinator).add(asked)
+      if (answer === null) return () => ErrorCode.NETWORK_EXCEPTION
+      return (topic, index) =>
+        answer.topicResults
+          .find(({ name }) => name === topic)
+          ?.resultsByPartition.find(({ partitionIndex }) => partitionIndex === index)?.partitionErrorCode ??
+        ErrorCode.NONE
+    } catch (error) {
+      // Brokers before Kafka 3.6 cannot check. Their clients have always told the coordinator themselves.
+      if (error instanceof UnsupportedRequestError && !adds) return () => ErrorCode.NONE
+      return () => ErrorCode.NETWORK_EXCEPTION
+    }
+  }
+
+  #batchedFor(coordinator: number): Batched<Asked, Answer | null> {
+    let batched = this.#byCoordinator.get(coordinator)
+    if (batched === undefined) {
+      batched = new Batched(async (transactions) => await this.#send(coordinator, transactions))
+      this.#byCoordinator.set(coordinator, batched)
+    }
+    return batched
+  }
+
+  /** A request may name each transactional id only once. The answer is null for the others, and the caller must ask again. */
+  async #send(coordinator: number, transactions: readonly Asked[]): Promise<(Answer | null)[]> {
+    const once = new Map(transactions.toReversed().map((asked) => [asked.transactionalId, asked]))
+    const request = createAddPartitionsToTxnRequest({ transactions: [...once.values()] })
+    const { peers } = this.#broker
+    const answer = await peers.request(coordinator, AddPartitionsToTxnRequestType, request, FOR_BROKERS)
+    if (answer.errorCode !== ErrorCode.NONE) return transactions.map(() => null)
+    return transactions.map((asked) =>
+      once.get(asked.transactionalId) === asked
+        ? (answer.resultsByTransaction.find(({ transactionalId }) => transactionalId === asked.transactionalId) ?? null)
+        : null,
+    )
+  }
+}

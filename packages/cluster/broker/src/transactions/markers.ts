@@ -1,0 +1,175 @@
+/**
+ * Markers tell a partition that a producer's transaction is committed or aborted. The transaction coordinator sends them to the leaders.
+ * Markers for this broker itself go the same way, without the network.
+ */
+import type { TopicPartitions, WriteMarkers } from '@ottla/coordinator'
+import {
+  createWriteTxnMarkersRequest,
+  createWriteTxnMarkersRequestWritableTxnMarker,
+  createWriteTxnMarkersRequestWritableTxnMarkerTopic,
+  createWriteTxnMarkersResponseWritableTxnMarkerPartitionResult,
+  createWriteTxnMarkersResponseWritableTxnMarkerResult,
+  createWriteTxnMarkersResponseWritableTxnMarkerTopicResult,
+  ErrorCode,
+  WriteTxnMarkersRequestType,
+  type WriteTxnMarkersRequestWritableTxnMarker,
+  type WriteTxnMarkersResponseWritableTxnMarkerResult,
+} from '@ottla/protocol'
+import type { EndTransaction } from '@ottla/state-machine'
+import type { Broker } from '../broker.ts'
+import { Batched } from '../cluster/batched.ts'
+import { GROUP_TOPIC } from '../coordinators/internal-topics.ts'
+import { ACKS_ALL } from '../replication/partition.ts'
+
+type Marker = WriteTxnMarkersRequestWritableTxnMarker
+type MarkerResult = WriteTxnMarkersResponseWritableTxnMarkerResult
+
+/** Writes a marker to partitions of this broker. Resolves when each of them has committed it or has refused it. */
+export async function writeMarker(broker: Broker, marker: Marker): Promise<MarkerResult> {
+  const { producerId, producerEpoch, transactionResult: committed, coordinatorEpoch, transactionVersion } = marker
+  const end = { producerId, producerEpoch, committed, coordinatorEpoch, transactionVersion }
+  const topics = await Promise.all(
+    marker.topics.map(async ({ name, partitionIndexes }) =>
+      createWriteTxnMarkersResponseWritableTxnMarkerTopicResult({
+        name,
+        partitions: await Promise.all(
+          partitionIndexes.map(async (partitionIndex) =>
+            createWriteTxnMarkersResponseWritableTxnMarkerPartitionResult({
+              partitionIndex,
+              errorCode: await writeTo(broker, name, partitionIndex, end),
+            }),
+          ),
+        ),
+      }),
+    ),
+  )
+  return createWriteTxnMarkersResponseWritableTxnMarkerResult({ producerId, topics })
+}
+
+/** Resolves to NONE or an error code. */
+async function writeTo(broker: Broker, topic: string, index: number, end: EndTransaction): Promise<number> {
+  const partition = broker.replicas.findByName(topic, index)
+  if (typeof partition === 'number') return partition
+  if (topic === GROUP_TOPIC) return forPartitions(await broker.coordinators.groups.endTransaction(index, end))
+  const result = partition.appendMarker(end)
+  if (typeof result === 'number') return result
+  if (result.errorCode !== ErrorCode.NONE) return result.errorCode
+  return await new Promise((resolve) => partition.whenAcknowledged(result.lastOffset, ACKS_ALL, resolve))
+}
+
+/** Kafka's transaction coordinators expect the errors of a partition, not of a group coordinator. */
+function forPartitions(errorCode: number): number {
+  switch (errorCode) {
+    case ErrorCode.NOT_COORDINATOR:
+    case ErrorCode.COORDINATOR_NOT_AVAILABLE:
+    case ErrorCode.COORDINATOR_LOAD_IN_PROGRESS:
+      return ErrorCode.NOT_LEADER_OR_FOLLOWER
+    default:
+      return errorCode
+  }
+}
+
+/** Sends markers to the leaders of partitions, for the transaction coordinator of this broker. */
+export class MarkerSender {
+  readonly #broker: Broker
+  readonly #byLeader = new Map<number, Batched<Marker, MarkerResult>>()
+
+  constructor(broker: Broker) {
+    this.#broker = broker
+  }
+
+  readonly write: WriteMarkers = async (end, partitions) => {
+    const { leaders, left } = await this.#leadersOf(partitions)
+    await Promise.all(
+      Array.from(leaders, async ([leader, topics]) => {
+        for (const [topic, index] of await this.#writeAt(leader, end, topics)) add(left, topic, index)
+      }),
+    )
+    return left
+  }
+
+  /** `left` has the partitions without a leader, for the next attempt. Partitions of deleted topics need no marker. */
+  async #leadersOf(
+    partitions: TopicPartitions,
+  ): Promise<{ leaders: Map<number, Map<string, number[]>>; left: Map<string, number[]> }> {
+    const { metadata } = this.#broker
+    // This broker may not know a new topic yet.
+    const isMissing = [...partitions.keys()].some((topic) => metadata.image.topics.topic(topic) === undefined)
+    if (isMissing) await metadata.caughtUp()
+    const leaders = new Map<number, Map<string, number[]>>()
+    const left = new Map<string, number[]>()
+    for (const [topic, indexes] of partitions) {
+      const known = metadata.image.topics.topic(topic)
+      for (const index of indexes) {
+        const leader = known?.partitions.get(index)?.leader
+        if (leader === undefined) continue
+        let topics = leader < 0 ? left : leaders.get(leader)
+        if (topics === undefined) leaders.set(leader, (topics = new Map<string, number[]>()))
+        add(topics, topic, index)
+      }
+    }
+    return { leaders, left }
+  }
+
+  /** Resolves to the partitions that must be tried again. */
+  async #writeAt(leader: number, end: EndTransaction, topics: TopicPartitions): Promise<[string, number][]> {
+    const marker = createWriteTxnMarkersRequestWritableTxnMarker({
+      producerId: end.producerId,
+      producerEpoch: end.producerEpoch,
+      transactionResult: end.committed,
+      coordinatorEpoch: end.coordinatorEpoch,
+      transactionVersion: end.transactionVersion ?? 0,
+      topics: Array.from(topics, ([name, partitionIndexes]) =>
+        createWriteTxnMarkersRequestWritableTxnMarkerTopic({ name, partitionIndexes: [...partitionIndexes] }),
+      ),
+    })
+    try {
+      const result = await (leader === this.#broker.id
+        ? writeMarker(this.#broker, marker)
+        : this.#batchedFor(leader).add(marker))
+      return result.topics.flatMap(({ name, partitions }) =>
+        partitions
+          .filter(({ errorCode }) => !this.#isDone(errorCode, name, end))
+          .map(({ partitionIndex }): [string, number] => [name, partitionIndex]),
+      )
+    } catch (error) {
+      this.#broker.logger.log('debug', 'the markers of a transaction did not reach a broker', { broker: leader, error })
+      return Array.from(topics).flatMap(([topic, indexes]) => indexes.map((index): [string, number] => [topic, index]))
+    }
+  }
+
+  #isDone(errorCode: number, topic: string, { producerId, producerEpoch }: EndTransaction): boolean {
+    if (errorCode === ErrorCode.NONE) return true
+    if (errorCode !== ErrorCode.INVALID_PRODUCER_EPOCH && errorCode !== ErrorCode.TRANSACTION_COORDINATOR_FENCED) {
+      return false
+    }
+    // The partition already has a marker with a newer epoch, for example from an administrator. So the transaction has ended there.
+    const fields = { topic, producerId, producerEpoch, errorCode }
+    this.#broker.logger.log(
+      'warn',
+      'a partition refused the marker of a transaction, because it already has a newer marker',
+      fields,
+    )
+    return true
+  }
+
+  #batchedFor(leader: number): Batched<Marker, MarkerResult> {
+    let batched = this.#byLeader.get(leader)
+    if (batched === undefined) {
+      batched = new Batched(async (markers) => {
+        const request = createWriteTxnMarkersRequest({ markers: [...markers] })
+        const { markers: results } = await this.#broker.peers.request(leader, WriteTxnMarkersRequestType, request, 1)
+        // Kafka's brokers may answer in another order.
+        return markers.map(({ producerId }) => results.find((result) => result.producerId === producerId)!)
+      })
+      this.#byLeader.set(leader, batched)
+    }
+    return batched
+  }
+}
+
+function add(partitions: Map<string, number[]>, topic: string, index: number): void {
+  const indexes = partitions.get(topic)
+  if (indexes === undefined) partitions.set(topic, [index])
+  else indexes.push(index)
+}

@@ -1,0 +1,158 @@
+import { OPERATION_CODES, type Operation } from '@ottla/dispatch'
+import { SimRandom } from '@ottla/io-sim'
+import { MetadataDelta, MetadataImage, type StandardAcl } from '@ottla/metadata'
+import { createAccessControlEntryRecord, metadataRecord } from '@ottla/protocol'
+import { describe, expect, it } from 'vitest'
+import { AclOperation, PatternType, PermissionType, ResourceType } from './codes.ts'
+import { StandardAuthorizer } from './standard-authorizer.ts'
+
+const ALICE = { principal: 'User:alice', clientHost: '::1' }
+
+const acl = (operation: Operation | 'ALL', more: Partial<StandardAcl> = {}): StandardAcl => ({
+  resourceType: ResourceType.TOPIC,
+  resourceName: 'orders',
+  patternType: PatternType.LITERAL,
+  principal: 'User:alice',
+  host: '*',
+  operation: operation === 'ALL' ? AclOperation.ALL : OPERATION_CODES[operation],
+  permissionType: PermissionType.ALLOW,
+  ...more,
+})
+const DENY = { permissionType: PermissionType.DENY }
+const prefix = (resourceName: string): Partial<StandardAcl> => ({ resourceName, patternType: PatternType.PREFIXED })
+
+function authorizer(acls: readonly StandardAcl[], more = {}): StandardAuthorizer {
+  const delta = new MetadataDelta(MetadataImage.EMPTY)
+  for (const [at, one] of acls.entries()) {
+    const id = Buffer.alloc(16, at + 1).toString('base64url')
+    delta.replay(metadataRecord('AccessControlEntryRecord', 0, createAccessControlEntryRecord({ id, ...one })))
+  }
+  const image = delta.apply({ ...MetadataImage.EMPTY.provenance, lastContainedOffset: 9 })
+  return new StandardAuthorizer({ image: () => image, superUsers: new Set(), allowsWithoutAcl: false, ...more })
+}
+
+/** The operations on the topic `orders` that alice may do. */
+function allowed(acls: readonly StandardAcl[]): string[] {
+  const rules = authorizer(acls)
+  const all = Object.keys(OPERATION_CODES) as Operation[]
+  return all.filter((operation) => rules.authorize(ALICE, operation, 'TOPIC', ['orders']).has('orders'))
+}
+
+describe('StandardAuthorizer', () => {
+  it.each<[string, StandardAcl[], string[]]>([
+    ['nothing without an ACL', [], []],
+    ['READ includes DESCRIBE', [acl('READ')], ['READ', 'DESCRIBE']],
+    ['ALTER_CONFIGS includes DESCRIBE_CONFIGS', [acl('ALTER_CONFIGS')], ['DESCRIBE_CONFIGS', 'ALTER_CONFIGS']],
+    ['an ACL that denies DESCRIBE wins over READ', [acl('READ'), acl('DESCRIBE', DENY)], ['READ']],
+    ['an ACL that denies READ leaves DESCRIBE', [acl('DESCRIBE'), acl('READ', DENY)], ['DESCRIBE']],
+    [
+      'a prefix and all names',
+      [acl('READ', prefix('ord')), acl('WRITE', { resourceName: '*' })],
+      ['READ', 'WRITE', 'DESCRIBE'],
+    ],
+    [
+      'another prefix, name, user, host and kind',
+      [
+        acl('READ', prefix('orders-')),
+        acl('READ', { resourceName: 'order' }),
+        acl('READ', { principal: 'User:bob' }),
+        acl('READ', { host: '10.0.0.1' }),
+        acl('READ', { resourceType: ResourceType.GROUP }),
+      ],
+      [],
+    ],
+    [
+      'everybody, from an address as Java writes it',
+      [acl('WRITE', { principal: 'User:*', host: '0:0:0:0:0:0:0:1' })],
+      ['WRITE', 'DESCRIBE'],
+    ],
+    [
+      'a prefix that is the whole name, but no other case of letters and no other type of principal',
+      [acl('WRITE', prefix('orders')), acl('READ', prefix('Ord')), acl('READ', { principal: 'Group:alice' })],
+      ['WRITE', 'DESCRIBE'],
+    ],
+  ])('S14: %s', (_name, acls, expected) => {
+    expect(allowed(acls)).toEqual(expected)
+  })
+
+  it('allows everything to super users, and a resource without ACLs to everybody if that is configured', () => {
+    const may = (rules: StandardAuthorizer, name: string) => rules.authorize(ALICE, 'READ', 'TOPIC', [name]).has(name)
+    expect(may(authorizer([acl('READ', DENY)], { superUsers: new Set(['User:alice']) }), 'orders')).toBe(true)
+    const open = authorizer([acl('READ', { principal: 'User:bob' })], { allowsWithoutAcl: true })
+    expect(may(open, 'orders')).toBe(false)
+    expect(may(open, 'other')).toBe(true)
+  })
+
+  it('S18: the name of a super user must be exactly the same', () => {
+    const rules = authorizer([], { superUsers: new Set(['User:Alice', 'User:*', 'User:ali']) })
+    expect(rules.authorize(ALICE, 'READ', 'TOPIC', ['orders']).has('orders')).toBe(false)
+  })
+
+  it('S10 S11: makes a million decisions about random ACLs like the plain rules', () => {
+    const random = new SimRandom(11)
+    const any = <T>(list: readonly T[]): T => list[Math.floor(random.float() * list.length)]!
+    const operations = Object.keys(OPERATION_CODES) as Operation[]
+    const names = ['a', 'A', 'ab', 'abc', 'abd', 'ac', 'b', 'ba', 'bab', 'c']
+    const askers = ['User:a', 'User:b'].flatMap((principal) =>
+      ['10.0.0.1', '10.0.0.2'].map((clientHost) => ({ principal, clientHost })),
+    )
+    const implied: Partial<Record<Operation, Operation[]>> = {
+      DESCRIBE: ['READ', 'WRITE', 'DELETE', 'ALTER'],
+      DESCRIBE_CONFIGS: ['ALTER_CONFIGS'],
+    }
+    const counts = { allowed: 0, refused: 0, wrong: 0 }
+    while (counts.allowed + counts.refused < 1_000_000) {
+      const acls = Array.from({ length: any([1, 3, 8, 20]) }, () =>
+        acl(any([...operations, 'ALL', 'ALL', 'READ'] as const), {
+          ...any([{ resourceName: any([...names, '*', '*']) }, prefix(any(names))]),
+          ...any([{}, {}, DENY]),
+          principal: any(['User:a', 'User:b', 'User:*']),
+          host: any(['*', '10.0.0.1']),
+        }),
+      )
+      const allowsWithoutAcl = any([true, false])
+      const rules = authorizer(acls, { allowsWithoutAcl })
+      for (const name of names) {
+        const named = acls.filter(({ patternType, resourceName: own }) =>
+          patternType === PatternType.PREFIXED ? name.startsWith(own) : own === name || own === '*',
+        )
+        for (const who of askers) {
+          const own = named.filter(
+            ({ principal, host }) =>
+              [who.principal, 'User:*'].includes(principal) && [who.clientHost, '*'].includes(host),
+          )
+          const has = (type: number, operation: Operation): boolean =>
+            own.some(
+              (one) =>
+                one.permissionType === type &&
+                (one.operation === AclOperation.ALL || one.operation === OPERATION_CODES[operation]),
+            )
+          for (const operation of operations) {
+            const isAllowed = [operation, ...(implied[operation] ?? [])].some((one) => has(PermissionType.ALLOW, one))
+            const expected = named.length === 0 ? allowsWithoutAcl : isAllowed && !has(PermissionType.DENY, operation)
+            counts[expected ? 'allowed' : 'refused']++
+            if (rules.authorize(who, operation, 'TOPIC', [name]).has(name) !== expected) counts.wrong++
+          }
+        }
+      }
+    }
+    expect(counts.wrong).toBe(0)
+    expect(Math.min(counts.allowed, counts.refused)).toBeGreaterThan(100_000)
+  })
+
+  it('allows nothing before the metadata is loaded', () => {
+    const rules = authorizer([], { allowsWithoutAcl: true, image: () => MetadataImage.EMPTY })
+    expect(rules.authorize(ALICE, 'READ', 'TOPIC', ['orders']).has('orders')).toBe(false)
+    expect(rules.authorizeAny(ALICE, 'READ', 'TOPIC')).toBe(false)
+  })
+
+  it.each<[string, StandardAcl[], boolean]>([
+    ['one name', [acl('WRITE')], true],
+    ['one name that is denied', [acl('WRITE'), acl('WRITE', DENY)], false],
+    ['a name below a denied prefix', [acl('WRITE'), acl('ALL', { ...prefix('o'), ...DENY })], false],
+    ['a prefix with one denied name', [acl('WRITE', prefix('orders')), acl('WRITE', DENY)], true],
+    ['all names are denied', [acl('WRITE'), acl('WRITE', { resourceName: '*', ...DENY })], false],
+  ])('any topic: %s', (_name, acls, expected) => {
+    expect(authorizer(acls).authorizeAny(ALICE, 'WRITE', 'TOPIC')).toBe(expected)
+  })
+})

@@ -1,0 +1,84 @@
+/** Runs the controller of a node. It is active while this node leads the quorum. Each term gets a new shard. */
+import type { Clock, Logger, Random } from '@ottla/base'
+import { ErrorCode, type MetadataRecord } from '@ottla/protocol'
+import { AppendError, type ReplicatedLog, Runtime } from '@ottla/state-machine'
+import { Controller } from './controller.ts'
+import type { ControllerOptions } from './options.ts'
+import { ControllerShard } from './shard.ts'
+
+export interface ControllerTermsOptions {
+  readonly options: ControllerOptions
+  readonly clock: Clock
+  readonly random: Random
+  readonly logger: Logger
+  /** The controller of this term has failed. End the term: the next one will load a new shard. */
+  readonly onFailure: (term: ReplicatedLog<MetadataRecord>, error: Error) => void
+}
+
+type ControllerRuntime = Runtime<MetadataRecord, ControllerShard>
+
+export class ControllerTerms {
+  readonly #options: ControllerTermsOptions
+  #active: { readonly controller: Controller; readonly runtime: ControllerRuntime } | null = null
+  #activation: Promise<void> = Promise.resolve()
+
+  constructor(options: ControllerTermsOptions) {
+    this.#options = options
+  }
+
+  /** The controller of the current term, or null if this node does not lead. It refuses requests until its log is loaded. */
+  get active(): Controller | null {
+    return this.#active?.runtime.state === 'closed' ? null : (this.#active?.controller ?? null)
+  }
+
+  /**
+   * Call it when this node becomes the leader. `term` is the log of its term. The controller replays the log, writes the first records if
+   * the log is empty, and then answers requests. When the term ends, the controller stops by itself. Waiting requests get the error
+   * NOT_CONTROLLER.
+   */
+  lead(term: ReplicatedLog<MetadataRecord>): void {
+    const { options, clock, random, logger, onFailure } = this.#options
+    this.close()
+    const runtime: ControllerRuntime = new Runtime({
+      log: term,
+      clock,
+      logger,
+      errorCodes: { loading: ErrorCode.NOT_CONTROLLER, closed: ErrorCode.NOT_CONTROLLER },
+      makeShard: (timers) => new ControllerShard(options, { timers, nextOffset: () => term.endOffset }, random),
+      onFatal: (error) => onFailure(term, error),
+    })
+    const controller = new Controller(runtime.shard, {
+      write: (operation) => runtime.write((_shard, now) => operation(now)),
+    })
+    this.#active = { controller, runtime }
+    this.#activation = activate(controller, runtime, term)
+    this.#activation.catch((error: Error) => onFailure(term, error))
+  }
+
+  /**
+   * Resolves when the controller answers requests, or when this node does not lead. Rejects if the controller of the latest term could not
+   * become active.
+   */
+  whenSettled(): Promise<void> {
+    return this.#activation
+  }
+
+  /** Waiting requests get the error NOT_CONTROLLER. Idempotent. */
+  close(): void {
+    this.#active?.runtime.close(new AppendError(ErrorCode.NOT_CONTROLLER, 'the controller is shutting down'))
+  }
+}
+
+async function activate(
+  controller: Controller,
+  runtime: ControllerRuntime,
+  term: ReplicatedLog<MetadataRecord>,
+): Promise<void> {
+  try {
+    await runtime.load()
+    await controller.activate()
+  } catch (error) {
+    // A term may end during the activation. That is not an error.
+    if (term.ended === null && runtime.state !== 'closed') throw error
+  }
+}

@@ -1,0 +1,356 @@
+import type { Random, Timeline } from '@ottla/base'
+import type { RequestContext } from '@ottla/dispatch'
+import { versionedRecord } from '@ottla/metadata'
+import {
+  type AllocateProducerIdsRequest,
+  type AllocateProducerIdsResponse,
+  type AlterClientQuotasRequest,
+  type AlterClientQuotasResponse,
+  type AlterConfigsRequest,
+  type AlterConfigsResponse,
+  type AlterPartitionReassignmentsRequest,
+  type AlterPartitionReassignmentsResponse,
+  type AlterPartitionRequest,
+  type AlterPartitionResponse,
+  type AlterUserScramCredentialsRequest,
+  type AlterUserScramCredentialsResponse,
+  type AssignReplicasToDirsRequest,
+  type AssignReplicasToDirsResponse,
+  type BrokerHeartbeatRequest,
+  type BrokerHeartbeatResponse,
+  type BrokerRegistrationRequest,
+  type BrokerRegistrationResponse,
+  type ControllerRegistrationRequest,
+  type ControllerRegistrationResponse,
+  type CreateAclsRequest,
+  type CreateAclsResponse,
+  type CreateDelegationTokenRequest,
+  type CreateDelegationTokenResponse,
+  type CreatePartitionsRequest,
+  type CreatePartitionsResponse,
+  type CreateTopicsRequest,
+  type CreateTopicsResponse,
+  createAllocateProducerIdsResponse,
+  createBrokerHeartbeatResponse,
+  createBrokerRegistrationResponse,
+  createControllerRegistrationResponse,
+  createNoOpRecord,
+  createProducerIdsRecord,
+  createUnregisterBrokerResponse,
+  createUnregisterControllerResponse,
+  type DeleteAclsRequest,
+  type DeleteAclsResponse,
+  type DeleteTopicsRequest,
+  type DeleteTopicsResponse,
+  type ElectLeadersRequest,
+  type ElectLeadersResponse,
+  type ExpireDelegationTokenRequest,
+  type ExpireDelegationTokenResponse,
+  type IncrementalAlterConfigsRequest,
+  type IncrementalAlterConfigsResponse,
+  type ListPartitionReassignmentsRequest,
+  type ListPartitionReassignmentsResponse,
+  type MetadataRecord,
+  type RenewDelegationTokenRequest,
+  type RenewDelegationTokenResponse,
+  type UnregisterBrokerRequest,
+  type UnregisterBrokerResponse,
+  type UnregisterControllerRequest,
+  type UnregisterControllerResponse,
+} from '@ottla/protocol'
+import type { Decision, Shard, ShardTimers } from '@ottla/state-machine'
+import { AclControl } from './acls/acl-control.ts'
+import { activationRecords } from './bootstrap.ts'
+import { BrokerControl } from './brokers.ts'
+import { alterClientQuotas } from './client-quotas.ts'
+import { alterConfigs, incrementalAlterConfigs } from './config-requests.ts'
+import { ConfigControl } from './configs.ts'
+import { DelegationTokenControl } from './delegation-tokens.ts'
+import { DirectoryControl } from './directories.ts'
+import { ElectionControl, MAX_BALANCED_PARTITIONS } from './elections.ts'
+import { FeatureControl, type FeatureUpdate } from './features.ts'
+import { MutationQuota } from './mutation-quota.ts'
+import type { ControllerOptions } from './options.ts'
+import { PartitionControl } from './partitions.ts'
+import { ReassignmentControl } from './reassignments.ts'
+import { alterScramCredentials } from './scram-credentials.ts'
+import { ControllerState } from './state.ts'
+import { TopicRequests } from './topic-requests.ts'
+import { TopicControl } from './topics.ts'
+
+/** A broker gets this many producer ids at once, so that it needs few requests. */
+const PRODUCER_ID_BLOCK_SIZE = 1000
+
+type Decided<T> = Decision<MetadataRecord, T>
+
+/** The part of the runtime that the shard uses. */
+export interface ControllerHost {
+  readonly timers: ShardTimers<MetadataRecord>
+  /** The offset of the first record of the current operation. */
+  nextOffset(): number
+}
+
+/**
+ * The controller as a state machine on the metadata log. Every operation returns records and an answer. Only the records change the
+ * state. All operations are synchronous. An operation throws ControllerError if it refuses the whole request.
+ */
+export class ControllerShard implements Shard<MetadataRecord> {
+  readonly state: ControllerState = new ControllerState()
+  readonly configs: ConfigControl
+  readonly #options: ControllerOptions
+  readonly #host: ControllerHost
+  readonly #brokers: BrokerControl
+  readonly #topics: TopicRequests
+  readonly #elections: ElectionControl
+  readonly #features: FeatureControl
+  readonly #reassignments: ReassignmentControl
+  readonly #directories: DirectoryControl
+  readonly #acls: AclControl
+  readonly #tokens: DelegationTokenControl
+
+  constructor(options: ControllerOptions, host: ControllerHost, random: Random) {
+    this.#options = options
+    this.#host = host
+    this.configs = new ConfigControl(this.state, options)
+    const partitions = new PartitionControl(this.state, this.configs)
+    this.#brokers = new BrokerControl(this.state, options, partitions)
+    const topics = new TopicControl(this.state, options, { configs: this.configs, partitions, random })
+    const quota = new MutationQuota(this.state, options.mutationBurstSeconds)
+    this.#topics = new TopicRequests(this.state, options, topics, quota)
+    this.#features = new FeatureControl(this.state, options)
+    this.#elections = new ElectionControl(this.state, partitions, this.#brokers)
+    this.#reassignments = new ReassignmentControl(this.state, partitions)
+    this.#acls = new AclControl(this.state, random, options.hasAuthorizer === true)
+    this.#tokens = new DelegationTokenControl(this.state, random, options.delegationTokens ?? null)
+    this.#directories = new DirectoryControl(this.state, partitions, this.#brokers)
+  }
+
+  get timeline(): Timeline {
+    return this.state.timeline
+  }
+
+  replay(offset: number, record: MetadataRecord): void {
+    this.state.replay(offset, record)
+  }
+
+  loaded(): void {
+    this.#brokers.activate()
+    for (const id of this.state.brokers.keys()) this.#extendSession(id)
+    this.#scheduleNoOp()
+    this.#scheduleTokenCheck()
+    this.#scheduleBalance(this.#options.leaderBalanceIntervalMs)
+  }
+
+  unloaded(): void {
+    this.#host.timers.cancel('no-op')
+    this.#host.timers.cancel('delegation-tokens')
+    this.#host.timers.cancel('balance')
+    for (const id of this.state.brokers.keys()) this.#host.timers.cancel(sessionKey(id))
+  }
+
+  /** Run this operation first, when the log is loaded. It writes the bootstrap records into an empty log. */
+  activate(): Decided<void> {
+    return { records: activationRecords(this.state, this.#options), reply: undefined }
+  }
+
+  createTopics(request: CreateTopicsRequest, context: RequestContext, nowMs: number): Decided<CreateTopicsResponse> {
+    const { records, response } = this.#topics.createTopics(request, context, nowMs)
+    return { records, reply: response }
+  }
+
+  deleteTopics(request: DeleteTopicsRequest, context: RequestContext, nowMs: number): Decided<DeleteTopicsResponse> {
+    const { records, response } = this.#topics.deleteTopics(request, context, nowMs)
+    return { records, reply: response }
+  }
+
+  createPartitions(
+    request: CreatePartitionsRequest,
+    context: RequestContext,
+    nowMs: number,
+  ): Decided<CreatePartitionsResponse> {
+    const { records, response } = this.#topics.createPartitions(request, context, nowMs)
+    return { records, reply: response }
+  }
+
+  incrementalAlterConfigs(
+    request: IncrementalAlterConfigsRequest,
+    context: RequestContext,
+  ): Decided<IncrementalAlterConfigsResponse> {
+    const { records, response } = incrementalAlterConfigs(this.configs, request, context)
+    return { records, reply: response }
+  }
+
+  alterConfigs(request: AlterConfigsRequest, context: RequestContext): Decided<AlterConfigsResponse> {
+    const { records, response } = alterConfigs(this.configs, request, context)
+    return { records, reply: response }
+  }
+
+  createAcls(request: CreateAclsRequest): Decided<CreateAclsResponse> {
+    const { records, response } = this.#acls.create(request)
+    return { records, reply: response }
+  }
+
+  deleteAcls(request: DeleteAclsRequest): Decided<DeleteAclsResponse> {
+    const { records, response } = this.#acls.delete(request)
+    return { records, reply: response }
+  }
+
+  alterScramCredentials(request: AlterUserScramCredentialsRequest): Decided<AlterUserScramCredentialsResponse> {
+    const { records, response } = alterScramCredentials(this.state, this.#options.cryptography, request)
+    return { records, reply: response }
+  }
+
+  alterClientQuotas(request: AlterClientQuotasRequest): Decided<AlterClientQuotasResponse> {
+    const { records, response } = alterClientQuotas(this.state, request)
+    return { records, reply: response }
+  }
+
+  createDelegationToken(
+    request: CreateDelegationTokenRequest,
+    requester: string,
+    owner: string,
+    now: number,
+  ): Decided<CreateDelegationTokenResponse> {
+    const { records, response } = this.#tokens.create(request, requester, owner, now)
+    return { records, reply: response }
+  }
+
+  renewDelegationToken(
+    request: RenewDelegationTokenRequest,
+    principal: string,
+    now: number,
+  ): Decided<RenewDelegationTokenResponse> {
+    const { records, response } = this.#tokens.renew(request, principal, now)
+    return { records, reply: response }
+  }
+
+  expireDelegationToken(
+    request: ExpireDelegationTokenRequest,
+    principal: string,
+    now: number,
+  ): Decided<ExpireDelegationTokenResponse> {
+    const { records, response } = this.#tokens.expire(request, principal, now)
+    return { records, reply: response }
+  }
+
+  electLeaders(request: ElectLeadersRequest): Decided<ElectLeadersResponse> {
+    const { records, response } = this.#elections.electLeaders(request)
+    return { records, reply: response }
+  }
+
+  updateFeatures(updates: readonly FeatureUpdate[], validateOnly: boolean): Decided<void> {
+    const records = this.#features.update(updates)
+    return { records: validateOnly ? [] : records, reply: undefined }
+  }
+
+  alterPartition(request: AlterPartitionRequest, apiVersion: number): Decided<AlterPartitionResponse> {
+    const { records, response } = this.#elections.alterPartition(request, apiVersion)
+    return { records, reply: response }
+  }
+
+  alterPartitionReassignments(
+    request: AlterPartitionReassignmentsRequest,
+  ): Decided<AlterPartitionReassignmentsResponse> {
+    const { records, response } = this.#reassignments.alter(request)
+    return { records, reply: response }
+  }
+
+  listPartitionReassignments(request: ListPartitionReassignmentsRequest): Decided<ListPartitionReassignmentsResponse> {
+    return { records: [], reply: this.#reassignments.list(request) }
+  }
+
+  assignReplicasToDirs(request: AssignReplicasToDirsRequest): Decided<AssignReplicasToDirsResponse> {
+    const { records, response } = this.#directories.assign(request)
+    return { records, reply: response }
+  }
+
+  registerBroker(request: BrokerRegistrationRequest): Decided<BrokerRegistrationResponse> {
+    const { records, brokerEpoch } = this.#brokers.register(request, this.#host.nextOffset())
+    this.#extendSession(request.brokerId, brokerEpoch)
+    return { records, reply: createBrokerRegistrationResponse({ brokerEpoch }) }
+  }
+
+  brokerHeartbeat(request: BrokerHeartbeatRequest): Decided<BrokerHeartbeatResponse> {
+    const decided = this.#brokers.heartbeat(request, this.#host.nextOffset())
+    const { records, isCaughtUp, isFenced, shouldShutDown } = decided
+    this.#extendSession(request.brokerId)
+    const reply = createBrokerHeartbeatResponse({ isCaughtUp, isFenced, shouldShutDown })
+    return { records, reply }
+  }
+
+  unregisterBroker(request: UnregisterBrokerRequest): Decided<UnregisterBrokerResponse> {
+    return { records: this.#brokers.unregister(request.brokerId), reply: createUnregisterBrokerResponse() }
+  }
+
+  /** The process of the broker has ended. Its partitions get other leaders before its session runs out. */
+  fenceDeadBroker(brokerId: number, epoch: number): Decided<void> {
+    return { records: this.#brokers.fenceDead(brokerId, epoch), reply: undefined }
+  }
+
+  registerController(request: ControllerRegistrationRequest): Decided<ControllerRegistrationResponse> {
+    return { records: this.#brokers.registerController(request), reply: createControllerRegistrationResponse() }
+  }
+
+  unregisterController(request: UnregisterControllerRequest): Decided<UnregisterControllerResponse> {
+    return {
+      records: this.#brokers.unregisterController(request.controllerId),
+      reply: createUnregisterControllerResponse(),
+    }
+  }
+
+  allocateProducerIds(request: AllocateProducerIdsRequest): Decided<AllocateProducerIdsResponse> {
+    const { brokerId, brokerEpoch } = request
+    this.#brokers.checkEpoch(brokerId, brokerEpoch)
+    const producerIdStart = this.state.nextProducerId
+    const nextProducerId = producerIdStart + PRODUCER_ID_BLOCK_SIZE
+    const record = createProducerIdsRecord({ brokerId, brokerEpoch, nextProducerId })
+    return {
+      records: [versionedRecord('ProducerIdsRecord', record, this.state.metadataVersion)],
+      reply: createAllocateProducerIdsResponse({ producerIdStart, producerIdLen: PRODUCER_ID_BLOCK_SIZE }),
+    }
+  }
+
+  #extendSession(brokerId: number, epoch = this.state.brokers.get(brokerId)?.epoch ?? -1): void {
+    this.#host.timers.schedule(sessionKey(brokerId), this.#options.sessionTimeoutMs, () => ({
+      records: this.#brokers.expire(brokerId, epoch),
+      reply: undefined,
+    }))
+  }
+
+  #scheduleTokenCheck(): void {
+    const settings = this.#options.delegationTokens ?? null
+    if (settings === null) return
+    this.#host.timers.schedule('delegation-tokens', settings.checkIntervalMs, (now) => {
+      this.#scheduleTokenCheck()
+      return { records: this.#tokens.sweep(now), reply: undefined }
+    })
+  }
+
+  /** Partitions move to other leaders when a broker stops. Without this timer, the broker would lead none of them after its restart. */
+  #scheduleBalance(delayMs: number): void {
+    const { leaderBalanceIntervalMs } = this.#options
+    if (leaderBalanceIntervalMs <= 0) return
+    this.#host.timers.schedule('balance', delayMs, () => {
+      const records = this.#elections.balanceLeaders()
+      this.#scheduleBalance(records.length === MAX_BALANCED_PARTITIONS ? 0 : leaderBalanceIntervalMs)
+      return { records, reply: undefined }
+    })
+  }
+
+  /** Writes empty records regularly, so that followers and observers see that the leader still runs. */
+  #scheduleNoOp(): void {
+    const { maxIdleIntervalMs } = this.#options
+    if (maxIdleIntervalMs <= 0) return
+    this.#host.timers.schedule('no-op', maxIdleIntervalMs, () => {
+      this.#scheduleNoOp()
+      return {
+        records: [versionedRecord('NoOpRecord', createNoOpRecord(), this.state.metadataVersion)],
+        reply: undefined,
+      }
+    })
+  }
+}
+
+function sessionKey(brokerId: number): string {
+  return `session:${brokerId}`
+}

@@ -1,0 +1,464 @@
+/**
+ * The group coordinator of a broker. It takes the requests of the group APIs, finds the shard of the group id, and makes the
+ * response in the version of the request. It has one shard for each partition of `__consumer_offsets` that this broker leads.
+ */
+import type { Clock, Logger, Metrics, Random } from '@ottla/base'
+import type { MetadataDelta } from '@ottla/metadata'
+import {
+  type ConsumerGroupHeartbeatResponse,
+  createConsumerGroupDescribeResponseDescribedGroup,
+  createConsumerGroupHeartbeatResponse,
+  createDeleteGroupsResponse,
+  createDeleteGroupsResponseDeletableGroupResult,
+  createDescribeGroupsResponse,
+  createDescribeGroupsResponseDescribedGroup,
+  createHeartbeatResponse,
+  createLeaveGroupResponse,
+  createListGroupsResponse,
+  createOffsetCommitRequest,
+  createOffsetCommitRequestTopic,
+  createOffsetCommitResponse,
+  createOffsetDeleteResponse,
+  createStreamsGroupDescribeResponseDescribedGroup,
+  createStreamsGroupHeartbeatResponse,
+  createTxnOffsetCommitResponse,
+  type DeleteGroupsRequest,
+  type DeleteGroupsResponse,
+  type DescribeGroupsRequest,
+  type DescribeGroupsResponse,
+  ErrorCode,
+  type HeartbeatRequest,
+  type HeartbeatResponse,
+  type JoinGroupRequest,
+  type JoinGroupResponse,
+  type LeaveGroupRequest,
+  type LeaveGroupResponse,
+  type ListGroupsRequest,
+  type ListGroupsResponse,
+  type OffsetCommitRequest,
+  OffsetCommitRequestType,
+  type OffsetCommitResponse,
+  type OffsetDeleteRequest,
+  type OffsetDeleteResponse,
+  type OffsetFetchRequest,
+  type OffsetFetchResponse,
+  type SyncGroupRequest,
+  type SyncGroupResponse,
+  type TxnOffsetCommitRequest,
+  type TxnOffsetCommitResponse,
+} from '@ottla/protocol'
+import type { EndTransaction, ReplicatedLog } from '@ottla/state-machine'
+import { coordinatorFetchError } from './append-errors.ts'
+import type { Coordinator } from './coordinator.ts'
+import { joinError, syncError } from './group/classic/group.ts'
+import type { Outcome } from './group/classic/scope.ts'
+import type { GroupConfig } from './group/config.ts'
+import type { DescribedConsumerGroup } from './group/consumer/consumer-group.ts'
+import { loadPatterns } from './group/consumer/patterns.ts'
+import type { ConsumerHeartbeat } from './group/consumer/scope.ts'
+import type { GroupRequestContext, TopicResolver } from './group/context.ts'
+import {
+  type FetchedGroup,
+  type FetchGroup,
+  fetchFromGroup,
+  fetchGroupsOf,
+  fetchResponse,
+} from './group/fetch-response.ts'
+import { silentObserver } from './group/observer.ts'
+import { type GroupRecord, groupRecordCodec } from './group/records.ts'
+import { GroupShard } from './group/shard.ts'
+import type { StreamsReply } from './group/streams/heartbeat.ts'
+import type { StreamsHeartbeat } from './group/streams/scope.ts'
+import type { DescribedStreamsGroup } from './group/streams/streams-group.ts'
+import { commitError, mergeCommitted, mergeDeleted, resolveCommitTopics, resolveDeleteTopics } from './group/topics.ts'
+import { groupMetrics } from './group-metrics.ts'
+import { partitionFor } from './partition-for.ts'
+import { type Result, ShardHosts } from './shard-hosts.ts'
+import { ShareGroups, type ShareStateStore } from './share-groups.ts'
+
+export interface GroupCoordinatorOptions {
+  readonly config: GroupConfig
+  readonly clock: Clock
+  readonly random: Random
+  readonly logger: Logger
+  readonly metrics?: Metrics
+  /** Called when a group has a new generation whose assignment is committed. */
+  readonly onGroupStable?: (groupId: string, generation: number, memberCount: number) => void
+  readonly topics: TopicResolver
+  /** The number of partitions of `__consumer_offsets`. 0 if the topic does not exist. */
+  readonly partitionCount: () => number
+  readonly shareState: ShareStateStore
+}
+
+/** Since this version SyncGroup must contain the protocol (KIP-559). */
+const FIRST_SYNC_VERSION_WITH_PROTOCOL = 5
+/** Since this version LeaveGroup has several members, with a result for each (KIP-345). */
+const FIRST_LEAVE_VERSION_WITH_MEMBERS = 3
+/** Since this version the protocol in a JoinGroup response may be null. */
+const FIRST_JOIN_VERSION_WITH_NULL_PROTOCOL = 7
+/** Since this version TxnOffsetCommit has topic ids. */
+const FIRST_TXN_COMMIT_VERSION_WITH_TOPIC_IDS = 6
+/** Versions of OffsetCommit with topic names and with topic ids. */
+const FIRST_COMMIT_VERSION = OffsetCommitRequestType.minVersion
+const LAST_COMMIT_VERSION = OffsetCommitRequestType.maxVersion
+
+export class GroupCoordinator implements Coordinator<GroupRecord> {
+  readonly codec: typeof groupRecordCodec = groupRecordCodec
+  readonly shares: ShareGroups
+  readonly #config: GroupConfig
+  readonly #logger: Logger
+  readonly #topics: TopicResolver & { version: number }
+  readonly #partitionCount: () => number
+  readonly #hosts: ShardHosts<GroupRecord, GroupShard>
+
+  constructor(options: GroupCoordinatorOptions) {
+    this.#config = options.config
+    this.#logger = options.logger
+    this.#topics = { ...options.topics, version: 0 }
+    this.#partitionCount = options.partitionCount
+    const { config, clock, random, logger, metrics, onGroupStable = () => {} } = options
+    const observer =
+      metrics === undefined
+        ? { ...silentObserver, rebalanceCompleted: onGroupStable }
+        : groupMetrics(metrics, () => this.#hosts.shards(), onGroupStable)
+    this.#hosts = new ShardHosts({
+      clock,
+      logger,
+      makeShard: (timers, name, log) =>
+        new GroupShard({ config, timers, random: random.fork(name), logger: log, observer, topics: this.#topics }),
+    })
+    this.shares = new ShareGroups({
+      hosts: this.#hosts,
+      partitionFor: (groupId) => this.partitionFor(groupId),
+      store: options.shareState,
+      topics: options.topics,
+      logger,
+    })
+  }
+
+  /** The partition of `__consumer_offsets` whose leader is the coordinator of the group. -1 if the topic does not exist. */
+  partitionFor(groupId: string): number {
+    const count = this.#partitionCount()
+    return count === 0 ? -1 : partitionFor(groupId, count)
+  }
+
+  /** Resolves when the group's partition is loaded or cannot be loaded; at once if another broker leads it. */
+  async whenLoaded(groupId: string): Promise<void> {
+    await this.#hosts.whenLoaded(this.partitionFor(groupId))
+  }
+
+  onElection(partition: number, log: ReplicatedLog<GroupRecord>, leaderEpoch: number): Promise<void> {
+    return this.#hosts.elect(partition, log, leaderEpoch)
+  }
+
+  onResignation(partition: number): void {
+    this.#hosts.resign(partition)
+  }
+
+  /** Deletes the committed offsets of deleted topics. */
+  onMetadataUpdate({ topics }: MetadataDelta): void {
+    if (topics === null) return
+    this.#topics.version++
+    if (topics.deletedTopicIds.size === 0) return
+    const names = new Set([...topics.deletedTopicIds].flatMap((id) => topics.image.topicById(id)?.name ?? []))
+    this.shares.forgetTopics(topics.deletedTopicIds)
+    // Do not wait for this: a log that cannot commit now must not delay the next image.
+    this.forgetTopics(names).catch((error: unknown) => {
+      this.#logger.log('error', 'offsets of deleted topics could not be deleted; they stay until they expire', {
+        error,
+      })
+    })
+  }
+
+  /** Deletes all committed offsets of these topics. Resolves when every shard has committed the deletion or failed. */
+  async forgetTopics(topics: ReadonlySet<string>): Promise<void> {
+    await Promise.all(this.#hosts.partitions().map((partition) => this.#forgetTopics(partition, topics)))
+  }
+
+  /**
+   * The shard finds all offsets to delete at once. Offsets that are committed later may belong to a new topic with the same name
+   * and must be kept.
+   */
+  async #forgetTopics(partition: number, topics: ReadonlySet<string>): Promise<void> {
+    const loading = this.#hosts.whenLoaded(partition)
+    if (loading !== null) await loading
+    const decided: { units: readonly GroupRecord[][] } = { units: [] }
+    const first = this.#hosts.write(partition, (shard) => {
+      decided.units = shard.topicsDeleted(topics)
+      return { records: decided.units[0] ?? [], reply: undefined }
+    })
+    const others = decided.units
+      .slice(1)
+      .map((records) => this.#hosts.write(partition, () => ({ records, reply: undefined })))
+    const written: readonly Result<void>[] = await Promise.all([first, ...others])
+    const failed = written.find((result) => 'error' in result)
+    if (failed === undefined) return
+    this.#logger.log('warn', 'offsets of deleted topics could not be deleted; they stay until they expire', {
+      partition,
+      error: failed.error,
+    })
+  }
+
+  close(): void {
+    this.#hosts.close()
+  }
+
+  async joinGroup(request: JoinGroupRequest, context: GroupRequestContext): Promise<JoinGroupResponse> {
+    const response = await this.#joinGroup(request, context)
+    // Old versions use an empty name, new versions use null.
+    if (context.apiVersion < FIRST_JOIN_VERSION_WITH_NULL_PROTOCOL) response.protocolName ??= ''
+    else if (response.protocolName === '') response.protocolName = null
+    return response
+  }
+
+  async #joinGroup(request: JoinGroupRequest, context: GroupRequestContext): Promise<JoinGroupResponse> {
+    const { groupId, memberId, sessionTimeoutMs } = request
+    if (groupId === '') return joinError(ErrorCode.INVALID_GROUP_ID, memberId)
+    const { minSessionTimeoutMs, maxSessionTimeoutMs } = this.#config
+    if (sessionTimeoutMs < minSessionTimeoutMs || sessionTimeoutMs > maxSessionTimeoutMs) {
+      return joinError(ErrorCode.INVALID_SESSION_TIMEOUT, memberId)
+    }
+    return this.#parked<JoinGroupResponse>(
+      groupId,
+      (shard, now, reply) => shard.join(request, context, now, reply),
+      (error) => joinError(error, ''),
+    )
+  }
+
+  async syncGroup(request: SyncGroupRequest, context: GroupRequestContext): Promise<SyncGroupResponse> {
+    if (
+      context.apiVersion >= FIRST_SYNC_VERSION_WITH_PROTOCOL &&
+      (request.protocolType === null || request.protocolName === null)
+    ) {
+      return syncError(ErrorCode.INCONSISTENT_GROUP_PROTOCOL)
+    }
+    if (request.groupId === '') return syncError(ErrorCode.INVALID_GROUP_ID)
+    return this.#parked<SyncGroupResponse>(
+      request.groupId,
+      (shard, _now, reply) => shard.sync(request, reply),
+      syncError,
+    )
+  }
+
+  async heartbeat(request: HeartbeatRequest): Promise<HeartbeatResponse> {
+    if (request.groupId === '') return createHeartbeatResponse({ errorCode: ErrorCode.INVALID_GROUP_ID })
+    const result = await this.#hosts.write(this.partitionFor(request.groupId), (shard) => ({
+      records: [],
+      reply: shard.heartbeat(request),
+      immediate: true,
+    }))
+    const errorCode = 'error' in result ? result.error : result.reply
+    // The group is still loading. An error would make the member rejoin without a reason.
+    const isLoading = errorCode === ErrorCode.COORDINATOR_LOAD_IN_PROGRESS
+    return createHeartbeatResponse({ errorCode: isLoading ? ErrorCode.NONE : errorCode })
+  }
+
+  async leaveGroup(request: LeaveGroupRequest, context: GroupRequestContext): Promise<LeaveGroupResponse> {
+    const isOld = context.apiVersion < FIRST_LEAVE_VERSION_WITH_MEMBERS
+    if (request.groupId === '') return createLeaveGroupResponse({ errorCode: ErrorCode.INVALID_GROUP_ID })
+    const leaving = isOld ? [{ memberId: request.memberId, groupInstanceId: null }] : request.members
+    const result = await this.#hosts.write(this.partitionFor(request.groupId), (shard, now) =>
+      shard.leave(request.groupId, leaving, now),
+    )
+    if ('error' in result) return createLeaveGroupResponse({ errorCode: result.error })
+    const members = result.reply
+    return createLeaveGroupResponse(isOld ? { errorCode: members[0]?.errorCode ?? ErrorCode.NONE } : { members })
+  }
+
+  /** A heartbeat of a consumer group (KIP-848). The member also joins and leaves with it. */
+  async consumerGroupHeartbeat(call: ConsumerHeartbeat): Promise<ConsumerGroupHeartbeatResponse> {
+    const { groupId, subscribedTopicRegex } = call.request
+    if (subscribedTopicRegex !== null && subscribedTopicRegex !== '') await loadPatterns()
+    const result = await this.#hosts.write(this.partitionFor(groupId), (shard, now) =>
+      shard.consumerHeartbeat(call, now),
+    )
+    return 'error' in result ? createConsumerGroupHeartbeatResponse({ errorCode: result.error }) : result.reply
+  }
+
+  /** The caller fills in the authorized operations. */
+  async describeConsumerGroups(groupIds: readonly string[]): Promise<DescribedConsumerGroup[]> {
+    return await Promise.all(
+      groupIds.map(async (groupId) => {
+        const result = await this.#hosts.write(this.partitionFor(groupId), (shard) => ({
+          records: [],
+          reply: shard.describeConsumerGroup(groupId),
+        }))
+        if (!('error' in result)) return result.reply
+        return createConsumerGroupDescribeResponseDescribedGroup({ groupId, errorCode: result.error })
+      }),
+    )
+  }
+
+  /** A heartbeat of a Kafka Streams application (KIP-1071). */
+  async streamsGroupHeartbeat(call: StreamsHeartbeat): Promise<StreamsReply> {
+    const result = await this.#hosts.write(this.partitionFor(call.request.groupId), (shard, now) =>
+      shard.streamsHeartbeat(call, now),
+    )
+    if (!('error' in result)) return result.reply
+    return { response: createStreamsGroupHeartbeatResponse({ errorCode: result.error }), missingTopics: [] }
+  }
+
+  /** The caller fills in the authorized operations. */
+  async describeStreamsGroups(groupIds: readonly string[]): Promise<DescribedStreamsGroup[]> {
+    return await Promise.all(
+      groupIds.map(async (groupId) => {
+        const result = await this.#hosts.write(this.partitionFor(groupId), (shard) => ({
+          records: [],
+          reply: shard.describeStreamsGroup(groupId),
+        }))
+        if (!('error' in result)) return result.reply
+        return createStreamsGroupDescribeResponseDescribedGroup({ groupId, errorCode: result.error })
+      }),
+    )
+  }
+
+  async offsetCommit(request: OffsetCommitRequest, context: GroupRequestContext): Promise<OffsetCommitResponse> {
+    const { known, refused } = resolveCommitTopics(request.topics, context.apiVersion, this.#topics)
+    if (known.length === 0 && refused.length > 0) return createOffsetCommitResponse({ topics: refused })
+    const result = await this.#hosts.write(this.partitionFor(request.groupId), (shard, now) =>
+      shard.commitOffsets({ ...request, topics: known }, context.apiVersion, now),
+    )
+    const reply = 'error' in result ? result.error : result.reply
+    const topics = typeof reply === 'number' ? commitError(known, reply) : reply
+    return createOffsetCommitResponse({ topics: mergeCommitted(refused, topics) })
+  }
+
+  /** The broker has checked that the group's partition belongs to the producer's transaction. */
+  async txnOffsetCommit(
+    request: TxnOffsetCommitRequest,
+    context: GroupRequestContext,
+  ): Promise<TxnOffsetCommitResponse> {
+    const { producerId, producerEpoch } = request
+    const version =
+      context.apiVersion >= FIRST_TXN_COMMIT_VERSION_WITH_TOPIC_IDS ? LAST_COMMIT_VERSION : FIRST_COMMIT_VERSION
+    const { known, refused } = resolveCommitTopics(asCommit(request).topics, version, this.#topics)
+    if (known.length === 0 && refused.length > 0) return createTxnOffsetCommitResponse({ topics: refused })
+    const result = await this.#hosts.write(this.partitionFor(request.groupId), (shard, now) =>
+      shard.commitInTransaction({ ...asCommit(request), topics: known }, version, { producerId, producerEpoch }, now),
+    )
+    const reply = 'error' in result ? result.error : result.reply
+    const topics = typeof reply === 'number' ? commitError(known, reply) : reply
+    return createTxnOffsetCommitResponse({ topics: mergeCommitted(refused, topics) })
+  }
+
+  /**
+   * Writes the marker that ends a producer's transaction in a partition of `__consumer_offsets`. Resolves to NONE or an error code when it
+   * is committed.
+   */
+  endTransaction(partition: number, end: EndTransaction): Promise<number> {
+    return this.#hosts.endTransaction(partition, end)
+  }
+
+  async offsetFetch(request: OffsetFetchRequest, context: GroupRequestContext): Promise<OffsetFetchResponse> {
+    const { apiVersion } = context
+    const groups = await Promise.all(
+      fetchGroupsOf(request, apiVersion).map((group) =>
+        fetchFromGroup(group, apiVersion, this.#topics, (known) => this.#readOffsets(known, request.requireStable)),
+      ),
+    )
+    return fetchResponse(groups, apiVersion)
+  }
+
+  /** Reads from a shard, and waits until all records that the result depends on are committed. */
+  async #readOffsets(
+    group: FetchGroup,
+    requireStable: boolean,
+  ): Promise<{ error: number } | { reply: number | FetchedGroup['topics'] }> {
+    const result = await this.#hosts.write(this.partitionFor(group.groupId), (shard) => ({
+      records: [],
+      reply: shard.fetchOffsets(group, requireStable),
+    }))
+    return 'error' in result ? { error: coordinatorFetchError(result.error) } : result
+  }
+
+  async offsetDelete(request: OffsetDeleteRequest): Promise<OffsetDeleteResponse> {
+    if (request.groupId === '') return createOffsetDeleteResponse({ errorCode: ErrorCode.INVALID_GROUP_ID })
+    const { known, refused } = resolveDeleteTopics(request.topics, this.#topics)
+    const result = await this.#hosts.write(this.partitionFor(request.groupId), (shard) =>
+      shard.deleteOffsets({ ...request, topics: known }),
+    )
+    const reply = 'error' in result ? result.error : result.reply
+    if (typeof reply === 'number') return createOffsetDeleteResponse({ errorCode: reply })
+    return createOffsetDeleteResponse({ topics: mergeDeleted(refused, reply) })
+  }
+
+  /** Lists the groups of all shards on this broker. If one of them is still loading, the whole response is an error. */
+  async listGroups(request: ListGroupsRequest): Promise<ListGroupsResponse> {
+    const results = await Promise.all(
+      this.#hosts.partitions().map((partition) =>
+        this.#hosts.write(partition, (shard) => ({
+          records: [],
+          reply: shard.listGroups(request.statesFilter, request.typesFilter),
+        })),
+      ),
+    )
+    const groups: ListGroupsResponse['groups'] = []
+    for (const result of results) {
+      if ('error' in result) {
+        // The broker resigned in the meantime. The new leader lists these groups.
+        if (result.error === ErrorCode.NOT_COORDINATOR) continue
+        return createListGroupsResponse({ errorCode: result.error })
+      }
+      for (const group of result.reply) groups.push(group)
+    }
+    return createListGroupsResponse({ groups })
+  }
+
+  /** The caller fills in the authorized operations. */
+  async describeGroups(request: DescribeGroupsRequest, context: GroupRequestContext): Promise<DescribeGroupsResponse> {
+    const groups = await Promise.all(
+      request.groups.map(async (groupId) => {
+        const result = await this.#hosts.write(this.partitionFor(groupId), (shard) => ({
+          records: [],
+          reply: shard.describeGroups([groupId], context.apiVersion),
+        }))
+        if (!('error' in result)) return result.reply
+        return [createDescribeGroupsResponseDescribedGroup({ groupId, errorCode: result.error })]
+      }),
+    )
+    return createDescribeGroupsResponse({ groups: groups.flat() })
+  }
+
+  async deleteGroups(request: DeleteGroupsRequest): Promise<DeleteGroupsResponse> {
+    const results = await Promise.all(
+      [...new Set(request.groupsNames)].map(async (groupId) => {
+        const errorCode = await this.#deleteGroup(groupId)
+        return createDeleteGroupsResponseDeletableGroupResult({ groupId, errorCode })
+      }),
+    )
+    return createDeleteGroupsResponse({ results })
+  }
+
+  async #deleteGroup(groupId: string): Promise<number> {
+    const errorCode = await this.shares.deleteAllState(groupId)
+    if (errorCode !== ErrorCode.NONE) return errorCode
+    const result = await this.#hosts.write(this.partitionFor(groupId), (shard) => shard.deleteGroup(groupId))
+    return 'error' in result ? result.error : result.reply
+  }
+
+  /** For requests that the group may hold back. The reply comes from the group later, or from a failed write. */
+  #parked<T>(
+    groupId: string,
+    operation: (shard: GroupShard, now: number, reply: (response: T) => void) => Outcome,
+    onError: (errorCode: number) => T,
+  ): Promise<T> {
+    return new Promise((resolve, reject) => {
+      this.#hosts
+        .writeThenSettle(this.partitionFor(groupId), (shard, now) => operation(shard, now, resolve))
+        .then((error) => {
+          if (error !== ErrorCode.NONE) resolve(onError(error))
+        }, reject)
+    })
+  }
+}
+
+function asCommit(request: TxnOffsetCommitRequest): OffsetCommitRequest {
+  const { groupId, memberId, groupInstanceId, generationIdOrMemberEpoch, topics } = request
+  return createOffsetCommitRequest({
+    groupId,
+    memberId,
+    groupInstanceId,
+    generationIdOrMemberEpoch,
+    topics: topics.map((topic) => createOffsetCommitRequestTopic(topic)),
+  })
+}

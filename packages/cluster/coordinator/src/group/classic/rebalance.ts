@@ -1,0 +1,193 @@
+/**
+ * Leads a classic group from one generation to the next. The JoinGroup requests of all members wait until everybody has joined or
+ * the time is up. Then all are answered together with the new generation. The SyncGroup requests wait until the leader's
+ * assignment is committed.
+ *
+ * There are three kinds of timers. They are lost when the coordinator moves, and are started again there:
+ * - join: ends the wait for members after the rebalance timeout, or after the initial delay of a group that was empty
+ * - sync: removes members that got a generation but never sent a SyncGroup
+ * - session: one for each member. Removes a member that sends no requests
+ */
+import { assert } from '@ottla/base'
+import { ErrorCode } from '@ottla/protocol'
+import type { Decision } from '@ottla/state-machine'
+import { classicGroupRecord, type GroupRecord } from '../records.ts'
+import { type ClassicGroup, joinError, syncError } from './group.ts'
+import { type ClassicMember, EMPTY_BYTES } from './member.ts'
+import { type ClassicScope, NOTHING, type Outcome } from './scope.ts'
+
+/** Starts a rebalance if the state allows it. If one is already running, checks if it is complete. */
+export function rebalanceOrComplete(scope: ClassicScope, group: ClassicGroup, now: number): Outcome {
+  return group.canRebalance ? prepareRebalance(scope, group, now) : maybeCompleteJoin(scope, group, now)
+}
+
+export function prepareRebalance(scope: ClassicScope, group: ClassicGroup, now: number): Outcome {
+  // Members that wait for the assignment of this generation will not get it.
+  if (group.state === 'CompletingRebalance') resetAssignments(scope, group, ErrorCode.REBALANCE_IN_PROGRESS)
+  group.pendingSync.clear()
+  scope.timers.cancel(syncKey(group))
+  const isInitial = group.state === 'Empty'
+  group.transitionTo('PreparingRebalance', now)
+  if (isInitial) {
+    const delayMs = scope.config.initialRebalanceDelayMs
+    scheduleInitialJoin(scope, group, delayMs, Math.max(group.rebalanceTimeoutMs - delayMs, 0))
+    return NOTHING
+  }
+  if (group.hasAllJoined) return completeJoin(scope, group, now)
+  scheduleJoinTimeout(scope, group)
+  return NOTHING
+}
+
+/** Completes the join phase if all members have joined. The first rebalance of a group always waits for its initial delay. */
+export function maybeCompleteJoin(scope: ClassicScope, group: ClassicGroup, now: number): Outcome {
+  if (group.state !== 'PreparingRebalance' || group.previousState === 'Empty' || !group.hasAllJoined) return NOTHING
+  return completeJoin(scope, group, now)
+}
+
+/**
+ * Completes the join phase with the members that have joined. Missing static members stay in the group until their session ends.
+ * If there are no members, the group is Empty, and a record is written. Otherwise the record is written with the leader's
+ * assignment.
+ */
+export function completeJoin(scope: ClassicScope, group: ClassicGroup, now: number): Outcome {
+  scope.timers.cancel(joinKey(group))
+  for (const member of group.members) {
+    if (member.awaitingJoin === null && !member.isStatic) forget(scope, group, member.memberId)
+  }
+  if (group.size > 0 && !group.electLeader()) {
+    // Only static members are left, and none has rejoined. Wait again until they rejoin or their sessions end.
+    scheduleJoinTimeout(scope, group)
+    return NOTHING
+  }
+  group.nextGeneration(now)
+  if (group.size === 0) return { records: [classicGroupRecord(group, new Map())], settled: null }
+  for (const member of group.members) {
+    group.answerJoin(member, group.joinResponseFor(member))
+    keepSession(scope, group, member)
+    member.isNew = false
+    group.pendingSync.add(member.memberId)
+  }
+  scheduleSyncTimeout(scope, group)
+  return NOTHING
+}
+
+/** Clears all assignments and answers waiting SyncGroups with the error. */
+export function resetAssignments(scope: ClassicScope, group: ClassicGroup, errorCode: number): void {
+  for (const member of group.members) {
+    member.assignment = EMPTY_BYTES
+    if (group.answerSync(member, syncError(errorCode))) keepSession(scope, group, member)
+  }
+}
+
+/** Restarts the session of a member: it may be silent for `timeoutMs` from now on. */
+export function keepSession(
+  scope: ClassicScope,
+  group: ClassicGroup,
+  member: ClassicMember,
+  timeoutMs: number = member.sessionTimeoutMs,
+): void {
+  scheduleExpiry(scope, group, member.memberId, timeoutMs)
+}
+
+/** Also for member ids that are not used yet. */
+export function scheduleExpiry(scope: ClassicScope, group: ClassicGroup, memberId: string, timeoutMs: number): void {
+  const { groupId } = group
+  scope.timers.schedule(sessionKey(group, memberId), timeoutMs, (now) => {
+    const current = scope.find(groupId)
+    return current === null ? done(NOTHING) : done(expireMember(scope, current, memberId, now))
+  })
+}
+
+export function cancelExpiry(scope: ClassicScope, group: ClassicGroup, memberId: string): void {
+  scope.timers.cancel(sessionKey(group, memberId))
+}
+
+/** Removes a member or an unused member id, and its timer. Answer its waiting requests first. */
+export function forget(scope: ClassicScope, group: ClassicGroup, memberId: string): void {
+  group.remove(memberId)
+  cancelExpiry(scope, group, memberId)
+}
+
+/** Records that the member sent a SyncGroup. After the last one, the sync timer is cancelled. */
+export function syncReceived(scope: ClassicScope, group: ClassicGroup, memberId: string): void {
+  group.pendingSync.delete(memberId)
+  if (group.pendingSync.size === 0) scope.timers.cancel(syncKey(group))
+}
+
+/** Cancels every timer of a group that is removed. */
+export function cancelTimers(scope: ClassicScope, group: ClassicGroup): void {
+  scope.timers.cancel(joinKey(group))
+  scope.timers.cancel(syncKey(group))
+  for (const memberId of group.pendingJoin) cancelExpiry(scope, group, memberId)
+  for (const member of group.members) cancelExpiry(scope, group, member.memberId)
+}
+
+function expireMember(scope: ClassicScope, group: ClassicGroup, memberId: string, now: number): Outcome {
+  if (group.pendingJoin.has(memberId)) {
+    group.remove(memberId)
+    return group.state === 'PreparingRebalance' && group.hasAllJoined ? completeJoin(scope, group, now) : NOTHING
+  }
+  const member = group.member(memberId)
+  if (member === undefined || member.isExcusedFromHeartbeat) return NOTHING
+  scope.logger.log('info', 'member expired', { group: group.groupId, member: memberId })
+  // A new member may have a waiting join here. If its client is still alive, it joins again.
+  group.answerJoin(member, joinError(ErrorCode.UNKNOWN_MEMBER_ID, ''))
+  group.remove(memberId)
+  if (group.state === 'Stable' || group.state === 'CompletingRebalance') return rebalanceOrComplete(scope, group, now)
+  return group.state === 'PreparingRebalance' && group.hasAllJoined ? completeJoin(scope, group, now) : NOTHING
+}
+
+function scheduleJoinTimeout(scope: ClassicScope, group: ClassicGroup): void {
+  const { groupId } = group
+  scope.timers.schedule(joinKey(group), group.rebalanceTimeoutMs, (now) => {
+    const current = scope.find(groupId)
+    if (current === null || current.state !== 'PreparingRebalance') return done(NOTHING)
+    return done(completeJoin(scope, current, now))
+  })
+}
+
+/** Each new member extends the wait by another delay, up to the rebalance timeout. */
+function scheduleInitialJoin(scope: ClassicScope, group: ClassicGroup, delayMs: number, remainingMs: number): void {
+  const { groupId } = group
+  scope.timers.schedule(joinKey(group), delayMs, (now) => {
+    const current = scope.find(groupId)
+    if (current === null || current.state !== 'PreparingRebalance') return done(NOTHING)
+    if (!current.newMemberAdded || remainingMs === 0) return done(completeJoin(scope, current, now))
+    current.newMemberAdded = false
+    const nextDelayMs = Math.min(scope.config.initialRebalanceDelayMs, remainingMs)
+    scheduleInitialJoin(scope, current, nextDelayMs, Math.max(remainingMs - delayMs, 0))
+    return done(NOTHING)
+  })
+}
+
+function scheduleSyncTimeout(scope: ClassicScope, group: ClassicGroup): void {
+  const { groupId, generation } = group
+  scope.timers.schedule(syncKey(group), group.rebalanceTimeoutMs, (now) => {
+    const current = scope.find(groupId)
+    if (current === null || current.generation !== generation) return done(NOTHING)
+    if (current.state !== 'CompletingRebalance' && current.state !== 'Stable') return done(NOTHING)
+    if (current.pendingSync.size === 0) return done(NOTHING)
+    for (const memberId of current.pendingSync) forget(scope, current, memberId)
+    return done(prepareRebalance(scope, current, now))
+  })
+}
+
+/** Timers may only write records. They have no client that waits for the result. */
+function done(outcome: Outcome): Decision<GroupRecord, void> {
+  assert(outcome.settled === null, 'a timer waits for no commit')
+  return { records: outcome.records, reply: undefined }
+}
+
+// Different groups or members could get the same key only with very unusual ids. Then one timer is lost, but never a wrong member
+// removed, because every timer looks up its group and member again.
+function joinKey(group: ClassicGroup): string {
+  return `join\0${group.groupId}`
+}
+
+function syncKey(group: ClassicGroup): string {
+  return `sync\0${group.groupId}`
+}
+
+function sessionKey(group: ClassicGroup, memberId: string): string {
+  return `session\0${group.groupId.length}\0${group.groupId}\0${memberId}`
+}

@@ -1,0 +1,32 @@
+import type { Logger, Random } from '@ottla/base'
+import type { ConsumerGroupHeartbeatRequest } from '@ottla/protocol'
+import type { ShardTimers } from '@ottla/state-machine'
+import type { GroupConfig } from '../config.ts'
+import type { GroupRequestContext, TopicCatalog } from '../context.ts'
+import type { GroupObserver } from '../observer.ts'
+import type { GroupRecord } from '../records.ts'
+import type { StoredConsumerGroup } from './stored-group.ts'
+
+/** What the functions for consumer groups need, besides the group itself. */
+export interface ConsumerScope {
+  readonly config: GroupConfig
+  readonly timers: ShardTimers<GroupRecord>
+  readonly random: Random
+  readonly logger: Logger
+  readonly observer: GroupObserver
+  readonly topics: TopicCatalog
+  /** For each group, the version of the topics that its last assignment considers. */
+  readonly checkedTopics: Map<string, number>
+  /** Timer keys of members with the classic protocol that must send JoinGroup or SyncGroup. */
+  readonly awaitedSteps: Set<string>
+  /** Call this when the group becomes a classic group. The classic group rebalances as soon as its records are replayed. */
+  becomesClassic(groupId: string): void
+  findConsumerGroup(groupId: string): StoredConsumerGroup | null
+}
+
+export interface ConsumerHeartbeat {
+  readonly request: ConsumerGroupHeartbeatRequest
+  readonly context: GroupRequestContext
+  /** Returns the topics that the client may describe. A pattern matches only these. */
+  readonly describable: (topics: readonly string[]) => { has(topic: string): boolean }
+}

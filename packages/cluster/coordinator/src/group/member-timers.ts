@@ -1,0 +1,52 @@
+/**
+ * The timers that remove a member from a consumer group, a streams group or a share group.
+ *
+ * Nobody cancels the session timer of a member that is removed. If the log loses the records of the removal, the member is back, and its session must still
+ * end. A timer does nothing if its member is gone.
+ */
+import type { Logger } from '@ottla/base'
+import type { ShardTimers } from '@ottla/state-machine'
+import type { GroupRecord } from './records.ts'
+
+export const SILENT = 'it sent no heartbeat within the session timeout'
+
+interface Scope {
+  readonly timers: ShardTimers<GroupRecord>
+  readonly logger: Logger
+}
+
+interface Group {
+  readonly members: { has(memberId: string): boolean }
+}
+
+/** How one kind of group finds a group and removes a member. */
+export interface Removal<G extends Group> {
+  /** The line for the log. */
+  readonly message: string
+  readonly find: (groupId: string) => G | null
+  readonly remove: (groupId: string, group: G, memberId: string, now: number) => GroupRecord[]
+}
+
+export interface Expiry<G> {
+  /** A timer replaces the one with the same key. */
+  readonly key: string
+  readonly groupId: string
+  readonly memberId: string
+  readonly timeoutMs: number
+  readonly reason: string
+  /** When the time is up, this returns false if the member may stay, because the reason no longer holds. */
+  readonly isDue?: (group: G) => boolean
+}
+
+export function removeAfter<G extends Group>(
+  { timers, logger }: Scope,
+  { message, find, remove }: Removal<G>,
+  { key, groupId, memberId, timeoutMs, reason, isDue = () => true }: Expiry<G>,
+): void {
+  timers.schedule(key, timeoutMs, (now) => {
+    const group = find(groupId)
+    if (group === null || !group.members.has(memberId) || !isDue(group)) return { records: [], reply: undefined }
+    logger.log('info', message, { groupId, memberId, reason })
+    return { records: remove(groupId, group, memberId, now), reply: undefined }
+  })
+}

@@ -1,0 +1,563 @@
+/**
+ * One partition of `__consumer_offsets` as a state machine. It has the groups and committed offsets of all group ids that hash to
+ * this partition. `GroupState` is stored in the log, and only replay changes it. The groups with their waiting requests and
+ * timers exist only in memory. They are built from the records when the shard is loaded.
+ */
+import { assert, type Logger, type Random, Timeline } from '@ottla/base'
+import {
+  type ConsumerGroupHeartbeatResponse,
+  createConsumerGroupDescribeResponseDescribedGroup,
+  createConsumerGroupHeartbeatResponse,
+  createStreamsGroupDescribeResponseDescribedGroup,
+  createStreamsGroupHeartbeatResponse,
+  type DescribeGroupsResponse,
+  ErrorCode,
+  type HeartbeatRequest,
+  type JoinGroupRequest,
+  type OffsetCommitRequest,
+  type OffsetCommitResponse,
+  type OffsetDeleteRequest,
+  type OffsetDeleteResponse,
+  type OffsetFetchRequest,
+  type OffsetFetchResponse,
+  type SyncGroupRequest,
+} from '@ottla/protocol'
+import type { Decision, ReplayContext, Shard, ShardTimers, TransactionalProducer } from '@ottla/state-machine'
+import { describeMissingGroup, type ListedGroup, listedGroup, passesFilters } from './admin.ts'
+import { ClassicAsGroup } from './classic/classic-as-group.ts'
+import { ClassicGroup, joinError, syncError } from './classic/group.ts'
+import { heartbeat } from './classic/heartbeat.ts'
+import { join, joinOperation } from './classic/join.ts'
+import { type LeaveResults, type LeavingMember, leave, leaveResult } from './classic/leave.ts'
+import { loadedGroup } from './classic/loaded-group.ts'
+import type { JoinReply, SyncReply } from './classic/member.ts'
+import { cancelTimers, keepSession, prepareRebalance } from './classic/rebalance.ts'
+import { type ClassicScope, NOTHING, type Outcome } from './classic/scope.ts'
+import { sync } from './classic/sync.ts'
+import type { GroupConfig } from './config.ts'
+import { checkHeartbeat } from './consumer/check-heartbeat.ts'
+import {
+  heartbeat as heartbeatToConsumerGroup,
+  join as joinConsumerGroup,
+  leave as leaveConsumerGroupByName,
+  sync as syncConsumerGroup,
+} from './consumer/classic-members.ts'
+import { ConsumerGroup, type DescribedConsumerGroup } from './consumer/consumer-group.ts'
+import { watchAll, watchMember } from './consumer/expiry.ts'
+import { heartbeat as consumerHeartbeat } from './consumer/heartbeat.ts'
+import { leave as leaveConsumerGroup } from './consumer/leave.ts'
+import { Refusal } from './consumer/refusal.ts'
+import type { ConsumerHeartbeat, ConsumerScope } from './consumer/scope.ts'
+import { StoredConsumerGroup } from './consumer/stored-group.ts'
+import { preferredAssignor } from './consumer/target.ts'
+import { upgrade } from './consumer/upgrade.ts'
+import type { GroupRequestContext, TopicCatalog } from './context.ts'
+import { expireGroup } from './expiry.ts'
+import type { Group } from './group.ts'
+import { GroupState } from './group-state.ts'
+import type { GroupObserver } from './observer.ts'
+import { commitOffsets, deleteAllOffsets, deleteOffsets, deleteOffsetsOfTopics, fetchOffsets } from './offsets.ts'
+import {
+  classicGroupTombstone,
+  consumerRecords,
+  type GroupRecord,
+  newClassicGroupRecord,
+  streamsRecords,
+} from './records.ts'
+import { watchMember as watchShareMember } from './share/members.ts'
+import { ShareGroupRequests } from './share/requests.ts'
+import type { ShareScope } from './share/scope.ts'
+import { ShareGroup } from './share/share-group.ts'
+import { checkHeartbeat as checkStreamsHeartbeat } from './streams/check-heartbeat.ts'
+import { leave as leaveStreamsGroup, watchAll as watchStreamsGroup } from './streams/expiry.ts'
+import { type StreamsReply, heartbeat as streamsHeartbeat } from './streams/heartbeat.ts'
+import type { StreamsHeartbeat, StreamsScope } from './streams/scope.ts'
+import { StoredStreamsGroup } from './streams/stored-group.ts'
+import { type DescribedStreamsGroup, StreamsGroup } from './streams/streams-group.ts'
+
+export interface GroupShardOptions {
+  readonly config: GroupConfig
+  readonly timers: ShardTimers<GroupRecord>
+  /** Used for member ids. */
+  readonly random: Random
+  readonly logger: Logger
+  readonly observer: GroupObserver
+  readonly topics: TopicCatalog
+}
+
+/** The maximum number of tombstones in one write. */
+const MAX_TOMBSTONES_AT_ONCE = 1_000
+
+const EXPIRY_TIMER = 'expire-offsets'
+
+/** The result of an operation that can be answered at once. */
+export interface Answer<T> {
+  readonly records: readonly GroupRecord[]
+  readonly reply: T
+}
+
+export class GroupShard implements Shard<GroupRecord> {
+  readonly state: GroupState = new GroupState()
+  readonly shares: ShareGroupRequests
+  readonly #scope: ClassicScope & ConsumerScope & ShareScope & StreamsScope
+  /** Groups in memory. Each of them is also in `state.classic` after the replay of its first record. */
+  readonly #live = new Map<string, ClassicGroup>()
+
+  constructor(options: GroupShardOptions) {
+    this.#scope = {
+      ...options,
+      checkedTopics: new Map(),
+      awaitedSteps: new Set(),
+      becomesClassic: (groupId) => this.#rebalanceSoon(groupId),
+      find: (groupId) => this.classicGroup(groupId),
+      findConsumerGroup: (groupId) => this.state.consumer.get(groupId) ?? null,
+      streamsMemory: new Map(),
+      findStreamsGroup: (groupId) => this.state.streams.get(groupId) ?? null,
+      findShareGroup: (groupId) => this.state.share.get(groupId) ?? null,
+      shareGroups: () => this.state.share,
+    }
+    this.shares = new ShareGroupRequests(this.#scope, (groupId) => this.state.typeOf(groupId))
+  }
+
+  get timeline(): Timeline {
+    return this.state.timeline
+  }
+
+  replay(offset: number, record: GroupRecord, context: ReplayContext): void {
+    this.state.replay(offset, record, context.producerId)
+    if (record.kind === 'classic' && record.value === null) this.#drop(record.group)
+    if (record.kind === 'streams' && !this.state.streams.has(record.group))
+      this.#scope.streamsMemory.delete(record.group)
+  }
+
+  replayMarker(producerId: number, _producerEpoch: number, committed: boolean): void {
+    this.state.replayMarker(producerId, committed)
+  }
+
+  /** Gives all members a new session, because the time of their last request is unknown. */
+  loaded(now: number): void {
+    for (const groupId of this.state.classic.keys()) {
+      const group = this.classicGroup(groupId)
+      if (group === null) continue
+      this.#startSessions(group)
+      if (group.size > this.#scope.config.maxSize) {
+        // The limit was lowered. The members that rejoin last are refused.
+        const { records } = prepareRebalance(this.#scope, group, now)
+        assert(records.length === 0, 'a group of members that have not rejoined has nothing to write')
+      }
+    }
+    for (const [groupId, group] of this.state.consumer) watchAll(this.#scope, groupId, group)
+    for (const [groupId, group] of this.state.streams) watchStreamsGroup(this.#scope, groupId, group)
+    for (const [groupId, { members }] of this.state.share) {
+      for (const memberId of members.keys()) watchShareMember(this.#scope, groupId, memberId)
+    }
+    this.#scheduleExpiry(this.#scope.config.offsetsRetentionCheckIntervalMs)
+  }
+
+  /** All waiting requests get an error, so that the clients look for the new coordinator. */
+  unloaded(_error: Error): void {
+    this.#scope.timers.cancel(EXPIRY_TIMER)
+    for (const groupId of this.#live.keys()) this.#drop(groupId)
+  }
+
+  /** The classic group in memory. null if there is none, or if the id belongs to a group of another protocol. */
+  classicGroup(groupId: string): ClassicGroup | null {
+    if (this.#otherGroup(groupId) !== null) return null
+    const live = this.#live.get(groupId)
+    if (live !== undefined) return live
+    const value = this.state.classic.get(groupId)
+    if (value === undefined) return null
+    const group = loadedGroup(groupId, value)
+    this.#live.set(groupId, group)
+    return group
+  }
+
+  join(request: JoinGroupRequest, context: GroupRequestContext, now: number, reply: JoinReply): Outcome {
+    const { groupId, memberId } = request
+    const other = this.#otherGroup(groupId)
+    if (other?.type === 'consumer' && !other.isUnused) {
+      try {
+        const group = this.state.consumer.get(groupId)!
+        return joinConsumerGroup(this.#scope, groupId, group, joinOperation(request, context, reply), now)
+      } catch (error) {
+        if (!(error instanceof Refusal)) throw error
+        reply(joinError(error.errorCode, error.memberId))
+        return NOTHING
+      }
+    }
+    const isReplaceable = other === null || (other.type !== 'share' && other.isUnused)
+    if (!isReplaceable) {
+      reply(joinError(ErrorCode.INCONSISTENT_GROUP_PROTOCOL, ''))
+      return NOTHING
+    }
+    const existing = this.classicGroup(groupId)
+    if (existing !== null) {
+      return this.#whileLive(existing, join(this.#scope, existing, joinOperation(request, context, reply), now))
+    }
+    if (memberId !== '') {
+      reply(joinError(ErrorCode.UNKNOWN_MEMBER_ID, memberId))
+      return NOTHING
+    }
+    return this.#joinNewGroup(request, context, now, reply, other?.tombstones() ?? [])
+  }
+
+  sync(request: SyncGroupRequest, reply: SyncReply): Outcome {
+    const group = this.classicGroup(request.groupId)
+    if (group !== null) return this.#whileLive(group, sync(this.#scope, group, request, reply))
+    const consumer = this.state.consumer.get(request.groupId)
+    reply(
+      consumer === undefined
+        ? syncError(ErrorCode.UNKNOWN_MEMBER_ID)
+        : orRefusal(() => syncConsumerGroup(this.#scope, consumer, request), syncError),
+    )
+    return NOTHING
+  }
+
+  /** Returns the error code of the response. */
+  heartbeat(request: HeartbeatRequest): number {
+    const group = this.classicGroup(request.groupId)
+    if (group !== null) return heartbeat(this.#scope, group, request)
+    const consumer = this.state.consumer.get(request.groupId)
+    if (consumer === undefined) return ErrorCode.UNKNOWN_MEMBER_ID
+    return orRefusal(
+      () => heartbeatToConsumerGroup(this.#scope, consumer, request),
+      (errorCode) => errorCode,
+    )
+  }
+
+  leave(groupId: string, leaving: readonly LeavingMember[], now: number): Answer<LeaveResults> {
+    const consumer = this.state.consumer.get(groupId)
+    if (consumer !== undefined && this.state.typeOf(groupId) === 'consumer') {
+      const { records, results } = leaveConsumerGroupByName(this.#scope, groupId, consumer, leaving, now)
+      return { records, reply: results }
+    }
+    const group = this.classicGroup(groupId)
+    if (group === null) {
+      return { records: [], reply: leaving.map((member) => leaveResult(member, ErrorCode.UNKNOWN_MEMBER_ID)) }
+    }
+    const { outcome, results } = leave(this.#scope, group, leaving, now)
+    assert(outcome.settled === null, 'leaving waits for no commit')
+    return { records: outcome.records, reply: results }
+  }
+
+  /** The only request of members of consumer groups (KIP-848). */
+  consumerHeartbeat(call: ConsumerHeartbeat, now: number): Answer<ConsumerGroupHeartbeatResponse> {
+    const { request } = call
+    try {
+      checkHeartbeat(request, this.#scope.config.consumer.assignors)
+      const { group, before } = this.#consumerGroupFor(request.groupId, request.memberEpoch === 0)
+      if (request.memberEpoch < 0) {
+        const { records, response } = leaveConsumerGroup(this.#scope, group, request, now)
+        return { records, reply: response }
+      }
+      const { records, response } = consumerHeartbeat(this.#scope, group, call, now)
+      // Members that wait for the rebalance of a classic group join again. Then they are members of the consumer group.
+      if (before.length > 0) this.#drop(request.groupId, ErrorCode.REBALANCE_IN_PROGRESS)
+      return { records: [...before, ...consumerRecords(records)], reply: response }
+    } catch (error) {
+      if (!(error instanceof Refusal)) throw error
+      const { errorCode, message } = error
+      return { records: [], reply: createConsumerGroupHeartbeatResponse({ errorCode, errorMessage: message }) }
+    }
+  }
+
+  /** If a member joins, this creates the group, or turns a classic group into a consumer group. `before` has the records for that. */
+  #consumerGroupFor(
+    groupId: string,
+    isJoining: boolean,
+  ): { readonly group: StoredConsumerGroup; readonly before: readonly GroupRecord[] } {
+    const type = this.state.typeOf(groupId)
+    if (type === 'consumer') return { group: this.state.consumer.get(groupId)!, before: [] }
+    if (!isJoining || (type !== null && type !== 'classic')) {
+      const message = type === null ? `Group ${groupId} not found.` : `Group ${groupId} is not a consumer group.`
+      throw new Refusal(ErrorCode.GROUP_ID_NOT_FOUND, message)
+    }
+    const group = new StoredConsumerGroup(new Timeline())
+    if (type === null) return { group, before: [] }
+    const classic = this.classicGroup(groupId)!
+    const records = new ClassicAsGroup(classic).isUnused ? [] : upgrade(this.#scope, classic)
+    for (const record of records) group.replay(record)
+    for (const [memberId, member] of group.members) watchMember(this.#scope, groupId, memberId, member)
+    return { group, before: [classicGroupTombstone(groupId), ...consumerRecords(records)] }
+  }
+
+  describeConsumerGroup(groupId: string): DescribedConsumerGroup {
+    const group = this.#otherGroup(groupId)
+    if (group instanceof ConsumerGroup) {
+      return group.describeMembers(preferredAssignor(this.#scope, this.state.consumer.get(groupId)!.members))
+    }
+    const isOther = this.state.typeOf(groupId) !== null
+    return createConsumerGroupDescribeResponseDescribedGroup({
+      groupId,
+      errorCode: ErrorCode.GROUP_ID_NOT_FOUND,
+      errorMessage: isOther ? `Group ${groupId} is not a consumer group.` : `Group ${groupId} not found.`,
+    })
+  }
+
+  /** The only request of members of streams groups (KIP-1071). */
+  streamsHeartbeat(call: StreamsHeartbeat, now: number): Answer<StreamsReply> {
+    const { request } = call
+    try {
+      checkStreamsHeartbeat(request)
+      const { group, before } = this.#streamsGroupFor(request.groupId, request.memberEpoch === 0)
+      if (request.memberEpoch < 0) {
+        const { records, response } = leaveStreamsGroup(this.#scope, group, request)
+        return { records, reply: { response, missingTopics: [] } }
+      }
+      const { records, reply } = streamsHeartbeat(this.#scope, group, call, now)
+      return { records: [...before, ...streamsRecords(records)], reply }
+    } catch (error) {
+      if (!(error instanceof Refusal)) throw error
+      const { errorCode, message } = error
+      if (!this.state.streams.has(request.groupId)) this.#scope.streamsMemory.delete(request.groupId)
+      const response = createStreamsGroupHeartbeatResponse({ errorCode, errorMessage: message })
+      return { records: [], reply: { response, missingTopics: [] } }
+    }
+  }
+
+  /** If a member joins, this creates the group, or replaces an empty classic group. `before` has the records for that. The offsets stay. */
+  #streamsGroupFor(
+    groupId: string,
+    isJoining: boolean,
+  ): { readonly group: StoredStreamsGroup; readonly before: readonly GroupRecord[] } {
+    const group = this.#group(groupId)
+    if (group?.type === 'streams') return { group: this.state.streams.get(groupId)!, before: [] }
+    if (group === null && !isJoining) {
+      throw new Refusal(ErrorCode.GROUP_ID_NOT_FOUND, `Streams group ${groupId} not found.`)
+    }
+    if (group !== null && !(isJoining && group.type === 'classic' && group.isUnused)) {
+      throw new Refusal(ErrorCode.GROUP_ID_NOT_FOUND, `Group ${groupId} is not a streams group.`)
+    }
+    return { group: new StoredStreamsGroup(new Timeline()), before: group?.tombstones() ?? [] }
+  }
+
+  describeStreamsGroup(groupId: string): DescribedStreamsGroup {
+    if (groupId === '')
+      return createStreamsGroupDescribeResponseDescribedGroup({ errorCode: ErrorCode.INVALID_GROUP_ID })
+    const group = this.#otherGroup(groupId)
+    if (group instanceof StreamsGroup) {
+      return group.describeMembers(this.#scope.streamsMemory.get(groupId)?.configured?.result ?? null)
+    }
+    const isOther = this.state.typeOf(groupId) !== null
+    return createStreamsGroupDescribeResponseDescribedGroup({
+      groupId,
+      errorCode: ErrorCode.GROUP_ID_NOT_FOUND,
+      errorMessage: isOther ? `Group ${groupId} is not a streams group.` : `Group ${groupId} not found.`,
+    })
+  }
+
+  /** The reply is one error code for all partitions, or the results by topic. */
+  commitOffsets(
+    request: OffsetCommitRequest,
+    apiVersion: number,
+    now: number,
+  ): Answer<number | OffsetCommitResponse['topics']> {
+    const group = this.#group(request.groupId)
+    const error = group === null ? commitWithoutGroup(request, apiVersion) : group.checkCommit(request, apiVersion)
+    if (error !== ErrorCode.NONE) return { records: [], reply: error }
+    const classic = this.classicGroup(request.groupId)
+    const member = classic?.member(request.memberId)
+    // In the classic protocol, a commit renews the session like a heartbeat.
+    if (classic !== null && member !== undefined) keepSession(this.#scope, classic, member)
+    const { records, topics } = commitOffsets(this.#scope.config, request, now)
+    this.#scope.observer.offsetsCommitted(records.length)
+    return { records, reply: topics }
+  }
+
+  /**
+   * The offsets become visible when the producer's transaction is committed (KIP-98, KIP-447). The reply is as in `commitOffsets`, and
+   * `apiVersion` is the version of OffsetCommit with the same errors.
+   */
+  commitInTransaction(
+    request: OffsetCommitRequest,
+    apiVersion: number,
+    producer: TransactionalProducer,
+    now: number,
+  ): Decision<GroupRecord, number | OffsetCommitResponse['topics']> {
+    const group = this.#group(request.groupId)
+    const { memberId, groupInstanceId, generationIdOrMemberEpoch: epoch } = request
+    // Only newer producers name the member.
+    const hasMember = epoch >= 0 || memberId !== '' || groupInstanceId !== null
+    let error: number = ErrorCode.NONE
+    if (group === null) error = commitWithoutGroup(request, apiVersion)
+    else if (hasMember || !group.hasOffsets) error = group.checkTransactionalCommit(request)
+    if (error !== ErrorCode.NONE) return { records: [], reply: error }
+    const { records, topics } = commitOffsets(this.#scope.config, request, now)
+    this.#scope.observer.offsetsCommitted(records.length)
+    return { records, reply: topics, producer }
+  }
+
+  /** The reply is an error code for the group, or the offsets by topic. */
+  fetchOffsets(
+    request: OffsetFetchRequest['groups'][number],
+    requireStable: boolean,
+  ): number | OffsetFetchResponse['groups'][number]['topics'] {
+    const { groupId, memberId, memberEpoch } = request
+    const group = this.#group(groupId)
+    const error = group?.checkFetch(memberId, memberEpoch) ?? ErrorCode.NONE
+    if (error !== ErrorCode.NONE) return error
+    // An unknown group has no offsets. This is not an error, because a consumer asks for offsets before the group exists.
+    return fetchOffsets(this.state, groupId, request.topics, requireStable, group?.hasOffsets ?? false)
+  }
+
+  /** The reply is an error code for the request, or the results by topic. */
+  deleteOffsets(request: OffsetDeleteRequest): Answer<number | OffsetDeleteResponse['topics']> {
+    const group = this.#group(request.groupId)
+    const error = group?.checkDeleteOffsets() ?? ErrorCode.GROUP_ID_NOT_FOUND
+    if (group === null || error !== ErrorCode.NONE) return { records: [], reply: error }
+    const { records, topics } = deleteOffsets(this.state, request, (topic) => group.isSubscribedTo(topic))
+    this.#scope.observer.offsetsDeleted(records.length)
+    return { records, reply: topics }
+  }
+
+  /** The reply is an error code. The group and its offsets are deleted in one write. */
+  deleteGroup(groupId: string): Answer<number> {
+    const group = this.#group(groupId)
+    const error = group?.checkDelete() ?? ErrorCode.GROUP_ID_NOT_FOUND
+    if (group === null || error !== ErrorCode.NONE) return { records: [], reply: error }
+    return { records: [...deleteAllOffsets(this.state, groupId), ...group.tombstones()], reply: error }
+  }
+
+  listGroups(statesFilter: readonly string[], typesFilter: readonly string[]): ListedGroup[] {
+    return [...this.state.groupIds()]
+      .map((groupId) => listedGroup(groupId, this.#group(groupId)!))
+      .filter((listed) => passesFilters(listed, statesFilter, typesFilter))
+  }
+
+  describeGroups(groupIds: readonly string[], apiVersion: number): DescribeGroupsResponse['groups'] {
+    return groupIds.map(
+      (groupId) => this.#group(groupId)?.describe(apiVersion) ?? describeMissingGroup(groupId, apiVersion, false),
+    )
+  }
+
+  /** The tombstones for offsets of deleted topics, grouped by write. */
+  topicsDeleted(topics: ReadonlySet<string>): GroupRecord[][] {
+    const records = deleteOffsetsOfTopics(this.state, topics)
+    const units = Math.ceil(records.length / MAX_TOMBSTONES_AT_ONCE)
+    return Array.from({ length: units }, (_, i) =>
+      records.slice(i * MAX_TOMBSTONES_AT_ONCE, (i + 1) * MAX_TOMBSTONES_AT_ONCE),
+    )
+  }
+
+  #group(groupId: string): Group | null {
+    const other = this.#otherGroup(groupId)
+    if (other !== null) return other
+    const classic = this.classicGroup(groupId)
+    return classic === null ? null : new ClassicAsGroup(classic)
+  }
+
+  /** null if the group is classic or does not exist. */
+  #otherGroup(groupId: string): ShareGroup | StreamsGroup | ConsumerGroup | null {
+    const share = this.state.share.get(groupId)
+    if (share !== undefined) return new ShareGroup(groupId, share)
+    const streams = this.state.streams.get(groupId)
+    if (streams !== undefined) return new StreamsGroup(groupId, streams)
+    const consumer = this.state.consumer.get(groupId)
+    return consumer === undefined ? null : new ConsumerGroup(groupId, consumer, this.#scope.topics)
+  }
+
+  /** Skips `settled` if the group was deleted or the shard was unloaded, because all waiting requests were answered then. */
+  #whileLive(group: ClassicGroup, { records, settled }: Outcome): Outcome {
+    if (settled === null) return { records, settled }
+    return {
+      records,
+      settled: (errorCode, now) => {
+        if (this.#live.get(group.groupId) === group) settled(errorCode, now)
+      },
+    }
+  }
+
+  #joinNewGroup(
+    request: JoinGroupRequest,
+    context: GroupRequestContext,
+    now: number,
+    reply: JoinReply,
+    before: readonly GroupRecord[],
+  ): Outcome {
+    const group = new ClassicGroup({
+      groupId: request.groupId,
+      generation: 0,
+      protocolType: null,
+      protocolName: null,
+      leaderId: null,
+      stateTimestamp: now,
+      members: [],
+    })
+    // The record of the new group must be the first one. The join itself writes nothing, because a group without members begins
+    // with a delay.
+    const record = newClassicGroupRecord(group)
+    this.#live.set(request.groupId, group)
+    const outcome = join(this.#scope, group, joinOperation(request, context, reply), now)
+    assert(outcome.records.length === 0 && outcome.settled === null, 'the first join of a group writes nothing itself')
+    return {
+      records: [...before, record],
+      settled: (errorCode) => {
+        if (errorCode === ErrorCode.NONE || this.#live.get(request.groupId) !== group) return
+        // The record was lost, so the group does not exist. Its waiting clients must start again.
+        this.#drop(request.groupId, errorCode)
+      },
+    }
+  }
+
+  #scheduleExpiry(delayMs: number): void {
+    this.#scope.timers.schedule(EXPIRY_TIMER, delayMs, (now) => {
+      const records = this.#expire(now)
+      this.#scope.observer.offsetsExpired(records.filter((record) => record.kind === 'offset').length)
+      const isMore = records.length >= MAX_TOMBSTONES_AT_ONCE
+      this.#scheduleExpiry(isMore ? 1 : this.#scope.config.offsetsRetentionCheckIntervalMs)
+      return { records, reply: undefined }
+    })
+  }
+
+  #expire(now: number): GroupRecord[] {
+    const records: GroupRecord[] = []
+    for (const groupId of this.state.groupIds()) {
+      const group = this.#group(groupId)!
+      records.push(...expireGroup(this.state, groupId, group, this.#scope.config.offsetsRetentionMs, now))
+      if (records.length >= MAX_TOMBSTONES_AT_ONCE) break
+    }
+    return records
+  }
+
+  /** A consumer group becomes a classic group. When its record is replayed, all members must join again. */
+  #rebalanceSoon(groupId: string): void {
+    this.#scope.timers.schedule(`classic-again/${groupId}`, 0, (now) => {
+      const group = this.classicGroup(groupId)
+      if (group !== null && group.size > 0) this.#startSessions(group)
+      if (group?.state !== 'Stable') return { records: [], reply: undefined }
+      return { records: prepareRebalance(this.#scope, group, now).records, reply: undefined }
+    })
+  }
+
+  #startSessions(group: ClassicGroup): void {
+    for (const member of group.members) keepSession(this.#scope, group, member)
+  }
+
+  /** Removes a group from memory and answers its waiting requests. */
+  #drop(groupId: string, errorCode: number = ErrorCode.NOT_COORDINATOR): void {
+    const group = this.#live.get(groupId)
+    if (group === undefined) return
+    cancelTimers(this.#scope, group)
+    for (const member of group.members) {
+      group.answerJoin(member, joinError(errorCode, member.memberId))
+      group.answerSync(member, syncError(errorCode))
+    }
+    this.#live.delete(groupId)
+  }
+}
+
+/** Returns the result of `work`. If `work` throws a Refusal, calls `refused` with the error code and returns that result. */
+function orRefusal<T>(work: () => T, refused: (errorCode: number) => T): T {
+  try {
+    return work()
+  } catch (error) {
+    if (!(error instanceof Refusal)) throw error
+    return refused(error.errorCode)
+  }
+}
+
+/** A consumer without a group may commit, which creates the group. Members of unknown groups get an error. */
+function commitWithoutGroup({ generationIdOrMemberEpoch: epoch }: OffsetCommitRequest, apiVersion: number): number {
+  if (epoch < 0) return ErrorCode.NONE
+  return apiVersion >= 9 ? ErrorCode.GROUP_ID_NOT_FOUND : ErrorCode.ILLEGAL_GENERATION
+}

@@ -1,0 +1,55 @@
+import type { Logger } from '@ottla/base'
+import type { StreamsGroupHeartbeatRequest, StreamsGroupTopologyValue } from '@ottla/protocol'
+import type { ShardTimers } from '@ottla/state-machine'
+import type { GroupConfig } from '../config.ts'
+import type { GroupRequestContext, TopicCatalog } from '../context.ts'
+import type { GroupRecord } from '../records.ts'
+import type { StoredStreamsGroup } from './stored-group.ts'
+import type { TaskKey } from './tasks.ts'
+import type { ConfiguredTopology } from './topology.ts'
+
+/** What the functions for streams groups need, besides the group itself. */
+export interface StreamsScope {
+  readonly config: GroupConfig
+  readonly timers: ShardTimers<GroupRecord>
+  readonly logger: Logger
+  readonly topics: TopicCatalog
+  readonly streamsMemory: Map<string, StreamsMemory>
+  findStreamsGroup(groupId: string): StoredStreamsGroup | null
+}
+
+/** The part of a streams group that is not stored. It begins again when the coordinator moves. */
+export interface StreamsMemory {
+  /** In ms since 1970. A new group waits until then for more members before its first assignment. */
+  delayedUntil: number
+  /** Changes when the tasks of members with an endpoint change. */
+  endpointEpoch: number
+  /** The member that asked to stop the whole application. */
+  shutdownBy: string | null
+  /** By member id: how much of a task's state a member has on its disk. */
+  readonly taskOffsets: Map<string, ReadonlyMap<TaskKey, number>>
+  configured: {
+    readonly topology: StreamsGroupTopologyValue
+    readonly topicsVersion: number
+    readonly result: ConfiguredTopology
+  } | null
+}
+
+export interface StreamsHeartbeat {
+  readonly request: StreamsGroupHeartbeatRequest
+  readonly context: GroupRequestContext
+}
+
+export function memoryOf({ streamsMemory }: StreamsScope, groupId: string): StreamsMemory {
+  const known = streamsMemory.get(groupId)
+  if (known !== undefined) return known
+  const memory: StreamsMemory = {
+    delayedUntil: 0,
+    endpointEpoch: 0,
+    shutdownBy: null,
+    taskOffsets: new Map(),
+    configured: null,
+  }
+  streamsMemory.set(groupId, memory)
+  return memory
+}

@@ -1,0 +1,180 @@
+/**
+ * The share coordinator of a broker (KIP-932). It stores how far share groups are with the records of their partitions, for the brokers that lead
+ * these partitions. It has one shard for each partition of `__share_group_state` that this broker leads.
+ */
+import type { Clock, Logger, Uuid } from '@ottla/base'
+import type { MetadataDelta } from '@ottla/metadata'
+import {
+  createReadShareGroupStateResponseStateBatch,
+  type DeleteShareGroupStateRequest,
+  type DeleteShareGroupStateResponse,
+  decodeShareRecord,
+  encodeShareRecord,
+  type InitializeShareGroupStateRequest,
+  type InitializeShareGroupStateResponse,
+  type ReadShareGroupStateRequest,
+  type ReadShareGroupStateResponse,
+  type ReadShareGroupStateSummaryRequest,
+  type ReadShareGroupStateSummaryResponse,
+  type ShareRecord,
+  type WriteShareGroupStateRequest,
+  type WriteShareGroupStateResponse,
+} from '@ottla/protocol'
+import type { Decision, ReplicatedLog } from '@ottla/state-machine'
+import type { Coordinator, RecordCodec } from './coordinator.ts'
+import { partitionFor } from './partition-for.ts'
+import { ShardHosts } from './shard-hosts.ts'
+import {
+  deleteAnswer,
+  initializeAnswer,
+  type Results,
+  readAnswer,
+  type ShareStateRequest,
+  summaryAnswer,
+  writeAnswer,
+} from './share-state/answers.ts'
+import type { ShareStateConfig } from './share-state/config.ts'
+import { failure, type Outcome, ShareStateShard } from './share-state/shard.ts'
+import { type SharePartitionKey, shareCoordinatorKey } from './share-state/share-partition.ts'
+
+export interface ShareCoordinatorOptions {
+  readonly config: ShareStateConfig
+  readonly clock: Clock
+  readonly logger: Logger
+  /** The number of partitions of `__share_group_state`. 0 if the topic does not exist. */
+  readonly partitionCount: () => number
+  readonly partitionExists: (topicId: Uuid, partition: number) => boolean
+  /** Deletes the records of a partition of `__share_group_state` before this offset. */
+  readonly prune: (partition: number, offset: number) => void
+}
+
+/** The summary of a partition that the group has not begun to read. */
+const NO_STATE = { stateEpoch: 0, leaderEpoch: 0, startOffset: -1, deliveryCompleteCount: -1 }
+
+export class ShareCoordinator implements Coordinator<ShareRecord> {
+  readonly codec: RecordCodec<ShareRecord> = {
+    encode: encodeShareRecord,
+    decode: (key, value) => (key === null ? null : decodeShareRecord(key, value)),
+  }
+  readonly #options: ShareCoordinatorOptions
+  readonly #hosts: ShardHosts<ShareRecord, ShareStateShard>
+
+  constructor(options: ShareCoordinatorOptions) {
+    this.#options = options
+    const { clock, logger, config, partitionExists } = options
+    this.#hosts = new ShardHosts({
+      clock,
+      logger,
+      makeShard: (timers, _name, _logger, partition) => {
+        const prune = (offset: number): void => options.prune(partition, offset)
+        return new ShareStateShard({ config, timers, partitionExists, prune })
+      },
+    })
+  }
+
+  /**
+   * The partition of `__share_group_state` for a key of `shareCoordinatorKey`. Its leader is the coordinator. -1 if the topic does not exist.
+   */
+  partitionFor(key: string): number {
+    const count = this.#options.partitionCount()
+    return count === 0 ? -1 : partitionFor(key, count)
+  }
+
+  /** Resolves when the partition of the key is loaded, or cannot be loaded. If another broker leads the partition, resolves at once. */
+  async whenLoaded(key: string): Promise<void> {
+    await this.#hosts.whenLoaded(this.partitionFor(key))
+  }
+
+  onElection(partition: number, log: ReplicatedLog<ShareRecord>, leaderEpoch: number): Promise<void> {
+    return this.#hosts.elect(partition, log, leaderEpoch)
+  }
+
+  onResignation(partition: number): void {
+    this.#hosts.resign(partition)
+  }
+
+  /** Deletes the state of deleted topics. */
+  onMetadataUpdate({ topics }: MetadataDelta): void {
+    if (topics === null || topics.deletedTopicIds.size === 0) return
+    for (const partition of this.#hosts.partitions()) {
+      this.#forgetTopics(partition, topics.deletedTopicIds).catch((error: unknown) => {
+        this.#options.logger.log('error', 'the state of share groups for deleted topics could not be deleted', {
+          error,
+        })
+      })
+    }
+  }
+
+  async #forgetTopics(partition: number, topicIds: ReadonlySet<Uuid>): Promise<void> {
+    await this.#hosts.whenLoaded(partition)
+    for (let left = true; left; ) {
+      const result = await this.#hosts.write(partition, (shard) => shard.topicsDeleted(topicIds))
+      left = 'reply' in result && result.reply
+    }
+  }
+
+  close(): void {
+    this.#hosts.close()
+  }
+
+  async initialize(request: InitializeShareGroupStateRequest): Promise<InitializeShareGroupStateResponse> {
+    return initializeAnswer(await this.#each(request, (shard, key, asked, now) => shard.initialize(key, asked, now)))
+  }
+
+  async read(request: ReadShareGroupStateRequest): Promise<ReadShareGroupStateResponse> {
+    const topics = await this.#each(request, (shard, key, { leaderEpoch }, now) => {
+      const { records, reply } = shard.read(key, leaderEpoch, now)
+      if ('errorCode' in reply) return { records, reply }
+      const { stateEpoch, startOffset } = reply
+      const stateBatches = reply.stateBatches.map(createReadShareGroupStateResponseStateBatch)
+      return { records, reply: { stateEpoch, startOffset, stateBatches } }
+    })
+    return readAnswer(topics)
+  }
+
+  async write(request: WriteShareGroupStateRequest): Promise<WriteShareGroupStateResponse> {
+    return writeAnswer(await this.#each(request, (shard, key, asked, now) => shard.write(key, asked, now)))
+  }
+
+  async delete(request: DeleteShareGroupStateRequest): Promise<DeleteShareGroupStateResponse> {
+    return deleteAnswer(await this.#each(request, (shard, key) => shard.delete(key)))
+  }
+
+  async summary(request: ReadShareGroupStateSummaryRequest): Promise<ReadShareGroupStateSummaryResponse> {
+    const topics = await this.#each(request, (shard, key) => {
+      const state = shard.summary(key) ?? NO_STATE
+      if ('errorCode' in state) return { records: [], reply: state }
+      const { stateEpoch, leaderEpoch, startOffset, deliveryCompleteCount } = state
+      return { records: [], reply: { stateEpoch, leaderEpoch, startOffset, deliveryCompleteCount } }
+    })
+    return summaryAnswer(topics)
+  }
+
+  /** Runs the operation for each partition. They may belong to different shards. */
+  async #each<P extends { readonly partition: number }, T extends object>(
+    { groupId, topics }: ShareStateRequest<P>,
+    operation: (
+      shard: ShareStateShard,
+      key: SharePartitionKey,
+      asked: P,
+      now: number,
+    ) => Decision<ShareRecord, T | Outcome>,
+  ): Promise<Results<{ partition: number } & (T | Outcome)>[]> {
+    if (groupId === '') return []
+    return await Promise.all(
+      topics.map(async ({ topicId, partitions }) => ({
+        topicId,
+        partitions: await Promise.all(
+          partitions.map(async (asked) => {
+            const { partition } = asked
+            const key = { groupId, topicId, partition }
+            const result = await this.#hosts.write(this.partitionFor(shareCoordinatorKey(key)), (shard, now) =>
+              operation(shard, key, asked, now),
+            )
+            return { partition, ...('error' in result ? failure(result.error) : result.reply) }
+          }),
+        ),
+      })),
+    )
+  }
+}

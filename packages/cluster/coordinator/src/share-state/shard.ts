@@ -1,0 +1,225 @@
+/**
+ * One partition of `__share_group_state` as a state machine. It has the state of all share partitions that hash to it.
+ *
+ * The topic is not compacted. Instead, every share partition gets a new snapshot from time to time, and the records before the oldest needed
+ * snapshot are deleted.
+ */
+import { Timeline, TimelineMap, TimelineValue, type Uuid } from '@ottla/base'
+import { ErrorCode, errorInfo, type ShareRecord, type ShareSnapshotValue } from '@ottla/protocol'
+import type { Decision, Shard, ShardTimers } from '@ottla/state-machine'
+import type { ShareStateConfig } from './config.ts'
+import {
+  changed,
+  type ShareChange,
+  type SharePartition,
+  type SharePartitionKey,
+  shareCoordinatorKey,
+  snapshotRecord,
+  tombstone,
+  updateRecord,
+} from './share-partition.ts'
+
+export interface ShareStateShardOptions {
+  readonly config: ShareStateConfig
+  readonly timers: ShardTimers<ShareRecord>
+  readonly partitionExists: (topicId: Uuid, partition: number) => boolean
+  /** The records before this offset are not needed any more. */
+  readonly prune: (offset: number) => void
+}
+
+/** The message is null if there is no error. */
+export interface Outcome {
+  readonly errorCode: number
+  readonly errorMessage: string | null
+}
+
+type Decided<T> = Decision<ShareRecord, T>
+
+const SUCCESS: Outcome = { errorCode: ErrorCode.NONE, errorMessage: null }
+const COLD_TIMER = 'cold-snapshots'
+const PRUNE_TIMER = 'prune'
+/** The maximum number of records in one write that no client waits for. The rest follows in the next write. */
+const MAX_AT_ONCE = 500
+const UNKNOWN = -1
+
+export class ShareStateShard implements Shard<ShareRecord> {
+  readonly timeline: Timeline = new Timeline()
+  readonly #partitions = new TimelineMap<string, SharePartition>(this.timeline)
+  readonly #endOffset = new TimelineValue(this.timeline, 0)
+  readonly #options: ShareStateShardOptions
+
+  constructor(options: ShareStateShardOptions) {
+    this.#options = options
+  }
+
+  replay(offset: number, { type, key, value }: ShareRecord): void {
+    this.#endOffset.value = offset + 1
+    const id = shareCoordinatorKey(key)
+    const known = this.#partitions.get(id)
+    if (value === null) {
+      this.#partitions.delete(id)
+    } else if (type === 'ShareSnapshot') {
+      this.#partitions.set(id, {
+        key,
+        value,
+        snapshotOffset: offset,
+        updates: 0,
+        highestLeaderEpoch: Math.max(known?.highestLeaderEpoch ?? UNKNOWN, value.leaderEpoch),
+        highestStateEpoch: Math.max(known?.highestStateEpoch ?? UNKNOWN, value.stateEpoch),
+      })
+    } else if (known !== undefined) {
+      // Without a snapshot, the update is a rest of what was deleted. A newer snapshot follows in the log.
+      this.#partitions.set(id, {
+        ...known,
+        value: changed(known.value, value),
+        updates: known.updates + 1,
+        highestLeaderEpoch: Math.max(known.highestLeaderEpoch, value.leaderEpoch),
+      })
+    }
+  }
+
+  loaded(): void {
+    const { coldSnapshotIntervalMs, pruneIntervalMs } = this.#options.config
+    this.#every(COLD_TIMER, coldSnapshotIntervalMs, (now) => this.#coldSnapshots(now))
+    this.#every(PRUNE_TIMER, pruneIntervalMs, () => this.#prune())
+  }
+
+  unloaded(): void {
+    this.#options.timers.cancel(COLD_TIMER)
+    this.#options.timers.cancel(PRUNE_TIMER)
+  }
+
+  /** A share group begins with this partition, or an administrator sets its start offset. All earlier state is lost. */
+  initialize(
+    key: SharePartitionKey,
+    { stateEpoch, startOffset }: { readonly stateEpoch: number; readonly startOffset: number },
+    now: number,
+  ): Decided<Outcome> {
+    const known = this.#partitions.get(shareCoordinatorKey(key))
+    const refusal = refusalOf(key) ?? staleState(known, stateEpoch) ?? this.#missing(key)
+    if (refusal !== null) return { records: [], reply: refusal }
+    const record = snapshotRecord(key, {
+      snapshotEpoch: known === undefined ? 0 : known.value.snapshotEpoch + 1,
+      stateEpoch,
+      leaderEpoch: UNKNOWN,
+      startOffset,
+      deliveryCompleteCount: startOffset === UNKNOWN ? UNKNOWN : 0,
+      createTimestamp: now,
+      writeTimestamp: now,
+    })
+    return { records: [record], reply: SUCCESS }
+  }
+
+  /** Also tells the coordinator about a new leader. From then on, the coordinator refuses earlier leaders. */
+  read(key: SharePartitionKey, leaderEpoch: number, now: number): Decided<Outcome | ShareSnapshotValue> {
+    const known = this.#partitions.get(shareCoordinatorKey(key))
+    const refusal = refusalOf(key) ?? staleLeader(known, leaderEpoch) ?? this.#missing(key)
+    if (refusal !== null) return { records: [], reply: refusal }
+    const { value, highestLeaderEpoch } = known!
+    if (leaderEpoch === UNKNOWN || leaderEpoch === highestLeaderEpoch) return { records: [], reply: value }
+    const { startOffset, deliveryCompleteCount } = value
+    const change = { leaderEpoch, startOffset, deliveryCompleteCount, stateBatches: [] }
+    return { records: [this.#record(known!, change, now)], reply: value }
+  }
+
+  write(key: SharePartitionKey, change: ShareChange & { stateEpoch: number }, now: number): Decided<Outcome> {
+    const known = this.#partitions.get(shareCoordinatorKey(key))
+    const refusal =
+      refusalOf(key) ??
+      staleLeader(known, change.leaderEpoch) ??
+      staleState(known, change.stateEpoch) ??
+      this.#missing(key)
+    if (refusal !== null) return { records: [], reply: refusal }
+    // Only a read announces a new leader.
+    const { startOffset, deliveryCompleteCount, stateBatches } = change
+    const { leaderEpoch } = known!.value
+    const record = this.#record(known!, { leaderEpoch, startOffset, deliveryCompleteCount, stateBatches }, now)
+    return { records: [record], reply: SUCCESS }
+  }
+
+  /** Succeeds if there is nothing to delete. */
+  delete(key: SharePartitionKey): Decided<Outcome> {
+    const refusal = refusalOf(key) ?? this.#missing(key)
+    if (refusal !== null) return { records: [], reply: refusal }
+    const isKnown = this.#partitions.has(shareCoordinatorKey(key))
+    return { records: isKnown ? [tombstone(key)] : [], reply: SUCCESS }
+  }
+
+  /** null if the group has no state for the partition. */
+  summary(key: SharePartitionKey): Outcome | ShareSnapshotValue | null {
+    const refusal = refusalOf(key) ?? this.#missing(key)
+    return refusal ?? this.#partitions.get(shareCoordinatorKey(key))?.value ?? null
+  }
+
+  /** The reply is true if there is more to delete. */
+  topicsDeleted(topicIds: ReadonlySet<Uuid>): Decided<boolean> {
+    const gone = [...this.#partitions.values()].filter(({ key }) => topicIds.has(key.topicId))
+    return { records: gone.slice(0, MAX_AT_ONCE).map(({ key }) => tombstone(key)), reply: gone.length > MAX_AT_ONCE }
+  }
+
+  #missing({ topicId, partition }: SharePartitionKey): Outcome | null {
+    return this.#options.partitionExists(topicId, partition) ? null : failure(ErrorCode.UNKNOWN_TOPIC_OR_PARTITION)
+  }
+
+  #record(known: SharePartition, change: ShareChange, now: number): ShareRecord {
+    if (known.updates < this.#options.config.updatesPerSnapshot) return updateRecord(known, change)
+    return snapshotRecord(known.key, {
+      ...changed(known.value, change),
+      snapshotEpoch: known.value.snapshotEpoch + 1,
+      createTimestamp: now,
+      writeTimestamp: now,
+    })
+  }
+
+  #every(key: string, intervalMs: number, operation: (now: number) => Decided<void>, delayMs = intervalMs): void {
+    this.#options.timers.schedule(key, delayMs, (now) => {
+      const decision = operation(now)
+      this.#every(key, intervalMs, operation, decision.records.length >= MAX_AT_ONCE ? 1 : intervalMs)
+      return decision
+    })
+  }
+
+  /** Old snapshots prevent that the records after them are deleted. So the partitions of quiet groups get new ones. */
+  #coldSnapshots(now: number): Decided<void> {
+    const records: ShareRecord[] = []
+    const isShort = this.#endOffset.value - this.#neededFrom() <= this.#partitions.size
+    for (const { key, value } of isShort ? [] : this.#partitions.values()) {
+      if (now - value.writeTimestamp < this.#options.config.coldSnapshotIntervalMs) continue
+      records.push(snapshotRecord(key, { ...value, snapshotEpoch: value.snapshotEpoch + 1, writeTimestamp: now }))
+      if (records.length >= MAX_AT_ONCE) break
+    }
+    return { records, reply: undefined }
+  }
+
+  #prune(): Decided<void> {
+    const offset = this.#neededFrom()
+    return { records: [], reply: undefined, onCommitted: () => this.#options.prune(offset) }
+  }
+
+  #neededFrom(): number {
+    let offset = this.#endOffset.value
+    for (const { snapshotOffset } of this.#partitions.values()) offset = Math.min(offset, snapshotOffset)
+    return offset
+  }
+}
+
+export function failure(errorCode: number, errorMessage: string = errorInfo(errorCode).text): Outcome {
+  return { errorCode, errorMessage }
+}
+
+function refusalOf({ partition }: SharePartitionKey): Outcome | null {
+  return partition < 0 ? failure(ErrorCode.INVALID_REQUEST, 'The number of a partition must not be negative.') : null
+}
+
+function staleLeader(known: SharePartition | undefined, leaderEpoch: number): Outcome | null {
+  if (known === undefined) {
+    return failure(ErrorCode.INVALID_REQUEST, 'The share group has no state for this partition. Initialize it first.')
+  }
+  const isStale = leaderEpoch !== UNKNOWN && leaderEpoch < known.highestLeaderEpoch
+  return isStale ? failure(ErrorCode.FENCED_LEADER_EPOCH) : null
+}
+
+function staleState(known: SharePartition | undefined, stateEpoch: number): Outcome | null {
+  const isStale = known !== undefined && stateEpoch !== UNKNOWN && stateEpoch < known.highestStateEpoch
+  return isStale ? failure(ErrorCode.FENCED_STATE_EPOCH) : null
+}

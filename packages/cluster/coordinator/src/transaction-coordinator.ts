@@ -1,0 +1,274 @@
+/**
+ * The transaction coordinator of a broker (KIP-98, KIP-890). It has one shard for each partition of `__transaction_state` that this broker
+ * leads.
+ *
+ * A transaction ends in three steps: the shard stores the decision and the producer gets its answer, the partitions get markers, and the
+ * shard stores that the transaction is complete. After a restart, the next coordinator continues with the second step.
+ */
+import { type Clock, type Logger, settledWithin } from '@ottla/base'
+import {
+  createDescribeTransactionsResponseTransactionState,
+  createListTransactionsResponse,
+  type DescribeTransactionsResponse,
+  ErrorCode,
+  type ListTransactionsResponse,
+} from '@ottla/protocol'
+import type { Decision, ReplicatedLog } from '@ottla/state-machine'
+import type { Coordinator, RecordCodec } from './coordinator.ts'
+import { partitionFor } from './partition-for.ts'
+import { type Result, ShardHosts } from './shard-hosts.ts'
+import type { TransactionConfig } from './transaction/config.ts'
+import { described, listed, type TransactionFilter, unknownStates } from './transaction/list.ts'
+import { MarkerDelivery, type WriteMarkers } from './transaction/marker-delivery.ts'
+import { type TransactionStateRecord, transactionRecordCodec } from './transaction/records.ts'
+import {
+  failure,
+  NEEDS_PRODUCER_ID,
+  type ProducerIdentity,
+  type ProducerReply,
+  type ProducerResult,
+  TransactionShard,
+} from './transaction/shard.ts'
+import type { TopicPartitions } from './transaction/topic-partitions.ts'
+import type { Transaction } from './transaction/transaction.ts'
+
+export interface TransactionCoordinatorOptions {
+  readonly config: TransactionConfig
+  readonly clock: Clock
+  readonly logger: Logger
+  /** The number of partitions of `__transaction_state`. 0 if the topic does not exist. */
+  readonly partitionCount: () => number
+  /** The finalized level of `transaction.version`. */
+  readonly transactionVersion: () => number
+  readonly newProducerId: () => Promise<{ readonly producerId: number } | { readonly errorCode: number }>
+  readonly writeMarkers: WriteMarkers
+}
+
+/** How long in ms a request waits for the end of the producer's last transaction. After that the client tries again. */
+const COMPLETION_WAIT_MS = 500
+
+export class TransactionCoordinator implements Coordinator<TransactionStateRecord> {
+  readonly codec: RecordCodec<TransactionStateRecord>
+  readonly #options: TransactionCoordinatorOptions
+  readonly #hosts: ShardHosts<TransactionStateRecord, TransactionShard>
+  readonly #markers: MarkerDelivery
+
+  constructor(options: TransactionCoordinatorOptions) {
+    const { config, clock, logger, transactionVersion, writeMarkers } = options
+    this.#options = options
+    this.codec = transactionRecordCodec(transactionVersion)
+    this.#markers = new MarkerDelivery(clock, logger, writeMarkers)
+    const onPrepared = (id: string, transaction: Transaction): void => this.#deliver(id, transaction)
+    this.#hosts = new ShardHosts({
+      clock,
+      logger,
+      makeShard: (timers) => new TransactionShard({ config, timers, transactionVersion, onPrepared }),
+    })
+  }
+
+  /** The partition of `__transaction_state` whose leader is the coordinator of the id. -1 if the topic does not exist. */
+  partitionFor(transactionalId: string): number {
+    const count = this.#options.partitionCount()
+    return count === 0 ? -1 : partitionFor(transactionalId, count)
+  }
+
+  /** Resolves when the partition of the id is loaded, or cannot be loaded. If another broker leads the partition, resolves at once. */
+  async whenLoaded(transactionalId: string): Promise<void> {
+    await this.#hosts.whenLoaded(this.partitionFor(transactionalId))
+  }
+
+  onElection(partition: number, log: ReplicatedLog<TransactionStateRecord>, leaderEpoch: number): Promise<void> {
+    return this.#hosts.elect(partition, log, leaderEpoch)
+  }
+
+  onResignation(partition: number): void {
+    this.#hosts.resign(partition)
+  }
+
+  /** Partitions of deleted topics get no markers. `writeMarkers` leaves them out. */
+  onMetadataUpdate(): void {}
+
+  close(): void {
+    this.#hosts.close()
+  }
+
+  /** `expected` is set if a running producer wants a new epoch for itself (KIP-360). */
+  async initProducerId(
+    transactionalId: string,
+    timeoutMs: number,
+    expected: ProducerIdentity | null,
+  ): Promise<ProducerResult> {
+    if (timeoutMs <= 0 || timeoutMs > this.#options.config.maxTimeoutMs) {
+      return failure(ErrorCode.INVALID_TRANSACTION_TIMEOUT)
+    }
+    return await this.#withProducerId(transactionalId, (shard, newId, now) =>
+      shard.initProducerId(transactionalId, timeoutMs, expected, newId, now),
+    )
+  }
+
+  /**
+   * The producer will write to these partitions. Resolves to NONE or an error code. `clientVersion` is 2 if the broker of a partition
+   * asks for the producer (KIP-890). Without `mayWait`, the answer is CONCURRENT_TRANSACTIONS until the last transaction is complete.
+   */
+  async addPartitions(
+    transactionalId: string,
+    producer: ProducerIdentity,
+    partitions: TopicPartitions,
+    clientVersion: number,
+    mayWait = true,
+  ): Promise<number> {
+    const add = (): Promise<Result<number>> =>
+      this.#write(transactionalId, (shard, now) =>
+        shard.addPartitions(transactionalId, producer, partitions, clientVersion, now),
+      )
+    return codeOf(mayWait ? await this.#afterLastTransaction(transactionalId, add, codeOf) : await add())
+  }
+
+  /** Resolves to an error code for the whole request, or to the partitions that are not part of the transaction. */
+  async verifyPartitions(
+    transactionalId: string,
+    producer: ProducerIdentity,
+    partitions: TopicPartitions,
+  ): Promise<number | TopicPartitions> {
+    const result = await this.#write(transactionalId, (shard) => ({
+      records: [],
+      reply: shard.verifyPartitions(transactionalId, producer, partitions),
+    }))
+    return 'error' in result ? result.error : result.reply
+  }
+
+  /** Resolves when the decision is stored. With `clientVersion` 2 the result has the epoch for the next transaction. */
+  async endTransaction(
+    transactionalId: string,
+    producer: ProducerIdentity,
+    committed: boolean,
+    clientVersion: number,
+  ): Promise<ProducerResult> {
+    return await this.#withProducerId(transactionalId, (shard, newId, now) =>
+      shard.endTransaction(transactionalId, producer, committed, clientVersion, newId, now),
+    )
+  }
+
+  async describe(transactionalIds: readonly string[]): Promise<DescribeTransactionsResponse['transactionStates']> {
+    return await Promise.all(
+      transactionalIds.map(async (transactionalId) => {
+        const refused = (errorCode: number) =>
+          createDescribeTransactionsResponseTransactionState({ transactionalId, errorCode })
+        if (transactionalId === '') return refused(ErrorCode.INVALID_REQUEST)
+        const result = await this.#write(transactionalId, (shard) => ({
+          records: [],
+          reply: shard.transactions.get(transactionalId),
+        }))
+        if ('error' in result) return refused(result.error)
+        return result.reply === undefined
+          ? refused(ErrorCode.TRANSACTIONAL_ID_NOT_FOUND)
+          : described(transactionalId, result.reply)
+      }),
+    )
+  }
+
+  /** The transactional ids of this broker. */
+  async list(filter: TransactionFilter): Promise<ListTransactionsResponse> {
+    const results = await Promise.all(
+      this.#hosts.partitions().map((partition) =>
+        this.#hosts.write(partition, (shard, now) => ({
+          records: [],
+          reply: listed(shard.transactions.entries(), filter, now),
+        })),
+      ),
+    )
+    // Another broker leads the partition now, and lists its transactions.
+    const failed = results.find((result) => 'error' in result && result.error !== ErrorCode.NOT_COORDINATOR)
+    if (failed !== undefined && 'error' in failed) return createListTransactionsResponse({ errorCode: failed.error })
+    return createListTransactionsResponse({
+      unknownStateFilters: unknownStates(filter.stateFilters),
+      transactionStates: results.flatMap((result) => ('error' in result ? [] : result.reply)),
+    })
+  }
+
+  #write<T>(
+    transactionalId: string,
+    operation: (shard: TransactionShard, now: number) => Decision<TransactionStateRecord, T>,
+  ): Promise<Result<T>> {
+    return this.#hosts.write(this.partitionFor(transactionalId), operation)
+  }
+
+  /** Runs the operation again with a new producer id if it needs one. */
+  async #withProducerId(
+    transactionalId: string,
+    operation: (
+      shard: TransactionShard,
+      newProducerId: number | null,
+      now: number,
+    ) => Decision<TransactionStateRecord, ProducerReply>,
+  ): Promise<ProducerResult> {
+    const run = async (newId: number | null): Promise<ProducerReply> => {
+      const attempt = (): Promise<Result<ProducerReply>> =>
+        this.#write(transactionalId, (shard, now) => operation(shard, newId, now))
+      const result = await this.#afterLastTransaction(transactionalId, attempt, (reply) =>
+        'error' in reply ? reply.error : reply.reply === NEEDS_PRODUCER_ID ? ErrorCode.NONE : reply.reply.errorCode,
+      )
+      return 'error' in result ? failure(result.error) : result.reply
+    }
+    const first = await run(null)
+    if (first !== NEEDS_PRODUCER_ID) return first
+    const next = await this.#options.newProducerId()
+    if ('errorCode' in next) return failure(next.errorCode)
+    const second = await run(next.producerId)
+    return second === NEEDS_PRODUCER_ID ? failure(ErrorCode.UNKNOWN_SERVER_ERROR) : second
+  }
+
+  /**
+   * While the last transaction of the id is being completed, the answer is CONCURRENT_TRANSACTIONS, and the client tries again after a
+   * pause. This usually takes a few milliseconds, so it is faster to wait here.
+   */
+  async #afterLastTransaction<T>(
+    transactionalId: string,
+    attempt: () => Promise<T>,
+    errorOf: (result: T) => number,
+  ): Promise<T> {
+    const first = await attempt()
+    if (errorOf(first) !== ErrorCode.CONCURRENT_TRANSACTIONS) return first
+    const done = this.#markers.whenDone(transactionalId)
+    if (done !== null) await settledWithin(this.#options.clock, COMPLETION_WAIT_MS, done)
+    return await attempt()
+  }
+
+  #deliver(transactionalId: string, prepared: Transaction): void {
+    const partition = this.partitionFor(transactionalId)
+    const coordinatorEpoch = this.#hosts.leaderEpochOf(partition)
+    const { producerId, producerEpoch, partitions, clientVersion } = prepared
+    const delivery = this.#markers.deliver({
+      transactionalId,
+      marker: {
+        producerId,
+        producerEpoch,
+        committed: prepared.status === 'PrepareCommit',
+        coordinatorEpoch,
+        transactionVersion: clientVersion,
+      },
+      partitions,
+      isCurrent: () => this.#hosts.leaderEpochOf(partition) === coordinatorEpoch,
+      complete: async () => {
+        const written = await this.#hosts.write(partition, (shard, now) =>
+          shard.complete(transactionalId, prepared, now),
+        )
+        return !('error' in written)
+      },
+    })
+    delivery.catch((error: unknown) => {
+      this.#options.logger.log(
+        'error',
+        'a transaction could not be completed; consumers with read_committed cannot read further until this broker restarts',
+        {
+          transactionalId,
+          error,
+        },
+      )
+    })
+  }
+}
+
+function codeOf(result: Result<number>): number {
+  return 'error' in result ? result.error : result.reply
+}

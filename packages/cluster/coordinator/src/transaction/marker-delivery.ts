@@ -1,0 +1,97 @@
+/**
+ * Brings the decision of a transaction to its partitions. It repeats this until every partition has the marker, or until another broker
+ * is the coordinator.
+ */
+import { type Clock, type Logger, sleep } from '@ottla/base'
+import type { EndTransaction } from '@ottla/state-machine'
+import type { TopicPartitions } from './topic-partitions.ts'
+
+/**
+ * Writes the marker to the leaders of the partitions. Resolves to the partitions that must be tried again. Never rejects.
+ */
+export type WriteMarkers = (marker: EndTransaction, partitions: TopicPartitions) => Promise<TopicPartitions>
+
+export interface Delivery {
+  readonly transactionalId: string
+  readonly marker: EndTransaction
+  readonly partitions: TopicPartitions
+  /** False if another broker is the coordinator now. That broker delivers the markers. */
+  readonly isCurrent: () => boolean
+  /** Writes the last record of the transaction. The record is appended when the call returns. Resolves to false if it was lost. */
+  readonly complete: () => Promise<boolean>
+}
+
+const FIRST_PAUSE_MS = 20
+const LONGEST_PAUSE_MS = 1000
+
+export class MarkerDelivery {
+  readonly #clock: Clock
+  readonly #logger: Logger
+  readonly #write: WriteMarkers
+  /** By transactional id. The promises resolve when the producer may begin its next transaction. */
+  readonly #open = new Map<string, { readonly done: Promise<void>; readonly finish: () => void }>()
+
+  constructor(clock: Clock, logger: Logger, write: WriteMarkers) {
+    this.#clock = clock
+    this.#logger = logger
+    this.#write = write
+  }
+
+  /** null if no markers of this transactional id are on their way. */
+  whenDone(transactionalId: string): Promise<void> | null {
+    return this.#open.get(transactionalId)?.done ?? null
+  }
+
+  async deliver(delivery: Delivery): Promise<void> {
+    const { transactionalId } = delivery
+    const { promise: done, resolve: finish } = Promise.withResolvers<void>()
+    const entry = { done, finish }
+    this.#open.set(transactionalId, entry)
+    const end = (): void => {
+      if (this.#open.get(transactionalId) === entry) this.#open.delete(transactionalId)
+      finish()
+    }
+    try {
+      if (await this.#deliverAll(delivery)) await this.#complete(delivery, end)
+    } finally {
+      end()
+    }
+  }
+
+  /** Resolves to false if another broker is the coordinator now. */
+  async #deliverAll({ transactionalId, marker, partitions, isCurrent }: Delivery): Promise<boolean> {
+    let left = partitions
+    for (let pauses = 0; left.size > 0; pauses++) {
+      left = await this.#write(marker, left)
+      if (!isCurrent()) return false
+      if (left.size === 0) break
+      if (pauses === REPORTED_PAUSES) {
+        const missing = Array.from(left, ([topic, indexes]) => `${topic}-${indexes.join(',')}`)
+        this.#logger.log('warn', 'some partitions did not accept the marker of a transaction; trying again', {
+          transactionalId,
+          partitions: missing,
+        })
+      }
+      await this.#pause(pauses)
+      if (!isCurrent()) return false
+    }
+    return isCurrent()
+  }
+
+  async #complete({ isCurrent, complete }: Delivery, end: () => void): Promise<void> {
+    for (let pauses = 0; isCurrent(); pauses++) {
+      const written = complete()
+      // The next transaction may begin before this record is committed. If the log loses this record, it also loses all later ones.
+      end()
+      if (await written) return
+      await this.#pause(pauses)
+    }
+  }
+
+  async #pause(pauses: number): Promise<void> {
+    await sleep(this.#clock, Math.min(LONGEST_PAUSE_MS, FIRST_PAUSE_MS * 2 ** Math.min(pauses, 10)))
+  }
+}
+
+/** The log gets a warning after this number of pauses. */
+const REPORTED_PAUSES = 8

@@ -1,0 +1,282 @@
+/**
+ * One partition of `__transaction_state` as a state machine. It has all transactional ids that hash to this partition.
+ *
+ * The shard only decides. When the decision to commit or abort is stored, it calls `onPrepared`. The coordinator then writes the markers
+ * and calls `complete`.
+ */
+import { assert, Timeline, TimelineMap } from '@ottla/base'
+import { ErrorCode } from '@ottla/protocol'
+import type { Decision, Shard, ShardTimers } from '@ottla/state-machine'
+import type { TransactionConfig } from './config.ts'
+import type { TransactionStateRecord } from './records.ts'
+import { completed, ended, fenced, newTransaction, started, withPartitions } from './steps.ts'
+import { contains, containsAll, type TopicPartitions } from './topic-partitions.ts'
+import { EPOCH_PER_TRANSACTION, isExhausted, isPrepared, MAX_EPOCH, type Transaction } from './transaction.ts'
+
+export interface TransactionShardOptions {
+  readonly config: TransactionConfig
+  readonly timers: ShardTimers<TransactionStateRecord>
+  /** The finalized level of `transaction.version`. */
+  readonly transactionVersion: () => number
+  /** The decision is stored. The partitions must get its markers now. Also called for each such transaction after loading. */
+  readonly onPrepared: (transactionalId: string, transaction: Transaction) => void
+}
+
+/** The producer as a request names it. */
+export interface ProducerIdentity {
+  readonly producerId: number
+  readonly producerEpoch: number
+}
+
+/** The result for a producer. The id and epoch are -1 if there is an error. */
+export interface ProducerResult extends ProducerIdentity {
+  readonly errorCode: number
+}
+
+/** The operation needs a new producer id. Run it again with one. */
+export const NEEDS_PRODUCER_ID = 'needs a new producer id'
+export type ProducerReply = ProducerResult | typeof NEEDS_PRODUCER_ID
+
+type Decided<T> = Decision<TransactionStateRecord, T>
+
+const ABORT_TIMER = 'abort-timed-out'
+const EXPIRY_TIMER = 'expire-ids'
+/** The maximum number of records in one write of a timer. The rest follows in the next write. */
+const MAX_AT_ONCE = 500
+const NO_ID = -1
+
+export class TransactionShard implements Shard<TransactionStateRecord> {
+  readonly timeline: Timeline = new Timeline()
+  readonly transactions: TimelineMap<string, Transaction> = new TimelineMap(this.timeline)
+  readonly #options: TransactionShardOptions
+
+  constructor(options: TransactionShardOptions) {
+    this.#options = options
+  }
+
+  replay(_offset: number, { transactionalId, value }: TransactionStateRecord): void {
+    if (value === null) this.transactions.delete(transactionalId)
+    else this.transactions.set(transactionalId, value)
+  }
+
+  loaded(): void {
+    const { abortIntervalMs, expiryIntervalMs } = this.#options.config
+    this.#every(ABORT_TIMER, abortIntervalMs, (now) => this.#abortTimedOut(now))
+    this.#every(EXPIRY_TIMER, expiryIntervalMs, (now) => this.#expireIds(now))
+    for (const [id, transaction] of this.transactions.entries()) {
+      if (isPrepared(transaction)) this.#options.onPrepared(id, transaction)
+    }
+  }
+
+  unloaded(): void {
+    this.#options.timers.cancel(ABORT_TIMER)
+    this.#options.timers.cancel(EXPIRY_TIMER)
+  }
+
+  /**
+   * A producer starts. It gets a new epoch, and its predecessor is shut out. If a transaction is open, the shard aborts it, and the producer has to
+   * ask again. `expected` is set if a running producer wants a new epoch for itself (KIP-360).
+   */
+  initProducerId(
+    id: string,
+    timeoutMs: number,
+    expected: ProducerIdentity | null,
+    newProducerId: number | null,
+    now: number,
+  ): Decided<ProducerReply> {
+    const known = this.transactions.get(id)
+    if (known === undefined) {
+      if (newProducerId === null) return answer(NEEDS_PRODUCER_ID)
+      return this.#started(id, newTransaction(newProducerId, timeoutMs, now))
+    }
+    if (expected !== null && !isSameProducer(known, expected)) return refuse(ErrorCode.PRODUCER_FENCED)
+    if (isPrepared(known)) return refuse(ErrorCode.CONCURRENT_TRANSACTIONS)
+    if (known.status === 'Ongoing') {
+      const aborted = fenced(known, this.#options.transactionVersion(), now)
+      return this.#prepared(id, aborted, failure(ErrorCode.CONCURRENT_TRANSACTIONS))
+    }
+    const { producerId, producerEpoch, lastProducerEpoch } = known
+    const isCurrent = expected === null || expected.producerEpoch === producerEpoch
+    // The producer asks again for its last epoch, because it got no answer.
+    const isRepeated = expected !== null && expected.producerEpoch === lastProducerEpoch
+    if (!isCurrent && !isRepeated) return refuse(ErrorCode.PRODUCER_FENCED)
+    const last = expected === null ? -1 : expected.producerEpoch
+    // A repeated request gets the same epoch again, unless the coordinator has used it to shut out the producer.
+    if (isCurrent ? isExhausted(producerEpoch) : producerEpoch === MAX_EPOCH) {
+      if (newProducerId === null) return answer(NEEDS_PRODUCER_ID)
+      const next = { producerId: newProducerId, producerEpoch: 0, lastProducerEpoch: last }
+      return this.#started(id, started(known, next, timeoutMs, now))
+    }
+    const next = { producerId, producerEpoch: isCurrent ? producerEpoch + 1 : producerEpoch, lastProducerEpoch: last }
+    return this.#started(id, started(known, next, timeoutMs, now))
+  }
+
+  /** The reply is an error code. `clientVersion` is the transaction version of the client. */
+  addPartitions(
+    id: string,
+    producer: ProducerIdentity,
+    partitions: TopicPartitions,
+    clientVersion: number,
+    now: number,
+  ): Decided<number> {
+    const known = this.transactions.get(id)
+    const error = checkWriter(known, producer)
+    if (known === undefined || error !== ErrorCode.NONE) return answer(error)
+    if (known.status === 'Ongoing' && containsAll(known.partitions, partitions)) return answer(ErrorCode.NONE)
+    const value = withPartitions(known, partitions, clientVersion, now)
+    return { records: [{ transactionalId: id, value }], reply: ErrorCode.NONE }
+  }
+
+  /** The reply is an error code for the request, or the partitions that are not part of the transaction. */
+  verifyPartitions(id: string, producer: ProducerIdentity, partitions: TopicPartitions): number | TopicPartitions {
+    const known = this.transactions.get(id)
+    const error = checkWriter(known, producer)
+    if (known === undefined || error !== ErrorCode.NONE) return error
+    const missing = new Map<string, number[]>()
+    for (const [topic, indexes] of partitions) {
+      const others = indexes.filter((index) => !contains(known.partitions, topic, index))
+      if (others.length > 0) missing.set(topic, others)
+    }
+    return missing
+  }
+
+  /** EndTxn. With version 2 the reply has the epoch for the next transaction. */
+  endTransaction(
+    id: string,
+    producer: ProducerIdentity,
+    committed: boolean,
+    clientVersion: number,
+    newProducerId: number | null,
+    now: number,
+  ): Decided<ProducerReply> {
+    const known = this.transactions.get(id)
+    if (known === undefined) return refuse(ErrorCode.INVALID_PRODUCER_ID_MAPPING)
+    const hasNewEpoch = clientVersion >= EPOCH_PER_TRANSACTION
+    const isRepeated = hasNewEpoch && endedBefore(known, producer)
+    const error = isRepeated ? ErrorCode.NONE : checkEnd(known, producer, hasNewEpoch)
+    if (error !== ErrorCode.NONE) return refuse(error)
+    if (known.status !== 'Ongoing') {
+      // With version 2, a producer may abort before its first record has reached a partition.
+      const mayAbort = hasNewEpoch && !isRepeated && !committed
+      if (!mayAbort) return answer(resultAfterEnd(known, committed, hasNewEpoch, isRepeated))
+    }
+    let nextProducerId = NO_ID
+    if (hasNewEpoch && isExhausted(known.producerEpoch)) {
+      if (newProducerId === null) return answer(NEEDS_PRODUCER_ID)
+      nextProducerId = newProducerId
+    }
+    const next = ended(known, committed, clientVersion, nextProducerId, now)
+    const reply = nextProducerId === NO_ID ? next : { producerId: nextProducerId, producerEpoch: 0 }
+    return this.#prepared(id, next, success(reply))
+  }
+
+  /** All partitions have the markers. Does nothing if the transaction is complete already. */
+  complete(id: string, prepared: ProducerIdentity, now: number): Decided<void> {
+    const known = this.transactions.get(id)
+    const { producerId, producerEpoch } = prepared
+    const isSame = known?.producerId === producerId && known.producerEpoch === producerEpoch && isPrepared(known)
+    const value = isSame ? completed(known, now) : null
+    return { records: value === null ? [] : [{ transactionalId: id, value }], reply: undefined }
+  }
+
+  #started(id: string, value: Transaction): Decided<ProducerReply> {
+    return { records: [{ transactionalId: id, value }], reply: success(value) }
+  }
+
+  #prepared(id: string, value: Transaction, reply: ProducerReply): Decided<ProducerReply> {
+    assert(isPrepared(value), 'the decision is made')
+    const onCommitted = (): void => this.#options.onPrepared(id, value)
+    return { records: [{ transactionalId: id, value }], reply, onCommitted }
+  }
+
+  #every(key: string, intervalMs: number, operation: (now: number) => Decided<void>, delayMs = intervalMs): void {
+    this.#options.timers.schedule(key, delayMs, (now) => {
+      const decision = operation(now)
+      this.#every(key, intervalMs, operation, decision.records.length >= MAX_AT_ONCE ? 1 : intervalMs)
+      return decision
+    })
+  }
+
+  #abortTimedOut(now: number): Decided<void> {
+    const aborted: { readonly transactionalId: string; readonly value: Transaction }[] = []
+    for (const [transactionalId, known] of this.transactions.entries()) {
+      if (known.status !== 'Ongoing' || known.startMs + known.timeoutMs >= now) continue
+      aborted.push({ transactionalId, value: fenced(known, this.#options.transactionVersion(), now) })
+      if (aborted.length >= MAX_AT_ONCE) break
+    }
+    const onCommitted = (): void => {
+      for (const { transactionalId, value } of aborted) this.#options.onPrepared(transactionalId, value)
+    }
+    return { records: aborted, reply: undefined, onCommitted }
+  }
+
+  #expireIds(now: number): Decided<void> {
+    const records: TransactionStateRecord[] = []
+    for (const [transactionalId, known] of this.transactions.entries()) {
+      const isOpen = known.status === 'Ongoing' || isPrepared(known)
+      if (isOpen || known.lastUpdateMs > now - this.#options.config.idExpirationMs) continue
+      records.push({ transactionalId, value: null })
+      if (records.length >= MAX_AT_ONCE) break
+    }
+    return { records, reply: undefined }
+  }
+}
+
+function answer<T>(reply: T): Decided<T> {
+  return { records: [], reply }
+}
+
+function refuse(errorCode: number): Decided<ProducerReply> {
+  return answer(failure(errorCode))
+}
+
+export function failure(errorCode: number): ProducerResult {
+  return { errorCode, producerId: NO_ID, producerEpoch: -1 }
+}
+
+function success({ producerId, producerEpoch }: ProducerIdentity): ProducerResult {
+  return { errorCode: ErrorCode.NONE, producerId, producerEpoch }
+}
+
+/** True if the producer has this id, or had it until the epochs were used up. The second case is a repeated request. */
+function isSameProducer(known: Transaction, { producerId, producerEpoch }: ProducerIdentity): boolean {
+  return producerId === known.producerId || (producerId === known.previousProducerId && isExhausted(producerEpoch))
+}
+
+/** The reason why this producer may not write now. NONE if it may. */
+function checkWriter(known: Transaction | undefined, { producerId, producerEpoch }: ProducerIdentity): number {
+  if (known === undefined) return ErrorCode.INVALID_PRODUCER_ID_MAPPING
+  // The next transaction of this producer has begun, with its new id.
+  if (isPrepared(known) && known.nextProducerId === producerId) return ErrorCode.CONCURRENT_TRANSACTIONS
+  if (known.producerId !== producerId) return ErrorCode.INVALID_PRODUCER_ID_MAPPING
+  if (known.producerEpoch !== producerEpoch) return ErrorCode.PRODUCER_FENCED
+  return isPrepared(known) ? ErrorCode.CONCURRENT_TRANSACTIONS : ErrorCode.NONE
+}
+
+/** True if the producer has already ended this transaction, and now repeats the request. Only for transactions with their own epoch. */
+function endedBefore(known: Transaction, { producerId, producerEpoch }: ProducerIdentity): boolean {
+  if (known.status === 'Ongoing' || known.status === 'Empty') return false
+  if (known.producerId === producerId) return known.producerEpoch === producerEpoch + 1
+  // The epochs were used up, so the producer has got a new id.
+  return known.previousProducerId === producerId && isExhausted(producerEpoch) && known.producerEpoch === 0
+}
+
+function checkEnd(known: Transaction, producer: ProducerIdentity, hasNewEpoch: boolean): number {
+  // With version 2, the epoch of a prepared transaction belongs to the next one. The producer may abort that one at once, and must wait.
+  if (hasNewEpoch) return checkWriter(known, producer)
+  if (known.producerId !== producer.producerId) return ErrorCode.INVALID_PRODUCER_ID_MAPPING
+  return known.producerEpoch === producer.producerEpoch ? ErrorCode.NONE : ErrorCode.PRODUCER_FENCED
+}
+
+/** The answer to EndTxn if there is no open transaction. */
+function resultAfterEnd(
+  known: Transaction,
+  committed: boolean,
+  hasNewEpoch: boolean,
+  isRepeated: boolean,
+): ProducerResult {
+  const isSameDecision = known.status === (committed ? 'CompleteCommit' : 'CompleteAbort')
+  if (known.status === (committed ? 'PrepareCommit' : 'PrepareAbort')) return failure(ErrorCode.CONCURRENT_TRANSACTIONS)
+  if (!isSameDecision || (hasNewEpoch && !isRepeated)) return failure(ErrorCode.INVALID_TXN_STATE)
+  return hasNewEpoch ? success(known) : failure(ErrorCode.NONE)
+}

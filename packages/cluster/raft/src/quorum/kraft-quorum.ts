@@ -1,0 +1,543 @@
+/**
+ * KRaft on this node. This is the driver of `QuorumMachine`: it connects the machine with the log, the clock and the other
+ * controllers. `README.md` in this folder has the rules for a driver.
+ */
+import { type Address, type Network, Pump, sleep, type Timer, ZERO_UUID } from '@ottla/base'
+import { isNoSpace, type LogWorld } from '@ottla/log'
+import { type Authenticate, UnsupportedRequestError } from '@ottla/net'
+import { batchBaseOffset, ErrorCode } from '@ottla/protocol'
+import { AppendError } from '@ottla/state-machine'
+import { DamagedMetadataError } from '../errors.ts'
+import { LeaderTerm } from '../leader-term.ts'
+import type { LeaderAndEpoch, Quorum, QuorumDescription, QuorumListener, ReplicaDescription } from '../quorum.ts'
+import type { QuorumState } from '../quorum-state.ts'
+import { registerRaftMetrics } from '../raft-metrics.ts'
+import type { StoredLog } from '../stored-log.ts'
+import { type AnsweredApi, failedAnswer } from './answers.ts'
+import { controlBatch } from './control-batch.ts'
+import { ControllerChannels, isRefused } from './controller-channels.ts'
+import type {
+  ElectionState,
+  ReplicaDescription as MachineReplica,
+  QuorumInput,
+  QuorumOptions,
+  QuorumTimeouts,
+  QuorumWatcher,
+  QuorumWork,
+  RaftRequest,
+  RaftResponse,
+  RecordsToRead,
+  StoredQuorum,
+} from './interface.ts'
+import { QuorumMachine } from './machine.ts'
+import { checkStart } from './start-check.ts'
+import { voterOf, voterSetOf } from './voter-set.ts'
+
+/** The listener answers ApiVersions. */
+type AnsweredRequest = Extract<RaftRequest, { api: AnsweredApi }>
+
+/** Kafka's defaults. */
+const DEFAULT_TIMEOUTS: QuorumTimeouts = {
+  electionTimeoutMs: 1000,
+  fetchTimeoutMs: 2000,
+  electionBackoffMaxMs: 1000,
+  requestTimeoutMs: 2000,
+  retryBackoffMs: 20,
+}
+/** A leader that stops waits at most this long for its successor. */
+const STOP_MS = 5000
+/** The same line is not logged again before this time has passed. */
+const SAME_LINE_MS = 10_000
+/** A follower whose disk is full asks for the same records again after this time. */
+const FULL_DISK_MS = 1000
+
+export interface KRaftQuorumOptions extends Omit<QuorumOptions, 'timeouts' | 'random'> {
+  readonly log: StoredLog
+  readonly world: LogWorld & { readonly network: Network; readonly authenticate?: Authenticate | undefined }
+  readonly timeouts?: Partial<QuorumTimeouts>
+  /** The disk failed, so this node cannot take part any more, and the process must stop. Called once. */
+  readonly onFailure?: (error: Error) => void
+  readonly watcher?: QuorumWatcher | undefined
+}
+
+/** A request of another node that has no answer yet. */
+interface Waiting {
+  readonly api: AnsweredApi
+  readonly resolve: (response: RaftResponse) => void
+}
+
+export class KRaftQuorum implements Quorum {
+  readonly #options: KRaftQuorumOptions
+  readonly #log: StoredLog
+  readonly #machine: QuorumMachine
+  readonly #channels: ControllerChannels
+  readonly #unsubscribe: () => void
+  readonly #inputs: QuorumInput[] = []
+  readonly #pump = new Pump(() => this.#next())
+  /** By the id that the machine uses for the request. */
+  readonly #waiting = new Map<number, Waiting>()
+  #upgrades: ((errorMessage: string | null) => void)[] = []
+  #lastRequestId = 0
+  #listeners: readonly QuorumListener[] = []
+  #leader: LeaderAndEpoch = { leaderId: -1, epoch: 0 }
+  #term: LeaderTerm | null = null
+  /**
+   * The committed offset according to the quorum. The log's own high watermark can be lower, because it includes only flushed
+   * records.
+   */
+  #committed = 0
+  #toldSnapshots: StoredLog['snapshots']['files']['all']
+  #toldStart: number
+  #timer: Timer | null = null
+  /** Runs after a failed append. At its end, the machine learns that the records are missing in the log. */
+  #missing: Timer | null = null
+  #lastNote = { message: '', untilMs: 0 }
+  #hasAdvised = false
+  /** True while the disk is full. The node cannot store its vote, so it does not take part in elections. */
+  #isSilent = false
+  #started = false
+  #closed = false
+  #whenStopped: () => void = () => {}
+
+  constructor(options: KRaftQuorumOptions) {
+    const { log, world, timeouts } = options
+    const { clock, random, network, authenticate, logger, metrics } = world
+    this.#options = options
+    this.#log = log
+    this.#toldSnapshots = log.snapshots.files.all
+    this.#toldStart = log.startOffset
+    const all = { ...DEFAULT_TIMEOUTS, ...timeouts }
+    const machineOptions = { ...options, timeouts: all, random: random.fork('quorum') }
+    this.#machine = new QuorumMachine(machineOptions, storedQuorum(log), clock.monotonic())
+    const { requestTimeoutMs, retryBackoffMs } = all
+    const { nodeId } = options
+    this.#channels = new ControllerChannels({
+      network,
+      authenticate,
+      clock,
+      random,
+      logger: logger.child('raft'),
+      nodeId,
+      requestTimeoutMs,
+      retryBackoffMs,
+    })
+    this.#unsubscribe = log.subscribe({
+      flushed: () => {
+        log.commitTo(this.#committed)
+        this.#tell({ type: 'flushed', offset: log.flushedOffset })
+      },
+      lost: (endOffset) => this.#tell({ type: 'lost', endOffset }),
+      failed: (error) => this.#fail(error),
+    })
+    registerRaftMetrics(metrics, this, log)
+  }
+
+  get leader(): LeaderAndEpoch {
+    return this.#leader
+  }
+
+  get term(): LeaderTerm | null {
+    return this.#term
+  }
+
+  /** The addresses of the voters, by node id. Empty if this node does not know them yet. */
+  get controllers(): ReadonlyMap<number, Address> {
+    const { listenerName } = this.#options
+    const known = this.#machine.describe().voters.flatMap(({ id, endpoints }) => {
+      const endpoint = endpoints.find(({ name }) => name === listenerName)
+      return endpoint === undefined ? [] : [[id, { host: endpoint.host, port: endpoint.port }] as const]
+    })
+    return new Map(known)
+  }
+
+  /** Resolves to true if so many voters have ended that the others cannot elect a leader. Their ports refuse connections. */
+  async isLost(): Promise<boolean> {
+    const { voters } = this.#machine.describe()
+    const others = [...this.controllers].filter(([id]) => id !== this.#options.nodeId)
+    const answers = await Promise.all(others.map(([id, address]) => this.#channels.probe({ id, ...address })))
+    const left = voters.length - answers.filter((accepted) => accepted === false).length
+    return left <= voters.length / 2
+  }
+
+  subscribe(listener: QuorumListener): () => void {
+    this.#listeners = [...this.#listeners, listener]
+    return () => {
+      this.#listeners = this.#listeners.filter((other) => other !== listener)
+    }
+  }
+
+  /**
+   * Throws DamagedMetadataError, NotFormattedError and NotVoterError if this node can never take part in the quorum. Then nothing
+   * has changed, and the log is closed.
+   */
+  async start(): Promise<void> {
+    try {
+      checkStart(this.#log, this.#options)
+    } catch (error) {
+      this.#end(new AppendError(ErrorCode.NOT_CONTROLLER, 'this node takes no part in the quorum'))
+      await this.#log.abandon()
+      throw error
+    }
+    this.#started = true
+    this.#tell({ type: 'tick' })
+    await this.#pump.whenIdle()
+  }
+
+  resign(epoch: number): void {
+    this.#tell({ type: 'resign', epoch })
+  }
+
+  /** Answers a request that another node sent to a listener of this one. A Fetch may wait for records. */
+  handle(request: AnsweredRequest, version: number, listenerName: string): Promise<RaftResponse> {
+    const { api } = request
+    if (this.#closed || !this.#started || this.#isSilent) {
+      return Promise.resolve(failedAnswer(api, ErrorCode.BROKER_NOT_AVAILABLE))
+    }
+    return new Promise((resolve) => {
+      this.#lastRequestId++
+      this.#waiting.set(this.#lastRequestId, { api, resolve })
+      this.#tell({ type: 'request', id: this.#lastRequestId, version, listenerName, request })
+    })
+  }
+
+  /**
+   * Raises kraft.version, for UpdateFeatures. Only the leader can do this. Resolves to an error message, or to null when the
+   * change is appended.
+   */
+  upgradeKRaftVersion(version: number, validateOnly: boolean): Promise<string | null> {
+    if (this.#closed || !this.#started) return Promise.resolve('this node takes no part in the quorum')
+    return new Promise((resolve) => {
+      this.#upgrades.push(resolve)
+      this.#tell({ type: 'upgradeKRaftVersion', version, validateOnly })
+    })
+  }
+
+  describe(): QuorumDescription {
+    const { voters, voterStates, observerStates } = this.#machine.describe()
+    const { clock } = this.#options.world
+    const wallMs = (monotonicMs: number): number =>
+      monotonicMs === -Infinity ? -1 : Math.round(clock.now() - clock.monotonic() + monotonicMs)
+    const describeReplica = (replica: MachineReplica): ReplicaDescription => {
+      const { id: nodeId, directoryId, logEndOffset } = replica
+      const endpoints = voterOf(voters, nodeId)?.endpoints ?? []
+      const isLeader = nodeId === this.#options.nodeId
+      const lastFetchMs = isLeader ? clock.now() : wallMs(replica.lastFetchMs)
+      const lastCaughtUpMs = isLeader ? clock.now() : wallMs(replica.lastCaughtUpMs)
+      return { nodeId, directoryId, endpoints, logEndOffset, lastFetchMs, lastCaughtUpMs }
+    }
+    const known = voters.map(({ id, directoryId }) => ({
+      id,
+      directoryId,
+      logEndOffset: -1,
+      lastFetchMs: -Infinity,
+      lastCaughtUpMs: -Infinity,
+    }))
+    return {
+      ...this.#leader,
+      highWatermark: this.#log.highWatermark,
+      voters: (voterStates.length > 0 ? voterStates : known).map(describeReplica),
+      observers: observerStates.map(describeReplica),
+    }
+  }
+
+  /** Before a leader closes, it asks the others to elect a new leader. This takes at most 5 s. */
+  async close(): Promise<void> {
+    if (this.#closed) return
+    if (this.#started) {
+      await new Promise<void>((resolve) => {
+        const timer = this.#options.world.clock.schedule(STOP_MS, resolve)
+        this.#whenStopped = () => {
+          timer.cancel()
+          resolve()
+        }
+        this.#tell({ type: 'stop' })
+      })
+    }
+    this.#end(new AppendError(ErrorCode.NOT_CONTROLLER, 'this node is stopping'))
+    await this.#pump.whenIdle()
+  }
+
+  #tell(input: QuorumInput): void {
+    if (this.#closed || !this.#started) return
+    this.#inputs.push(input)
+    this.#pump.pump()
+  }
+
+  /** Does one step with all its work. Other inputs wait. */
+  async #next(): Promise<boolean> {
+    const input = this.#inputs.shift()
+    if (input === undefined || this.#closed) return false
+    try {
+      for (let news = this.#newsOfLog(); news !== null; news = this.#newsOfLog()) await this.#step(news)
+      // Records that were flushed when this input was created may have been truncated since then.
+      await this.#step(input.type === 'flushed' ? { type: 'flushed', offset: this.#log.flushedOffset } : input)
+    } catch (error) {
+      this.#fail(error instanceof Error ? error : new Error(String(error)))
+      return false
+    }
+    if (this.#closed) return false
+    this.#setTimer()
+    return true
+  }
+
+  /** The changes of the log since the last step: records of the controller, and new or deleted snapshots. */
+  #newsOfLog(): QuorumInput | null {
+    const { endOffset, startOffset, snapshots } = this.#log
+    if (this.#term !== null && endOffset > this.#machine.logEndOffset) return { type: 'appended', endOffset }
+    if (snapshots.files.all === this.#toldSnapshots && startOffset === this.#toldStart) return null
+    this.#toldSnapshots = snapshots.files.all
+    this.#toldStart = startOffset
+    return { type: 'snapshots', snapshots: this.#toldSnapshots, startOffset }
+  }
+
+  async #step(input: QuorumInput): Promise<void> {
+    const { watcher, world } = this.#options
+    const all = this.#machine.step(input, world.clock.monotonic())
+    for (const work of all) {
+      watcher?.performing(work, input, this.#machine.describe())
+      // Do not await work that is already done. Otherwise the controller could append records in between.
+      const done = this.#perform(work)
+      if (done !== null) await done
+      if (this.#closed) return
+    }
+    watcher?.stepped(all, this.#machine.describe())
+  }
+
+  #setTimer(): void {
+    const { clock } = this.#options.world
+    this.#timer?.cancel()
+    const { wakeAtMs } = this.#machine
+    this.#timer =
+      wakeAtMs === Infinity ? null : clock.schedule(wakeAtMs - clock.monotonic(), () => this.#tell({ type: 'tick' }))
+  }
+
+  /** Returns null if the work is done. */
+  #perform(work: QuorumWork): Promise<void> | null {
+    const log = this.#log
+    switch (work.type) {
+      case 'endTerm':
+        this.#term?.end(new AppendError(ErrorCode.NOT_CONTROLLER, `this node no longer leads epoch ${work.epoch}`))
+        this.#term = null
+        return null
+      case 'storeElection':
+        return this.#storeElection(work.election)
+      case 'truncate':
+        return log.truncateTo(work.offset)
+      case 'append':
+        this.#append(work.records)
+        return null
+      case 'appendControl': {
+        const { baseOffset, epoch: leaderEpoch, records } = work
+        const timestampMs = this.#options.world.clock.now()
+        this.#append(controlBatch({ baseOffset, leaderEpoch, timestampMs }, records))
+        return null
+      }
+      case 'writeSnapshot':
+        return log.snapshots.files.writePiece(work.id, work.position, work.bytes)
+      case 'installSnapshot':
+        return this.#installSnapshot(work)
+      case 'answer':
+        void this.#answer(work)
+        return null
+      case 'send':
+        void this.#send(work)
+        return null
+      case 'probeLeader':
+        void this.#probe(work)
+        return null
+      case 'commit':
+        this.#committed = work.offset
+        log.commitTo(work.offset)
+        this.#adviseAboutDirectory()
+        return null
+      case 'leader':
+        this.#changeLeader({ leaderId: work.leaderId, epoch: work.epoch })
+        return null
+      case 'beginTerm':
+        this.#term = new LeaderTerm(log, work.epoch)
+        this.#changeLeader({ leaderId: this.#options.nodeId, epoch: work.epoch })
+        return null
+      case 'log':
+        this.#note(work.level, work.message)
+        return null
+      case 'stopped':
+        this.#whenStopped()
+        return null
+      case 'kraftVersionAnswer':
+        this.#upgrades.shift()?.(work.errorMessage)
+        return null
+    }
+  }
+
+  /** The same problem can occur with every request, so the same line is logged only every 10 s. */
+  #note(level: 'info' | 'warn' | 'error', message: string): void {
+    const { clock, logger } = this.#options.world
+    const nowMs = clock.monotonic()
+    if (message === this.#lastNote.message && nowMs < this.#lastNote.untilMs) return
+    this.#lastNote = { message, untilMs: nowMs + SAME_LINE_MS }
+    logger.child('raft').log(level, message)
+  }
+
+  /** If a controller has a new disk or the id of another one, it does not vote. Tell the operator why. */
+  #adviseAboutDirectory(): void {
+    const { nodeId, directoryId, isController, autoJoin } = this.#options
+    if (this.#hasAdvised || !isController || autoJoin) return
+    const own = voterOf(this.#machine.describe().voters, nodeId)
+    if (own === null) return
+    this.#hasAdvised = true
+    if (own.directoryId === directoryId || own.directoryId === ZERO_UUID) return
+    this.#note(
+      'warn',
+      `this controller only copies the metadata: node ${nodeId} votes from directory ${own.directoryId}, and this one is ${directoryId}. If another controller has this node.id, give one of them a new id. If the old disk is lost, remove its voter and add this one with kafka-metadata-quorum`,
+    )
+  }
+
+  /** Resolves when the election is stored. If the disk is full, this takes until there is room. */
+  async #storeElection({ epoch, leaderId, voted }: ElectionState): Promise<void> {
+    const { kraftVersion, voters } = this.#machine.describe()
+    const state: QuorumState = {
+      version: kraftVersion === 0 ? 0 : 1,
+      leaderId,
+      leaderEpoch: epoch,
+      votedId: voted?.id ?? -1,
+      votedDirectoryId: voted?.directoryId ?? ZERO_UUID,
+      currentVoters: voters.map(({ id }) => id),
+    }
+    while (!this.#closed) {
+      try {
+        await this.#log.writeQuorumState(state)
+        this.#isSilent = false
+        return
+      } catch (error) {
+        if (!isNoSpace(error)) throw error
+      }
+      if (!this.#isSilent)
+        this.#note('error', 'the disk is full: this node takes no part in the quorum until there is room')
+      this.#isSilent = true
+      await sleep(this.#options.world.clock, FULL_DISK_MS)
+    }
+  }
+
+  /**
+   * On a full disk, the append fails. The machine is told later that the records are missing, so that it tries again. Until then
+   * it fetches later records. They are dropped, because they would leave a gap in the log.
+   */
+  #append(batches: Buffer): void {
+    const log = this.#log
+    try {
+      if (batchBaseOffset(batches, 0) === log.endOffset) {
+        log.append(batches)
+        return
+      }
+    } catch (error) {
+      if (!(error instanceof AppendError)) throw error
+    }
+    this.#missing ??= this.#options.world.clock.schedule(FULL_DISK_MS, () => {
+      this.#missing = null
+      this.#tell({ type: 'lost', endOffset: log.endOffset })
+    })
+  }
+
+  async #installSnapshot({ id }: Extract<QuorumWork, { type: 'installSnapshot' }>): Promise<void> {
+    try {
+      await this.#log.installSnapshot(id)
+    } catch (error) {
+      if (!(error instanceof DamagedMetadataError)) throw error
+      this.#options.world.logger.child('raft').log('error', 'a snapshot of the leader is damaged', { error })
+      this.#inputs.unshift({ type: 'snapshotDamaged' })
+      return
+    }
+    this.#toldSnapshots = this.#log.snapshots.files.all
+    this.#toldStart = this.#log.startOffset
+    const snapshot = this.#toldSnapshots.at(-1)!
+    const { offset, kraftVersion, voters } = this.#log.voters
+    const control = { offset, kraftVersion, voters: voters === null ? null : voterSetOf(voters) }
+    this.#inputs.unshift({ type: 'snapshotInstalled', snapshot, control })
+  }
+
+  async #answer({ id, response, records }: Extract<QuorumWork, { type: 'answer' }>): Promise<void> {
+    const waiting = this.#waiting.get(id)
+    this.#waiting.delete(id)
+    if (waiting === undefined) return
+    if (records !== null) {
+      try {
+        const bytes = await this.#read(records)
+        if (response.api === 'Fetch') response.body.responses[0]!.partitions[0]!.records = bytes
+        if (response.api === 'FetchSnapshot') response.body.topics[0]!.partitions[0]!.unalignedRecords = bytes
+      } catch (error) {
+        // The follower gets no records, and asks again.
+        this.#options.world.logger.child('raft').log('warn', 'records for a follower cannot be read', { error })
+      }
+    }
+    waiting.resolve(response)
+  }
+
+  async #read(records: RecordsToRead): Promise<Buffer> {
+    if (records.from === 'snapshot') {
+      return await this.#log.snapshots.files.readBytes(records.id, records.position, records.maxBytes)
+    }
+    const result = this.#log.readBytes(records.offset, records.maxBytes)
+    const { chunks } = result instanceof Promise ? await result : result
+    return Buffer.concat(chunks)
+  }
+
+  async #send({ id, to, request }: Extract<QuorumWork, { type: 'send' }>): Promise<void> {
+    try {
+      this.#tell({ type: 'response', id, response: await this.#channels.request(to, request) })
+    } catch (error) {
+      const isOld = error instanceof UnsupportedRequestError
+      const errorCode = isOld ? ErrorCode.UNSUPPORTED_VERSION : ErrorCode.BROKER_NOT_AVAILABLE
+      this.#tell({ type: 'failed', id, errorCode })
+      if (isRefused(error)) this.#tell({ type: 'leaderProbed', leaderId: to.id, accepted: false })
+      else if (!isOld) this.#tell({ type: 'leaderDisconnected', leaderId: to.id })
+    }
+  }
+
+  async #probe({ leader }: Extract<QuorumWork, { type: 'probeLeader' }>): Promise<void> {
+    const accepted = await this.#channels.probe(leader)
+    if (accepted !== null) this.#tell({ type: 'leaderProbed', leaderId: leader.id, accepted })
+  }
+
+  /** If this node wins an election, listeners learn this only when its term begins. */
+  #changeLeader(leader: LeaderAndEpoch): void {
+    if (leader.leaderId === this.#options.nodeId && this.#term === null) return
+    this.#leader = leader
+    for (const listener of this.#listeners) listener.leaderChanged(leader, this.#term)
+  }
+
+  #fail(error: Error): void {
+    if (this.#closed) return
+    this.#options.world.logger.child('raft').log('error', 'the quorum stops on this node', { error })
+    this.#end(error instanceof AppendError ? error : new AppendError(ErrorCode.KAFKA_STORAGE_ERROR, error.message))
+    this.#options.onFailure?.(error)
+  }
+
+  #end(error: AppendError): void {
+    if (this.#closed) return
+    this.#closed = true
+    this.#timer?.cancel()
+    this.#missing?.cancel()
+    this.#unsubscribe()
+    this.#channels.close()
+    this.#whenStopped()
+    for (const { api, resolve } of this.#waiting.values()) resolve(failedAnswer(api, ErrorCode.BROKER_NOT_AVAILABLE))
+    this.#waiting.clear()
+    for (const resolve of this.#upgrades.splice(0)) resolve('this node takes no part in the quorum any more')
+    const term = this.#term
+    this.#term = null
+    term?.end(error)
+    this.#changeLeader({ leaderId: -1, epoch: this.#leader.epoch })
+  }
+}
+
+function storedQuorum(log: StoredLog): StoredQuorum {
+  const { quorumState: state, startOffset, endOffset, epochs } = log
+  const control = log.voterHistory.map(({ offset, kraftVersion, voters }) => ({
+    offset,
+    kraftVersion,
+    voters: voters === null ? null : voterSetOf(voters),
+  }))
+  const voted = state === null || state.votedId < 0 ? null : { id: state.votedId, directoryId: state.votedDirectoryId }
+  const election = state === null ? null : { epoch: state.leaderEpoch, leaderId: state.leaderId, voted }
+  return { election, startOffset, endOffset, epochs, snapshots: log.snapshots.files.all, control }
+}

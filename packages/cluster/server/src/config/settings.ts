@@ -1,0 +1,101 @@
+/**
+ * Reads the `ottla.*` keys of server.properties, decides where listeners bind, and refuses settings that this release
+ * does not serve. Each refusal says what to change.
+ */
+import type { Durability } from '@ottla/log'
+import {
+  type BrokerConfig,
+  ConfigError,
+  type ListenerConfig,
+  MetadataImage,
+  parseConnectionOverrides,
+} from '@ottla/metadata'
+import { authorizerOf } from '../security/authorizer.ts'
+import { asksForIdentity } from '../security/listener-security.ts'
+
+export interface NodeSettings {
+  /** `ottla.durability`: which failures an acknowledged record survives. */
+  readonly durability: Durability
+  /** `ottla.allow.remote.plaintext`: other machines may connect without authentication. */
+  readonly allowRemotePlaintext: boolean
+}
+
+const DURABILITIES: readonly Durability[] = ['fsync', 'interval', 'os']
+const OWN_KEYS: ReadonlySet<string> = new Set([
+  'ottla.durability',
+  'ottla.allow.remote.plaintext',
+  'ottla.http.address',
+  'ottla.audit.topic',
+])
+
+/** Throws ConfigError, also for an unknown `ottla.*` key: it is probably a typing error, and ignoring it could lose data. */
+export function nodeSettingsOf(config: BrokerConfig): NodeSettings {
+  for (const key of config.properties.keys()) {
+    if (key.startsWith('ottla.') && !OWN_KEYS.has(key)) {
+      throw new ConfigError(`${key} is not a key of Ottla: use one of ${[...OWN_KEYS].join(', ')}`)
+    }
+  }
+  const durability = config.properties.get('ottla.durability') ?? 'fsync'
+  const remote = config.properties.get('ottla.allow.remote.plaintext') ?? 'false'
+  if (!DURABILITIES.includes(durability as Durability)) {
+    throw ConfigError.invalid('ottla.durability', durability, `choose one of ${DURABILITIES.join(', ')}`)
+  }
+  if (remote !== 'true' && remote !== 'false') {
+    throw ConfigError.invalid('ottla.allow.remote.plaintext', remote, 'choose true or false')
+  }
+  return { durability: durability as Durability, allowRemotePlaintext: remote === 'true' }
+}
+
+/** Throws ConfigError if the configuration asks for something that this release does not serve. */
+export function checkServable(config: BrokerConfig, settings: NodeSettings): void {
+  authorizerOf(config, () => MetadataImage.EMPTY)
+  parseConnectionOverrides(config.text('max.connections.per.ip.overrides') ?? '')
+  for (const listener of config.listeners) checkListener(listener, config, settings)
+}
+
+function checkListener(listener: ListenerConfig, config: BrokerConfig, settings: NodeSettings): void {
+  const { name, host, port } = listener
+  if (isOpenToOthers(listener, config, settings)) return
+  if (!isLoopback(host)) {
+    throw new ConfigError(
+      `listener ${name} on ${host} is open to other machines without authentication: set ottla.allow.remote.plaintext=true if that is meant, or bind it to 127.0.0.1, or see docs/security.md`,
+    )
+  }
+  // The node would bind to loopback, and clients on other machines would try in vain to reach the advertised address.
+  const advertised = config.advertisedListeners.find((other) => other.name === name)
+  if (host === '' && advertised !== undefined && !isLoopback(advertised.host)) {
+    throw new ConfigError(
+      `listener ${name}://:${port} accepts connections from this machine only, but advertised.listeners sends clients to ${advertised.host}: set ottla.allow.remote.plaintext=true to accept other machines without authentication, or advertise ${name}://localhost:${advertised.port}`,
+    )
+  }
+}
+
+/**
+ * True if only this machine can reach the host. This includes the empty host, which means loopback without
+ * ottla.allow.remote.plaintext.
+ */
+export function isLoopback(host: string): boolean {
+  return host === '' || host === 'localhost' || host === '::1' || /^127\.\d+\.\d+\.\d+$/.test(host)
+}
+
+/**
+ * The host to bind a listener to. A listener without a host binds to all addresses, as in Apache Kafka, if other machines may use it, and to
+ * loopback otherwise. '' means all addresses.
+ */
+export function bindHostOf(listener: ListenerConfig, config: BrokerConfig): string {
+  return listener.host !== '' || isOpenToOthers(listener, config) ? listener.host : '127.0.0.1'
+}
+
+/** True if other machines may use the listener: its clients must prove who they are, or the user has allowed it anyway. */
+export function isOpenToOthers(
+  listener: ListenerConfig,
+  config: BrokerConfig,
+  { allowRemotePlaintext }: NodeSettings = nodeSettingsOf(config),
+): boolean {
+  return allowRemotePlaintext || asksForIdentity(config, listener)
+}
+
+/** True if the host means all addresses of the machine. Clients cannot connect to such an address. */
+export function isEveryAddress(host: string): boolean {
+  return host === '' || host === '0.0.0.0' || host === '::'
+}

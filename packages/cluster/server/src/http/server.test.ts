@@ -1,0 +1,28 @@
+import { get } from 'node:http'
+import { MetricRegistry } from '@ottla/base'
+import { expect, it, onTestFinished } from 'vitest'
+import { startHttp } from './server.ts'
+
+it.each([
+  ['/metrics', 'rebind.example.org:8080', 403],
+  ['/metrics', '127.0.0.1.example.org', 403],
+  ['/metrics', 'localhost.example.org.', 403],
+  ['/metrics', 'localhost:8080', 200],
+  ['/metrics', '10.1.2.3:8080', 200],
+  ['/metrics', '[::1]:8080', 200],
+  ['/metrics', 'kafka-0:8080', 200],
+  ['/metrics', 'host.docker.internal:8080', 200],
+  ['/metrics', 'kafka-0.kafka.default.svc.cluster.local:8080', 200],
+  ['/healthz', 'rebind.example.org', 200],
+  ['/readyz', 'rebind.example.org', 200],
+])('S57: a port for this machine answers %s for the host %s with %i', async (path, host, status) => {
+  const http = await startHttp({ host: '127.0.0.1', port: 0, metrics: new MetricRegistry(), notReady: () => null })
+  onTestFinished(() => http.close())
+  const answered = await new Promise((resolve, reject) => {
+    get({ ...http.address, path, headers: { host } }, (answer) => resolve(answer.resume().statusCode)).on(
+      'error',
+      reject,
+    )
+  })
+  expect(answered).toBe(status)
+})

@@ -1,0 +1,33 @@
+export { NodeClock, NodeNetwork, type NodeNetworkOptions, NodeRandom, nodeCryptography } from '@ottla/io-node'
+export { NodeDisk } from '@ottla/io-node/disk'
+export { type DevOptions, devProperties } from './config/dev-properties.ts'
+export { replicationAdvice } from './config/replication-advice.ts'
+export { checkServable, isLoopback, type NodeSettings, nodeSettingsOf } from './config/settings.ts'
+export { clientHostOf, HttpLogin, type HttpLoginOptions, type HttpUser, SESSION_PATH } from './http/login.ts'
+export { type HttpOptions, type HttpServer, startHttp } from './http/server.ts'
+export { KafkaNode } from './kafka-node.ts'
+export { createTopics, TopicError, type TopicSpec } from './lifecycle/create-topics.ts'
+export { ListenError } from './listeners/bound-port.ts'
+export { ownCluster } from './listeners/own-cluster.ts'
+export type { KafkaNodeOptions, NodeWorld } from './node-options.ts'
+export { escapeControls, lineLogger } from './observability/line-logger.ts'
+export { addProcessMetrics } from './observability/process-metrics.ts'
+export {
+  type MetricFamily,
+  metricFamilies,
+  PROMETHEUS_CONTENT_TYPE,
+  prometheusText,
+} from './observability/prometheus.ts'
+export { authorizerSettings } from './security/authorizer.ts'
+export { knowsItsClients } from './security/listener-security.ts'
+export { nodeSecurity, type RealSecurity } from './security/node-security.ts'
+export { securityWarnings } from './security/security-warnings.ts'
+export type { KnownUser, NodeUsers } from './security/users.ts'
+export {
+  controllerEndpoints,
+  DEFAULT_RELEASE,
+  directoriesOf,
+  formatRecords,
+  StorageError,
+} from './storage/storage.ts'
+export { SummaryThreads } from './threads/summary-threads.ts'

@@ -1,0 +1,201 @@
+/**
+ * A node of a Kafka cluster. It is a broker, a controller or both. It also runs in the simulator, so this file and its parts do not import Node
+ * modules.
+ *
+ * The start opens one part after the other, and the stop closes them in reverse order:
+ *
+ * 1. Ports are opened. If another process uses one of them, nothing has changed yet.
+ * 2. The directories are checked and locked.
+ * 3. The metadata log is opened, and the node takes part in the quorum. The controller's listeners answer from here on, because
+ *    other nodes may need them to elect a leader. A node that is only a controller is ready now.
+ * 4. A broker waits for an active controller and loads the metadata.
+ * 5. The broker opens its logs, registers with the active controller and waits until it is unfenced.
+ * 6. The broker's listeners answer.
+ */
+import type { Address } from '@ottla/base'
+import { type Broker, factsOf } from '@ottla/broker'
+import type { SaslServer } from '@ottla/dispatch'
+import type { BrokerConfig, MetadataImage } from '@ottla/metadata'
+import { checkServable, nodeSettingsOf } from './config/settings.ts'
+import { Closers } from './lifecycle/closers.ts'
+import { NodeFailure } from './lifecycle/failure.ts'
+import { logWorldOf, type NodeContext } from './lifecycle/parts.ts'
+import { NodeListeners } from './listeners/listeners.ts'
+import type { KafkaNodeOptions } from './node-options.ts'
+import { addControllerMetrics } from './observability/controller-metrics.ts'
+import { NodeBroker } from './roles/broker.ts'
+import { NodeCluster } from './roles/cluster-link.ts'
+import { openController } from './roles/controller.ts'
+import { registerController } from './roles/controller-registration.ts'
+import { NodeMetadata } from './roles/metadata.ts'
+import { authorizerOf } from './security/authorizer.ts'
+import { accessToBrokers, accessToControllers } from './security/listener-security.ts'
+import { scramUsers } from './security/sasl-settings.ts'
+import { NodeUsers } from './security/users.ts'
+import { withFewDescriptors } from './storage/open-files.ts'
+import { formatIfEmpty, openStorage } from './storage/storage.ts'
+
+/** When the node stops, open requests get this time in ms to finish. */
+const DRAIN_MS = 5_000
+
+/** The opened parts that the node itself still needs. */
+interface Opened {
+  readonly clusterId: string
+  readonly formatted: boolean
+  readonly listeners: NodeListeners
+  readonly metadata: NodeMetadata
+  /** null on a node that is only a controller. */
+  readonly broker: NodeBroker | null
+}
+
+export class KafkaNode {
+  readonly config: BrokerConfig
+  readonly clusterId: string
+  /** True if this start has formatted the directories. */
+  readonly formatted: boolean
+  /** The users with passwords. null if this node has none. */
+  readonly users: NodeUsers | null
+  readonly #context: NodeContext
+  readonly #opened: Opened
+  #stopping: Promise<void> | null = null
+
+  private constructor(context: NodeContext, opened: Opened) {
+    this.#context = context
+    this.#opened = opened
+    this.config = context.options.config
+    this.clusterId = opened.clusterId
+    this.formatted = opened.formatted
+    this.users = usersOf(context.options, opened)
+  }
+
+  /**
+   * Resolves when a broker serves clients, or when a controller takes part in the quorum. Throws ConfigError, ListenError, StorageError, DiskError, RegistrationError,
+   * DamagedMetadataError, NotFormattedError and NotVoterError. Then everything is closed again.
+   */
+  static async start(options: KafkaNodeOptions): Promise<KafkaNode> {
+    const { config, world } = options
+    checkServable(config, nodeSettingsOf(config))
+    const { logger } = world
+    const context: NodeContext = {
+      options: { ...options, world: withFewDescriptors(options.world) },
+      closers: new Closers(logger),
+      failure: new NodeFailure(logger, options.onFatal),
+      toBrokers: config.isBroker ? accessToBrokers(world, config) : null,
+      toControllers: accessToControllers(world, config),
+    }
+    const { signal } = options
+    const interrupt = (): void => context.failure.interrupt(signal?.reason as Error)
+    signal?.addEventListener('abort', interrupt)
+    try {
+      return new KafkaNode(context, await (world.disk.whileStarting?.(() => open(context)) ?? open(context)))
+    } catch (error) {
+      await context.closers.close()
+      throw error
+    } finally {
+      signal?.removeEventListener('abort', interrupt)
+    }
+  }
+
+  /** Throws an error on a node that is only a controller. */
+  get broker(): Broker {
+    const { broker } = this.#opened
+    if (broker === null) throw new Error(`node ${this.nodeId} is no broker: process.roles=controller`)
+    return broker.broker
+  }
+
+  get nodeId(): number {
+    return this.config.nodeId
+  }
+
+  /** The address of each listener, by its name. */
+  get addresses(): ReadonlyMap<string, Address> {
+    return this.#opened.listeners.addresses
+  }
+
+  /** True if this node is the leader of the quorum and its controller answers requests. */
+  get isActiveController(): boolean {
+    return this.#opened.metadata.quorum.term !== null
+  }
+
+  /** The newest committed metadata of the cluster that this node has. */
+  get metadataImage(): MetadataImage {
+    return this.#opened.metadata.loader.image
+  }
+
+  /** Returns the reason why the node does not answer clients yet, or null if it does. For readiness probes. */
+  notReady(): string | null {
+    if (this.#stopping !== null) return 'stopping'
+    const { error } = this.#context.failure
+    if (error !== null) return error.message
+    const { broker, metadata } = this.#opened
+    if (broker === null) return metadata.quorum.leader.leaderId < 0 ? 'no controller is active' : null
+    return broker.fenced ? 'the broker is fenced' : null
+  }
+
+  /** Answers open requests, hands over the partitions, flushes the logs, and closes everything. Idempotent. You can call it under load. */
+  stop(): Promise<void> {
+    this.#stopping ??= this.#context.closers.close()
+    return this.#stopping
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    await this.stop()
+  }
+}
+
+function usersOf({ config, world }: KafkaNodeOptions, { listeners, metadata }: Opened): NodeUsers | null {
+  if (world.security === undefined) return null
+  const image = (): MetadataImage => metadata.loader.image
+  const kind = config.isBroker ? 'broker' : 'controller'
+  const logins = new Map<string | null, SaslServer>(listeners.logins(kind))
+  // A node that is only a controller has no listener for clients, but it knows their passwords.
+  if (!config.isBroker) logins.set(null, scramUsers(config, world, image))
+  return logins.size === 0
+    ? null
+    : new NodeUsers(logins, authorizerOf(config, image), listeners.audits.get(kind) ?? null, world)
+}
+
+async function open(context: NodeContext): Promise<Opened> {
+  const { options, closers, failure } = context
+  const { config, world, metrics, events = {}, bindControllerListeners = true } = options
+  const listeners = await NodeListeners.bind(config, world, bindControllerListeners)
+  closers.add('ports', async () => {
+    await listeners.drain('broker', 0)
+    await listeners.drain('controller', 0)
+  })
+  const formatted = options.formatIfEmpty === true && (await formatIfEmpty(options))
+  const storage = await openStorage(config, logWorldOf(options))
+  const { clusterId } = storage
+  const closeDirectories = closers.add('log directories', () => storage.release())
+
+  const metadata = await NodeMetadata.open(context, storage)
+  const controller = await openController(context, clusterId, metadata)
+  if (config.isController) {
+    const isActive = (): boolean => controller.services.activeController() !== null
+    addControllerMetrics(metrics, () => metadata.loader.image, isActive)
+  }
+  const cluster = new NodeCluster(context, metadata, controller)
+  await metadata.follow()
+  const common = { config, world, metrics, events, image: () => metadata.loader.image }
+  const node = metadata.facts(clusterId)
+  await listeners.serve('controller', { ...common, node, broker: null, controller: controller.services })
+  await metadata.quorum.start()
+  if (config.isController) closers.add('other brokers that stop', () => cluster.othersStopped())
+  if (config.isController) registerController(context, cluster, metadata, listeners)
+  if (!config.isBroker) return { clusterId, formatted, listeners, metadata, broker: null }
+
+  // Wait for the latest metadata. With old metadata, the broker would not know its newest partitions, and would set their logs aside.
+  await failure.unless(cluster.caughtUp())
+  const broker = await NodeBroker.open(context, storage, metadata, cluster, closeDirectories)
+  await broker.join(listeners, metadata)
+  await listeners.serve('broker', { ...common, node: factsOf(broker.broker), broker: broker.broker, controller: null })
+  closers.add('clients', async () => {
+    await broker.handOver()
+    // First, requests under way are answered while this broker still leads its partitions. A producer that got an error would
+    // send its records again, perhaps after the next start, when the broker no longer knows all of them.
+    const drained = listeners.drain('broker', DRAIN_MS)
+    broker.broker.answerWaiting()
+    await drained
+  })
+  return { clusterId, formatted, listeners, metadata, broker }
+}

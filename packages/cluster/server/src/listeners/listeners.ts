@@ -1,0 +1,235 @@
+/** The listeners of a node. All ports are opened first. Each kind of listener answers requests when its part of the node is ready. */
+import { type Address, type Metrics, silentLogger } from '@ottla/base'
+import { type AdvertisedListener, AuditTopic, type Broker, brokerHandlers } from '@ottla/broker'
+import { type ControllerServices, controllerHandlers } from '@ottla/controller'
+import {
+  type AuditEvent,
+  AuditLog,
+  type Authentication,
+  type ClientEvents,
+  type ConnectionContext,
+  Dispatcher,
+  type ListenerKind,
+  type NodeFacts,
+  type SaslServer,
+} from '@ottla/dispatch'
+import { type BrokerConfig, type ListenerConfig, MetadataImage } from '@ottla/metadata'
+import {
+  BufferPool,
+  type ConnectionHandler,
+  type ConnectionLimits,
+  DEFAULT_CONNECTION_LIMITS,
+  ReadBuffer,
+  ServerListener,
+} from '@ottla/net'
+import { bindHostOf, isEveryAddress } from '../config/settings.ts'
+import type { NodeWorld } from '../node-options.ts'
+import { authorizerOf } from '../security/authorizer.ts'
+import { authenticationOf, knowsItsClients, networkOf, protocolCodeOf } from '../security/listener-security.ts'
+import { BoundPort } from './bound-port.ts'
+import { connectionQuota, type OtherConnections, staticConfigs } from './connection-quota.ts'
+import { ConnectionRates } from './connection-rates.ts'
+
+interface Bound {
+  readonly config: ListenerConfig
+  readonly kind: ListenerKind
+  readonly port: BoundPort
+  readonly authentication: Authentication
+  listener: ServerListener<ConnectionContext> | null
+}
+
+/** The metadata for logins. It is set before the first connection is accepted. */
+interface CurrentMetadata {
+  image: () => MetadataImage
+}
+
+export interface Serving {
+  readonly config: BrokerConfig
+  readonly node: NodeFacts
+  readonly image: () => MetadataImage
+  readonly events: ClientEvents
+  /** Only for listeners of the kind `broker`. */
+  readonly broker: Broker | null
+  /** Only for listeners of the kind `controller`. */
+  readonly controller: ControllerServices | null
+  readonly world: NodeWorld
+  readonly metrics: Metrics
+}
+
+export class NodeListeners {
+  /** The actual addresses, by the name of the listener. */
+  readonly addresses: ReadonlyMap<string, Address>
+  /** The audit log of each kind of listener that is served and has one. */
+  readonly audits: Map<ListenerKind, AuditLog> = new Map()
+  readonly #bound: readonly Bound[]
+  readonly #metadata: CurrentMetadata
+  readonly #pool = new BufferPool()
+  readonly #readBuffer = new ReadBuffer()
+  #rates: ConnectionRates | null = null
+
+  private constructor(bound: readonly Bound[], metadata: CurrentMetadata) {
+    this.#bound = bound
+    this.#metadata = metadata
+    this.addresses = new Map(bound.map(({ config, port }) => [config.name, port.address]))
+  }
+
+  /** Opens all ports, or none. Rejects with ListenError. */
+  static async bind(config: BrokerConfig, world: NodeWorld, withControllers: boolean): Promise<NodeListeners> {
+    const bound: Bound[] = []
+    const metadata: CurrentMetadata = { image: () => MetadataImage.EMPTY }
+    try {
+      for (const listener of config.listeners) {
+        const kind = config.controllerListenerNames.includes(listener.name) ? 'controller' : 'broker'
+        if (kind === 'controller' && !withControllers) continue
+        const host = bindHostOf(listener, config)
+        const network = networkOf(world, config, listener.name)
+        const authentication = authenticationOf(config, listener, world, () => metadata.image())
+        const port = await BoundPort.bind(network, listener.name, { host, port: listener.port })
+        bound.push({ config: listener, kind, port, authentication, listener: null })
+      }
+    } catch (error) {
+      for (const { port } of bound) await port.release()
+      throw error
+    }
+    return new NodeListeners(bound, metadata)
+  }
+
+  /** Lets the listeners of this kind answer requests. Connections that were opened since `bind` are answered first. */
+  async serve(kind: ListenerKind, serving: Serving): Promise<void> {
+    const { config, world, metrics } = serving
+    const limits = limitsOf(config)
+    this.#metadata.image = serving.image
+    const configs = serving.broker?.metadata.configs ?? staticConfigs(config)
+    const clientListeners = this.#bound.filter((one) => one.kind === 'broker').length
+    const rates = (this.#rates ??= new ConnectionRates(config, world.clock))
+    const audit = auditOf(kind, serving)
+    if (audit !== null) this.audits.set(kind, audit)
+    for (const one of this.#bound) {
+      if (one.kind !== kind) continue
+      const { name } = one.config
+      const isForBrokers = name === config.interBrokerListenerName && clientListeners > 1
+      const handler = dispatcherOf(kind, serving, limits.maxRequestBytes, one.authentication, audit)
+      one.listener = await ServerListener.listen<ConnectionContext>({
+        name,
+        network: one.port.asNetwork(),
+        address: one.port.address,
+        clock: world.clock,
+        logger: world.logger.child('network'),
+        metrics,
+        handler,
+        limits,
+        pool: this.#pool,
+        readBuffer: this.#readBuffer,
+        ...connectionQuota(configs, name, this.#connectionsOfOthers(one), isForBrokers),
+        admit: (ip) => rates.admit(ip, name, configs, serving.image().clientQuotas, isForBrokers),
+      })
+    }
+  }
+
+  /** The logins with passwords of this kind of listener, by its name. */
+  logins(kind: ListenerKind): Map<string, SaslServer> {
+    const found = new Map<string, SaslServer>()
+    for (const { config, kind: own, authentication } of this.#bound) {
+      if (own === kind && authentication.sasl !== null) found.set(config.name, authentication.sasl)
+    }
+    return found
+  }
+
+  /** Clients must not keep other controllers out, so each kind of listener has its own limits. */
+  #connectionsOfOthers(bound: Bound): OtherConnections {
+    const others = this.#bound.filter((one) => one !== bound && one.kind === bound.kind)
+    const sum = (countOf: (listener: ServerListener<ConnectionContext>) => number): number =>
+      others.reduce((total, { listener }) => total + (listener === null ? 0 : countOf(listener)), 0)
+    return {
+      count: () => sum(({ connections }) => connections.size),
+      from: (ip) => sum((one) => one.connectionsFrom(ip)),
+    }
+  }
+
+  /**
+   * Returns the addresses for the registration of the broker: `advertised.listeners`, with the actual port instead of port 0, and with the name of the
+   * machine for a listener on all addresses.
+   */
+  advertised(config: BrokerConfig, hostname: string): AdvertisedListener[] {
+    return config.advertisedListeners
+      .filter(({ name }) => !config.controllerListenerNames.includes(name))
+      .map(({ name, host, port }) => {
+        const bound = this.addresses.get(name)!
+        const own = host === '' ? bound.host : host
+        return {
+          name,
+          host: isEveryAddress(own) ? hostname : own,
+          port: port === 0 ? bound.port : port,
+          securityProtocol: protocolCodeOf(config, name),
+        }
+      })
+  }
+
+  /** Closes the listeners of this kind. Open requests get `timeoutMs` to finish. Idempotent. */
+  async drain(kind: ListenerKind, timeoutMs: number): Promise<void> {
+    await Promise.all(
+      this.#bound.map(async ({ kind: own, listener, port }) => {
+        if (own !== kind) return
+        if (listener === null) await port.release()
+        else await listener.drain(timeoutMs)
+      }),
+    )
+  }
+}
+
+function auditOf(listenerKind: ListenerKind, { config, events, broker, world }: Serving): AuditLog | null {
+  const topic = config.properties.get('ottla.audit.topic') ?? ''
+  const auditTopic = topic === '' || broker === null ? null : new AuditTopic(broker, topic)
+  const publish = (event: AuditEvent): void => {
+    auditTopic?.add(event)
+    // A controller sees a forwarded request once more.
+    if (listenerKind === 'broker') events.audited?.(event)
+  }
+  // Without users, a line in the log could not say who it was.
+  const auditLogger = knowsItsClients(config) ? world.logger.child('audit') : silentLogger
+  const isAudited = knowsItsClients(config) || auditTopic !== null || events.audited !== undefined
+  return isAudited ? new AuditLog(world.clock, auditLogger, publish) : null
+}
+
+/** Each kind of listener has its own handlers. */
+function dispatcherOf(
+  listenerKind: ListenerKind,
+  { config, image, node, events, broker, controller, world, metrics }: Serving,
+  maxRequestBytes: number,
+  authentication: Authentication,
+  audit: AuditLog | null,
+): ConnectionHandler<ConnectionContext> {
+  const logger = world.logger.child('requests')
+  const { clock } = world
+  const authorizer = authorizerOf(config, image)
+  const common = {
+    audit,
+    node,
+    listenerKind,
+    authorizer,
+    authentication,
+    clock,
+    events,
+    logger,
+    metrics,
+    maxRequestBytes,
+  }
+  return listenerKind === 'broker'
+    ? new Dispatcher({
+        ...common,
+        handlers: brokerHandlers,
+        services: { broker: broker! },
+        delayAfter: (client, cost) => broker!.clientQuotas.answered(client, cost),
+      })
+    : new Dispatcher({ ...common, handlers: controllerHandlers, services: controller! })
+}
+
+function limitsOf(config: BrokerConfig): ConnectionLimits {
+  const queued = config.number('queued.max.request.bytes')
+  return {
+    ...DEFAULT_CONNECTION_LIMITS,
+    maxRequestBytes: config.number('socket.request.max.bytes'),
+    idleMs: config.number('connections.max.idle.ms'),
+    ...(queued > 0 ? { maxFrameBytesTotal: queued } : {}),
+  }
+}

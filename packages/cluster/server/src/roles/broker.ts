@@ -1,0 +1,162 @@
+/** The broker role of a node: its partitions, its coordinators and its membership in the cluster. */
+import {
+  Broker,
+  BrokerLifecycle,
+  cleanerSettingsOf,
+  DirectoryAssignments,
+  isCordoned,
+  isReplicaOf,
+  RecoveredPartitions,
+} from '@ottla/broker'
+import { LogManager } from '@ottla/log'
+import { nodeSettingsOf } from '../config/settings.ts'
+import { logWorldOf, type NodeContext } from '../lifecycle/parts.ts'
+import type { NodeListeners } from '../listeners/listeners.ts'
+import { schemaRules } from '../schema-rules.ts'
+import { tokenHmacOf } from '../security/delegation-tokens.ts'
+import type { Storage } from '../storage/storage.ts'
+import type { NodeCluster } from './cluster-link.ts'
+import type { NodeMetadata } from './metadata.ts'
+
+export class NodeBroker {
+  readonly broker: Broker
+  readonly logs: LogManager
+  readonly #context: NodeContext
+  readonly #storage: Storage
+  readonly #cluster: NodeCluster
+  #lifecycle: BrokerLifecycle | null = null
+
+  private constructor(context: NodeContext, storage: Storage, cluster: NodeCluster, broker: Broker, logs: LogManager) {
+    this.#context = context
+    this.#storage = storage
+    this.#cluster = cluster
+    this.broker = broker
+    this.logs = logs
+  }
+
+  /**
+   * Opens the logs of all partitions. The metadata must be loaded, because logs of unknown partitions are set aside. `closeDirectories` replaces the function
+   * that closes the storage, because the logs still write to it at the end. Throws DiskError.
+   */
+  static async open(
+    context: NodeContext,
+    storage: Storage,
+    metadata: NodeMetadata,
+    cluster: NodeCluster,
+    closeDirectories: (instead: () => Promise<void>) => void,
+  ): Promise<NodeBroker> {
+    const { options, closers, toBrokers } = context
+    const { config, world, metrics, events = {} } = options
+    const { log, loader } = metadata
+    const broker = new Broker({
+      config,
+      clusterId: storage.clusterId,
+      durability: nodeSettingsOf(config).durability,
+      clock: world.clock,
+      ...toBrokers!,
+      random: world.random.fork('broker'),
+      logger: world.logger.child('broker'),
+      metrics,
+      controller: cluster.controller,
+      events,
+      committedMetadataOffset: () => cluster.committedOffset(),
+      kraftVersion: () => log.voters.kraftVersion,
+      tokenHmac: tokenHmacOf(config, world),
+      recordRules: schemaRules,
+      summarizer: world.summarizer ?? null,
+    })
+    const assignments = new DirectoryAssignments(broker, storage.idOf)
+    const logs = await openLogs(context, storage, broker, assignments)
+    closeDirectories(() => closeLogs(logs, storage, broker))
+    const { topics } = loader.image
+    await logs.setStraysAside((stored) => isReplicaOf(topics, config.nodeId, stored))
+    broker.attachLogs(logs)
+    const reports = [new RecoveredPartitions(broker), assignments]
+    const publishers = [broker, ...reports]
+    for (const publisher of publishers) loader.addPublisher(publisher)
+    closers.add('broker', async () => {
+      for (const publisher of publishers) loader.removePublisher(publisher)
+      for (const report of reports) report.close()
+      broker.close()
+      await broker.whenIdle()
+    })
+    return new NodeBroker(context, storage, cluster, broker, logs)
+  }
+
+  /** True if the controller has fenced this broker, so that clients do not use it. */
+  get fenced(): boolean {
+    return this.#lifecycle?.fenced ?? true
+  }
+
+  /** Registers with the active controller, and resolves when clients may use this broker. Throws RegistrationError. */
+  async join(listeners: NodeListeners, { quorum }: NodeMetadata): Promise<void> {
+    const { options, closers, failure } = this.#context
+    const { config, world, hostname } = options
+    const { logDirs, idOf, previousBrokerEpoch } = this.#storage
+    const lifecycle = new BrokerLifecycle({
+      broker: this.broker,
+      random: world.random.fork('lifecycle'),
+      listeners: listeners.advertised(config, hostname ?? 'localhost'),
+      logDirs: logDirs.filter((dir) => dir.online).map(idOf),
+      previousBrokerEpoch,
+      offlineLogDirs: () => logDirs.filter((dir) => !dir.online).map(idOf),
+      isQuorumLost: () => quorum.isLost(),
+      cordonedLogDirs: () => logDirs.filter((dir) => isCordoned(this.broker.metadata.configs, dir.path)).map(idOf),
+    })
+    this.#lifecycle = lifecycle
+    closers.add('heartbeats', () => lifecycle.close())
+    await failure.unless(lifecycle.start())
+    closers.add('membership in the cluster', () => this.#leave())
+    this.logs.start()
+  }
+
+  /**
+   * Other brokers take over the partitions that they have copies of. Clients and followers can still reach this broker meanwhile, so no
+   * request has to wait.
+   */
+  async handOver(): Promise<void> {
+    const all = [...this.broker.replicas.all()]
+    if (all.some(({ registration }) => registration.replicas.length > 1)) await this.#leave()
+  }
+
+  async #leave(): Promise<void> {
+    // If the metadata log is lost, there is no controller that could choose other leaders.
+    if (this.#context.failure.error !== null || this.#lifecycle === null) return
+    // If a whole cluster stops, the last brokers have no controller.
+    await Promise.race([this.#lifecycle.shutDown(), this.#cluster.controllerIsGone()])
+  }
+}
+
+async function openLogs(
+  { options, failure }: NodeContext,
+  storage: Storage,
+  broker: Broker,
+  assignments: DirectoryAssignments,
+): Promise<LogManager> {
+  const { config, tailBytes } = options
+  return await LogManager.open({
+    dirs: storage.logDirs,
+    configFor: (topic) => broker.metadata.topicConfig(topic).log,
+    cleaner: () => cleanerSettingsOf(broker.metadata.configs),
+    isCordoned: (dir) => isCordoned(broker.metadata.configs, dir.path),
+    world: logWorldOf(options),
+    ...(tailBytes === undefined ? {} : { tailBytes }),
+    retentionCheckIntervalMs: config.number('log.retention.check.interval.ms'),
+    recoveryPointCheckpointIntervalMs: config.number('log.flush.offset.checkpoint.interval.ms'),
+    logStartCheckpointIntervalMs: config.number('log.flush.start.offset.checkpoint.interval.ms'),
+    highWatermarkCheckpointIntervalMs: config.number('replica.high.watermark.checkpoint.interval.ms'),
+    moveBytesPerSecond: () =>
+      Number(broker.metadata.configs.brokerValue('replica.alter.log.dirs.io.max.bytes.per.second')),
+    onMoved: (partition) => assignments.moved(partition),
+    onDirFailure: (_dir, error) => {
+      if (storage.logDirs.every((dir) => !dir.online)) failure.report(error)
+    },
+  })
+}
+
+async function closeLogs(logs: LogManager, storage: Storage, { brokerEpoch }: Broker): Promise<void> {
+  const { metadataDir, logDirs, previousBrokerEpoch } = storage
+  // If the broker never registered, keep the epoch of the previous run.
+  await logs.shutdown(brokerEpoch < 0 ? previousBrokerEpoch : brokerEpoch)
+  if (!logDirs.includes(metadataDir)) await metadataDir.close()
+}

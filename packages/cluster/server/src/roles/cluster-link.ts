@@ -1,0 +1,165 @@
+/** Connects this node with the rest of the cluster: with the active controller on any node, and with the newest metadata. */
+import type { Clock, Logger } from '@ottla/base'
+import { ClusterController, RemoteController } from '@ottla/controller'
+import type { BrokerRegistration } from '@ottla/metadata'
+import {
+  createDescribeQuorumRequest,
+  createDescribeQuorumRequestPartitionData,
+  createDescribeQuorumRequestTopicData,
+  DescribeQuorumRequestType,
+} from '@ottla/protocol'
+import type { NodeContext } from '../lifecycle/parts.ts'
+import type { NodeController } from './controller.ts'
+import type { NodeMetadata } from './metadata.ts'
+
+/** The maximum time in ms that a request waits for an active controller, and for the answer of a controller. */
+const CONTROLLER_TIMEOUT_MS = 30_000
+/** The time in ms between two log lines about a start that has to wait. */
+const WAITING_LINE_MS = 10_000
+/** If brokers stop at the same time as this controller, it waits for them at most this long. */
+const STOPPING_TOGETHER_MS = 2_000
+/** A broker that stops does not wait longer than this for the election of a controller. */
+const ELECTION_MS = 2_000
+
+export class NodeCluster {
+  readonly controller: ClusterController
+  readonly #nodeId: number
+  readonly #metadata: NodeMetadata
+  readonly #terms: NodeController['terms']
+  readonly #clock: Clock
+  readonly #logger: Logger
+  readonly #waiting = new Set<() => void>()
+  #closed = false
+
+  constructor(
+    { options, closers, toControllers }: NodeContext,
+    metadata: NodeMetadata,
+    { services, terms }: NodeController,
+  ) {
+    const { clock, random, logger } = options.world
+    const { quorum, loader } = metadata
+    this.#nodeId = services.nodeId
+    this.#metadata = metadata
+    this.#terms = terms
+    this.#clock = clock
+    this.#logger = logger.child('cluster')
+    const remote = new RemoteController({
+      ...toControllers,
+      clock,
+      random,
+      logger: this.#logger,
+      nodeId: services.nodeId,
+      controllers: () => quorum.controllers,
+      leader: () => (quorum.leader.leaderId < 0 ? null : quorum.leader.leaderId),
+      requestTimeoutMs: CONTROLLER_TIMEOUT_MS,
+      timeoutMs: CONTROLLER_TIMEOUT_MS,
+    })
+    this.controller = new ClusterController({
+      services,
+      remote,
+      clock,
+      changed: (timeoutMs) => this.#changed(timeoutMs),
+      timeoutMs: CONTROLLER_TIMEOUT_MS,
+    })
+    const wake = (): void => this.#wake()
+    const publisher = { name: 'cluster', onMetadataUpdate: wake }
+    loader.addPublisher(publisher)
+    const unsubscribe = quorum.subscribe({
+      leaderChanged: (_leader, term) => {
+        remote.leaderChanged()
+        // Wait until the controller has loaded its log. If that fails, its term ends, and this function is called again.
+        if (term !== null) terms.whenSettled().then(wake, wake)
+        wake()
+      },
+    })
+    closers.add('connections to controllers', () => {
+      this.#closed = true
+      unsubscribe()
+      loader.removePublisher(publisher)
+      this.controller.close()
+      wake()
+    })
+  }
+
+  /**
+   * Resolves when this node's image has all records that the active controller has committed. Waits for a controller for any time, and reports that in the
+   * log. Also resolves when the node stops.
+   */
+  async caughtUp(): Promise<void> {
+    const { loader, quorum } = this.#metadata
+    let lineAtMs = this.#clock.monotonic() + WAITING_LINE_MS
+    let endOffset = 0
+    while (!this.#closed) {
+      if (endOffset === 0 && quorum.leader.leaderId >= 0) endOffset = await this.committedOffset()
+      if (endOffset > 0 && loader.image.provenance.lastContainedOffset >= endOffset - 1) return
+      await this.#changed(Math.max(0, lineAtMs - this.#clock.monotonic()))
+      if (this.#clock.monotonic() < lineAtMs) continue
+      lineAtMs = this.#clock.monotonic() + WAITING_LINE_MS
+      if (endOffset > 0) this.#logger.log('info', 'still loading the metadata of the cluster', { endOffset })
+      else this.#logger.log('warn', 'no controller is active yet; a majority of the controllers must run')
+    }
+  }
+
+  /**
+   * Resolves when no other broker is in the middle of its stop, or after two seconds. A broker needs an active controller to stop. If all nodes of a
+   * cluster stop together, the last ones would find none and wait in vain.
+   */
+  async othersStopped(): Promise<void> {
+    const { loader } = this.#metadata
+    const deadline = this.#clock.monotonic() + STOPPING_TOGETHER_MS
+    const isStopping = ({ id, fenced, inControlledShutdown }: BrokerRegistration): boolean =>
+      id !== this.#nodeId && !fenced && inControlledShutdown
+    while ([...loader.image.cluster.brokers.values()].some(isStopping)) {
+      const leftMs = deadline - this.#clock.monotonic()
+      if (leftMs <= 0) return
+      await this.#changed(leftMs)
+    }
+  }
+
+  /** Resolves when no node has led the quorum for two seconds, for example because most controllers have stopped. Also resolves when the node stops. */
+  async controllerIsGone(): Promise<void> {
+    const { quorum } = this.#metadata
+    let lastSeenMs = this.#clock.monotonic()
+    while (!this.#closed) {
+      const leftMs = lastSeenMs + ELECTION_MS - this.#clock.monotonic()
+      if (leftMs <= 0) return
+      const hadLeader = quorum.leader.leaderId >= 0
+      await this.#changed(leftMs)
+      if (hadLeader) lastSeenMs = this.#clock.monotonic()
+    }
+  }
+
+  /** The committed end of the metadata log, as the active controller knows it. 0 if there is none. */
+  async committedOffset(): Promise<number> {
+    const { quorum, log } = this.#metadata
+    if (quorum.term !== null) {
+      await this.#terms.whenSettled().catch(() => {})
+      if (quorum.term !== null && this.#terms.active !== null) return log.highWatermark
+    }
+    const partition = createDescribeQuorumRequestPartitionData({ partitionIndex: 0 })
+    const topic = createDescribeQuorumRequestTopicData({ topicName: '__cluster_metadata', partitions: [partition] })
+    const { topics } = await this.controller.send(
+      DescribeQuorumRequestType,
+      createDescribeQuorumRequest({ topics: [topic] }),
+    )
+    return Math.max(0, topics[0]?.partitions[0]?.highWatermark ?? 0)
+  }
+
+  /** Resolves at the next change of the leader, of this node's controller or of the image, or after `timeoutMs`. */
+  #changed(timeoutMs: number): Promise<void> {
+    if (this.#closed) return Promise.resolve()
+    return new Promise((resolve) => {
+      const done = (): void => {
+        timer.cancel()
+        this.#waiting.delete(done)
+        resolve()
+      }
+      const timer = this.#clock.schedule(timeoutMs, done)
+      this.#waiting.add(done)
+    })
+  }
+
+  #wake(): void {
+    for (const done of this.#waiting) done()
+  }
+}

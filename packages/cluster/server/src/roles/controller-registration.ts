@@ -1,0 +1,85 @@
+/** Registers this node's controller with the active controller (KIP-919). The registration has its addresses and supported features. */
+import { randomUuid, type Timer, type Uuid } from '@ottla/base'
+import {
+  type ControllerRegistrationRequest,
+  ControllerRegistrationRequestType,
+  createControllerRegistrationRequest,
+  createControllerRegistrationRequestFeature,
+  createControllerRegistrationRequestListener,
+  ErrorCode,
+  errorInfo,
+  supportedFeatures,
+} from '@ottla/protocol'
+import type { NodeContext } from '../lifecycle/parts.ts'
+import type { NodeListeners } from '../listeners/listeners.ts'
+import type { KafkaNodeOptions } from '../node-options.ts'
+import { protocolCodeOf } from '../security/listener-security.ts'
+import { controllerEndpoints } from '../storage/storage.ts'
+import type { NodeCluster } from './cluster-link.ts'
+import type { NodeMetadata } from './metadata.ts'
+
+/** The metadata version 3.7-IV0. */
+const REGISTRATIONS = 15
+
+const RETRY_MS = 1000
+
+/**
+ * Sends the registration when there is an active controller. Repeats it every second until the active controller accepts it. The node does not wait for
+ * that.
+ */
+export function registerController(
+  { options, closers }: NodeContext,
+  cluster: NodeCluster,
+  { loader }: NodeMetadata,
+  listeners: NodeListeners,
+): void {
+  const { world } = options
+  const request = requestOf(options, randomUuid(world.random), listeners)
+  let timer: Timer | null = null
+  let closed = false
+  /** Returns null if there is nothing more to do, or the reason for another attempt. */
+  const register = async (): Promise<string | null> => {
+    await cluster.caughtUp()
+    // With an older metadata.version, there is no record for the registration.
+    if (closed || (loader.image.features.metadataVersion ?? 0) < REGISTRATIONS) return null
+    const { errorCode, errorMessage } = await cluster.controller.send(ControllerRegistrationRequestType, request)
+    return errorCode === ErrorCode.NONE ? null : (errorMessage ?? errorInfo(errorCode).name)
+  }
+  const attempt = async (): Promise<void> => {
+    // An error is thrown, for example, if this node cannot log in to the active controller.
+    const error = await register().catch((reason: unknown) => reason)
+    if (error === null || closed) return
+    world.logger.log('warn', 'the controller was not registered; trying again', { retryMs: RETRY_MS, error })
+    timer = world.clock.schedule(RETRY_MS, () => void attempt())
+  }
+  closers.add('registration of the controller', () => {
+    closed = true
+    timer?.cancel()
+  })
+  void attempt()
+}
+
+function requestOf(
+  { config, hostname }: KafkaNodeOptions,
+  incarnationId: Uuid,
+  listeners: NodeListeners,
+): ControllerRegistrationRequest {
+  return createControllerRegistrationRequest({
+    controllerId: config.nodeId,
+    incarnationId,
+    zkMigrationReady: false,
+    listeners: controllerEndpoints(config, hostname).map(({ name, host, port }) =>
+      createControllerRegistrationRequestListener({
+        name,
+        host,
+        port: listeners.addresses.get(name)?.port ?? port,
+        securityProtocol: protocolCodeOf(config, name),
+      }),
+    ),
+    features: supportedFeatures
+      .filter(({ listener }) => listener === 'controller')
+      .map(({ name, min, max }) =>
+        createControllerRegistrationRequestFeature({ name, minSupportedVersion: min, maxSupportedVersion: max }),
+      ),
+  })
+}

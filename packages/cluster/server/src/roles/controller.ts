@@ -1,0 +1,87 @@
+/**
+ * The controller of a node. It is active while this node is the leader of the quorum. A node that is only a broker never becomes the leader, so it answers
+ * every request with NOT_CONTROLLER.
+ */
+import { BrokerWatch, type ControllerServices, ControllerTerms, controllerOptionsOf } from '@ottla/controller'
+import { ConfigResolver, ConfigResourceType } from '@ottla/metadata'
+import { readBootstrapRecords } from '@ottla/raft'
+import type { NodeContext } from '../lifecycle/parts.ts'
+import { authorizerOf } from '../security/authorizer.ts'
+import { tokenHmacOf } from '../security/delegation-tokens.ts'
+import { formatRecords } from '../storage/storage.ts'
+import type { NodeMetadata } from './metadata.ts'
+
+export interface NodeController {
+  readonly terms: ControllerTerms
+  /** The services for the handlers of the controller's listener. */
+  readonly services: ControllerServices
+}
+
+/** From now on, the node runs a controller in each of its terms. Throws DamagedMetadataError and DiskError. */
+export async function openController(
+  { options, closers }: NodeContext,
+  clusterId: string,
+  { quorum, loader }: NodeMetadata,
+): Promise<NodeController> {
+  const { config, world } = options
+  const logger = world.logger.child('controller')
+  const bootstrap = await readBootstrapRecords(world.disk, config.metadataLogDir)
+  const terms = new ControllerTerms({
+    options: controllerOptionsOf(config, {
+      clusterId,
+      bootstrapRecords: bootstrap ?? formatRecords()!,
+      cryptography: world.security?.cryptography,
+      tokenHmac: tokenHmacOf(config, world),
+    }),
+    clock: world.clock,
+    random: world.random.fork('controller'),
+    logger,
+    onFailure: (term, error) => {
+      if (quorum.term !== term) return
+      logger.log('error', 'the controller failed and gives up its term; the next one starts from the metadata log', {
+        epoch: quorum.term.epoch,
+        error,
+      })
+      quorum.resign(quorum.term.epoch)
+    },
+  })
+  const watch = new BrokerWatch({
+    nodeId: config.nodeId,
+    network: world.network,
+    clock: world.clock,
+    logger,
+    image: () => loader.image,
+    activeController: () => terms.active,
+  })
+  if (config.isController) loader.addPublisher(watch)
+  const unsubscribe = quorum.subscribe({
+    leaderChanged: (_leader, term) => {
+      if (term === null) return
+      terms.lead(term)
+      watch.checkAll()
+    },
+  })
+  closers.add('controller', () => {
+    unsubscribe()
+    loader.removePublisher(watch)
+    watch.close()
+    terms.close()
+  })
+  const configsOf = (name: string) => loader.image.configs.of(ConfigResourceType.BROKER, name)
+  const services: ControllerServices = {
+    nodeId: config.nodeId,
+    clusterId,
+    authorizer: authorizerOf(config, () => loader.image),
+    hasAuthorizer: config.hasAuthorizer,
+    activeController: () => terms.active,
+    quorum,
+    image: () => loader.image,
+    heardFrom: (nodeId, connection) => watch.heardFrom(nodeId, connection),
+    configs: new ConfigResolver(() => ({
+      dynamicBroker: configsOf(String(config.nodeId)),
+      dynamicDefault: configsOf(''),
+      staticBroker: config.describedProperties,
+    })),
+  }
+  return { terms, services }
+}

@@ -1,0 +1,67 @@
+/** Delegation tokens, from their creation to their end. `interop/tokens.ts` compares the answers with Apache Kafka. */
+import { Kafka, type SaslOptions } from '@ottla/client'
+import { afterAll, beforeAll, expect, it } from 'vitest'
+import type { KafkaNode } from '../kafka-node.ts'
+import { addressOf, startSecured } from './secured.test-support.ts'
+
+const PLAIN = 'org.apache.kafka.common.security.plain.PlainLoginModule required'
+let node: KafkaNode
+
+beforeAll(async () => {
+  node = await startSecured('SASL_PLAINTEXT', {
+    'sasl.enabled.mechanisms': 'PLAIN,SCRAM-SHA-512',
+    'sasl.mechanism.inter.broker.protocol': 'PLAIN',
+    'connection.failed.authentication.delay.ms': '1',
+    'listener.name.clients.plain.sasl.jaas.config': `${PLAIN} username="alice" password="a" user_alice="a" user_bob="b" user_carol="c";`,
+    'authorizer.class.name': 'org.apache.kafka.metadata.authorizer.StandardAuthorizer',
+    'super.users': 'User:alice;User:ANONYMOUS',
+    'delegation.token.secret.key': 'a secret of the brokers',
+  })
+})
+afterAll(() => node.stop())
+
+function clientOf(sasl: SaslOptions): Kafka {
+  return new Kafka({ brokers: [addressOf(node)], sasl, callTimeoutMs: 2000, logger: 'error' })
+}
+const alice: SaslOptions = { mechanism: 'plain', username: 'alice', password: 'a' }
+
+it('S18 S27: a program with a token has the rights of its owner, until the token is deleted', async () => {
+  await using kafka = clientOf(alice)
+  const { tokens } = kafka.admin()
+  const token = await tokens.create({ renewers: ['User:bob'] })
+  expect(await tokens.list()).toEqual([token])
+  const login: SaslOptions = {
+    mechanism: 'scram-sha-512',
+    username: token.tokenId,
+    password: token.hmac.toString('base64'),
+    delegationToken: true,
+  }
+  await using program = clientOf(login)
+  expect(await program.admin().acls.list()).toEqual([])
+  await expect(program.admin().tokens.create()).rejects.toMatchObject({ code: 'DELEGATION_TOKEN_REQUEST_NOT_ALLOWED' })
+
+  await using wrong = clientOf({ ...login, password: 'x' })
+  await expect(wrong.admin().topics.list()).rejects.toMatchObject({ code: 'SASL_AUTHENTICATION_FAILED' })
+
+  await using carol = clientOf({ mechanism: 'plain', username: 'carol', password: 'c' })
+  expect(await carol.admin().tokens.list()).toEqual([])
+  await expect(carol.admin().tokens.expire(token.hmac)).rejects.toMatchObject({
+    code: 'DELEGATION_TOKEN_OWNER_MISMATCH',
+  })
+  await using bob = clientOf({ mechanism: 'plain', username: 'bob', password: 'b' })
+  await bob.admin().tokens.expire(token.hmac)
+  expect(await tokens.list()).toEqual([])
+  await using late = clientOf(login)
+  await expect(late.admin().topics.list()).rejects.toMatchObject({ code: 'SASL_AUTHENTICATION_FAILED' })
+})
+
+it('S27: nobody can renew a token beyond its longest life, and one that has ended does not log in', async () => {
+  await using kafka = clientOf(alice)
+  const { tokens } = kafka.admin()
+  const { tokenId, hmac, maxExpiresAt } = await tokens.create({ maxLifetimeMs: 3_600_000 })
+  expect(await tokens.renew(hmac, 7_200_000)).toBe(maxExpiresAt)
+  await tokens.expire(hmac, 0)
+  const login = { username: tokenId, password: hmac.toString('base64'), delegationToken: true }
+  await using late = clientOf({ mechanism: 'scram-sha-512', ...login })
+  await expect(late.admin().topics.list()).rejects.toMatchObject({ code: 'SASL_AUTHENTICATION_FAILED' })
+})

@@ -1,0 +1,98 @@
+/** The security protocols of listeners: the network for each of them, and how their clients prove who they are. */
+import type { Network } from '@ottla/base'
+import type { Authenticate } from '@ottla/client/sasl'
+import { ANONYMOUS, type Authentication, noAuthentication, parsePrincipalRules } from '@ottla/dispatch'
+import {
+  type BrokerConfig,
+  ConfigError,
+  type ListenerConfig,
+  type MetadataImage,
+  SECURITY_PROTOCOLS,
+} from '@ottla/metadata'
+import type { NodeWorld } from '../node-options.ts'
+import { loginOf, saslServerOf } from './sasl-settings.ts'
+import { acceptsUnsignedTokens } from './token-settings.ts'
+
+/** Connections to one listener of all other nodes. */
+export interface PeerAccess {
+  readonly network: Network
+  readonly authenticate: Authenticate | undefined
+}
+
+/** Returns the way to other brokers. Throws ConfigError. */
+export function accessToBrokers(world: NodeWorld, config: BrokerConfig): PeerAccess {
+  const { interBrokerListenerName: listener } = config
+  const authenticate = usesSasl(config, listener)
+    ? loginOf(config, listener, 'sasl.mechanism.inter.broker.protocol', world)
+    : undefined
+  return { network: networkOf(world, config, listener), authenticate }
+}
+
+/** Returns the way to controllers. Throws ConfigError. */
+export function accessToControllers(world: NodeWorld, config: BrokerConfig): PeerAccess {
+  const [listener] = config.controllerListenerNames
+  if (listener === undefined) return { network: world.network, authenticate: undefined }
+  const authenticate = usesSasl(config, listener)
+    ? loginOf(config, listener, 'sasl.mechanism.controller.protocol', world)
+    : undefined
+  return { network: networkOf(world, config, listener), authenticate }
+}
+
+/** Returns the network for a listener. Throws ConfigError. */
+export function networkOf({ network, security }: NodeWorld, config: BrokerConfig, listener: string): Network {
+  const protocol = config.securityProtocols.get(listener)
+  if (protocol === 'PLAINTEXT') return network
+  if (security === undefined) throw new ConfigError(`listener ${listener}: this node has no ${protocol}`)
+  return protocol === 'SASL_PLAINTEXT' ? network : security.tlsNetwork(listener)
+}
+
+/** The code of the listener's security protocol in registrations. */
+export function protocolCodeOf(config: BrokerConfig, listener: string): number {
+  return SECURITY_PROTOCOLS.get(config.securityProtocols.get(listener)!)!
+}
+
+/** True if every client of the listener must prove who it is. */
+export function asksForIdentity(config: BrokerConfig, { name }: ListenerConfig): boolean {
+  const protocol = config.securityProtocols.get(name)
+  if (usesSasl(config, name)) return !acceptsUnsignedTokens(config, name)
+  return protocol === 'SSL' && config.ofListener(name, 'ssl.client.auth') === 'required'
+}
+
+/** True if the clients of this node do not all have the same rights. The clients of a node that is only a controller are other nodes. */
+export function knowsItsClients({
+  listeners,
+  controllerListenerNames,
+  hasAuthorizer,
+  isBroker,
+}: BrokerConfig): boolean {
+  const ofClients = listeners.filter(({ name }) => !isBroker || !controllerListenerNames.includes(name))
+  return hasAuthorizer || ofClients.some(({ securityProtocol }) => securityProtocol !== 'PLAINTEXT')
+}
+
+/** Throws ConfigError. `image` is called for each login with SCRAM. */
+export function authenticationOf(
+  config: BrokerConfig,
+  { name, securityProtocol }: ListenerConfig,
+  world: NodeWorld,
+  image: () => MetadataImage,
+): Authentication {
+  if (usesSasl(config, name)) return { ...noAuthentication, sasl: saslServerOf(config, name, world, image) }
+  if (securityProtocol !== 'SSL') return noAuthentication
+  const text = String(config.ofListener(name, 'ssl.principal.mapping.rules'))
+  const rules = parsePrincipalRules(text)
+  if (rules === null) {
+    throw ConfigError.invalid('ssl.principal.mapping.rules', text, 'write DEFAULT or RULE:PATTERN/REPLACEMENT/')
+  }
+  return {
+    principalOf: ({ peerSubject }) => {
+      if (peerSubject === undefined || peerSubject === null) return ANONYMOUS
+      const user = rules(peerSubject)
+      return user === null ? null : `User:${user}`
+    },
+    sasl: null,
+  }
+}
+
+export function usesSasl({ securityProtocols }: BrokerConfig, listener: string): boolean {
+  return securityProtocols.get(listener)?.startsWith('SASL_') === true
+}

@@ -1,0 +1,113 @@
+/** The networks of listeners with TLS, and cryptography. The listeners use new certificates as soon as the files change. */
+import { statSync } from 'node:fs'
+import type { Clock, Logger, Network } from '@ottla/base'
+import { NodeNetwork, nodeCryptography, type SecureContextOptions, type SecureListening } from '@ottla/io-node'
+import type { BrokerConfig } from '@ottla/metadata'
+import type { NodeSecurity } from '../node-options.ts'
+import { openKeyFile, readStores, storeFiles } from '../tls/key-stores.ts'
+import { usesSasl } from './listener-security.ts'
+import { signedTokens } from './signed-tokens.ts'
+
+/** The time in ms between two looks at the files. They happen when a connection opens. */
+const LOOK_MS = 1000
+/** At most one refused client per listener gets a line in the log in this time in ms. */
+const REFUSED_LINE_MS = 10_000
+
+export interface RealSecurity extends NodeSecurity {
+  /** The network from this node to its own listener. It need not check the certificate, because this process has it. */
+  readonly ownNetwork: (listener: string) => Network
+}
+
+/** Returns TLS and cryptography for a node with this configuration. */
+export function nodeSecurity(config: BrokerConfig, clock: Clock, logger: Logger): RealSecurity {
+  const contextOf = once((listener) => freshContext(config, listener, clock, logger))
+  return {
+    tlsNetwork: once((listener) => tlsNetwork(config, listener, contextOf(listener), clock, logger)),
+    ownNetwork: (listener) => {
+      const context = contextOf(listener)
+      return new NodeNetwork({ tls: () => ({ ...context(), rejectUnauthorized: false }) })
+    },
+    cryptography: nodeCryptography,
+    signedTokens: (rules) => signedTokens(rules, clock, logger),
+  }
+}
+
+/** Calls `make` only once for each listener. */
+function once<T>(make: (listener: string) => T): (listener: string) => T {
+  const made = new Map<string, T>()
+  return (listener) => {
+    const value = made.get(listener) ?? make(listener)
+    made.set(listener, value)
+    return value
+  }
+}
+
+function tlsNetwork(
+  config: BrokerConfig,
+  listener: string,
+  context: () => SecureContextOptions,
+  clock: Clock,
+  logger: Logger,
+): Network {
+  const checksName = config.ofListener(listener, 'ssl.endpoint.identification.algorithm') !== ''
+  let quietUntilMs = 0
+  return new NodeNetwork({
+    tls: () => ({ ...context(), ...(checksName ? {} : { checkServerIdentity: () => undefined }) }),
+    secureListening: {
+      context,
+      clientCertificate: clientCertificate(config, listener),
+      onRefused: (client, error) => {
+        // Nodes open connections only to see whether a port answers.
+        if ((error as NodeJS.ErrnoException).code === 'ECONNRESET' || clock.monotonic() < quietUntilMs) return
+        quietUntilMs = clock.monotonic() + REFUSED_LINE_MS
+        logger.log('warn', 'a client could not make a TLS connection', { listener, client, error: error.message })
+      },
+    },
+    onAcceptError: (error) => logger.log('warn', 'a connection was not accepted', { listener, error: error.message }),
+  })
+}
+
+/** Clients with a password need no certificate, unless `ssl.client.auth` is set for this very listener (KIP-684). */
+function clientCertificate(config: BrokerConfig, listener: string): SecureListening['clientCertificate'] {
+  const isOwn = config.properties.has(`listener.name.${listener.toLowerCase()}.ssl.client.auth`)
+  if (usesSasl(config, listener) && !isOwn) return 'none'
+  return config.ofListener(listener, 'ssl.client.auth') as SecureListening['clientCertificate']
+}
+
+function freshContext(
+  config: BrokerConfig,
+  listener: string,
+  clock: Clock,
+  logger: Logger,
+): () => SecureContextOptions {
+  const files = storeFiles(config, listener)
+  let context = readStores(config, listener, clock.now())
+  const open = openKeyFile(config, listener)
+  if (open !== null)
+    logger.log('warn', `all users of this machine can read the private key: run chmod o-r ${open}`, { listener })
+  let seen = stateOf(files)
+  let lookAtMs = clock.monotonic() + LOOK_MS
+  return () => {
+    if (clock.monotonic() < lookAtMs) return context
+    lookAtMs = clock.monotonic() + LOOK_MS
+    const state = stateOf(files)
+    if (state === seen) return context
+    seen = state
+    try {
+      context = readStores(config, listener, clock.now())
+      logger.log('info', 'new certificates are in use', { listener, files: files.join(',') })
+    } catch (error) {
+      logger.log('error', 'the new certificates cannot be used; the old ones stay in use', { listener, error })
+    }
+    return context
+  }
+}
+
+function stateOf(files: readonly string[]): string {
+  return files
+    .map((file) => {
+      const stat = statSync(file, { throwIfNoEntry: false })
+      return stat === undefined ? 'missing' : `${stat.ino} ${stat.size} ${stat.mtimeMs}`
+    })
+    .join()
+}

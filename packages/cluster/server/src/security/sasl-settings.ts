@@ -1,0 +1,128 @@
+/** The SASL settings in server.properties: how clients log in, and how this node logs in to others. */
+import { type Authenticate, authenticatorOf, type SaslOptions } from '@ottla/client/sasl'
+import {
+  FailedLogins,
+  oauthBearerMechanism,
+  plainMechanism,
+  type SaslMechanism,
+  type SaslServer,
+  scramMechanism,
+} from '@ottla/dispatch'
+import { type BrokerConfig, ConfigError, type MetadataImage } from '@ottla/metadata'
+import type { NodeWorld } from '../node-options.ts'
+import { tokenLogins } from './delegation-tokens.ts'
+import { parseJaas } from './jaas.ts'
+import { tokenCheckOf } from './token-settings.ts'
+
+/** The codes of SCRAM mechanisms in the metadata log. */
+const SCRAM = new Map([
+  ['SCRAM-SHA-256', 1],
+  ['SCRAM-SHA-512', 2],
+] as const)
+/** The mechanisms that a node can use itself. */
+const OWN_MECHANISMS = ['PLAIN', ...SCRAM.keys()]
+const MECHANISMS = [...OWN_MECHANISMS, 'OAUTHBEARER']
+
+/** Throws ConfigError. `image` has the credentials for SCRAM. */
+export function saslServerOf(
+  config: BrokerConfig,
+  listener: string,
+  world: NodeWorld,
+  image: () => MetadataImage,
+): SaslServer {
+  const { cryptography } = world.security!
+  const mechanisms = new Map<string, SaslMechanism>()
+  for (const name of config.ofListener(listener, 'sasl.enabled.mechanisms') as readonly string[]) {
+    if (name === 'PLAIN') mechanisms.set(name, plainMechanism(cryptography, passwordsOf(config, listener)))
+    else if (name === 'SCRAM-SHA-256' || name === 'SCRAM-SHA-512') {
+      mechanisms.set(name, scramOf(name, config, world, image))
+    } else if (name === 'OAUTHBEARER') {
+      mechanisms.set(name, oauthBearerMechanism(tokenCheckOf(config, listener, world)))
+    } else throw notServed(listener, 'sasl.enabled.mechanisms', name, MECHANISMS)
+  }
+  return {
+    ...saslServer(config, world, mechanisms),
+    sessionMs: Number(config.ofListener(listener, 'connections.max.reauth.ms')),
+  }
+}
+
+/** Knows all users with SCRAM credentials in the metadata log. For nodes without a listener that has them. */
+export function scramUsers(config: BrokerConfig, world: NodeWorld, image: () => MetadataImage): SaslServer {
+  return saslServer(
+    config,
+    world,
+    new Map(Array.from(SCRAM.keys(), (name) => [name, scramOf(name, config, world, image)])),
+  )
+}
+
+function saslServer(config: BrokerConfig, { clock }: NodeWorld, mechanisms: SaslServer['mechanisms']): SaslServer {
+  const delayMs = config.number('connection.failed.authentication.delay.ms')
+  return { mechanisms, sessionMs: 0, failedLogins: new FailedLogins(clock, delayMs), clock }
+}
+
+function scramOf(
+  name: 'SCRAM-SHA-256' | 'SCRAM-SHA-512',
+  config: BrokerConfig,
+  world: NodeWorld,
+  image: () => MetadataImage,
+): SaslMechanism {
+  const code = SCRAM.get(name)!
+  return scramMechanism({
+    name,
+    cryptography: world.security!.cryptography,
+    random: world.random.fork(name),
+    token: tokenLogins(config, world, name === 'SCRAM-SHA-256' ? 'sha256' : 'sha512', image),
+    credential: (user) => image().scram.credential(code, user),
+    example: () => image().scram.mechanisms.get(code)?.values().next().value,
+  })
+}
+
+/** Returns the function that logs in to the same listener of other nodes. Throws ConfigError. */
+export function loginOf(
+  config: BrokerConfig,
+  listener: string,
+  key: 'sasl.mechanism.inter.broker.protocol' | 'sasl.mechanism.controller.protocol',
+  { random, security }: NodeWorld,
+): Authenticate {
+  const name = config.text(key)!
+  if (!OWN_MECHANISMS.includes(name)) throw notServed(listener, key, name, OWN_MECHANISMS)
+  const options = jaasOf(config, listener, name)
+  const [username, password] = [options?.get('username'), options?.get('password')]
+  if (username === undefined || password === undefined) {
+    throw new ConfigError(
+      `listener ${listener}: this node needs a user to log in to other nodes: set ${jaasKey(listener, name)} with username="..." and password="..."`,
+    )
+  }
+  const mechanism = name.toLowerCase() as 'plain' | 'scram-sha-256' | 'scram-sha-512'
+  const login: SaslOptions = { mechanism, username, password }
+  return authenticatorOf(login, { cryptography: security!.cryptography, random })
+}
+
+function passwordsOf(config: BrokerConfig, listener: string): ReadonlyMap<string, string> {
+  const users = [...(jaasOf(config, listener, 'PLAIN') ?? [])].filter(([name]) => name.startsWith('user_'))
+  if (users.length > 0) return new Map(users.map(([name, password]) => [name.slice('user_'.length), password]))
+  throw new ConfigError(
+    `listener ${listener}: PLAIN has no users: set ${jaasKey(listener, 'PLAIN')} to \`org.apache.kafka.common.security.plain.PlainLoginModule required user_alice="PASSWORD";\``,
+  )
+}
+
+/** Like Kafka, this ignores `sasl.jaas.config` without the name of the mechanism. */
+function jaasOf(config: BrokerConfig, listener: string, mechanism: string): ReadonlyMap<string, string> | null {
+  const key = jaasKey(listener, mechanism)
+  const text = config.properties.get(key) ?? config.properties.get(`${mechanism.toLowerCase()}.sasl.jaas.config`)
+  if (text === undefined) return null
+  const options = parseJaas(text)
+  // The message must not contain the value, because it has passwords.
+  if (options === null) throw new ConfigError(`${key}: write MODULE required NAME="VALUE" ...;`)
+  return options
+}
+
+function jaasKey(listener: string, mechanism: string): string {
+  return `listener.name.${listener.toLowerCase()}.${mechanism.toLowerCase()}.sasl.jaas.config`
+}
+
+function notServed(listener: string, key: string, mechanism: string, served: readonly string[]): ConfigError {
+  return new ConfigError(
+    `listener ${listener}: ${key} has ${mechanism}, which is not served yet: choose from ${served.join(', ')}`,
+  )
+}

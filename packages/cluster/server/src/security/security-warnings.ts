@@ -1,0 +1,41 @@
+/** Settings that Ottla accepts, as Apache Kafka does, but that protect less than their user may think. The log has them at each start. */
+import type { BrokerConfig } from '@ottla/metadata'
+import { bindHostOf, isLoopback } from '../config/settings.ts'
+import { authorizerSettings } from './authorizer.ts'
+import { asksForIdentity } from './listener-security.ts'
+
+/** With these mechanisms, the client sends its secret. */
+const OPEN_MECHANISMS: readonly string[] = ['PLAIN', 'OAUTHBEARER']
+
+export function securityWarnings(config: BrokerConfig): string[] {
+  const warnings: string[] = []
+  const open = config.listeners.filter((listener) => {
+    const host = bindHostOf(listener, config)
+    return (host === '' || !isLoopback(host)) && !asksForIdentity(config, listener)
+  })
+  if (open.length > 0) {
+    warnings.push(
+      `other machines can use ${open.map(({ name }) => name).join(', ')} without a login, because ottla.allow.remote.plaintext=true: see docs/security.md to change that`,
+    )
+  }
+  if (!config.hasAuthorizer && config.listeners.some((listener) => asksForIdentity(config, listener))) {
+    warnings.push(
+      'every user who logs in may do everything: set authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer and super.users',
+    )
+  }
+  if (config.hasAuthorizer && authorizerSettings(config).allowsWithoutAcl) {
+    warnings.push(
+      'everybody may use topics and groups that no ACL names: add ACLs, and remove allow.everyone.if.no.acl.found=true',
+    )
+  }
+  for (const { name, securityProtocol } of config.listeners) {
+    if (securityProtocol !== 'SASL_PLAINTEXT') continue
+    const enabled = config.ofListener(name, 'sasl.enabled.mechanisms') as readonly string[]
+    const mechanisms = OPEN_MECHANISMS.filter((one) => enabled.includes(one)).join(' and ')
+    if (mechanisms === '') continue
+    warnings.push(
+      `listener ${name} has ${mechanisms} without TLS, so others on the network can read the secrets: use SASL_SSL`,
+    )
+  }
+  return warnings
+}

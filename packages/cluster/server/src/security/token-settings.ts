@@ -1,0 +1,86 @@
+/** The settings for OAUTHBEARER in server.properties: which tokens the clients of a listener may show. */
+import type { TokenCheck } from '@ottla/dispatch'
+import { type BrokerConfig, ConfigError } from '@ottla/metadata'
+import type { NodeWorld } from '../node-options.ts'
+import { unsignedTokens } from './unsigned-tokens.ts'
+
+const HANDLER_KEY = 'sasl.server.callback.handler.class'
+const URL_KEY = 'sasl.oauthbearer.jwks.endpoint.url'
+const SIGNED = 'OAuthBearerValidatorCallbackHandler'
+const UNSIGNED = 'OAuthBearerUnsecuredValidatorCallbackHandler'
+const VALIDATORS: readonly string[] = ['DefaultJwtValidator', 'BrokerJwtValidator']
+
+/** Throws ConfigError. */
+export function tokenCheckOf(
+  config: BrokerConfig,
+  listener: string,
+  { clock, logger, security }: NodeWorld,
+): TokenCheck {
+  const textOf = (key: string): string | null => {
+    const value = config.ofMechanism(listener, 'OAUTHBEARER', key)
+    return value === null || value === '' ? null : String(value)
+  }
+  const handler = classOf(textOf(HANDLER_KEY))
+  if (handler === UNSIGNED) {
+    logger.log('warn', 'anybody can log in as every user, because tokens need no signature', {
+      listener,
+      [HANDLER_KEY]: UNSIGNED,
+    })
+    return unsignedTokens(clock)
+  }
+  if (handler !== null && handler !== SIGNED) throw javaClass(HANDLER_KEY, handler, SIGNED)
+  const validator = classOf(textOf('sasl.oauthbearer.jwt.validator.class'))
+  if (validator !== null && !VALIDATORS.includes(validator)) {
+    throw javaClass('sasl.oauthbearer.jwt.validator.class', validator, VALIDATORS[0]!)
+  }
+  const url = textOf(URL_KEY)
+  if (url === null) {
+    throw new ConfigError(
+      `listener ${listener}: OAUTHBEARER needs the keys that verify tokens: set ${URL_KEY} to their address at your identity provider`,
+    )
+  }
+  if (!URL.canParse(url) || !/^(https?|file):/i.test(url)) {
+    throw ConfigError.invalid(URL_KEY, url, 'write an address with https, http or file')
+  }
+  const issuer = textOf('sasl.oauthbearer.expected.issuer')
+  const audience = config.ofMechanism(
+    listener,
+    'OAUTHBEARER',
+    'sasl.oauthbearer.expected.audience',
+  ) as readonly string[]
+  for (const [name, isMissing] of [
+    ['issuer', issuer === null],
+    ['audience', audience.length === 0],
+  ] as const) {
+    if (!isMissing || textOf(`sasl.oauthbearer.allow.unverified.${name}`) === 'true') continue
+    throw new ConfigError(
+      `listener ${listener}: set sasl.oauthbearer.expected.${name}, or sasl.oauthbearer.allow.unverified.${name}=true to accept tokens for every ${name}`,
+    )
+  }
+  return security!.signedTokens({
+    keysUrl: new URL(url),
+    keysRefreshMs: Number(textOf('sasl.oauthbearer.jwks.endpoint.refresh.ms')),
+    issuer,
+    audience,
+    userClaim: textOf('sasl.oauthbearer.sub.claim.name') ?? 'sub',
+    clockSkewSeconds: Number(textOf('sasl.oauthbearer.clock.skew.seconds')),
+  })
+}
+
+/** True if anybody can make a token for this listener, because it checks no signatures. */
+export function acceptsUnsignedTokens(config: BrokerConfig, listener: string): boolean {
+  const mechanisms = config.ofListener(listener, 'sasl.enabled.mechanisms') as readonly string[]
+  const handler = config.ofMechanism(listener, 'OAUTHBEARER', HANDLER_KEY)
+  return mechanisms.includes('OAUTHBEARER') && classOf(String(handler)) === UNSIGNED
+}
+
+/** The name of a Java class without its package. */
+function classOf(name: string | null): string | null {
+  return name?.split('.').at(-1) ?? null
+}
+
+function javaClass(key: string, name: string, own: string): ConfigError {
+  return new ConfigError(
+    `${key} names the Java class ${name}, which Ottla cannot run: set it to org.apache.kafka.common.security.oauthbearer.${own}`,
+  )
+}

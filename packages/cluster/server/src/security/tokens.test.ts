@@ -1,0 +1,132 @@
+/** Logins with signed tokens (OAUTHBEARER). `interop/tokens.ts` compares more of them with Apache Kafka. */
+import { createServer, type Server } from 'node:http'
+import type { AddressInfo } from 'node:net'
+import { type Clock, silentLogger } from '@ottla/base'
+import { Kafka } from '@ottla/client'
+import type { TokenCheck } from '@ottla/dispatch'
+import { exportJWK, exportSPKI, generateKeyPair, SignJWT, UnsecuredJWT } from 'jose'
+import { afterAll, beforeAll, expect, it } from 'vitest'
+import type { KafkaNode } from '../kafka-node.ts'
+import { addressOf, startSecured } from './secured.test-support.ts'
+import { signedTokens } from './signed-tokens.ts'
+
+const { publicKey, privateKey } = await generateKeyPair('ES256')
+let issuer: Server
+let node: KafkaNode
+
+const SASL = {
+  'sasl.enabled.mechanisms': 'PLAIN,OAUTHBEARER',
+  'sasl.mechanism.inter.broker.protocol': 'PLAIN',
+  'connection.failed.authentication.delay.ms': '1',
+  'listener.name.clients.plain.sasl.jaas.config':
+    'org.apache.kafka.common.security.plain.PlainLoginModule required username="n" password="n" user_n="n";',
+}
+const HANDLER = 'listener.name.clients.oauthbearer.sasl.server.callback.handler.class'
+const URL_KEY = 'sasl.oauthbearer.jwks.endpoint.url'
+
+beforeAll(async () => {
+  const jwk = { ...(await exportJWK(publicKey)), kid: 'first', alg: 'ES256' }
+  issuer = createServer((_, response) => response.end(JSON.stringify({ keys: [jwk] })))
+  await new Promise<void>((resolve) => {
+    issuer.listen(0, '127.0.0.1', resolve)
+  })
+  node = await startSecured('SASL_PLAINTEXT', {
+    ...SASL,
+    'authorizer.class.name': 'org.apache.kafka.metadata.authorizer.StandardAuthorizer',
+    'super.users': 'User:alice;User:n;User:ANONYMOUS',
+    [URL_KEY]: `http://127.0.0.1:${(issuer.address() as AddressInfo).port}/keys`,
+    'sasl.oauthbearer.expected.issuer': 'the issuer',
+    'sasl.oauthbearer.expected.audience': 'kafka',
+    'listener.name.clients.oauthbearer.sasl.oauthbearer.sub.claim.name': 'name',
+  })
+})
+afterAll(async () => {
+  await node.stop()
+  issuer.close()
+})
+
+async function lists(token: string): Promise<unknown> {
+  await using kafka = new Kafka({
+    brokers: [addressOf(node)],
+    sasl: { mechanism: 'oauthbearer', token: () => ({ value: token }) },
+    callTimeoutMs: 2000,
+    logger: 'error',
+  })
+  return await kafka.admin().acls.list()
+}
+
+function token(claims: object): SignJWT {
+  const all = { name: 'alice', iss: 'the issuer', aud: 'kafka', ...claims }
+  return new SignJWT(all).setProtectedHeader({ alg: 'ES256', kid: 'first' }).setIssuedAt().setExpirationTime('1h')
+}
+
+it('the user of a valid token has the rights of that user', async () => {
+  expect(await lists(await token({}).sign(privateKey))).toEqual([])
+  await expect(lists(await token({ name: 'bob' }).sign(privateKey))).rejects.toThrow(/not authorized|AUTHORIZATION/i)
+})
+
+it('S30: other tokens are refused', async () => {
+  const stranger = await generateKeyPair('ES256')
+  for (const refused of [
+    await token({}).sign(stranger.privateKey),
+    await token({ aud: 'a shop' }).sign(privateKey),
+    await token({ name: 7 }).sign(privateKey),
+    'no-token',
+  ]) {
+    await expect(lists(refused)).rejects.toThrow('invalid_token')
+  }
+})
+
+function checkWith(keysUrl: string, aheadMs = 0): TokenCheck {
+  const rules = {
+    keysRefreshMs: 1000,
+    issuer: 'the issuer',
+    audience: ['kafka'],
+    userClaim: 'name',
+    clockSkewSeconds: 30,
+  }
+  return signedTokens(
+    { ...rules, keysUrl: new URL(keysUrl) },
+    { now: () => Date.now() + aheadMs } as Clock,
+    silentLogger,
+  )
+}
+
+it('S30: a token cannot choose its own key or algorithm, and counts only in its time', async () => {
+  const url = node.config.text(URL_KEY)!
+  const check = checkWith(url)
+  const valid = await token({ name: 'jürgen' }).sign(privateKey)
+  expect(await check(valid)).toMatchObject({ user: 'jürgen' })
+  const stranger = await generateKeyPair('ES256')
+  const jwk = await exportJWK(stranger.publicKey)
+  const claims = { name: 'alice', iss: 'the issuer', aud: 'kafka' }
+  const withHeader = (header: object): SignJWT =>
+    new SignJWT(claims).setProtectedHeader({ alg: 'ES256', ...header }).setIssuedAt()
+  const forged = (header: object): SignJWT => withHeader(header).setExpirationTime('1h')
+  const keys = `data:application/json,${JSON.stringify({ keys: [jwk] })}`
+  for (const [what, refused] of Object.entries({
+    'no signature': new UnsecuredJWT(claims).setIssuedAt().setExpirationTime('1h').encode(),
+    'the public key as a secret': forged({ alg: 'HS256', kid: 'first' }).sign(Buffer.from(await exportSPKI(publicKey))),
+    'its own key': forged({ jwk, jku: keys, x5u: keys }).sign(stranger.privateKey),
+    'a path as the id of the key': forged({ kid: '../../dev/null' }).sign(privateKey),
+    'no end': withHeader({}).sign(privateKey),
+    'not valid yet': token({}).setNotBefore('1h').sign(privateKey),
+    'another issuer': token({ iss: 'nobody' }).sign(privateKey),
+  })) {
+    expect(await check(await refused), what).toBeNull()
+  }
+  expect(await checkWith(url, 3_600_000 + 31_000)(valid)).toBeNull()
+})
+
+it('S31: without the keys of the provider, every token is refused', async () => {
+  expect(await checkWith('http://127.0.0.1:1/keys')(await token({}).sign(privateKey))).toBeNull()
+})
+
+it.each([
+  [{}, `set ${URL_KEY}`],
+  [{ [URL_KEY]: 'ftp://a' }, 'write an address with https, http or file'],
+  [{ [URL_KEY]: 'https://a' }, 'set sasl.oauthbearer.expected.issuer'],
+  [{ [HANDLER]: 'com.example.Own' }, 'names the Java class Own, which Ottla cannot run'],
+])('S31: does not start with wrong settings (%#)', async (config, text) => {
+  await expect(startSecured('SASL_PLAINTEXT', { ...SASL, ...config })).rejects.toThrow(text)
+})

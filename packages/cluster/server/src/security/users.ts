@@ -1,0 +1,104 @@
+/** The users of a node with their passwords and rights, for its HTTP interfaces. They are the same as for Kafka clients. */
+import { type Address, sleep } from '@ottla/base'
+import { type SaslOptions, saslExchange } from '@ottla/client/sasl'
+import {
+  type AuditLog,
+  type Authorizer,
+  CLUSTER_NAME,
+  SaslError,
+  type SaslMechanism,
+  type SaslServer,
+} from '@ottla/dispatch'
+import type { NodeWorld } from '../node-options.ts'
+
+export interface KnownUser {
+  /** For example `User:alice`. */
+  readonly principal: string
+  /** The listener that knows the user, and the login for a Kafka client there. null on a node without such a listener. */
+  readonly listener: string | null
+  readonly sasl: SaslOptions
+}
+
+export class NodeUsers {
+  readonly #servers: ReadonlyMap<string | null, SaslServer>
+  readonly #authorizer: Authorizer
+  readonly #audit: AuditLog | null
+  readonly #world: NodeWorld
+  /** The last check of a password. A check uses a thread that Node also needs for files, so there is only one at a time. */
+  #lastCheck: Promise<unknown> = Promise.resolve()
+
+  /** `servers` has the logins by the name of their listener. */
+  constructor(
+    servers: ReadonlyMap<string | null, SaslServer>,
+    authorizer: Authorizer,
+    audit: AuditLog | null,
+    world: NodeWorld,
+  ) {
+    this.#servers = servers
+    this.#authorizer = authorizer
+    this.#audit = audit
+    this.#world = world
+  }
+
+  /** True if the user has the permission DESCRIBE for the cluster. Metrics and connections of clients need it. */
+  maySeeCluster({ principal }: Pick<KnownUser, 'principal'>, clientHost: string): boolean {
+    return this.#may(principal, clientHost, 'DESCRIBE')
+  }
+
+  /** True if the user has the permission ALTER for the cluster. Such a user can give themselves every other permission. */
+  isAdministrator({ principal }: Pick<KnownUser, 'principal'>, clientHost: string): boolean {
+    return this.#may(principal, clientHost, 'ALTER')
+  }
+
+  #may(principal: string, clientHost: string, operation: 'DESCRIBE' | 'ALTER'): boolean {
+    return this.#authorizer.authorize({ principal, clientHost }, operation, 'CLUSTER', [CLUSTER_NAME]).has(CLUSTER_NAME)
+  }
+
+  /** Resolves to null if the password is wrong, but late, so that guessing passwords takes long. */
+  async find(username: string, password: string, clientHost: string): Promise<KnownUser | null> {
+    const check = this.#lastCheck.then(() => this.#check(username, password))
+    this.#lastCheck = check.catch(() => {})
+    const found = await check
+    if ('principal' in found) return found
+    this.#audit?.httpLoginFailed(found.exists ? username : null, clientHost)
+    const [server] = this.#servers.values()
+    await sleep(this.#world.clock, server!.failedLogins.delayMs(clientHost))
+    return null
+  }
+
+  async #check(username: string, password: string): Promise<KnownUser | { readonly exists: boolean }> {
+    let exists = false
+    for (const [listener, { mechanisms }] of this.#servers) {
+      for (const [name, mechanism] of mechanisms) {
+        // Its clients have a token and no password.
+        if (name === 'OAUTHBEARER') continue
+        const sasl = { mechanism: name.toLowerCase(), username, password } as SaslOptions
+        const user = await this.#logIn(mechanism, sasl)
+        if (user instanceof SaslError) exists ||= user.user !== null
+        else if (user !== null) return { principal: `User:${user}`, listener, sasl }
+      }
+    }
+    return { exists }
+  }
+
+  async #logIn(mechanism: SaslMechanism, sasl: SaslOptions): Promise<string | SaslError | null> {
+    const { random, security } = this.#world
+    const exchange = mechanism()
+    let known: string | null = null
+    const send = async (message: Buffer): Promise<Buffer> => {
+      const { answer, user } = await exchange.evaluate(message)
+      known = user
+      return answer
+    }
+    try {
+      await saslExchange(sasl, { random, cryptography: security!.cryptography }, send, HERE)
+      return known
+    } catch (error) {
+      if (error instanceof SaslError) return error
+      throw error
+    }
+  }
+}
+
+/** The login does not leave this process. */
+const HERE: Address = { host: 'localhost', port: 0 }

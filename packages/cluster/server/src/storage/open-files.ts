@@ -1,0 +1,17 @@
+/** Divides the descriptors of the process between files and connections. */
+import { BoundedDisk } from '@ottla/base'
+import type { NodeWorld } from '../node-options.ts'
+
+/** The part of the limit for files. The rest is for connections. */
+const FILES_PART = 0.5
+/** The minimum number of files, for any limit. */
+const MIN_FILES = 16
+
+/** The same world, but the node can have more partitions than `ulimit -n` allows open files. */
+export function withFewDescriptors(world: NodeWorld): NodeWorld {
+  const { disk, clock, logger } = world
+  const limit = disk.maxOpenFiles ?? Infinity
+  if (limit === Infinity) return world
+  const maxOpenFiles = Math.max(MIN_FILES, Math.floor(limit * FILES_PART))
+  return { ...world, disk: new BoundedDisk({ disk, clock, logger: logger.child('disk'), maxOpenFiles }) }
+}

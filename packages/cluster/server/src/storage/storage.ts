@@ -1,0 +1,216 @@
+/**
+ * The directories of a node. Checks that they belong to this node, formats them if that is allowed, and locks them. If a check fails, nothing has
+ * changed.
+ */
+import { type Address, type Disk, DiskError, randomUuid, type Uuid } from '@ottla/base'
+import { bootstrapRecords } from '@ottla/controller'
+import { LogDir, type LogWorld, type MetaProperties, readMetaProperties, writeMetaProperties } from '@ottla/log'
+import type { BrokerConfig } from '@ottla/metadata'
+import type { MetadataRecord } from '@ottla/protocol'
+import { type ControllerEndpoint, formatStorage, METADATA_LOG_DIR } from '@ottla/raft'
+import { isEveryAddress, isLoopback, isOpenToOthers } from '../config/settings.ts'
+import type { KafkaNodeOptions } from '../node-options.ts'
+
+/** The default release for formatting. Ottla supports all its features. */
+export const DEFAULT_RELEASE = '4.3-IV0'
+
+/** This node cannot use a directory. The message has the reason and advice. */
+export class StorageError extends Error {
+  override name = 'StorageError'
+}
+
+/** Returns all directories of a node. The first one is the metadata directory. */
+export function directoriesOf(config: BrokerConfig): string[] {
+  return [...new Set([config.metadataLogDir, ...config.logDirs])]
+}
+
+/**
+ * Returns the first records of a new cluster, or null if the release is unknown. `levels` replaces the default levels.
+ */
+export function formatRecords(
+  release: string = DEFAULT_RELEASE,
+  levels: ReadonlyMap<string, number> = new Map(),
+): MetadataRecord[] | null {
+  return bootstrapRecords(release, levels)
+}
+
+/**
+ * Returns the addresses of this node's controller listeners, for the records of voters. `hostname` is the name of this machine. It is used for listeners
+ * that are open to other machines and have no advertised name.
+ */
+export function controllerEndpoints(config: BrokerConfig, hostname = 'localhost'): ControllerEndpoint[] {
+  return config.advertisedListeners
+    .filter(({ name }) => config.controllerListenerNames.includes(name))
+    .map((listener) => {
+      const { name, host, port } = listener
+      const own = isOpenToOthers(listener, config) ? hostname : 'localhost'
+      return { name, host: isEveryAddress(host) ? own : host, port }
+    })
+}
+
+/**
+ * Formats the directories as `kafka-storage format --standalone` does if all of them are empty or missing and the node is alone in its
+ * cluster, or is a broker whose cluster id is known. Directories that are formatted stay as they are. Anything else is for a human to decide: an
+ * unmounted disk must not become a new cluster. Resolves to whether it formatted. Throws StorageError and DiskError.
+ */
+export async function formatIfEmpty(options: KafkaNodeOptions): Promise<boolean> {
+  const { config, world, clusterId, hostname } = options
+  const { disk, clock, random } = world
+  const states = await Promise.all(directoriesOf(config).map(async (dir) => await stateOf(disk, dir)))
+  if (states.some((state) => state === 'formatted') || states.some((state) => state === 'foreign')) return false
+  const endpoints = controllerEndpoints(config, hostname)
+  const isKnownBroker = !config.isController && clusterId !== undefined
+  if (!isKnownBroker && !isAlone(config, endpoints)) {
+    throw new StorageError(
+      `${directoriesOf(config).join(', ')}: not formatted, and this node is not alone in its cluster. All nodes need the same cluster id: run ${formatCommand(config)}`,
+    )
+  }
+  await formatStorage({
+    disk,
+    clock,
+    random,
+    logDirs: config.logDirs,
+    metadataLogDir: config.metadataLogDir,
+    nodeId: config.nodeId,
+    clusterId: clusterId ?? randomUuid(random),
+    controllerEndpoints: isKnownBroker || config.quorumVoters.length > 0 ? null : endpoints,
+    bootstrapRecords: formatRecords()!,
+  })
+  return true
+}
+
+/** Returns true if this node is the only controller in the configuration. */
+function isAlone(config: BrokerConfig, endpoints: readonly ControllerEndpoint[]): boolean {
+  const { isController, quorumVoters, quorumBootstrapServers } = config
+  if (!isController) return false
+  if (quorumVoters.length > 0) return quorumVoters.every(({ id }) => id === config.nodeId)
+  const isOwn = ({ host, port }: Address): boolean =>
+    endpoints.some((own) => own.port === port && (own.host === host || isLoopback(host)))
+  return quorumBootstrapServers.every(isOwn)
+}
+
+/** Returns the command that formats this node's directories, for a message. */
+function formatCommand(config: BrokerConfig, clusterId = 'CLUSTER_ID'): string {
+  const isDynamic = config.isController && config.quorumVoters.length === 0
+  const quorum = isDynamic ? ' --initial-controllers ID@HOST:PORT:DIRECTORY_ID,...' : ''
+  return `\`ottla storage format -t ${clusterId}${quorum} -c server.properties\``
+}
+
+async function stateOf(disk: Disk, dir: string): Promise<'empty' | 'formatted' | 'foreign'> {
+  if ((await readMeta(disk, dir)) !== null) return 'formatted'
+  try {
+    for (const { name } of await disk.list(dir)) if (!(await isLeftover(disk, dir, name))) return 'foreign'
+    return 'empty'
+  } catch (error) {
+    if (error instanceof DiskError && error.code === 'ENOENT') return 'empty'
+    throw error
+  }
+}
+
+/** Returns true for files that an interrupted start or format has left, and for directories of the file system itself. */
+async function isLeftover(disk: Disk, dir: string, name: string): Promise<boolean> {
+  if (
+    ['lost+found', '.lock', 'bootstrap.checkpoint', 'bootstrap.checkpoint.tmp', 'meta.properties.tmp'].includes(name)
+  ) {
+    return true
+  }
+  if (name !== METADATA_LOG_DIR) return false
+  return (await disk.list(`${dir}/${name}`)).every((entry) => entry.name.includes('.checkpoint'))
+}
+
+async function readMeta(disk: Disk, dir: string): Promise<MetaProperties | null> {
+  try {
+    return await readMetaProperties(disk, dir)
+  } catch (error) {
+    if (error instanceof DiskError) throw error
+    throw new StorageError((error as Error).message, { cause: error })
+  }
+}
+
+/** The opened directories of a node. */
+export interface Storage {
+  readonly clusterId: string
+  /** The directories in `log.dirs`, in the same order. */
+  readonly logDirs: readonly LogDir[]
+  readonly metadataDir: LogDir
+  readonly idOf: (dir: LogDir) => Uuid
+  /** The previous broker epoch, if the broker has stopped cleanly in every directory. Otherwise -1. */
+  readonly previousBrokerEpoch: number
+  /** Restores the directories to their state before the start, and unlocks them. Call it if a start fails before the logs are opened. */
+  release(): Promise<void>
+}
+
+/** Checks that the directories belong to this node, and locks them. Throws StorageError, and DiskError (ELOCKED). */
+export async function openStorage(config: BrokerConfig, world: LogWorld): Promise<Storage> {
+  const clusterId = await checkIdentity(config, world.disk)
+  const opened = new Map<string, LogDir>()
+  const release = async (): Promise<void> => {
+    for (const dir of opened.values()) {
+      if (dir.cleanShutdown !== null) await dir.writeCleanShutdown(dir.cleanShutdown.brokerEpoch)
+      await dir.close()
+    }
+  }
+  const ids = new Map<LogDir, Uuid>()
+  try {
+    for (const path of directoriesOf(config)) {
+      const dir = await LogDir.open({ path, world })
+      opened.set(path, dir)
+      ids.set(dir, dir.directoryId ?? (await giveId(dir, world)))
+    }
+  } catch (error) {
+    await release()
+    throw error
+  }
+  const logDirs = config.logDirs.map((path) => opened.get(path)!)
+  return {
+    clusterId,
+    logDirs,
+    metadataDir: opened.get(config.metadataLogDir)!,
+    idOf: (dir) => ids.get(dir)!,
+    previousBrokerEpoch: lastEpochOf(logDirs),
+    release,
+  }
+}
+
+/** Gives a directory from before Kafka 3.7 an id, because it has none. */
+async function giveId(dir: LogDir, { disk, random, clock }: LogWorld): Promise<Uuid> {
+  const directoryId = randomUuid(random)
+  await writeMetaProperties(disk, dir.path, { ...dir.meta, version: 1, directoryId }, clock.now())
+  return directoryId
+}
+
+function lastEpochOf(dirs: readonly LogDir[]): number {
+  const epochs = new Set(dirs.map(({ cleanShutdown }) => cleanShutdown?.brokerEpoch ?? -1))
+  return epochs.size === 1 ? [...epochs][0]! : -1
+}
+
+/** Returns the reason why a directory without meta.properties is refused, with advice for the user. */
+async function unformattedText(config: BrokerConfig, disk: Disk, dir: string): Promise<string> {
+  if ((await stateOf(disk, dir)) === 'foreign') {
+    return `${dir} has files but no meta.properties, so it may belong to another node: restore that file, or choose an empty directory`
+  }
+  const others = await Promise.all(directoriesOf(config).map(async (other) => await readMeta(disk, other)))
+  const clusterId = others.find((meta) => meta !== null)?.clusterId ?? '$(ottla storage random-uuid)'
+  const standalone = config.quorumVoters.length > 0 ? '' : ' --standalone'
+  return `${dir} is not formatted: if a disk belongs there, mount it; if the directory is new, run \`ottla storage format --ignore-formatted${standalone} -t ${clusterId} -c server.properties\``
+}
+
+async function checkIdentity(config: BrokerConfig, disk: Disk): Promise<string> {
+  let first: { readonly dir: string; readonly meta: MetaProperties } | null = null
+  for (const dir of directoriesOf(config)) {
+    const meta = await readMeta(disk, dir)
+    if (meta === null) {
+      throw new StorageError(await unformattedText(config, disk, dir))
+    }
+    if (meta.nodeId !== config.nodeId) {
+      throw new StorageError(`${dir} belongs to node ${meta.nodeId}, but node.id is ${config.nodeId}`)
+    }
+    first ??= { dir, meta }
+    if (meta.clusterId !== first.meta.clusterId) {
+      throw new StorageError(
+        `${dir} belongs to cluster ${meta.clusterId}, but ${first.dir} belongs to cluster ${first.meta.clusterId}`,
+      )
+    }
+  }
+  return first!.meta.clusterId
+}

@@ -1,0 +1,164 @@
+/** Listeners with TLS, on the real network. */
+import { copyFileSync, mkdtempSync, readFileSync, rmSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { type ConnectionOptions, connect, type PeerCertificate } from 'node:tls'
+import { silentLogger } from '@ottla/base'
+import { Kafka, type KafkaOptions } from '@ottla/client'
+import { NodeClock, NodeNetwork } from '@ottla/io-node'
+import { PeerConnection } from '@ottla/net'
+import { afterEach, describe, expect, it } from 'vitest'
+import type { KafkaNode } from '../kafka-node.ts'
+import { nodeSecurity } from '../security/node-security.ts'
+import { addressOf, certificate, startSecured, TLS } from '../security/secured.test-support.ts'
+
+const ca = readFileSync(certificate('ca.pem'))
+const alice = readFileSync(certificate('alice.pem'))
+
+const nodes: KafkaNode[] = []
+afterEach(async () => {
+  for (const node of nodes.splice(0)) await node.stop()
+})
+
+async function start(config: Record<string, string>): Promise<KafkaNode> {
+  const node = await startSecured('SSL', config)
+  nodes.push(node)
+  return node
+}
+
+async function sends(node: KafkaNode, tls: KafkaOptions['tls']): Promise<void> {
+  await using kafka = new Kafka({ brokers: [addressOf(node)], tls: tls!, callTimeoutMs: 3000, logger: 'error' })
+  expect((await kafka.producer().send('orders', { value: 'a book' })).offset).toBe(0)
+}
+
+/** The name in the certificate that the node shows. */
+async function shownBy(node: KafkaNode): Promise<string> {
+  const { port } = node.addresses.get('CLIENTS')!
+  return await new Promise((resolve, reject) => {
+    const socket = connect({ port, host: '127.0.0.1', ca }, () => {
+      const { subject }: PeerCertificate = socket.getPeerCertificate()
+      socket.destroy()
+      resolve(String(subject.CN))
+    })
+    socket.on('error', reject)
+  })
+}
+
+async function isServed(node: KafkaNode, tls: ConnectionOptions): Promise<boolean> {
+  const options = { network: new NodeNetwork({ tls }), address: node.addresses.get('CLIENTS')!, clock: new NodeClock() }
+  const peer = await PeerConnection.connect({ ...options, clientId: 'test' }).catch(() => null)
+  const answer = await peer?.apiVersions('test', '1').catch(() => null)
+  peer?.close()
+  return answer?.errorCode === 0
+}
+
+describe('a listener with SSL', () => {
+  it('serves clients that trust its certificate, and no others', async () => {
+    const node = await start(TLS)
+    await sends(node, { ca })
+    await expect(sends(node, true)).rejects.toThrow('TLS with localhost')
+  })
+
+  it('reads a PKCS12 file, and PEM texts in server.properties', async () => {
+    await sends(
+      await start({ 'ssl.keystore.location': certificate('node.p12'), 'ssl.keystore.password': 'store-secret' }),
+      { ca },
+    )
+    const inOneLine = readFileSync(certificate('node.pem'), 'latin1').replaceAll('\n', ' ')
+    const inline = { 'ssl.keystore.key': inOneLine, 'ssl.keystore.certificate.chain': inOneLine }
+    await sends(await start({ 'ssl.keystore.type': 'PEM', ...inline }), { ca })
+  })
+
+  it.each([
+    ['JKS', 'ca.jks', {}],
+    ['JKS with a password', 'ca.jks', { 'ssl.truststore.password': 'secret' }],
+    ['PKCS12', 'ca.p12', { 'ssl.truststore.password': 'secret' }],
+  ])('reads the files of keytool (%s)', async (_, truststore, more) => {
+    const node = await start({
+      'ssl.keystore.location': certificate('node.jks'),
+      'ssl.keystore.password': 'secret',
+      'ssl.key.password': 'key-secret',
+      'ssl.truststore.location': certificate(truststore),
+      'ssl.client.auth': 'required',
+      ...more,
+    })
+    await sends(node, { ca, cert: alice, key: alice })
+  })
+
+  it('S24: asks for certificates of clients', async () => {
+    const node = await start({ ...TLS, 'ssl.client.auth': 'required' })
+    await sends(node, { ca, cert: alice, key: alice })
+    await expect(sends(node, { ca })).rejects.toThrow(/wants a client certificate.*`tls.cert`|ECONNRESET/)
+    const older = await start({ ...TLS, 'ssl.client.auth': 'required', 'ssl.enabled.protocols': 'TLSv1.2' })
+    await expect(sends(older, { ca })).rejects.toThrow(/may want a client certificate.*`tls.cert`|ECONNRESET/)
+  })
+
+  it('S24: refuses clients whose certificate fits no mapping rule', async () => {
+    const rules = { 'ssl.principal.mapping.rules': 'RULE:^CN=bob.*$/bob/' }
+    const node = await start({ ...TLS, 'ssl.client.auth': 'requested', ...rules })
+    await sends(node, { ca })
+    await expect(sends(node, { ca, cert: alice, key: alice })).rejects.toThrow(/closed the connection|ECONNRESET/)
+  })
+
+  it('S24: refuses certificates that have expired, are from a stranger or are only for servers, and old TLS', async () => {
+    const node = await start({
+      ...TLS,
+      'ssl.truststore.location': certificate('other-ca.pem'),
+      'ssl.client.auth': 'required',
+    })
+    const as = (name: string): ConnectionOptions => {
+      const pem = readFileSync(certificate(name))
+      return { ca, cert: pem, key: pem }
+    }
+    const good = as('odd-name.pem')
+    expect(await isServed(node, good)).toBe(true)
+    for (const name of ['expired.pem', 'alice.pem', 'server-only.pem'])
+      expect(await isServed(node, as(name)), name).toBe(false)
+    const weak = { ...good, minVersion: 'TLSv1', ciphers: 'ALL:@SECLEVEL=0' } as const
+    expect(await isServed(node, { ...weak, maxVersion: 'TLSv1.2' })).toBe(true)
+    expect(await isServed(node, { ...weak, maxVersion: 'TLSv1.1' })).toBe(false)
+    expect(await isServed(node, { ...weak, maxVersion: 'TLSv1.2', ciphers: 'eNULL:@SECLEVEL=0' })).toBe(false)
+  })
+
+  it('S24: nodes check the names in the certificates of other nodes', async () => {
+    const stores = {
+      'ssl.keystore.location': certificate('server-only.pem'),
+      'ssl.truststore.location': certificate('other-ca.pem'),
+    }
+    const node = await start({ ...TLS, ...stores })
+    const network = nodeSecurity(node.config, new NodeClock(), silentLogger).tlsNetwork('CLIENTS')
+    await expect(network.connect(node.addresses.get('CLIENTS')!)).rejects.toThrow('ERR_TLS_CERT_ALTNAME_INVALID')
+  })
+
+  it('S25: uses new certificates without a restart, and the old ones while the new ones are wrong', async () => {
+    const dir = mkdtempSync(join(tmpdir(), 'ottla-tls-'))
+    const file = join(dir, 'keystore.pem')
+    copyFileSync(certificate('node.pem'), file)
+    const node = await start({ ...TLS, 'ssl.keystore.location': file })
+    expect(await shownBy(node)).toBe('node')
+    copyFileSync(certificate('ca.pem'), file)
+    await new Promise((resolve) => setTimeout(resolve, 1100))
+    expect(await shownBy(node)).toBe('node')
+    copyFileSync(certificate('node-2.pem'), file)
+    while ((await shownBy(node)) !== 'node-2') await new Promise((resolve) => setTimeout(resolve, 100))
+    rmSync(dir, { recursive: true })
+  })
+
+  it.each([
+    [{}, 'listener CLIENTS uses TLS but has no certificate: set ssl.keystore.type=PEM'],
+    [{ 'ssl.keystore.location': '/no/such.pem' }, 'ssl.keystore.location: cannot read /no/such.pem: ENOENT'],
+    [{ 'ssl.keystore.location': certificate('ca.pem') }, 'needs a private key and a certificate in PEM format'],
+    [{ 'ssl.keystore.location': certificate('node.p12') }, 'check ssl.key.password and ssl.keystore.password'],
+    [{ ...TLS, 'ssl.truststore.location': certificate('ca.p12') }, 'check ssl.truststore.password, or'],
+    [
+      { 'ssl.keystore.location': certificate('node.jks'), 'ssl.keystore.password': 'secret' },
+      'check ssl.keystore.password and ssl.key.password',
+    ],
+    [{ 'ssl.keystore.location': certificate('expired.pem') }, 'expired.pem has expired at 20'],
+    [{ ...TLS, 'ssl.enabled.protocols': 'TLSv1.1' }, 'choose from TLSv1.2, TLSv1.3'],
+    [{ ...TLS, 'ssl.cipher.suites': 'TLS_RSA_WITH_NULL_MD5' }, 'Ottla does not have this cipher suite'],
+    [{ ...TLS, 'ssl.principal.mapping.rules': 'RULE:(/x/' }, 'write DEFAULT or RULE:PATTERN/REPLACEMENT/'],
+  ])('does not start with wrong settings (%#)', async (config, text) => {
+    await expect(start(config)).rejects.toThrow(text)
+  })
+})

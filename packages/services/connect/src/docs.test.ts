@@ -1,0 +1,49 @@
+/** Runs the connectors of docs/connectors.md in a worker. */
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { createServer } from 'node:http'
+import type { AddressInfo } from 'node:net'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { Kafka } from '@ottla/client'
+import { startKafka } from '@ottla/testing'
+import { expect, it, onTestFinished, vi } from 'vitest'
+import type { Connector } from './connector.ts'
+import { Plugins } from './worker/plugins.ts'
+import { Worker } from './worker/worker.ts'
+
+const PAGE = join(import.meta.dirname, '..', '..', '..', '..', 'docs', 'connectors.md')
+
+async function connectorsOfPage(): Promise<Connector[]> {
+  const dir = mkdtempSync(join(tmpdir(), 'connectors-'))
+  onTestFinished(() => rmSync(dir, { recursive: true }))
+  const blocks = [...readFileSync(PAGE, 'utf8').matchAll(/```ts\n(.*?)```/gs)].map(([, code]) => code!)
+  const modules = blocks.map(async (code, at) => {
+    const file = join(dir, `${at}.ts`)
+    writeFileSync(file, code.replace("'ottla/connect'", JSON.stringify(join(import.meta.dirname, 'index.ts'))))
+    return Object.values((await import(file)) as Record<string, Connector>)
+  })
+  return (await Promise.all(modules)).flat()
+}
+
+it('the connectors of the page bring numbers from a web server to the screen', async () => {
+  const web = createServer((_request, response) => response.end('42'))
+  await new Promise<void>((resolve) => web.listen(0, '127.0.0.1', resolve))
+  const url = `http://127.0.0.1:${(web.address() as AddressInfo).port}/`
+  const broker = await startKafka()
+  const kafka = new Kafka({ brokers: broker.brokers, logger: 'error' })
+  const plugins = new Plugins(await connectorsOfPage())
+  const worker = await Worker.start({ kafka, props: {}, plugins, address: 'here:8083' })
+  onTestFinished(async () => {
+    await worker.close()
+    await kafka.close()
+    await broker.stop()
+    web.close()
+  })
+  const printed = vi.spyOn(console, 'log').mockImplementation(() => {})
+  onTestFinished(() => printed.mockRestore())
+  const create = (connector: string, config: Record<string, string>): Promise<void> =>
+    worker.configs.write({ type: 'connector', connector, config: { ...config, name: connector } })
+  await create('in', { 'connector.class': 'Visitors', url, topic: 'visitors', 'poll.interval.ms': '10' })
+  await create('out', { 'connector.class': 'Printer', topics: 'visitors', prefix: 'now: ' })
+  await vi.waitFor(() => expect(printed.mock.calls[1]).toEqual(['now: {"visitors":42,"count":1}']), { timeout: 30_000 })
+})

@@ -1,0 +1,120 @@
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { createServer } from 'node:http'
+import type { AddressInfo } from 'node:net'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { Kafka, type Serde, topic } from '@ottla/client'
+import { avro, json, protobuf } from '@ottla/schema/serdes'
+import { startKafka } from '@ottla/testing'
+import { beforeAll, describe, expect, it, vi } from 'vitest'
+import { SchemaRegistry } from './schema-registry.ts'
+
+let kafka: Kafka
+let registry: string
+let bootstrap: string
+
+beforeAll(async () => {
+  const broker = await startKafka()
+  bootstrap = broker.bootstrapServers
+  const connect = (): Kafka => new Kafka({ brokers: broker.brokers, logger: 'error' })
+  kafka = connect()
+  let served: SchemaRegistry | null = null
+  const server = createServer((request, response) => void served!.handle(request, response))
+  await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve))
+  const { port } = server.address() as AddressInfo
+  served = await SchemaRegistry.open(connect(), { address: { host: '127.0.0.1', port } })
+  registry = `http://127.0.0.1:${port}`
+  return async () => {
+    await served.close()
+    server.close()
+    server.closeAllConnections()
+    await kafka.close()
+    await broker.stop()
+  }
+})
+
+/** Sends a value and reads it with another serde, or with the same one. */
+async function exchange<T, R>(name: string, value: T, writer: Serde<T>, reader: Serde<R>): Promise<R | null> {
+  await kafka.producer().send(topic(name, { value: writer }), { value })
+  const consumer = kafka.consumer({ topics: [topic(name, { value: reader })], autoOffsetReset: 'earliest' })
+  for await (const record of consumer) return record.value
+  return null
+}
+
+describe('typed topics with schemas', () => {
+  it('work as docs/schema-registry.md shows them', async () => {
+    const page = readFileSync(join(import.meta.dirname, '../../../../docs/schema-registry.md'), 'utf8')
+    const program = /```ts\n(.*?)```/s
+      .exec(page)![1]!
+      .replace("'ottla/client'", JSON.stringify(import.meta.resolve('@ottla/client')))
+      .replace("'ottla/schema'", JSON.stringify(import.meta.resolve('@ottla/schema/serdes')))
+      .replace('localhost:9092', bootstrap)
+      .replace('  ],\n})', `  ],\n}, ${JSON.stringify({ registry })})`)
+    const dir = mkdtempSync(join(tmpdir(), 'ottla-schema-'))
+    const log = vi.spyOn(console, 'log').mockImplementation(() => {})
+    try {
+      writeFileSync(join(dir, 'program.ts'), program)
+      await import(join(dir, 'program.ts'))
+      expect(log).toHaveBeenCalledExactlyOnceWith(12)
+    } finally {
+      log.mockRestore()
+      rmSync(dir, { recursive: true })
+    }
+  })
+
+  it('give old Avro records the form of the new schema', async () => {
+    const old = avro(
+      {
+        type: 'record',
+        name: 'Order',
+        fields: [
+          { name: 'id', type: 'long' },
+          { name: 'tags', type: { type: 'array', items: 'string' } },
+          { name: 'note', type: ['null', 'string'] },
+        ],
+      },
+      { registry },
+    )
+    const now = avro(
+      {
+        type: 'record',
+        name: 'Order',
+        fields: [
+          { name: 'id', type: 'double' },
+          { name: 'state', type: { type: 'enum', name: 'State', symbols: ['NEW', 'PAID'] }, default: 'NEW' },
+          { name: 'tags', type: { type: 'array', items: 'string' } },
+        ],
+      },
+      { registry },
+    )
+    const read = await exchange('avro', { id: 7, tags: ['a', 'b'], note: null }, old, now)
+    const state: 'NEW' | 'PAID' | undefined = read?.state
+    expect([state, read]).toEqual(['NEW', { id: 7, state: 'NEW', tags: ['a', 'b'] }])
+  })
+
+  it('name the schema in a header, so that the value has no prefix', async () => {
+    const value = avro('"string"', { registry, nameIn: 'header' }) as Serde<string>
+    const plain: Serde<string> = { serialize: (text) => text, deserialize: (bytes) => bytes.toString('latin1') }
+    expect(await exchange('header', 'hello', value, plain)).toBe('\nhello')
+    expect(await exchange('header', 'hello', value, value)).toBe('hello')
+  })
+
+  it('refuse values that do not fit', async () => {
+    const order = json<{ id: string }>({ type: 'object', required: ['id'] }, { registry })
+    expect(await exchange('json', { id: 'a' }, order, order)).toEqual({ id: 'a' })
+    await expect(exchange('json', {} as { id: string }, order, order)).rejects.toThrow('the value has no "id"')
+    const number = avro({ type: 'record', name: 'N', fields: [{ name: 'n', type: 'int' }] }, { registry })
+    const wrong = { n: 'one' } as unknown as { n: number }
+    await expect(exchange('number', wrong, number, number)).rejects.toThrow('n is "one", but the schema wants int')
+  })
+
+  it('read and write Protobuf', async () => {
+    const file = `syntax = "proto3"; message Other {} message Order { string id = 1; map<string, int64> counts = 2; repeated sint32 all = 3;
+      Line line = 4; oneof paid { bool cash = 5; bytes card = 6; } optional double note = 7; message Line { State state = 1; } enum State { NEW = 0; PAID = 1; } }`
+    const order = protobuf(file, { registry, message: 'Order' })
+    const value = { id: 'a', counts: { x: 2 ** 40 }, all: [-1, 300], line: { state: 'PAID' }, cash: true }
+    expect(await exchange('protobuf', value, order, order)).toEqual(value)
+    const line = protobuf(file, { registry, message: 'Order.Line' })
+    expect(await exchange('line', { state: 'PAID' }, line, line)).toEqual({ state: 'PAID' })
+  })
+})
