@@ -2,7 +2,8 @@
 import { rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
-import { Kafka, nodeWorld } from '@ottla/client'
+import { Kafka } from '@ottla/client'
+import { nodeWorld } from '@ottla/client/internal'
 import { BufferPool, PeerConnection, ReadBuffer } from '@ottla/net'
 import {
   BatchBuilder,

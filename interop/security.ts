@@ -2,7 +2,8 @@
 // transactions, and brokers that are killed under load (Apache Kafka and Ottla).
 // node_modules/.bin/node interop/security.ts [PART OF A NAME] [--server 3.9.2]
 import { rmSync } from 'node:fs'
-import { anyBroker, groupCoordinator, Kafka, type KafkaOptions, nodeWorld, type SaslOptions } from '@ottla/client'
+import { Kafka, type KafkaOptions, type SaslOptions } from '@ottla/client'
+import { anyBroker, groupCoordinator, nodeWorld } from '@ottla/client/internal'
 import { PeerConnection } from '@ottla/net'
 import { MetadataRequestType, OffsetFetchRequestType } from '@ottla/protocol'
 import { askedServer, type Checks, runChecks, version } from './lib/checks.ts'

@@ -148,13 +148,17 @@ export class LazyConsole {
 
   async #open(user: KnownUser | null, node: KafkaNode): Promise<Console> {
     const { clock, logger, metrics, address } = this.#options
-    const [{ Console: Opened }, client] = await Promise.all([import('@ottla/console'), import('@ottla/client')])
+    const [{ Console: Opened }, client, { nodeWorld }] = await Promise.all([
+      import('@ottla/console'),
+      import('@ottla/client'),
+      import('@ottla/client/internal'),
+    ])
     const own = user === null ? null : ownCluster(node, user.listener!, this.#options.security)
     const bootstrap = own === null ? address(node) : hostPort(own.address)
     const connect = (clientId: string): Kafka => {
       const options = { brokers: [bootstrap], clientId, logger: 'error' } as const
       if (user === null || own === null) return new client.Kafka(options)
-      const world = { ...client.nodeWorld({ logger: 'error' }), network: own.network }
+      const world = { ...nodeWorld({ logger: 'error' }), network: own.network }
       return new client.Kafka({ ...options, sasl: user.sasl, world })
     }
     const written = metrics.meter({ group: 'kafka.server', type: 'BrokerTopicMetrics', name: 'MessagesInPerSec' })

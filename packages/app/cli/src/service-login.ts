@@ -4,7 +4,8 @@
  * A cluster that knows its clients by their certificates cannot check passwords. Then the users are in a file.
  */
 import type { IncomingMessage, ServerResponse } from 'node:http'
-import { Kafka, KafkaError, type KafkaOptions, topicRights } from '@ottla/client'
+import { Kafka, KafkaError, type KafkaOptions } from '@ottla/client'
+import { topicRights } from '@ottla/client/internal'
 import { HttpLogin, NodeClock, NodeRandom } from '@ottla/server'
 import { CliError } from './cli-error.ts'
 import { type FindUser, findAmong, hasCredentials, readUsers, type ServiceUser } from './listed-users.ts'

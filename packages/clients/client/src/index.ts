@@ -1,3 +1,4 @@
+/** The public API of the client. `internal.ts` has what only other packages of Ottla may use. */
 export type { Acl, NewAcl } from './admin/acls.ts'
 export { Admin } from './admin/admin.ts'
 export type { ClusterDescription, Feature, LogDirectory, Quorum, QuorumReplica } from './admin/cluster.ts'
@@ -18,38 +19,17 @@ export type { NewPassword, ScramCredential, ScramUser } from './admin/users.ts'
 export type { RecordBatch } from './consumer/batch.ts'
 export { type Assignment, Consumer } from './consumer/consumer.ts'
 export type { GroupMemberInfo, MemberShare, PartitionAssignor } from './consumer/group/assignor.ts'
-export { ClassicRounds, type RoundWork } from './consumer/group/classic-rounds.ts'
 export type { OffsetAndMetadata } from './consumer/group/group-offsets.ts'
-export type { MemberIdentity } from './consumer/group/membership.ts'
 export type { AssignorName, GroupOptions } from './consumer/group/options.ts'
-export type { StreamsGroupOptions, StreamsSubtopology } from './consumer/group/streams-heartbeats.ts'
 export type { ConsumerLag } from './consumer/lag.ts'
 export type { ConsumerOptions, FetchOptions, RecordOf, StartOffset, Subscription } from './consumer/options.ts'
-export { type PartitionRange, type ReadOptions, readRanges } from './consumer/read-ranges.ts'
 export type { ConsumerRecord, RecordHeaders } from './consumer/record.ts'
 export type { RetryOptions } from './consumer/retry.ts'
 export type { RunOptions } from './consumer/run.ts'
-export { checkCompacted, prepareCompacted, TopicLog, type TopicLogOptions } from './consumer/topic-log.ts'
-export { callLeaders, type PartitionRequest, type TopicPartition } from './engine/call-leaders.ts'
-export { Deadline } from './engine/deadline.ts'
-export {
-  anyBroker,
-  broker,
-  CoordinatorType,
-  controller,
-  type Destination,
-  groupCoordinator,
-  leaderOf,
-  transactionCoordinator,
-} from './engine/destination.ts'
-export { type CallOptions, Engine } from './engine/engine.ts'
-export { type FetchedBatches, fetchBatches } from './engine/fetch-batches.ts'
-export type { BrokerInfo, Metadata, NamedLeader, PartitionInfo, TopicInfo } from './engine/metadata.ts'
-export type { EngineOptions } from './engine/options.ts'
-export { topicRights } from './engine/topic-rights.ts'
-export { brokerError, type ClientErrorName, KafkaError, type KafkaErrorDetails, toKafkaError } from './errors.ts'
+export { type TopicPartition } from './engine/call-leaders.ts'
+export type { BrokerInfo, PartitionInfo, TopicInfo } from './engine/metadata.ts'
+export { type ClientErrorName, KafkaError, type KafkaErrorDetails } from './errors.ts'
 export { Kafka, type KafkaOptions } from './kafka.ts'
-export { type NodeWorldOptions, nodeWorld } from './node-world.ts'
 export { partitionOfKey } from './producer/murmur2.ts'
 export type { CompressionName, ProducerOptions } from './producer/options.ts'
 export { Producer } from './producer/producer.ts'
@@ -72,14 +52,5 @@ export {
   type ShareRunOptions,
   type ShareVerdict,
 } from './share/share-consumer.ts'
-export {
-  bytes,
-  type Encoded,
-  json,
-  type Serde,
-  type SerdeContext,
-  string,
-  type Topic,
-  topic,
-} from './topic.ts'
+export { bytes, type Encoded, json, type Serde, type SerdeContext, string, type Topic, topic } from './topic.ts'
 export type { ClientWorld } from './world.ts'

@@ -2,7 +2,8 @@
  * Chooses one registry that makes all changes. The registries of a cluster are members of a consumer group, and the messages are those of Confluent's registry, so
  * both can be in the same group.
  */
-import { ClassicRounds, type Kafka, type RoundWork } from '@ottla/client'
+import type { Kafka } from '@ottla/client'
+import { ClassicRounds, type RoundWork } from '@ottla/client/internal'
 import { RegistryError } from './errors.ts'
 
 /** Where other registries reach this one. */

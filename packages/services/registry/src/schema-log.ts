@@ -1,5 +1,6 @@
 /** `_schemas` in a Kafka cluster: reads all records in order, and appends new ones. */
-import { type Kafka, TopicLog } from '@ottla/client'
+import type { Kafka } from '@ottla/client'
+import { TopicLog } from '@ottla/client/internal'
 import type { SchemaRecord } from './records.ts'
 import type { State } from './state.ts'
 

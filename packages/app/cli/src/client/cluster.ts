@@ -1,5 +1,6 @@
 /** The options that name a cluster, and the client for that cluster. All commands that need a cluster use them. */
-import { anyBroker, Kafka, type KafkaError, type KafkaOptions } from '@ottla/client'
+import { Kafka, type KafkaError, type KafkaOptions } from '@ottla/client'
+import { anyBroker } from '@ottla/client/internal'
 import { MetadataRequestType } from '@ottla/protocol'
 import type { Command } from 'commander'
 import { CliError } from '../cli-error.ts'

@@ -2,7 +2,8 @@
  * Parses the part of a topic that a command reads. Users write it as in rpk: `start`, `-10`, `100:200`, `@-1h`,
  * `@2026-02-14:@2026-02-15`.
  */
-import type { Admin, PartitionOffset, PartitionRange, TopicPartition } from '@ottla/client'
+import type { Admin, PartitionOffset, TopicPartition } from '@ottla/client'
+import type { PartitionRange } from '@ottla/client/internal'
 import { CliError } from '../cli-error.ts'
 import { timeOf } from './offset-position.ts'
 

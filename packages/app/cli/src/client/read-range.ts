@@ -1,6 +1,7 @@
 /** Reads the records of topics as a member of a group, and writes records to standard output. */
 import { once } from 'node:events'
-import type { ConsumerRecord, Kafka, ReadOptions } from '@ottla/client'
+import type { ConsumerRecord, Kafka } from '@ottla/client'
+import type { ReadOptions } from '@ottla/client/internal'
 
 /** How often to check in ms whether all records were read. */
 const LOOK_MS = 50

@@ -1,5 +1,6 @@
 /** `ottla consume`: prints records. */
-import { type ConsumerRecord, readRanges, type TopicPartition } from '@ottla/client'
+import type { ConsumerRecord, TopicPartition } from '@ottla/client'
+import { readRanges } from '@ottla/client/internal'
 import { type Command, Option } from 'commander'
 import { CliError } from '../cli-error.ts'
 import { type ClusterOptions, collect, withCluster, withKafka } from '../client/cluster.ts'

@@ -1,5 +1,6 @@
 /** `ottla copy`: records from one topic to another, also between clusters. */
-import { type Kafka, readRanges } from '@ottla/client'
+import type { Kafka } from '@ottla/client'
+import { readRanges } from '@ottla/client/internal'
 import type { Command } from 'commander'
 import { type ClusterOptions, withCluster, withKafka } from '../client/cluster.ts'
 import { RANGE_HELP, rangeOf, resolveRange } from '../client/offset-range.ts'

@@ -1,6 +1,7 @@
 /** `ottla perf`: measures how many records per second a cluster can store and return. */
 import { randomBytes } from 'node:crypto'
-import { type CompressionName, type Kafka, readRanges } from '@ottla/client'
+import type { CompressionName, Kafka } from '@ottla/client'
+import { readRanges } from '@ottla/client/internal'
 import { type Command, Option } from 'commander'
 import { CliError } from '../cli-error.ts'
 import { type ClusterOptions, withCluster, withKafka } from '../client/cluster.ts'

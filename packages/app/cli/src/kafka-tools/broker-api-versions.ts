@@ -1,5 +1,6 @@
 /** `kafka-broker-api-versions`. Compose files use it to check whether a broker is healthy. */
-import { broker, type Kafka } from '@ottla/client'
+import type { Kafka } from '@ottla/client'
+import { broker } from '@ottla/client/internal'
 import { type ApiInfo, ApiVersionsRequestType, apiInfo } from '@ottla/protocol'
 import { VERSION } from '../version.ts'
 import { CONNECTION, printLine, type Tool, withCluster } from './tool.ts'

@@ -1,5 +1,6 @@
 /** `kafka-configs`. */
-import { anyBroker, broker, type Kafka } from '@ottla/client'
+import type { Kafka } from '@ottla/client'
+import { anyBroker, broker } from '@ottla/client/internal'
 import { DescribeConfigsRequestType } from '@ottla/protocol'
 import { CliError } from '../cli-error.ts'
 import { readProperties } from '../config-file.ts'

@@ -1,5 +1,6 @@
 /** `kafka-topics`. */
-import { anyBroker, type Kafka, KafkaError, type NewTopic, type Reassignment, type TopicInfo } from '@ottla/client'
+import { type Kafka, KafkaError, type NewTopic, type Reassignment, type TopicInfo } from '@ottla/client'
+import { anyBroker } from '@ottla/client/internal'
 import { DescribeTopicPartitionsRequestType, type DescribeTopicPartitionsResponse } from '@ottla/protocol'
 import { CliError } from '../cli-error.ts'
 import type { ToolOptions } from './options.ts'

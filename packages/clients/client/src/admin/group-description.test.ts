@@ -2,7 +2,8 @@ import { silentLogger } from '@ottla/base'
 import { StreamsGroupHeartbeatRequestType, type StreamsGroupHeartbeatResponse } from '@ottla/protocol'
 import { startKafka } from '@ottla/testing'
 import { expect, it } from 'vitest'
-import { Engine, groupCoordinator, Kafka, nodeWorld } from '../index.ts'
+import { Kafka } from '../index.ts'
+import { Engine, groupCoordinator, nodeWorld } from '../internal.ts'
 
 it('describes the group of a Kafka Streams application like other groups', async () => {
   const server = await startKafka({

@@ -10,7 +10,7 @@ import {
 } from '@ottla/protocol'
 import { type RunningKafka, startKafka } from '@ottla/testing'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
-import { anyBroker, callLeaders, controller, Engine, groupCoordinator, leaderOf, nodeWorld } from '../index.ts'
+import { anyBroker, callLeaders, controller, Engine, groupCoordinator, leaderOf, nodeWorld } from '../internal.ts'
 import { parseAddress } from './channels.ts'
 
 describe('the engine with a real node', () => {

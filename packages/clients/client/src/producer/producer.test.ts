@@ -1,7 +1,8 @@
 import { CreateTopicsRequestType } from '@ottla/protocol'
 import { type RunningKafka, startKafka } from '@ottla/testing'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
-import { controller, Kafka, type ProducerOptions, string, topic } from '../index.ts'
+import { Kafka, type ProducerOptions, string, topic } from '../index.ts'
+import { controller } from '../internal.ts'
 import { readPartition } from './read-topic.test-support.ts'
 
 describe('the producer with a real node', () => {

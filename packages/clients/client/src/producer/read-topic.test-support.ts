@@ -1,5 +1,5 @@
 import { createFetchRequest, FetchRequestType, inOnePiece, nextBatch, readRecords } from '@ottla/protocol'
-import { type Engine, leaderOf } from '../index.ts'
+import { type Engine, leaderOf } from '../internal.ts'
 
 export interface StoredRecord {
   readonly partition: number

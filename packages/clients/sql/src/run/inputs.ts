@@ -1,4 +1,5 @@
-import type { Kafka, PartitionOffset, PartitionRange } from '@ottla/client'
+import type { Kafka, PartitionOffset } from '@ottla/client'
+import type { PartitionRange } from '@ottla/client/internal'
 import type { Select, SourceName, Start } from '../language/syntax.ts'
 import type { Source } from '../plan/scope.ts'
 import type { RecordReader } from './records.ts'

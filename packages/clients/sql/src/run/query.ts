@@ -1,4 +1,5 @@
-import { type ConsumerRecord, type Kafka, type ReadOptions, readRanges } from '@ottla/client'
+import type { ConsumerRecord, Kafka } from '@ottla/client'
+import { type ReadOptions, readRanges } from '@ottla/client/internal'
 import type { RegistryClient } from '@ottla/schema'
 import { ProcessingError } from '@ottla/streams'
 import { SqlError, withPlace } from '../errors.ts'

@@ -1,4 +1,5 @@
-import { type Kafka, type PartitionOffset, readRanges } from '@ottla/client'
+import type { Kafka, PartitionOffset } from '@ottla/client'
+import { readRanges } from '@ottla/client/internal'
 import type { Value } from '../language/syntax.ts'
 import { Shape } from '../plan/shape.ts'
 import type { RecordReader } from './records.ts'

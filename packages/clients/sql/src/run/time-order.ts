@@ -1,4 +1,5 @@
-import type { ConsumerRecord, PartitionRange } from '@ottla/client'
+import type { ConsumerRecord } from '@ottla/client'
+import type { PartitionRange } from '@ottla/client/internal'
 
 /** If partitions are further apart, the order is not perfect, but the memory is limited. */
 const MOST_RECORDS = 200_000

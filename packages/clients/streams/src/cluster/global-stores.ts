@@ -1,4 +1,5 @@
-import { type Kafka, type ReadOptions, readRanges } from '@ottla/client'
+import type { Kafka } from '@ottla/client'
+import { type ReadOptions, readRanges } from '@ottla/client/internal'
 import { StreamsError } from '../errors.ts'
 import type { InputRecord } from '../record.ts'
 import { type GlobalOptions, GlobalStore } from '../runtime/global-store.ts'

@@ -1,5 +1,6 @@
 import type { Logger } from '@ottla/base'
-import { groupCoordinator, Kafka } from '@ottla/client'
+import { Kafka } from '@ottla/client'
+import { groupCoordinator } from '@ottla/client/internal'
 import { LeaveGroupRequestType } from '@ottla/protocol'
 import { startKafka } from '@ottla/testing'
 import { expect, test, vi } from 'vitest'

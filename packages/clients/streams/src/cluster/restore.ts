@@ -1,4 +1,5 @@
-import { type ConsumerRecord, type Kafka, readRanges } from '@ottla/client'
+import type { ConsumerRecord, Kafka } from '@ottla/client'
+import { readRanges } from '@ottla/client/internal'
 import { StreamsError } from '../errors.ts'
 import type { StreamsMetrics, Task } from '../runtime/task.ts'
 import { changelogTopic } from '../runtime/topic-names.ts'

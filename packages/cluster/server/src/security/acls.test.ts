@@ -1,5 +1,6 @@
 /** A broker with an authorizer, on the real network. */
-import { anyBroker, Kafka } from '@ottla/client'
+import { Kafka } from '@ottla/client'
+import { anyBroker } from '@ottla/client/internal'
 import * as protocol from '@ottla/protocol'
 import { afterEach, beforeEach, expect, it } from 'vitest'
 import type { KafkaNode } from '../kafka-node.ts'

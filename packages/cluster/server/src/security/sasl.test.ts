@@ -1,7 +1,8 @@
 /** Listeners with SASL, on the real network. */
 import { readFileSync } from 'node:fs'
 import type { Network } from '@ottla/base'
-import { anyBroker, Kafka, type KafkaOptions, nodeWorld, type SaslOptions } from '@ottla/client'
+import { Kafka, type KafkaOptions, type SaslOptions } from '@ottla/client'
+import { anyBroker, nodeWorld } from '@ottla/client/internal'
 import { NodeClock, NodeNetwork, nodeCryptography } from '@ottla/io-node'
 import { PeerConnection } from '@ottla/net'
 import {

@@ -1,5 +1,6 @@
 /** Makes a worker a member of its group, so that each connector and task runs on one worker only. */
-import { ClassicRounds, type Kafka, type RoundWork } from '@ottla/client'
+import type { Kafka } from '@ottla/client'
+import { ClassicRounds, type RoundWork } from '@ottla/client/internal'
 import { divide } from './divide.ts'
 import { decodeAssignment, decodeState, encodeAssignment, encodeState, type Part, PROTOCOL } from './messages.ts'
 

@@ -1,5 +1,6 @@
 /** The configurations of all connectors, from a compacted topic that all workers share. */
-import { type Kafka, TopicLog } from '@ottla/client'
+import type { Kafka } from '@ottla/client'
+import { TopicLog } from '@ottla/client/internal'
 import type { Props } from '../config/read.ts'
 import { type ConfigRecord, readConfig, type TargetState, writeConfig } from './config-records.ts'
 import type { WorkerConfig } from './settings.ts'

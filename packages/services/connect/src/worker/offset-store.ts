@@ -1,6 +1,7 @@
 /** How far each source has read, from a compacted topic that all workers share. */
 import { parseJson } from '@ottla/base'
-import { type Kafka, TopicLog } from '@ottla/client'
+import type { Kafka } from '@ottla/client'
+import { TopicLog } from '@ottla/client/internal'
 import { type Fields, isFields } from '../data/values.ts'
 import type { WorkerConfig } from './settings.ts'
 

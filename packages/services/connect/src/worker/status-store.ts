@@ -1,5 +1,6 @@
 /** The states of connectors and tasks, from a compacted topic that all workers share. */
-import { type Kafka, TopicLog } from '@ottla/client'
+import type { Kafka } from '@ottla/client'
+import { TopicLog } from '@ottla/client/internal'
 import type { WorkerConfig } from './settings.ts'
 
 export type RunState = 'UNASSIGNED' | 'RUNNING' | 'PAUSED' | 'STOPPED' | 'FAILED' | 'RESTARTING'

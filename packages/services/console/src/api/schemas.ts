@@ -1,5 +1,5 @@
 /** The calls about the schemas in a registry. */
-import { topicRights } from '@ottla/client'
+import { topicRights } from '@ottla/client/internal'
 import { Body } from '../http/body.ts'
 import { ApiError, type Call, type Route } from '../http/route.ts'
 import type { SchemaTypeScript, SubjectList, SubjectPage, TopicSubjects } from '../schema-types.ts'

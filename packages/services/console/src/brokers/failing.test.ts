@@ -1,5 +1,6 @@
 import { type Clock, silentLogger } from '@ottla/base'
-import { Kafka, KafkaError, nodeWorld } from '@ottla/client'
+import { Kafka, KafkaError } from '@ottla/client'
+import { nodeWorld } from '@ottla/client/internal'
 import { type RunningKafka, startKafka } from '@ottla/testing'
 import { expect, it, onTestFinished, vi } from 'vitest'
 import type { ClusterPage, GroupList, MovePlan, Overview, TopicPage } from '../api-types.ts'

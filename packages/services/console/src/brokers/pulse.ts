@@ -1,6 +1,6 @@
 /** Finds out which brokers do not answer. The controller needs much longer to notice a broker that hangs. */
 import type { Clock } from '@ottla/base'
-import { broker, type Engine } from '@ottla/client'
+import { broker, type Engine } from '@ottla/client/internal'
 import { ApiVersionsRequestType } from '@ottla/protocol'
 
 /** The question has its own connection, so that it does not wait behind a slow request. */

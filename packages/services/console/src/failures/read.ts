@@ -1,6 +1,7 @@
 /** Reads the committed records of a dead letter topic. The search thread decodes them, so that a broker in the same process does not wait. */
 import { sleep } from '@ottla/base'
-import { type FetchedBatches, fetchBatches, type Kafka, KafkaError } from '@ottla/client'
+import { type Kafka, KafkaError } from '@ottla/client'
+import { type FetchedBatches, fetchBatches } from '@ottla/client/internal'
 import { nextBatch } from '@ottla/protocol'
 import { ApiError, type Call } from '../http/route.ts'
 import type { DeadLetterJob, FoundDeadLetters } from '../search/dead-letters.ts'

@@ -1,4 +1,4 @@
-import type { Engine } from '@ottla/client'
+import type { Engine } from '@ottla/client/internal'
 import { BatchBuilder, CompressionCodec } from '@ottla/protocol'
 import { expect, it } from 'vitest'
 import { openConsole } from '../console.test-support.ts'

@@ -1,4 +1,5 @@
-import { type FetchedBatches, fetchBatches, KafkaError } from '@ottla/client'
+import { KafkaError } from '@ottla/client'
+import { type FetchedBatches, fetchBatches } from '@ottla/client/internal'
 import { ApiError, type Call } from '../http/route.ts'
 import type { RecordReader, WholeRecord } from '../record-types.ts'
 import type { Round } from '../watch/round.ts'

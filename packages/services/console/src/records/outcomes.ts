@@ -1,4 +1,4 @@
-import type { FetchedBatches } from '@ottla/client'
+import type { FetchedBatches } from '@ottla/client/internal'
 import { nextBatch } from '@ottla/protocol'
 import type { Outcomes } from '../search/transactions.ts'
 

@@ -1,4 +1,5 @@
-import { type Engine, fetchBatches, type Kafka, type Transaction } from '@ottla/client'
+import type { Kafka, Transaction } from '@ottla/client'
+import { type Engine, fetchBatches } from '@ottla/client/internal'
 import { expect, it, onTestFinished } from 'vitest'
 import { openConsole } from '../console.test-support.ts'
 import type { FoundRecords, RecordRow } from '../record-types.ts'

@@ -1,4 +1,4 @@
-import type { Engine } from '@ottla/client'
+import type { Engine } from '@ottla/client/internal'
 import { inOnePiece } from '@ottla/protocol'
 import { searchBatches } from '../search/batches.ts'
 import type { WalkOptions } from './walk.ts'

@@ -1,4 +1,4 @@
-import type { Engine } from '@ottla/client'
+import type { Engine } from '@ottla/client/internal'
 import { BatchBuilder } from '@ottla/protocol'
 import { expect, it } from 'vitest'
 import type { HeldBatches } from '../brokers/facts.ts'

@@ -1,6 +1,7 @@
 /** Walks through one partition, from the newest record to the oldest or the other way round. */
 import { sleep } from '@ottla/base'
-import { type Engine, type FetchedBatches, fetchBatches, KafkaError } from '@ottla/client'
+import { KafkaError } from '@ottla/client'
+import { type Engine, type FetchedBatches, fetchBatches } from '@ottla/client/internal'
 import { lengthOf } from '@ottla/protocol'
 import type { HeldBatches, OwnBroker } from '../brokers/facts.ts'
 import type { LeftOut, RecordRow } from '../record-types.ts'

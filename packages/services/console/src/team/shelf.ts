@@ -3,7 +3,8 @@
  * A `TopicLog` would decode the records in the thread of the broker, and would stop at a damaged batch. So a search reads them.
  */
 import { settledWithin } from '@ottla/base'
-import { checkCompacted, KafkaError, prepareCompacted, topicRights } from '@ottla/client'
+import { KafkaError } from '@ottla/client'
+import { checkCompacted, prepareCompacted, topicRights } from '@ottla/client/internal'
 import { exported } from '../api/records.ts'
 import { Body } from '../http/body.ts'
 import { ApiError, type Call } from '../http/route.ts'

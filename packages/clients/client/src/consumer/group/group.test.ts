@@ -7,13 +7,13 @@ import {
   type Consumer,
   type ConsumerOptions,
   type ConsumerRecord,
-  groupCoordinator,
   json,
   Kafka,
   KafkaError,
   type TopicPartition,
   topic,
 } from '../../index.ts'
+import { groupCoordinator } from '../../internal.ts'
 
 const sleep = (ms: number): Promise<void> => new Promise((resolve) => setTimeout(resolve, ms))
 

@@ -1,0 +1,25 @@
+/** The parts of the client that other packages of Ottla build on. They are not published, and may change at any time. */
+export { ClassicRounds, type RoundWork } from './consumer/group/classic-rounds.ts'
+export type { MemberIdentity } from './consumer/group/membership.ts'
+export type { StreamsGroupOptions, StreamsSubtopology } from './consumer/group/streams-heartbeats.ts'
+export { type PartitionRange, type ReadOptions, readRanges } from './consumer/read-ranges.ts'
+export { checkCompacted, prepareCompacted, TopicLog, type TopicLogOptions } from './consumer/topic-log.ts'
+export { callLeaders, type PartitionRequest } from './engine/call-leaders.ts'
+export { Deadline } from './engine/deadline.ts'
+export {
+  anyBroker,
+  broker,
+  CoordinatorType,
+  controller,
+  type Destination,
+  groupCoordinator,
+  leaderOf,
+  transactionCoordinator,
+} from './engine/destination.ts'
+export { type CallOptions, Engine } from './engine/engine.ts'
+export { type FetchedBatches, fetchBatches } from './engine/fetch-batches.ts'
+export type { Metadata, NamedLeader } from './engine/metadata.ts'
+export type { EngineOptions } from './engine/options.ts'
+export { topicRights } from './engine/topic-rights.ts'
+export { brokerError, toKafkaError } from './errors.ts'
+export { type NodeWorldOptions, nodeWorld } from './node-world.ts'
