@@ -8,7 +8,7 @@ import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { parseArgs } from 'node:util'
-import { npmModules } from '../interop/lib/cache.ts'
+import { npmModules } from '../interop/harness/cache.ts'
 import { digits, median, sectionsOf, writeSection } from './report.ts'
 import { startServer } from './servers.ts'
 

@@ -2,8 +2,8 @@
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { Kafka } from '@ottla/client'
-import { nodeBinary } from '../interop/lib/cache.ts'
-import { type Child, startChild, stopChild, until } from '../interop/lib/process.ts'
+import { nodeBinary } from '../interop/harness/cache.ts'
+import { type Child, startChild, stopChild, until } from '../interop/harness/process.ts'
 import { currentBundle } from '../tools/command.mjs'
 import { freePort } from '../tools/free-port.mjs'
 

@@ -1,7 +1,7 @@
 /** Measures the pages of the console in a browser. */
 import { gzipSync } from 'node:zlib'
 import type { Kafka } from '@ottla/client'
-import type { Page } from '../interop/lib/browser.ts'
+import type { Page } from '../interop/console/browser.ts'
 import { RECORDS } from './console-node.ts'
 import { median } from './report.ts'
 

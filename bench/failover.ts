@@ -13,8 +13,8 @@ import {
   IncrementalAlterConfigsRequestType,
   IncrementalAlterConfigsResponseType,
 } from '@ottla/protocol'
-import { Controllers, LIMIT_MS, type Member } from '../interop/lib/members.ts'
-import { sleep } from '../interop/lib/process.ts'
+import { sleep } from '../interop/harness/process.ts'
+import { Controllers, LIMIT_MS, type Member } from '../interop/harness/targets/members.ts'
 import type { Row } from './report.ts'
 import { programOf, type ServerKind } from './servers.ts'
 

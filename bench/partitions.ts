@@ -2,7 +2,7 @@
 import { mkdirSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { Kafka } from '@ottla/client'
-import { type LocalNode, localNodes } from '../interop/lib/local-nodes.ts'
+import { type LocalNode, localNodes } from '../interop/harness/targets/local-nodes.ts'
 import { inTurn } from './in-turn.ts'
 import type { Row } from './report.ts'
 import { programOf, type ServerKind } from './servers.ts'

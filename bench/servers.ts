@@ -3,7 +3,7 @@ import { type ChildProcess, execFileSync, spawn, spawnSync } from 'node:child_pr
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { homedir } from 'node:os'
 import { join } from 'node:path'
-import type { Program } from '../interop/lib/local-nodes.ts'
+import type { Program } from '../interop/harness/targets/local-nodes.ts'
 import { freePort } from '../tools/free-port.mjs'
 import { memoryMegabytes } from './usage.ts'
 

@@ -2,8 +2,8 @@
 import { deepStrictEqual } from 'node:assert'
 import { join } from 'node:path'
 import { converterOf, decimalSchema, type Schema, struct } from '@ottla/connect'
-import { interopDir, pythonSchemaModules } from '../lib/cache.ts'
-import { runCommand } from '../lib/process.ts'
+import { interopDir, pythonSchemaModules } from '../harness/cache.ts'
+import { runCommand } from '../harness/process.ts'
 
 export const CONVERTERS = {
   avro: 'io.confluent.connect.avro.AvroConverter',
@@ -66,7 +66,7 @@ export async function exchangeWithConverters(registry: string): Promise<void> {
   for (const format of ['avro', 'json', 'protobuf'] as const) {
     const converter = converterOf(CONVERTERS[format], 'value.converter', props)
     const bytes = await converter.toBytes(`by-ottla-${format}`, { schema: ORDER, value: WRITTEN })
-    const script = join(interopDir, 'clients', 'converters.py')
+    const script = join(interopDir, 'connect', 'converters.py')
     const { code, stdout, stderr } = await runCommand('python3', [script, pythonSchemaModules, registry, format], {
       stdin: bytes!,
     })

@@ -2,9 +2,9 @@
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { freePort } from '../../tools/free-port.mjs'
-import { jars, nodeBinary, rootDir } from '../lib/cache.ts'
-import { killChild, startChild, stopChild, until } from '../lib/process.ts'
-import { JVM } from '../targets/kafka.ts'
+import { jars, nodeBinary, rootDir } from '../harness/cache.ts'
+import { killChild, startChild, stopChild, until } from '../harness/process.ts'
+import { JVM } from '../harness/targets/kafka.ts'
 
 /** A worker that was killed is replaced after this time. A busy machine needs a longer one. */
 const SESSION_MS = Number(process.env['CONNECT_SESSION_MS'] ?? 3000)

@@ -1,4 +1,4 @@
-/** Logins with signed tokens (OAUTHBEARER). `interop/tokens.ts` compares more of them with Apache Kafka. */
+/** Logins with signed tokens (OAUTHBEARER). `interop/security/tokens.test.ts` compares more of them with Apache Kafka. */
 import { createServer, type Server } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { type Clock, silentLogger } from '@ottla/base'

@@ -18,7 +18,7 @@ interface Registry {
   status: number
 }
 
-/** Keeps each schema that it gets. The real registry is in `interop/registry.ts`. */
+/** Keeps each schema that it gets. The real registry is in `interop/registry/confluent-python.test.ts`. */
 async function startRegistry(...schemas: object[]): Promise<Registry> {
   const server = createServer((request, response) => {
     void request.toArray().then((chunks) => {

@@ -1,0 +1,72 @@
+// Every function of our admin, and the commands of `ottla`: against Apache Kafka, and the same against Ottla. Ottla must do the same
+// as Apache Kafka, or say that it does not serve the request. The commands must print the same.
+// node_modules/.bin/node interop/clients/admin.test.ts [PART OF A NAME] [--server 3.9.2]
+import { rmSync } from 'node:fs'
+import { Kafka, type KafkaError } from '@ottla/client'
+import { type Checks, runChecks, version } from '../harness/checks.ts'
+import { type SecuredServer, securedKafka, securedOttla, USER } from '../harness/targets/secured.ts'
+import { clusterChecks } from './admin/cluster.ts'
+import { commandChecks } from './admin/commands.ts'
+import { groupChecks } from './admin/groups.ts'
+import { recorded, uncalled } from './admin/recorded.ts'
+import { securityChecks } from './admin/security.ts'
+import type { Stage, StagedChecks } from './admin/stage.ts'
+import { topicChecks } from './admin/topics.ts'
+
+const QUICK = { callTimeoutMs: 20_000, missingTopicTimeoutMs: 500, logger: 'error' } as const
+
+const server = await securedKafka(version)
+const ottla = await securedOttla()
+const clients = [server, ottla].flatMap(({ plain, sasl }) => [
+  new Kafka({ ...QUICK, brokers: [plain] }),
+  new Kafka({ ...QUICK, brokers: [sasl], sasl: { mechanism: 'plain', ...USER } }),
+])
+const [plain, asAlice, ours, oursAsAlice] = clients as [Kafka, Kafka, Kafka, Kafka]
+const loginTo =
+  ({ sasl }: SecuredServer): Stage['login'] =>
+  (username, password, delegationToken) =>
+    new Kafka({ ...QUICK, brokers: [sasl], sasl: { mechanism: 'scram-sha-512', username, password, delegationToken } })
+const onKafka = {
+  kafka: plain,
+  admin: recorded(plain),
+  alice: recorded(asAlice),
+  login: loginTo(server),
+  logDirs: server.logDirs,
+}
+const onOttla = {
+  kafka: ours,
+  admin: ours.admin(),
+  alice: oursAsAlice.admin(),
+  login: loginTo(ottla),
+  logDirs: ottla.logDirs,
+}
+
+/** Ottla may refuse a request that it does not support. Then the error code must be UNSUPPORTED_VERSION. */
+async function servedOrRefused(check: StagedChecks[string]): Promise<void> {
+  try {
+    await check(onOttla)
+  } catch (error) {
+    const { code, message } = error as KafkaError
+    if (code !== 'UNSUPPORTED_VERSION') throw error
+    console.log(`       not served: ${message}`)
+  }
+}
+
+const staged: StagedChecks = { ...topicChecks, ...groupChecks, ...clusterChecks, ...securityChecks }
+const checks: Checks = {
+  // These come first, because they print all topics and groups.
+  ...commandChecks(server.plain, ottla.plain),
+  ...Object.fromEntries(Object.entries(staged).map(([name, check]) => [`Kafka: ${name}`, () => check(onKafka)])),
+  'Kafka: every function was called': async () => {
+    const missing = uncalled()
+    if (missing.length > 0) throw new Error(missing.join(', '))
+  },
+  ...Object.fromEntries(
+    Object.entries(staged).map(([name, check]) => [`Ottla: ${name}`, () => servedOrRefused(check)]),
+  ),
+}
+await runChecks(checks, async () => {
+  await Promise.all(clients.map((client) => client.close()))
+  await Promise.all([server.target.stop(), ottla.target.stop()])
+  for (const { dir } of [server.target, ottla.target]) rmSync(dir, { recursive: true, force: true })
+})

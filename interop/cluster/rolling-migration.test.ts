@@ -1,0 +1,70 @@
+// Moves a cluster of Apache Kafka to Ottla and back, one node at a time, as docs/cluster.md describes it. Clients write and read all the time. At the
+// end the logs of all nodes must be equal byte for byte.
+import { mkdtempSync, readdirSync, readFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { until } from '../harness/process.ts'
+import { firstOf, Tally } from '../harness/tally.ts'
+import { apacheKafka, type LocalNode, localNodes, OTTLA, type Program } from '../harness/targets/local-nodes.ts'
+import { ClusterLoad } from './cluster-load.ts'
+import { TransactionLoad } from './transaction-load.ts'
+
+/** A limit for a program that hangs, many times longer than the work takes. */
+const LIMIT_MS = 30_000
+/** The programs of the nodes 1, 2 and 3 before the move, and after the way back. */
+const KAFKAS = [apacheKafka('4.3.1'), apacheKafka('4.4.0'), apacheKafka('4.3.1')]
+
+const tally = new Tally()
+const dir = mkdtempSync(join(tmpdir(), 'interop-mixed-'))
+const nodes = await localNodes(dir, {
+  program: KAFKAS[0]!,
+  features: ['--release-version', '4.3-IV0'],
+})
+
+/** Replaces the program of one node after the other. */
+async function move(load: ClusterLoad, programs: readonly Program[]): Promise<void> {
+  for (const [at, node] of nodes.entries()) {
+    await load.healthy()
+    await node.stop()
+    await node.start(programs[at])
+    console.log(`      node ${node.id} runs ${programs[at]!.name}`)
+  }
+  await load.healthy()
+}
+
+/** Returns the partitions whose log differs between the nodes. */
+function differences([first, ...others]: readonly LocalNode[]): string[] {
+  const partitions = readdirSync(first!.logDir).filter((name) =>
+    /^(orders|payments|__consumer_offsets|__transaction_state)-\d+$/.test(name),
+  )
+  if (partitions.length === 0) return [`no partitions in ${first!.logDir}`]
+  return partitions.filter((name) => others.some((other) => !logOf(first!, name).equals(logOf(other, name))))
+}
+
+function logOf(node: LocalNode, partition: string): Buffer {
+  const path = join(node.logDir, partition)
+  const segments = readdirSync(path).filter((name) => name.endsWith('.log'))
+  return Buffer.concat(segments.toSorted().map((name) => readFileSync(join(path, name))))
+}
+
+try {
+  await Promise.all(nodes.map((node, at) => node.start(KAFKAS[at])))
+  const bootstrap = nodes.map(({ address }) => address).join()
+  const load = await ClusterLoad.begin(bootstrap, nodes.length)
+  const transactions = await TransactionLoad.begin(bootstrap, nodes.length)
+  await move(load, [OTTLA, OTTLA, OTTLA])
+  tally.result('no send failed on the way to Ottla', load.failedSends())
+  await move(load, KAFKAS)
+  tally.result('no send failed on the way back to Apache Kafka', load.failedSends())
+  await transactions.end(tally)
+  await load.end(tally)
+  // The followers may still be copying the last commits of the group.
+  const copying = until('the logs are equal', LIMIT_MS, () => (differences(nodes).length === 0 ? true : undefined))
+  await copying.catch(() => {})
+  tally.result('the logs of all nodes are equal byte for byte', firstOf(differences(nodes)))
+  await Promise.all(nodes.map((node) => node.stop()))
+} catch (error) {
+  tally.result('the program runs to its end', (error as Error).stack ?? String(error))
+}
+for (const node of nodes) await node.kill()
+tally.exit(dir)

@@ -1,0 +1,92 @@
+// Kafka's Java client commits and aborts transactions while a test causes faults in a cluster. Each transaction has one record in each partition, and
+// an offset of a group.
+import { Kafka } from '@ottla/client'
+import type { Driver } from '../harness/drivers/driver.ts'
+import { clients } from '../harness/drivers/index.ts'
+import { until } from '../harness/process.ts'
+import type { Tally } from '../harness/tally.ts'
+
+const TOPIC = 'payments'
+const GROUP = 'payers'
+const PARTITIONS = 3
+const LAST = 'last'
+/** A limit for a program that hangs, many times longer than the work takes. */
+const LIMIT_MS = 120_000
+
+export class TransactionLoad {
+  readonly #kafka: Kafka
+  readonly #driver: Driver
+  readonly #committed: string[] = []
+  #error: string | null = null
+  #isOver = false
+  #running: Promise<void> = Promise.resolve()
+
+  private constructor(bootstrap: string) {
+    this.#kafka = new Kafka({ brokers: bootstrap.split(','), logger: 'error' })
+    this.#driver = clients.find((client) => client.name === 'java-4.4.0')!.start(bootstrap)
+  }
+
+  /** Creates the topic with `copies` replicas, and begins. */
+  static async begin(bootstrap: string, copies: number): Promise<TransactionLoad> {
+    const load = new TransactionLoad(bootstrap)
+    await load.#kafka.admin().topics.create({ name: TOPIC, partitions: PARTITIONS, replicationFactor: copies })
+    load.#running = load.#run()
+    return load
+  }
+
+  /** Ends the writing, and compares each partition with the transactions that were committed. */
+  async end(tally: Tally): Promise<void> {
+    this.#isOver = true
+    await this.#running
+    tally.result(`all of ${this.#committed.length} transactions were committed`, this.#error)
+    if (this.#error === null) {
+      await this.#transact(LAST, true, 0)
+      const wrong = (await this.#read()).findIndex((values) => values.join() !== this.#committed.join())
+      const problem = wrong < 0 ? null : `partition ${wrong} has other records`
+      tally.result('each partition has the records of all committed transactions, and no others', problem)
+      const last = this.#committed.length
+      const committed = async (): Promise<true | undefined> =>
+        (await this.#kafka.admin().groups.committed(GROUP))[0]?.offset === last ? true : undefined
+      const found = await until('the offset of the last transaction', LIMIT_MS, committed).catch(() => false)
+      tally.result('the group has the offset of the last transaction', found ? null : `it is not ${last}`)
+    }
+    await this.#driver.kill()
+    await this.#kafka.close()
+  }
+
+  async #run(): Promise<void> {
+    try {
+      for (let round = 1; !this.#isOver; round++) {
+        const isCommitted = round % 3 !== 0
+        await this.#transact(`${round}`, isCommitted, isCommitted ? this.#committed.length + 1 : 0)
+      }
+    } catch (error) {
+      this.#error = (error as Error).message
+    }
+  }
+
+  async #transact(value: string, commit: boolean, offset: number): Promise<void> {
+    const producer = 'payer'
+    const records = Array.from({ length: PARTITIONS }, (_, partition) => ({ key: null, value, partition }))
+    await this.#driver.call('begin', { producer, transactionalId: producer, topic: TOPIC, records }, LIMIT_MS)
+    const offsets = { group: GROUP, topic: TOPIC, offset }
+    await this.#driver.call('end', { producer, commit, ...(value === LAST ? {} : { offset: offsets }) }, LIMIT_MS)
+    if (commit && value !== LAST) this.#committed.push(value)
+  }
+
+  /** The committed records of each partition before the last transaction. */
+  async #read(): Promise<string[][]> {
+    const values = Array.from({ length: PARTITIONS }, (): string[] => [])
+    let open = PARTITIONS
+    await using consumer = this.#kafka.consumer({
+      topics: [TOPIC],
+      autoOffsetReset: 'earliest',
+      isolationLevel: 'read_committed',
+    })
+    for await (const { partition, value } of consumer) {
+      if (String(value) !== LAST) values[partition]!.push(String(value))
+      else if (--open === 0) break
+    }
+    return values
+  }
+}

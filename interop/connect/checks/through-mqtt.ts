@@ -1,0 +1,57 @@
+// Messages of Mosquitto's own program arrive in a topic, and records go through Mosquitto into another topic.
+import { deepStrictEqual } from 'node:assert'
+import { until } from '../../harness/process.ts'
+import { startMosquitto } from '../servers/mosquitto.ts'
+import { create, LIMIT_MS, type Stage, valuesOf } from '../stage.ts'
+
+const COUNT = 100
+
+export async function throughMqtt({ kafka, worker }: Stage): Promise<void> {
+  const mosquitto = await startMosquitto()
+  try {
+    const bytes = { 'value.converter': 'org.apache.kafka.connect.converters.ByteArrayConverter' }
+    const shared = { 'mqtt.server.uri': mosquitto.uri, 'mqtt.qos': '1', ...bytes }
+    await create(worker, 'from-mqtt', {
+      ...shared,
+      'connector.class': 'io.confluent.connect.mqtt.MqttSourceConnector',
+      'mqtt.topics': 'rooms/+,from-kafka',
+      'kafka.topic': 'measured',
+      'mqtt.clean.session.enabled': 'false',
+    })
+    // Messages before the subscription are lost.
+    const subscribed = async (): Promise<true | undefined> => {
+      await mosquitto.publish('rooms/test', ['first'])
+      const [, body] = await worker.ask('GET', '/connectors/from-mqtt/topics')
+      return JSON.stringify(body).includes('measured') ? true : undefined
+    }
+    await until('the source has a message', LIMIT_MS, subscribed, worker.output)
+    // Mosquitto keeps the next messages while the connector is stopped.
+    await worker.ask('PUT', '/connectors/from-mqtt/stop')
+    const stopped = async (): Promise<true | undefined> => {
+      const [, body] = await worker.ask('GET', '/connectors/from-mqtt/status')
+      return (body as { tasks: readonly unknown[] }).tasks.length === 0 ? true : undefined
+    }
+    await until('the source has stopped', LIMIT_MS, stopped, worker.output)
+    const lines = Array.from({ length: COUNT }, (_, n) => `${n} degrees`)
+    await mosquitto.publish('rooms/kitchen', lines)
+    await worker.ask('PUT', '/connectors/from-mqtt/resume')
+    await create(worker, 'to-mqtt', {
+      ...shared,
+      'connector.class': 'io.confluent.connect.mqtt.MqttSinkConnector',
+      topics: 'from-kafka',
+    })
+    const producer = kafka.producer()
+    const records = Array.from({ length: COUNT }, (_, n) => `record ${n}`)
+    await producer.sendBatch(
+      'from-kafka',
+      records.map((value) => ({ value })),
+    )
+    await producer.close()
+    const wanted = ['first', ...lines, ...records]
+    const found = await valuesOf(kafka, 'measured', (values) => values.size === wanted.length)
+    deepStrictEqual(found.toSorted(), wanted.toSorted())
+  } finally {
+    for (const name of ['from-mqtt', 'to-mqtt']) await worker.ask('DELETE', `/connectors/${name}`)
+    await mosquitto.stop()
+  }
+}

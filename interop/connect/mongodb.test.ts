@@ -1,0 +1,269 @@
+// The connectors to MongoDB, with a real server. It needs `node interop/harness/install.mjs mongodb`.
+//
+//   node interop/connect/mongodb.test.ts [PART OF A NAME]
+import { deepStrictEqual } from 'node:assert'
+import { mkdtempSync, rmSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { Kafka } from '@ottla/client'
+import { Binary, BSON, BSONRegExp, type Collection, Decimal128, Double, Long, ObjectId } from 'mongodb'
+import { runChecks } from '../harness/checks.ts'
+import { until } from '../harness/process.ts'
+import { freshStart, runOttla } from '../harness/targets/ottla.ts'
+import { startMongoDb } from './servers/mongodb.ts'
+import { LIMIT_MS, PLAIN_JSON } from './stage.ts'
+import { type ConnectWorker, createConnector, SHORT_GROUP_SESSIONS, SHORT_SESSIONS, startWorker } from './workers.ts'
+
+const [broker, mongo] = await Promise.all([freshStart(SHORT_GROUP_SESSIONS), startMongoDb()])
+const kafka = new Kafka({ brokers: [broker.bootstrap], logger: 'error' })
+const dir = mkdtempSync(join(tmpdir(), 'interop-mongodb-'))
+
+const KINDS = ['kafka', 'ottla'] as const
+const OWN = 'com.mongodb.kafka.connect'
+const COMMON = { 'connection.uri': mongo.uri, 'value.converter': 'org.apache.kafka.connect.storage.StringConverter' }
+const SOURCE = {
+  ...COMMON,
+  'connector.class': `${OWN}.MongoSourceConnector`,
+  database: 'shop',
+  'startup.mode': 'copy_existing',
+}
+const SINK = { ...COMMON, 'connector.class': `${OWN}.MongoSinkConnector` }
+const EVENTS = { 'change.data.capture.handler': `${OWN}.sink.cdc.mongodb.ChangeStreamHandler` }
+const END = 'the end'
+const THING = {
+  text: 'größer "a"\n',
+  numbers: [1, Long.fromString('9007199254740993'), new Double(2), 1.5e-7, 1e21, Decimal128.fromString('12.50')],
+  inner: { at: new Date('2026-02-03T12:34:56.780Z'), ref: new ObjectId(), none: null, empty: {} },
+  raw: new Binary(Buffer.from([0, 255])),
+  pattern: new BSONRegExp('a+', 'i'),
+}
+
+type Documents = Collection<{ _id: number | string; count?: number; text?: string }>
+const collection = (database: string, name: string): Documents => mongo.client.db(database).collection(name)
+
+/** With the exact types. */
+async function textOf(documents: Documents, projection: object = {}): Promise<string> {
+  return BSON.EJSON.stringify(
+    await documents.find({}, { sort: { _id: 1 }, projection, promoteValues: false }).toArray(),
+    { relaxed: false },
+  )
+}
+
+async function untilEqual(from: Documents, to: Documents, worker: ConnectWorker): Promise<void> {
+  const look = async (): Promise<true | undefined> => (await textOf(from)) === (await textOf(to)) || undefined
+  await until(`${to.namespace} is equal to ${from.namespace}`, LIMIT_MS, look, worker.output)
+}
+
+/** The keys and values up to the first value with this text. A task that starts again may repeat its copy, so equal records count once. */
+async function recordsOf(topic: string, last: string): Promise<string[]> {
+  const found: string[] = []
+  await using consumer = kafka.consumer({
+    topics: [topic],
+    autoOffsetReset: 'earliest',
+    signal: AbortSignal.timeout(LIMIT_MS),
+  })
+  for await (const { key, value } of consumer) {
+    found.push(`${String(key)} ${String(value)}`)
+    if (value?.includes(last) === true) return [...new Set(found)]
+  }
+  throw new Error(`${topic} has no record with ${last}: ${found.join('\n')}`)
+}
+
+const SOURCES = {
+  events: {},
+  extended: {
+    'output.json.formatter': `${OWN}.source.json.formatter.ExtendedJson`,
+    'change.stream.document.key.as.key': 'false',
+  },
+  documents: {
+    'output.json.formatter': `${OWN}.source.json.formatter.SimplifiedJson`,
+    pipeline: '[{"$match": {"operationType": {"$ne": "update"}}}]',
+    'publish.full.document.only': 'true',
+    'publish.full.document.only.tombstone.on.delete': 'true',
+  },
+}
+
+async function sameRecords(workers: readonly ConnectWorker[]): Promise<void> {
+  const things = collection('shop', 'things')
+  await things.insertOne({ _id: 1, ...THING })
+  for (const [at, kind] of KINDS.entries()) {
+    for (const [name, settings] of Object.entries(SOURCES)) {
+      await createConnector(workers[at]!, name, {
+        ...SOURCE,
+        ...settings,
+        collection: 'things',
+        'topic.prefix': `${kind}-${name}`,
+      })
+    }
+    await createConnector(workers[at]!, 'mirror', {
+      ...SINK,
+      ...EVENTS,
+      topics: `${kind}-events.shop.things`,
+      database: kind,
+      collection: 'things',
+    })
+  }
+  const all = (last: string): Promise<string[][][]> =>
+    Promise.all(
+      KINDS.map((kind) =>
+        Promise.all(Object.keys(SOURCES).map((name) => recordsOf(`${kind}-${name}.shop.things`, last))),
+      ),
+    )
+  await all('größer')
+  await things.insertMany([{ _id: 2, ...THING }, { _id: 'three' }])
+  await things.updateOne({ _id: 1 }, { $set: { count: 1 }, $unset: { text: '' } })
+  await things.replaceOne({ _id: 'three' }, { count: 3 })
+  await things.deleteOne({ _id: 2 })
+  await things.insertOne({ _id: 99, text: END })
+  const [wanted, got] = await all(END)
+  deepStrictEqual(got, wanted)
+  for (const [at, kind] of KINDS.entries()) await untilEqual(things, collection(kind, 'things'), workers[at]!)
+}
+
+const idBy = (name: string): Record<string, string> => ({
+  'document.id.strategy': `${OWN}.sink.processor.id.strategy.${name}Strategy`,
+})
+const writeBy = (name: string): Record<string, string> => ({
+  'writemodel.strategy': `${OWN}.sink.writemodel.strategy.${name}Strategy`,
+})
+
+const SINKS = {
+  keyed: { ...idBy('FullKey'), 'delete.on.null.values': 'true' },
+  placed: { ...idBy('KafkaMetaData'), ...PLAIN_JSON },
+  updated: {
+    ...idBy('FullKey'),
+    'topic.override.people.writemodel.strategy': writeBy('UpdateOneDefault')['writemodel.strategy']!,
+  },
+  business: {
+    ...idBy('PartialValue'),
+    ...writeBy('ReplaceOneBusinessKey'),
+    'document.id.strategy.partial.value.projection.type': 'AllowList',
+    'document.id.strategy.partial.value.projection.list': 'name',
+  },
+}
+
+/** Without `delete.on.null.values`, MongoDB's connector fails at a record that has no value. That of Ottla skips it. */
+const WITHOUT_TOMBSTONES = {
+  transforms: 'drop',
+  'transforms.drop.type': 'org.apache.kafka.connect.transforms.Filter',
+  'transforms.drop.predicate': 'empty',
+  predicates: 'empty',
+  'predicates.empty.type': 'org.apache.kafka.connect.transforms.predicates.RecordIsTombstone',
+}
+
+async function sameDocuments(workers: readonly ConnectWorker[]): Promise<void> {
+  await kafka.admin().topics.create({ name: 'people', partitions: 1 })
+  await kafka.producer().sendBatch('people', [
+    { key: '{"id": 1}', value: '{"name": "anna", "age": 30}' },
+    { key: '{"id": 2}', value: '{"name": "ben"}' },
+    { key: '{"id": 1}', value: '{"name": "anna", "height": 1.5}' },
+    { key: '{"id": 2}', value: null },
+    { key: '{"id": 3}', value: `{"name": "${END}"}` },
+  ])
+  for (const [name, settings] of Object.entries(SINKS)) {
+    const texts = KINDS.map(async (kind, at) => {
+      await createConnector(workers[at]!, `${kind}-${name}`, {
+        ...SINK,
+        ...settings,
+        ...(kind === 'kafka' && name !== 'keyed' ? WITHOUT_TOMBSTONES : {}),
+        topics: 'people',
+        database: kind,
+        collection: name,
+      })
+      const look = async (): Promise<string | undefined> => {
+        const text = await textOf(collection(kind, name), name === 'business' ? { _id: 0 } : {})
+        return text.includes(END) ? text : undefined
+      }
+      return await until(`the last document of ${kind} in ${name}`, LIMIT_MS, look, workers[at]!.output)
+    })
+    const [wanted, got] = await Promise.all(texts)
+    deepStrictEqual(JSON.parse(got!), JSON.parse(wanted!))
+  }
+}
+
+async function besideTheOriginal(): Promise<void> {
+  const workers = await Promise.all(
+    KINDS.map((kind) => startWorker(kind, kind, broker.bootstrap, dir, {}, ['mongo-kafka-2.0.1'])),
+  )
+  try {
+    await sameRecords(workers)
+    await sameDocuments(workers)
+  } finally {
+    await Promise.all(workers.map((worker) => worker.kill()))
+  }
+}
+
+async function copyDespiteKills(): Promise<void> {
+  const [stock, copy] = [collection('shop', 'stock'), collection('archive', 'stock')]
+  const change = async (round: number): Promise<void> => {
+    await stock.insertMany(Array.from({ length: 300 }, (_, at) => ({ _id: round * 300 + at, count: 0 })))
+    await stock.updateMany({}, { $inc: { count: 1 } })
+    await stock.deleteMany({ _id: { $mod: [10, round] } })
+  }
+  const start = (): Promise<ConnectWorker> => startWorker('ottla', 'copy', broker.bootstrap, dir, SHORT_SESSIONS)
+  await change(0)
+  let worker = await start()
+  await createConnector(worker, 'source', { ...SOURCE, collection: 'stock' })
+  await createConnector(worker, 'sink', {
+    ...SINK,
+    ...EVENTS,
+    topics: 'shop.stock',
+    database: 'archive',
+    collection: 'stock',
+  })
+  const has = async (path: string, text: string): Promise<void> => {
+    const look = async (): Promise<true | undefined> =>
+      JSON.stringify(await worker.ask('GET', path)).includes(text) || undefined
+    await until(`${path} has ${text}`, LIMIT_MS, look, worker.output)
+  }
+  // A second copy would not see the documents that are deleted meanwhile.
+  await has('/connectors/source/offsets', '_data')
+  await change(1)
+  await worker.kill()
+  await change(2)
+  worker = await start()
+  await untilEqual(stock, copy, worker)
+  await mongo.interrupt(async () => {
+    await kafka.producer().send('shop.stock', { value: '{"operationType": "delete", "documentKey": {"_id": -1}}' })
+    for (const name of ['source', 'sink']) await has(`/connectors/${name}/status`, 'waits and tries again')
+  })
+  await change(3)
+  await untilEqual(stock, copy, worker)
+  await worker.kill()
+}
+
+async function addressIsEnough(): Promise<void> {
+  const visits = collection('shop', 'visits')
+  await visits.insertMany([{ _id: 1, text: 'start' }])
+  const worker = await startWorker('ottla', 'addresses', broker.bootstrap, dir)
+  await runOttla(['connect', 'create', `${mongo.uri}/shop`, '--tables', 'visits', '-u', worker.url])
+  await runOttla([
+    'connect',
+    'create',
+    `${mongo.uri}/archive`,
+    '--topics',
+    'shop.visits',
+    '--tables',
+    'visits',
+    '-u',
+    worker.url,
+  ])
+  await visits.updateOne({ _id: 1 }, { $set: { text: 'shop' } })
+  await untilEqual(visits, collection('archive', 'visits'), worker)
+  await worker.kill()
+}
+
+await runChecks(
+  {
+    "records and documents are the same as with MongoDB's own connector": besideTheOriginal,
+    'a collection is copied despite kills of the worker and of the server': copyDespiteKills,
+    'the address of a database is enough': addressIsEnough,
+  },
+  async () => {
+    await kafka.close()
+    await Promise.all([mongo.stop(), broker.kill()])
+    rmSync(broker.dir, { recursive: true, force: true })
+    rmSync(dir, { recursive: true, force: true })
+  },
+)
+process.exit()

@@ -1,0 +1,93 @@
+// The sink for Elasticsearch with a real OpenSearch. It needs 740 MB of disk and half a minute to start, so it is not a part of `.ci/run`.
+//
+//   node interop/harness/install.mjs opensearch && node interop/connect/opensearch.test.ts
+import { deepStrictEqual } from 'node:assert'
+import { mkdtempSync, rmSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { Kafka } from '@ottla/client'
+import { runChecks } from '../harness/checks.ts'
+import { until } from '../harness/process.ts'
+import { freshDev } from '../harness/targets/ottla.ts'
+import { startOpenSearch } from './servers/opensearch.ts'
+import { startWorker } from './workers.ts'
+
+const LIMIT_MS = 60_000
+const KEYS = 100
+const RECORDS = 1000
+const broker = await freshDev()
+const kafka = new Kafka({ brokers: [broker.bootstrap], logger: 'error' })
+const dir = mkdtempSync(join(tmpdir(), 'interop-search-'))
+const server = await startOpenSearch()
+
+const SCHEMA = {
+  type: 'struct',
+  fields: [
+    { field: 'n', type: 'int64' },
+    { field: 'name', type: 'string' },
+    { field: 'changed', type: 'int64', name: 'org.apache.kafka.connect.data.Timestamp', version: 1 },
+  ],
+}
+
+interface Hit {
+  readonly _id: string
+  readonly _version: number
+  readonly _source: unknown
+}
+
+/** Each key has several records. The last ones delete every tenth document. */
+async function documents(): Promise<void> {
+  const producer = kafka.producer()
+  const payload = (n: number): object => ({ n, name: `Name ${n}`, changed: 1_800_000_000_000 + n })
+  const records = Array.from({ length: RECORDS }, (_, n) => ({
+    key: `key ${n % KEYS}`,
+    value: JSON.stringify({ schema: SCHEMA, payload: payload(n) }),
+  }))
+  const deletions = Array.from({ length: KEYS / 10 }, (_, n) => ({ key: `key ${n * 10}`, value: null }))
+  await producer.sendBatch('Goods', [...records, ...deletions])
+  await producer.close()
+  const worker = await startWorker('ottla', 'search', broker.bootstrap, dir)
+  const [status, body] = await worker.ask('PUT', '/connectors/search/config', {
+    'connector.class': 'io.confluent.connect.elasticsearch.ElasticsearchSinkConnector',
+    topics: 'Goods',
+    'connection.url': server.url,
+    'type.name': '_doc',
+    'behavior.on.null.values': 'delete',
+    'batch.size': '300',
+  })
+  deepStrictEqual(status, 201, JSON.stringify(body))
+  const ask = async (path: string): Promise<unknown> => await (await fetch(`${server.url}/goods${path}`)).json()
+  const hits = await until(
+    'the documents are there, without the deleted ones',
+    LIMIT_MS,
+    async () => {
+      await fetch(`${server.url}/goods/_refresh`, { method: 'POST' })
+      const found = (await ask('/_search?size=1000&version=true&sort=n')) as { hits?: { hits: readonly Hit[] } }
+      const all = found.hits?.hits ?? []
+      return all.length === KEYS - deletions.length && all[0]?._version === RECORDS - KEYS + 1 ? all : undefined
+    },
+    worker.output,
+  )
+  await worker.stop()
+  const wanted = Array.from({ length: KEYS }, (_, key) => RECORDS - KEYS + key)
+    .filter((n) => n % 10 !== 0)
+    .map((n) => ({ _id: `key ${n % KEYS}`, _version: n, _source: payload(n) }))
+  deepStrictEqual(
+    hits.map(({ _id, _version, _source }) => ({ _id, _version, _source })),
+    wanted,
+  )
+  const { goods } = (await ask('/_mapping')) as {
+    goods: { mappings: { properties: Record<string, { type: string }> } }
+  }
+  const types = Object.entries(goods.mappings.properties).map(([name, { type }]) => [name, type])
+  deepStrictEqual(Object.fromEntries(types), { n: 'long', name: 'text', changed: 'date' })
+}
+
+await runChecks({ 'documents are created, replaced and deleted': documents }, async () => {
+  await kafka.close()
+  await server.stop()
+  await broker.kill()
+  rmSync(broker.dir, { recursive: true, force: true })
+  rmSync(dir, { recursive: true, force: true })
+})
+process.exit()

@@ -1,0 +1,92 @@
+// A PostgreSQL server on a free port with a temporary directory.
+import { chownSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { freePort } from '../../../tools/free-port.mjs'
+import { runCommand, startChild, stopChild, until } from '../../harness/process.ts'
+
+const VERSIONS = '/usr/lib/postgresql'
+
+export const USER = 'shop'
+export const PASSWORD = 'p@ss/w#rd?'
+
+export interface Postgres {
+  readonly port: number
+  /** Runs SQL with PostgreSQL's own program, and returns the rows as lines. */
+  readonly sql: (text: string) => Promise<string>
+  /** The settings of a connector that follows the log. */
+  readonly changes: Readonly<Record<string, string>>
+  readonly stop: () => Promise<void>
+}
+
+export async function startPostgres(): Promise<Postgres> {
+  const programs = join(VERSIONS, readdirSync(VERSIONS).sort().at(-1)!, 'bin')
+  const dir = mkdtempSync(join(tmpdir(), 'interop-postgres-'))
+  const secret = join(dir, 'secret')
+  writeFileSync(secret, PASSWORD)
+  const before = await otherUser(dir, secret)
+  const port = await freePort()
+  const data = join(dir, 'data')
+  const init = [
+    join(programs, 'initdb'),
+    '-D',
+    data,
+    '-U',
+    USER,
+    '-A',
+    'scram-sha-256',
+    `--pwfile=${secret}`,
+    '--no-sync',
+  ]
+  await succeed([...before, ...init])
+  const options = ['-D', data, '-p', String(port), '-h', '127.0.0.1', '-k', dir, '-F', '-c', 'wal_level=logical']
+  const [command, ...args] = [...before, join(programs, 'postgres'), ...options] as [string, ...string[]]
+  const child = startChild(command, args)
+  const sql = (text: string): Promise<string> => {
+    const place = ['-h', '127.0.0.1', '-p', String(port), '-U', USER, '-d', 'postgres']
+    return succeed([join(programs, 'psql'), '-XAtq', '-v', 'ON_ERROR_STOP=1', ...place, '-c', text])
+  }
+  await until(
+    'PostgreSQL serves',
+    30_000,
+    () =>
+      sql('SELECT 1').then(
+        () => true,
+        () => undefined,
+      ),
+    () => child.output(),
+  )
+  return {
+    port,
+    sql,
+    changes: {
+      'connector.class': 'io.debezium.connector.postgresql.PostgresConnector',
+      'database.hostname': '127.0.0.1',
+      'database.port': String(port),
+      'database.user': USER,
+      'database.password': PASSWORD,
+      'database.dbname': 'postgres',
+      'plugin.name': 'pgoutput',
+    },
+    stop: async () => {
+      // SIGINT ends open connections too.
+      child.process.kill('SIGINT')
+      await stopChild(child)
+      rmSync(dir, { recursive: true, force: true })
+    },
+  }
+}
+
+/** PostgreSQL refuses to run as root. */
+async function otherUser(...files: readonly string[]): Promise<string[]> {
+  if (process.getuid?.() !== 0) return []
+  const [uid, gid] = [await succeed(['id', '-u', 'postgres']), await succeed(['id', '-g', 'postgres'])]
+  for (const file of files) chownSync(file, Number(uid), Number(gid))
+  return ['setpriv', `--reuid=${uid}`, `--regid=${gid}`, '--clear-groups']
+}
+
+async function succeed([command, ...args]: readonly string[]): Promise<string> {
+  const { code, stdout, stderr } = await runCommand(command!, args, { env: { PGPASSWORD: PASSWORD } })
+  if (code !== 0) throw new Error(`${command} ended with ${code}: ${stderr}`)
+  return stdout.trim()
+}

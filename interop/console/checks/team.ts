@@ -1,0 +1,182 @@
+/** What the users of a console share, and the palette. Each check creates its own topics, and deletes them. */
+import { accessProblems, type Page } from '../browser.ts'
+
+async function callApi(page: Page, method: string, path: string, body: object = {}): Promise<void> {
+  const options = { method, headers: { 'content-type': 'application/json' }, body: JSON.stringify(body) }
+  const failure = await page.evaluate<string>(
+    `fetch(${JSON.stringify(`/api/${path}`)}, ${JSON.stringify(options)}).then(async (one) => ((text) => (one.ok ? '' : text))(await one.text()))`,
+  )
+  if (failure !== '') throw new Error(failure)
+}
+
+async function withTopics(page: Page, names: readonly string[], check: () => Promise<void>): Promise<void> {
+  await page.goto('/topics')
+  for (const name of names) await callApi(page, 'POST', 'topics', { name })
+  for (const name of names) await page.getByRole('link', { name, exact: true }).waitFor()
+  try {
+    await check()
+  } finally {
+    await page.goto('/topics')
+    for (const name of names) await callApi(page, 'DELETE', `topics/${name}`)
+  }
+}
+
+async function checkAccess(page: Page, what: string): Promise<void> {
+  const problems = await accessProblems(page, what)
+  if (problems.length > 0) throw new Error(problems.join('; '))
+}
+
+/** `colleague` is a page in another browser. */
+export async function shareFilter(page: Page, colleague: Page): Promise<void> {
+  const link = (of: Page, name: string) => of.getByRole('navigation', { name: 'Saved filters' }).getByText(name)
+  await withTopics(page, ['invoices'], async () => {
+    for (const [name, whom] of [
+      ['Mine', 'For me'],
+      ['Ours', 'For everybody'],
+    ] as const) {
+      await page.goto(`/topics/invoices?filter=text-of-${name}`)
+      await page.getByRole('button', { name: 'Save filter' }).click()
+      await page.keyboard.type(name)
+      await page.getByText(whom).click()
+      await checkAccess(page, 'the dialog that saves a filter')
+      await page.keyboard.press('Enter')
+      await link(page, name).waitFor()
+    }
+    await link(page, 'Mine').waitFor()
+    await checkAccess(page, 'saved filters')
+    await colleague.goto('/topics/invoices')
+    await link(colleague, 'Ours').click()
+    if (!colleague.url().endsWith('text-of-Ours')) throw new Error('the shared filter is not in the address')
+    if ((await link(colleague, 'Mine').count()) > 0) throw new Error('a colleague sees a private filter')
+    await colleague.getByRole('button', { name: 'Delete filter' }).click()
+    await colleague.getByText('All users of this cluster lose it').waitFor()
+    await colleague.getByRole('dialog').getByRole('button', { name: 'Delete filter' }).click()
+    await colleague.getByText('No saved filters').waitFor()
+    await colleague.goto('about:blank')
+  })
+}
+
+/** The colleague has opened the page before the records go back. */
+export async function warnColleague(page: Page, colleague: Page): Promise<void> {
+  const send = async (of: Page): Promise<void> => {
+    await of.getByRole('button', { name: 'Send back' }).click()
+    await of.getByRole('dialog').getByRole('button', { name: 'Send back' }).click()
+  }
+  await withTopics(page, ['invoices', 'invoices-dlq'], async () => {
+    const headers = [
+      { name: '__dlq.errors.topic', value: 'invoices' },
+      { name: '__dlq.errors.message', value: 'no paper' },
+    ]
+    await callApi(page, 'POST', 'topics/invoices-dlq/records', { value: 'a', headers })
+    for (const one of [page, colleague]) {
+      await one.goto('/topics/invoices-dlq/failures')
+      await one.getByText('1 record failed').waitFor()
+    }
+    await send(page)
+    await page.getByText('sent 1 record back for another try. The reason of the failure was “no paper”').waitFor()
+    await send(colleague)
+    await colleague.getByRole('alert').getByText('Nothing was sent').waitFor()
+    const onlyNew = colleague.getByLabel('Only the records that have failed since then')
+    await onlyNew.click()
+    await colleague.getByRole('dialog').getByText('consumers get these records twice').waitFor()
+    await checkAccess(colleague, 'the warning about a sending')
+    await onlyNew.click()
+    await callApi(page, 'POST', 'topics/invoices-dlq/records', { value: 'new', headers })
+    await colleague.getByRole('dialog').getByRole('button', { name: 'Send again' }).click()
+    await colleague.getByRole('dialog').waitFor({ state: 'detached' })
+    // A click on the value opens a record, and its copy goes to the topic that it came from.
+    await colleague.goto('/topics/invoices-dlq')
+    await colleague.getByRole('cell', { name: 'new', exact: true }).click()
+    await colleague.getByRole('link', { name: 'Edit and resend' }).click()
+    await colleague.getByRole('button', { name: 'Write', exact: true }).click()
+    await colleague.getByText('Written to').waitFor()
+    await colleague.goto('/topics/invoices')
+    await colleague.getByRole('status').getByText('3 records').waitFor()
+    await colleague.goto('/topics/invoices?filter=paper')
+    await colleague.getByText('No record fits').waitFor()
+    await colleague.goto('/topics/invoices-dlq/failures')
+    await colleague
+      .getByRole('region', { name: 'Sent back' })
+      .getByText(/record \d+:\d+/)
+      .waitFor()
+    await colleague.getByRole('button', { name: 'Send all back' }).click()
+    await colleague.getByText('Single records of this topic were already sent back').waitFor()
+    if (await colleague.getByLabel('Then delete them here').isChecked()) throw new Error('deleting is the default')
+    await colleague.goto('about:blank')
+    await page.goto(`/topics/invoices?filter=${encodeURIComponent('value == "a"')}`)
+    await page.getByText('1 match').waitFor()
+    // The console does not write to its topic if that is not compacted.
+    await callApi(page, 'DELETE', 'topics/_ottla-console')
+    await callApi(page, 'POST', 'topics', { name: '_ottla-console' })
+    await page.goto('/topics/invoices-dlq/failures')
+    await send(page)
+    await page.getByText('You sent 2 records back, but the cluster could not store that').waitFor()
+    await callApi(page, 'DELETE', 'topics/_ottla-console')
+  })
+}
+
+export async function readOnPhone(page: Page): Promise<void> {
+  const key = '0b9f6c1e-52d7-4a38-9c41-7e2d8f03a6b5'
+  const reason = 'The payment service refused the card, because its owner has not confirmed the address'
+  await withTopics(page, ['cards-dlq'], async () => {
+    const headers = [{ name: '__dlq.errors.message', value: reason }]
+    await callApi(page, 'POST', 'topics/cards-dlq/records', { key, value: 'a', headers })
+    for (const [path, text] of [
+      ['', key],
+      ['/failures', reason],
+    ] as const) {
+      await page.goto(`/topics/cards-dlq${path}`)
+      await page.getByRole('cell', { name: text }).waitFor()
+      await checkAccess(page, `${text} on a phone`)
+      const isCut = await page.evaluate<boolean>(
+        `((cell) => cell.scrollWidth > cell.clientWidth)(document.querySelector('td.cut'))`,
+      )
+      if (isCut) throw new Error(`a phone does not show all of ${text}`)
+    }
+  })
+}
+
+export async function usePalette(page: Page): Promise<void> {
+  const type = async (text: string, first: string): Promise<void> => {
+    await page.keyboard.press('Control+k')
+    await page.keyboard.type(text)
+    await page.locator('[role=option][aria-selected=true]').getByText(first).waitFor()
+  }
+  await withTopics(page, ['cart-a', 'cart-b'], async () => {
+    await type('#cart-b', 'cart-b')
+    await page.getByRole('dialog').getByText('commands').waitFor()
+    await checkAccess(page, 'the palette')
+    await page.keyboard.press('Enter')
+    await page.goto('/topics/cart-a')
+    await page.getByRole('heading', { name: 'cart-a' }).waitFor()
+    for (const [text, first] of [
+      ['', 'cart-b'],
+      ['>cart-a', 'Write to cart-a'],
+    ] as const) {
+      await type(text, first)
+      await page.keyboard.press('Escape')
+      await page.locator('dialog').waitFor({ state: 'detached' })
+    }
+    await type('=2026-02-14T12:00Z', '1771070400000')
+    await page.keyboard.press('Enter')
+    await page.getByText('Copied 1771070400000').waitFor()
+    if ((await page.evaluate('navigator.clipboard.readText()')) !== '1771070400000') throw new Error('it is not copied')
+    await page.getByRole('option', { name: /Records of cart-a/ }).click()
+    await page.getByLabel('Time').first().waitFor()
+    if (!page.url().endsWith('start=time&at=1771070400000')) throw new Error(`the address is ${page.url()}`)
+  })
+}
+
+export async function openDotGroup(page: Page): Promise<void> {
+  await withTopics(page, ['dots'], async () => {
+    await callApi(page, 'POST', 'groups/~../offsets', { offsets: [{ topic: 'dots', partition: 0, offset: '0' }] })
+    await page.goto('/groups')
+    await page.getByRole('link', { name: '..', exact: true }).click()
+    await page.getByRole('heading', { name: '..', exact: true }).waitFor()
+    await page.getByRole('button', { name: 'Delete' }).click()
+    await page.getByLabel('to go on').fill('..')
+    await page.getByRole('dialog').getByRole('button', { name: 'Delete' }).click()
+    await page.getByRole('heading', { name: 'Consumers' }).waitFor()
+    await page.getByRole('link', { name: '..', exact: true }).waitFor({ state: 'detached' })
+  })
+}

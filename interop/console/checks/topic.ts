@@ -1,0 +1,59 @@
+// Checks of the tabs of a topic.
+import { accessProblems, type Page, send } from '../browser.ts'
+import { logIn } from './login.ts'
+
+/** It needs the demo. Only a console inside a broker knows the producers. */
+export async function readTopicOverview(page: Page, isInBroker: boolean): Promise<void> {
+  await page.goto('/topics/demo-orders')
+  await page.locator('main').getByRole('link', { name: 'Overview' }).click()
+  await page.getByRole('img', { name: /^[1-9].* records per second are written now, and [\d<].* are read/ }).waitFor()
+  await page.getByRole('img', { name: /^Records per .* The most are/ }).waitFor()
+  await page.getByText(/^Records since .* Partition \d+ has the most/).waitFor()
+  await page.getByRole('region', { name: 'Who reads' }).getByRole('link', { name: 'demo-billing' }).waitFor()
+  await page
+    .getByRole('region', { name: 'Who writes' })
+    .getByText(isInBroker ? /^demo-/ : 'Only the console inside a broker')
+    .first()
+    .waitFor()
+  await page.getByRole('link', { name: 'Size' }).click()
+  await page.goto(page.url())
+  await page
+    .getByRole('list', { name: 'Load of the partitions' })
+    .getByText(/^#0 .*B$/)
+    .waitFor()
+  if (!isInBroker) return
+  await page.goto('/topics/demo-orders/producers')
+  const shop = page.getByRole('row', { name: /^demo-shop/ })
+  await shop
+    .locator('td.n')
+    .first()
+    .getByText(/^[1-9]/)
+    .waitFor()
+}
+
+/** It needs the broker with the users admin and alice. */
+export async function readTopicAccess(page: Page): Promise<void> {
+  await page.goto('/topics')
+  await logIn(page, 'admin', 'admin-secret')
+  await page.getByRole('heading', { name: 'Topics' }).waitFor()
+  await send(page, 'POST', '/api/topics', { name: 'invoices' })
+  await page.goto('/topics/invoices/access')
+  await page.getByText('There is no rule. Only super users may use the topic.').waitFor()
+  const rule = { principal: 'User:alice', resource: 'topic', name: 'invoices' }
+  const acls = [
+    { ...rule, operation: 'all', pattern: 'prefixed', name: 'inv' },
+    { ...rule, operation: 'write', permission: 'deny', host: '10.0.0.9' },
+  ]
+  await send(page, 'POST', '/api/acls', { acls })
+  await page.getByRole('row', { name: /^admin super user Yes Yes/ }).waitFor()
+  await page.getByRole('row', { name: /^alice from 10.0.0.9 Yes rule 1 Denied rule 2/ }).waitFor()
+  await page.getByRole('row', { name: /^everybody else No No/ }).waitFor()
+  await page.getByText('Rule 1 alice may do everything with all topics that begin with inv').waitFor()
+  const problems = await accessProblems(page, 'the access to a topic')
+  if (problems.length > 0) throw new Error(problems.join('; '))
+  await page.getByRole('button', { name: 'Log out' }).click()
+  await logIn(page, 'alice', 'alice-secret')
+  await page.getByRole('heading', { name: 'Log in' }).waitFor({ state: 'detached' })
+  await page.goto('/topics/invoices/access')
+  await page.getByText('You may not see users and permissions').waitFor()
+}

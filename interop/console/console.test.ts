@@ -1,0 +1,351 @@
+// A real browser goes through the console, against Ottla and against Apache Kafka.
+// node_modules/.bin/node interop/console/console.test.ts [PART OF A NAME]
+import { join } from 'node:path'
+import { currentBundle } from '../../tools/command.mjs'
+import { nodeBinary } from '../harness/cache.ts'
+import { type Checks, runChecks } from '../harness/checks.ts'
+import { type Child, startChild, stopChild, until } from '../harness/process.ts'
+import { freshKafka } from '../harness/targets/kafka.ts'
+import { accessProblems, type Browser, launchBrowser, type Page } from './browser.ts'
+import { finishProblems } from './checks/finish.ts'
+import { dropOldPreview, followFlow, moveStoppedGroup, quoteGroupName, readLag } from './checks/groups.ts'
+import { hangOneBroker } from './checks/hanging.ts'
+import { logInAndOut, securedProperties } from './checks/login.ts'
+import { watchMembers } from './checks/members.ts'
+import { markTransactions, missPartition, readPacked, searchAtFullSpeed } from './checks/messages.ts'
+import { readAlerts, readAudit, readCharts } from './checks/operation.ts'
+import { followLive, readWithKeys, scrollLongList, sendBack, writeAndFind } from './checks/records.ts'
+import { readTopicSchemas, schemaLife } from './checks/schemas.ts'
+import { readTopology } from './checks/streams.ts'
+import { openDotGroup, readOnPhone, shareFilter, usePalette, warnColleague } from './checks/team.ts'
+import { readTopicAccess, readTopicOverview } from './checks/topic.ts'
+import { writeLines, writeMadeUp, writeWithSchema } from './checks/write.ts'
+
+const LIMIT_MS = 30_000
+const WIDE = { width: 1440, height: 1000 }
+const NARROW = { width: 390, height: 800 }
+const permissions = ['clipboard-read', 'clipboard-write']
+
+const command = join(await currentBundle(), 'command.js')
+
+interface Shown {
+  readonly page: Page
+  /** Opens the same console in another browser. */
+  readonly colleague: () => Promise<Page>
+  /** Errors in the browser, also of its security policy. */
+  readonly errors: string[]
+}
+
+async function open(browser: Browser, address: string): Promise<Shown> {
+  const page = await browser.newPage({ baseURL: address, viewport: WIDE, reducedMotion: 'reduce', permissions })
+  page.setDefaultTimeout(LIMIT_MS)
+  const errors: string[] = []
+  page.on('console', (message) => {
+    if (message.type() === 'error') errors.push(message.text())
+  })
+  page.on('pageerror', (error) => errors.push(error.message))
+  return { page, errors, colleague: async () => (await open(browser, address)).page }
+}
+
+/** Starts `ottla`, and resolves to what it prints when it is ready. */
+async function startOttla(args: readonly string[], ready: RegExp): Promise<{ child: Child; address: string }> {
+  const child = startChild(nodeBinary, [command, ...args])
+  const address = await until(
+    `ottla ${args[0]!}`,
+    LIMIT_MS,
+    () => {
+      if (child.ended()) throw new Error(child.output())
+      return ready.exec(child.output())?.[1]
+    },
+    () => child.output(),
+  )
+  return { child, address }
+}
+
+const browser = await launchBrowser()
+const ottla = await startOttla(
+  ['dev', '--memory', '--json', '--kafka-port', '0', '--http-port', '0'],
+  /"http":"([^"]+)"/,
+)
+const kafka = await freshKafka('4.4.0')
+const bootstrap = /"kafka":"([^"]+)"/.exec(ottla.child.output())![1]!
+const worker = /"connect":"([^"]+)"/.exec(ottla.child.output())![1]!
+const registry = /"registry":"([^"]+)"/.exec(ottla.child.output())![1]!
+const beside = await startOttla(
+  ['console', '-b', kafka.bootstrap, '--port', '0', '--connect', worker, '--registry', registry],
+  /(http:\/\/\S+)/,
+)
+
+const secured = await startOttla(['start', '-c', await securedProperties()], /(http:\/\/[^/]+)\/metrics/)
+
+/** Each page with a text that it shows as soon as it has its data. */
+const pages: readonly (readonly [path: string, text: string | RegExp])[] = [
+  ['/', 'Distance to now'],
+  ['/topics', 'demo-orders'],
+  ['/topics/demo-orders', 'Partition:offset'],
+  ['/topics/demo-orders?record=0:0', 'Where the groups are'],
+  ['/topics/demo-orders/write', 'Copies'],
+  ['/topics/demo-payments-dlq/failures', 'Failed records'],
+  ['/topics/demo-orders/overview', 'Records since'],
+  ['/topics/demo-orders/partitions', 'Next offset'],
+  ['/topics/demo-orders/producers', /ago$|^now$|Nobody can ask/],
+  ['/topics/demo-orders/consumers', 'demo-billing'],
+  ['/topics/demo-orders/settings', 'cleanup.policy'],
+  ['/topics/demo-orders/access', 'Everybody may do everything'],
+  ['/groups', 'demo-billing'],
+  ['/groups/demo-billing', 'Records per second'],
+  ['/groups/demo-analytics/members', 'demo-shipments: 0'],
+  ['/groups/demo-billing/rebalances', 'seen since'],
+  ['/groups/demo-labels/settings', 'share.auto.offset.reset'],
+  ['/groups/demo-billing/move', 'Stop the consumers first'],
+  ['/groups/demo-analytics/move', 'Effect'],
+  ['/flow', 'demo-analytics'],
+  ['/schemas', 'demo-reviews-value'],
+  ['/create-schema', 'The schema needs a subject'],
+  ['/connectors', 'No connectors yet'],
+  ['/create-connector', 'A record for each line of a file'],
+  ['/clients', 'Clients'],
+  ['/cluster', 'Controllers'],
+  ['/charts', 'written'],
+  ['/alerts', 'A partition has no leader'],
+  ['/audit', /^Done$|Nobody can ask/],
+  ['/move-partitions', 'There is nothing to move'],
+  ['/cluster/1', 'log.retention.hours'],
+  ['/settings?filter=retention', 'log.retention.hours'],
+  ['/access', 'Everybody may do everything'],
+  ['/access/users', 'No users yet'],
+  ['/access/check?user=alice&name=orders', 'does not check permissions'],
+  ['/access/add', 'What may the user do?'],
+  ['/create-topic', 'What is it for?'],
+  ['/topics/%E0%A4%A', 'There is no such page'],
+  ['/nothing', 'There is no such page'],
+]
+
+async function everyPage({ page, errors, colleague }: Shown, isChecked: boolean): Promise<void> {
+  const found: string[] = []
+  for (const [path, text] of pages) {
+    await page.goto(path)
+    await page.locator('main').getByText(text).first().waitFor()
+    if (isChecked) found.push(...(await accessProblems(page, path)))
+    await page.setViewportSize(NARROW)
+    const extra = await page.evaluate<number>('document.documentElement.scrollWidth - innerWidth')
+    if (extra > 0) found.push(`${path} is ${extra} pixels too wide for a phone`)
+    await page.setViewportSize(WIDE)
+  }
+  if (isChecked) found.push(...(await finishProblems(await colleague(), pages, [WIDE, NARROW])))
+  found.push(...errors)
+  if (found.length > 0) throw new Error(`\n  ${found.join('\n  ')}`)
+}
+
+async function startDemo({ page }: Shown): Promise<void> {
+  await page.goto('/')
+  await page.getByRole('link', { name: 'Python' }).click()
+  await page.getByText('from confluent_kafka import Producer').waitFor()
+  await page.getByRole('button', { name: 'Start the demo' }).click()
+  await page.getByRole('table', { name: 'Consumer groups' }).getByText('demo-analytics').waitFor()
+}
+
+async function topicLife({ page }: Shown): Promise<void> {
+  await page.goto('/topics')
+  await page.getByRole('link', { name: 'Create topic' }).click()
+  await page.getByLabel('Name').fill('returns')
+  await page.getByText('Latest state of things').click()
+  await page.getByText('More settings').click()
+  await page.getByLabel('Settings, one in each line').fill('segment.ms=2 days')
+  await page.getByRole('button', { name: 'Create topic' }).click()
+  await page.getByText('Latest per key').waitFor()
+  await page.locator('main').getByRole('link', { name: 'Settings' }).click()
+  await page.getByText('172800000').waitFor()
+  await page.getByRole('searchbox', { name: 'Filter by name' }).fill('max.message')
+  await page
+    .getByRole('row', { name: /^max.message.bytes/ })
+    .getByRole('button', { name: 'Change' })
+    .click()
+  await page.getByLabel('New value').fill('5 KB')
+  await page.getByRole('dialog').getByRole('button', { name: 'Change' }).click()
+  await page.getByRole('row', { name: /5000.*this topic/ }).waitFor()
+  await page.getByRole('button', { name: 'Delete' }).click()
+  const confirm = page.getByRole('dialog').getByRole('button', { name: 'Delete' })
+  if (!(await confirm.isDisabled())) throw new Error('a topic can be deleted without typing its name')
+  const problems = await accessProblems(page, 'the dialog')
+  if (problems.length > 0) throw new Error(problems.join('; '))
+  await page.getByLabel('to go on').fill('returns')
+  await confirm.click()
+  await page.getByRole('heading', { name: 'Topics' }).waitFor()
+  await page.getByRole('link', { name: 'returns' }).waitFor({ state: 'detached' })
+}
+
+/** The file does not exist, so the connector waits for it and writes no topic. */
+async function connectorLife({ page }: Shown): Promise<void> {
+  await page.goto('/connectors')
+  await page.getByRole('link', { name: 'Create connector' }).click()
+  await page.getByRole('link', { name: 'FileStreamSource' }).click()
+  await page.getByRole('button', { name: 'Create connector' }).click()
+  await page.getByText('This is needed.').first().waitFor()
+  const problems = await accessProblems(page, 'the form of a connector')
+  await page.getByLabel('name').first().fill('lines')
+  await page.getByLabel('file').fill('/nothing/here.txt')
+  await page.getByLabel('topic').first().fill('lines')
+  await page.getByText('This is needed.').first().waitFor({ state: 'detached' })
+  await page.getByRole('button', { name: 'Create connector' }).click()
+  await page.getByRole('heading', { name: 'lines' }).waitFor()
+  await page.getByRole('table', { name: 'Tasks' }).getByText('Running').waitFor()
+  problems.push(...(await accessProblems(page, 'a connector')))
+  for (const [button, state] of [
+    ['Pause', 'Paused'],
+    ['Resume', 'Running'],
+  ] as const) {
+    await page.getByRole('button', { name: button }).click()
+    await page.getByRole('dialog').getByRole('button', { name: button }).click()
+    await page.getByRole('table', { name: 'Tasks' }).getByText(state).waitFor()
+  }
+  await page.locator('main').getByRole('link', { name: 'Settings' }).click()
+  await page.getByText('/nothing/here.txt').waitFor()
+  await page.getByRole('button', { name: 'Delete' }).click()
+  await page.getByRole('dialog').getByRole('button', { name: 'Delete' }).click()
+  await page.getByText('No connectors yet').waitFor()
+  if (problems.length > 0) throw new Error(problems.join('; '))
+}
+
+/** Nothing here uses the mouse. */
+async function onlyKeys({ page }: Shown): Promise<void> {
+  await page.goto('/')
+  await page.getByRole('heading', { name: 'Distance to now' }).waitFor()
+  await page.keyboard.press('g')
+  await page.keyboard.press('t')
+  await page.getByRole('link', { name: 'demo-shipments' }).waitFor()
+  await page.keyboard.press('/')
+  await page.keyboard.type('order')
+  await page.getByRole('link', { name: 'demo-shipments' }).waitFor({ state: 'detached' })
+  await until('the filter is in the address', LIMIT_MS, () => page.url().endsWith('?filter=order') || undefined)
+  await page.keyboard.press('Escape')
+  await page.keyboard.press('j')
+  await page.locator('a:focus[href="/topics/demo-orders"]').waitFor()
+  if (!page.url().endsWith('?filter=order')) throw new Error('Escape has erased the filter')
+  await page.keyboard.press('Control+k')
+  await page.keyboard.type('demo-ship')
+  await page.getByRole('option', { name: /demo-shipping/ }).waitFor()
+  await page.keyboard.press('ArrowDown')
+  await page.keyboard.press('Enter')
+  await page.getByRole('heading', { name: 'demo-ship' }).waitFor()
+}
+
+async function stopDemo({ page }: Shown): Promise<void> {
+  await page.goto('/')
+  await page.getByRole('button', { name: 'Stop and delete it' }).click()
+  await page.getByRole('dialog').getByRole('button', { name: 'Stop and delete it' }).click()
+  await page.getByText('ready for your first topic').waitFor()
+  await page.goto('/schemas')
+  await page.getByText('No schemas yet').waitFor()
+  await page.goto('/groups')
+  await page.getByText('No consumer groups yet').waitFor()
+  await page.goto('/')
+  await page.getByText('ready for your first topic').waitFor()
+}
+
+async function chooseZone(): Promise<void> {
+  const page = await browser.newPage({ baseURL: ottla.address, timezoneId: 'UTC' })
+  await page.goto('/topics')
+  await page.getByLabel('Time zone').selectOption('utc')
+  await page.goto('about:blank')
+}
+
+async function onPhone(page: Page, check: (page: Page) => Promise<void>): Promise<void> {
+  await page.setViewportSize(NARROW)
+  try {
+    await check(page)
+  } finally {
+    await page.setViewportSize(WIDE)
+  }
+}
+
+async function withConsole(brokers: string, use: (page: Page) => Promise<void>): Promise<void> {
+  const { child, address } = await startOttla(['console', '-b', brokers, '--port', '0'], /(http:\/\/\S+)/)
+  try {
+    await use((await open(browser, address)).page)
+  } finally {
+    await stopChild(child)
+  }
+}
+
+const shown = { Ottla: await open(browser, ottla.address), 'Apache Kafka': await open(browser, beside.address) }
+const checks: Checks = Object.fromEntries(
+  Object.entries(shown).flatMap(([name, one]) => [
+    [`${name}: the first page has examples and starts the demo`, () => startDemo(one)],
+    // The pages are the same for both, so one check of their access and their layout is enough.
+    [`${name}: every page shows its data and works on a phone`, () => everyPage(one, name === 'Ottla')],
+    [`${name}: a topic is created, changed and deleted`, () => topicLife(one)],
+    [`${name}: records are written, found and written again`, () => writeAndFind(one.page)],
+    [`${name}: a new record gets the schema of the demo by default`, () => writeWithSchema(one.page)],
+    [`${name}: made-up records fit the schema of the demo`, () => writeMadeUp(one.page)],
+    [`${name}: the lines of a file are written, but only to a topic of the demo`, () => writeLines(one.page)],
+    [`${name}: the topics of the demo show their schemas`, () => readTopicSchemas(one.page)],
+    [`${name}: new records appear by themselves`, () => followLive(one.page)],
+    [`${name}: the keys open a large record, and its copy is whole`, () => readWithKeys(one.page)],
+    [`${name}: a failed record is sent back`, () => sendBack(one.page)],
+    [`${name}: an alert names the failed records`, () => readAlerts(one.page)],
+    [`${name}: the charts show the records of the demo`, () => readCharts(one.page)],
+    [`${name}: a long list has the right rows after a jump`, () => scrollLongList(one.page, 'long-list')],
+    [
+      `${name}: a long list also has them on a phone`,
+      () => onPhone(one.page, (page) => scrollLongList(page, 'phone-list')),
+    ],
+    [`${name}: a phone shows whole keys and reasons`, () => onPhone(one.page, readOnPhone)],
+    [`${name}: the preview of a reset belongs to the form`, () => dropOldPreview(one.page)],
+    [`${name}: the command for a reset has the group in quotes`, () => quoteGroupName(one.page)],
+    [`${name}: a stopped group is moved, and shows its next records`, () => moveStoppedGroup(one.page)],
+    [`${name}: a group shows its type and earlier values`, () => readLag(one.page, name === 'Ottla')],
+    [
+      `${name}: the overview of a topic shows its load and its users`,
+      () => readTopicOverview(one.page, name === 'Ottla'),
+    ],
+    [`${name}: the flow follows one topic`, () => followFlow(one.page)],
+    [`${name}: a colleague sees a shared filter`, async () => await shareFilter(one.page, await one.colleague())],
+    [
+      `${name}: a colleague does not send failed records twice`,
+      async () => await warnColleague(one.page, await one.colleague()),
+    ],
+    [`${name}: a group with the name .. is opened and deleted`, () => openDotGroup(one.page)],
+    [`${name}: the keyboard is enough`, () => onlyKeys(one)],
+    [`${name}: the demo leaves nothing behind`, () => stopDemo(one)],
+  ]),
+)
+
+await runChecks(
+  {
+    ...checks,
+    'a connector is created, paused and deleted': () => connectorLife(shown.Ottla),
+    'a schema is registered, refused, compared and deleted': () => schemaLife(shown.Ottla.page),
+    'the audit log has the changes of a topic': () => readAudit(shown.Ottla.page),
+    'messages: Ottla: records of transactions are marked': () => markTransactions(shown.Ottla.page, bootstrap),
+    'messages: Apache Kafka: records of transactions are marked': () =>
+      markTransactions(shown['Apache Kafka'].page, kafka.bootstrap),
+    'messages: a slow search goes on at full speed': () => searchAtFullSpeed(shown.Ottla.page, bootstrap),
+    'messages: the list and a record name a partition without a leader': async () =>
+      await missPartition((await open(browser, ottla.address)).page, (brokers) =>
+        startOttla(['console', '-b', brokers, '--port', '0'], /(http:\/\/\S+)/),
+      ),
+    'messages: a record shows MessagePack and CBOR': () => readPacked(shown.Ottla.page, bootstrap),
+    'a browser in UTC also has the choice of the time zone': () => chooseZone(),
+    'the palette has prefixes, recent choices and times': () => usePalette(shown.Ottla.page),
+    'Ottla: groups show their members, rebalances and settings': () => watchMembers(shown.Ottla.page, bootstrap, true),
+    'Apache Kafka: groups show their members, rebalances and settings': () =>
+      watchMembers(shown['Apache Kafka'].page, kafka.bootstrap, false),
+    'a streams program shows its steps': () => readTopology(shown.Ottla.page, bootstrap),
+    'users see only what they may, after a login': async () =>
+      await logInAndOut((await open(browser, secured.address)).page),
+    'a topic shows who may use it, and through which rule': async () =>
+      await readTopicAccess((await open(browser, secured.address)).page),
+    'a banner names a broker that hangs, until it answers again': () => hangOneBroker(withConsole),
+    'a cluster that does not answer is named, and the last numbers stay': async () => {
+      await kafka.kill()
+      await shown['Apache Kafka'].page.getByText(/No broker answers since/).waitFor()
+      await shown['Apache Kafka'].page.goto('/topics')
+      await shown['Apache Kafka'].page.getByText('The numbers on this page are from before.').waitFor()
+    },
+  },
+  async () => {
+    await browser.close()
+    await Promise.all([stopChild(ottla.child), stopChild(secured.child), stopChild(beside.child), kafka.kill()])
+  },
+)

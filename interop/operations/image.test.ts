@@ -1,0 +1,216 @@
+// Builds the root file system of the container image, and starts it as containers are started: by Testcontainers for Java and for Node, by Compose, by
+// Kubernetes, and without any settings. The network of this program has no connection to the machine. Needs `npm run build`, and root. The last line is
+// `N passed, N failed`.
+import { execFileSync } from 'node:child_process'
+import { chmodSync, mkdtempSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { rootDir } from '../harness/cache.ts'
+import { type Checks, runChecks } from '../harness/checks.ts'
+import { cannotMakeNetworks, enterOwnNetwork, makePlaces } from '../harness/own-network.ts'
+import { until } from '../harness/process.ts'
+import { Container, type Settings } from './container.ts'
+import { buildImageRoot } from './image-root.ts'
+
+const BUILT = 'OTTLA_IMAGE_ROOT'
+const LIMIT_MS = 60_000
+const RUN = ['/etc/kafka/docker/run']
+
+const reason = cannotMakeNetworks()
+if (reason !== null) {
+  console.log(`skip  the container image: ${reason}`)
+  console.log('0 passed, 0 failed')
+  process.exit()
+}
+// The packages come from the registry, so install them before the network is gone.
+if (process.env[BUILT] === undefined) {
+  const built = mkdtempSync(join(tmpdir(), 'interop-image-'))
+  process.env[BUILT] = built
+  process.on('exit', () => rmSync(built, { recursive: true, force: true }))
+  chmodSync(built, 0o755)
+  buildImageRoot(join(built, 'image'))
+}
+enterOwnNetwork()
+const dir = process.env[BUILT]!
+const root = join(dir, 'image')
+
+/** The settings of a node that is a whole cluster, as Testcontainers writes them. */
+const TESTCONTAINERS: Settings = {
+  CLUSTER_ID: '4L6g3nShT-eMCtK--X86sw',
+  KAFKA_LISTENERS: 'PLAINTEXT://0.0.0.0:9092,BROKER://0.0.0.0:9093,CONTROLLER://0.0.0.0:9094',
+  KAFKA_LISTENER_SECURITY_PROTOCOL_MAP: 'BROKER:PLAINTEXT,PLAINTEXT:PLAINTEXT,CONTROLLER:PLAINTEXT',
+  KAFKA_INTER_BROKER_LISTENER_NAME: 'BROKER',
+  KAFKA_PROCESS_ROLES: 'broker,controller',
+  KAFKA_CONTROLLER_LISTENER_NAMES: 'CONTROLLER',
+  KAFKA_CONTROLLER_QUORUM_VOTERS: '1@localhost:9094',
+  KAFKA_NODE_ID: '1',
+  KAFKA_OFFSETS_TOPIC_REPLICATION_FACTOR: '1',
+  KAFKA_OFFSETS_TOPIC_NUM_PARTITIONS: '1',
+  KAFKA_TRANSACTION_STATE_LOG_REPLICATION_FACTOR: '1',
+  KAFKA_TRANSACTION_STATE_LOG_MIN_ISR: '1',
+  KAFKA_LOG_FLUSH_INTERVAL_MESSAGES: '9223372036854775807',
+  KAFKA_GROUP_INITIAL_REBALANCE_DELAY_MS: '0',
+}
+
+/** Writes a record and reads it again, both through the address that the broker advertises. */
+async function works(container: Container, address: string): Promise<void> {
+  const topic = `--bootstrap-server ${address} --topic orders`
+  await container.run(`kafka-console-producer ${topic}`, 'a book\n')
+  await reads(container, topic)
+}
+
+async function reads(container: Container, topic: string): Promise<void> {
+  const read = await container.run(
+    `/opt/kafka/bin/kafka-console-consumer.sh ${topic} --from-beginning --max-messages 1`,
+  )
+  if (read !== 'a book\n') throw new Error(`the consumer got ${JSON.stringify(read)}`)
+}
+
+/** Writes a script into the running container, which waits for it. */
+function copyScript(path: string, lines: readonly string[]): void {
+  const file = join(root, path)
+  writeFileSync(`${file}.new`, `${lines.join('\n')}\n`)
+  chmodSync(`${file}.new`, 0o777)
+  renameSync(`${file}.new`, file)
+}
+
+async function withContainer(container: Container, check: () => Promise<void>): Promise<void> {
+  try {
+    await check()
+  } finally {
+    await container.kill()
+    for (const place of [join(root, 'tmp'), join(root, 'var', 'lib', 'kafka', 'data')]) {
+      for (const name of readdirSync(place)) rmSync(join(place, name), { recursive: true })
+    }
+    rmSync(join(root, 'mnt', 'shared', 'config', 'server.properties'), { force: true })
+  }
+}
+
+/** Starts three containers, each in a network of its own, where they know each other by `names`. All must copy the records of the others. */
+async function cluster(names: readonly string[], settings: readonly Settings[], address: string): Promise<void> {
+  const hosts = places.map(({ host }, at) => `${host} ${names[at]}\n`).join('')
+  writeFileSync(join(root, 'etc', 'hosts'), `127.0.0.1 localhost\n${hosts}`)
+  const nodes = places.map(({ namespace }, at) => {
+    const own = join(dir, names[at]!)
+    // The copies share their files with the image, and each node writes a configuration of its own.
+    execFileSync('cp', ['-al', root, own])
+    rmSync(join(own, 'opt', 'kafka', 'config', 'server.properties'), { force: true })
+    return new Container(own, settings[at]!, RUN, namespace)
+  })
+  try {
+    await Promise.all(nodes.map((node) => node.logs('Kafka Server started')))
+    await works(nodes[0]!, address)
+    await until('all nodes have a copy', LIMIT_MS, async () => {
+      const described = await nodes[1]!.run(`kafka-topics --bootstrap-server ${address} --describe --topic orders`)
+      return /Isr: \d,\d,\d/.test(described) ? true : undefined
+    })
+  } finally {
+    for (const node of nodes) await node.kill()
+  }
+}
+
+/** The environment of each service in a Compose file of ours: first the shared settings, and then its own. */
+function composeSettings(file: string): Settings[] {
+  const [shared = '', ...services] = readFileSync(join(rootDir, 'deploy', 'compose', file), 'utf8').split(
+    /^ {2}kafka.*:$/m,
+  )
+  const pairs = (text: string): Settings =>
+    Object.fromEntries(Array.from(text.matchAll(/^ +(KAFKA_\w+): "?(.*?)"?$/gm), ([, name, value]) => [name!, value!]))
+  return services.map((service) => ({ ...pairs(shared), ...pairs(service) }))
+}
+
+/** The environment of the pods, as Kubernetes makes it. */
+function podSettings(names: readonly string[]): Settings[] {
+  const manifest = readFileSync(join(rootDir, 'deploy', 'kubernetes', 'ottla.yaml'), 'utf8')
+  const given = Array.from(manifest.matchAll(/- name: (KAFKA_\w+)\n +value: "?(.*?)"?$/gm))
+  return names.map((name, at) => ({
+    KAFKA_NODE_ID: String(at),
+    ...Object.fromEntries(given.map(([, key, value]) => [key!, value!.replaceAll('$(POD_NAME)', name.split('.')[0]!)])),
+  }))
+}
+
+const places = makePlaces(3)
+
+const checks: Checks = {
+  'Testcontainers for Java': async () => {
+    const script = '/tmp/testcontainers_start.sh'
+    const wait = `while [ ! -f ${script} ]; do sleep 0.1; done; ${script}`
+    const container = new Container(root, TESTCONTAINERS, ['sh', '-c', wait])
+    await withContainer(container, async () => {
+      const advertised = 'PLAINTEXT://localhost:9092,BROKER://localhost:9093'
+      copyScript(script, ['#!/bin/bash', `export KAFKA_ADVERTISED_LISTENERS=${advertised}`, ...RUN])
+      await container.logs('Transitioning from RECOVERY to RUNNING')
+      await works(container, 'localhost:9092')
+    })
+  },
+
+  'a container without settings keeps its records': async () => {
+    const first = new Container(root, {}, RUN)
+    try {
+      await first.logs('Kafka Server started')
+      await works(first, 'localhost:9092')
+    } finally {
+      await first.kill()
+    }
+    const second = new Container(root, {}, RUN)
+    await withContainer(second, async () => {
+      await second.logs('Kafka Server started')
+      await reads(second, '--bootstrap-server localhost:9092 --topic orders')
+    })
+  },
+
+  'variables replace keys of a mounted server.properties': async () => {
+    const file = join(root, 'mnt', 'shared', 'config', 'server.properties')
+    const { KAFKA_LISTENERS: listeners, ...rest } = TESTCONTAINERS
+    writeFileSync(file, `num.partitions=5\nlisteners=${listeners}\nlog.dirs=/var/lib/kafka/data`)
+    const advertised = 'PLAINTEXT://localhost:19092,BROKER://localhost:9093'
+    const settings = { ...rest, KAFKA_ADVERTISED_LISTENERS: advertised, KAFKA_NUM_PARTITIONS: '3' }
+    const argument = 'KAFKA_LISTENERS=PLAINTEXT://:19092,BROKER://:9093,CONTROLLER://:9094'
+    const container = new Container(root, settings, [...RUN, argument])
+    await withContainer(container, async () => {
+      await container.logs('Kafka Server started')
+      await works(container, 'localhost:19092')
+      const topic = await container.run('kafka-topics --bootstrap-server localhost:19092 --describe --topic orders')
+      if (!topic.includes('PartitionCount: 3')) throw new Error(topic)
+    })
+  },
+
+  'the three nodes of the Compose file': async () => {
+    const names = ['kafka-1', 'kafka-2', 'kafka-3']
+    await cluster(names, composeSettings('three-nodes.yml'), 'kafka-1:19092')
+  },
+
+  'the three pods of the Kubernetes manifest': async () => {
+    const names = [0, 1, 2].map((at) => `kafka-${at}.kafka-nodes`)
+    await cluster(names, podSettings(names), 'kafka-0.kafka-nodes:9092')
+  },
+
+  // It changes the scripts of the image, so it is the last one.
+  'Testcontainers for Node': async () => {
+    const script = '/testcontainers_start.sh'
+    const settings: Settings = {
+      ...TESTCONTAINERS,
+      KAFKA_BROKER_ID: '1',
+      KAFKA_CONFLUENT_SUPPORT_METRICS_ENABLE: 'false',
+      KAFKA_LISTENERS: 'PLAINTEXT://0.0.0.0:9093,BROKER://0.0.0.0:9092,CONTROLLER://0.0.0.0:9094',
+    }
+    const wait = `echo 'Waiting for script...'; while [ ! -f ${script} ]; do sleep 0.1; done; ${script}`
+    const container = new Container(root, settings, ['sh', '-c', wait])
+    await withContainer(container, async () => {
+      await container.logs('Waiting for script...')
+      const format = `kafka-storage format --ignore-formatted -t "${settings['CLUSTER_ID']}" -c /etc/kafka/kafka.properties`
+      copyScript(script, [
+        '#!/bin/bash',
+        'export KAFKA_ADVERTISED_LISTENERS=BROKER://localhost:9092,PLAINTEXT://localhost:9093',
+        "echo '' > /etc/confluent/docker/ensure",
+        "sed -i '/KAFKA_ZOOKEEPER_CONNECT/d' /etc/confluent/docker/configure",
+        `echo '${format}' >> /etc/confluent/docker/configure`,
+        '/etc/confluent/docker/run',
+      ])
+      await container.logs('Kafka Server started')
+      await works(container, 'localhost:9093')
+    })
+  },
+}
+
+await runChecks(checks, async () => {})

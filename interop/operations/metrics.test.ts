@@ -1,0 +1,111 @@
+// Runs every query of the Grafana dashboard and of the alert rules in `deploy`. A real Prometheus reads the metrics of a broker while clients write and read,
+// and each query must find data. The last line is `N passed, N failed`.
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { freePort } from '../../tools/free-port.mjs'
+import { nodeBinary, rootDir } from '../harness/cache.ts'
+import { type Checks, runChecks } from '../harness/checks.ts'
+import { runCommand, startChild, stopChild, until } from '../harness/process.ts'
+
+const LIMIT_MS = 60_000
+const MAIN = join(rootDir, 'packages', 'app', 'cli', 'src', 'main.ts')
+const RULES = join(rootDir, 'deploy', 'prometheus', 'alerts.yml')
+
+interface Dashboard {
+  readonly panels: readonly { readonly title: string; readonly targets?: readonly { readonly expr: string }[] }[]
+}
+
+/** The queries by their names. Grafana replaces the variables. The condition of an alert is false here, so only its left side is a query. */
+function queries(): Map<string, string> {
+  const text = readFileSync(join(rootDir, 'deploy', 'grafana', 'ottla.json'), 'utf8')
+  const found = new Map<string, string>()
+  for (const { title, targets = [] } of (JSON.parse(text) as Dashboard).panels) {
+    for (const [at, { expr }] of targets.entries()) {
+      const query = expr.replaceAll('$__rate_interval', '10s').replaceAll(/\$(topic|consumergroup)/g, '.*')
+      found.set(`${title}${at === 0 ? '' : `, query ${at + 1}`}`, query)
+    }
+  }
+  for (const [, name, expr] of readFileSync(RULES, 'utf8').matchAll(
+    /- alert: (\w+)\n +expr: (.*) (?:[<>]|!=) [\d.]+\n/g,
+  )) {
+    found.set(name!, expr!)
+  }
+  return found
+}
+
+const dir = mkdtempSync(join(tmpdir(), 'interop-metrics-'))
+const [kafkaPort, httpPort, port] = [await freePort(), await freePort(), await freePort()]
+const address = `127.0.0.1:${kafkaPort}`
+const ports = ['--kafka-port', String(kafkaPort), '--http-port', String(httpPort)]
+const broker = startChild(nodeBinary, [MAIN, 'dev', '--data', join(dir, 'data'), '--topic', 'orders:2', ...ports])
+const config = {
+  global: { scrape_interval: '1s', evaluation_interval: '1s' },
+  rule_files: [RULES],
+  scrape_configs: [{ job_name: 'ottla', static_configs: [{ targets: [`127.0.0.1:${httpPort}`] }] }],
+}
+// JSON is also YAML.
+writeFileSync(join(dir, 'prometheus.yml'), JSON.stringify(config))
+const prometheus = startChild('prometheus', [
+  `--config.file=${join(dir, 'prometheus.yml')}`,
+  `--storage.tsdb.path=${join(dir, 'prometheus')}`,
+  `--web.listen-address=127.0.0.1:${port}`,
+])
+
+async function ask<T>(path: string): Promise<T | undefined> {
+  const response = await fetch(`http://127.0.0.1:${port}/api/v1/${path}`).catch(() => null)
+  if (response?.status === 400) throw new Error(await response.text())
+  return response?.ok === true ? ((await response.json()) as { readonly data: T }).data : undefined
+}
+
+await until(
+  'the broker is ready',
+  LIMIT_MS,
+  async () => {
+    if (broker.ended()) throw new Error(broker.output())
+    const response = await fetch(`http://127.0.0.1:${httpPort}/readyz`).catch(() => null)
+    return response?.ok === true ? true : undefined
+  },
+  () => broker.output(),
+)
+const producer = startChild('kcat', ['-P', '-b', address, '-t', 'orders'])
+const writing = setInterval(() => producer.process.stdin.write('a book\n'), 50)
+const reader = startChild('kcat', ['-C', '-b', address, '-t', 'orders', '-q'])
+// This group reads some records and stops, so it falls behind.
+const group = ['kafka', 'console-consumer', '--bootstrap-server', address, '--topic', 'orders', '--group', 'billing']
+const slow = await runCommand(nodeBinary, [MAIN, ...group, '--from-beginning', '--max-messages', '3'])
+if (slow.code !== 0) throw new Error(slow.stderr)
+
+const checks: Checks = {
+  ...Object.fromEntries(
+    Array.from(queries(), ([name, query]) => [
+      `${name}: ${query}`,
+      async () =>
+        await until('the query finds data', LIMIT_MS, async () => {
+          const found = await ask<{ readonly result: readonly unknown[] }>(`query?query=${encodeURIComponent(query)}`)
+          return found !== undefined && found.result.length > 0 ? true : undefined
+        }),
+    ]),
+  ),
+
+  'Prometheus evaluates all alerts, and none fires': async () => {
+    interface Rule {
+      readonly name: string
+      readonly health: string
+      readonly state: string
+    }
+    const rules = await until('all rules are evaluated', LIMIT_MS, async () => {
+      const found = await ask<{ readonly groups: readonly { readonly rules: readonly Rule[] }[] }>('rules')
+      const all = (found?.groups ?? []).flatMap((one) => one.rules)
+      return all.length > 0 && all.every(({ health }) => health !== 'unknown') ? all : undefined
+    })
+    const wrong = rules.filter(({ health, state }) => health !== 'ok' || state === 'firing')
+    if (wrong.length > 0) throw new Error(JSON.stringify(wrong))
+  },
+}
+
+await runChecks(checks, async () => {
+  clearInterval(writing)
+  for (const child of [producer, reader, prometheus, broker]) await stopChild(child)
+  rmSync(dir, { recursive: true, force: true })
+})

@@ -1,0 +1,168 @@
+// Writes docs/compatibility.md from the results of `run.ts` and `differential/main.ts`, which must both be run against Ottla. The
+// page does not depend on the time or the machine, so equal results give an equal page.
+import { readFileSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { apiInfo } from '@ottla/protocol'
+import { interopDir, rootDir } from '../harness/cache.ts'
+import { clients } from '../harness/drivers/index.ts'
+import { allowed } from './differential/allowed.ts'
+import { kafkaJsFailed, kafkaJsPassed, notYet, onPurpose } from './known-differences.ts'
+import { scenarios } from './scenarios/index.ts'
+
+interface Cell {
+  readonly scenario: string
+  readonly client: string
+  readonly target: string
+  readonly verdict: 'pass' | 'fail' | 'impossible'
+}
+
+interface Differential {
+  readonly other: string
+  readonly missing: readonly number[]
+  readonly versions: Record<string, Record<string, { readonly equal: number; readonly different: number }>>
+}
+
+function read(name: string): unknown {
+  return JSON.parse(readFileSync(join(interopDir, 'results', name), 'utf8'))
+}
+
+const cells = (read('latest.json') as Cell[]).filter((cell) => cell.target === 'ottla')
+const differential = read('differential.json') as Differential
+if (cells.length === 0 || differential.other !== 'ottla') {
+  throw new Error('the results are not those of Ottla: run run.ts and differential/main.ts first')
+}
+
+function shown(scenario: string, client: string): string {
+  const cell = cells.find((one) => one.scenario === scenario && one.client === client)
+  return cell === undefined ? '' : { pass: 'pass', fail: '**fails**', impossible: '-' }[cell.verdict]
+}
+
+function row(columns: readonly string[]): string {
+  return `| ${columns.join(' | ')} |`
+}
+
+function matrix(): string[] {
+  const columns = clients.filter((client) => client.raw !== true)
+  const rows = scenarios.filter((scenario) => scenario.only === undefined)
+  const lines = [row(['test', ...columns.map((client) => client.name)]), row(['---', ...columns.map(() => '---')])]
+  for (const { name } of rows) lines.push(row([name, ...columns.map((client) => shown(name, client.name))]))
+  lines.push('')
+  for (const { name, about } of rows) lines.push(`- \`${name}\`: ${about}.`)
+  lines.push('', "`ottla-kafkajs` is Ottla's client in the place of KafkaJS (`ottla/kafkajs`), with the same program.")
+  lines.push('', 'Tests that a client cannot run, marked `-`:', '')
+  for (const client of columns) {
+    for (const [name, reason] of Object.entries(client.cannot)) lines.push(`- ${name} with ${client.name}: ${reason}.`)
+    const missing = ['none', 'gzip', 'snappy', 'lz4', 'zstd'].filter((codec) => !client.codecs.includes(codec))
+    if (missing.length > 0) lines.push(`- codecs with ${client.name}: it has no ${missing.join(', ')}.`)
+  }
+  return lines
+}
+
+function single(): string[] {
+  const lines = [row(['test', 'client', 'result', 'what happens']), row(['---', '---', '---', '---'])]
+  for (const { name, only, about, notOnKafka } of scenarios) {
+    const what = notOnKafka === undefined ? about : `${about}. ${notOnKafka}`
+    for (const client of only ?? []) lines.push(row([name, client, shown(name, client), what]))
+  }
+  for (const cell of cells.filter((one) => one.scenario === 'directories')) {
+    lines.push(row(['directories', cell.client, shown('directories', cell.client), exchanged(cell.client)]))
+  }
+  return lines
+}
+
+/** Describes a test of data directories. */
+function exchanged(cell: string): string {
+  if (cell.includes(' > '))
+    return 'the second server starts on the data directory of the first, reads everything and writes more; then the first does the same'
+  if (cell.startsWith('estate')) {
+    return 'Ottla keeps data of features that it does not support yet (delegation tokens), and Apache Kafka finds them again'
+  }
+  if (cell.startsWith('format'))
+    return 'kafka-storage formats a directory, at the newest and the oldest metadata version, and Ottla starts on it'
+  return 'both servers open segments from before Kafka 0.11, answer fetches from them and index them'
+}
+
+/** Prints 1, 2, 3, 4, 6 as `1-4, 6`. */
+function ranges(numbers: readonly number[]): string {
+  const parts: string[] = []
+  for (let i = 0; i < numbers.length; ) {
+    let end = i
+    while (numbers[end + 1] === (numbers[end] ?? 0) + 1) end++
+    parts.push(end === i ? `${numbers[i]}` : `${numbers[i]}-${numbers[end]}`)
+    i = end + 1
+  }
+  return parts.join(', ')
+}
+
+function apis(): string[] {
+  const lines = [
+    row(['API', 'versions in Apache Kafka', 'same answers', 'answers compared']),
+    row(['---', '---', '---', '---']),
+  ]
+  for (let key = 0; key < 100; key++) {
+    const info = apiInfo(key)
+    if (info === null || info.broker === null) continue
+    const kafka = `${info.broker.min}-${info.broker.max}`
+    const counts = Object.entries(differential.versions[info.name] ?? {})
+    const yes = counts
+      .filter(([, count]) => count.different === 0 && count.equal > 0)
+      .map(([version]) => Number(version))
+    const compared = counts.reduce((sum, [, count]) => sum + count.equal + count.different, 0)
+    if (differential.missing.includes(key)) lines.push(row([info.name, kafka, 'not served', '']))
+    else lines.push(row([info.name, kafka, yes.length === 0 ? '' : ranges(yes), compared === 0 ? '' : `${compared}`]))
+  }
+  return lines
+}
+
+const meant = allowed.map(({ request, reason }) => row([request, reason]))
+const page = [
+  '# Compatibility',
+  '',
+  'These clients and tools were tested with Ottla and with Apache Kafka 4.4.0. Both gave the same results, unless the description of a',
+  'test says why not. `interop/protocol/compatibility.ts` writes this page from the results.',
+  '',
+  '## Clients and tools',
+  '',
+  ...matrix(),
+  '',
+  '## Special tests',
+  '',
+  ...single(),
+  '',
+  "## KafkaJS's own tests",
+  '',
+  `\`interop/clients/kafkajs-suite.test.ts\` runs KafkaJS's tests of producers, consumers and admin with \`ottla/kafkajs\` in the place of KafkaJS, on one node of Apache Kafka 3.9.2. ${kafkaJsPassed} pass, and ${kafkaJsFailed.reduce((sum, [count]) => sum + count, 0)} fail:`,
+  '',
+  row(['failed', 'reason']),
+  row(['---', '---']),
+  ...kafkaJsFailed.map(([count, reason]) => row([`${count}`, reason])),
+  '',
+  '## franz-go, Flink and Spark',
+  '',
+  'These programs run against Apache Kafka and against Ottla, with commands of their own (see `interop/README.md`).',
+  '',
+  '| program | what it does |',
+  '| --- | --- |',
+  '| franz-go 1.22.4 | its own integration tests for transactions, classic groups, KIP-848 and share groups |',
+  '| Flink 2.2.1 with its Kafka connector 5.0.0 | the exactly-once sink, in a job that fails twice and starts again from its checkpoints |',
+  '| Spark 4.2.1 | the Kafka source with `read_committed`, over aborted transactions and the gaps of a compaction |',
+  '',
+  '## API versions',
+  '',
+  'The same requests went to Ottla and to Apache Kafka. "Same answers" lists the versions for which every field of every answer was equal.',
+  '',
+  ...apis(),
+  '',
+  '## Intended differences',
+  '',
+  ...(meant.length === 0 ? ['Nowhere.'] : [row(['request', 'difference']), row(['---', '---']), ...meant]),
+  '',
+  ...onPurpose.map((line) => `- ${line}`),
+  '',
+  '## What is missing',
+  '',
+  ...notYet.map((line) => `- ${line}`),
+  '',
+]
+writeFileSync(join(rootDir, 'docs', 'compatibility.md'), page.join('\n'))
+console.log('wrote docs/compatibility.md')

@@ -1,0 +1,167 @@
+// Compares permissions: users with different ACLs send the same requests of every API to Apache Kafka and to Ottla, and the errors must be equal.
+// node_modules/.bin/node interop/security/acls.test.ts [--show N]. The last line is `N equal, N different`.
+import { rmSync } from 'node:fs'
+import { isDeepStrictEqual, parseArgs } from 'node:util'
+import { brokerHandlers } from '@ottla/broker'
+import { Kafka, type NewAcl } from '@ottla/client'
+import { authenticatorOf } from '@ottla/client/sasl'
+import { NodeClock, NodeNetwork, NodeRandom, nodeCryptography } from '@ottla/io-node'
+import { PeerConnection } from '@ottla/net'
+import * as protocol from '@ottla/protocol'
+import { sleep } from '../harness/process.ts'
+import { type SecuredServer, securedKafka, securedOttla, USER } from '../harness/targets/secured.ts'
+import { REQUESTS } from './acls/requests.ts'
+
+const { values: options } = parseArgs({ options: { show: { type: 'string', default: '3' } } })
+
+type OwnAcl = Omit<NewAcl, 'principal'>
+const topic: OwnAcl = { resource: 'topic', name: 'orders', operation: 'all' }
+const group: OwnAcl = { resource: 'group', name: 'readers', operation: 'all' }
+const cluster: OwnAcl = { resource: 'cluster', name: 'kafka-cluster', operation: 'all' }
+const transaction: OwnAcl = { resource: 'transactional-id', name: 'ship', operation: 'all' }
+
+/** Each resource with each of its operations. */
+const SINGLE: readonly OwnAcl[] = [
+  ...(
+    ['all', 'read', 'write', 'create', 'delete', 'alter', 'describe', 'describe-configs', 'alter-configs'] as const
+  ).map((operation) => ({ ...topic, operation })),
+  ...(['all', 'read', 'delete', 'describe', 'describe-configs', 'alter-configs'] as const).map((operation) => ({
+    ...group,
+    operation,
+  })),
+  ...(
+    [
+      'all',
+      'create',
+      'alter',
+      'describe',
+      'cluster-action',
+      'describe-configs',
+      'alter-configs',
+      'idempotent-write',
+    ] as const
+  ).map((operation) => ({ ...cluster, operation })),
+  ...(['all', 'write', 'describe'] as const).map((operation) => ({ ...transaction, operation })),
+]
+
+/** The ACLs of each user. */
+const USERS: readonly (readonly OwnAcl[])[] = [
+  [],
+  ...SINGLE.map((acl) => [acl]),
+  // Each operation is denied to a user who may do everything else.
+  ...SINGLE.map((acl) => [topic, group, cluster, transaction, { ...acl, permission: 'deny' } as const]),
+  [{ ...topic, name: '*' }],
+  [{ ...topic, name: 'ord', pattern: 'prefixed' }],
+  [{ ...topic, host: '10.1.2.3' }],
+  [
+    { ...topic, operation: 'read' },
+    { ...group, operation: 'read' },
+  ],
+]
+
+const passwords = USERS.map((_, at) => `user_u${at}="u"`).join(' ')
+const settings = {
+  'allow.everyone.if.no.acl.found': 'false',
+  'listener.name.sasl.connections.max.reauth.ms': '0',
+  'listener.name.sasl.plain.sasl.jaas.config': `org.apache.kafka.common.security.plain.PlainLoginModule required user_alice="${USER.password}" ${passwords};`,
+}
+
+/** Keeps only the fields that depend on permissions. The order of lists has no meaning, and an empty list is like none. */
+function verdictOf(value: object): unknown {
+  if (Array.isArray(value)) return value.map((one: object) => JSON.stringify(verdictOf(one))).toSorted()
+  const kept = Object.entries(value).flatMap(([key, field]: [string, unknown]) => {
+    if (/errorCode$|AuthorizedOperations$|^(name|topic|groupId|key|user)$/i.test(key)) return [[key, field] as const]
+    const isList = Array.isArray(field) && field.length > 0 && typeof field[0] === 'object'
+    return isList ? [[key, verdictOf(field)] as const] : []
+  })
+  return Object.fromEntries(kept)
+}
+
+/** The errors about permissions in an answer, each with the names on the way to it. */
+function refusalsOf(value: object, path = ''): string[] {
+  const { name = '' } = value as { readonly name?: string }
+  return Object.entries(value).flatMap(([key, field]: [string, unknown]) => {
+    if (Array.isArray(field)) {
+      return field.flatMap((one: unknown) =>
+        typeof one === 'object' && one !== null ? refusalsOf(one, `${path}${name}/`) : [],
+      )
+    }
+    const error = /errorCode$/i.test(key) ? protocol.errorInfo(field as number).name : ''
+    return error.endsWith('AUTHORIZATION_FAILED') ? [`${path}${name} ${error}`] : []
+  })
+}
+
+const { ApiVersions, SaslHandshake, SaslAuthenticate, GetTelemetrySubscriptions, PushTelemetry } = protocol.ApiKey
+const FOR_EVERYBODY = [ApiVersions, SaslHandshake, SaslAuthenticate, GetTelemetrySubscriptions, PushTelemetry]
+const known = new Set<number>([...FOR_EVERYBODY, ...REQUESTS.map(({ type }) => type.key)])
+const forgotten = [...brokerHandlers.keys()].filter((key) => !known.has(key))
+if (forgotten.length > 0)
+  throw new Error(`add requests for the APIs ${forgotten.join(', ')} to permissions/requests.ts`)
+
+async function verdicts({ plain, sasl }: SecuredServer): Promise<unknown[][]> {
+  await using kafka = new Kafka({ brokers: [plain], logger: 'error' })
+  const admin = kafka.admin()
+  await admin.topics.create('orders')
+  // The answers about groups and transactions need the topics of the coordinators.
+  await kafka
+    .producer({ transactionalId: 'first' })
+    .transact((tx) => tx.sendOffsets({ groupId: 'readers' }, [{ topic: 'orders', partition: 0, offset: 0 }]))
+  const acls = USERS.flatMap((own, at) => own.map((acl): NewAcl => ({ ...acl, principal: `User:u${at}` })))
+  await admin.acls.create(acls)
+  // Apache Kafka answers before its broker uses the ACLs.
+  while ((await admin.acls.list()).length < new Set(acls.map((acl) => JSON.stringify(acl))).size) await sleep(100)
+  const [host, port] = sasl.split(':')
+  const world = { random: new NodeRandom(), cryptography: nodeCryptography }
+  const all: unknown[][] = []
+  for (const at of USERS.keys()) {
+    const peer = await PeerConnection.connect({
+      network: new NodeNetwork(),
+      address: { host: host!, port: Number(port) },
+      clock: new NodeClock(),
+      clientId: 'permissions',
+    })
+    await peer.apiVersions('test', '1')
+    await authenticatorOf({ mechanism: 'plain', username: `u${at}`, password: 'u' }, world)(peer)
+    const own: unknown[] = []
+    for (const { type, version, body, isOnlyRefusals = false } of REQUESTS) {
+      const answer = await peer.request(type, type.response, version, body, 20_000).catch((error: Error) => {
+        throw new Error(`${type.name} of u${at} was not answered`, { cause: error })
+      })
+      own.push(isOnlyRefusals ? refusalsOf(answer).toSorted() : verdictOf(answer))
+    }
+    peer.close()
+    all.push(own)
+  }
+  return all
+}
+
+const servers = [await securedKafka('4.4.0', { settings }), await securedOttla({ settings })] as const
+/** The number of differences for each request. */
+const shown = new Map<number, number>()
+let equal = 0
+let different = 0
+try {
+  const [theirs, ours] = [await verdicts(servers[0]), await verdicts(servers[1])]
+  for (const [user, acls] of USERS.entries()) {
+    for (const [at, { type }] of REQUESTS.entries()) {
+      const [expected, seen] = [theirs[user]![at], ours[user]![at]]
+      if (isDeepStrictEqual(expected, seen)) {
+        equal++
+        continue
+      }
+      different++
+      shown.set(at, (shown.get(at) ?? 0) + 1)
+      if (shown.get(at)! > Number(options.show)) continue
+      const rights = acls.map((acl) => `${acl.permission ?? 'allow'} ${acl.operation} ${acl.resource} ${acl.name}`)
+      console.log(`${type.name} of a user with [${rights.join(', ')}]`)
+      console.log(`  Apache Kafka ${JSON.stringify(expected)}\n  Ottla        ${JSON.stringify(seen)}`)
+    }
+  }
+} finally {
+  for (const { target } of servers) {
+    await target.stop()
+    rmSync(target.dir, { recursive: true, force: true })
+  }
+}
+console.log(`${equal} equal, ${different} different`)
+process.exitCode = different === 0 ? 0 : 1

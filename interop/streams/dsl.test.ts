@@ -1,0 +1,122 @@
+// The same topologies with Java's TopologyTestDriver 4.3.1 and with ours. Both get the same records, also late ones and deletes. The descriptions, all records
+// of output and internal topics, and the number of dropped records must be equal.
+//
+//   node interop/streams/dsl.test.ts [PART OF A NAME] [--show]
+import { execFileSync } from 'node:child_process'
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { delimiter, join } from 'node:path'
+import { parseArgs } from 'node:util'
+import { bytes, string, topic } from '@ottla/client'
+import { StreamsBuilder, type Topology } from '@ottla/streams'
+import { TopologyTestDriver } from '@ottla/streams/testing'
+import { classes, jars } from '../harness/cache.ts'
+import { Tally } from '../harness/tally.ts'
+import { tablesAndTopics } from './dsl/tables-and-topics.ts'
+import { plainTopologies, topologies } from './dsl/topologies.ts'
+
+const { values: options, positionals } = parseArgs({ options: { show: { type: 'boolean' } }, allowPositionals: true })
+
+interface Input {
+  readonly topic: string
+  readonly key: string | null
+  readonly value: string | null
+  readonly timestamp: number
+}
+
+/** Many records for few keys, with times that go forward and jump back. */
+function makeInput(): Input[] {
+  const values = ['apple', 'banana', 'cherry', 'avocado', 'fig', null]
+  const keys = ['a', 'b', 'c', 'd', 'é', null]
+  let state = 7
+  const next = (limit: number): number => {
+    state = (state * 48271) % 2147483647
+    return state % limit
+  }
+  return Array.from({ length: 200 }, (_, at) => ({
+    topic: next(5) === 0 ? 'more' : 'words',
+    key: keys[next(12) % keys.length] ?? null,
+    value: values[next(values.length)] ?? null,
+    timestamp: Math.max(0, at * 9 - (next(4) === 0 ? next(300) : 0)),
+  }))
+}
+
+function runJava(input: readonly Input[]): Map<string, string> {
+  const dir = mkdtempSync(join(tmpdir(), 'ottla-streams-'))
+  try {
+    const file = join(dir, 'input')
+    const line = (one: Input): string => [one.topic, one.key ?? '-', one.value ?? '-', one.timestamp].join('\t')
+    writeFileSync(file, input.map(line).join('\n'))
+    const path = [classes('streams-4.3.1'), jars('streams-4.3.1')].join(delimiter)
+    const output = execFileSync('java', [`-Djava.io.tmpdir=${dir}`, '-cp', path, 'Topologies', file], {
+      encoding: 'utf8',
+      stdio: ['ignore', 'pipe', 'ignore'],
+      maxBuffer: 64 << 20,
+    })
+    const parts = output.split(/^# /m).slice(1)
+    return new Map(parts.map((part) => [part.slice(0, part.indexOf('\n')), part.slice(part.indexOf('\n') + 1).trim()]))
+  } finally {
+    rmSync(dir, { recursive: true, force: true })
+  }
+}
+
+async function runOurs(topology: Topology, input: readonly Input[]): Promise<string> {
+  const lines = [topology.describe()]
+  const driver = new TopologyTestDriver(topology)
+  for (const { topic: name, key, value, timestamp } of input) {
+    if (!lines[0]!.includes(name)) continue
+    const target = driver.createInputTopic(topic(name, { key: string(), value: string() }))
+    await target.pipeInput(key, value, { timestamp, headers: { place: Buffer.from(String(timestamp)) } })
+  }
+  await driver.advanceWallClockTime(1000)
+  const hex = (value: Buffer | null): string => (value === null ? '-' : `x${value.toString('hex')}`)
+  for (const name of driver.producedTopicNames().sort()) {
+    const output = driver.createOutputTopic(topic(name, { key: bytes(), value: bytes() }))
+    for (const { key, value, timestamp, headers } of await output.readRecordsToList()) {
+      const extra = Object.entries(headers).map(([header, text]) => ` ${header}=${hex(text as Buffer)}`)
+      lines.push(`${name} ${hex(key)} ${hex(value)} ${timestamp}${extra.join('')}`)
+    }
+  }
+  return [...lines, `dropped ${driver.droppedRecords}`].join('\n')
+}
+
+/** Java writes the changelogs of `suppress` in the order of a hash table. So their lines are sorted. */
+function comparable(text: string): string {
+  const lines = text.split('\n')
+  const isUnordered = (line: string): boolean => /^test-(?:\S+-store|KTABLE-SUPPRESS\S+)-changelog /.test(line)
+  const sorted = lines.filter(isUnordered).sort()
+  return lines.map((line) => (isUnordered(line) ? sorted.shift()! : line)).join('\n')
+}
+
+function firstDifference(javaText: string, ourText: string): string | null {
+  const java = comparable(javaText)
+  const ours = comparable(ourText)
+  if (java === ours) return null
+  const other = ours.split('\n')
+  const lines = java.split('\n')
+  const at = Math.max(
+    0,
+    lines.findIndex((line, n) => line !== other[n]),
+  )
+  return `line ${at + 1}: Java has\n        ${lines[at]}\n      but Ottla has\n        ${other[at]}`
+}
+
+const input = makeInput()
+const java = runJava(input)
+const tally = new Tally()
+const built = Object.entries({ ...topologies, ...tablesAndTopics }).map(([name, build]) => {
+  const make = (): Topology => {
+    const builder = new StreamsBuilder({ value: string() })
+    build(builder)
+    return builder.build()
+  }
+  return [name, make] as const
+})
+for (const [name, make] of [...built, ...Object.entries(plainTopologies)]) {
+  if (!name.includes(positionals[0] ?? '')) continue
+  const ours = await runOurs(make(), input).catch((error: unknown) => String(error))
+  const theirs = java.get(name) ?? 'nothing'
+  tally.result(`${name}, ${theirs.split('\n').length} lines`, firstDifference(theirs, ours))
+  if (options.show === true) console.log(`${theirs}\n---\n${ours}`)
+}
+process.exitCode = tally.end()

@@ -1,0 +1,45 @@
+// Starts the four examples of streams as their READMEs say. Each must show results on its page, and end after ctrl-c.
+//
+//   node interop/streams/examples.test.ts
+import { join } from 'node:path'
+import { Kafka } from '@ottla/client'
+import { startKafka } from '@ottla/testing'
+import { freePort } from '../../tools/free-port.mjs'
+import { nodeBinary, rootDir } from '../harness/cache.ts'
+import { sleep, startChild } from '../harness/process.ts'
+import { Tally } from '../harness/tally.ts'
+
+const LIMIT_MS = 240_000
+
+await using server = await startKafka({ topics: [{ name: 'card-payments', partitions: 3 }] })
+await using kafka = new Kafka({ brokers: server.brokers })
+// The random payments of the example need half a minute until a card is suspicious.
+await kafka.producer().sendBatch(
+  'card-payments',
+  ['France', 'Japan'].map((country) => ({ key: 'stolen', value: JSON.stringify({ country, amount: 1 }) })),
+)
+
+async function check(name: string): Promise<string | null> {
+  const port = await freePort()
+  const main = join(rootDir, 'examples', name, 'main.ts')
+  const child = startChild(nodeBinary, [main, '--brokers', server.bootstrapServers, '--port', String(port)])
+  const rows = (): Promise<unknown> =>
+    fetch(`http://127.0.0.1:${port}/rows`).then(
+      (answer) => answer.json(),
+      () => [],
+    )
+  for (const end = Date.now() + LIMIT_MS; ((await rows()) as unknown[]).length === 0; await sleep(200)) {
+    if (child.ended() || Date.now() > end) {
+      child.process.kill('SIGKILL')
+      return `the page has no rows: ${child.output()}`
+    }
+  }
+  child.process.kill('SIGINT')
+  const status = await child.exited
+  return status === 0 ? null : `it ended with ${status}: ${child.output()}`
+}
+
+const tally = new Tally()
+const names = ['sales', 'fraud', 'sensors', 'recommendations']
+await Promise.all(names.map(async (name) => tally.result(name, await check(name))))
+process.exitCode = tally.end()
