@@ -12,7 +12,7 @@ import { dropOldPreview, followFlow, moveStoppedGroup, quoteGroupName, readLag }
 import { hangOneBroker } from './checks/hanging.ts'
 import { logInAndOut, securedProperties } from './checks/login.ts'
 import { watchMembers } from './checks/members.ts'
-import { markTransactions, missPartition, readPacked, searchAtFullSpeed } from './checks/messages.ts'
+import { markTransactions, missPartition, readPacked } from './checks/messages.ts'
 import { readAlerts, readAudit, readCharts } from './checks/operation.ts'
 import { followLive, readWithKeys, scrollLongList, sendBack, writeAndFind } from './checks/records.ts'
 import { readTopicSchemas, schemaLife } from './checks/schemas.ts'
@@ -320,7 +320,6 @@ await runChecks(
     'messages: Ottla: records of transactions are marked': () => markTransactions(shown.Ottla.page, bootstrap),
     'messages: Apache Kafka: records of transactions are marked': () =>
       markTransactions(shown['Apache Kafka'].page, kafka.bootstrap),
-    'messages: a slow search goes on at full speed': () => searchAtFullSpeed(shown.Ottla.page, bootstrap),
     'messages: the list and a record name a partition without a leader': async () =>
       await missPartition((await open(browser, ottla.address)).page, (brokers) =>
         startOttla(['console', '-b', brokers, '--port', '0'], /(http:\/\/\S+)/),

@@ -69,33 +69,6 @@ export async function markTransactions(page: Page, bootstrap: string): Promise<v
   await kafka.admin().topics.delete('transfers')
 }
 
-/** The only match is the oldest record. A slow search needs over a minute to get there. */
-export async function searchAtFullSpeed(page: Page, bootstrap: string): Promise<void> {
-  await using kafka = new Kafka({ brokers: [bootstrap], logger: 'error' })
-  await kafka.admin().topics.create({ name: 'haystack', partitions: 1 })
-  const producer = kafka.producer({ compression: 'none' })
-  await producer.send('haystack', { value: 'needle' })
-  const hay = Array.from({ length: 100 }, () => ({ value: 'x'.repeat(10_000) }))
-  for (let megabytes = 0; megabytes < 40; megabytes++) await producer.sendBatch('haystack', hay)
-  const writing = setInterval(() => void producer.send('haystack', { value: 'hay' }).catch(() => {}), 50)
-  try {
-    await page.goto('/topics/haystack?filter=needle')
-    await page.getByText('The search is slow').waitFor()
-    await checkAccess(page, 'a slow search')
-    await page.getByRole('link', { name: 'Full speed' }).click()
-    await page.getByText('1 match').waitFor()
-    await page.getByRole('button', { name: 'Stop', exact: true }).waitFor({ state: 'detached' })
-    const last = await page.evaluate<string>(
-      `performance.getEntriesByType('resource').findLast(({ name }) => name.includes('/records?')).name`,
-    )
-    if (!last.includes('speed=full')) throw new Error(`the page has not asked for the full speed: ${last}`)
-  } finally {
-    clearInterval(writing)
-    await producer.flush()
-    await kafka.admin().topics.delete('haystack')
-  }
-}
-
 /** `startConsole` resolves to the address of a console for these brokers. */
 export async function missPartition(
   page: Page,

@@ -1,46 +1,25 @@
-import { readFileSync, readlinkSync } from 'node:fs'
 import { Kafka } from '@ottla/client'
 import { expect, it } from 'vitest'
-import { start } from './users.test-support.ts'
+import { ADMIN, ALICE, startBroker } from './users.test-support.ts'
 
-interface Progress {
-  readonly searched: number
-  readonly isSlowed: boolean
-}
+const LIMIT = 'ottla.console.search.bytes.per.second'
 
-function commandsOfChildren(): string {
-  const children = readFileSync(`/proc/${readlinkSync('/proc/thread-self')}/children`, 'utf8').match(/\d+/g) ?? []
-  return children.map((pid) => readFileSync(`/proc/${pid}/cmdline`, 'utf8')).join('\n')
-}
+it('all users share one limit for searches', async () => {
+  const { node, http } = await startBroker({ [LIMIT]: '1', 'super.users': 'User:admin;User:alice;User:ANONYMOUS' })
+  const brokers = [`127.0.0.1:${node.addresses.get('CLIENTS')!.port}`]
+  const sasl = { mechanism: 'plain', username: 'admin', password: 'admin-secret' } as const
+  await using kafka = new Kafka({ brokers, sasl, logger: 'error' })
+  await kafka.producer().send('orders', { value: 'a book'.repeat(1000) })
+  const topic = `http://127.0.0.1:${http!.port}/api/topics/orders`
+  const get = async (path: string, headers: typeof ADMIN, signal: AbortSignal | null = null): Promise<string> =>
+    await (await fetch(`${topic}/${path}`, { headers, signal })).text()
+  // Alice's console is open and works before the limit is used up.
+  expect(await get('records/0/0', ALICE)).toContain('"size":6000')
+  expect(await get('records', ADMIN)).toContain('a book')
+  // At one byte per second, that search is paid for after more than an hour.
+  await expect(get('records', ALICE, AbortSignal.timeout(2000))).rejects.toMatchObject({ name: 'TimeoutError' })
+})
 
-it('searches the logs of its broker without fetches, and slowly while producers write unless the user wants the full speed', async () => {
-  const { node, http } = await start({ 'authorizer.class.name': '' })
-  await using kafka = new Kafka({ brokers: [`127.0.0.1:${node.addresses.get('PLAINTEXT')!.port}`], logger: 'error' })
-  const producer = kafka.producer()
-  for (let n = 0; n < 40; n++) await producer.send('orders', { value: 'a book'.repeat(1000) })
-  await producer.send('payments', { value: '12.50' })
-  const url = `http://127.0.0.1:${http!.port}`
-  const search = async (query: string): Promise<Progress[]> => {
-    const lines = await (await fetch(`${url}/api/topics/orders/records?filter=book${query}`)).text()
-    return lines
-      .trim()
-      .split('\n')
-      .map((line) => JSON.parse(line) as Progress)
-  }
-  let isWriting = true
-  const writing = (async (): Promise<void> => {
-    while (isWriting) await producer.send('payments', { value: '12.50' })
-  })()
-  const [slow, fast] = [await search(''), await search('&speed=full')]
-  isWriting = false
-  await writing
-  expect([slow, fast].map((lines) => lines.at(-1)!.searched)).toEqual([40, 40])
-  expect([slow, fast].map((lines) => lines.some(({ isSlowed }) => isSlowed))).toEqual([true, false])
-  // The slow search has started the idle process.
-  if (process.platform === 'linux') expect(commandsOfChildren()).toContain('search/worker.ts')
-  const fetches = async (): Promise<string[]> =>
-    (await (await fetch(`${url}/metrics`)).text()).match(/^\w*totalfetchrequests\w*\{topic="orders"\} [1-9].*/gim) ?? []
-  expect(await fetches()).toEqual([])
-  await fetch(`${url}/api/topics/orders/records/0/0`)
-  expect(await fetches()).not.toEqual([])
+it.each(['0', '-1', '50MB', '1.5', ''])('refuses the limit "%s"', async (value) => {
+  await expect(startBroker({ [LIMIT]: value })).rejects.toThrow(/bytes.per.second.*write a number of bytes above 0/)
 })

@@ -1,9 +1,9 @@
 /** The console of a node. Its code is loaded when the first page is opened, so that it does not delay the start. */
 import type { IncomingMessage, ServerResponse } from 'node:http'
 import type { Address, Clock, Logger, MetricRegistry } from '@ottla/base'
-import { type BrokerEvents, holdFromLeader } from '@ottla/broker'
+import type { BrokerEvents } from '@ottla/broker'
 import type { Kafka } from '@ottla/client'
-import type { Console } from '@ottla/console'
+import type { Console, SearchLimit } from '@ottla/console'
 import { MetricHistory, RecentAudit } from '@ottla/console/recorders'
 import {
   authorizerSettings,
@@ -11,6 +11,7 @@ import {
   type KafkaNode,
   type KnownUser,
   NodeRandom,
+  nodeSettingsOf,
   ownCluster,
   type RealSecurity,
   SESSION_PATH,
@@ -52,10 +53,12 @@ export class LazyConsole {
   readonly #audit = new RecentAudit()
   readonly #history: MetricHistory
   /**
-   * By `keyOf`. Each user has a console of their own, whose client logs in as this user. All sessions of the user share it, because it has a thread, a
-   * process and the limit for searches. Without a login, there is one for null.
+   * By `keyOf`. Each user has a console of their own, whose client logs in as this user. All sessions of the user share it, because it has a thread.
+   * Without a login, there is one for null.
    */
   readonly #consoles = new Map<string, UsersConsole>()
+  /** The consoles of all users share it. */
+  #searchLimit: SearchLimit | null = null
 
   constructor(options: LazyConsoleOptions) {
     this.#options = options
@@ -147,8 +150,8 @@ export class LazyConsole {
   }
 
   async #open(user: KnownUser | null, node: KafkaNode): Promise<Console> {
-    const { clock, logger, metrics, address } = this.#options
-    const [{ Console: Opened }, client, { nodeWorld }] = await Promise.all([
+    const { clock, logger, address } = this.#options
+    const [{ Console: Opened, SearchLimit: Limit }, client, { nodeWorld }] = await Promise.all([
       import('@ottla/console'),
       import('@ottla/client'),
       import('@ottla/client/internal'),
@@ -161,13 +164,14 @@ export class LazyConsole {
       const world = { ...nodeWorld({ logger: 'error' }), network: own.network }
       return new client.Kafka({ ...options, sasl: user.sasl, world })
     }
-    const written = metrics.meter({ group: 'kafka.server', type: 'BrokerTopicMetrics', name: 'MessagesInPerSec' })
+    this.#searchLimit ??= new Limit(clock, nodeSettingsOf(node.config).searchBytesPerSecond)
     return new Opened({
       connect,
       clock,
       logger: user === null ? logger : withUser(logger, user.principal),
       bootstrap,
       command: ottlaCommand(),
+      searchLimit: this.#searchLimit,
       registry: isNamed('OTTLA_REGISTRY') ? withLogin(this.registry, user) : this.registry,
       // A worker may have no login, and can read the files of its machine. So with a login, the operator must name the worker.
       worker: user === null || isNamed('OTTLA_CONNECT') ? withLogin(this.worker, user) : null,
@@ -179,8 +183,6 @@ export class LazyConsole {
         audit: this.#audit,
         auditTopic: node.config.properties.get('ottla.audit.topic') || null,
         history: this.#history,
-        writes: () => written.count,
-        read: (place, offset, maxBytes) => holdFromLeader(node.broker, place, offset, maxBytes),
         authorization: user === null ? null : basicHeader(user),
       },
     })

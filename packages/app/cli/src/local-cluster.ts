@@ -96,6 +96,7 @@ function propertiesOf(
       listeners: isController ? `${kafka},CONTROLLER://${HOST}:${controllerPorts[id - 1]!}` : kafka,
       'controller.quorum.voters': voters.join(','),
       'ottla.durability': durability,
+      'ottla.console.search.bytes.per.second': 'unlimited',
       'ottla.http.address': `${HOST}:${httpPorts[id - 1]!}`,
     },
   })

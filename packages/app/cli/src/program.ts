@@ -113,6 +113,8 @@ Keys that only Ottla has, in the same file:
   ottla.allow.remote.plaintext=true     other machines may connect, without authentication
   ottla.audit.topic=audit               a topic that gets all changes, refused requests and failed logins (default: only the log)
   ottla.http.address=127.0.0.1:8080     the console, /metrics, /healthz and /readyz (default: none)
+  ottla.console.search.bytes.per.second=50000000
+                                        the limit for all searches of the console together, or unlimited
 
 Example:
   ottla start -c server.properties --override log.retention.hours=24`,

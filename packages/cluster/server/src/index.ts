@@ -2,7 +2,7 @@ export { NodeClock, NodeNetwork, type NodeNetworkOptions, NodeRandom, nodeCrypto
 export { NodeDisk } from '@ottla/io-node/disk'
 export { type DevOptions, devProperties } from './config/dev-properties.ts'
 export { replicationAdvice } from './config/replication-advice.ts'
-export { checkServable, isLoopback, type NodeSettings, nodeSettingsOf } from './config/settings.ts'
+export { checkServable, isLoopback, type NodeSettings, nodeSettingsOf, searchLimitOf } from './config/settings.ts'
 export { clientHostOf, HttpLogin, type HttpLoginOptions, type HttpUser, SESSION_PATH } from './http/login.ts'
 export { type HttpOptions, type HttpServer, startHttp } from './http/server.ts'
 export { KafkaNode } from './kafka-node.ts'

@@ -4,6 +4,7 @@ import { NodeClock, startHttp } from '@ottla/server'
 import { type StartKafkaOptions, startKafka } from '@ottla/testing'
 import { onTestFinished } from 'vitest'
 import { Console } from './console.ts'
+import { SearchLimit } from './records/search-limit.ts'
 
 /** Serves the console of a cluster until the test ends. Resolves to its address. */
 export async function serveConsole(
@@ -23,6 +24,7 @@ export async function serveConsole(
     registry,
     worker,
     logger: silentLogger,
+    searchLimit: new SearchLimit(new NodeClock(), Infinity),
   })
   const http = await startHttp({
     host: '127.0.0.1',

@@ -13,9 +13,8 @@ import { sendPage } from './http/pages.ts'
 import type { Call } from './http/route.ts'
 import { Mover } from './moves/mover.ts'
 import { Leaders } from './records/leaders.ts'
-import { Pace } from './records/pace.ts'
+import type { SearchLimit } from './records/search-limit.ts'
 import { Volumes } from './records/volume.ts'
-import { IdleProcess } from './search/idle-process.ts'
 import { SearchThread } from './search/thread.ts'
 import { AlertLog } from './watch/alert-log.ts'
 import { Watcher } from './watch/watcher.ts'
@@ -34,6 +33,8 @@ export interface ConsoleOptions {
   readonly registry: string
   /** The URL of a worker of Kafka Connect. null: the console does not manage connectors. */
   readonly worker: string | null
+  /** All consoles of a process get the same one. */
+  readonly searchLimit: SearchLimit
   /** The person who has logged in. Missing if the console has no login. */
   readonly user?: string
   /** How this broker decides about users without a rule. Only a console inside the broker can know it. */
@@ -67,8 +68,6 @@ export class Console {
     | 'demo'
     | 'mover'
     | 'brokers'
-    | 'pace'
-    | 'readOwn'
     | 'connectWorker'
     | 'failedConnectors'
   >
@@ -81,17 +80,14 @@ export class Console {
     const watcher: Watcher = new Watcher(kafka, clock, () => alerts.update(watcher, clock.now()))
     const leaders = new Leaders(kafka, watcher.pulse)
     const connectWorker = worker === null ? null : new ConnectWorker(worker)
-    const idle = own !== undefined && process.platform === 'linux' ? new IdleProcess({ clock, logger, registry }) : null
     this.#tools = {
       kafka,
       producer: kafka.producer({ allowAutoTopicCreation: false }),
       watcher,
       alerts,
-      thread: new SearchThread(clock, registry, idle),
+      thread: new SearchThread(clock, registry),
       connectWorker,
       failedConnectors: connectWorker === null ? null : new FailedConnectors(connectWorker, clock),
-      pace: own === undefined ? null : new Pace(clock, own.writes),
-      readOwn: own?.read ?? null,
       leaders,
       volumes: new Volumes(leaders),
       demo: new Demo(connect, clock, logger),

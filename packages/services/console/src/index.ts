@@ -1,4 +1,5 @@
 export type { OpenConnection } from './api-types.ts'
 export { Console, type ConsoleOptions } from './console.ts'
 export { sendPage } from './http/pages.ts'
+export { SearchLimit } from './records/search-limit.ts'
 export { type Alert, Alerts } from './watch/alerts.ts'

@@ -50,8 +50,6 @@ export interface FoundRecords {
   readonly leftOut: readonly LeftOut[]
   /** Not null if the filter saw only the bytes of values that name a schema, so that matches may be missing. The text gives the reason for one of them. */
   readonly undecoded: string | null
-  /** True while the search is slow, so that it delays producers less. `speed=full` turns this off. */
-  readonly isSlowed: boolean
   /** A search with `after` and this text continues here. '' if nothing is left. */
   readonly next: string
 }

@@ -2,8 +2,8 @@
 import type { IncomingMessage, ServerResponse } from 'node:http'
 import { MetricRegistry } from '@ottla/base'
 import { Kafka } from '@ottla/client'
-import { Console } from '@ottla/console'
-import { lineLogger, NodeClock, startHttp } from '@ottla/server'
+import { Console, SearchLimit } from '@ottla/console'
+import { lineLogger, NodeClock, searchLimitOf, startHttp } from '@ottla/server'
 import type { Command } from 'commander'
 import { type ClusterOptions, clusterOf, withCluster, withKafka } from '../client/cluster.ts'
 import { defaultConnect } from '../connect-server.ts'
@@ -18,6 +18,7 @@ interface ConsoleOptions extends ClusterOptions {
   readonly port: number
   readonly registry?: string
   readonly connect?: string
+  readonly searchBytesPerSecond?: string
 }
 
 const HOST = '127.0.0.1'
@@ -28,6 +29,10 @@ export function webConsole(command: Command): void {
     .option('--port <port>', 'port of the console; if it is in use, the next free one from 8090 on', port, 8080)
     .option('--registry <url>', 'the schema registry (default: $OTTLA_REGISTRY, then http://127.0.0.1:8081)')
     .option('--connect <url>', 'a worker of Kafka Connect (default: $OTTLA_CONNECT, then http://127.0.0.1:8083)')
+    .option(
+      '--search-bytes-per-second <bytes>',
+      'the limit for all searches together, or unlimited (default: 50000000)',
+    )
     .addHelpText(
       'after',
       `
@@ -44,6 +49,7 @@ Example:
 const FOR_DEMO = { missingTopicTimeoutMs: 10_000 }
 
 async function show(options: ConsoleOptions): Promise<void> {
+  const bytesPerSecond = searchLimitOf('--search-bytes-per-second', options.searchBytesPerSecond)
   // A wrong address is an error now, and not only when the first page is opened.
   await withKafka(options, async () => {})
   const cluster = await clusterOf(options)
@@ -57,6 +63,7 @@ async function show(options: ConsoleOptions): Promise<void> {
     logger: lineLogger(clock, 'info', (line) => process.stderr.write(line)),
     bootstrap,
     command: ottlaCommand(),
+    searchLimit: new SearchLimit(clock, bytesPerSecond),
     registry: options.registry ?? defaultRegistry(),
     worker: options.connect ?? defaultConnect(),
     ...(login === null ? {} : { user: login.principal }),

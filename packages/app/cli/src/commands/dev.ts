@@ -31,7 +31,7 @@ export async function dev(options: DevOptions): Promise<void> {
       devProperties({
         logDir: dataDir === null ? '/kafka' : join(dataDir, 'kafka'),
         kafkaPort: options.kafkaPort,
-        config: { 'ottla.durability': options.durability },
+        config: { 'ottla.durability': options.durability, 'ottla.console.search.bytes.per.second': 'unlimited' },
       }),
     ),
     clock,

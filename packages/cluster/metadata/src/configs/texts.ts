@@ -213,6 +213,7 @@ offsets.topic.num.partitions: The number of partitions of the offsets topic; it 
 offsets.topic.replication.factor: The number of replicas of the offsets topic, which cannot be created with fewer brokers.
 offsets.topic.segment.bytes: The largest size of a segment of the offsets topic, in bytes.
 ottla.allow.remote.plaintext: Whether other machines may connect without authentication.
+ottla.console.search.bytes.per.second: The most bytes per second that all searches of the console read together, or "unlimited".
 ottla.durability: What an acknowledged record survives: "fsync" a power loss, "interval" most of one, "os" only the end of the process.
 ottla.http.address: The address (host:port) of the HTTP server for metrics and health checks.
 principal.builder.class: The Java class that makes a user's name from the credentials of a connection.

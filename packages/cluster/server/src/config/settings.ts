@@ -18,14 +18,18 @@ export interface NodeSettings {
   readonly durability: Durability
   /** `ottla.allow.remote.plaintext`: other machines may connect without authentication. */
   readonly allowRemotePlaintext: boolean
+  /** `ottla.console.search.bytes.per.second`: for all searches of the console together. `Infinity` is no limit. */
+  readonly searchBytesPerSecond: number
 }
 
+const SEARCH_LIMIT = 'ottla.console.search.bytes.per.second'
 const DURABILITIES: readonly Durability[] = ['fsync', 'interval', 'os']
 const OWN_KEYS: ReadonlySet<string> = new Set([
   'ottla.durability',
   'ottla.allow.remote.plaintext',
   'ottla.http.address',
   'ottla.audit.topic',
+  SEARCH_LIMIT,
 ])
 
 /** Throws ConfigError, also for an unknown `ottla.*` key: it is probably a typing error, and ignoring it could lose data. */
@@ -43,7 +47,16 @@ export function nodeSettingsOf(config: BrokerConfig): NodeSettings {
   if (remote !== 'true' && remote !== 'false') {
     throw ConfigError.invalid('ottla.allow.remote.plaintext', remote, 'choose true or false')
   }
-  return { durability: durability as Durability, allowRemotePlaintext: remote === 'true' }
+  const searchBytesPerSecond = searchLimitOf(SEARCH_LIMIT, config.properties.get(SEARCH_LIMIT))
+  return { durability: durability as Durability, allowRemotePlaintext: remote === 'true', searchBytesPerSecond }
+}
+
+/** Parses the console's limit for searches, in bytes per second. Throws a ConfigError about `name`. */
+export function searchLimitOf(name: string, value = '50000000'): number {
+  const trimmed = value.trim()
+  if (trimmed === 'unlimited') return Infinity
+  if (/^[1-9]\d{0,14}$/.test(trimmed)) return Number(trimmed)
+  throw ConfigError.invalid(name, value, 'write a number of bytes above 0, such as 50000000, or unlimited')
 }
 
 /** Throws ConfigError if the configuration asks for something that this release does not serve. */

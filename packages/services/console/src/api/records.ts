@@ -24,7 +24,6 @@ const SEARCH = {
   isolation:
     '`committed` returns only the records that a consumer with read_committed gets: no aborted ones, and none from the first open transaction of a partition on. Default `uncommitted`',
   limit: `The search ends after so many records. Default ${DEFAULT_LIMIT}`,
-  speed: '`full` searches as fast as possible, even if this delays the producers of a broker in the same process',
   after: 'The field `next` of an earlier answer: the search continues there',
 }
 
@@ -95,7 +94,7 @@ function search(call: Call, isWhole: boolean): AsyncGenerator<FoundRecords> {
 }
 
 async function* searchByName(call: Call, isWhole: boolean): AsyncGenerator<FoundRecords> {
-  const { kafka, clock, watcher, leaders, thread, pace, readOwn, path, query, signal } = call
+  const { kafka, clock, watcher, leaders, thread, searchLimit, path, query, signal } = call
   const topic = path['topic']!
   const filter = query.get('filter') ?? ''
   const columns = columnNames(call)
@@ -111,7 +110,6 @@ async function* searchByName(call: Call, isWhole: boolean): AsyncGenerator<Found
     throw new ApiError(400, 'INVALID_REQUEST', `\`limit\` must be from 1 to ${MAX_LIMIT}`)
   const isBackwards = start === 'newest'
   const isCommitted = wantsCommitted(call)
-  const kind = filter === '' || start === 'live' ? 'list' : 'search'
   const admin = kafka.admin()
   const options = {
     engine: kafka.engine,
@@ -125,9 +123,7 @@ async function* searchByName(call: Call, isWhole: boolean): AsyncGenerator<Found
     isWhole,
     isBackwards,
     isCommitted,
-    pace: pace === null || query.get('speed') === 'full' ? null : pace.begin(kind, signal),
-    readOwn,
-    hasLogin: call.user !== null,
+    searchLimit,
     signal,
   }
   if (start === 'live') {

@@ -6,7 +6,7 @@ import { nextBatch } from '@ottla/protocol'
 import { ApiError, type Call } from '../http/route.ts'
 import type { DeadLetterJob, FoundDeadLetters } from '../search/dead-letters.ts'
 
-export type ReadTools = Pick<Call, 'kafka' | 'thread' | 'clock' | 'signal'>
+export type ReadTools = Pick<Call, 'kafka' | 'thread' | 'searchLimit' | 'clock' | 'signal'>
 
 /** Offsets from `from` on and before `to`. */
 export interface Range {
@@ -19,7 +19,7 @@ export interface Range {
 const READ_BYTES = 512 * 1024
 const PAUSE_MS = 200
 const LANE = 'console-records'
-const NO_SEARCH = { filter: '', columns: [], isWhole: false, isGentle: false, isCommitted: true } as const
+const NO_SEARCH = { filter: '', columns: [], isWhole: false, isCommitted: true } as const
 
 /** All records that the topic has now, up to the first open transaction. */
 export async function rangesNow(kafka: Kafka, topic: string): Promise<Range[]> {
@@ -61,13 +61,18 @@ export async function* readDeadLetters(
 }
 
 /** Resolves to at least one batch, or to the offset for the next try. */
-async function committedAt({ kafka, clock, signal }: ReadTools, range: Range): Promise<FetchedBatches | number> {
+async function committedAt(
+  { kafka, searchLimit, clock, signal }: ReadTools,
+  range: Range,
+): Promise<FetchedBatches | number> {
   const { topic, partition, from, to } = range
-  signal.throwIfAborted()
   let fetched: FetchedBatches
   try {
     const options = { isCommitted: true, lane: LANE, signal }
-    fetched = await fetchBatches(kafka.engine, { topic, partition }, from, READ_BYTES, options)
+    fetched = await searchLimit.read(
+      () => fetchBatches(kafka.engine, { topic, partition }, from, READ_BYTES, options),
+      signal,
+    )
   } catch (error) {
     if (!(error instanceof KafkaError) || error.code !== 'OFFSET_OUT_OF_RANGE') throw error
     // Retention may have deleted the oldest records in the meantime.

@@ -13,7 +13,7 @@ function search(values: readonly string[], filter: string, columns: readonly str
   const builder = new BatchBuilder({})
   for (const value of values) builder.append(1, null, Buffer.from(value))
   const place = { topic: 'orders', partition: 0, from: 0, to: values.length }
-  const flags = { isCommitted: false, isWhole: false, isGentle: false }
+  const flags = { isCommitted: false, isWhole: false }
   return searchBatches({ bytes: builder.build(), outcomes: 'open', filter, columns, ...place, ...flags }, null).records
 }
 

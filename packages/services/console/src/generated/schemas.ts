@@ -3019,10 +3019,6 @@ export const schemas: Readonly<Record<string, object>> = {
         ],
         "description": "Not null if the filter saw only the bytes of values that name a schema, so that matches may be missing. The text gives the reason for one of them."
       },
-      "isSlowed": {
-        "type": "boolean",
-        "description": "True while the search is slow, so that it delays producers less. `speed=full` turns this off."
-      },
       "next": {
         "type": "string",
         "description": "A search with `after` and this text continues here. '' if nothing is left."
@@ -3036,7 +3032,6 @@ export const schemas: Readonly<Record<string, object>> = {
       "skipped",
       "leftOut",
       "undecoded",
-      "isSlowed",
       "next"
     ],
     "description": "A search answers with many of these, one in each line. The numbers are totals since the search began."

@@ -2,14 +2,13 @@
 import type { Clock, Logger } from '@ottla/base'
 import type { Kafka, Producer } from '@ottla/client'
 import type { AuthorizerSettings } from '../access/decide.ts'
-import type { OwnBroker } from '../brokers/facts.ts'
 import type { AllBrokers } from '../brokers/others.ts'
 import type { FailedConnectors } from '../connect/failed.ts'
 import type { ConnectWorker } from '../connect/worker.ts'
 import type { Demo } from '../demo/demo.ts'
 import type { Mover } from '../moves/mover.ts'
 import type { Leaders } from '../records/leaders.ts'
-import type { Pace } from '../records/pace.ts'
+import type { SearchLimit } from '../records/search-limit.ts'
 import type { Volumes } from '../records/volume.ts'
 import type { SearchThread } from '../search/thread.ts'
 import type { AlertLog } from '../watch/alert-log.ts'
@@ -21,9 +20,7 @@ export interface Call {
   readonly watcher: Watcher
   readonly alerts: AlertLog
   readonly thread: SearchThread
-  /** null if the console is not inside a broker. */
-  readonly pace: Pace | null
-  readonly readOwn: OwnBroker['read'] | null
+  readonly searchLimit: SearchLimit
   readonly leaders: Leaders
   readonly volumes: Volumes
   readonly demo: Demo

@@ -6,10 +6,10 @@ import { Leaders } from './leaders.ts'
 
 function progress(next: string): FoundRecords {
   const nothing = { records: [], searched: 0, bytes: 0, reached: null, skipped: 0, leftOut: [], undecoded: null }
-  return { ...nothing, isSlowed: true, next }
+  return { ...nothing, next }
 }
 
-it('a slowed search without a match does not end as complete if its topic was replaced', async () => {
+it('a search without a match does not end as complete if its topic was replaced', async () => {
   const { kafka } = await openConsole(['orders'])
   async function* search(): AsyncGenerator<FoundRecords> {
     yield progress('0:100')

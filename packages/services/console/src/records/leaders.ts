@@ -85,8 +85,7 @@ export class Leaders {
     }
     try {
       for await (const one of found) {
-        // Each request delays the producers. So a slowed search checks the topic only when it shows records, and at its end.
-        if (!one.isSlowed || one.records.length > 0 || one.next === '') await check()
+        await check()
         yield one
       }
     } catch (error) {

@@ -54,7 +54,6 @@ export async function* follow(
         walks.flatMap(({ leftOut }) => leftOut),
       ),
       undecoded,
-      isSlowed: walks.some(({ isSlowed }) => isSlowed),
       next: '',
     }
     await sleep(clock, PAUSE_MS)

@@ -40,8 +40,7 @@ export async function* merge(
     }
     if (isEnd) return
     // Only the half that is behind goes on. Otherwise a small partition would be searched years back while a large one is still at today.
-    // The reads of a slowed search wait for each other anyway. With one at a time, the user sees the progress after each of them.
-    const behind = open[0]!.isSlowed ? 1 : Math.min(PARALLEL, Math.ceil(open.length / 2))
+    const behind = Math.min(PARALLEL, Math.ceil(open.length / 2))
     await Promise.all(open.slice(0, behind).map((walk) => walk.read()))
   }
 }
@@ -68,11 +67,10 @@ function report(
     bytes += walk.bytes
     if (walk.next !== null) next.push(`${walk.partition}:${walk.next}`)
   }
-  const isSlowed = walks.some((walk) => walk.isSlowed && !walk.isDone)
   const leftOut = joined(
     atStart,
     walks.flatMap((walk) => walk.leftOut),
   )
   const undecoded = walks.find((walk) => walk.undecoded !== null)?.undecoded ?? null
-  return { records, searched, bytes, reached, skipped: 0, leftOut, undecoded, isSlowed, next: next.join(',') }
+  return { records, searched, bytes, reached, skipped: 0, leftOut, undecoded, next: next.join(',') }
 }

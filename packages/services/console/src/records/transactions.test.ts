@@ -1,5 +1,4 @@
 import type { Kafka, Transaction } from '@ottla/client'
-import { type Engine, fetchBatches } from '@ottla/client/internal'
 import { expect, it, onTestFinished } from 'vitest'
 import { openConsole } from '../console.test-support.ts'
 import type { FoundRecords, RecordRow } from '../record-types.ts'
@@ -48,34 +47,18 @@ function expectMarked(records: readonly RecordRow[], count: number): void {
   expect(records).toHaveLength(count)
 }
 
-function readerOf(engine: Engine): WalkOptions['readOwn'] {
-  return async (place, offset, maxBytes) => ({
-    chunks: [(await fetchBatches(engine, place, offset, maxBytes)).bytes],
-    release: () => {},
-  })
-}
-
 it('marks the records of transactions in each kind of walk', async () => {
   const { kafka } = await openConsole(ORDERS)
   await writeMixed(kafka)
   for (const isCommitted of [false, true]) {
     const end = await endOf(kafka, isCommitted ? 'committed' : 'uncommitted')
     for (const isBackwards of [false, true]) {
-      for (const readOwn of [null, readerOf(kafka.engine)]) {
-        const options = walkOptions(kafka.engine, { isCommitted, isBackwards, readOwn })
-        const walk = new PartitionWalk(options, 0, isBackwards ? end : 0, isBackwards ? 0 : end)
-        expectMarked(await walk.readAll(), isCommitted ? 25 : 68)
-        expect(walk.searched).toBe(walk.found.length)
-      }
+      const options = walkOptions(kafka.engine, { isCommitted, isBackwards })
+      const walk = new PartitionWalk(options, 0, isBackwards ? end : 0, isBackwards ? 0 : end)
+      expectMarked(await walk.readAll(), isCommitted ? 25 : 68)
+      expect(walk.searched).toBe(walk.found.length)
     }
   }
-})
-
-it('sends no fetch as long as it finds no record of a transaction', async () => {
-  const { kafka } = await openConsole(ORDERS)
-  await writeMixed(kafka)
-  const options = walkOptions({} as Engine, { readOwn: readerOf(kafka.engine), filter: 'key == none' })
-  expectMarked(await new PartitionWalk(options, 0, 0, await endOf(kafka, 'uncommitted')).readAll(), 11)
 })
 
 it('waits for a leader that does not know yet how a transaction has ended', async () => {
@@ -83,11 +66,11 @@ it('waits for a leader that does not know yet how a transaction has ended', asyn
   const transaction = await kafka.producer({ transactionalId: 'a' }).beginTransaction()
   await write(transaction, 'committed')
   let reads = 0
-  const readOwn: WalkOptions['readOwn'] = async () => {
+  const search: WalkOptions['search'] = async (job) => {
     if (++reads === 2) await transaction.commit()
-    return null
+    return await walkOptions(kafka.engine, {}).search(job)
   }
-  const walk = new PartitionWalk(walkOptions(kafka.engine, { isCommitted: true, readOwn }), 0, 0, 1)
+  const walk = new PartitionWalk(walkOptions(kafka.engine, { isCommitted: true, search }), 0, 0, 1)
   expectMarked(await walk.readAll(), 1)
 })
 

@@ -1,5 +1,4 @@
 import type { Engine } from '@ottla/client/internal'
-import { inOnePiece } from '@ottla/protocol'
 import { searchBatches } from '../search/batches.ts'
 import type { WalkOptions } from './walk.ts'
 
@@ -8,7 +7,7 @@ export function walkOptions(engine: Engine, changes: Partial<WalkOptions>): Walk
   return {
     engine,
     leaders: { guard: (_topic, _partitions, work) => work() },
-    search: (job) => Promise.resolve(searchBatches({ ...job, bytes: inOnePiece(job.bytes) }, null)),
+    search: (job) => Promise.resolve(searchBatches(job, null)),
     startOf: () => Promise.resolve(0),
     topic: 'orders',
     filter: '',
@@ -16,9 +15,7 @@ export function walkOptions(engine: Engine, changes: Partial<WalkOptions>): Walk
     isWhole: false,
     isBackwards: false,
     isCommitted: false,
-    pace: null,
-    readOwn: null,
-    hasLogin: false,
+    searchLimit: { read: (fetch) => fetch() },
     signal: new AbortController().signal,
     ...changes,
   }

@@ -2,20 +2,16 @@
 import { sleep } from '@ottla/base'
 import { KafkaError } from '@ottla/client'
 import { type Engine, type FetchedBatches, fetchBatches } from '@ottla/client/internal'
-import { lengthOf } from '@ottla/protocol'
-import type { HeldBatches, OwnBroker } from '../brokers/facts.ts'
 import type { LeftOut, RecordRow } from '../record-types.ts'
-import type { SearchResult } from '../search/batches.ts'
-import type { ChunkedJob } from '../search/messages.ts'
-import type { Outcomes } from '../search/transactions.ts'
+import type { SearchJob, SearchResult } from '../search/batches.ts'
 import { type Leaders, Unreadable } from './leaders.ts'
 import { type Batches, committedBatches } from './outcomes.ts'
-import type { PacedReads } from './pace.ts'
+import type { SearchLimit } from './search-limit.ts'
 
 export interface WalkOptions {
   readonly engine: Engine
   readonly leaders: Pick<Leaders, 'guard'>
-  readonly search: (job: ChunkedJob) => Promise<SearchResult>
+  readonly search: (job: SearchJob) => Promise<SearchResult>
   /** The oldest offset that a partition has now. */
   readonly startOf: (partition: number) => Promise<number>
   readonly topic: string
@@ -25,30 +21,13 @@ export interface WalkOptions {
   readonly isBackwards: boolean
   /** Skips the records of aborted transactions. The walk must end before the first open transaction. */
   readonly isCommitted: boolean
-  /** null if the broker is in another process, or if the user wants the full speed. */
-  readonly pace: PacedReads | null
-  /** null if the broker is in another process. */
-  readonly readOwn: OwnBroker['read'] | null
-  /** True if the user needs a permission for the topic. Only a fetch checks it. */
-  readonly hasLogin: boolean
+  readonly searchLimit: Pick<SearchLimit, 'read'>
   readonly signal: AbortSignal
-}
-
-interface Read {
-  readonly held: HeldBatches
-  /** In bytes. */
-  readonly size: number
-  readonly outcomes: Outcomes
 }
 
 /** The first read is small, so that the first records appear soon. The next ones grow. */
 const FIRST_READ_BYTES = 32 * 1024
 const MAX_READ_BYTES = 512 * 1024
-/**
- * Each read interrupts the broker in the same process, so a search makes few and large reads. A list makes smaller reads, because the main
- * thread must copy their bytes.
- */
-const GENTLE_READ_BYTES = { search: 1024 * 1024, list: 128 * 1024 }
 const FIRST_WINDOW = 16
 const MAX_GROWTH = 8
 const WINDOW_SHARE = 0.85
@@ -63,8 +42,6 @@ export class PartitionWalk {
   bytes = 0
   /** The time of the last record that was searched. */
   reached: number | null = null
-  /** True if the last read had to leave time for producers. */
-  isSlowed = false
   /** Has this partition if the walk has ended early, because it lost the leader. */
   leftOut: readonly LeftOut[] = []
   /** Why the filter saw only the bytes of a value that names a schema. */
@@ -178,17 +155,24 @@ export class PartitionWalk {
   }
 
   async #searchAt(offset: number, from: number, to: number): Promise<SearchResult> {
-    const { engine, search, topic, filter, columns, isWhole, isCommitted, pace } = this.#options
+    const { engine, search, topic, filter, columns, isWhole, isCommitted } = this.#options
     const { partition } = this
     for (;;) {
       const hasAsked = this.#hasTransactions
-      const read = (): Promise<Read> => this.#readAt(offset)
-      const { held, size, outcomes } = await (pace?.read(read) ?? read())
-      const isGentle = pace?.hasProducers() === true
-      const job = { topic, partition, from, to, filter, columns, isWhole, isCommitted, isGentle, outcomes }
-      const result = await search({ ...job, bytes: held.chunks }).finally(() => held.release())
-      this.isSlowed = isGentle
-      this.bytes += size
+      const { bytes, outcomes } = await this.#readAt(offset)
+      const result = await search({
+        topic,
+        partition,
+        from,
+        to,
+        filter,
+        columns,
+        isWhole,
+        isCommitted,
+        outcomes,
+        bytes,
+      })
+      this.bytes += bytes.length
       this.#hasTransactions = result.hasTransactions
       if (result.hasTransactions && !hasAsked) continue
       if (result.hasTransactions && isCommitted && outcomes === 'open') {
@@ -199,32 +183,20 @@ export class PartitionWalk {
       for (const [at, row] of result.records.entries()) this.#ranks.set(row, this.searched + result.ranks[at]!)
       this.searched += result.searched
       this.undecoded ??= result.undecoded
-      this.#readBytes = Math.min(isGentle ? GENTLE_READ_BYTES[pace.kind] : MAX_READ_BYTES, this.#readBytes * MAX_GROWTH)
+      this.#readBytes = Math.min(MAX_READ_BYTES, this.#readBytes * MAX_GROWTH)
       return result
     }
   }
 
-  async #readAt(offset: number): Promise<Read> {
-    const { engine, leaders, topic, signal } = this.#options
-    signal.throwIfAborted()
-    const place = { topic, partition: this.partition }
-    const fetch = (isCommitted: boolean, maxBytes = this.#readBytes): Promise<FetchedBatches> =>
-      leaders.guard(topic, [place.partition], () =>
-        fetchBatches(engine, place, offset, maxBytes, { isCommitted, lane: LANE, signal }),
+  async #readAt(offset: number): Promise<Batches> {
+    const { engine, leaders, searchLimit, topic, signal } = this.#options
+    const { partition } = this
+    const fetch = (isCommitted: boolean): Promise<FetchedBatches> =>
+      leaders.guard(topic, [partition], () =>
+        fetchBatches(engine, { topic, partition }, offset, this.#readBytes, { isCommitted, lane: LANE, signal }),
       )
-    const committed = this.#hasTransactions ? committedBatches(await fetch(true)) : null
-    if (committed !== null) return fetched(committed)
-    const { readOwn, hasLogin, pace } = this.#options
-    // With a login, only the large reads of a slowed search use the log. A fetch of one batch comes first, and throws if the user may not read the topic.
-    // Each read needs this check. Even a read that finds nothing tells the user that the filter has no match there.
-    const isLarge = this.isSlowed && pace?.kind === 'search' && this.#readBytes > FIRST_READ_BYTES
-    if (hasLogin && isLarge) await fetch(false, 1)
-    const held = readOwn === null || (hasLogin && !isLarge) ? null : await readOwn(place, offset, this.#readBytes)
-    if (held !== null) return { held, size: lengthOf(held.chunks), outcomes: 'open' }
-    return fetched({ bytes: (await fetch(false)).bytes, outcomes: 'open' })
+    const read = (isCommitted: boolean): Promise<FetchedBatches> => searchLimit.read(() => fetch(isCommitted), signal)
+    const committed = this.#hasTransactions ? committedBatches(await read(true)) : null
+    return committed ?? { bytes: (await read(false)).bytes, outcomes: 'open' }
   }
-}
-
-function fetched({ bytes, outcomes }: Batches): Read {
-  return { held: { chunks: [bytes], release: () => {} }, size: bytes.length, outcomes }
 }

@@ -26,8 +26,6 @@ export interface SearchJob {
   readonly columns: readonly string[]
   /** True for whole keys, values and headers. Otherwise the records have only the beginning. */
   readonly isWhole: boolean
-  /** True if producers write to a broker in the same process. */
-  readonly isGentle: boolean
   /** With this, the result has `deadLetters`, and `records` has only the damaged batches. */
   readonly deadLetters?: DeadLetterJob
 }
@@ -62,17 +60,9 @@ const MAX_STEPS = 250_000
 /** Limits the memory of a job. */
 const MAX_ROW_BYTES = 8 * 1024 * 1024
 const OBJECT_BYTES = 200
-/** They take about a millisecond. Each sleep has a cost, too: with one after 8 records, the 99th percentile of flushed writes rose by a fifth. */
-const RECORDS_IN_TURN = 256
-const NEVER_CHANGED = new Int32Array(new SharedArrayBuffer(4))
-
-/** Linux lets even a thread with the lowest priority finish its turn of more than a millisecond. A short sleep ends the turn. */
-function giveWay(): void {
-  Atomics.wait(NEVER_CHANGED, 0, 0, 0.02)
-}
 
 export function searchBatches(job: SearchJob, texts: SchemaTexts | null): SearchResult {
-  const { bytes, topic, partition, from, to, filter, isGentle, isCommitted, deadLetters } = job
+  const { bytes, topic, partition, from, to, filter, isCommitted, deadLetters } = job
   const buffer = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length)
   const rowIfFitting = rowMaker(job)
   const records: RecordRow[] = []
@@ -102,7 +92,6 @@ export function searchBatches(job: SearchJob, texts: SchemaTexts | null): Search
     }
     steps += 1 + raw.headerCount + ((raw.value?.length ?? 0) + (raw.key?.length ?? 0)) / 1024
     searched++
-    if (isGentle && searched % RECORDS_IN_TURN === 0) giveWay()
     if (letters !== null) {
       rowBytes += letters.add(raw)
       return true

@@ -1,10 +1,8 @@
 import { Worker } from 'node:worker_threads'
 import type { Clock, Timer } from '@ottla/base'
-import { type BytesLike, lengthOf } from '@ottla/protocol'
 import type { ValuesJob, ValuesResult } from '../records/schema-values.ts'
-import type { SearchResult } from './batches.ts'
-import type { IdleProcess } from './idle-process.ts'
-import { type Answer, type ChunkedJob, JOB_TIMEOUT_MS, MAX_HEAP_MB, type Question, WORKER_CODE } from './messages.ts'
+import type { SearchJob, SearchResult } from './batches.ts'
+import { type Answer, JOB_TIMEOUT_MS, MAX_HEAP_MB, type Question, WORKER_CODE } from './messages.ts'
 import type { RecordJob, RecordResult } from './one-record.ts'
 
 const CLOSED = 'The console has been closed'
@@ -19,23 +17,18 @@ interface Waiting {
 export class SearchThread {
   readonly #clock: Clock
   readonly #registry: string
-  readonly #idle: IdleProcess | null
   readonly #waiting = new Map<number, Waiting>()
   #worker: Worker | null = null
   #lastId = 0
   #isClosed = false
 
-  /** `idle` gets the jobs of searches that must leave time for producers. The thread does those that it cannot do. */
-  constructor(clock: Clock, registry: string, idle: IdleProcess | null) {
-    this.#idle = idle
+  constructor(clock: Clock, registry: string) {
     this.#clock = clock
     this.#registry = registry
   }
 
-  async run(job: ChunkedJob): Promise<SearchResult> {
-    // A list without a filter ends soon, so it is not worth the start of a process.
-    const result = job.isGentle && job.filter !== '' ? await this.#idle?.run(job) : null
-    return result ?? ((await this.#send({ ...job, bytes: copyOf(job.bytes) })) as SearchResult)
+  async run(job: SearchJob): Promise<SearchResult> {
+    return (await this.#send({ ...job, bytes: new Uint8Array(job.bytes) })) as SearchResult
   }
 
   async find(job: RecordJob): Promise<RecordResult> {
@@ -63,14 +56,13 @@ export class SearchThread {
 
   close(): void {
     this.#isClosed = true
-    this.#idle?.close()
     this.#stop(CLOSED)
   }
 
   #start(): Worker {
     const worker = new Worker(WORKER_CODE, { resourceLimits: { maxOldGenerationSizeMb: MAX_HEAP_MB } })
     worker.unref()
-    worker.on('message', (answer: Answer & { readonly id: number }) => {
+    worker.on('message', (answer: Answer) => {
       const waiting = this.#waiting.get(answer.id)
       if (waiting === undefined) return
       this.#waiting.delete(answer.id)
@@ -94,12 +86,4 @@ export class SearchThread {
     }
     this.#waiting.clear()
   }
-}
-
-/** Unlike `Buffer.concat`, this never takes memory from Node's shared pool. */
-function copyOf(bytes: BytesLike): Buffer {
-  const copy = Buffer.allocUnsafeSlow(lengthOf(bytes))
-  let at = 0
-  for (const chunk of Buffer.isBuffer(bytes) ? [bytes] : bytes) at += chunk.copy(copy, at)
-  return copy
 }

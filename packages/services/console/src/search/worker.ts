@@ -1,14 +1,12 @@
-/** Decompresses, decodes and filters records, so that the broker can go on meanwhile. It runs as a thread, or as a process of its own. */
-import { execFileSync } from 'node:child_process'
+/** Decompresses, decodes and filters records, so that the broker can go on meanwhile. */
 import { readlinkSync } from 'node:fs'
 import { setPriority } from 'node:os'
 import { parentPort } from 'node:worker_threads'
 import { schemaValues } from '../records/schema-values.ts'
 import { type SearchJob, type SearchResult, searchBatches } from './batches.ts'
-import type { Answer, FileQuestion, Question, Started } from './messages.ts'
+import type { Answer, Question } from './messages.ts'
 import { findRecord, type RecordJob, type RecordResult } from './one-record.ts'
 import { SchemaTexts } from './schema-texts.ts'
-import { readSharedFile } from './shared-file.ts'
 
 /** With a lower priority, a search would hardly move on a busy machine. */
 const LOW_PRIORITY = 10
@@ -24,11 +22,11 @@ async function search(job: SearchJob | RecordJob, registry: string): Promise<Sea
   return result
 }
 
-async function answerTo(job: Question['job'], registry: string): Promise<Answer> {
+async function answerTo({ id, job, registry }: Question): Promise<Answer> {
   try {
-    return { result: await ('schemaId' in job ? schemaValues(job, registry) : search(job, registry)) }
+    return { id, result: await ('schemaId' in job ? schemaValues(job, registry) : search(job, registry)) }
   } catch (error) {
-    return { error: error instanceof Error ? error.message : String(error) }
+    return { id, error: error instanceof Error ? error.message : String(error) }
   }
 }
 
@@ -42,26 +40,7 @@ function lowerPriority(): void {
   }
 }
 
-/** This comes after the start, because a start in the idle class could take minutes on a busy machine. */
-function enterIdleClass(chrt: string): Started {
-  try {
-    execFileSync(chrt, ['--idle', '--all-tasks', '--pid', '0', String(process.pid)], { stdio: 'pipe' })
-    return { problem: null }
-  } catch (error) {
-    return { problem: (error as Error).message }
-  }
-}
-
-if (parentPort === null) {
-  process.on('message', ({ job, size, registry }: FileQuestion) => {
-    void answerTo({ ...job, bytes: readSharedFile(size) }, registry).then((answer) => process.send!(answer))
-  })
-  process.on('disconnect', () => process.exit())
-  process.send!(enterIdleClass(process.argv[2]!))
-} else {
-  const port = parentPort
-  port.on('message', ({ id, job, registry }: Question) => {
-    void answerTo(job, registry).then((answer) => port.postMessage({ id, ...answer }))
-  })
-  lowerPriority()
-}
+parentPort!.on('message', (question: Question) => {
+  void answerTo(question).then((answer) => parentPort!.postMessage(answer))
+})
+lowerPriority()

@@ -35,8 +35,7 @@ export class Shelf<T extends object> {
       if (!(await this.#exists())) return entries
       const seen = new Set<string>()
       const filter = `key startsWith ${JSON.stringify(this.#prefix)} && size <= ${MAX_ENTRY_BYTES}`
-      // The topic is small, and a page waits for it. A slow search would also start the idle process.
-      const query = new URLSearchParams({ filter, speed: 'full' })
+      const query = new URLSearchParams({ filter })
       const search = { ...this.#call, path: { topic: TEAM_TOPIC }, query }
       let characters = 0
       // The newest record comes first.

@@ -199,7 +199,6 @@ function Progress({ control, isLive, file }: Omit<ListProps, 'chosen'>): VNode {
           Stop
         </button>
       )}
-      {isRunning && isFiltered && !isLive && <Speed isSlowed={search.value.isSlowed} />}
       {!isRunning && next !== '' && (
         <button class="button small" type="button" onClick={goOn}>
           {isFiltered ? 'Search on' : 'Show more'}
@@ -216,22 +215,6 @@ function Progress({ control, isLive, file }: Omit<ListProps, 'chosen'>): VNode {
         </span>
       )}
     </div>
-  )
-}
-
-/** A broker slows down the searches of its console while producers write. The user can decide otherwise. */
-function Speed({ isSlowed }: { readonly isSlowed: boolean }): VNode | null {
-  const isFull = query('speed') === 'full'
-  if (!isFull && !isSlowed) return null
-  return (
-    <>
-      <a class="button small" href={withQuery({ speed: isFull ? '' : 'full' })}>
-        {isFull ? 'Slow down' : 'Full speed'}
-      </a>
-      <span class="soft wide">
-        {isFull ? 'This search can delay producers a lot.' : 'The search is slow, so that it delays producers less.'}
-      </span>
-    </>
   )
 }
 

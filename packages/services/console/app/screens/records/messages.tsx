@@ -12,7 +12,7 @@ import { SavedFilters } from './saved-filters.tsx'
 import { useSearch } from './search.ts'
 import { VolumeChart } from './volume.tsx'
 
-const PARAMETERS = ['start', 'at', 'partition', 'filter', 'columns', 'speed', 'isolation'] as const
+const PARAMETERS = ['start', 'at', 'partition', 'filter', 'columns', 'isolation'] as const
 /** These starts need a value. */
 const PROMPTS = new Map([
   ['time', ['Choose a time', 'Enter it above, or click into the chart.']],

@@ -18,7 +18,6 @@ export interface Search {
   readonly skipped: number
   readonly leftOut: readonly LeftOut[]
   readonly undecoded: string | null
-  readonly isSlowed: boolean
   /** True if a found record belongs to a transaction. */
   readonly hasTransactions: boolean
   /** Where the search can go on. '' if nothing is left. */
@@ -47,7 +46,6 @@ const NOTHING: Search = {
   skipped: 0,
   leftOut: [],
   undecoded: null,
-  isSlowed: false,
   hasTransactions: false,
   next: '',
   error: null,
@@ -75,7 +73,7 @@ export function useSearch(path: string | null, isLive: boolean, isReading: () =>
     try {
       const limit = after === '' ? FIRST_PART : NEXT_PART
       await readLines<FoundRecords>(`${path!}&limit=${limit}&after=${after}`, { signal: mine.signal }, (found) => {
-        const { searched, reached, skipped, isSlowed, next } = found
+        const { searched, reached, skipped, next } = found
         const perSecond = (searched / Math.max(1, performance.now() - begin)) * 1000
         change({
           ...(isLive
@@ -87,7 +85,6 @@ export function useSearch(path: string | null, isLive: boolean, isReading: () =>
           skipped,
           leftOut: joined(before.leftOut, found.leftOut),
           undecoded: before.undecoded ?? found.undecoded,
-          isSlowed,
           hasTransactions: search.value.hasTransactions || found.records.some((one) => one.transaction !== undefined),
           next,
         })
