@@ -9,7 +9,7 @@ import { basename, join, relative } from 'node:path'
 import { build, type Metafile } from 'esbuild'
 import { bundleCommand, NOT_BUNDLED, TARGET } from './build/command.mjs'
 import { bundleConsole } from './build/console.mjs'
-import { copyDeclarations } from './build/declarations.ts'
+import { copyDeclarations, emitDeclarations } from './build/declarations.ts'
 import { dependencyOf, entryName, type Manifest, type Package, readPackages, root } from './build/packages.ts'
 
 /** Few programs need these packages, and npm warns everybody about their install scripts. */
@@ -30,7 +30,7 @@ async function main(): Promise<void> {
   const packages = readPackages()
   const versions = new Map(packages.flatMap(({ manifest }) => Object.entries(manifest.dependencies ?? {})))
   console.log('Writing type declarations ...')
-  emitDeclarations()
+  emitDeclarations(join(dist, 'types'))
   for (const one of packages.filter(({ folder }) => PUBLISHED.includes(folder))) {
     console.log(`Bundling ${one.manifest.name} ...`)
     const folder = await writePackage(one, packages, versions)
@@ -38,13 +38,6 @@ async function main(): Promise<void> {
     console.log(`${tarball}   in your project: npm install ${join(root, tarball)}`)
   }
   rmSync(join(dist, 'types'), { recursive: true, force: true })
-}
-
-/** Runs the compiler once for all packages. It writes into `dist/types/<folder>/src`. */
-function emitDeclarations(): void {
-  const compiler = join(root, 'node_modules', '.bin', 'tsc')
-  const done = spawnSync(compiler, ['-p', join(root, 'tools', 'build')], { stdio: 'inherit' })
-  if (done.status !== 0) throw new Error(`tsc ended with status ${done.status}; see its messages above`)
 }
 
 /** Writes the folder that `npm pack` packs, and returns its path. */

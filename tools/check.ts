@@ -27,6 +27,7 @@ const checks: readonly Step[] = [
   { name: 'lint', command: bin('.bin', 'oxlint'), args: ['--type-aware', '--quiet'] },
   { name: 'unused code', command: process.execPath, args: [bin('knip', 'bin', 'knip.js'), '--no-config-hints'] },
   { name: 'tidy', command: process.execPath, args: [join(root, 'tools', 'tidy', 'main.ts')] },
+  { name: 'public API', command: process.execPath, args: [join(root, 'tools', 'api', 'main.ts'), '--check'] },
 ]
 
 const steps: readonly Step[] = [

@@ -2,11 +2,20 @@
  * The type declarations of a published package. The compiler writes one file for each source file, and these import from other
  * packages of the workspace. A published package has all of them under `types/`, with relative imports.
  */
-import { mkdirSync, readFileSync, writeFileSync } from 'node:fs'
+import { spawnSync } from 'node:child_process'
+import { mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { dirname, join, relative } from 'node:path'
-import { entryName, type Package } from './packages.ts'
+import { entryName, type Package, root } from './packages.ts'
 
 const IMPORT = /((?:from|import\() ?')([^']+)'/g
+
+/** Writes the declarations of all packages into `<to>/<folder>/src`, without members that are marked as internal. */
+export function emitDeclarations(to: string): void {
+  rmSync(to, { recursive: true, force: true })
+  const compiler = join(root, 'node_modules', '.bin', 'tsc')
+  const done = spawnSync(compiler, ['-p', join(root, 'tools', 'build'), '--outDir', to], { stdio: 'inherit' })
+  if (done.status !== 0) throw new Error(`tsc ended with status ${done.status}; see its messages above`)
+}
 
 /**
  * Copies all declarations that the package in `folder` needs from `emitted` (`<folder>/src/**.d.ts`) to `to/types`. Writes

@@ -60,9 +60,9 @@ export function exitCodeOf(error: unknown): number {
   if (error instanceof CliError) return error.exitCode
   const { name, code } = error as { readonly name?: unknown; readonly code?: unknown }
   if (name === 'SchemaError') {
-    const { status, canPass } = error as SchemaError
+    const { status, retriable } = error as SchemaError
     if (status !== null) return exitCodeOfStatus(status)
-    return canPass ? 7 : 1
+    return retriable ? 7 : 1
   }
   if (name !== 'KafkaError' || typeof code !== 'string') return 1
   return EXIT_CODES.find(([pattern]) => pattern.test(code))?.[1] ?? 1

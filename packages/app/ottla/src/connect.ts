@@ -1,6 +1,7 @@
 /** For your own connectors. docs/connectors.md explains how to write one. */
 export {
   boolean,
+  type Connector,
   className,
   double,
   int,
@@ -8,7 +9,12 @@ export {
   long,
   password,
   RetriableError,
+  type SinkContext,
+  type SinkRecord,
+  type SinkTask,
+  type SourceContext,
+  type SourceRecord,
   sinkConnector,
   sourceConnector,
-  text,
+  string,
 } from '@ottla/connect'

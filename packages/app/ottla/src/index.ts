@@ -1,16 +1,8 @@
-/** A node inside a program: `KafkaNode` over any clock, disk and network; `startKafka` in `ottla/testing` over memory. */
-
+/** The same as `ottla/testing`. The client, Streams and the other parts have their own entry points. */
 export {
-  createTopics,
-  devProperties,
-  KafkaNode,
-  type KafkaNodeOptions,
-  lineLogger,
-  NodeClock,
-  NodeDisk,
-  NodeNetwork,
-  NodeRandom,
-  type NodeWorld,
+  type RunningBroker,
+  type RunningKafka,
+  type StartKafkaOptions,
+  startKafka,
   type TopicSpec,
-} from '@ottla/server'
-export { type RunningBroker, type RunningKafka, type StartKafkaOptions, startKafka } from '@ottla/testing'
+} from '@ottla/testing'

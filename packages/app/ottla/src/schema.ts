@@ -1,2 +1,10 @@
 /** Typed topics with Avro, JSON Schema or Protobuf: `import { avro } from 'ottla/schema'`. */
-export * from '@ottla/schema/serdes'
+export {
+  type AvroValue,
+  avro,
+  json,
+  protobuf,
+  SchemaError,
+  type SchemaSerde,
+  type SerdeOptions,
+} from '@ottla/schema/serdes'

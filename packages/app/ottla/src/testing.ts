@@ -1,1 +1,8 @@
-export { type RunningBroker, type RunningKafka, type StartKafkaOptions, startKafka } from '@ottla/testing'
+/** Real brokers inside a test: `import { startKafka } from 'ottla/testing'`. */
+export {
+  type RunningBroker,
+  type RunningKafka,
+  type StartKafkaOptions,
+  startKafka,
+  type TopicSpec,
+} from '@ottla/testing'

@@ -1,8 +1,15 @@
 /** Starts real brokers in a test. Only their disks are simulated: they keep the data in memory. The brokers listen on free loopback ports. */
-import { type Logger, type MetricRegistry, silentLogger } from '@ottla/base'
-import { createTopics, devProperties, type KafkaNode, lineLogger, type NodeClock, type TopicSpec } from '@ottla/server'
+import { type Logger, type MetricReader, silentLogger } from '@ottla/base'
+import { createTopics, devProperties, type KafkaNode, lineLogger, type NodeClock } from '@ottla/server'
 import { type RunningBroker, TestBroker } from './test-broker.ts'
 import { TestCluster } from './test-cluster.ts'
+
+/** A topic to create. */
+export interface TopicSpec {
+  readonly name: string
+  /** Default: `num.partitions`. */
+  readonly partitions?: number
+}
 
 export interface StartKafkaOptions {
   /** How many brokers. With three or more, each partition has three copies. Default: 1. */
@@ -27,9 +34,10 @@ export interface RunningKafka extends AsyncDisposable {
   readonly host: string
   readonly port: number
   readonly clusterId: string
-  /** The first broker, and its metrics. */
+  /** @internal The first broker. */
   readonly node: KafkaNode
-  readonly metrics: MetricRegistry
+  /** The metrics of the first broker, with Kafka's names. */
+  readonly metrics: MetricReader
   /** One broker, by its id: 1, 2, 3, ... To kill it and to start it again. */
   broker(id: number): RunningBroker
   /** Creates topics. Resolves when clients can see them. */
@@ -38,7 +46,10 @@ export interface RunningKafka extends AsyncDisposable {
   stop(): Promise<void>
 }
 
-/** Resolves when all brokers serve clients and the topics exist. */
+/**
+ * Starts real brokers in this process, with their data in memory. Resolves when all of them serve clients and the
+ * topics exist. Rejects if a value of `config` is wrong, if `port` is in use, or if a topic cannot be created.
+ */
 export async function startKafka(options: StartKafkaOptions = {}): Promise<RunningKafka> {
   const { brokers: count = 1, topics = [], config = {}, port = 0, log } = options
   if (!Number.isInteger(count) || count < 1) throw new Error(`brokers: ${count}. Use a whole number from 1 on`)

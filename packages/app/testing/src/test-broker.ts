@@ -1,5 +1,5 @@
 /** One broker of a test. It can be killed, and starts again with its data, because its disk is in memory. */
-import { type Logger, MetricRegistry, type Network } from '@ottla/base'
+import { type Logger, type MetricReader, MetricRegistry, type Network } from '@ottla/base'
 import { MemoryDisk, ProcessNetwork, type SimHost } from '@ottla/io-sim'
 import { BrokerConfig } from '@ottla/metadata'
 import { KafkaNode, NodeClock, NodeNetwork, NodeRandom } from '@ottla/server'
@@ -10,10 +10,10 @@ export interface RunningBroker {
   /** `127.0.0.1:port`, also after a restart. */
   readonly address: string
   readonly isRunning: boolean
-  /** Throws an error if the broker does not run. */
+  /** @internal Throws an error if the broker does not run. */
   readonly node: KafkaNode
   /** The metrics of this run of the broker, under Kafka's names. Throws an error if the broker does not run. */
-  readonly metrics: MetricRegistry
+  readonly metrics: MetricReader
   /** Ends the broker as `kill -9` does. Resolves when the other brokers have new leaders for its partitions. */
   kill(): Promise<void>
   /** Ends the broker as SIGTERM does: the other brokers take over first. */

@@ -1,4 +1,5 @@
 /** The public API of the client. `internal.ts` has what only other packages of Ottla may use. */
+export type { Logger, LogLevel } from '@ottla/base'
 export type { Acl, NewAcl } from './admin/acls.ts'
 export { Admin } from './admin/admin.ts'
 export type { ClusterDescription, Feature, LogDirectory, Quorum, QuorumReplica } from './admin/cluster.ts'
@@ -18,8 +19,9 @@ export type { ActiveProducer, ListedTransaction, TransactionDescription } from '
 export type { NewPassword, ScramCredential, ScramUser } from './admin/users.ts'
 export type { RecordBatch } from './consumer/batch.ts'
 export { type Assignment, Consumer } from './consumer/consumer.ts'
-export type { GroupMemberInfo, MemberShare, PartitionAssignor } from './consumer/group/assignor.ts'
+export type { GroupMemberInfo, MemberAssignment, PartitionAssignor } from './consumer/group/assignor.ts'
 export type { OffsetAndMetadata } from './consumer/group/group-offsets.ts'
+export type { ConsumerGroupMetadata } from './consumer/group/membership.ts'
 export type { AssignorName, GroupOptions } from './consumer/group/options.ts'
 export type { ConsumerLag } from './consumer/lag.ts'
 export type { ConsumerOptions, FetchOptions, RecordOf, StartOffset, Subscription } from './consumer/options.ts'
@@ -46,11 +48,11 @@ export type {
   ScramOptions,
 } from './sasl/options.ts'
 export {
+  type AcknowledgeType,
   ShareConsumer,
   type ShareConsumerOptions,
   type SharedRecord,
   type ShareRunOptions,
-  type ShareVerdict,
 } from './share/share-consumer.ts'
 export { bytes, type Encoded, json, type Serde, type SerdeContext, string, type Topic, topic } from './topic.ts'
 export type { ClientWorld } from './world.ts'

@@ -1,10 +1,11 @@
 import type { Logger, LogLevel } from '@ottla/base'
+import type { ConnectionOptions as TlsOptions } from '@ottla/io-node'
 import { Admin } from './admin/admin.ts'
 import { Consumer } from './consumer/consumer.ts'
 import type { ConsumerOptions, RecordOf, Subscription } from './consumer/options.ts'
 import { Engine } from './engine/engine.ts'
-import type { EngineOptions } from './engine/options.ts'
-import { type NodeWorldOptions, nodeWorld } from './node-world.ts'
+import type { ConnectionOptions } from './engine/options.ts'
+import { nodeWorld } from './node-world.ts'
 import type { ProducerOptions } from './producer/options.ts'
 import { Producer } from './producer/producer.ts'
 import { authenticatorOf } from './sasl/authenticate.ts'
@@ -12,16 +13,16 @@ import type { SaslOptions } from './sasl/options.ts'
 import { ShareConsumer, type ShareConsumerOptions } from './share/share-consumer.ts'
 import type { ClientWorld } from './world.ts'
 
-export interface KafkaOptions extends Omit<EngineOptions, 'authenticate'> {
+export interface KafkaOptions extends ConnectionOptions {
   /**
    * Uses TLS for the connections to brokers. The value is true, or options for Node's `tls.connect`: for example `ca` for your own certificate
    * authority, or `cert` and `key` for a client certificate.
    */
-  readonly tls?: NodeWorldOptions['tls']
+  readonly tls?: boolean | TlsOptions
   readonly sasl?: SaslOptions
   /** Your own logger, or a level. With a level, the client logs to stderr. Default: `warn`. */
   readonly logger?: Logger | LogLevel
-  /** The clock, random numbers and network for this client. By default, it uses those of the process. */
+  /** @internal The clock, random numbers and network for this client. By default, it uses those of the process. */
   readonly world?: ClientWorld
 }
 
@@ -32,7 +33,7 @@ export interface KafkaOptions extends Omit<EngineOptions, 'authenticate'> {
  *     await kafka.producer().send('orders', { key: 'a', value: 'hello' })
  */
 export class Kafka {
-  /** For code that sends its own requests. */
+  /** @internal For other packages of Ottla that send their own requests. */
   readonly engine: Engine
   readonly #producers = new Set<Producer>()
   readonly #consumers = new Set<{ close(): Promise<void> }>()
@@ -44,6 +45,10 @@ export class Kafka {
     this.engine = new Engine({ ...engineOptions, ...authenticate }, chosen)
   }
 
+  /**
+   * Creates a producer. Its records are idempotent and keep their order in each partition. Throws a KafkaError
+   * INVALID_ARGUMENT if the options contradict each other.
+   */
   producer(options: ProducerOptions = {}): Producer {
     const producer = new Producer(this.engine, options)
     this.#producers.add(producer)
@@ -59,11 +64,15 @@ export class Kafka {
     return consumer
   }
 
+  /** Returns the Admin API. It uses the connections of this client, so you do not close it. */
   admin(): Admin {
     return new Admin(this.engine)
   }
 
-  /** Creates a consumer. The types of its records depend on `topics`. */
+  /**
+   * Creates a consumer. The types of its records depend on `topics`. Throws a KafkaError INVALID_ARGUMENT if an option
+   * is wrong, for example an empty `groupId`.
+   */
   consumer<const S extends Subscription = string>(options: ConsumerOptions<S> = {}): Consumer<RecordOf<S>> {
     const consumer = new Consumer<RecordOf<S>>(this.engine, options, () => this.#consumers.delete(consumer))
     this.#consumers.add(consumer)

@@ -17,6 +17,7 @@ export interface SerdeContext {
 
 /** Converts values to bytes and back. It is never called for null. */
 export interface Serde<T> {
+  /** Returns the bytes of a key or value. If it throws, `send` rejects with the same error. */
   serialize(value: T, context: SerdeContext): Encoded | Promise<Encoded>
   /** `bytes` may be a part of a larger buffer that is used again later. So copy the bytes if you keep them. */
   deserialize(bytes: Buffer, context: SerdeContext): T | Promise<T>

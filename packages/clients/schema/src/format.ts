@@ -5,15 +5,15 @@ export class SchemaError extends Error {
   readonly status: number | null
 
   /** True if a registry is away or busy, so that a later attempt may work. */
-  readonly canPass: boolean
+  readonly retriable: boolean
 
   /** The words of the registry, if it has refused. Otherwise the message. */
   readonly reason: string
 
-  constructor(message: string, status: number | null = null, canPass = false, reason: string = message) {
+  constructor(message: string, status: number | null = null, retriable = false, reason: string = message) {
     super(message)
     this.reason = reason
-    this.canPass = canPass
+    this.retriable = retriable
     this.status = status
   }
 }

@@ -11,9 +11,9 @@ export type { GlobalKTable } from './dsl/global-table.ts'
 export type { KGroupedStream } from './dsl/grouped-stream.ts'
 export type { KGroupedTable } from './dsl/grouped-table.ts'
 export type {
-  FormOptions,
   GlobalTableOptions,
   KeyOptions,
+  KeyValueOptions,
   PrintOptions,
   RepartitionOptions,
   SinkOptions,

@@ -36,14 +36,17 @@ export interface ProcessingContext<K, V> {
   schedule(intervalMs: number, type: PunctuationType, punctuator: (timestamp: number) => Awaitable<void>): Cancellable
   /** The time of the newest record of this task. -1 before the first one. */
   currentStreamTimeMs(): number
+  /** The wall-clock time, in ms since 1970. */
   currentSystemTimeMs(): number
 }
 
 /** The state of a processor. A key without a value has the value null. */
 export interface ProcessorStore<K, V> {
+  /** Returns the value of a key, or null. */
   get(key: K): V | null
   /** `value` null deletes the key. */
   put(key: K, value: V | null): void
+  /** Deletes a key. Nothing happens if it is missing. */
   delete(key: K): void
   /** All keys with their values, in the order of the keys' bytes. */
   all(): Iterable<readonly [K, V]>

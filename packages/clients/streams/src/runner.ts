@@ -54,6 +54,7 @@ export class TopologyRunner {
     for (const topic of this.#task.topics) this.#inputOf(topic)
   }
 
+  /** Returns the counters of this runner since its start. */
   metrics(): Readonly<StreamsMetrics> {
     return { ...this.#metrics }
   }
@@ -63,7 +64,10 @@ export class TopologyRunner {
     return this.#globals.has(topic) || this.#task.reads(topic)
   }
 
-  /** Resolves when all steps have processed the record. Wait for that before the next call. Rejects with a `ProcessingError` if a step fails. */
+  /**
+   * Resolves when all steps have processed the record. Wait for that before the next call. Rejects with a
+   * `ProcessingError` if a step fails. Rejects with StreamsError if the topology does not read the topic.
+   */
   async process(topic: string, record: RawRecord): Promise<void> {
     if (!this.reads(topic)) throw new StreamsError(`the topology does not read the topic "${topic}"`)
     this.#enqueue(topic, record)
@@ -77,7 +81,7 @@ export class TopologyRunner {
     await this.#work()
   }
 
-  /** Returns a store by its name, to look at its state. */
+  /** Returns a store by its name, to look at its state. Throws StreamsError if there is none. */
   store<S extends StateStore>(name: string): S {
     const store = this.#task.stores.get(name) ?? this.#globalStores.get(name)
     if (store !== undefined) return store as S

@@ -4,7 +4,7 @@ import { isPromise } from './runtime/ordered-calls.ts'
 import type { Windowed } from './windows.ts'
 
 /** A key or value of unknown type in a topic. */
-export interface Form<K, V> {
+export interface KeyValueSerdes<K, V> {
   readonly key: Serde<K>
   readonly value: Serde<V>
 }
@@ -80,6 +80,10 @@ export class WindowedSerde<K> implements Serde<Windowed<K>> {
   }
 }
 
+/**
+ * The serde of keys with a time window, as Java's `TimeWindowedSerde`. The bytes have only the start of the window, so
+ * it needs `sizeMs`.
+ */
 export function windowed<K>(key: Serde<K>, options: { readonly sizeMs: number }): Serde<Windowed<K>> {
   return new WindowedSerde(key, options.sizeMs)
 }
@@ -109,6 +113,7 @@ export class SessionWindowedSerde<K> implements Serde<Windowed<K>> {
   }
 }
 
+/** The serde of keys with a session window, as Java's `SessionWindowedSerde`. */
 export function sessionWindowed<K>(key: Serde<K>): Serde<Windowed<K>> {
   return new SessionWindowedSerde(key)
 }

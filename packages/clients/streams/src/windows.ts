@@ -29,6 +29,10 @@ export class TimeWindows {
   readonly advanceMs: number
   readonly graceMs: number
 
+  /**
+   * Throws StreamsError if `sizeMs` is not positive, `advanceMs` is not between 1 and `sizeMs`, or `graceMs` is
+   * negative.
+   */
   constructor({ sizeMs, advanceMs = sizeMs, graceMs = 0 }: TimeWindowsOptions) {
     if (!(sizeMs > 0)) throw new StreamsError(`the size of a window is ${sizeMs} ms: it must be more than 0`)
     if (!(advanceMs > 0 && advanceMs <= sizeMs)) {
@@ -64,6 +68,7 @@ export class UnlimitedWindows extends TimeWindows {
     this.startMs = startMs
   }
 
+  /** The one window, or none for a time before `startMs`. */
   override windowsFor(timestamp: number): Window[] {
     return timestamp < this.startMs ? [] : [{ start: this.startMs, end: Number.MAX_SAFE_INTEGER }]
   }
@@ -81,6 +86,7 @@ export class SlidingWindows {
   readonly timeDifferenceMs: number
   readonly graceMs: number
 
+  /** Throws StreamsError if a time is negative. */
   constructor({ timeDifferenceMs, graceMs = 0 }: SlidingWindowsOptions) {
     if (!(timeDifferenceMs >= 0)) {
       throw new StreamsError(`the time difference of a window is ${timeDifferenceMs} ms: it must not be negative`)
@@ -103,6 +109,7 @@ export class SessionWindows {
   readonly gapMs: number
   readonly graceMs: number
 
+  /** Throws StreamsError if a time is negative. */
   constructor({ gapMs, graceMs = 0 }: SessionWindowsOptions) {
     if (!(gapMs >= 0)) throw new StreamsError(`the gap between sessions is ${gapMs} ms: it must not be negative`)
     if (!(graceMs >= 0)) throw new StreamsError(`the grace of a session is ${graceMs} ms: it must not be negative`)
@@ -126,6 +133,7 @@ export class JoinWindows {
   readonly afterMs: number
   readonly graceMs: number
 
+  /** Throws StreamsError if `graceMs`, or the sum of `beforeMs` and `afterMs`, is negative. */
   constructor({ beforeMs, afterMs = beforeMs, graceMs = 0 }: JoinWindowsOptions) {
     if (!(beforeMs + afterMs >= 0)) throw new StreamsError('the sum of `beforeMs` and `afterMs` must not be negative')
     if (!(graceMs >= 0)) throw new StreamsError(`the grace of a join is ${graceMs} ms: it must not be negative`)

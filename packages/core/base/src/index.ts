@@ -26,6 +26,7 @@ export {
   type HistogramSummary,
   type Meter,
   type MetricId,
+  type MetricReader,
   MetricRegistry,
   type MetricSample,
   type Metrics,

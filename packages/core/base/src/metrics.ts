@@ -30,8 +30,16 @@ export interface Histogram {
   record(value: number): void
 }
 
+/** Reads metrics by Kafka's names. */
+export interface MetricReader {
+  /** The current value of one meter, gauge or histogram. null if there is none with this id. */
+  sample(id: MetricId): MetricSample | null
+  /** The current values. A meter gives its count, a histogram its count, mean, maximum and quantiles. */
+  samples(): Iterable<MetricSample>
+}
+
 /** All metrics of one process, in the order of registration. */
-export class MetricRegistry implements Metrics {
+export class MetricRegistry implements Metrics, MetricReader {
   readonly #meters = new Map<string, { id: MetricId; meter: CountingMeter }>()
   readonly #gauges = new Map<string, { id: MetricId; read: () => number }>()
   readonly #histograms = new Map<string, { id: MetricId; histogram: ReservoirHistogram }>()
@@ -101,7 +109,6 @@ export class MetricRegistry implements Metrics {
     if (keys?.size === 0) this.#byTopic.delete(topic)
   }
 
-  /** The current value of one meter, gauge or histogram. null if there is none with this id. */
   sample(id: MetricId): MetricSample | null {
     const key = keyOf(id)
     const meter = this.#meters.get(key)?.meter
@@ -113,7 +120,6 @@ export class MetricRegistry implements Metrics {
     return { id, kind: 'histogram', value: histogram.count, summary: histogram.summary() }
   }
 
-  /** The current values. A meter gives its count, a histogram its count, mean, maximum and quantiles. */
   *samples(): Generator<MetricSample> {
     for (const { id, meter } of this.#meters.values()) yield { id, kind: 'meter', value: meter.count }
     for (const { id, read } of this.#gauges.values()) yield { id, kind: 'gauge', value: read() }

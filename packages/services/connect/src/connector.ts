@@ -33,7 +33,7 @@ export interface TaskContext<D extends ConfigDef> {
   readonly signal: AbortSignal
   readonly logger: Logger
   /** Shows in the status of the task why it waits for the other system. null: it works again. */
-  readonly waits: (reason: string | null) => void
+  readonly reportRetry: (reason: string | null) => void
 }
 
 export interface SourceContext<D extends ConfigDef> extends TaskContext<D> {
@@ -60,7 +60,7 @@ interface ConnectorBase<D extends ConfigDef> {
 export interface SourceConnector<D extends ConfigDef = ConfigDef> extends ConnectorBase<D> {
   readonly type: 'source'
   /** Divides the work. Each result replaces settings of one task. Default: one task. */
-  readonly divide?: (config: Config<D>, maxTasks: number) => readonly Props[] | Promise<readonly Props[]>
+  readonly taskConfigs?: (config: Config<D>, maxTasks: number) => readonly Props[] | Promise<readonly Props[]>
   /**
    * Reads records, one at a time or many. The worker asks for the next ones when it has sent most of the earlier ones. The task ends without an
    * error if this function returns.
@@ -106,7 +106,8 @@ export interface SinkTask {
   /**
    * Another task gets these partitions, and reads them from the committed offsets on. A sink that stores records later must drop those that it still has.
    */
-  forget?(partitions: readonly Omit<TopicOffset, 'offset'>[]): void
+  onPartitionsRevoked?(partitions: readonly Omit<TopicOffset, 'offset'>[]): void
+  /** Called once when the task stops. Close connections here. */
   close?(): void | Promise<void>
 }
 

@@ -1,8 +1,10 @@
-export { boolean, className, double, int, list, long, password, text } from './config/key.ts'
+export { boolean, className, double, int, list, long, password, string } from './config/key.ts'
 export {
   type Connector,
+  type SinkContext,
   type SinkRecord,
   type SinkTask,
+  type SourceContext,
   type SourceRecord,
   sinkConnector,
   sourceConnector,

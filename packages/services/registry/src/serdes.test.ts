@@ -93,7 +93,7 @@ describe('typed topics with schemas', () => {
   })
 
   it('name the schema in a header, so that the value has no prefix', async () => {
-    const value = avro('"string"', { registry, nameIn: 'header' }) as Serde<string>
+    const value = avro('"string"', { registry, schemaIdLocation: 'header' }) as Serde<string>
     const plain: Serde<string> = { serialize: (text) => text, deserialize: (bytes) => bytes.toString('latin1') }
     expect(await exchange('header', 'hello', value, plain)).toBe('\nhello')
     expect(await exchange('header', 'hello', value, value)).toBe('hello')

@@ -47,21 +47,29 @@ export interface Acl {
 /** Defaults: `pattern` is literal, `host` is `*` and `permission` is allow. */
 export type NewAcl = Pick<Acl, 'resource' | 'name' | 'principal' | 'operation'> & Partial<Acl>
 
+/** `admin.acls`: the permissions of users (KIP-140). */
 export class Acls {
   readonly #engine: Engine
 
+  /** @internal */
   constructor(engine: Engine) {
     this.#engine = engine
   }
 
-  /** Returns all ACLs with the values in `filter`. */
+  /**
+   * Returns all ACLs with the values in `filter`. Throws a KafkaError, for example SECURITY_DISABLED if the cluster has
+   * no authorizer.
+   */
   async list(filter: Partial<Acl> = {}, options: AdminCallOptions = {}): Promise<Acl[]> {
     const type = DescribeAclsRequestType
     const answer = await this.#engine.call(type, type.create(filterOf(filter)), anyBroker, options)
     return answer.resources.flatMap((resource) => resource.acls.map((acl) => aclOf({ ...resource, ...acl })))
   }
 
-  /** Throws PartialError. */
+  /**
+   * Creates ACLs, and returns them with their defaults. Throws PartialError, for example with SECURITY_DISABLED if the
+   * cluster has no authorizer.
+   */
   async create(acls: OneOrMany<NewAcl>, options: AdminCallOptions = {}): Promise<Acl[]> {
     const wanted = many(acls).map((acl): Acl => ({ pattern: 'literal', host: '*', permission: 'allow', ...acl }))
     const type = CreateAclsRequestType
@@ -85,7 +93,10 @@ export class Acls {
     return outcomes.settle()
   }
 
-  /** Deletes all ACLs with the values in `filter`, and returns them. `{}` deletes every ACL of the cluster. */
+  /**
+   * Deletes all ACLs with the values in `filter`, and returns them. `{}` deletes every ACL of the cluster. Throws a
+   * KafkaError, for example SECURITY_DISABLED if the cluster has no authorizer.
+   */
   async delete(filter: Partial<Acl>, options: AdminCallOptions = {}): Promise<Acl[]> {
     const type = DeleteAclsRequestType
     const body = type.create({ filters: [filterOf(filter)] })

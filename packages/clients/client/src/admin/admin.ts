@@ -12,10 +12,11 @@ import { Transactions } from './transactions.ts'
 import { Users } from './users.ts'
 
 /**
- * Shows and changes topics, configs, groups and so on. It uses the connections of its `Kafka`, so you do not have to close it.
+ * Reads and changes the topics, groups and settings of a cluster. `kafka.admin()` returns it.
  *
- * A call for several items throws a `PartialError` if one of them has failed. The error also has the results of the other items.
- * `partial(...)` returns both and does not throw.
+ * Every call retries for `totalTimeoutMs`, and can then reject with a KafkaError such as REQUEST_TIMED_OUT or
+ * NETWORK_EXCEPTION. UNSUPPORTED_VERSION means that the brokers are too old for the call. Each method names its further
+ * errors.
  */
 export class Admin {
   readonly topics: Topics
@@ -30,6 +31,7 @@ export class Admin {
   readonly users: Users
   readonly tokens: Tokens
 
+  /** @internal */
   constructor(engine: Engine) {
     this.topics = new Topics(engine)
     this.configs = new Configs(engine)

@@ -71,13 +71,16 @@ export interface LogDirectory {
   })[]
 }
 
+/** `admin.cluster`: brokers, features, the KRaft quorum and log directories. */
 export class Cluster {
   readonly #engine: Engine
 
+  /** @internal */
   constructor(engine: Engine) {
     this.#engine = engine
   }
 
+  /** Returns the id of the cluster and its brokers. */
   async describe(options: AdminCallOptions = {}): Promise<ClusterDescription> {
     const type = DescribeClusterRequestType
     const body = (version: number): DescribeClusterRequest => type.create({ includeFencedBrokers: version >= 2 })
@@ -123,7 +126,10 @@ export class Cluster {
       .sort((a, b) => (a.name < b.name ? -1 : 1))
   }
 
-  /** Raises features to these levels. `downgrade: 'safe'` can also lower them, and `'unsafe'` even if metadata is lost. */
+  /**
+   * Raises features to these levels. `downgrade: 'safe'` can also lower them, and `'unsafe'` even if metadata is lost.
+   * Throws a KafkaError, for example INVALID_UPDATE_VERSION.
+   */
   async updateFeatures(
     levels: Readonly<Record<string, number>>,
     options: ChangeOptions & { readonly downgrade?: 'safe' | 'unsafe' } = {},
@@ -147,7 +153,10 @@ export class Cluster {
     if (failed !== undefined) throw brokerError(failed.errorCode, failed.errorMessage, { request: 'UpdateFeatures' })
   }
 
-  /** Returns the controllers, and how far each has copied the metadata log (KIP-595). Only for clusters with KRaft. */
+  /**
+   * Returns the controllers, and how far each has copied the metadata log (KIP-595). Only for clusters with KRaft.
+   * Throws a KafkaError, for example CLUSTER_AUTHORIZATION_FAILED.
+   */
   async quorum(options: AdminCallOptions = {}): Promise<Quorum> {
     const type = DescribeQuorumRequestType
     const partitions = [{ partitionIndex: 0, unknownTags: null }]
@@ -173,7 +182,10 @@ export class Cluster {
     }
   }
 
-  /** Returns the log directories of brokers, with the size of each replica. Default: all brokers. */
+  /**
+   * Returns the log directories of brokers, with the size of each replica in bytes. Default: all brokers. Throws a
+   * KafkaError, for example CLUSTER_AUTHORIZATION_FAILED.
+   */
   async logDirectories(brokerIds?: OneOrMany<number>, options: AdminCallOptions = {}): Promise<LogDirectory[]> {
     if (brokerIds === undefined) await this.#engine.refresh()
     const ids =

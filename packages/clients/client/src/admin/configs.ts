@@ -67,14 +67,19 @@ export interface ConfigChange {
   readonly subtract?: Readonly<Record<string, string>>
 }
 
+/** `admin.configs`: reads and changes the configs of topics, brokers and groups. */
 export class Configs {
   readonly #engine: Engine
 
+  /** @internal */
   constructor(engine: Engine) {
     this.#engine = engine
   }
 
-  /** Returns only `keys` if they are given. `documentation` requests an explanation of each key. Throws PartialError. */
+  /**
+   * Returns the configs of resources, or only `keys`. `documentation` requests an explanation of each key. Throws
+   * PartialError, for example with UNKNOWN_TOPIC_OR_PARTITION.
+   */
   async describe(
     resources: OneOrMany<ConfigResource>,
     options: AdminCallOptions & { readonly keys?: readonly string[]; readonly documentation?: boolean } = {},
@@ -104,7 +109,10 @@ export class Configs {
     return outcomes.settle()
   }
 
-  /** Changes only the keys in `change` (KIP-339). Needs brokers from 2.3 on. */
+  /**
+   * Changes only the keys in `change` (KIP-339). Needs brokers from 2.3 on. Throws a KafkaError, for example
+   * INVALID_CONFIG.
+   */
   async change(resource: ConfigResource, change: ConfigChange, options: ChangeOptions = {}): Promise<void> {
     const { validateOnly, ...call } = options
     const operation = (code: number, values: Readonly<Record<string, string>> = {}): AlterableConfig[] =>
@@ -137,7 +145,10 @@ export class Configs {
     }
   }
 
-  /** Returns the resources that have their own configs: topics, groups, brokers and client metrics (KIP-1142). */
+  /**
+   * Returns the resources that have their own configs: topics, groups, brokers and client metrics (KIP-1142). Throws a
+   * KafkaError, for example CLUSTER_AUTHORIZATION_FAILED.
+   */
   async resources(options: AdminCallOptions = {}): Promise<ConfigResource[]> {
     const type = ListConfigResourcesRequestType
     const answer = await this.#engine.call(type, type.create(), anyBroker, options)

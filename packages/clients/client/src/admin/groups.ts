@@ -38,10 +38,12 @@ export interface PlannedOffset extends TopicPartition {
 /** The target of a reset: a position in the partition, an offset, or a number of records forward or back (negative). */
 export type ResetTarget = { readonly to: OffsetPosition } | { readonly offset: number } | { readonly shift: number }
 
+/** `admin.groups`: consumer groups, share groups and streams groups, with their offsets and lag. */
 export class Groups {
   readonly #engine: Engine
   readonly #offsets: Offsets
 
+  /** @internal */
   constructor(engine: Engine, offsets: Offsets) {
     this.#engine = engine
     this.#offsets = offsets
@@ -76,15 +78,18 @@ export class Groups {
   }
 
   /**
-   * Returns the committed offsets of a group, only for partitions that have one. For a share group, these are the offsets of the first unfinished
-   * records. Throws PartialError.
+   * Returns the committed offsets of a group, only for partitions that have one. For a share group, these are the
+   * offsets of the first unfinished records. Throws PartialError, for example with GROUP_AUTHORIZATION_FAILED.
    */
   async committed(groupId: string, options: AdminCallOptions = {}): Promise<CommittedOffset[]> {
     const isShared = await this.#isShared(groupId, options)
     return await (isShared ? shareOffsets : committedOffsets)(this.#engine, groupId, options)
   }
 
-  /** Returns how far the group is behind in each partition. Throws PartialError. */
+  /**
+   * Returns the consumer lag of the group in each partition, in records. With `time`, also in ms. Throws PartialError,
+   * for example with GROUP_AUTHORIZATION_FAILED.
+   */
   async lag(groupId: string, options: LagOptions = {}): Promise<PartitionLag[]> {
     return await groupLag(this.#engine, this.#offsets, groupId, options)
   }
@@ -138,7 +143,10 @@ export class Groups {
     return await (isShared ? setShareOffsets : commitOffsets)(this.#engine, groupId, many(offsets), options)
   }
 
-  /** Deletes groups with their offsets. They must have no members. Returns their ids. Throws PartialError. */
+  /**
+   * Deletes groups with their offsets. They must have no members. Returns their ids. Throws PartialError, for example
+   * with NON_EMPTY_GROUP or GROUP_ID_NOT_FOUND.
+   */
   async delete(groupIds: OneOrMany<string>, options: AdminCallOptions = {}): Promise<string[]> {
     return await each(many(groupIds), async (groupId) => {
       const body = DeleteGroupsRequestType.create({ groupsNames: [groupId] })
@@ -156,8 +164,8 @@ export class Groups {
   }
 
   /**
-   * Deletes the committed offsets of partitions. No member of the group may read their topics. A share group can only delete the offsets of whole
-   * topics. Throws PartialError.
+   * Deletes the committed offsets of partitions. No member of the group may read their topics. A share group can only
+   * delete the offsets of whole topics. Throws PartialError, for example with GROUP_SUBSCRIBED_TO_TOPIC.
    */
   async deleteOffsets(
     groupId: string,
@@ -171,7 +179,10 @@ export class Groups {
     return await deleteOffsets(this.#engine, groupId, partitions, options)
   }
 
-  /** Removes members from the group. `instanceIds` are the ids of static members (KIP-345). Members that still run join again. */
+  /**
+   * Removes members from the group. `instanceIds` are the ids of static members (KIP-345). Members that still run join
+   * again. Throws PartialError, for example with UNKNOWN_MEMBER_ID.
+   */
   async removeMembers(
     groupId: string,
     instanceIds: OneOrMany<string>,

@@ -34,14 +34,19 @@ export interface ListOffsetsOptions extends AdminCallOptions {
   readonly isolation?: 'committed' | 'uncommitted'
 }
 
+/** `admin.offsets`: finds offsets in partitions. */
 export class Offsets {
   readonly #engine: Engine
 
+  /** @internal */
   constructor(engine: Engine) {
     this.#engine = engine
   }
 
-  /** Returns the offset of a position in each partition. Throws PartialError. */
+  /**
+   * Returns the offset of a position in each partition. Throws PartialError, for example with
+   * UNKNOWN_TOPIC_OR_PARTITION.
+   */
   async list(
     selection: PartitionSelection,
     position: OffsetPosition,

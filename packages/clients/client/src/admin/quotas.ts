@@ -17,14 +17,19 @@ export interface Quota {
 const EXACT = 0
 const DEFAULT = 1
 
+/** `admin.quotas`: limits for users, client ids and addresses (KIP-546). */
 export class Quotas {
   readonly #engine: Engine
 
+  /** @internal */
   constructor(engine: Engine) {
     this.#engine = engine
   }
 
-  /** Returns all quotas, or only those for the entities in `filter`. */
+  /**
+   * Returns all quotas, or only those for the entities in `filter`. Throws a KafkaError, for example
+   * CLUSTER_AUTHORIZATION_FAILED.
+   */
   async list(filter: QuotaEntity = {}, options: AdminCallOptions = {}): Promise<Quota[]> {
     const type = DescribeClientQuotasRequestType
     const components = Object.entries(filter).map(([entityType, match]) => ({
@@ -40,7 +45,10 @@ export class Quotas {
     }))
   }
 
-  /** Sets quotas. null removes a value. */
+  /**
+   * Sets quotas by their names in Kafka, for example `producer_byte_rate` in bytes per second. null removes a value.
+   * Throws a KafkaError, for example INVALID_REQUEST.
+   */
   async set(
     entity: QuotaEntity,
     values: Readonly<Record<string, number | null>>,

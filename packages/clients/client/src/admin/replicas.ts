@@ -23,13 +23,15 @@ const SERVER_TIMEOUT_MS = 30_000
 export class Replicas {
   readonly #engine: Engine
 
+  /** @internal */
   constructor(engine: Engine) {
     this.#engine = engine
   }
 
   /**
-   * Elects new leaders. `preferred` elects the first replica of each partition. `unclean` elects any running replica, and records can get
-   * lost. Returns the partitions with a new leader. Throws PartialError.
+   * Elects new leaders. `preferred` elects the first replica of each partition. `unclean` elects any running replica,
+   * and records can get lost. Returns the partitions with a new leader. Throws PartialError, for example with
+   * PREFERRED_LEADER_NOT_AVAILABLE.
    */
   async electLeaders(
     kind: 'preferred' | 'unclean',
@@ -63,8 +65,8 @@ export class Replicas {
   }
 
   /**
-   * Starts to move partitions to other brokers. `reassignments` shows the moves that are not complete. If `replicas` is null, the move is
-   * cancelled. Throws PartialError.
+   * Starts to move partitions to other brokers. `reassignments` shows the moves that are not complete. If `replicas` is
+   * null, the move is cancelled. Throws PartialError, for example with INVALID_REPLICA_ASSIGNMENT.
    */
   async reassign(
     moves: OneOrMany<TopicPartition & { readonly replicas: readonly number[] | null }>,
@@ -95,7 +97,7 @@ export class Replicas {
     return outcomes.settle()
   }
 
-  /** Returns the moves that are not complete. */
+  /** Returns the moves that are not complete. Throws a KafkaError, for example CLUSTER_AUTHORIZATION_FAILED. */
   async reassignments(options: AdminCallOptions = {}): Promise<Reassignment[]> {
     const type = ListPartitionReassignmentsRequestType
     const body = type.create({ topics: null, timeoutMs: SERVER_TIMEOUT_MS })
@@ -111,7 +113,10 @@ export class Replicas {
     )
   }
 
-  /** Moves replicas to another log directory of the same broker. Throws PartialError. */
+  /**
+   * Moves replicas to another log directory of the same broker. Throws PartialError, for example with
+   * LOG_DIR_NOT_FOUND.
+   */
   async moveToDirectory(
     brokerId: number,
     path: string,

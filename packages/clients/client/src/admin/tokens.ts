@@ -25,11 +25,15 @@ export interface DelegationToken {
 export class Tokens {
   readonly #engine: Engine
 
+  /** @internal */
   constructor(engine: Engine) {
     this.#engine = engine
   }
 
-  /** Besides the owner, `renewers` can renew the token. Default of `maxLifetimeMs`: `delegation.token.max.lifetime.ms` of the brokers. */
+  /**
+   * Creates a delegation token for this user. Besides the owner, `renewers` can renew it. Default of `maxLifetimeMs`:
+   * `delegation.token.max.lifetime.ms` of the brokers. Throws a KafkaError, for example DELEGATION_TOKEN_AUTH_DISABLED.
+   */
   async create(
     options: AdminCallOptions & { readonly maxLifetimeMs?: number; readonly renewers?: readonly string[] } = {},
   ): Promise<DelegationToken> {
@@ -50,7 +54,10 @@ export class Tokens {
     }
   }
 
-  /** Returns the tokens that this user has permission to see. */
+  /**
+   * Returns the tokens that this user has permission to see. Throws a KafkaError, for example
+   * DELEGATION_TOKEN_AUTH_DISABLED.
+   */
   async list(options: AdminCallOptions = {}): Promise<DelegationToken[]> {
     const type = DescribeDelegationTokenRequestType
     const { tokens } = await this.#engine.call(type, type.create({ owners: null }), anyBroker, options)
@@ -64,14 +71,20 @@ export class Tokens {
     }))
   }
 
-  /** Renews the token. Returns its new end, in ms since 1970. */
+  /**
+   * Renews the token. Returns its new end, in ms since 1970. Throws a KafkaError, for example DELEGATION_TOKEN_EXPIRED
+   * or DELEGATION_TOKEN_NOT_FOUND.
+   */
   async renew(hmac: Buffer, periodMs = -1, options: AdminCallOptions = {}): Promise<number> {
     const type = RenewDelegationTokenRequestType
     const body = type.create({ hmac, renewPeriodMs: periodMs })
     return (await this.#engine.call(type, body, controller, options)).expiryTimestampMs
   }
 
-  /** Ends the token, now or after `periodMs`. */
+  /**
+   * Ends the token, now or after `periodMs`. Returns its end, in ms since 1970. Throws a KafkaError, for example
+   * DELEGATION_TOKEN_NOT_FOUND.
+   */
   async expire(hmac: Buffer, periodMs = -1, options: AdminCallOptions = {}): Promise<number> {
     const type = ExpireDelegationTokenRequestType
     const body = type.create({ hmac, expiryTimePeriodMs: periodMs })

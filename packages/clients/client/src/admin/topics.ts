@@ -46,9 +46,11 @@ export interface ChangeOptions extends AdminCallOptions {
 /** The maximum time in ms that a broker waits for the controller. */
 const SERVER_TIMEOUT_MS = 30_000
 
+/** `admin.topics`: lists, creates and deletes topics. */
 export class Topics {
   readonly #engine: Engine
 
+  /** @internal */
   constructor(engine: Engine) {
     this.#engine = engine
   }
@@ -61,7 +63,10 @@ export class Topics {
       .sort((a, b) => (a.name < b.name ? -1 : a.name > b.name ? 1 : 0))
   }
 
-  /** Returns the partitions of topics, with their current leaders and replicas. Does not create missing topics. Throws PartialError. */
+  /**
+   * Returns the partitions of topics, with their current leaders and replicas. Does not create missing topics. Throws
+   * PartialError, for example with UNKNOWN_TOPIC_OR_PARTITION.
+   */
   async describe(names: OneOrMany<string>, options: AdminCallOptions = {}): Promise<TopicInfo[]> {
     const topics = many(names).map((name) => ({ topicId: ZERO_UUID, name, unknownTags: null }))
     if (topics.length === 0) return []
@@ -75,7 +80,10 @@ export class Topics {
     return outcomes.settle()
   }
 
-  /** Throws PartialError, also with TOPIC_ALREADY_EXISTS. */
+  /**
+   * Creates topics. Returns the partition count and replication factor of each one. Throws PartialError, for example
+   * with TOPIC_ALREADY_EXISTS, INVALID_REPLICATION_FACTOR or INVALID_CONFIG.
+   */
   async create(topics: OneOrMany<string | NewTopic>, options: ChangeOptions = {}): Promise<CreatedTopic[]> {
     const wanted = many(topics).map(creatable)
     let lacksDefaults = false
@@ -120,7 +128,10 @@ export class Topics {
     )
   }
 
-  /** Deletes topics with all their records. Returns their names. Throws PartialError. */
+  /**
+   * Deletes topics with all their records. Returns their names. Throws PartialError, for example with
+   * UNKNOWN_TOPIC_OR_PARTITION.
+   */
   async delete(names: OneOrMany<string>, options: AdminCallOptions = {}): Promise<string[]> {
     const topicNames = [...many(names)]
     const topics = topicNames.map((name) => ({ name, topicId: ZERO_UUID, unknownTags: null }))
@@ -143,8 +154,9 @@ export class Topics {
   }
 
   /**
-   * Adds partitions until the topic has `total`. Existing records are not moved. So new records may be in another partition than older records
-   * with the same key.
+   * Adds partitions until the topic has `total`. Existing records are not moved. So new records may be in another
+   * partition than older records with the same key. Throws a KafkaError, for example INVALID_PARTITIONS if the topic
+   * has that many already.
    */
   async addPartitions(name: string, total: number, options: ChangeOptions = {}): Promise<void> {
     const body = CreatePartitionsRequestType.create({
@@ -164,8 +176,8 @@ export class Topics {
   }
 
   /**
-   * Deletes the records before an offset. -1 deletes all records that consumers can read now. Returns the new first offset of each partition.
-   * Throws PartialError.
+   * Deletes the records before an offset. -1 deletes all records that consumers can read now. Returns the new first
+   * offset of each partition. Throws PartialError, for example with OFFSET_OUT_OF_RANGE.
    */
   async deleteRecords(
     before: OneOrMany<TopicPartition & { readonly offset: number }>,

@@ -40,9 +40,11 @@ export interface ActiveProducer extends TopicPartition {
   readonly openSince: number | null
 }
 
+/** `admin.transactions`: finds open transactions, and aborts hanging ones (KIP-664). */
 export class Transactions {
   readonly #engine: Engine
 
+  /** @internal */
   constructor(engine: Engine) {
     this.#engine = engine
   }
@@ -86,7 +88,10 @@ export class Transactions {
     }
   }
 
-  /** Returns the producers that have recently written to partitions. Throws PartialError. */
+  /**
+   * Returns the producers that have recently written to partitions. Throws PartialError, for example with
+   * UNKNOWN_TOPIC_OR_PARTITION.
+   */
   async producers(selection: PartitionSelection, options: AdminCallOptions = {}): Promise<ActiveProducer[]> {
     const partitions = await partitionsOf(this.#engine, selection, options)
     const request = {
@@ -119,8 +124,9 @@ export class Transactions {
   }
 
   /**
-   * Aborts a transaction that its coordinator no longer knows (KIP-664), so that consumers can continue. `producers` returns such a
-   * transaction. Do not abort a transaction that the coordinator still knows.
+   * Aborts a transaction that its coordinator no longer knows (KIP-664), so that consumers can continue. `producers`
+   * returns such a transaction. Do not abort a transaction that the coordinator still knows. Throws a KafkaError, for
+   * example CLUSTER_AUTHORIZATION_FAILED.
    */
   async abort(producer: ActiveProducer, options: AdminCallOptions = {}): Promise<void> {
     const { topic, partition, producerId, producerEpoch, coordinatorEpoch } = producer

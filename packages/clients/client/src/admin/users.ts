@@ -33,10 +33,15 @@ const SALT_BYTES = 24
 export class Users {
   readonly #engine: Engine
 
+  /** @internal */
   constructor(engine: Engine) {
     this.#engine = engine
   }
 
+  /**
+   * Returns the users with SCRAM credentials, without their passwords. Throws a KafkaError, for example
+   * CLUSTER_AUTHORIZATION_FAILED.
+   */
   async list(options: AdminCallOptions = {}): Promise<ScramUser[]> {
     const type = DescribeUserScramCredentialsRequestType
     const { results } = await this.#engine.call(type, type.create({ users: null }), anyBroker, options)
@@ -49,7 +54,7 @@ export class Users {
     }))
   }
 
-  /** Creates the user, or changes the password. */
+  /** Creates the user, or changes the password. Throws a KafkaError, for example UNACCEPTABLE_CREDENTIAL. */
   async setPassword(
     name: string,
     { password, mechanism = 'scram-sha-512', iterations = 8192 }: NewPassword,
@@ -63,7 +68,10 @@ export class Users {
     await this.#alter({ upsertions: [upsertion] }, options)
   }
 
-  /** Deletes the credential for one mechanism. This deletes the user if there is no other credential. */
+  /**
+   * Deletes the credential for one mechanism. This deletes the user if there is no other credential. Throws a
+   * KafkaError, for example RESOURCE_NOT_FOUND.
+   */
   async delete(name: string, mechanism: ScramCredential['mechanism'], options: AdminCallOptions = {}): Promise<void> {
     await this.#alter({ deletions: [{ name, mechanism: MECHANISMS[mechanism], unknownTags: null }] }, options)
   }

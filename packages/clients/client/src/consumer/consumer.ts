@@ -7,7 +7,7 @@ import { Feed } from './feed.ts'
 import { Fetcher } from './fetcher.ts'
 import type { OffsetAndMetadata } from './group/group-offsets.ts'
 import { GroupSession } from './group/group-session.ts'
-import type { MemberIdentity } from './group/membership.ts'
+import type { ConsumerGroupMetadata } from './group/membership.ts'
 import { groupSettingsOf } from './group/options.ts'
 import { type ConsumerLag, lagOf } from './lag.ts'
 import {
@@ -52,6 +52,7 @@ export class Consumer<R extends ConsumerRecord<unknown, unknown> = ConsumerRecor
 
   readonly #onClosed: () => void
 
+  /** @internal */
   constructor(engine: Engine, options: ConsumerOptions<Subscription>, onClosed: () => void = () => {}) {
     this.#onClosed = onClosed
     this.#engine = engine
@@ -73,8 +74,11 @@ export class Consumer<R extends ConsumerRecord<unknown, unknown> = ConsumerRecor
     return Array.from(this.#fetcher.partitions.values(), ({ topic, partition }) => ({ topic, partition }))
   }
 
-  /** The identity of this consumer in its group. `sendOffsets` of a transaction needs it. */
-  get groupMetadata(): MemberIdentity {
+  /**
+   * The identity of this consumer in its group. `sendOffsets` of a transaction needs it. Throws a KafkaError
+   * INVALID_ARGUMENT without a `groupId`.
+   */
+  get groupMetadata(): ConsumerGroupMetadata {
     return this.#needGroup().metadata
   }
 
@@ -103,8 +107,11 @@ export class Consumer<R extends ConsumerRecord<unknown, unknown> = ConsumerRecor
   }
 
   /**
-   * Commits offsets for the group. Without an argument, commits all processed records. With a record, commits it and all records before it. You
-   * can also pass offsets: each is the offset of the next record to process. With `autoCommit`, you do not need this. Throws a KafkaError.
+   * Commits offsets for the group. Without an argument, commits all processed records. With a record, commits it and
+   * all records before it. You can also pass offsets: each is the offset of the next record to process. With
+   * `autoCommit`, you do not need this. Rejects with a KafkaError: INVALID_ARGUMENT without a `groupId`,
+   * GROUP_AUTHORIZATION_FAILED, or UNKNOWN_MEMBER_ID or ILLEGAL_GENERATION if the group has rebalanced without this
+   * consumer.
    */
   async commit(what?: ConsumerRecord<unknown, unknown> | readonly OffsetAndMetadata[]): Promise<void> {
     const group = this.#needGroup()
@@ -114,48 +121,68 @@ export class Consumer<R extends ConsumerRecord<unknown, unknown> = ConsumerRecor
     await group.commit([{ topic, partition, offset: offset + 1, leaderEpoch }])
   }
 
-  /** Returns the committed offsets of the group. null for partitions without one. */
+  /**
+   * Returns the committed offsets of the group. null for partitions without one. Throws a KafkaError INVALID_ARGUMENT
+   * without a `groupId`.
+   */
   committed(partitions: readonly TopicPartition[] = this.assignment): Promise<(OffsetAndMetadata | null)[]> {
     return this.#needGroup().committed(partitions)
   }
 
-  /** Returns how far this consumer is behind in each partition, according to the last answers of the brokers. */
+  /**
+   * Returns the consumer lag of each partition, according to the last responses of the brokers. It sends no request.
+   */
   lag(): ConsumerLag[] {
     const now = this.#engine.world.clock.now()
     return Array.from(this.#fetcher.partitions.values(), (partition) => lagOf(partition, this.#settings, now))
   }
 
-  /** Continues to read this partition at another place. You can call it at any time. */
+  /**
+   * Continues to read this partition at another place. You can call it at any time. Throws a KafkaError
+   * INVALID_ARGUMENT if this consumer does not read the partition.
+   */
   seek(partition: TopicPartition, to: StartOffset): void {
     this.#partition(partition).seek(to)
     this.#fetcher.wake()
   }
 
-  /** Returns the offset of the next record of this partition. null while the start is still unknown. */
+  /**
+   * Returns the offset of the next record of this partition. null while the start is still unknown. Throws a KafkaError
+   * INVALID_ARGUMENT if this consumer does not read the partition.
+   */
   position(partition: TopicPartition): number | null {
     const { position } = this.#partition(partition)
     return position < 0 ? null : position
   }
 
-  /** Stops delivering records of these partitions until `resume`. Without an argument, pauses all partitions. */
+  /**
+   * Stops delivering records of these partitions until `resume`. Without an argument, pauses all partitions. Throws a
+   * KafkaError INVALID_ARGUMENT if this consumer does not read the partition.
+   */
   pause(partitions: readonly TopicPartition[] = this.assignment): void {
     for (const partition of partitions) this.#partition(partition).paused = true
   }
 
+  /**
+   * Delivers records of these partitions again. Without an argument, resumes all partitions. Throws a KafkaError
+   * INVALID_ARGUMENT if this consumer does not read the partition.
+   */
   resume(partitions: readonly TopicPartition[] = this.assignment): void {
     for (const partition of partitions) this.#partition(partition).paused = false
     this.#feed.wake()
     this.#fetcher.wake()
   }
 
+  /** The partitions that `pause` has stopped. */
   get paused(): TopicPartition[] {
     const all = [...this.#fetcher.partitions.values()]
     return all.filter(({ paused }) => paused).map(({ topic, partition }) => ({ topic, partition }))
   }
 
   /**
-   * Calls a function with each record, or with batches. Resolves after `stop`, when all calls have ended. Rejects if a call fails, or if the
-   * consumer has an error that it cannot repair.
+   * Calls a function with each record, or with batches. Resolves after `stop`, when all calls have ended. Rejects with
+   * the error of your function or of a serde, or with a KafkaError that is not retriable: for example
+   * UNKNOWN_TOPIC_OR_PARTITION, TOPIC_AUTHORIZATION_FAILED, GROUP_AUTHORIZATION_FAILED or FENCED_INSTANCE_ID.
    */
   async run(options: RunOptions<R>): Promise<void> {
     if ((options.eachRecord === undefined) === (options.eachBatch === undefined)) {

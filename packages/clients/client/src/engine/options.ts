@@ -1,6 +1,7 @@
 import type { Exchange, PeerConnection } from '@ottla/net'
 
-export interface EngineOptions {
+/** How a client reaches the cluster, and how long it waits. */
+export interface ConnectionOptions {
   /** `host:port` of some brokers of the cluster, or a function that returns them. The client gets the other addresses from these brokers. */
   readonly brokers: readonly string[] | (() => readonly string[] | Promise<readonly string[]>)
   /** The name of this client in the logs, metrics and quotas of brokers. Default: `ottla`. */
@@ -15,6 +16,9 @@ export interface EngineOptions {
   readonly metadataMaxAgeMs?: number
   /** The time in ms until a missing topic is an error. Before that, the client waits, because the topic may soon be created. Default 5 s. */
   readonly missingTopicTimeoutMs?: number
+}
+
+export interface EngineOptions extends ConnectionOptions {
   /** See `ChannelOptions.authenticate` of `@ottla/net`. */
   readonly authenticate?: (connection: PeerConnection) => Promise<number>
   /** Called after each answer of a broker, and after each request that has timed out. */

@@ -27,6 +27,7 @@ export class Producer {
   #transaction: Transaction | null = null
   #closed = false
 
+  /** @internal */
   constructor(engine: Engine, options: ProducerOptions = {}) {
     this.#engine = engine
     this.#settings = settingsOf(options)
@@ -35,8 +36,9 @@ export class Producer {
   }
 
   /**
-   * Begins a transaction. Consumers with `read_committed` see either all its records or none. It needs `transactionalId`. There can be only one
-   * transaction at a time.
+   * Begins a transaction. Consumers with `read_committed` see either all its records or none. It needs
+   * `transactionalId`. There can be only one transaction at a time. Rejects with a KafkaError INVALID_ARGUMENT
+   * otherwise, or with TRANSACTIONAL_ID_AUTHORIZATION_FAILED (KIP-98).
    */
   async beginTransaction(): Promise<Transaction> {
     const { transactions } = this.#sender
@@ -58,7 +60,10 @@ export class Producer {
     return transaction
   }
 
-  /** Runs `work` in a transaction. Commits when `work` resolves. If it rejects, aborts and throws the same error. */
+  /**
+   * Runs `work` in a transaction. Commits when `work` resolves. If it rejects, aborts and throws the same error. It
+   * also has the errors of `beginTransaction` and `Transaction.commit`.
+   */
   async transact<T>(work: (transaction: Transaction) => Promise<T>): Promise<T> {
     const transaction = await this.beginTransaction()
     try {
@@ -72,7 +77,16 @@ export class Producer {
     }
   }
 
-  /** Sends a record. Resolves when the replicas of `acks` have stored it. Throws a KafkaError. */
+  /**
+   * Sends a record. Resolves to its partition and offset when the replicas of `acks` have stored it. Retriable errors
+   * are retried for `deliveryTimeoutMs`.
+   *
+   * Rejects with the error of a serde, or with a KafkaError. Its `code` is often one of these:
+   * - MESSAGE_TOO_LARGE, INVALID_RECORD: the broker refuses this record.
+   * - UNKNOWN_TOPIC_OR_PARTITION, TOPIC_AUTHORIZATION_FAILED: the topic is missing, or the user may not write to it.
+   * - REQUEST_TIMED_OUT, NETWORK_EXCEPTION, NOT_ENOUGH_REPLICAS: the time has run out. The record may be stored.
+   * - BUFFER_FULL, CLOSED, ABORTED, INVALID_ARGUMENT: see `ClientErrorName`.
+   */
   async send(topic: string, record: ProducerRecord, options?: SendOptions): Promise<RecordMetadata>
   async send<K, V>(topic: Topic<K, V>, record: ProducerRecord<K, V>, options?: SendOptions): Promise<RecordMetadata>
   async send<K, V>(
@@ -84,8 +98,8 @@ export class Producer {
   }
 
   /**
-   * Sends many records. Resolves to the partition and offset of each one. Rejects if a record has failed, but only when all are settled. The other
-   * records may be stored then.
+   * Sends many records. Resolves to the partition and offset of each one. Rejects if a record has failed, but only when
+   * all are settled. The other records may be stored then. The errors are those of `send`.
    */
   sendBatch(topic: string, records: readonly ProducerRecord[], options?: SendOptions): Promise<RecordMetadata[]>
   sendBatch<K, V>(
@@ -101,7 +115,10 @@ export class Producer {
     return await this.#addAlone(topic, records, options)
   }
 
-  /** Sends all waiting records now. Resolves when all earlier records are stored or have failed. */
+  /**
+   * Sends all waiting records now. Resolves when all earlier records are stored or have failed. It does not reject:
+   * each `send` reports its own error.
+   */
   async flush(): Promise<void> {
     this.#sender.flushing++
     try {

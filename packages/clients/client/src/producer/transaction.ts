@@ -23,11 +23,16 @@ export class Transaction {
   readonly #transactions: Transactions
   readonly #host: Host
 
+  /** @internal */
   constructor(transactions: Transactions, host: Host) {
     this.#transactions = transactions
     this.#host = host
   }
 
+  /**
+   * Sends a record in this transaction, like `Producer.send` and with its errors. After an error, call `abort`. Rejects
+   * with a KafkaError INVALID_ARGUMENT if the transaction has ended.
+   */
   async send(topic: string, record: ProducerRecord, options?: RecordOptions): Promise<RecordMetadata>
   async send<K, V>(topic: Topic<K, V>, record: ProducerRecord<K, V>, options?: RecordOptions): Promise<RecordMetadata>
   async send<K, V>(
@@ -38,6 +43,7 @@ export class Transaction {
     return (await this.#add(topic, [record], options))[0]!
   }
 
+  /** Sends many records in this transaction, like `Producer.sendBatch`. The errors are those of `send`. */
   sendBatch(topic: string, records: readonly ProducerRecord[], options?: RecordOptions): Promise<RecordMetadata[]>
   sendBatch<K, V>(
     topic: Topic<K, V>,
@@ -52,13 +58,20 @@ export class Transaction {
     return this.#add(topic, records, options)
   }
 
-  /** Commits the offsets of a consumer together with the records. So each record that the consumer has read is processed exactly once. */
+  /**
+   * Commits the offsets of a consumer together with the records. So each record that the consumer has read is processed
+   * exactly once. Each offset is that of the next record to read. Rejects with a KafkaError, for example
+   * ILLEGAL_GENERATION or UNKNOWN_MEMBER_ID after a rebalance (KIP-447).
+   */
   async sendOffsets(group: CommittingGroup, offsets: readonly OffsetToCommit[]): Promise<void> {
     this.#check()
     await this.#noting(this.#transactions.sendOffsets(group, offsets))
   }
 
-  /** Waits for all records, and commits. Throws if a record has failed. Then call `abort`. */
+  /**
+   * Waits for all records, and commits. Rejects with a KafkaError: after TRANSACTION_ABORTABLE, call `abort` and try
+   * again. After PRODUCER_FENCED, another producer has this transactional id, so close this one.
+   */
   async commit(): Promise<void> {
     this.#check()
     await this.#host.flush()
@@ -71,7 +84,10 @@ export class Transaction {
     this.isActive = false
   }
 
-  /** Aborts the transaction. Consumers with `read_committed` will not see its records. */
+  /**
+   * Aborts the transaction. Consumers with `read_committed` will not see its records. Rejects with a KafkaError, for
+   * example PRODUCER_FENCED, or INVALID_ARGUMENT if the transaction has ended.
+   */
   async abort(): Promise<void> {
     this.#check()
     this.isActive = false

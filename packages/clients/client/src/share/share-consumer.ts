@@ -22,7 +22,7 @@ export interface ShareConsumerOptions<S extends Exclude<Subscription, RegExp> = 
 }
 
 /** `accept`: the record is processed. `release`: the broker delivers it again. `reject`: the broker does not deliver it again. */
-export type ShareVerdict = 'accept' | 'release' | 'reject'
+export type AcknowledgeType = 'accept' | 'release' | 'reject'
 
 export type SharedRecord<R> = R & {
   /** The number of this attempt, beginning with 1. After `share.delivery.count.limit` attempts (5), the broker does not deliver the record again. */
@@ -32,7 +32,7 @@ export type SharedRecord<R> = R & {
 export interface ShareRunOptions<R> {
   /** Processes a record. Without a result, the record is accepted. If the function throws, the record is released. */
   // biome-ignore lint/suspicious/noConfusingVoidType: most functions return nothing
-  readonly eachRecord: (record: SharedRecord<R>) => Promise<ShareVerdict | void> | ShareVerdict | void
+  readonly eachRecord: (record: SharedRecord<R>) => Promise<AcknowledgeType | void> | AcknowledgeType | void
   /** The maximum number of calls at the same time. Default 1. */
   readonly concurrency?: number
 }
@@ -58,6 +58,7 @@ export class ShareConsumer<R extends ConsumerRecord<unknown, unknown> = Consumer
   #error: Error | null = null
   #running: Promise<void> | null = null
 
+  /** @internal */
   constructor(engine: Engine, options: ShareConsumerOptions<string | Topic<unknown, unknown>>) {
     this.#engine = engine
     this.#options = options
@@ -69,7 +70,11 @@ export class ShareConsumer<R extends ConsumerRecord<unknown, unknown> = Consumer
     })
   }
 
-  /** Resolves after `stop`, when all records are processed and acknowledged. Rejects after an error that the consumer cannot repair. */
+  /**
+   * Calls a function with each record. Resolves after `stop`, when all records are processed and acknowledged. Rejects
+   * with a KafkaError that is not retriable, for example GROUP_AUTHORIZATION_FAILED, or INVALID_ARGUMENT at a second
+   * call.
+   */
   run(options: ShareRunOptions<R>): Promise<void> {
     if (this.#running !== null) throw new KafkaError('INVALID_ARGUMENT', '`run` was called already')
     this.#running = this.#run(options)
@@ -82,6 +87,7 @@ export class ShareConsumer<R extends ConsumerRecord<unknown, unknown> = Consumer
     this.#wake()
   }
 
+  /** Stops, waits until the current records are processed and acknowledged, and leaves the share group. */
   async close(): Promise<void> {
     this.stop()
     await this.#running?.catch(() => {})

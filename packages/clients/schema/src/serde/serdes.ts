@@ -21,7 +21,7 @@ export interface SerdeOptions {
   /** If false, the subject must already have the schema. Default true. */
   readonly register?: boolean
   /** The place of the schema's name in a record. All clients understand `payload`, the default. Programs without a registry can read the data with `header`. */
-  readonly nameIn?: 'payload' | 'header'
+  readonly schemaIdLocation?: 'payload' | 'header'
 }
 
 /** The part of the client's `SerdeContext` that is needed here. */
@@ -34,7 +34,15 @@ interface Context {
 
 /** A serde of the client. */
 export interface SchemaSerde<T> {
+  /**
+   * Encodes a value with the id of its schema. Rejects with SchemaError if the value does not fit the schema, or if the
+   * registry refuses the schema or cannot be reached.
+   */
   serialize(value: T, context: Context): Promise<Buffer>
+  /**
+   * Decodes a value with the schema that wrote it. Rejects with SchemaError if the bytes do not fit, or if the registry
+   * does not give that schema. `retriable` says whether a later attempt may work.
+   */
   deserialize(bytes: Buffer, context: Context): Promise<T>
 }
 
@@ -127,9 +135,9 @@ function serde<T>(options: SerdeOptions, kind: Kind): SchemaSerde<T> {
       const data = kind.encode(value)
       const subject = options.subject ?? `${context.topic}-${context.part}`
       const registered = await client.register(subject, kind.schemaType, kind.schema.text, options.register !== false)
-      if (options.nameIn !== 'header') return Buffer.concat([prefix(registered, kind.indexes), data])
+      if (options.schemaIdLocation !== 'header') return Buffer.concat([prefix(registered, kind.indexes), data])
       if (context.addHeader === undefined)
-        throw new SchemaError('records have no headers here: use `nameIn: "payload"`')
+        throw new SchemaError('records have no headers here: use `schemaIdLocation: "payload"`')
       context.addHeader(headerName(context.part), header(registered, kind.indexes))
       return data
     },

@@ -49,6 +49,7 @@ export class KafkaStreams {
   #running: Promise<void> | null = null
   #isClosed = false
 
+  /** Throws StreamsError if an option is unknown or has a wrong value. */
   constructor(topology: Topology, options: KafkaStreamsOptions) {
     checkOptions(options)
     this.#groupProtocol = groupProtocolOf(topology, options)
@@ -72,7 +73,10 @@ export class KafkaStreams {
     return { droppedRecords: sum('droppedRecords'), restoredRecords: sum('restoredRecords') }
   }
 
-  /** Processes records until `close`. Rejects if a step fails. If only a broker fails, the work goes on as soon as possible. */
+  /**
+   * Processes records until `close`. Rejects with a ProcessingError if a step fails, and with a StreamsError or a
+   * KafkaError if the cluster cannot run this topology. If only a broker fails, the work goes on as soon as possible.
+   */
   run(): Promise<void> {
     this.#running ??= this.#run()
     return this.#running
@@ -91,7 +95,10 @@ export class KafkaStreams {
     await this.close()
   }
 
-  /** Returns the state in this process. With several processes, each has a part of the keys. Throws if the process has several threads. */
+  /**
+   * Returns the state in this process. With several processes, each has a part of the keys. Throws StreamsError if
+   * there is no such store, or if the process has several threads.
+   */
   store<K, V>(name: string): ReadOnlyStore<K, V> {
     if (!this.#topology.stores.has(name)) {
       const names = [...this.#topology.stores.keys()].join(', ')
@@ -105,7 +112,11 @@ export class KafkaStreams {
     return new ReadOnlyStore(() => [...this.#partsOf(name).values()] as unknown as KeyValueStore<K, V>[])
   }
 
-  /** Finds the newest value of a key, also if another process has it. Resolves to null if there is none. Several processes need `applicationServer`. */
+  /**
+   * Finds the newest value of a key, also if another process has it. Resolves to null if there is none. Several
+   * processes need `applicationServer`. This is an interactive query (KIP-67). Rejects with StreamsError if the store
+   * is unknown or has windows, or if no process has the partition now.
+   */
   async query<K, V>(store: string, key: K): Promise<V | null> {
     const codec = this.#queries.codecOf(store)
     this.#refuseWindows(store)
@@ -113,7 +124,10 @@ export class KafkaStreams {
     return found === undefined ? null : (codec.decodeValue(found.value) as V)
   }
 
-  /** Finds the windows or sessions of a key, also if another process has it. The oldest comes first. `retentionMs` of the store says how long they stay. */
+  /**
+   * Finds the windows or sessions of a key, also if another process has it. The oldest comes first. `retentionMs` of
+   * the store says how long they stay. The errors are those of `query`, and the store must have windows.
+   */
   async queryWindows<K, V>(store: string, key: K, range: WindowRange = {}): Promise<WindowResult<V>[]> {
     const codec = this.#queries.codecOf(store)
     if (!this.#queries.hasWindows(store)) throw new StreamsError(`the store "${store}" has no windows: use \`query\``)

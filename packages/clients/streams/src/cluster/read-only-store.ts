@@ -5,6 +5,7 @@ import type { ValueAndTimestamp } from '../state/store.ts'
 export class ReadOnlyStore<K, V> {
   readonly #parts: () => readonly KeyValueStore<K, V>[]
 
+  /** @internal */
   constructor(parts: () => readonly KeyValueStore<K, V>[]) {
     this.#parts = parts
   }

@@ -1,5 +1,5 @@
 import { uuidFromBytes } from '@ottla/base'
-import type { GroupMemberInfo, MemberShare } from '@ottla/client'
+import type { GroupMemberInfo, MemberAssignment } from '@ottla/client'
 import { expect, test } from 'vitest'
 import { taskAssignor } from './assignor.ts'
 import {
@@ -18,7 +18,7 @@ const counts = new Map(['in', 'left', 'right'].map((topic) => [topic, 2]))
 const idOf = (process: string) => uuidFromBytes(Buffer.alloc(16, process))
 
 /** The first letter of a member's id names its process. */
-function member(memberId: string, before?: MemberShare, info: Partial<SubscriptionInfo> = {}): GroupMemberInfo {
+function member(memberId: string, before?: MemberAssignment, info: Partial<SubscriptionInfo> = {}): GroupMemberInfo {
   const plain = {
     processId: idOf(memberId[0]!),
     applicationServer: '',
@@ -38,9 +38,9 @@ function member(memberId: string, before?: MemberShare, info: Partial<Subscripti
   }
 }
 
-const inputs = (shares: Map<string, MemberShare>) =>
+const inputs = (shares: Map<string, MemberAssignment>) =>
   Array.from(shares.values(), ({ partitions }) => partitions.map(({ topic, partition }) => topic + partition).join(' '))
-const copies = (shares: Map<string, MemberShare>) =>
+const copies = (shares: Map<string, MemberAssignment>) =>
   Array.from(shares.values(), ({ userData }) => decodeAssignmentInfo(userData!).standbyTasks)
 
 test('a task moves in two rounds, also if its old member still has its state', () => {

@@ -1,6 +1,6 @@
 // The work of the leader in a classic group.
 import { shareOut } from '@ottla/base'
-import type { GroupMemberInfo, MemberShare } from '@ottla/client'
+import type { GroupMemberInfo, MemberAssignment } from '@ottla/client'
 import {
   decodeSubscriptionInfo,
   encodeAssignmentInfo,
@@ -43,7 +43,7 @@ export function shareTasks(
   counts: ReadonlyMap<string, number>,
   group: readonly GroupMemberInfo[],
   replicas: number,
-): Map<string, MemberShare> {
+): Map<string, MemberAssignment> {
   const members = group
     .toSorted((a, b) => (a.memberId < b.memberId ? -1 : 1))
     .map((one): Member => ({ ...one, info: decodeSubscriptionInfo(one.userData!), active: [], standby: [] }))

@@ -1,5 +1,5 @@
 import type { ProcessorSupplier } from '../runtime/processor.ts'
-import { type Form, long } from '../serdes.ts'
+import { type KeyValueSerdes, long } from '../serdes.ts'
 import type { StoreBuilder } from '../state/store.ts'
 import type { Graph, GraphNode } from './graph.ts'
 import type { StoreOptions } from './options.ts'
@@ -14,7 +14,7 @@ export interface Grouping {
 
 /** What an aggregation adds to the topology. */
 interface Parts<K, A> {
-  readonly form: Form<K, A>
+  readonly form: KeyValueSerdes<K, A>
   readonly store: StoreBuilder
   readonly supplier: ProcessorSupplier
   readonly view: TableView<K, A>
@@ -24,13 +24,13 @@ interface Parts<K, A> {
 
 /** Adds aggregations of one group to the graph, with a repartition topic before them if keys have changed. */
 export class Aggregates<K, V> {
-  readonly form: Form<K, V>
+  readonly form: KeyValueSerdes<K, V>
   readonly #graph: Graph
   readonly #node: GraphNode
   readonly #grouping: Grouping
   #repartition: GraphNode | null = null
 
-  constructor(graph: Graph, node: GraphNode, form: Form<K, V>, grouping: Grouping) {
+  constructor(graph: Graph, node: GraphNode, form: KeyValueSerdes<K, V>, grouping: Grouping) {
     this.#graph = graph
     this.#node = node
     this.form = form
@@ -46,7 +46,7 @@ export class Aggregates<K, V> {
   table<K2, A>(
     prefix: string,
     options: StoreOptions<A>,
-    make: (store: string, value: Form<K2, A>['value']) => Parts<K2, A>,
+    make: (store: string, value: KeyValueSerdes<K2, A>['value']) => Parts<K2, A>,
   ): KTable<K2, A> {
     const storeName = this.#graph.storeName(prefix, options.store)
     const name = this.#graph.name(prefix, options.name)
@@ -57,7 +57,7 @@ export class Aggregates<K, V> {
       view,
       graceMs,
       needsOffsetMetadata = false,
-    } = make(storeName, (options.value ?? this.#graph.defaults.value) as Form<K2, A>['value'])
+    } = make(storeName, (options.value ?? this.#graph.defaults.value) as KeyValueSerdes<K2, A>['value'])
     const node = this.#graph.add({
       name,
       store: options.store,

@@ -1,7 +1,7 @@
 import type { Topic } from '@ottla/client'
 import { StreamsError } from '../errors.ts'
 import { type Processor, processorStep } from '../processing.ts'
-import type { Form } from '../serdes.ts'
+import type { KeyValueSerdes } from '../serdes.ts'
 import { keyValueStore } from '../state/key-value-store.ts'
 import type { StoreBuilder } from '../state/store.ts'
 import { type ConsumedOptions, Topology } from '../topology/topology.ts'
@@ -25,13 +25,14 @@ export class StreamsBuilder {
   readonly #graph: Graph
 
   /** `key` and `value` are the serdes for which a step does not choose one. Default: strings for keys, JSON for values. */
-  constructor(defaults: Partial<Form<unknown, unknown>> = {}) {
+  constructor(defaults: Partial<KeyValueSerdes<unknown, unknown>> = {}) {
     this.#graph = new Graph(defaults, (graph, node, form) => new KStream(graph, node, form))
   }
 
   /**
-   * Reads one or more topics. A record without a key has the key null, and a deleted one has the value null. With a pattern, it reads all topics whose whole names
-   * match, also those that are created later.
+   * Reads one or more topics. A record without a key has the key null, and a deleted one has the value null. With a
+   * pattern, it reads all topics whose whole names match, also those that are created later. Throws StreamsError if the
+   * list is empty, or if another source reads one of the topics.
    */
   stream<K = string, V = unknown>(
     topics: Source<K, V> | readonly Source<K, V>[] | RegExp,
@@ -80,7 +81,7 @@ export class StreamsBuilder {
     return new GlobalKTable(store)
   }
 
-  /** Adds a store that steps can name in their option `stores`. */
+  /** Adds a store that steps can name in their option `stores`. Throws StreamsError if another store has its name. */
   addStateStore(store: StoreBuilder): this {
     return this.#write(store.name, (topology) => topology.addStateStore(store))
   }
@@ -97,6 +98,7 @@ export class StreamsBuilder {
     return this.#write(name, (topology) => topology.addGlobalStore({ store, source, name, supplier }))
   }
 
+  /** Returns the topology, for `KafkaStreams` or `TopologyTestDriver`. */
   build(): Topology {
     const topology = new Topology()
     this.#graph.write(topology)
@@ -116,13 +118,18 @@ export class StreamsBuilder {
     return { store, source: sourceOf(source, [nameOf(topic)], form, options), name, form }
   }
 
-  #formOf<K, V>(source: Source<K, V>, { key, value }: SourceOptions<K, V>): Form<K, V> {
-    const defaults = this.#graph.defaults as Form<K, V>
+  #formOf<K, V>(source: Source<K, V>, { key, value }: SourceOptions<K, V>): KeyValueSerdes<K, V> {
+    const defaults = this.#graph.defaults as KeyValueSerdes<K, V>
     return typeof source === 'string' ? { key: key ?? defaults.key, value: value ?? defaults.value } : source
   }
 }
 
-function sourceOf<K, V>(name: string, topics: string[], { key, value }: Form<K, V>, options: ConsumedOptions<K, V>) {
+function sourceOf<K, V>(
+  name: string,
+  topics: string[],
+  { key, value }: KeyValueSerdes<K, V>,
+  options: ConsumedOptions<K, V>,
+) {
   const { timestampExtractor, offsetResetPolicy } = options
   return { name, topics, key, value, timestampExtractor, offsetResetPolicy } as Parameters<Topology['addSource']>[0]
 }

@@ -1,5 +1,5 @@
 import type { ProcessorSupplier } from '../runtime/processor.ts'
-import type { Form } from '../serdes.ts'
+import type { KeyValueSerdes } from '../serdes.ts'
 import { keyValueStore } from '../state/key-value-store.ts'
 import type { StoreBuilder } from '../state/store.ts'
 import { SessionWindows, type SlidingWindows, type TimeWindows, type Windowed } from '../windows.ts'
@@ -22,7 +22,7 @@ interface Part<K, A> {
 
 /** The parts of the new table. `step` adds the values of one stream. */
 interface Result<K, K2, A> {
-  readonly form: Form<K2, A>
+  readonly form: KeyValueSerdes<K2, A>
   readonly store: StoreBuilder
   readonly view: TableView<K2, A>
   readonly graceMs?: number
@@ -34,6 +34,7 @@ export class CogroupedKStream<K, A> {
   readonly #graph: Graph
   readonly #parts: readonly Part<K, A>[]
 
+  /** @internal */
   constructor(graph: Graph, parts: readonly Part<K, A>[]) {
     this.#graph = graph
     this.#parts = parts
@@ -88,13 +89,16 @@ export class CogroupedKStream<K, A> {
     }
   }
 
-  #table<K2>(options: StoreOptions<A>, make: (store: string, form: Form<K, A>) => Result<K, K2, A>): KTable<K2, A> {
+  #table<K2>(
+    options: StoreOptions<A>,
+    make: (store: string, form: KeyValueSerdes<K, A>) => Result<K, K2, A>,
+  ): KTable<K2, A> {
     const graph = this.#graph
     const prefix = 'COGROUPKSTREAM-AGGREGATE-'
     const storeName = graph.storeName(prefix, options.store)
     const sources = this.#parts.map(({ group }) => group.source(storeName))
     const { key } = this.#parts[0]!.group.form
-    const result = make(storeName, { key, value: options.value ?? graph.defaults.value } as Form<K, A>)
+    const result = make(storeName, { key, value: options.value ?? graph.defaults.value } as KeyValueSerdes<K, A>)
     const { form, store, view, graceMs } = result
     const steps = this.#parts.map(({ next }, at) => {
       const name = graph.name(prefix, options.name && `${options.name}-cogroup-agg-${at}`)

@@ -1,7 +1,7 @@
 // Tables whose values come from those of one other table: `filter`, `mapValues` and `transformValues`.
 import { NO_HEADERS, type StreamRecord, TIMER } from '../record.ts'
 import type { ProcessorContext, ProcessorSupplier } from '../runtime/processor.ts'
-import type { Form } from '../serdes.ts'
+import type { KeyValueSerdes } from '../serdes.ts'
 import type { KeyValueStore } from '../state/key-value-store.ts'
 import { tableStore } from '../state/versioned-store.ts'
 import type { Graph, GraphNode } from './graph.ts'
@@ -17,7 +17,7 @@ export type Derive<K, V, V2> = (record: StreamRecord<K, V | null>) => Awaitable<
 export interface Derivation<K, V, V2> extends StoreOptions<V2>, ProcessorOptions {
   readonly historyRetentionMs?: number | undefined
   readonly name: string
-  readonly form: Form<K, V2>
+  readonly form: KeyValueSerdes<K, V2>
   /** Each task calls it once. */
   readonly open: (context: ProcessorContext) => Derive<K, V, V2>
   /** True if the new table does not hear about keys that it never had. */

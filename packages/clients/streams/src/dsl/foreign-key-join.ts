@@ -1,5 +1,5 @@
 import type { ProcessorSupplier } from '../runtime/processor.ts'
-import type { Form } from '../serdes.ts'
+import type { KeyValueSerdes } from '../serdes.ts'
 import type { StoreBuilder } from '../state/store.ts'
 import { subscriptionStore } from '../state/subscription-store.ts'
 import type { Partitioner } from '../topology/topology.ts'
@@ -13,7 +13,7 @@ import type { TableView } from './table-view.ts'
 
 interface Side<K, V> {
   readonly node: GraphNode
-  readonly form: Form<K, V>
+  readonly form: KeyValueSerdes<K, V>
   readonly view: TableView<K, V>
 }
 
@@ -43,7 +43,7 @@ export function joinForeignKey<K, V, F, O, R>(
   const subscribing = graph.add(step(registration, subscribe, [left.node]))
   const requested = throughTopic(graph, {
     topic: requests,
-    form: { key: right.form.key, value: subscriptions } as Form<unknown, unknown>,
+    form: { key: right.form.key, value: subscriptions } as KeyValueSerdes<unknown, unknown>,
     sink: named('-subscription-registration-sink', 'KTABLE-SINK-'),
     source: named('-subscription-registration-source', 'KTABLE-SOURCE-'),
     parents: [subscribing],
@@ -60,7 +60,7 @@ export function joinForeignKey<K, V, F, O, R>(
 
   const answered = throughTopic(graph, {
     topic: `${named('-subscription-response', `${PREFIX}SUBSCRIPTION-RESPONSE-`)}-topic`,
-    form: { key: left.form.key, value: answers } as Form<unknown, unknown>,
+    form: { key: left.form.key, value: answers } as KeyValueSerdes<unknown, unknown>,
     sink: named('-subscription-response-sink', 'KTABLE-SINK-'),
     source: named('-subscription-response-source', 'KTABLE-SOURCE-'),
     parents: [answering, changing],
@@ -72,7 +72,7 @@ export function joinForeignKey<K, V, F, O, R>(
 
   const name = named('-result', `${PREFIX}OUTPUT-`)
   const result = graph.storeName(`${PREFIX}OUTPUT-`, options.store)
-  const form = { key: left.form.key, value: options.value ?? graph.defaults.value } as Form<K, R>
+  const form = { key: left.form.key, value: options.value ?? graph.defaults.value } as KeyValueSerdes<K, R>
   return sourceTable(graph, { name, parent, store: result, isStored: options.store !== undefined, form })
 }
 
@@ -109,7 +109,7 @@ function joinStep(
 
 interface Passage {
   readonly topic: string
-  readonly form: Form<unknown, unknown>
+  readonly form: KeyValueSerdes<unknown, unknown>
   readonly sink: string
   readonly source: string
   readonly parents: readonly GraphNode[]

@@ -3,7 +3,7 @@ import type { Serde } from '@ottla/client'
 import { murmur3 } from '../murmur3.ts'
 import type { StreamRecord } from '../record.ts'
 import type { ProcessorSupplier } from '../runtime/processor.ts'
-import { encode, type Form } from '../serdes.ts'
+import { encode, type KeyValueSerdes } from '../serdes.ts'
 import type { SubscriptionStore } from '../state/subscription-store.ts'
 import { type Awaitable, after } from './stream-steps.ts'
 import { type Answer, INSTRUCTIONS, type Subscription } from './subscription.ts'
@@ -23,7 +23,7 @@ export function hashWith<V>(value: Serde<V>, topic: string): HashRow<V> {
 /** Each change of a row of the first table subscribes to its foreign key, and ends the subscription to the old one. */
 export function subscribe<K, V, F>(
   foreignKeyOf: (key: K, value: V) => Awaitable<F | null | undefined>,
-  foreign: Form<F, unknown>,
+  foreign: KeyValueSerdes<F, unknown>,
   hash: HashRow<V>,
   isLeft: boolean,
 ): ProcessorSupplier {

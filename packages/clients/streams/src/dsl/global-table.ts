@@ -4,11 +4,12 @@ import { storeView, type TableView } from './table-view.ts'
 export class GlobalKTable<K, V> {
   readonly #store: string
 
+  /** @internal */
   constructor(store: string) {
     this.#store = store
   }
 
-  /** The current values, for a join. */
+  /** @internal The current values, for a join. */
   view(): TableView<K, V> {
     return storeView(this.#store)
   }

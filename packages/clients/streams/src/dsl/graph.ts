@@ -1,5 +1,5 @@
 import { StreamsError } from '../errors.ts'
-import { defaultKey, defaultValue, type Form } from '../serdes.ts'
+import { defaultKey, defaultValue, type KeyValueSerdes } from '../serdes.ts'
 import type { ConsumedOptions, Topology } from '../topology/topology.ts'
 import type { KStream } from './stream.ts'
 
@@ -21,7 +21,7 @@ export interface GraphNode {
   readonly consumed?: ConsumedOptions
 }
 
-type NewStream = (graph: Graph, node: GraphNode, form: Form<unknown, unknown>) => KStream<unknown, unknown>
+type NewStream = (graph: Graph, node: GraphNode, form: KeyValueSerdes<unknown, unknown>) => KStream<unknown, unknown>
 
 /**
  * All operations of a program. The topology is written at the end, because later operations can change earlier ones: a table gets a store only when a join
@@ -29,13 +29,13 @@ type NewStream = (graph: Graph, node: GraphNode, form: Form<unknown, unknown>) =
  */
 export class Graph {
   /** The serdes of keys and values for which the program does not choose one. */
-  readonly defaults: Form<unknown, unknown>
+  readonly defaults: KeyValueSerdes<unknown, unknown>
   readonly #newStream: NewStream
   #nodes: GraphNode[] = []
   #names = 0
 
   /** Tables use `newStream`, because they cannot import the class of streams: it imports theirs. */
-  constructor(defaults: Partial<Form<unknown, unknown>>, newStream: NewStream) {
+  constructor(defaults: Partial<KeyValueSerdes<unknown, unknown>>, newStream: NewStream) {
     this.defaults = { key: defaults.key ?? defaultKey, value: defaults.value ?? defaultValue }
     this.#newStream = newStream
   }
@@ -51,8 +51,8 @@ export class Graph {
     return chosen ?? this.name(`${prefix}STATE-STORE-`)
   }
 
-  newStream<K, V>(node: GraphNode, form: Form<K, V>): KStream<K, V> {
-    return this.#newStream(this, node, form as Form<unknown, unknown>) as KStream<K, V>
+  newStream<K, V>(node: GraphNode, form: KeyValueSerdes<K, V>): KStream<K, V> {
+    return this.#newStream(this, node, form as KeyValueSerdes<unknown, unknown>) as KStream<K, V>
   }
 
   add(node: GraphNode): GraphNode {

@@ -1,4 +1,4 @@
-import type { Form } from '../serdes.ts'
+import type { KeyValueSerdes } from '../serdes.ts'
 import { keyValueStore } from '../state/key-value-store.ts'
 import { SessionWindows, type SlidingWindows, type TimeWindows } from '../windows.ts'
 import { type Aggregation, aggregate, counting, reducing } from './aggregate.ts'
@@ -17,7 +17,8 @@ export class KGroupedStream<K, V> {
   readonly #graph: Graph
   readonly #aggregates: Aggregates<K, V>
 
-  constructor(graph: Graph, node: GraphNode, form: Form<K, V>, grouping: Grouping) {
+  /** @internal */
+  constructor(graph: Graph, node: GraphNode, form: KeyValueSerdes<K, V>, grouping: Grouping) {
     this.#graph = graph
     this.#aggregates = new Aggregates(graph, node, form, grouping)
   }

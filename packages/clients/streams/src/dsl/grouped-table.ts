@@ -1,4 +1,4 @@
-import { type Form, long } from '../serdes.ts'
+import { type KeyValueSerdes, long } from '../serdes.ts'
 import { keyValueStore } from '../state/key-value-store.ts'
 import { changeSerde } from './change-serde.ts'
 import type { Graph, GraphNode } from './graph.ts'
@@ -9,7 +9,7 @@ import { aggregateChanges, type ChangeAggregation } from './table-groups.ts'
 import type { TableStep } from './table-steps.ts'
 import { storeView } from './table-view.ts'
 
-type NewTable = <K, V>(node: GraphNode, form: Form<K, V>, step: TableStep<K, V>) => KTable<K, V>
+type NewTable = <K, V>(node: GraphNode, form: KeyValueSerdes<K, V>, step: TableStep<K, V>) => KTable<K, V>
 
 /**
  * The values of a table, grouped by a new key. If a value changes, its old value is taken out of the result. So each aggregation needs a second function
@@ -18,12 +18,13 @@ type NewTable = <K, V>(node: GraphNode, form: Form<K, V>, step: TableStep<K, V>)
 export class KGroupedTable<K, V> {
   readonly #graph: Graph
   readonly #node: GraphNode
-  readonly #form: Form<K, V>
+  readonly #form: KeyValueSerdes<K, V>
   readonly #name: string | undefined
   readonly #newTable: NewTable
   #repartition: GraphNode | null = null
 
-  constructor(graph: Graph, node: GraphNode, form: Form<K, V>, name: string | undefined, newTable: NewTable) {
+  /** @internal */
+  constructor(graph: Graph, node: GraphNode, form: KeyValueSerdes<K, V>, name: string | undefined, newTable: NewTable) {
     this.#graph = graph
     this.#node = node
     this.#form = form
@@ -71,7 +72,7 @@ export class KGroupedTable<K, V> {
     const store = graph.storeName('KTABLE-AGGREGATE-', options.store)
     const parent = this.#source(store, options.name)
     const name = graph.name(prefix, options.name)
-    const form = { key: this.#form.key, value: options.value ?? graph.defaults.value } as Form<K, A>
+    const form = { key: this.#form.key, value: options.value ?? graph.defaults.value } as KeyValueSerdes<K, A>
     const supplier = aggregateChanges(store, aggregation)
     const node = graph.add({
       name,
@@ -94,8 +95,8 @@ export class KGroupedTable<K, V> {
       return this.#repartition
     }
     const topic = `${this.#name ?? store}-repartition`
-    const key = this.#form.key as Form<unknown, unknown>['key']
-    const value = changeSerde(this.#form.value) as Form<unknown, unknown>['value']
+    const key = this.#form.key as KeyValueSerdes<unknown, unknown>['key']
+    const value = changeSerde(this.#form.value) as KeyValueSerdes<unknown, unknown>['value']
     this.#repartition = graph.add({
       name: source,
       parents: [this.#node],

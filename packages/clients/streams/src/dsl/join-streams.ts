@@ -1,6 +1,6 @@
 import type { StreamRecord } from '../record.ts'
 import type { ProcessorSupplier } from '../runtime/processor.ts'
-import type { Form } from '../serdes.ts'
+import type { KeyValueSerdes } from '../serdes.ts'
 import { type JoinStore, joinStore } from '../state/join-store.ts'
 import { type UnmatchedStore, unmatchedStore } from '../state/unmatched-store.ts'
 import type { JoinWindows } from '../windows.ts'
@@ -8,7 +8,7 @@ import type { Graph, GraphNode } from './graph.ts'
 
 interface Side<K, V> {
   readonly node: GraphNode
-  readonly form: Form<K, V>
+  readonly form: KeyValueSerdes<K, V>
 }
 
 interface JoinOptions {

@@ -17,7 +17,7 @@ export interface ValueOptions<V> extends StepOptions {
   readonly value?: Serde<V>
 }
 
-export interface FormOptions<K, V> extends KeyOptions<K>, ValueOptions<V> {}
+export interface KeyValueOptions<K, V> extends KeyOptions<K>, ValueOptions<V> {}
 
 export interface GlobalTableOptions extends StepOptions {
   /** The name of the store, for `KafkaStreams.store`. */
@@ -63,10 +63,10 @@ export type TableOptions<V> = StoreOptions<V> &
   )
 
 /** `key` and `value` are for topics that have no serdes of their own. */
-export interface SourceOptions<K, V> extends FormOptions<K, V>, ConsumedOptions<K, V> {}
+export interface SourceOptions<K, V> extends KeyValueOptions<K, V>, ConsumedOptions<K, V> {}
 
 /** `key` and `value` are for topics that have no serdes of their own. Default: those of the stream. */
-export interface SinkOptions<K, V> extends FormOptions<K, V> {
+export interface SinkOptions<K, V> extends KeyValueOptions<K, V> {
   /** Default: the key chooses the partition. */
   readonly partitioner?: Partitioner<K, V>
 }

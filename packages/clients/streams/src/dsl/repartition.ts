@@ -1,5 +1,5 @@
 import type { ProcessorSupplier } from '../runtime/processor.ts'
-import type { Form } from '../serdes.ts'
+import type { KeyValueSerdes } from '../serdes.ts'
 import type { Partitioner } from '../topology/topology.ts'
 import type { Graph, GraphNode } from './graph.ts'
 import type { RepartitionOptions } from './options.ts'
@@ -15,7 +15,7 @@ export function repartitionNode<K, V>(
   graph: Graph,
   parent: GraphNode,
   base: string,
-  form: Form<K, V>,
+  form: KeyValueSerdes<K, V>,
   { numberOfPartitions, partitioner }: RepartitionOptions<K, V> = {},
 ): GraphNode {
   const topic = base.endsWith(SUFFIX) ? base : base + SUFFIX
@@ -23,7 +23,7 @@ export function repartitionNode<K, V>(
   const generated = [graph.name('KSTREAM-SINK-'), graph.name('KSTREAM-FILTER-'), graph.name('KSTREAM-SOURCE-')] as const
   const isGenerated = /^KSTREAM.*-[0-9]{10}$/.test(base)
   const [sink, filter, source] = isGenerated ? generated : [`${topic}-sink`, `${topic}-filter`, `${topic}-source`]
-  const { key, value } = form as Form<unknown, unknown>
+  const { key, value } = form as KeyValueSerdes<unknown, unknown>
   return {
     name: source,
     parents: [parent],

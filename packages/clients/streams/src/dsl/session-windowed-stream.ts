@@ -14,6 +14,7 @@ export class SessionWindowedKStream<K, V> {
   readonly #windows: SessionWindows
   readonly #emit: EmitStrategy
 
+  /** @internal */
   constructor(aggregates: Aggregates<K, V>, windows: SessionWindows, emit: EmitStrategy = 'onWindowUpdate') {
     this.#aggregates = aggregates
     this.#windows = windows

@@ -1,4 +1,4 @@
-import type { Form } from '../serdes.ts'
+import type { KeyValueSerdes } from '../serdes.ts'
 import { tableStore } from '../state/versioned-store.ts'
 import type { Topology } from '../topology/topology.ts'
 import type { Graph, GraphNode } from './graph.ts'
@@ -11,7 +11,7 @@ interface SourceTableOptions<K, V> {
   readonly store: string
   /** False: the table gets the store only if a later step needs it. */
   readonly isStored: boolean
-  readonly form: Form<K, V>
+  readonly form: KeyValueSerdes<K, V>
   /** Set if the table is versioned. */
   readonly historyRetentionMs?: number | undefined
   /** Writes the source of the records, if it is a part of this operation. Returns its name. */
@@ -19,7 +19,7 @@ interface SourceTableOptions<K, V> {
 }
 
 /** The arguments of `KTable`, after the graph. */
-export type TableParts<K, V> = [node: GraphNode, form: Form<K, V>, step: TableStep<K, V>]
+export type TableParts<K, V> = [node: GraphNode, form: KeyValueSerdes<K, V>, step: TableStep<K, V>]
 
 /** Makes a table of the newest value of each key. */
 export function sourceTable<K, V>(graph: Graph, options: SourceTableOptions<K, V>): TableParts<K, V> {

@@ -2,7 +2,7 @@ import type { Topic } from '@ottla/client'
 import { StreamsError } from '../errors.ts'
 import { type Processor, processorStep } from '../processing.ts'
 import type { ProcessorSupplier } from '../runtime/processor.ts'
-import type { Form } from '../serdes.ts'
+import type { KeyValueSerdes } from '../serdes.ts'
 import { graceBuffer } from '../state/grace-buffer.ts'
 import type { Partitioner, TopicNameExtractor } from '../topology/topology.ts'
 import type { JoinWindows } from '../windows.ts'
@@ -12,8 +12,8 @@ import { KGroupedStream } from './grouped-stream.ts'
 import { joinStreams } from './join-streams.ts'
 import { joinTable } from './join-table.ts'
 import type {
-  FormOptions,
   KeyOptions,
+  KeyValueOptions,
   PrintOptions,
   ProcessorOptions,
   RepartitionOptions,
@@ -38,18 +38,21 @@ type Joiner<V, O, K, V2> = (value: V | null, otherValue: O | null, key: K) => Aw
 const INNER = { left: false, right: false }
 
 /**
- * A stream of records. All functions may be async, for example to ask a database. Then calls for different keys run at the same time, and the records keep
- * their order.
+ * A stream of records. All functions may be async, for example to ask a database. Then calls for different keys run at
+ * the same time, and the records keep their order. A method throws StreamsError at once if the topology would be wrong,
+ * for example with two steps of the same name. If your function throws later, `KafkaStreams.run` rejects with a
+ * ProcessingError, unless an exception handler continues.
  */
 export class KStream<K, V> {
   readonly #graph: Graph
   readonly #node: GraphNode
-  readonly #form: Form<K, V>
+  readonly #form: KeyValueSerdes<K, V>
   /** True if the key may have changed since the last topic. Then records with the same key can be in different partitions. */
   readonly #isRekeyed: boolean
   #repartition: GraphNode | null = null
 
-  constructor(graph: Graph, node: GraphNode, form: Form<K, V>, isRekeyed = false) {
+  /** @internal */
+  constructor(graph: Graph, node: GraphNode, form: KeyValueSerdes<K, V>, isRekeyed = false) {
     this.#graph = graph
     this.#node = node
     this.#form = form
@@ -69,7 +72,7 @@ export class KStream<K, V> {
   /** Changes keys and values: the function returns `[key, value]`. To change only values, `mapValues` is cheaper. */
   map<K2, V2>(
     mapper: (key: K, value: V) => Awaitable<readonly [K2, V2]>,
-    options: FormOptions<K2, V2> = {},
+    options: KeyValueOptions<K2, V2> = {},
   ): KStream<K2, V2> {
     return this.#then('KSTREAM-MAP-', options, steps.map(mapper), this.#newForm(options), true)
   }
@@ -77,11 +80,12 @@ export class KStream<K, V> {
   /** Makes any number of records from each one: the function returns a list of `[key, value]`. */
   flatMap<K2, V2>(
     mapper: (key: K, value: V) => Awaitable<Iterable<readonly [K2, V2]>>,
-    options: FormOptions<K2, V2> = {},
+    options: KeyValueOptions<K2, V2> = {},
   ): KStream<K2, V2> {
     return this.#then('KSTREAM-FLATMAP-', options, steps.flatMap(mapper), this.#newForm(options), true)
   }
 
+  /** Changes only the values. The keys stay, so later steps need no repartition topic. */
   mapValues<V2>(mapper: (value: V, key: K) => Awaitable<V2>, options: ValueOptions<V2> = {}): KStream<K, V2> {
     const form = { key: this.#form.key, value: this.#newForm(options).value }
     return this.#then('KSTREAM-MAPVALUES-', options, steps.mapValues(mapper), form)
@@ -96,6 +100,7 @@ export class KStream<K, V> {
     return this.#then('KSTREAM-FLATMAPVALUES-', options, steps.flatMapValues(mapper), form)
   }
 
+  /** Gives each record a new key. A later join or aggregation repartitions the stream. */
   selectKey<K2>(mapper: (key: K, value: V) => Awaitable<K2>, options: KeyOptions<K2> = {}): KStream<K2, V> {
     return this.#then('KSTREAM-KEY-SELECT-', options, steps.selectKey(mapper), this.#rekeyed(options), true)
   }
@@ -147,7 +152,7 @@ export class KStream<K, V> {
   to(topic: string | Topic<K, V> | TopicNameExtractor<K, V>, options: SinkOptions<K, V> = {}): void {
     const name = this.#graph.name('KSTREAM-SINK-', options.name)
     const isTyped = typeof topic === 'object'
-    const { key, value } = (isTyped ? topic : this.#chosenForm(options)) as Form<unknown, unknown>
+    const { key, value } = (isTyped ? topic : this.#chosenForm(options)) as KeyValueSerdes<unknown, unknown>
     const target = (isTyped ? topic.name : topic) as string | TopicNameExtractor
     const partitioner = options.partitioner as Partitioner | undefined
     this.#graph.add({
@@ -160,8 +165,9 @@ export class KStream<K, V> {
   }
 
   /**
-   * Writes the records to an internal topic and reads them back. Use it for another number of tasks, or so that several later steps share one such topic.
-   * It leaves out records without a key, as Java does.
+   * Writes the records to an internal topic and reads them back. Use it for another number of tasks, or so that several
+   * later steps share one such topic. It leaves out records without a key, as Java does. Throws StreamsError if
+   * `numberOfPartitions` is not a positive integer.
    */
   repartition(options: RepartitionOptions<K, V> = {}): KStream<K, V> {
     const { name = this.#graph.name('KSTREAM-REPARTITION-'), numberOfPartitions: count = 1 } = options
@@ -262,7 +268,7 @@ export class KStream<K, V> {
    */
   process<K2 = unknown, V2 = unknown>(
     processor: Processor<K, V, K2, V2>,
-    options: FormOptions<K2, V2> & ProcessorOptions = {},
+    options: KeyValueOptions<K2, V2> & ProcessorOptions = {},
   ): KStream<K2, V2> {
     const name = options.name ?? this.#graph.name('KSTREAM-PROCESSOR-')
     const node = this.#process(name, processorStep(processor, false), options)
@@ -281,13 +287,16 @@ export class KStream<K, V> {
   }
 
   /** Groups the records by their key. The name is also that of the repartition topic, if the group needs one. */
-  groupByKey(options: FormOptions<K, V> = {}): KGroupedStream<K, V> {
+  groupByKey(options: KeyValueOptions<K, V> = {}): KGroupedStream<K, V> {
     const form = this.#chosenForm(options)
     return new KGroupedStream(this.#graph, this.#node, form, { isRekeyed: this.#isRekeyed, name: options.name })
   }
 
   /** Groups the records by a new key. */
-  groupBy<K2>(selector: (key: K, value: V) => Awaitable<K2>, options: FormOptions<K2, V> = {}): KGroupedStream<K2, V> {
+  groupBy<K2>(
+    selector: (key: K, value: V) => Awaitable<K2>,
+    options: KeyValueOptions<K2, V> = {},
+  ): KGroupedStream<K2, V> {
     const name = this.#graph.name('KSTREAM-KEY-SELECT-', options.name)
     const node = this.#add(name, steps.selectKey(selector), this.#node)
     const form = { key: this.#rekeyed(options).key, value: options.value ?? this.#form.value }
@@ -386,7 +395,7 @@ export class KStream<K, V> {
     prefix: string,
     options: StepOptions,
     supplier: ProcessorSupplier,
-    form: Form<K2, V2>,
+    form: KeyValueSerdes<K2, V2>,
     isRekeyed = false,
   ): KStream<K2, V2> {
     const node = this.#add(this.#graph.name(prefix, options.name), supplier, this.#node)
@@ -413,16 +422,16 @@ export class KStream<K, V> {
     })
   }
 
-  #newForm<K2, V2>({ key, value }: FormOptions<K2, V2>): Form<K2, V2> {
+  #newForm<K2, V2>({ key, value }: KeyValueOptions<K2, V2>): KeyValueSerdes<K2, V2> {
     const { defaults } = this.#graph
-    return { key: key ?? defaults.key, value: value ?? defaults.value } as Form<K2, V2>
+    return { key: key ?? defaults.key, value: value ?? defaults.value } as KeyValueSerdes<K2, V2>
   }
 
-  #chosenForm({ key = this.#form.key, value = this.#form.value }: FormOptions<K, V>): Form<K, V> {
+  #chosenForm({ key = this.#form.key, value = this.#form.value }: KeyValueOptions<K, V>): KeyValueSerdes<K, V> {
     return { key, value }
   }
 
-  #rekeyed<K2>(options: KeyOptions<K2>): Form<K2, V> {
+  #rekeyed<K2>(options: KeyOptions<K2>): KeyValueSerdes<K2, V> {
     return { key: this.#newForm(options).key, value: this.#form.value }
   }
 }

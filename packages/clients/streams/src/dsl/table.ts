@@ -1,7 +1,7 @@
 import { StreamsError } from '../errors.ts'
 import { openTransformer, type ValueTransformer } from '../processing.ts'
 import type { ProcessorSupplier } from '../runtime/processor.ts'
-import type { Form } from '../serdes.ts'
+import type { KeyValueSerdes } from '../serdes.ts'
 import { keyValueStore } from '../state/key-value-store.ts'
 import { suppressBuffer } from '../state/suppress-buffer.ts'
 import type { Suppressed } from '../suppressed.ts'
@@ -10,7 +10,14 @@ import { joinForeignKey } from './foreign-key-join.ts'
 import type { Graph, GraphNode } from './graph.ts'
 import { KGroupedTable } from './grouped-table.ts'
 import { joinChanges, joinedView, mergeChanges, type Needs } from './join-tables.ts'
-import type { FormOptions, KeyOptions, ProcessorOptions, StepOptions, StoreOptions, TableOptions } from './options.ts'
+import type {
+  KeyOptions,
+  KeyValueOptions,
+  ProcessorOptions,
+  StepOptions,
+  StoreOptions,
+  TableOptions,
+} from './options.ts'
 import type { KStream } from './stream.ts'
 import { type Awaitable, after } from './stream-steps.ts'
 import { suppress } from './suppress.ts'
@@ -18,14 +25,15 @@ import { regroup } from './table-groups.ts'
 import { type TableStep, tableToStream } from './table-steps.ts'
 import { storeView, type TableView } from './table-view.ts'
 
-/** The newest value of each key. Every change of a value flows to the next steps. */
+/** The newest value of each key. Every change of a value flows to the next steps. The errors are those of `KStream`. */
 export class KTable<K, V> {
   readonly #graph: Graph
   readonly #node: GraphNode
-  readonly #form: Form<K, V>
+  readonly #form: KeyValueSerdes<K, V>
   readonly #step: TableStep<K, V>
 
-  constructor(graph: Graph, node: GraphNode, form: Form<K, V>, step: TableStep<K, V>) {
+  /** @internal */
+  constructor(graph: Graph, node: GraphNode, form: KeyValueSerdes<K, V>, step: TableStep<K, V>) {
     this.#graph = graph
     this.#node = node
     this.#form = form
@@ -65,6 +73,7 @@ export class KTable<K, V> {
     return this.#filter(predicate, false, options)
   }
 
+  /** Changes each value. The function is not called for deleted keys. */
   mapValues<V2>(mapper: (value: V, key: K) => Awaitable<V2>, options: TableOptions<V2> = {}): KTable<K, V2> {
     const derive: Derive<K, V, V2> = ({ key, value }) => (value === null ? null : mapper(value, key))
     return this.#derive('KTABLE-MAPVALUES-', options, { open: () => derive })
@@ -103,14 +112,15 @@ export class KTable<K, V> {
     work: Pick<Derivation<K, V, V2>, 'open' | 'isFilter' | 'isAlone'>,
   ): KTable<K, V2> {
     const graph = this.#graph
-    const form = { key: this.#form.key, value: options.value ?? graph.defaults.value } as Form<K, V2>
+    const form = { key: this.#form.key, value: options.value ?? graph.defaults.value } as KeyValueSerdes<K, V2>
     const derivation = { ...options, ...work, name: graph.name(prefix, options.name), form }
     return new KTable(graph, ...derivedTable(graph, this.#node, this.#step, derivation))
   }
 
   /**
-   * Passes on fewer results. With `untilWindowCloses()`, each window has one final result. With `untilTimeLimit(ms)`, a key has at most one result in
-   * this time.
+   * Passes on fewer results. With `untilWindowCloses()`, each window has one final result. With `untilTimeLimit(ms)`, a
+   * key has at most one result in this time. Throws StreamsError for a versioned table, and for `untilWindowCloses`
+   * without windows.
    */
   suppress(suppressed: Suppressed<K>): KTable<K, V> {
     if (this.isVersioned)
@@ -137,13 +147,13 @@ export class KTable<K, V> {
   /** Groups the values by a new key: the function returns `[key, value]`. The name is also that of the repartition topic. */
   groupBy<K2, V2>(
     selector: (key: K, value: V) => Awaitable<readonly [K2, V2]>,
-    options: FormOptions<K2, V2> = {},
+    options: KeyValueOptions<K2, V2> = {},
   ): KGroupedTable<K2, V2> {
     const graph = this.#graph
     const node = this.#add(graph.name('KTABLE-SELECT-', options.name), regroup(selector))
     this.#step.sendOldValues(true)
     const { defaults } = graph
-    const form = { key: options.key ?? defaults.key, value: options.value ?? defaults.value } as Form<K2, V2>
+    const form = { key: options.key ?? defaults.key, value: options.value ?? defaults.value } as KeyValueSerdes<K2, V2>
     return new KGroupedTable(graph, node, form, options.name, (...parts) => new KTable(graph, ...parts))
   }
 
@@ -222,7 +232,7 @@ export class KTable<K, V> {
     const left = this.view()
     const right = other.view()
     const state = { oldValues: false }
-    const form = { key: this.#form.key, value: value ?? graph.defaults.value } as Form<K, R>
+    const form = { key: this.#form.key, value: value ?? graph.defaults.value } as KeyValueSerdes<K, R>
     const reversed = (otherValue: O | null, own: V | null, key: K): unknown => joiner(own, otherValue, key)
     const node = graph.add({
       name: merge,
@@ -250,7 +260,7 @@ export class KTable<K, V> {
     })
   }
 
-  /** The current values, for a join. */
+  /** @internal The current values, for a join. */
   view(): TableView<K, V> {
     return this.#step.view()
   }

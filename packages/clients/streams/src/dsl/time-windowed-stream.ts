@@ -20,6 +20,7 @@ export class TimeWindowedKStream<K, V> {
   readonly #windows: TimeWindows | SlidingWindows
   readonly #emit: EmitStrategy
 
+  /** @internal */
   constructor(
     aggregates: Aggregates<K, V>,
     windows: TimeWindows | SlidingWindows,
@@ -31,8 +32,9 @@ export class TimeWindowedKStream<K, V> {
   }
 
   /**
-   * With `onWindowClose`, each window has only one result, after its grace has ended. This needs no second store, as `suppress` does. The time is that of the records:
-   * without new records, no window closes.
+   * With `onWindowClose`, each window has only one result, after its grace has ended. This needs no second store, as
+   * `suppress` does. The time is that of the records: without new records, no window closes. Throws StreamsError for
+   * `onWindowClose` with `UnlimitedWindows`.
    */
   emitStrategy(strategy: EmitStrategy): TimeWindowedKStream<K, V> {
     if (strategy === 'onWindowClose' && this.#windows instanceof UnlimitedWindows) {

@@ -1,7 +1,7 @@
 // The parts of aggregations by window. Those of one stream and of several streams share them.
 import { StreamsError } from '../errors.ts'
 import type { ProcessorSupplier } from '../runtime/processor.ts'
-import { type Form, SessionWindowedSerde, WindowedSerde } from '../serdes.ts'
+import { type KeyValueSerdes, SessionWindowedSerde, WindowedSerde } from '../serdes.ts'
 import { type SessionStore, sessionStore } from '../state/session-store.ts'
 import type { StoreBuilder } from '../state/store.ts'
 import { type WindowStore, windowStore } from '../state/window-store.ts'
@@ -14,7 +14,7 @@ import { sessionView, type TableView, windowView } from './table-view.ts'
 
 /** `G` is the kind of aggregation. */
 export interface WindowParts<K, A, G> {
-  readonly form: Form<Windowed<K>, A>
+  readonly form: KeyValueSerdes<Windowed<K>, A>
   readonly store: StoreBuilder
   readonly view: TableView<Windowed<K>, A>
   readonly graceMs: number
@@ -44,7 +44,7 @@ function isPresent(value: unknown): boolean {
 export function timeWindowParts<K, V, A>(
   windows: TimeWindows | SlidingWindows,
   store: string,
-  { key, value }: Form<K, A>,
+  { key, value }: KeyValueSerdes<K, A>,
   { emit, retentionMs: wanted }: Keeping,
 ): WindowParts<K, A, Aggregation<K, V, A>> {
   const { graceMs } = windows
@@ -80,7 +80,7 @@ export function timeWindowParts<K, V, A>(
 export function sessionParts<K, V, A>(
   windows: SessionWindows,
   store: string,
-  { key, value }: Form<K, A>,
+  { key, value }: KeyValueSerdes<K, A>,
   { emit, retentionMs: wanted }: Keeping,
 ): WindowParts<K, A, SessionAggregation<K, V, A>> {
   const closesAfterMs = windows.gapMs + windows.graceMs

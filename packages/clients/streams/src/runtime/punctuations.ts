@@ -2,6 +2,7 @@ import { Heap } from '@ottla/base'
 
 /** Ends the calls of `schedule`. */
 export interface Cancellable {
+  /** The function is not called again. */
   cancel(): void
 }
 

@@ -1,5 +1,5 @@
 import type { RawRecord, StreamRecord } from '../record.ts'
-import { type Form, readLong, writeLong } from '../serdes.ts'
+import { type KeyValueSerdes, readLong, writeLong } from '../serdes.ts'
 import { decodeBuffered, encodeBuffered } from './buffered-value.ts'
 import type { Changelog, StateStore, StoreBuilder } from './store.ts'
 import { StoreCodec } from './store-codec.ts'
@@ -20,7 +20,7 @@ export class GraceBuffer<K, V> implements StateStore {
   /** No record is before this time. So a search does not pass the deleted rows again. */
   #from = 0
 
-  constructor(form: Form<K, V>, graceMs: number, topic: string, log: Changelog, table: Table) {
+  constructor(form: KeyValueSerdes<K, V>, graceMs: number, topic: string, log: Changelog, table: Table) {
     this.#table = table
     this.#codec = new StoreCodec(form, topic)
     this.#graceMs = graceMs
@@ -71,7 +71,11 @@ function prefixOf(time: number): Buffer {
   return bytes
 }
 
-export function graceBuffer<K, V>(name: string, form: Form<K, V>, graceMs: number): StoreBuilder<GraceBuffer<K, V>> {
+export function graceBuffer<K, V>(
+  name: string,
+  form: KeyValueSerdes<K, V>,
+  graceMs: number,
+): StoreBuilder<GraceBuffer<K, V>> {
   return {
     name,
     layout: 'grace',

@@ -1,5 +1,5 @@
 import type { RawRecord, StreamRecord } from '../record.ts'
-import { type Form, readLong } from '../serdes.ts'
+import { type KeyValueSerdes, readLong } from '../serdes.ts'
 import type { Changelog, StateStore, StoreBuilder, ValueAndTimestamp } from './store.ts'
 import { StoreCodec } from './store-codec.ts'
 import { KeptNumber, type Table } from './table.ts'
@@ -14,7 +14,7 @@ export class JoinStore<K, V> implements StateStore {
   /** Each record has a running number, because records can have the same key and time. */
   readonly #number: KeptNumber
 
-  constructor(form: Form<K, V>, retentionMs: number, topic: string, log: Changelog, table: Table) {
+  constructor(form: KeyValueSerdes<K, V>, retentionMs: number, topic: string, log: Changelog, table: Table) {
     this.#codec = new StoreCodec(form, topic)
     this.#rows = new TimedTable(table, { retentionMs })
     this.#number = new KeptNumber(table, 'number', 0)
@@ -47,7 +47,11 @@ export class JoinStore<K, V> implements StateStore {
   }
 }
 
-export function joinStore<K, V>(name: string, form: Form<K, V>, retentionMs: number): StoreBuilder<JoinStore<K, V>> {
+export function joinStore<K, V>(
+  name: string,
+  form: KeyValueSerdes<K, V>,
+  retentionMs: number,
+): StoreBuilder<JoinStore<K, V>> {
   return {
     name,
     layout: layoutOf('join', { retentionMs }),

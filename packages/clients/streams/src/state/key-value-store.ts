@@ -1,5 +1,5 @@
 import type { RawRecord } from '../record.ts'
-import type { Form } from '../serdes.ts'
+import type { KeyValueSerdes } from '../serdes.ts'
 import type { Changelog, Entry, StateStore, StoreBuilder, Stored, ValueAndTimestamp } from './store.ts'
 import { StoreCodec } from './store-codec.ts'
 import { AFTER_ALL, type Table } from './table.ts'
@@ -9,11 +9,14 @@ export type PutResult = 'newest' | 'older' | 'refused'
 
 /** The newest value of each key. */
 export class KeyValueStore<K, V> implements StateStore {
+  /** @internal */
   protected readonly table: Table
+  /** @internal */
   protected readonly codec: StoreCodec<K, V>
   readonly #log: Changelog
 
-  constructor(form: Form<K, V>, topic: string, log: Changelog, table: Table) {
+  /** @internal */
+  constructor(form: KeyValueSerdes<K, V>, topic: string, log: Changelog, table: Table) {
     this.table = table
     this.codec = new StoreCodec(form, topic)
     this.#log = log
@@ -25,6 +28,7 @@ export class KeyValueStore<K, V> implements StateStore {
     return stored && this.codec.read(stored)
   }
 
+  /** @internal */
   getBytes(key: Buffer, _asOf?: number): Stored | null {
     return this.table.get(key.toString('latin1'))
   }
@@ -38,7 +42,7 @@ export class KeyValueStore<K, V> implements StateStore {
     return result
   }
 
-  /** All keys with their values as bytes, in the order of the keys. */
+  /** @internal All keys with their values as bytes, in the order of the keys. */
   *entries(): Generator<Stored & { readonly key: Buffer }> {
     for (const { id, value, timestamp } of this.table.range('', AFTER_ALL)) {
       yield { key: Buffer.from(id, 'latin1'), value, timestamp }
@@ -50,26 +54,30 @@ export class KeyValueStore<K, V> implements StateStore {
     for (const entry of this.entries()) yield { key: this.codec.decodeKey(entry.key), ...this.codec.read(entry) }
   }
 
+  /** @internal */
   lookUp(key: Buffer | null): Iterable<Entry> {
     if (key === null) return this.entries()
     const stored = this.getBytes(key)
     return stored === null ? [] : [{ key, value: stored.value, timestamp: stored.timestamp }]
   }
 
+  /** @internal */
   restore({ key, value, timestamp }: RawRecord): void {
     if (key !== null) this.set(key, value, timestamp)
   }
 
+  /** @internal */
   protected set(key: Buffer, value: Buffer | null, timestamp: number): PutResult {
     this.table.set(key.toString('latin1'), value, timestamp)
     return 'newest'
   }
 }
 
-export function keyValueStore<K, V>(name: string, form: Form<K, V>): StoreBuilder<KeyValueStore<K, V>> {
+/** Defines a state store for processors. It has a changelog topic, so its state survives a restart. */
+export function keyValueStore<K, V>(name: string, form: KeyValueSerdes<K, V>): StoreBuilder<KeyValueStore<K, V>> {
   return {
     name,
-    form: form as unknown as Form<unknown, unknown>,
+    form: form as unknown as KeyValueSerdes<unknown, unknown>,
     restoreOnlyWrites: true,
     topicConfigs: { 'cleanup.policy': 'compact' },
     create: (topic, log, table) => new KeyValueStore(form, topic, log, table),

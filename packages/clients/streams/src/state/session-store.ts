@@ -1,5 +1,5 @@
 import type { RawRecord } from '../record.ts'
-import { type Form, readLong, SessionWindowedSerde } from '../serdes.ts'
+import { type KeyValueSerdes, readLong, SessionWindowedSerde } from '../serdes.ts'
 import type { Window } from '../windows.ts'
 import type { Changelog, Entry, StateStore, StoreBuilder } from './store.ts'
 import { StoreCodec } from './store-codec.ts'
@@ -22,7 +22,7 @@ export class SessionStore<K, V> implements StateStore {
   readonly #windowed: SessionWindowedSerde<K>
   readonly #log: Changelog
 
-  constructor(form: Form<K, V>, options: TimedOptions, topic: string, log: Changelog, table: Table) {
+  constructor(form: KeyValueSerdes<K, V>, options: TimedOptions, topic: string, log: Changelog, table: Table) {
     this.#codec = new StoreCodec(form, topic)
     this.#windowed = new SessionWindowedSerde(form.key)
     this.rows = new TimedTable(table, options)
@@ -67,12 +67,12 @@ export class SessionStore<K, V> implements StateStore {
 
 export function sessionStore<K, V>(
   name: string,
-  form: Form<K, V>,
+  form: KeyValueSerdes<K, V>,
   options: TimedOptions,
 ): StoreBuilder<SessionStore<K, V>> {
   return {
     name,
-    form: form as unknown as Form<unknown, unknown>,
+    form: form as unknown as KeyValueSerdes<unknown, unknown>,
     hasWindows: true,
     layout: layoutOf('sessions', options),
     topicConfigs: { 'cleanup.policy': 'compact,delete', 'retention.ms': String(options.retentionMs + DAY_MS) },

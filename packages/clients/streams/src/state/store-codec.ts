@@ -1,6 +1,6 @@
 import type { Serde, SerdeContext } from '@ottla/client'
 import { StreamsError } from '../errors.ts'
-import { decode, encode, type Form } from '../serdes.ts'
+import { decode, encode, type KeyValueSerdes } from '../serdes.ts'
 import type { Stored, ValueAndTimestamp } from './store.ts'
 
 /** Keys and values of a store as the bytes of its changelog topic. */
@@ -10,7 +10,7 @@ export class StoreCodec<K, V> {
   readonly #key: Serde<K>
   readonly #value: Serde<V>
 
-  constructor({ key, value }: Form<K, V>, topic: string) {
+  constructor({ key, value }: KeyValueSerdes<K, V>, topic: string) {
     this.#key = key
     this.#value = value
     this.keyContext = { topic, part: 'key' }

@@ -1,17 +1,20 @@
 import type { RecordHeaders } from '@ottla/client'
 import type { RawRecord } from '../record.ts'
-import type { Form } from '../serdes.ts'
+import type { KeyValueSerdes } from '../serdes.ts'
 import type { Window } from '../windows.ts'
 import type { Table } from './table.ts'
 
 export interface StateStore {
-  /** Reads the table into memory. Only a store that needs all its state there has this function. */
+  /** @internal Reads the table into memory. Only a store that needs all its state there has this function. */
   load?(): void
-  /** Applies a record of the changelog. */
+  /** @internal Applies a record of the changelog. */
   restore(record: RawRecord): void
-  /** Writes changes to the changelog that it has not written yet. Called before each commit. */
+  /** @internal Writes changes to the changelog that it has not written yet. Called before each commit. */
   flush?(): void
-  /** Returns the entries of one key, or with null those of all keys. Only a store that queries can read has this function. */
+  /**
+   * @internal Returns the entries of one key, or with null those of all keys. Only a store that queries can read has
+   * this function.
+   */
   lookUp?(key: Buffer | null): Iterable<Entry>
 }
 
@@ -20,15 +23,18 @@ export type Changelog = (key: Buffer, value: Buffer | null, timestamp: number | 
 
 export interface StoreBuilder<S extends StateStore = StateStore> {
   readonly name: string
-  /** Set if queries can read the store. */
-  readonly form?: Form<unknown, unknown>
-  /** True if the store has a value for each key and window. */
+  /** @internal Set if queries can read the store. */
+  readonly form?: KeyValueSerdes<unknown, unknown>
+  /** @internal True if the store has a value for each key and window. */
   readonly hasWindows?: boolean
-  /** Says how the store makes the keys of its table. A table on disk with another layout is filled again from the changelog. */
+  /**
+   * @internal Says how the store makes the keys of its table. A table on disk with another layout is filled again from
+   * the changelog.
+   */
   readonly layout?: string
-  /** True if `restore` never reads the table. Then an empty table on disk can be filled much faster. */
+  /** @internal True if `restore` never reads the table. Then an empty table on disk can be filled much faster. */
   readonly restoreOnlyWrites?: boolean
-  /** The configuration of the changelog topic. */
+  /** @internal The configuration of the changelog topic. */
   readonly topicConfigs: Readonly<Record<string, string>>
   /** `topic` is the changelog. Serdes get its name. `table` keeps the state, in memory or on disk. */
   create(topic: string, log: Changelog, table: Table): S

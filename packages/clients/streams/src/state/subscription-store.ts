@@ -1,6 +1,6 @@
 import type { Subscription } from '../dsl/subscription.ts'
 import type { RawRecord, StreamRecord } from '../record.ts'
-import type { Form } from '../serdes.ts'
+import type { KeyValueSerdes } from '../serdes.ts'
 import type { Changelog, StateStore, StoreBuilder } from './store.ts'
 import { StoreCodec } from './store-codec.ts'
 import { afterPrefix, sizedId, type Table } from './table.ts'
@@ -14,8 +14,8 @@ export class SubscriptionStore<F, K> implements StateStore {
   readonly #log: Changelog
 
   constructor(
-    foreign: Form<F, Subscription<K>>,
-    primary: Form<K, unknown>,
+    foreign: KeyValueSerdes<F, Subscription<K>>,
+    primary: KeyValueSerdes<K, unknown>,
     topic: string,
     log: Changelog,
     table: Table,
@@ -48,8 +48,8 @@ export class SubscriptionStore<F, K> implements StateStore {
 
 export function subscriptionStore<F, K>(
   name: string,
-  foreign: Form<F, Subscription<K>>,
-  primary: Form<K, unknown>,
+  foreign: KeyValueSerdes<F, Subscription<K>>,
+  primary: KeyValueSerdes<K, unknown>,
 ): StoreBuilder<SubscriptionStore<F, K>> {
   return {
     name,

@@ -1,7 +1,7 @@
 import { Heap } from '@ottla/base'
 import type { Change } from '../dsl/table-steps.ts'
 import type { RawRecord, StreamRecord } from '../record.ts'
-import type { Form } from '../serdes.ts'
+import type { KeyValueSerdes } from '../serdes.ts'
 import { type BufferedValue, decodeBuffered, encodeBuffered, listOf } from './buffered-value.ts'
 import type { Changelog, StateStore, StoreBuilder } from './store.ts'
 import { StoreCodec } from './store-codec.ts'
@@ -27,7 +27,7 @@ export class SuppressBuffer<K, V> implements StateStore {
   readonly #log: Changelog
   readonly #table: Table
 
-  constructor(form: Form<K, V>, topic: string, log: Changelog, table: Table) {
+  constructor(form: KeyValueSerdes<K, V>, topic: string, log: Changelog, table: Table) {
     this.#table = table
     this.#codec = new StoreCodec(form, topic)
     this.#log = log
@@ -116,7 +116,7 @@ function sizeOf(id: string, { prior, oldValue, newValue, headers, origin }: Buff
   return 28 + id.length + values + origin.topic.length + inHeaders
 }
 
-export function suppressBuffer<K, V>(name: string, form: Form<K, V>): StoreBuilder<SuppressBuffer<K, V>> {
+export function suppressBuffer<K, V>(name: string, form: KeyValueSerdes<K, V>): StoreBuilder<SuppressBuffer<K, V>> {
   return {
     name,
     topicConfigs: { 'cleanup.policy': 'compact' },

@@ -7,6 +7,7 @@ export interface Row extends Stored {
 
 /** Keys with their newest values, in the order of the keys. A key has one character for each byte (`latin1`). Stores keep their state in a table. */
 export interface Table {
+  /** Returns the value of a key with its timestamp, or null. */
   get(id: string): Stored | null
   /** `value` null deletes the key. */
   set(id: string, value: Buffer | null, timestamp: number): void

@@ -1,5 +1,5 @@
 import type { RawRecord } from '../record.ts'
-import { type Form, readLong } from '../serdes.ts'
+import { type KeyValueSerdes, readLong } from '../serdes.ts'
 import type { Changelog, StateStore, StoreBuilder } from './store.ts'
 import { StoreCodec } from './store-codec.ts'
 import { AFTER_ALL, type Table } from './table.ts'
@@ -36,7 +36,14 @@ export class UnmatchedStore<K, L, R> implements StateStore {
   readonly #right: StoreCodec<K, R>
   readonly #log: Changelog
 
-  constructor(left: Form<K, L>, right: Form<K, R>, waitMs: WaitMs, topic: string, log: Changelog, table: Table) {
+  constructor(
+    left: KeyValueSerdes<K, L>,
+    right: KeyValueSerdes<K, R>,
+    waitMs: WaitMs,
+    topic: string,
+    log: Changelog,
+    table: Table,
+  ) {
     this.#table = table
     this.#left = new StoreCodec(left, topic)
     this.#right = new StoreCodec(right, topic)
@@ -131,8 +138,8 @@ function decodeList(bytes: Buffer): Buffer[] {
 
 export function unmatchedStore<K, L, R>(
   name: string,
-  left: Form<K, L>,
-  right: Form<K, R>,
+  left: KeyValueSerdes<K, L>,
+  right: KeyValueSerdes<K, R>,
   waitMs: WaitMs,
 ): StoreBuilder<UnmatchedStore<K, L, R>> {
   return {

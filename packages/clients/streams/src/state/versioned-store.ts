@@ -1,5 +1,5 @@
 import { StreamsError } from '../errors.ts'
-import type { Form } from '../serdes.ts'
+import type { KeyValueSerdes } from '../serdes.ts'
 import { KeyValueStore, keyValueStore, type PutResult } from './key-value-store.ts'
 import type { Changelog, StoreBuilder, Stored } from './store.ts'
 import { afterPrefix, KeptNumber, type Row, SIZE_LENGTH, sizedId, type Table, TIME_LENGTH, timeId } from './table.ts'
@@ -14,7 +14,7 @@ class VersionedStore<K, V> extends KeyValueStore<K, V> {
   readonly #historyMs: number
   readonly #newest: KeptNumber
 
-  constructor(form: Form<K, V>, historyMs: number, topic: string, log: Changelog, table: Table) {
+  constructor(form: KeyValueSerdes<K, V>, historyMs: number, topic: string, log: Changelog, table: Table) {
     super(form, topic, log, table)
     this.#historyMs = historyMs
     this.#newest = new KeptNumber(table, 'newest', -1)
@@ -63,7 +63,7 @@ function storedIn({ value, timestamp }: Row): Stored | null {
 /** Returns the store of a table. With `historyMs`, it is versioned. */
 export function tableStore<K, V>(
   name: string,
-  form: Form<K, V>,
+  form: KeyValueSerdes<K, V>,
   historyMs: number | undefined,
 ): StoreBuilder<KeyValueStore<K, V>> {
   const plain = keyValueStore(name, form)

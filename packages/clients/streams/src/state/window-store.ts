@@ -1,5 +1,5 @@
 import type { RawRecord } from '../record.ts'
-import { type Form, readLong, writeLong } from '../serdes.ts'
+import { type KeyValueSerdes, readLong, writeLong } from '../serdes.ts'
 import type { Changelog, Entry, StateStore, StoreBuilder, ValueAndTimestamp } from './store.ts'
 import { StoreCodec } from './store-codec.ts'
 import type { Table } from './table.ts'
@@ -30,7 +30,7 @@ export class WindowStore<K, V> implements StateStore {
   readonly #log: Changelog
   readonly #sizeMs: number
 
-  constructor(form: Form<K, V>, options: WindowOptions, topic: string, log: Changelog, table: Table) {
+  constructor(form: KeyValueSerdes<K, V>, options: WindowOptions, topic: string, log: Changelog, table: Table) {
     this.#codec = new StoreCodec(form, topic)
     this.rows = new TimedTable(table, options)
     this.#log = log
@@ -82,14 +82,14 @@ export class WindowStore<K, V> implements StateStore {
 
 export function windowStore<K, V>(
   name: string,
-  form: Form<K, V>,
+  form: KeyValueSerdes<K, V>,
   options: WindowOptions,
 ): StoreBuilder<WindowStore<K, V>> {
   const hasEnd = options.retentionMs < Number.MAX_SAFE_INTEGER
   const retention = hasEnd ? String(options.retentionMs + DAY_MS) : FOR_EVER
   return {
     name,
-    form: form as unknown as Form<unknown, unknown>,
+    form: form as unknown as KeyValueSerdes<unknown, unknown>,
     hasWindows: true,
     layout: layoutOf('windows', options),
     topicConfigs: { 'cleanup.policy': 'compact,delete', 'retention.ms': retention },

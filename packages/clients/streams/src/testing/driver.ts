@@ -44,6 +44,7 @@ export class TopologyTestDriver {
     return this.#runner.metrics().droppedRecords
   }
 
+  /** Returns an object that writes to this topic. Throws StreamsError if the topology does not read it. */
   createInputTopic<K, V>(topic: Topic<K, V>): TestInputTopic<K, V> {
     if (!this.#runner.reads(topic.name)) {
       throw new StreamsError(`the topology does not read the topic "${topic.name}"`)
@@ -65,7 +66,7 @@ export class TopologyTestDriver {
     return [...this.#produced]
   }
 
-  /** Returns a store by its name, to look at its state. */
+  /** Returns a store by its name, to look at its state. Throws StreamsError if there is none. */
   getStateStore<S extends StateStore>(name: string): S {
     return this.#runner.store(name)
   }

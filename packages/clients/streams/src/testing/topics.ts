@@ -16,13 +16,17 @@ export class TestInputTopic<K, V> {
   readonly #now: () => number
   readonly #pipe: (record: RawRecord) => Promise<void>
 
+  /** @internal */
   constructor(topic: Topic<K, V>, now: () => number, pipe: (record: RawRecord) => Promise<void>) {
     this.#topic = topic
     this.#now = now
     this.#pipe = pipe
   }
 
-  /** Resolves when the topology has processed the record. `timestamp` is in ms since 1970. Default: the time of the driver. */
+  /**
+   * Resolves when the topology has processed the record. `timestamp` is in ms since 1970. Default: the time of the
+   * driver. Rejects with a ProcessingError if a step fails.
+   */
   async pipeInput(
     key: K | null,
     value: V | null,
@@ -42,6 +46,7 @@ export class TestOutputTopic<K, V> {
   readonly #topic: Topic<K, V>
   readonly #records: RawRecord[]
 
+  /** @internal */
   constructor(topic: Topic<K, V>, records: RawRecord[]) {
     this.#topic = topic
     this.#records = records
@@ -52,6 +57,7 @@ export class TestOutputTopic<K, V> {
     return this.#records.length
   }
 
+  /** Returns the oldest unread record. Rejects with StreamsError if there is none. */
   async readRecord(): Promise<TestRecord<K, V>> {
     const record = this.#records.shift()
     if (record === undefined) throw new StreamsError(`"${this.#topic.name}" has no more records`)
@@ -65,12 +71,14 @@ export class TestOutputTopic<K, V> {
     }
   }
 
+  /** Returns all unread records, the oldest first. */
   async readRecordsToList(): Promise<TestRecord<K, V>[]> {
     const records: TestRecord<K, V>[] = []
     while (this.#records.length > 0) records.push(await this.readRecord())
     return records
   }
 
+  /** Returns all unread records as `[key, value]`, the oldest first. */
   async readKeyValuesToList(): Promise<[K | null, V | null][]> {
     return (await this.readRecordsToList()).map(({ key, value }) => [key, value])
   }

@@ -92,25 +92,30 @@ export function matches({ pattern }: SourceNode, topic: string): boolean {
 
 /** Sources, processors and sinks, and the connections between them. `StreamsBuilder` writes one. */
 export class Topology {
+  /** @internal */
   readonly nodes: Map<string, TopologyNode> = new Map()
+  /** @internal */
   readonly stores: Map<string, StoreBuilder> = new Map()
-  /** The topics that each process reads as a whole, with the names of their stores. */
+  /** @internal The topics that each process reads as a whole, with the names of their stores. */
   readonly globalStores: Map<string, string> = new Map()
-  /** True if a processor stores times together with the offsets of the input. */
+  /** @internal True if a processor stores times together with the offsets of the input. */
   needsOffsetMetadata = false
-  /** Topics that belong to the application. Their names in the cluster begin with the application id. */
+  /** @internal Topics that belong to the application. Their names in the cluster begin with the application id. */
   readonly internalTopics: Set<string> = new Set()
-  /** The numbers of partitions that the program has chosen for internal topics. */
+  /** @internal The numbers of partitions that the program has chosen for internal topics. */
   readonly partitionCounts: Map<string, number> = new Map()
 
-  /** Processors that join records with the same key. All their inputs must have the same number of partitions. */
+  /**
+   * @internal Processors that join records with the same key. All their inputs must have the same number of partitions.
+   */
   readonly joins: Set<string> = new Set()
 
+  /** @internal */
   get hasPatterns(): boolean {
     return [...this.nodes.values()].some((node) => node.type === 'source' && node.pattern !== undefined)
   }
 
-  /** Returns a copy in which the sources with a pattern read those of these topics that match. */
+  /** @internal Returns a copy in which the sources with a pattern read those of these topics that match. */
   withTopics(names: readonly string[]): Topology {
     const nodes = new Map(this.nodes)
     const taken = new Set([...nodes.values()].flatMap((node) => (node.type === 'source' ? node.topics : [])))
@@ -123,6 +128,10 @@ export class Topology {
     return Object.assign(new Topology(), this, { nodes })
   }
 
+  /**
+   * Adds a node that reads topics. Throws StreamsError if its name is in use, or if another source reads one of the
+   * topics.
+   */
   addSource(options: SourceOptions): this {
     for (const node of this.nodes.values()) {
       const topic = node.type === 'source' && options.topics.find((name) => node.topics.includes(name))
@@ -131,20 +140,23 @@ export class Topology {
     return this.#add({ ...options, type: 'source', parents: [] })
   }
 
-  /** Adds a store that has all records of a topic in each process. Every processor can read it. */
+  /** @internal Adds a store that has all records of a topic in each process. Every processor can read it. */
   addGlobalStore({ store, source, name, supplier }: GlobalStoreOptions): this {
     this.addSource(source).addStep({ name, supplier, parents: [source.name] })
     this.globalStores.set(source.topics[0]!, store.name)
     return this.addStateStore(store, name)
   }
 
-  /** Adds a processor that the program has written. `parents` are the names of the sources and processors before it. */
+  /**
+   * Adds a processor that the program has written. `parents` are the names of the sources and processors before it.
+   * Throws StreamsError if its name is in use, or if a parent or a store does not exist.
+   */
   addProcessor<K, V>({ name, processor, parents, stores = [] }: ProcessorOptions<K, V>): this {
     this.addStep({ name, supplier: processorStep(processor, false), parents })
     return this.addStores(stores, name)
   }
 
-  /** Lets a processor use these stores. Names are those of stores that other processors have added. */
+  /** @internal Lets a processor use these stores. Names are those of stores that other processors have added. */
   addStores(stores: readonly (string | StoreBuilder)[], processor: string): this {
     for (const store of stores) {
       if (typeof store === 'string') this.connectStores(processor, [store])
@@ -153,21 +165,30 @@ export class Topology {
     return this
   }
 
+  /** @internal */
   addStep(options: StepOptions): this {
     return this.#add({ ...options, type: 'processor', stores: new Set() })
   }
 
+  /**
+   * Adds a node that writes the records of `parents` to a topic. Throws StreamsError if its name is in use, or if a
+   * parent does not exist.
+   */
   addSink(options: SinkOptions): this {
     return this.#add({ ...options, type: 'sink' })
   }
 
+  /** @internal */
   addInternalTopic(name: string, partitions?: number): this {
     if (partitions !== undefined) this.partitionCounts.set(name, partitions)
     this.internalTopics.add(name)
     return this
   }
 
-  /** Adds a store, and lets these processors use it. */
+  /**
+   * Adds a store, and lets these processors use it. Throws StreamsError if another store has its name, or if a
+   * processor does not exist.
+   */
   addStateStore(store: StoreBuilder, ...processors: readonly string[]): this {
     const known = this.stores.get(store.name)
     if (known !== undefined && known !== store) {
@@ -178,13 +199,14 @@ export class Topology {
     return this
   }
 
+  /** @internal */
   storeOf(name: string): StoreBuilder {
     const store = this.stores.get(name)
     if (store !== undefined) return store
     throw new StreamsError(`a step uses the store "${name}", which does not exist: add it with \`addStateStore\``)
   }
 
-  /** Lets a processor use the stores of others. */
+  /** @internal Lets a processor use the stores of others. */
   connectStores(processor: string, stores: readonly string[]): this {
     for (const store of stores) {
       const node = this.nodes.get(processor)
@@ -196,13 +218,13 @@ export class Topology {
     return this
   }
 
-  /** Marks a processor that joins records with the same key. */
+  /** @internal Marks a processor that joins records with the same key. */
   copartition(processor: string): this {
     this.joins.add(processor)
     return this
   }
 
-  /** The parts that are connected only by topics. Each part has one task for each partition. */
+  /** @internal The parts that are connected only by topics. Each part has one task for each partition. */
   subTopologies(): SubTopology[] {
     return subTopologiesOf(this).filter(({ isGlobal }) => !isGlobal)
   }

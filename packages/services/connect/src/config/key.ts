@@ -49,7 +49,7 @@ function define<T>(type: ConfigType, read: (text: string) => T): Define<T> {
   })
 }
 
-export const text: Define<string> = define('STRING', (value) => value)
+export const string: Define<string> = define('STRING', (value) => value)
 /** It is never shown or logged. */
 export const password: Define<string> = define('PASSWORD', (value) => value)
 /** The name of a plugin. */

@@ -4,7 +4,7 @@ import { once } from 'node:events'
 import { createWriteStream, type WriteStream } from 'node:fs'
 import { type FileHandle, open } from 'node:fs/promises'
 import { setTimeout as pause } from 'node:timers/promises'
-import { int, text } from '../config/key.ts'
+import { int, string } from '../config/key.ts'
 import { type Connector, sinkConnector, sourceConnector } from '../connector.ts'
 import { textOf } from '../converters/simple.ts'
 
@@ -17,8 +17,8 @@ export const fileSource: Connector = sourceConnector({
   class: `${PACKAGE}.FileStreamSourceConnector`,
   version: '1.0.0',
   config: {
-    file: text('The file to read. It may grow.'),
-    topic: text('The topic for its lines.'),
+    file: string('The file to read. It may grow.'),
+    topic: string('The topic for its lines.'),
     'batch.size': int('The number of lines that are read at once.', { default: 2000 }),
   },
   async *read({ config: { file, topic, 'batch.size': limit }, offsetOf, signal }) {
@@ -71,7 +71,7 @@ async function untilThere(file: string, signal: AbortSignal): Promise<FileHandle
 export const fileSink: Connector = sinkConnector({
   class: `${PACKAGE}.FileStreamSinkConnector`,
   version: '1.0.0',
-  config: { file: text('The file for the values. New ones are added at its end.') },
+  config: { file: string('The file for the values. New ones are added at its end.') },
   open: async ({ config: { file } }) => {
     const stream: WriteStream = createWriteStream(file, { flags: 'a' })
     await once(stream, 'open')

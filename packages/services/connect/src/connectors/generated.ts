@@ -1,6 +1,6 @@
 /** Makes up records, for tries and demonstrations. The settings are those of Confluent's data generator. */
 import { setTimeout as pause } from 'node:timers/promises'
-import { int, long, text } from '../config/key.ts'
+import { int, long, string } from '../config/key.ts'
 import { type Connector, sourceConnector } from '../connector.ts'
 import { type Schema, struct } from '../data/schema.ts'
 
@@ -53,8 +53,8 @@ export const generated: Connector = sourceConnector({
   class: 'io.confluent.kafka.connect.datagen.DatagenConnector',
   version: '1.0.0',
   config: {
-    'kafka.topic': text('The topic for the records.'),
-    quickstart: text('The kind of records.', { oneOf: Object.keys(KINDS) }),
+    'kafka.topic': string('The topic for the records.'),
+    quickstart: string('The kind of records.', { oneOf: Object.keys(KINDS) }),
     'max.interval': long('The longest time between two records, in ms.', { default: 500 }),
     iterations: int('The number of records. -1: without end.', { default: -1 }),
   },

@@ -1,22 +1,22 @@
 /** Sends records to an HTTP address. The settings are those of Aiven's HTTP sink. */
 import { setTimeout as pause } from 'node:timers/promises'
 import { webAddress } from '@ottla/base'
-import { boolean, int, long, password, text } from '../config/key.ts'
+import { boolean, int, long, password, string } from '../config/key.ts'
 import { type Connector, type SinkRecord, sinkConnector } from '../connector.ts'
 import { textOf } from '../converters/simple.ts'
 
 const config = {
-  'http.url': text('The address that gets the records with POST.', {
+  'http.url': string('The address that gets the records with POST.', {
     check: (url: string) => (URL.canParse(url) ? null : 'Not a URL'),
   }),
-  'http.headers.content.type': text('The content type of the requests.', { default: 'application/json' }),
+  'http.headers.content.type': string('The content type of the requests.', { default: 'application/json' }),
   'http.headers.authorization': password('The header `authorization`.', { default: null }),
   'http.timeout': int('The time for an answer, in seconds.', { default: 30 }),
   'batching.enabled': boolean('Whether one request has many records.', { default: false }),
   'batch.max.size': int('The largest number of records in a request.', { default: 500 }),
-  'batch.prefix': text('The text before the records.', { default: '' }),
-  'batch.separator': text('The text between two records.', { default: '\n' }),
-  'batch.suffix': text('The text after the records.', { default: '' }),
+  'batch.prefix': string('The text before the records.', { default: '' }),
+  'batch.separator': string('The text between two records.', { default: '\n' }),
+  'batch.suffix': string('The text after the records.', { default: '' }),
   'max.retries': int('The number of new attempts if a request fails.', { default: 1 }),
   'retry.backoff.ms': long('The pause before a new attempt.', { default: 3000 }),
 }

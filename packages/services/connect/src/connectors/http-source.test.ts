@@ -34,7 +34,7 @@ it('goes on after the stored offset, waits for a busy server, and fails if the s
     name: 'web',
     signal: new AbortController().signal,
     logger: null as never,
-    waits: (reason) => reason !== null && seen.push(reason),
+    reportRetry: (reason) => reason !== null && seen.push(reason),
     offsetOf: () => ({ offset: '7' }),
     onStored: () => {},
   })

@@ -1,7 +1,7 @@
 /** Asks an HTTP address for JSON again and again, and sends each item of the answer. */
 import { setTimeout as pause } from 'node:timers/promises'
 import { parseJson, webAddress } from '@ottla/base'
-import { int, long, password, text } from '../config/key.ts'
+import { int, long, password, string } from '../config/key.ts'
 import type { Config } from '../config/read.ts'
 import { type Connector, type SourceRecord, sourceConnector } from '../connector.ts'
 import { isFields, kindOf } from '../data/values.ts'
@@ -11,19 +11,19 @@ import { reconnecting } from './reconnect.ts'
 const OFFSET = '${offset}'
 
 const config = {
-  'http.url': text(`The address that returns JSON. ${OFFSET} in it becomes the offset of the last item.`, {
+  'http.url': string(`The address that returns JSON. ${OFFSET} in it becomes the offset of the last item.`, {
     check: (url: string) => (/^https?:\/\//.test(url) && URL.canParse(url) ? null : 'Not a URL'),
   }),
   'http.headers.authorization': password('The header `authorization`.', { default: null }),
   'http.timeout': int('The time for an answer, in seconds.', { default: 30 }),
-  topic: text('The topic for the items.'),
-  'items.field': text(
+  topic: string('The topic for the items.'),
+  'items.field': string(
     'The field of the answer that has the list of items, such as `data.orders`. Default: the whole answer.',
     { default: '' },
   ),
-  'key.field': text('The field of an item that becomes the key.', { default: '' }),
-  'offset.field': text(`The field of an item for ${OFFSET}, such as its id.`, { default: '' }),
-  'offset.initial': text(`The text for ${OFFSET} in the first request.`, { default: '0' }),
+  'key.field': string('The field of an item that becomes the key.', { default: '' }),
+  'offset.field': string(`The field of an item for ${OFFSET}, such as its id.`, { default: '' }),
+  'offset.initial': string(`The text for ${OFFSET} in the first request.`, { default: '0' }),
   'poll.interval.ms': long('The pause after an answer that has not moved the offset.', { default: 10_000 }),
 }
 

@@ -37,7 +37,7 @@ it.each([
       name: 'sink',
       signal: new AbortController().signal,
       props: {},
-      waits: () => {},
+      reportRetry: () => {},
       logger: { log: () => {} } as never,
       reject: () => Promise.resolve(),
     })

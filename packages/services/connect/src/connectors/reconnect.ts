@@ -6,24 +6,24 @@ const LONGEST_PAUSE_MS = 10_000
 
 /** Calls `read` again, after growing pauses, while its failures can pass. */
 export async function* reconnecting<T>(
-  { signal, waits }: Pick<TaskContext<never>, 'signal' | 'waits'>,
+  { signal, reportRetry }: Pick<TaskContext<never>, 'signal' | 'reportRetry'>,
   read: () => AsyncIterable<T>,
-  canPass: (error: unknown) => boolean,
+  isRetriable: (error: unknown) => boolean,
   system = 'the database',
 ): AsyncIterable<T> {
   for (let pauseMs = FIRST_PAUSE_MS; !signal.aborted; pauseMs = Math.min(pauseMs * 2, LONGEST_PAUSE_MS)) {
     try {
       for await (const records of read()) {
         pauseMs = FIRST_PAUSE_MS
-        waits(null)
+        reportRetry(null)
         yield records
       }
       return
     } catch (error) {
       if (signal.aborted) return
       const { message } = error as Error
-      if (!canPass(error)) throw new Error(`${system} cannot be read: ${message}`, { cause: error })
-      waits(message)
+      if (!isRetriable(error)) throw new Error(`${system} cannot be read: ${message}`, { cause: error })
+      reportRetry(message)
       await pause(pauseMs, undefined, { signal }).catch(() => {})
     }
   }

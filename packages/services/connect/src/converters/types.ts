@@ -1,5 +1,5 @@
 /** The converters that configurations can name. */
-import { boolean, text } from '../config/key.ts'
+import { boolean, string } from '../config/key.ts'
 import { type Props, readConfig, withPrefix } from '../config/read.ts'
 import { ConfigError } from '../errors.ts'
 import type { Converter, ConverterType } from './converter.ts'
@@ -12,7 +12,7 @@ import { bytesConverter, exactNumber, numberConverter, stringConverter } from '.
 
 const jsonConfig = {
   'schemas.enable': boolean('Whether each record contains its schema.', { default: true }),
-  'decimal.format': text('Decimals as bytes (BASE64) or as numbers (NUMERIC).', {
+  'decimal.format': string('Decimals as bytes (BASE64) or as numbers (NUMERIC).', {
     default: 'BASE64',
     oneOf: ['BASE64', 'NUMERIC', 'base64', 'numeric'],
   }),

@@ -1,4 +1,4 @@
-import { text } from '../config/key.ts'
+import { string } from '../config/key.ts'
 import type { ConfigDef } from '../config/read.ts'
 import { DataError } from '../errors.ts'
 import { fieldAt, stepsOf, valueAt } from './field-path.ts'
@@ -6,8 +6,8 @@ import { USE_DEFAULTS, useDefaults } from './fields.ts'
 import { onPart, type TransformationType } from './transformation.ts'
 
 const config = {
-  field: text('The field that becomes the whole key or value.'),
-  'field.syntax.version': text('V1: a name. V2: a path such as `address.city`.', {
+  field: string('The field that becomes the whole key or value.'),
+  'field.syntax.version': string('V1: a name. V2: a path such as `address.city`.', {
     default: 'V1',
     oneOf: ['V1', 'V2'],
   }),

@@ -1,5 +1,5 @@
 /** Debezium's transformation for the records of its connectors: only the new row stays. */
-import { list, text } from '../config/key.ts'
+import { list, string } from '../config/key.ts'
 import type { ConfigDef } from '../config/read.ts'
 import { readConfig } from '../config/read.ts'
 import { type Field, fieldOf, optional, type Schema } from '../data/schema.ts'
@@ -8,17 +8,17 @@ import { DataError } from '../errors.ts'
 import { oncePerSchema, type TransformationType } from './transformation.ts'
 
 const config = {
-  'delete.tombstone.handling.mode': text(
+  'delete.tombstone.handling.mode': string(
     'What becomes of a deleted row: `rewrite` keeps the old row with `__deleted`, `tombstone` a record without a value.',
     { default: 'tombstone', oneOf: ['drop', 'tombstone', 'rewrite', 'rewrite-with-tombstone', 'delete-to-tombstone'] },
   ),
   'add.fields': list('Fields of the original record to add, such as `op,source.ts_ms`. `op:kind` gives a new name.', {
     default: [],
   }),
-  'add.fields.prefix': text('The beginning of the names of these fields.', { default: '__' }),
+  'add.fields.prefix': string('The beginning of the names of these fields.', { default: '__' }),
   'add.headers': list('The same for headers.', { default: [] }),
-  'add.headers.prefix': text('The beginning of the names of these headers.', { default: '__' }),
-  'route.by.field': text('A field of the row with the name of the topic.', { default: '' }),
+  'add.headers.prefix': string('The beginning of the names of these headers.', { default: '__' }),
+  'route.by.field': string('A field of the row with the name of the topic.', { default: '' }),
 } satisfies ConfigDef
 
 /** The fields of a record that are not in `source`. */

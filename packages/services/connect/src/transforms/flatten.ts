@@ -1,11 +1,11 @@
-import { text } from '../config/key.ts'
+import { string } from '../config/key.ts'
 import { type Field, optional, type Schema } from '../data/schema.ts'
 import { type Fields, isFields, valueOf } from '../data/values.ts'
 import { DataError } from '../errors.ts'
 import { changeFields } from './fields.ts'
 import { onPart, type TransformationType } from './transformation.ts'
 
-const config = { delimiter: text('It stands between the names of nested fields.', { default: '.' }) }
+const config = { delimiter: string('It stands between the names of nested fields.', { default: '.' }) }
 
 /** `{ address: { city } }` becomes `{ 'address.city': city }`. */
 export const flatten: readonly TransformationType[] = onPart('Flatten', config, ({ delimiter }) => {

@@ -1,5 +1,5 @@
 /** Transformations of headers. */
-import { list, text } from '../config/key.ts'
+import { list, string } from '../config/key.ts'
 import type { ConfigDef } from '../config/read.ts'
 import { guess } from '../converters/header.ts'
 import { fieldOf } from '../data/schema.ts'
@@ -10,8 +10,8 @@ import { structFields, USE_DEFAULTS, useDefaults } from './fields.ts'
 import { oncePerSchema, onRecord, type Transform, type TransformationType } from './transformation.ts'
 
 const insertConfig = {
-  header: text('The name of the header.'),
-  'value.literal': text('Its value. Numbers, booleans and times are recognized.'),
+  header: string('The name of the header.'),
+  'value.literal': string('Its value. Numbers, booleans and times are recognized.'),
 }
 
 export const insertHeader: TransformationType = onRecord(
@@ -33,7 +33,7 @@ export const dropHeaders: TransformationType = onRecord(
 const fromConfig = {
   fields: list('Fields whose values become headers.'),
   headers: list('The names of the headers, in the same order.'),
-  operation: text('`move` removes the fields, `copy` keeps them.', { oneOf: ['move', 'copy'] }),
+  operation: string('`move` removes the fields, `copy` keeps them.', { oneOf: ['move', 'copy'] }),
   ...useDefaults,
 } satisfies ConfigDef
 

@@ -1,10 +1,10 @@
-import { text } from '../config/key.ts'
+import { string } from '../config/key.ts'
 import { oncePerSchema, onPart, type TransformationType } from './transformation.ts'
 
 /** Puts the whole key or value into a field of a new object. */
 export const hoistField: readonly TransformationType[] = onPart(
   'HoistField',
-  { field: text('The name of the field.') },
+  { field: string('The name of the field.') },
   ({ field }) => {
     const hoisted = oncePerSchema((schema) => ({ type: 'struct', fields: [{ name: field, schema }] }))
     return ({ schema, value }) => ({ schema: schema === null ? null : hoisted(schema), value: { [field]: value } })

@@ -1,4 +1,4 @@
-import { text } from '../config/key.ts'
+import { string } from '../config/key.ts'
 import type { Config, ConfigDef } from '../config/read.ts'
 import { type Field, optional, type Schema, timestampSchema } from '../data/schema.ts'
 import type { Fields } from '../data/values.ts'
@@ -8,7 +8,7 @@ import { changeFields, USE_DEFAULTS, useDefaults } from './fields.ts'
 import { onPart, type TransformationType } from './transformation.ts'
 
 const MARK = 'A `!` at the end makes the field required, a `?` optional (default).'
-const field = (what: string) => text(`The field for ${what}. ${MARK}`, { default: null })
+const field = (what: string) => string(`The field for ${what}. ${MARK}`, { default: null })
 
 const config = {
   'topic.field': field('the topic'),
@@ -16,7 +16,7 @@ const config = {
   'offset.field': field('the offset. Only for sinks'),
   'timestamp.field': field('the time of the record'),
   'static.field': field('a fixed text'),
-  'static.value': text('The fixed text.', { default: null }),
+  'static.value': string('The fixed text.', { default: null }),
   ...useDefaults,
 } satisfies ConfigDef
 

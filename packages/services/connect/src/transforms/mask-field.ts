@@ -1,4 +1,4 @@
-import { list, text } from '../config/key.ts'
+import { list, string } from '../config/key.ts'
 import type { ConfigDef } from '../config/read.ts'
 import { kindOf } from '../data/values.ts'
 import { DataError } from '../errors.ts'
@@ -7,7 +7,7 @@ import { onPart, type TransformationType } from './transformation.ts'
 
 const config = {
   fields: list('Fields to hide.'),
-  replacement: text('The value in their place. Default: 0, an empty text, or an empty list.', { default: null }),
+  replacement: string('The value in their place. Default: 0, an empty text, or an empty list.', { default: null }),
   ...useDefaults,
 } satisfies ConfigDef
 

@@ -1,5 +1,5 @@
 /** Predicates decide which records a transformation changes. */
-import { text } from '../config/key.ts'
+import { string } from '../config/key.ts'
 import { type Config, type ConfigDef, type Props, readConfig } from '../config/read.ts'
 import { ConfigError } from '../errors.ts'
 import type { ConnectRecord } from '../record.ts'
@@ -22,7 +22,7 @@ function predicate<D extends ConfigDef>(
 }
 
 export const predicates: readonly PredicateType[] = [
-  predicate('TopicNameMatches', { pattern: text('A regular expression for the whole name.') }, ({ pattern }) => {
+  predicate('TopicNameMatches', { pattern: string('A regular expression for the whole name.') }, ({ pattern }) => {
     try {
       const regex = new RegExp(`^(?:${pattern})$`)
       return ({ topic }) => regex.test(topic)
@@ -30,7 +30,7 @@ export const predicates: readonly PredicateType[] = [
       throw new ConfigError(`Invalid pattern: ${(error as Error).message}`)
     }
   }),
-  predicate('HasHeaderKey', { name: text('The name of the header.') }, ({ name }) => {
+  predicate('HasHeaderKey', { name: string('The name of the header.') }, ({ name }) => {
     return ({ headers }) => headers.some(({ key }) => key === name)
   }),
   predicate(

@@ -1,12 +1,12 @@
 /** Transformations that change the topic. */
-import { text } from '../config/key.ts'
+import { string } from '../config/key.ts'
 import { ConfigError, DataError } from '../errors.ts'
 import { dateFormat } from './date-format.ts'
 import { onRecord, type TransformationType } from './transformation.ts'
 
 const regexConfig = {
-  regex: text('Only topics whose whole name matches are changed.'),
-  replacement: text('The new topic. `$1` stands for the first group.'),
+  regex: string('Only topics whose whole name matches are changed.'),
+  replacement: string('The new topic. `$1` stands for the first group.'),
 }
 
 export const regexRouter: TransformationType = onRecord('RegexRouter', regexConfig, ({ regex, replacement }) => {
@@ -28,8 +28,8 @@ function patternOf(regex: string): RegExp {
 }
 
 const timestampConfig = {
-  'topic.format': text('The new topic, with `${topic}` and `${timestamp}`.', { default: '${topic}-${timestamp}' }),
-  'timestamp.format': text('The form of the time, such as `yyyyMMdd`. It is in UTC.', { default: 'yyyyMMdd' }),
+  'topic.format': string('The new topic, with `${topic}` and `${timestamp}`.', { default: '${topic}-${timestamp}' }),
+  'timestamp.format': string('The form of the time, such as `yyyyMMdd`. It is in UTC.', { default: 'yyyyMMdd' }),
 }
 
 export const timestampRouter: TransformationType = onRecord('TimestampRouter', timestampConfig, (config) => {

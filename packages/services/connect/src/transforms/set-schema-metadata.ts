@@ -1,11 +1,11 @@
-import { int, text } from '../config/key.ts'
+import { int, string } from '../config/key.ts'
 import type { ConfigDef } from '../config/read.ts'
 import { ConfigError, DataError } from '../errors.ts'
 import { useDefaults } from './fields.ts'
 import { oncePerSchema, onPart, type TransformationType } from './transformation.ts'
 
 const config = {
-  'schema.name': text('The new name of the schema.', { default: null }),
+  'schema.name': string('The new name of the schema.', { default: null }),
   'schema.version': int('The new version of the schema.', { default: null }),
   ...useDefaults,
 } satisfies ConfigDef

@@ -1,4 +1,4 @@
-import { text } from '../config/key.ts'
+import { string } from '../config/key.ts'
 import type { Config, ConfigDef } from '../config/read.ts'
 import { exactNumber } from '../converters/simple.ts'
 import {
@@ -17,10 +17,10 @@ import { changeFields, USE_DEFAULTS, useDefaults } from './fields.ts'
 import { onPart, type TransformationType } from './transformation.ts'
 
 const config = {
-  field: text('The field with the time. Empty: the whole key or value is a time.', { default: '' }),
-  'target.type': text('What the time becomes.', { oneOf: ['string', 'unix', 'Date', 'Time', 'Timestamp'] }),
-  format: text('The form of the text, such as `yyyy-MM-dd HH:mm:ss`.', { default: '' }),
-  'unix.precision': text('The unit of times that are numbers.', {
+  field: string('The field with the time. Empty: the whole key or value is a time.', { default: '' }),
+  'target.type': string('What the time becomes.', { oneOf: ['string', 'unix', 'Date', 'Time', 'Timestamp'] }),
+  format: string('The form of the text, such as `yyyy-MM-dd HH:mm:ss`.', { default: '' }),
+  'unix.precision': string('The unit of times that are numbers.', {
     default: 'milliseconds',
     oneOf: ['nanoseconds', 'microseconds', 'milliseconds', 'seconds'],
   }),

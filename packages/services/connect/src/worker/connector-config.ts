@@ -1,5 +1,5 @@
 /** The settings that every connector has. */
-import { boolean, type ConfigKey, className, int, list, long, text } from '../config/key.ts'
+import { boolean, type ConfigKey, className, int, list, long, string } from '../config/key.ts'
 import { type ConfigDef, type ConfigDefOf, type Props, readConfig } from '../config/read.ts'
 import type { Connector } from '../connector.ts'
 import type { Converter } from '../converters/converter.ts'
@@ -26,7 +26,7 @@ export interface CommonConfig {
 }
 
 export const commonConfig: ConfigDefOf<CommonConfig> = {
-  name: text('The name of the connector.', {
+  name: string('The name of the connector.', {
     check: (name: string) => (name === '' ? 'String may not be empty' : null),
   }),
   'connector.class': className('The kind of connector.'),
@@ -39,7 +39,7 @@ export const commonConfig: ConfigDefOf<CommonConfig> = {
   'header.converter': converter('headers'),
   transforms: list('Names of transformations. They change each record, in this order.', { default: [] }),
   predicates: list('Names of predicates for transformations.', { default: [] }),
-  'errors.tolerance': text('`all`: the connector goes on if a record cannot be converted or transformed.', {
+  'errors.tolerance': string('`all`: the connector goes on if a record cannot be converted or transformed.', {
     default: 'none',
     oneOf: ['none', 'all'],
   }),
@@ -62,8 +62,8 @@ export interface SinkConfig extends CommonConfig {
 export const sinkConfig: ConfigDefOf<SinkConfig> = {
   ...commonConfig,
   topics: list('The topics to read.', { default: [] }),
-  'topics.regex': text('A pattern for the names of topics, in place of `topics`.', { default: '' }),
-  'errors.deadletterqueue.topic.name': text('The topic for records that cannot be processed.', { default: '' }),
+  'topics.regex': string('A pattern for the names of topics, in place of `topics`.', { default: '' }),
+  'errors.deadletterqueue.topic.name': string('The topic for records that cannot be processed.', { default: '' }),
   'errors.deadletterqueue.topic.replication.factor': int('The number of copies of that topic.', { default: 3 }),
   'errors.deadletterqueue.context.headers.enable': boolean('Whether headers say why the record is there.', {
     default: false,
@@ -84,7 +84,7 @@ export const sourceConfig: ConfigDefOf<SourceConfig> = {
   'topic.creation.default.replication.factor': int('The copies of new topics. -1: the default of the cluster.', {
     default: -1,
   }),
-  'exactly.once.support': text('`required`: refuse the connector if the worker does not support exactly once.', {
+  'exactly.once.support': string('`required`: refuse the connector if the worker does not support exactly once.', {
     default: 'requested',
     oneOf: ['requested', 'required'],
   }),

@@ -1,5 +1,5 @@
 /** The settings of a worker: Kafka's `connect-distributed.properties`. */
-import { boolean, type ConfigKey, className, int, long, text } from '../config/key.ts'
+import { boolean, type ConfigKey, className, int, long, string } from '../config/key.ts'
 import type { ConfigDefOf } from '../config/read.ts'
 
 const replicas = (topic: string): ConfigKey<number> =>
@@ -28,16 +28,18 @@ export interface WorkerConfig {
 }
 
 export const workerConfig: ConfigDefOf<WorkerConfig> = {
-  'group.id': text('Workers with the same group share the connectors.', { default: 'connect-cluster' }),
+  'group.id': string('Workers with the same group share the connectors.', { default: 'connect-cluster' }),
   'session.timeout.ms': int('The group replaces a worker after this time without a sign of life.', { default: 10_000 }),
   'heartbeat.interval.ms': int('The time between two signs of life.', { default: 3000 }),
   'rebalance.timeout.ms': int('The time that workers have to stop tasks when the group changes.', { default: 60_000 }),
-  'config.storage.topic': text('The topic with the configurations of the connectors.', { default: 'connect-configs' }),
+  'config.storage.topic': string('The topic with the configurations of the connectors.', {
+    default: 'connect-configs',
+  }),
   'config.storage.replication.factor': replicas('this topic'),
-  'offset.storage.topic': text('The topic that says how far each source has read.', { default: 'connect-offsets' }),
+  'offset.storage.topic': string('The topic that says how far each source has read.', { default: 'connect-offsets' }),
   'offset.storage.partitions': int('The partitions of this topic.', { default: 25, importance: 'LOW' }),
   'offset.storage.replication.factor': replicas('this topic'),
-  'status.storage.topic': text('The topic with the states of connectors and tasks.', { default: 'connect-status' }),
+  'status.storage.topic': string('The topic with the states of connectors and tasks.', { default: 'connect-status' }),
   'status.storage.partitions': int('The partitions of this topic.', { default: 5, importance: 'LOW' }),
   'status.storage.replication.factor': replicas('this topic'),
   'key.converter': className('The form of keys, if a connector has none of its own.', {
@@ -52,7 +54,7 @@ export const workerConfig: ConfigDefOf<WorkerConfig> = {
   'offset.flush.interval.ms': long('The time between two commits of offsets.', { default: 60_000, importance: 'LOW' }),
   'task.shutdown.graceful.timeout.ms': long('The time that tasks have to stop.', { default: 5000, importance: 'LOW' }),
   'topic.tracking.enable': boolean('Whether the worker remembers which topics a connector uses.', { default: true }),
-  'exactly.once.source.support': text('Whether sources write each record exactly once.', {
+  'exactly.once.source.support': string('Whether sources write each record exactly once.', {
     default: 'disabled',
     oneOf: ['disabled', 'preparing', 'enabled'],
   }),

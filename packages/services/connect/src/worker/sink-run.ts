@@ -53,7 +53,7 @@ class SinkRun {
     this.#config = readConfig(sinkConfig, task.props)
     this.#transform = chainOf(task.props)
     this.#converters = convertersOf(task.props, worker, workerProps)
-    this.#tolerance = new Tolerance(kafka, this.#config, task.waits)
+    this.#tolerance = new Tolerance(kafka, this.#config, task.reportRetry)
     this.#deadLetters = DeadLetters.of(kafka, this.#config, task.task)
     this.#committedAt = kafka.engine.world.clock.monotonic()
     this.#consumer = kafka.consumer<never>({
@@ -66,12 +66,12 @@ class SinkRun {
       onPartitionsRevoked: async (partitions) => {
         await this.#commitBeforeMove()
         for (const { topic, partition } of partitions) this.#written.delete(`${topic}-${partition}`)
-        await this.#alone(async () => this.#sink?.forget?.(partitions))
+        await this.#alone(async () => this.#sink?.onPartitionsRevoked?.(partitions))
       },
       // Another task gets the records from the last commit on.
       onPartitionsLost: (partitions) => {
         this.#written.clear()
-        return this.#alone(async () => this.#sink?.forget?.(partitions))
+        return this.#alone(async () => this.#sink?.onPartitionsRevoked?.(partitions))
       },
     })
   }
@@ -84,7 +84,7 @@ class SinkRun {
       name: this.#task.connector,
       signal,
       logger: this.#host.logger,
-      waits: this.#task.waits,
+      reportRetry: this.#task.reportRetry,
       reject: (record, error) => this.#reject(record, new StageError('TASK_PUT', error)),
     })
     const ended = new AbortController()
@@ -147,11 +147,11 @@ class SinkRun {
     for (let delayMs = FIRST_PAUSE_MS; ; delayMs = Math.min(delayMs * 2, MAX_PAUSE_MS)) {
       try {
         await this.#sink!.write(records)
-        this.#task.waits(null)
+        this.#task.reportRetry(null)
         return
       } catch (error) {
         if (!(error instanceof RetriableError) || this.#task.signal.aborted) throw error
-        this.#task.waits(error.message)
+        this.#task.reportRetry(error.message)
         batch.touch()
         await pause(this.#host.kafka.engine.world.clock, delayMs, this.#task.signal)
       }

@@ -55,7 +55,7 @@ class SourceRun {
     this.#config = readConfig(sourceConfig, task.props)
     this.#transform = chainOf(task.props)
     this.#converters = convertersOf(task.props, worker, host.workerProps)
-    this.#tolerance = new Tolerance(kafka, this.#config, task.waits)
+    this.#tolerance = new Tolerance(kafka, this.#config, task.reportRetry)
     this.#isExactlyOnce = worker['exactly.once.source.support'] === 'enabled'
     const transactionalId = `${worker['group.id']}-${task.connector}-${task.task}`
     this.#producer = kafka.producer(this.#isExactlyOnce ? { transactionalId } : {})
@@ -75,7 +75,7 @@ class SourceRun {
       name,
       signal: AbortSignal.any([signal, failed.signal]),
       logger: this.#host.logger,
-      waits: this.#task.waits,
+      reportRetry: this.#task.reportRetry,
       offsetOf: (source) => this.#host.offsets.offset(name, source),
       onStored: (listener) => this.#offsets.listeners.push(listener),
     })

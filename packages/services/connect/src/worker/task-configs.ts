@@ -11,7 +11,8 @@ export async function taskConfigsOf(connector: Connector, props: Props, resolved
   if (problems.length > 0) throw new Error(problems.map(([name, problem]) => `${name}: ${problem}`).join('. '))
   // The partitions of the topics divide the work of a sink.
   if (connector.type === 'sink') return Array.from({ length: maxTasks }, () => taskProps(connector, props, {}))
-  const divide = async (tasks: number): Promise<readonly Props[]> => (await connector.divide?.(config, tasks)) ?? [{}]
+  const divide = async (tasks: number): Promise<readonly Props[]> =>
+    (await connector.taskConfigs?.(config, tasks)) ?? [{}]
   const references = Object.fromEntries(Object.entries(props).filter(([name, value]) => value !== resolved[name]))
   const parts = await divide(maxTasks)
   // Nobody may see a piece of the value of a reference. So one task gets the whole reference.

@@ -24,5 +24,5 @@ export interface Task {
   /** Aborted when the task must stop. */
   readonly signal: AbortSignal
   /** Shows in the status of the task why it waits for another system. null: it works again. */
-  readonly waits: (reason: string | null) => void
+  readonly reportRetry: (reason: string | null) => void
 }

@@ -34,10 +34,10 @@ export class Tolerance {
   readonly #kafka: Kafka
   readonly #connector: string
   readonly #config: CommonConfig
-  readonly #waits: Task['waits']
+  readonly #reportRetry: Task['reportRetry']
 
-  constructor(kafka: Kafka, config: CommonConfig, waits: Task['waits']) {
-    this.#waits = waits
+  constructor(kafka: Kafka, config: CommonConfig, reportRetry: Task['reportRetry']) {
+    this.#reportRetry = reportRetry
     this.#kafka = kafka
     this.#connector = config.name
     this.#config = config
@@ -58,7 +58,7 @@ export class Tolerance {
     for (let delayMs = FIRST_PAUSE_MS; ; delayMs *= 2) {
       try {
         const result = await work()
-        if (delayMs > FIRST_PAUSE_MS) this.#waits(null)
+        if (delayMs > FIRST_PAUSE_MS) this.#reportRetry(null)
         return result
       } catch (error) {
         if (!(error instanceof StageError)) throw error
@@ -66,7 +66,7 @@ export class Tolerance {
         if (error.reason instanceof ConfigError) throw error
         if (error.reason instanceof RetriableError) {
           if (signal.aborted) throw error
-          this.#waits(error.message)
+          this.#reportRetry(error.message)
           await pause(clock, Math.min(delayMs, LONGEST_WAIT_MS), signal)
           continue
         }

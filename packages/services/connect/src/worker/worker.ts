@@ -211,7 +211,7 @@ export class Worker {
   async #run({ name, tasks }: StoredConnector, task: number, signal: AbortSignal): Promise<void> {
     let shown: string | null = null
     let hasReferences = false
-    const waits = (reason: string | null): void => {
+    const reportRetry = (reason: string | null): void => {
       if (reason === shown || signal.aborted) return
       shown = reason
       if (reason !== null)
@@ -230,7 +230,7 @@ export class Worker {
       await this.#say(name, task, 'RUNNING')
       const props = await this.resolve(tasks[task]!)
       hasReferences = !isDeepStrictEqual(props, tasks[task])
-      const one = { connector: name, task, props, signal, waits }
+      const one = { connector: name, task, props, signal, reportRetry }
       const connector = this.plugins.connector(props['connector.class']!)
       await (connector.type === 'sink' ? runSink(this.host, connector, one) : runSource(this.host, connector, one))
     } catch (error) {

@@ -16,12 +16,12 @@ export interface GroupMemberInfo {
 }
 
 /** The partitions of a member, with additional data for its `onAssignment`. */
-export interface MemberShare {
+export interface MemberAssignment {
   readonly partitions: readonly TopicPartition[]
   readonly userData: Buffer | null
 }
 
-type Shares = ReadonlyMap<string, readonly TopicPartition[] | MemberShare>
+type Shares = ReadonlyMap<string, readonly TopicPartition[] | MemberAssignment>
 
 /**
  * Assigns the partitions of the group's topics to its members. The broker chooses an assignor whose `name` all members support, and one member,

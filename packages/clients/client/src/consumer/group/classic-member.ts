@@ -7,7 +7,7 @@ import type { PartitionAssignor } from './assignor.ts'
 import { ClassicRounds, type RoundWork } from './classic-rounds.ts'
 import { GroupLeader } from './leader.ts'
 import { decodeAssignment, encodeSubscription } from './member-protocol.ts'
-import type { Assignee, MemberIdentity, Membership, MembershipOptions } from './membership.ts'
+import type { Assignee, ConsumerGroupMetadata, Membership, MembershipOptions } from './membership.ts'
 
 /** A consumer in a group with the classic protocol. One of the members assigns the partitions. */
 export class ClassicMember implements Membership, RoundWork {
@@ -43,7 +43,7 @@ export class ClassicMember implements Membership, RoundWork {
     this.#leader = new GroupLeader(engine, assignors, () => this.#rounds.rejoin())
   }
 
-  get identity(): MemberIdentity {
+  get identity(): ConsumerGroupMetadata {
     return this.#rounds.identity
   }
 

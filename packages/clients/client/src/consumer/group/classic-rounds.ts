@@ -14,7 +14,7 @@ import {
 import { groupCoordinator } from '../../engine/destination.ts'
 import type { Engine } from '../../engine/engine.ts'
 import { brokerError, KafkaError } from '../../errors.ts'
-import type { MemberIdentity, MembershipOptions } from './membership.ts'
+import type { ConsumerGroupMetadata, MembershipOptions } from './membership.ts'
 
 /** The work of a member in the rounds of its group. The member sends heartbeats while it waits for each of these functions. */
 export interface RoundWork {
@@ -65,7 +65,7 @@ export class ClassicRounds {
     this.#work = work
   }
 
-  get identity(): MemberIdentity {
+  get identity(): ConsumerGroupMetadata {
     const { groupId, groupInstanceId } = this.#options
     const round = { leaderId: this.#leaderId, assignor: this.#protocol }
     return { groupId, memberId: this.#memberId, generationId: this.#generation, groupInstanceId, ...round }

@@ -5,7 +5,7 @@ import { groupCoordinator } from '../../engine/destination.ts'
 import type { Engine } from '../../engine/engine.ts'
 import { type Ask, type Beat, type BeatAnswer, type Heartbeats, memberFields } from './heartbeats.ts'
 import { byTopic } from './member-protocol.ts'
-import type { MemberIdentity, MembershipOptions } from './membership.ts'
+import type { ConsumerGroupMetadata, MembershipOptions } from './membership.ts'
 
 const type = ConsumerGroupHeartbeatRequestType
 
@@ -57,7 +57,7 @@ export class ConsumerHeartbeats implements Heartbeats {
     this.#toldOwned = null
   }
 
-  leave(identity: MemberIdentity, ask: Ask): Promise<unknown> {
+  leave(identity: ConsumerGroupMetadata, ask: Ask): Promise<unknown> {
     return ask(type, type.create(memberFields(identity)))
   }
 

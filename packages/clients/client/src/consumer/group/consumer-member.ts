@@ -7,7 +7,7 @@ import { brokerError, KafkaError } from '../../errors.ts'
 import { keyOf } from '../assigned-partition.ts'
 import { ConsumerHeartbeats } from './consumer-heartbeats.ts'
 import type { Ask, BeatAnswer, Heartbeats } from './heartbeats.ts'
-import type { Assignee, MemberIdentity, Membership, MembershipOptions } from './membership.ts'
+import type { Assignee, ConsumerGroupMetadata, Membership, MembershipOptions } from './membership.ts'
 
 /**
  * A member of a group with the protocol of KIP-848 or KIP-1071. The broker assigns the partitions. The answers to heartbeats tell each member its
@@ -49,7 +49,7 @@ export class ConsumerMember implements Membership {
     this.#memberId = randomUuid(engine.world.random)
   }
 
-  get identity(): MemberIdentity {
+  get identity(): ConsumerGroupMetadata {
     const { groupId, groupInstanceId } = this.#options
     return { groupId, memberId: this.#memberId, generationId: this.#epoch, groupInstanceId }
   }
@@ -106,8 +106,8 @@ export class ConsumerMember implements Membership {
         const waited = this.#engine.world.clock.monotonic() - firstTry
         const occupied = errorCode === ErrorCode.UNRELEASED_INSTANCE_ID && waited < OCCUPIED_MS
         // The coordinator is missing among the brokers while it is fenced.
-        const canPass = errorInfo(errorCode).retriable || errorCode === ErrorCode.BROKER_NOT_AVAILABLE
-        if (!canPass && !occupied) throw this.#refusal(errorCode)
+        const retriable = errorInfo(errorCode).retriable || errorCode === ErrorCode.BROKER_NOT_AVAILABLE
+        if (!retriable && !occupied) throw this.#refusal(errorCode)
         this.#engine.forget(to, errorCode)
         await this.#pause(delayMs)
         delayMs = Math.min(2 * delayMs, MAX_RETRY_MS)

@@ -11,7 +11,7 @@ import { groupCoordinator } from '../../engine/destination.ts'
 import type { Engine } from '../../engine/engine.ts'
 import { brokerError, KafkaError } from '../../errors.ts'
 import { byTopic } from './member-protocol.ts'
-import type { MemberIdentity } from './membership.ts'
+import type { ConsumerGroupMetadata } from './membership.ts'
 
 /** An offset to commit. It is the offset of the next record to process. */
 export interface OffsetAndMetadata extends TopicPartition {
@@ -86,7 +86,7 @@ function fetchError(answer: OffsetFetchResponse): number {
 /** Commits offsets for a member, or for a group without members. Throws the first error. Other partitions may be committed then. */
 export async function commitOffsets(
   engine: Engine,
-  identity: MemberIdentity,
+  identity: ConsumerGroupMetadata,
   offsets: readonly OffsetAndMetadata[],
   totalTimeoutMs?: number,
 ): Promise<void> {

@@ -13,7 +13,7 @@ import { ClassicMember } from './classic-member.ts'
 import { servesConsumerProtocol } from './consumer-heartbeats.ts'
 import { ConsumerMember } from './consumer-member.ts'
 import { commitOffsets, fetchCommitted, isNotMember, type OffsetAndMetadata } from './group-offsets.ts'
-import type { Assignee, MemberIdentity, Membership } from './membership.ts'
+import type { Assignee, ConsumerGroupMetadata, Membership } from './membership.ts'
 import type { GroupSettings } from './options.ts'
 import { PollWatch } from './poll-watch.ts'
 import { StreamsHeartbeats, servesStreamsProtocol } from './streams-heartbeats.ts'
@@ -29,7 +29,7 @@ export class GroupSession implements Assignee {
   #joined: Promise<void> | null = null
   #topics: readonly string[] = []
   /** Partitions that this consumer no longer has, although it still processes their records. */
-  #leftovers: { readonly partition: AssignedPartition; readonly identity: MemberIdentity }[] = []
+  #leftovers: { readonly partition: AssignedPartition; readonly identity: ConsumerGroupMetadata }[] = []
   #closed = false
   #commitTimer: Timer | null = null
   #topicsTimer: Timer | null = null
@@ -53,7 +53,7 @@ export class GroupSession implements Assignee {
     })
   }
 
-  get identity(): MemberIdentity {
+  get identity(): ConsumerGroupMetadata {
     const { groupId, groupInstanceId } = this.#settings
     return this.#membership?.identity ?? { groupId, memberId: '', generationId: -1, groupInstanceId }
   }
@@ -62,7 +62,7 @@ export class GroupSession implements Assignee {
    * The identity for the user's code. Another member may process the leftover records, too. So as long as this consumer processes them, this is the
    * identity with which it got them. Then the group refuses their offsets.
    */
-  get metadata(): MemberIdentity {
+  get metadata(): ConsumerGroupMetadata {
     this.#leftovers = this.#leftovers.filter(({ partition }) => partition.isInUse)
     return this.#leftovers[0]?.identity ?? this.identity
   }
@@ -207,7 +207,7 @@ export class GroupSession implements Assignee {
     await this.#drop(partitions, this.identity)
   }
 
-  async #drop(partitions: readonly TopicPartition[], identity: MemberIdentity): Promise<void> {
+  async #drop(partitions: readonly TopicPartition[], identity: ConsumerGroupMetadata): Promise<void> {
     this.#remove(this.#find(partitions), identity)
     if (partitions.length > 0) await this.#settings.hooks.onPartitionsLost?.(partitions)
   }
@@ -237,7 +237,7 @@ export class GroupSession implements Assignee {
     this.#fetcher.fail(error)
   }
 
-  #remove(partitions: readonly AssignedPartition[], identity: MemberIdentity): void {
+  #remove(partitions: readonly AssignedPartition[], identity: ConsumerGroupMetadata): void {
     for (const partition of partitions) {
       if (partition.isInUse) this.#leftovers.push({ partition, identity })
       this.#fetcher.remove(partition)

@@ -1,12 +1,12 @@
 import type { RequestType } from '@ottla/protocol'
 import type { TopicPartition } from '../../engine/call-leaders.ts'
-import type { MemberIdentity } from './membership.ts'
+import type { ConsumerGroupMetadata } from './membership.ts'
 
 /** Sends a request to the coordinator, and resolves to its answer, also if that has an error code. */
 export type Ask = <Q, R>(type: RequestType<Q, R>, request: Q) => Promise<R>
 
 export interface Beat {
-  readonly identity: MemberIdentity
+  readonly identity: ConsumerGroupMetadata
   readonly topics: readonly string[]
   readonly owned: readonly TopicPartition[]
 }
@@ -30,11 +30,11 @@ export interface Heartbeats {
   /** Call it after an error. Then the next heartbeat contains all fields. */
   reset(): void
   /** `generationId` is the epoch that means "I leave". */
-  leave(identity: MemberIdentity, ask: Ask): Promise<unknown>
+  leave(identity: ConsumerGroupMetadata, ask: Ask): Promise<unknown>
 }
 
 /** Returns the fields that all heartbeats have. */
-export function memberFields({ groupId, memberId, generationId, groupInstanceId }: MemberIdentity): {
+export function memberFields({ groupId, memberId, generationId, groupInstanceId }: ConsumerGroupMetadata): {
   groupId: string
   memberId: string
   memberEpoch: number

@@ -8,7 +8,7 @@ import {
   encodeConsumerMessage,
 } from '@ottla/protocol'
 import type { TopicPartition } from '../../engine/call-leaders.ts'
-import type { GroupMemberInfo, MemberShare } from './assignor.ts'
+import type { GroupMemberInfo, MemberAssignment } from './assignor.ts'
 
 const NEWEST_VERSION = 3
 
@@ -39,14 +39,14 @@ export function decodeSubscription(bytes: Buffer): Omit<GroupMemberInfo, 'member
   }
 }
 
-export function encodeAssignment({ partitions, userData }: MemberShare, version: number): Buffer {
+export function encodeAssignment({ partitions, userData }: MemberAssignment, version: number): Buffer {
   const assignedPartitions = byTopic(partitions).map((one) => ({ ...one, unknownTags: null }))
   const message = createConsumerProtocolAssignment({ assignedPartitions, userData })
   return encodeConsumerMessage(ConsumerProtocolAssignmentType, message, version)
 }
 
 /** If a member gets no partitions, the assignment may be empty. Throws ProtocolError. */
-export function decodeAssignment(bytes: Buffer): MemberShare {
+export function decodeAssignment(bytes: Buffer): MemberAssignment {
   if (bytes.length < 2) return { partitions: [], userData: null }
   const { assignedPartitions, userData } = decodeConsumerMessage(ConsumerProtocolAssignmentType, bytes)
   return { partitions: flat(assignedPartitions), userData: userData as Buffer | null }

@@ -1,7 +1,7 @@
 import type { TopicPartition } from '../../engine/call-leaders.ts'
 
 /** The identity of a consumer in its group. Commits contain it. */
-export interface MemberIdentity {
+export interface ConsumerGroupMetadata {
   readonly groupId: string
   readonly memberId: string
   /** With the protocol of KIP-848, this is the member epoch. -1 before the consumer has joined. */
@@ -29,7 +29,7 @@ export interface Assignee {
 
 /** A member of a group, from `start` to `leave`. */
 export interface Membership {
-  readonly identity: MemberIdentity
+  readonly identity: ConsumerGroupMetadata
   start(): void
   /** Call it when the topics have changed. */
   subscribe(topics: readonly string[]): void

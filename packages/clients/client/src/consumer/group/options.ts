@@ -19,8 +19,8 @@ export interface GroupOptions {
    */
   readonly groupProtocol?: 'auto' | 'consumer' | 'classic'
   /**
-   * For `ottla/streams`. With this, the consumer joins a streams group (KIP-1071). With `groupProtocol: 'auto'`, it uses the classic protocol if the broker or
-   * the group cannot accept that.
+   * @internal For `ottla/streams`. With this, the consumer joins a streams group (KIP-1071). With `groupProtocol:
+   * 'auto'`, it uses the classic protocol if the broker or the group cannot accept that.
    */
   readonly streamsGroup?: StreamsGroupOptions | undefined
   /** Makes this consumer a static member. After a restart within `sessionTimeoutMs`, it gets the same partitions without a rebalance. */

@@ -10,7 +10,7 @@ import type { Engine } from '../../engine/engine.ts'
 import { KafkaError } from '../../errors.ts'
 import { type Ask, type Beat, type BeatAnswer, type Heartbeats, memberFields } from './heartbeats.ts'
 import { byTopic } from './member-protocol.ts'
-import type { MemberIdentity, MembershipOptions } from './membership.ts'
+import type { ConsumerGroupMetadata, MembershipOptions } from './membership.ts'
 
 const type = StreamsGroupHeartbeatRequestType
 
@@ -103,7 +103,7 @@ export class StreamsHeartbeats implements Heartbeats {
     this.#mayHaveMissed = true
   }
 
-  leave(identity: MemberIdentity, ask: Ask): Promise<unknown> {
+  leave(identity: ConsumerGroupMetadata, ask: Ask): Promise<unknown> {
     return ask(type, type.create(memberFields(identity)))
   }
 
@@ -153,7 +153,7 @@ export class StreamsHeartbeats implements Heartbeats {
 
 /** Reads the assignment of a member from the description of its group. All lists are null if that is not possible now. */
 async function lookUp(
-  { groupId, memberId }: MemberIdentity,
+  { groupId, memberId }: ConsumerGroupMetadata,
   ask: Ask,
 ): Promise<Record<'activeTasks' | 'standbyTasks' | 'warmupTasks', Tasks | null>> {
   const describe = StreamsGroupDescribeRequestType

@@ -1,5 +1,5 @@
 /** The settings of all connectors that follow the log of a database. */
-import { boolean, type ConfigKey, int, list, text } from '../../config/key.ts'
+import { boolean, type ConfigKey, int, list, string } from '../../config/key.ts'
 import type { ConfigDefOf } from '../../config/read.ts'
 
 export interface CaptureConfig {
@@ -21,7 +21,7 @@ export const patterns = (what: string): ConfigKey<readonly string[]> =>
   })
 
 export const captureConfig: ConfigDefOf<CaptureConfig> = {
-  'topic.prefix': text('The first part of the names of all topics.'),
+  'topic.prefix': string('The first part of the names of all topics.'),
   'table.include.list': patterns('tables to read, such as `public.orders`'),
   'table.exclude.list': patterns('tables to leave out'),
   'column.include.list': patterns('columns to read, such as `public.orders.id`'),
@@ -34,11 +34,11 @@ export const captureConfig: ConfigDefOf<CaptureConfig> = {
     'Whether a record without a value follows each deletion, so that compaction removes the row.',
     { default: true },
   ),
-  'decimal.handling.mode': text('Decimals as exact numbers, as texts, or as double, which loses digits.', {
+  'decimal.handling.mode': string('Decimals as exact numbers, as texts, or as double, which loses digits.', {
     default: 'precise',
     oneOf: ['precise', 'string', 'double'],
   }),
-  'time.precision.mode': text('Times with the types of Debezium, or with those of Kafka Connect.', {
+  'time.precision.mode': string('Times with the types of Debezium, or with those of Kafka Connect.', {
     default: 'adaptive',
     oneOf: ['adaptive', 'adaptive_time_microseconds', 'connect'],
   }),

@@ -1,4 +1,4 @@
-import { int, password, text } from '../../config/key.ts'
+import { int, password, string } from '../../config/key.ts'
 import type { ConfigDefOf } from '../../config/read.ts'
 import { type CaptureConfig, captureConfig, patterns, problemsOfLists } from './config.ts'
 
@@ -15,14 +15,14 @@ export interface MySqlConfig extends CaptureConfig {
 
 export const mySqlConfig: ConfigDefOf<MySqlConfig> = {
   ...captureConfig,
-  'database.hostname': text('The address of the server.'),
+  'database.hostname': string('The address of the server.'),
   'database.port': int('The port of the server.', { default: 3306 }),
-  'database.user': text('The name of a user who may read the tables and the binary log.'),
+  'database.user': string('The name of a user who may read the tables and the binary log.'),
   'database.password': password('The password of the user.', { default: null }),
   'database.server.id': int('A number that no other server and no other client of the binary log has.'),
   'database.include.list': patterns('databases to read'),
   'database.exclude.list': patterns('databases to leave out'),
-  'snapshot.mode': text(
+  'snapshot.mode': string(
     'When the connector reads whole tables before it follows the log. initial: once. when_needed: also if the server has removed the log.',
     { default: 'initial', oneOf: ['initial', 'always', 'initial_only', 'no_data', 'never', 'when_needed'] },
   ),

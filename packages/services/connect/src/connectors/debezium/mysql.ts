@@ -33,7 +33,7 @@ function changes(connector: ConnectorName, name: string): Connector {
       return reconnecting(
         context,
         () => capture.read(),
-        (error) => capture.canPass(error),
+        (error) => capture.isRetriable(error),
       )
     },
   })
@@ -56,7 +56,7 @@ class Capture {
     this.#position = mode === 'always' ? null : mySqlPositionOf(context.offsetOf({ server }))
   }
 
-  canPass(error: unknown): boolean {
+  isRetriable(error: unknown): boolean {
     return this.#database.failure(error) === 'passing'
   }
 

@@ -1,4 +1,4 @@
-import { int, password, text } from '../../config/key.ts'
+import { int, password, string } from '../../config/key.ts'
 import type { ConfigDefOf } from '../../config/read.ts'
 import { type CaptureConfig, captureConfig, patterns, problemsOfLists } from './config.ts'
 
@@ -23,33 +23,36 @@ export interface PostgresConfig extends CaptureConfig {
 
 export const postgresConfig: ConfigDefOf<PostgresConfig> = {
   ...captureConfig,
-  'database.hostname': text('The address of the server.'),
+  'database.hostname': string('The address of the server.'),
   'database.port': int('The port of the server.', { default: 5432 }),
-  'database.user': text('The name of a user with the right to replicate.'),
+  'database.user': string('The name of a user with the right to replicate.'),
   'database.password': password('The password of the user.', { default: null }),
-  'database.dbname': text('The database.'),
-  'database.sslmode': text('Whether connections are encrypted, and what is checked.', {
+  'database.dbname': string('The database.'),
+  'database.sslmode': string('Whether connections are encrypted, and what is checked.', {
     default: 'prefer',
     oneOf: ['disable', 'prefer', 'require', 'verify-ca', 'verify-full'],
   }),
-  'database.sslrootcert': text('A file with the certificates that the server may use.', { default: '' }),
-  'plugin.name': text('The form of the log. Ottla reads only pgoutput.', { default: 'pgoutput', oneOf: ['pgoutput'] }),
-  'slot.name': text('The replication slot. The database keeps its log until this connector has read it.', {
+  'database.sslrootcert': string('A file with the certificates that the server may use.', { default: '' }),
+  'plugin.name': string('The form of the log. Ottla reads only pgoutput.', {
+    default: 'pgoutput',
+    oneOf: ['pgoutput'],
+  }),
+  'slot.name': string('The replication slot. The database keeps its log until this connector has read it.', {
     default: 'debezium',
     check: (name: string) => (/^[a-z0-9_]{1,63}$/.test(name) ? null : 'Use only a-z, 0-9 and _'),
   }),
-  'publication.name': text('The publication. It says which tables are in the log.', { default: 'dbz_publication' }),
-  'publication.autocreate.mode': text('Which tables a new publication has. disabled: it must exist.', {
+  'publication.name': string('The publication. It says which tables are in the log.', { default: 'dbz_publication' }),
+  'publication.autocreate.mode': string('Which tables a new publication has. disabled: it must exist.', {
     default: 'all_tables',
     oneOf: ['all_tables', 'filtered', 'disabled'],
   }),
   'schema.include.list': patterns('schemas to read'),
   'schema.exclude.list': patterns('schemas to leave out'),
-  'snapshot.mode': text(
+  'snapshot.mode': string(
     'When the connector reads whole tables before it follows the log. initial: once. when_needed: also if the slot is lost.',
     { default: 'initial', oneOf: ['initial', 'always', 'initial_only', 'no_data', 'never', 'when_needed'] },
   ),
-  'unavailable.value.placeholder': text('Stands for a large value that has not changed and is not in the log.', {
+  'unavailable.value.placeholder': string('Stands for a large value that has not changed and is not in the log.', {
     default: '__debezium_unavailable_value',
   }),
   'status.update.interval.ms': int('How often the database hears how far the connector is.', { default: 10_000 }),

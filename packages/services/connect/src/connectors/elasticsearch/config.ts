@@ -1,4 +1,4 @@
-import { boolean, int, list, password, text } from '../../config/key.ts'
+import { boolean, int, list, password, string } from '../../config/key.ts'
 import type { ConfigDefOf } from '../../config/read.ts'
 
 export interface SearchConfig {
@@ -23,7 +23,7 @@ export const searchConfig: ConfigDefOf<SearchConfig> = {
     check: (urls: readonly string[]) =>
       urls.length > 0 && urls.every((url) => URL.canParse(url)) ? null : 'Not a URL',
   }),
-  'connection.username': text('The name of the user.', { default: null }),
+  'connection.username': string('The name of the user.', { default: null }),
   'connection.password': password('The password of the user.', { default: null }),
   'read.timeout.ms': int('The time for an answer.', { default: 3000 }),
   'batch.size': int('The largest number of records in a request.', {
@@ -41,20 +41,23 @@ export const searchConfig: ConfigDefOf<SearchConfig> = {
     },
   ),
   'topic.schema.ignore': list('Topics for which `schema.ignore` is true.', { default: [] }),
-  'write.method': text('`UPSERT` keeps the fields of a document that the record does not have.', {
+  'write.method': string('`UPSERT` keeps the fields of a document that the record does not have.', {
     default: 'INSERT',
     oneOf: ['INSERT', 'UPSERT', 'insert', 'upsert'],
   }),
-  'behavior.on.null.values': text('What happens with records that have no value. `delete`: the document goes.', {
+  'behavior.on.null.values': string('What happens with records that have no value. `delete`: the document goes.', {
     default: 'FAIL',
     oneOf: ['FAIL', 'IGNORE', 'DELETE', 'fail', 'ignore', 'delete'],
   }),
-  'behavior.on.malformed.documents': text('What happens with records that the server refuses.', {
+  'behavior.on.malformed.documents': string('What happens with records that the server refuses.', {
     default: 'FAIL',
     oneOf: ['FAIL', 'IGNORE', 'WARN', 'fail', 'ignore', 'warn'],
   }),
-  'external.version.header': text('The header with the version of the document. Default: the offset is the version.', {
-    default: null,
-  }),
-  'data.stream.type': text('Data streams are not supported.', { default: 'none', oneOf: ['none', 'NONE'] }),
+  'external.version.header': string(
+    'The header with the version of the document. Default: the offset is the version.',
+    {
+      default: null,
+    },
+  ),
+  'data.stream.type': string('Data streams are not supported.', { default: 'none', oneOf: ['none', 'NONE'] }),
 }

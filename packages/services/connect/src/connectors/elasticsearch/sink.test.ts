@@ -43,7 +43,7 @@ async function openSink(answers: readonly (readonly object[])[]) {
     name: 'sink',
     signal: new AbortController().signal,
     props: {},
-    waits: () => {},
+    reportRetry: () => {},
     logger: { log: () => {} } as never,
     reject: async (_record, { message }) => void rejected.push(message),
   })

@@ -1,5 +1,5 @@
 /** The databases that the JDBC connectors know. Their settings have the names of Java's connectors, but no Java is needed. */
-import { int, password, text } from '../../config/key.ts'
+import { int, password, string } from '../../config/key.ts'
 import type { ConfigDefOf } from '../../config/read.ts'
 import type { Schema } from '../../data/schema.ts'
 import { ConfigError } from '../../errors.ts'
@@ -56,10 +56,10 @@ export interface ConnectionConfig {
 }
 
 export const connectionConfig: ConfigDefOf<ConnectionConfig> = {
-  'connection.url': text(
+  'connection.url': string(
     'The database: `jdbc:postgresql://HOST:PORT/DATABASE`, `jdbc:mysql://…`, `jdbc:mariadb://…` or `jdbc:sqlite:FILE`.',
   ),
-  'connection.user': text('The name of the user.', { default: null }),
+  'connection.user': string('The name of the user.', { default: null }),
   'connection.password': password('The password of the user.', { default: null }),
   'max.retries': int('The number of new attempts if the database cannot be reached.', { default: 10 }),
   'retry.backoff.ms': int('The pause before a new attempt.', { default: 3000 }),

@@ -2,7 +2,7 @@ import { setTimeout as pause } from 'node:timers/promises'
 import type { TaskContext } from '../../connector.ts'
 import type { ConnectionConfig, Database } from './database.ts'
 
-interface Context extends Pick<TaskContext<never>, 'signal' | 'waits'> {
+interface Context extends Pick<TaskContext<never>, 'signal' | 'reportRetry'> {
   readonly config: ConnectionConfig
 }
 
@@ -11,7 +11,7 @@ export async function retrying<T>(database: Database, context: Context, work: ()
   for (let left = context.config['max.retries']; ; left--) {
     try {
       const result = await work()
-      context.waits(null)
+      context.reportRetry(null)
       return result
     } catch (error) {
       await waitAfter(error, database, context, left)
@@ -23,14 +23,14 @@ export async function retrying<T>(database: Database, context: Context, work: ()
 export async function waitAfter(
   error: unknown,
   database: Database,
-  { config, signal, waits }: Context,
+  { config, signal, reportRetry }: Context,
   left: number,
 ): Promise<void> {
   const message = error instanceof Error ? error.message : String(error)
   if (database.failure(error) !== 'passing' || left <= 0 || signal.aborted) {
     throw new Error(`the database cannot be used: ${message}`, { cause: error })
   }
-  waits(message)
+  reportRetry(message)
   await database.close().catch(() => {})
   await pause(config['retry.backoff.ms'], undefined, { signal }).catch(() => {})
 }

@@ -1,4 +1,4 @@
-import { boolean, int, list, text } from '../../config/key.ts'
+import { boolean, int, list, string } from '../../config/key.ts'
 import type { ConfigDefOf } from '../../config/read.ts'
 import { type ConnectionConfig, connectionConfig, problemOfUrl } from './database.ts'
 
@@ -16,17 +16,17 @@ export interface SinkConfig extends ConnectionConfig {
 
 export const sinkConfig: ConfigDefOf<SinkConfig> = {
   ...connectionConfig,
-  'insert.mode': text('`upsert` replaces rows with the same key. `update` changes only rows that exist.', {
+  'insert.mode': string('`upsert` replaces rows with the same key. `update` changes only rows that exist.', {
     default: 'insert',
     oneOf: ['insert', 'upsert', 'update'],
   }),
-  'pk.mode': text('The source of the primary key. `kafka`: topic, partition and offset.', {
+  'pk.mode': string('The source of the primary key. `kafka`: topic, partition and offset.', {
     default: 'none',
     oneOf: ['none', 'kafka', 'record_key', 'record_value'],
   }),
   'pk.fields': list('The columns of the primary key. Default: all fields of the key or value.', { default: [] }),
   'fields.whitelist': list('The fields of the value to store. Default: all.', { default: [] }),
-  'table.name.format': text('The name of the table. It may contain `${topic}`.', { default: '${topic}' }),
+  'table.name.format': string('The name of the table. It may contain `${topic}`.', { default: '${topic}' }),
   'auto.create': boolean('Whether to create missing tables.', { default: false }),
   'auto.evolve': boolean('Whether to add missing columns.', { default: false }),
   'delete.enabled': boolean('Whether a record without a value deletes its row.', { default: false }),

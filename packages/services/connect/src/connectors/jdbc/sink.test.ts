@@ -30,7 +30,7 @@ async function openSink(props: Record<string, string>, tolerates = true): Promis
     name: 'sink',
     signal: new AbortController().signal,
     props: {},
-    waits: () => {},
+    reportRetry: () => {},
     logger: { log: () => {} } as never,
     reject: async (_record, error) => {
       if (!tolerates) throw error

@@ -1,4 +1,4 @@
-import { int, list, text } from '../../config/key.ts'
+import { int, list, string } from '../../config/key.ts'
 import type { ConfigDefOf } from '../../config/read.ts'
 import { type ConnectionConfig, connectionConfig, problemOfUrl } from './database.ts'
 
@@ -16,15 +16,15 @@ export interface SourceConfig extends ConnectionConfig {
 
 export const sourceConfig: ConfigDefOf<SourceConfig> = {
   ...connectionConfig,
-  mode: text('How new rows are found. `bulk` sends the whole table each time.', {
+  mode: string('How new rows are found. `bulk` sends the whole table each time.', {
     oneOf: ['bulk', 'incrementing', 'timestamp', 'timestamp+incrementing'],
   }),
   'table.whitelist': list('The tables to read.', { default: [] }),
-  query: text('A SELECT to read in place of tables.', { default: '' }),
-  'topic.prefix': text(
+  query: string('A SELECT to read in place of tables.', { default: '' }),
+  'topic.prefix': string(
     'The name of the topic is this text and the name of the table. For a query, it is only this text.',
   ),
-  'incrementing.column.name': text('A column whose value is larger in each new row.', { default: '' }),
+  'incrementing.column.name': string('A column whose value is larger in each new row.', { default: '' }),
   'timestamp.column.name': list(
     'The column with the time of the last change. Of several, the first that is not null.',
     {

@@ -29,7 +29,7 @@ async function read(
     config,
     name: 'source',
     signal: stop.signal,
-    waits: () => {},
+    reportRetry: () => {},
     logger: { log: () => {} } as never,
     offsetOf: () => offset,
     onStored: () => {},

@@ -21,7 +21,7 @@ export const jdbcSource: Connector = sourceConnector({
   version: '1.0.0',
   config: sourceConfig,
   validate: problemsOfSource,
-  divide: ({ 'table.whitelist': tables }, maxTasks) => {
+  taskConfigs: ({ 'table.whitelist': tables }, maxTasks) => {
     const groups: string[][] = Array.from({ length: Math.max(1, Math.min(maxTasks, tables.length)) }, () => [])
     for (const [at, table] of tables.entries()) groups[at % groups.length]!.push(table)
     return groups.map((group) => ({ 'table.whitelist': group.join(',') }))
@@ -41,7 +41,7 @@ export const jdbcSource: Connector = sourceConnector({
             position.end()
           }
           left = config['max.retries']
-          context.waits(null)
+          context.reportRetry(null)
         } catch (error) {
           await waitAfter(error, database, context, left--)
           continue

@@ -1,6 +1,6 @@
 /** What the connectors to MongoDB share. Their settings are those of MongoDB's own connector. */
 import type * as mongodb from 'mongodb'
-import { type ConfigKey, password, text } from '../../config/key.ts'
+import { type ConfigKey, password, string } from '../../config/key.ts'
 import { installed } from '../installed.ts'
 
 export type Driver = typeof mongodb
@@ -16,7 +16,7 @@ export const uriKey: ConfigKey<string> = password('The address of the servers, m
 
 /** A setting of MongoDB's connector that only works with its default here. Without this check, the connector would do something else than the user wants. */
 export function unsupported(instead: string, only = ''): ConfigKey<string> {
-  return text(`Not supported. ${instead}`, {
+  return string(`Not supported. ${instead}`, {
     default: only,
     importance: 'LOW',
     check: (value: string) => (value.trim() === only ? null : `Ottla does not support this setting. ${instead}`),
@@ -42,7 +42,10 @@ export function clientOf({ MongoClient }: Driver, uri: string): mongodb.MongoCli
 }
 
 /** True if the servers are away, or choose a new primary. */
-export function canPass({ MongoError, MongoNetworkError, MongoServerSelectionError }: Driver, error: unknown): boolean {
+export function isRetriable(
+  { MongoError, MongoNetworkError, MongoServerSelectionError }: Driver,
+  error: unknown,
+): boolean {
   const { errorResponse } = error as { readonly errorResponse?: unknown }
   // A write of many documents wraps the error of the network.
   const isAway = [error, errorResponse].some(

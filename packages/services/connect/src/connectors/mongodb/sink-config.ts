@@ -1,4 +1,4 @@
-import { boolean, type ConfigKey, className, list, text } from '../../config/key.ts'
+import { boolean, type ConfigKey, className, list, string } from '../../config/key.ts'
 import { type ConfigDefOf, type Props, readConfig, withPrefix } from '../../config/read.ts'
 import { unsupported, uriKey } from './connection.ts'
 
@@ -33,8 +33,8 @@ export const strategyOf = (name: string): string => /(\w+)Strategy$/.exec(name)!
 
 export const mongoSinkConfig: ConfigDefOf<MongoSinkConfig> = {
   'connection.uri': uriKey,
-  database: text('The database for the documents.'),
-  collection: text('The collection for the documents. Default: the name of the topic.', { default: '' }),
+  database: string('The database for the documents.'),
+  collection: string('The collection for the documents. Default: the name of the topic.', { default: '' }),
   'document.id.strategy': choice('Where the `_id` of a document comes from.', 'processor.id.strategy', [
     'BsonOid',
     'Uuid',
@@ -47,7 +47,7 @@ export const mongoSinkConfig: ConfigDefOf<MongoSinkConfig> = {
   'document.id.strategy.overwrite.existing': boolean('Whether this id also replaces an `_id` that the value has.', {
     default: false,
   }),
-  'document.id.strategy.partial.value.projection.type': text(
+  'document.id.strategy.partial.value.projection.type': string(
     'Whether the list has the fields of the id, or the others.',
     {
       default: 'AllowList',

@@ -2,7 +2,7 @@
 import type { Collection, WriteError } from 'mongodb'
 import { type Connector, type SinkContext, type SinkRecord, sinkConnector } from '../../connector.ts'
 import { RetriableError } from '../../errors.ts'
-import { canPass, clientOf, type Driver, loadDriver } from './connection.ts'
+import { clientOf, type Driver, isRetriable, loadDriver } from './connection.ts'
 import { configOfTopic, mongoSinkConfig } from './sink-config.ts'
 import { type Write, writeOf } from './sink-writes.ts'
 
@@ -53,7 +53,7 @@ async function writeAll(
       await collection.bulkWrite(rest.map(({ write }) => write))
       return
     } catch (error) {
-      if (canPass(driver, error))
+      if (isRetriable(driver, error))
         throw new RetriableError(`MongoDB cannot be used: ${(error as Error).message}`, { cause: error })
       const [refused] = error instanceof driver.MongoBulkWriteError ? ([error.writeErrors].flat() as WriteError[]) : []
       if (refused === undefined) throw error

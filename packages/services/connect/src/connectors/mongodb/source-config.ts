@@ -1,4 +1,4 @@
-import { boolean, type ConfigKey, className, int, long, text } from '../../config/key.ts'
+import { boolean, type ConfigKey, className, int, long, string } from '../../config/key.ts'
 import type { ConfigDefOf } from '../../config/read.ts'
 import { unsupported, uriKey } from './connection.ts'
 import { FORMATTERS } from './json.ts'
@@ -34,7 +34,7 @@ export interface MongoSourceConfig {
 }
 
 const json = (doc: string, start: '[' | '{'): ConfigKey<string> =>
-  text(doc, {
+  string(doc, {
     default: '',
     check: (value: string) => {
       if (value.trim() === '') return null
@@ -48,39 +48,39 @@ const json = (doc: string, start: '[' | '{'): ConfigKey<string> =>
   })
 
 const format = (what: string): ConfigKey<string> =>
-  text(`The form of ${what}: a text with JSON, or bytes with BSON.`, { default: 'json', oneOf: ['json', 'bson'] })
+  string(`The form of ${what}: a text with JSON, or bytes with BSON.`, { default: 'json', oneOf: ['json', 'bson'] })
 
 const FORMATTER_CLASSES = FORMATTERS.map((name) => `com.mongodb.kafka.connect.source.json.formatter.${name}`)
 
 export const mongoSourceConfig: ConfigDefOf<MongoSourceConfig> = {
   'connection.uri': uriKey,
-  database: text('The database to follow. Default: all.', { default: '' }),
-  collection: text('The collection to follow. Default: all.', { default: '' }),
+  database: string('The database to follow. Default: all.', { default: '' }),
+  collection: string('The collection to follow. Default: all.', { default: '' }),
   pipeline: json('Stages that filter or change the events, such as `[{"$match": {"operationType": "insert"}}]`.', '['),
-  'topic.prefix': text('The first part of the names of topics. The database and the collection follow.', {
+  'topic.prefix': string('The first part of the names of topics. The database and the collection follow.', {
     default: '',
   }),
-  'topic.suffix': text('The last part of the names of topics.', { default: '' }),
-  'topic.separator': text('The text between these parts.', { default: '.' }),
+  'topic.suffix': string('The last part of the names of topics.', { default: '' }),
+  'topic.separator': string('The text between these parts.', { default: '.' }),
   'topic.namespace.map': json('Other names for databases and collections, such as `{"shop.orders": "orders"}`.', '{'),
-  'startup.mode': text('`copy_existing`: the connector first sends the documents that are there.', {
+  'startup.mode': string('`copy_existing`: the connector first sends the documents that are there.', {
     default: 'latest',
     oneOf: ['', 'latest', 'copy_existing'],
   }),
   'copy.existing': boolean('The older form of `startup.mode=copy_existing`.', { default: false, importance: 'LOW' }),
   'startup.mode.copy.existing.pipeline': json('Stages that choose the documents to copy.', '['),
-  'startup.mode.copy.existing.namespace.regex': text('A pattern for the collections to copy, with their database.', {
+  'startup.mode.copy.existing.namespace.regex': string('A pattern for the collections to copy, with their database.', {
     default: '',
   }),
   'copy.existing.pipeline': json('The older name of `startup.mode.copy.existing.pipeline`.', '['),
-  'copy.existing.namespace.regex': text('The older name of `startup.mode.copy.existing.namespace.regex`.', {
+  'copy.existing.namespace.regex': string('The older name of `startup.mode.copy.existing.namespace.regex`.', {
     default: '',
   }),
-  'change.stream.full.document': text('Whether the event of an update has the whole document.', {
+  'change.stream.full.document': string('Whether the event of an update has the whole document.', {
     default: '',
     oneOf: ['', 'default', 'updateLookup', 'whenAvailable', 'required'],
   }),
-  'change.stream.full.document.before.change': text('Whether an event has the earlier document.', {
+  'change.stream.full.document.before.change': string('Whether an event has the earlier document.', {
     default: '',
     oneOf: ['', 'off', 'whenAvailable', 'required'],
   }),
@@ -103,7 +103,7 @@ export const mongoSourceConfig: ConfigDefOf<MongoSourceConfig> = {
   'poll.await.time.ms': long('The time that the server waits for the next change before it answers.', {
     default: 5000,
   }),
-  'offset.partition.name': text('The name of the stored offset. With a new name, the connector begins again.', {
+  'offset.partition.name': string('The name of the stored offset. With a new name, the connector begins again.', {
     default: '',
   }),
   collation: unsupported('Compare texts exactly in `pipeline`.'),

@@ -9,7 +9,7 @@ import {
 } from '../../connector.ts'
 import { ConfigError } from '../../errors.ts'
 import { reconnecting } from '../reconnect.ts'
-import { canPass, clientOf, type Driver, loadDriver } from './connection.ts'
+import { clientOf, type Driver, isRetriable, loadDriver } from './connection.ts'
 import { documentsOf } from './json.ts'
 import { type MongoSourceConfig, mongoSourceConfig, problemsOfMongoSource } from './source-config.ts'
 import { MongoRecords } from './source-records.ts'
@@ -37,7 +37,7 @@ export const mongoSource: Connector = sourceConnector({
     yield* reconnecting(
       context,
       () => changes.read(),
-      (error) => canPass(driver, error),
+      (error) => isRetriable(driver, error),
     )
   },
 })

@@ -1,6 +1,6 @@
 /** One connection to an MQTT broker. The settings are those of Confluent's connectors. */
 import type * as mqtt from 'mqtt'
-import { boolean, int, list, password, text } from '../../config/key.ts'
+import { boolean, int, list, password, string } from '../../config/key.ts'
 import type { ConfigDef, ConfigDefOf } from '../../config/read.ts'
 import type { TaskContext } from '../../connector.ts'
 import { installed } from '../installed.ts'
@@ -21,7 +21,7 @@ export const connectionConfig: ConfigDefOf<ConnectionConfig> = {
   'mqtt.server.uri': list('The brokers: `tcp://HOST:PORT`, or `ssl://` for TLS.', {
     check: (uris: readonly string[]) => (uris.length > 0 && uris.every(isAddress) ? null : 'Must be tcp://HOST:PORT'),
   }),
-  'mqtt.username': text('The name of the user.', { default: '' }),
+  'mqtt.username': string('The name of the user.', { default: '' }),
   'mqtt.password': password('The password of the user.', { default: '' }),
   'mqtt.qos': int(
     '0: messages may be lost. 1: they may be doubled. 2: neither, as far as the MQTT broker is concerned.',

@@ -1,5 +1,5 @@
 /** Messages of MQTT as records. The settings are those of Confluent's connector. */
-import { list, text } from '../../config/key.ts'
+import { list, string } from '../../config/key.ts'
 import { type Connector, sourceConnector } from '../../connector.ts'
 import { connectionConfig, connectMqtt } from './connection.ts'
 
@@ -23,7 +23,7 @@ export const mqttSource: Connector = sourceConnector({
   config: {
     ...connectionConfig,
     'mqtt.topics': list('The topics of MQTT to read. They may contain `+` and `#`.'),
-    'kafka.topic': text('The topic for the records.', { default: 'mqtt' }),
+    'kafka.topic': string('The topic for the records.', { default: 'mqtt' }),
   },
   async *read(context) {
     const { config, signal } = context

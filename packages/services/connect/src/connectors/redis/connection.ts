@@ -1,6 +1,6 @@
 /** One connection to Redis. The settings are those of the connectors from Redis. */
 import type * as ioredis from 'ioredis'
-import { password, text } from '../../config/key.ts'
+import { password, string } from '../../config/key.ts'
 import type { ConfigDefOf } from '../../config/read.ts'
 import { RetriableError } from '../../errors.ts'
 import { installed } from '../installed.ts'
@@ -12,11 +12,11 @@ export interface ConnectionConfig {
 }
 
 export const connectionConfig: ConfigDefOf<ConnectionConfig> = {
-  'redis.uri': text('The server: `redis://HOST:PORT/DATABASE`, or `rediss://` for TLS.', {
+  'redis.uri': string('The server: `redis://HOST:PORT/DATABASE`, or `rediss://` for TLS.', {
     default: 'redis://localhost:6379',
     check: (uri: string) => (/^rediss?:\/\//.test(uri) && URL.canParse(uri) ? null : 'Must be redis://HOST:PORT'),
   }),
-  'redis.username': text('The name of the user.', { default: null }),
+  'redis.username': string('The name of the user.', { default: null }),
   'redis.password': password('The password of the user.', { default: null }),
 }
 

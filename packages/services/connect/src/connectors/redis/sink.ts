@@ -1,5 +1,5 @@
 /** Writes records into Redis. The settings are those of the sink from Redis. */
-import { text } from '../../config/key.ts'
+import { string } from '../../config/key.ts'
 import type { ConfigDefOf } from '../../config/read.ts'
 import { type Connector, type SinkRecord, type SinkTask, sinkConnector } from '../../connector.ts'
 import { textOf } from '../../converters/simple.ts'
@@ -17,12 +17,12 @@ const COMMANDS = ['HSET', 'SET', 'XADD', 'LPUSH', 'RPUSH', 'SADD', 'ZADD']
 
 const config: ConfigDefOf<SinkConfig> = {
   ...connectionConfig,
-  'redis.command': text(
+  'redis.command': string(
     '`HSET`, `SET`: the key of the record is a part of the key in Redis. `XADD`: the record is added to a stream. The others add the key of the record to a list or set.',
     { default: 'XADD', oneOf: COMMANDS },
   ),
-  'redis.key': text('The key in Redis. It may contain `${topic}`.', { default: '${topic}' }),
-  'redis.separator': text('The text between `redis.key` and the key of the record.', { default: ':' }),
+  'redis.key': string('The key in Redis. It may contain `${topic}`.', { default: '${topic}' }),
+  'redis.separator': string('The text between `redis.key` and the key of the record.', { default: ':' }),
 }
 
 export const redisSink: Connector = sinkConnector({

@@ -41,7 +41,7 @@ it('reads the entries of a lost answer again, before later ones', async () => {
     config: readConfig(source.config, { 'redis.stream.name': 's' }),
     name: 'source',
     signal: end.signal,
-    waits: () => {},
+    reportRetry: () => {},
     logger: { log: () => {} } as never,
     offsetOf: () => null,
     onStored: (listener) => {

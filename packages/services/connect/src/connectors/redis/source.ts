@@ -1,6 +1,6 @@
 /** Reads a stream of Redis. The settings are those of the stream source from Redis. */
 import { setTimeout as pause } from 'node:timers/promises'
-import { int, text } from '../../config/key.ts'
+import { int, string } from '../../config/key.ts'
 import { type Connector, sourceConnector } from '../../connector.ts'
 import { type Schema, struct } from '../../data/schema.ts'
 import { RetriableError } from '../../errors.ts'
@@ -19,21 +19,21 @@ export const redisStreamSource: Connector = sourceConnector({
   version: '1.0.0',
   config: {
     ...connectionConfig,
-    'redis.stream.name': text('The stream to read.'),
-    'redis.stream.offset': text('The id after which a new consumer group begins.', { default: '0-0' }),
-    'redis.stream.consumer.group': text('The consumer group in Redis.', { default: 'kafka-consumer-group' }),
-    'redis.stream.consumer.name': text('The consumer in this group. It may contain `${task}`.', {
+    'redis.stream.name': string('The stream to read.'),
+    'redis.stream.offset': string('The id after which a new consumer group begins.', { default: '0-0' }),
+    'redis.stream.consumer.group': string('The consumer group in Redis.', { default: 'kafka-consumer-group' }),
+    'redis.stream.consumer.name': string('The consumer in this group. It may contain `${task}`.', {
       default: 'consumer-${task}',
     }),
     'redis.stream.block': int('The time that the server waits for new entries, in ms.', { default: 100 }),
     'redis.stream.count': int('The largest number of entries that are read at once.', { default: 50 }),
-    'redis.stream.delivery': text('When entries are acknowledged: after they are stored, or when they are read.', {
+    'redis.stream.delivery': string('When entries are acknowledged: after they are stored, or when they are read.', {
       default: 'at-least-once',
       oneOf: ['at-least-once', 'at-most-once'],
     }),
-    topic: text('The topic for the entries. It may contain `${stream}`.', { default: '${stream}' }),
+    topic: string('The topic for the entries. It may contain `${stream}`.', { default: '${stream}' }),
   },
-  async *read({ config, name, logger, offsetOf, onStored, signal, waits }) {
+  async *read({ config, name, logger, offsetOf, onStored, signal, reportRetry }) {
     const stream = config['redis.stream.name']
     const group = config['redis.stream.consumer.group']
     const consumer = config['redis.stream.consumer.name'].replaceAll('${task}', '0')
@@ -71,13 +71,13 @@ export const redisStreamSource: Connector = sourceConnector({
           await acknowledge((config['redis.stream.delivery'] === 'at-most-once' ? entries : old).map(([id]) => id))
         } catch (error) {
           if (!(error instanceof RetriableError)) throw error
-          waits(error.message)
+          reportRetry(error.message)
           await pause(RETRY_MS, undefined, { signal }).catch(() => {})
           // The lost answer may have had entries. Redis does not send them as new ones again.
           next = '0'
           continue
         }
-        waits(null)
+        reportRetry(null)
         waiting.push(...fresh.map(([id]) => id))
         if (fresh.length === 0) continue
         yield fresh.map(([id, fields]) => ({

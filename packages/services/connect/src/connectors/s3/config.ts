@@ -1,4 +1,4 @@
-import { boolean, className, int, list, long, password, text } from '../../config/key.ts'
+import { boolean, className, int, list, long, password, string } from '../../config/key.ts'
 import type { ConfigDefOf } from '../../config/read.ts'
 
 export interface S3Config {
@@ -42,31 +42,33 @@ const unsupported = (value: boolean): string | null =>
     : null
 
 export const s3Config: ConfigDefOf<S3Config> = {
-  's3.bucket.name': text('The bucket for the files.'),
-  's3.region': text('The region of the bucket.', { default: 'us-west-2' }),
-  'store.url': text('The address of a server that is not from AWS, such as `http://localhost:9000`.', {
+  's3.bucket.name': string('The bucket for the files.'),
+  's3.region': string('The region of the bucket.', { default: 'us-west-2' }),
+  'store.url': string('The address of a server that is not from AWS, such as `http://localhost:9000`.', {
     default: null,
     check: (url: string) => (URL.canParse(url) ? null : 'Not a URL'),
   }),
   's3.path.style.access.enabled': boolean('Whether the name of the bucket is in the path, and not in the host.', {
     default: true,
   }),
-  'aws.access.key.id': text('The access key. Default: the environment variable AWS_ACCESS_KEY_ID.', { default: null }),
+  'aws.access.key.id': string('The access key. Default: the environment variable AWS_ACCESS_KEY_ID.', {
+    default: null,
+  }),
   'aws.secret.access.key': password('The secret that belongs to the access key.', { default: null }),
-  's3.acl.canned': text('Who may read the files, such as `bucket-owner-full-control`.', { default: null }),
-  's3.ssea.name': text('How the server encrypts the files, such as `AES256` or `aws:kms`.', { default: null }),
-  's3.sse.kms.key.id': text('The key for `aws:kms`.', { default: null }),
-  'topics.dir': text('The folder for the folders of topics.', { default: 'topics' }),
-  'directory.delim': text('The text between folders.', { default: '/' }),
-  'file.delim': text('The text between topic, partition and offset in the name of a file.', { default: '+' }),
+  's3.acl.canned': string('Who may read the files, such as `bucket-owner-full-control`.', { default: null }),
+  's3.ssea.name': string('How the server encrypts the files, such as `AES256` or `aws:kms`.', { default: null }),
+  's3.sse.kms.key.id': string('The key for `aws:kms`.', { default: null }),
+  'topics.dir': string('The folder for the folders of topics.', { default: 'topics' }),
+  'directory.delim': string('The text between folders.', { default: '/' }),
+  'file.delim': string('The text between topic, partition and offset in the name of a file.', { default: '+' }),
   'filename.offset.zero.pad.width': int('The smallest number of digits for the offset in the name.', { default: 10 }),
   'format.class': className('The form of the files: `JsonFormat`, `AvroFormat`, `ParquetFormat` or `ByteArrayFormat`.'),
-  's3.compression.type': text('Whether to compress files. Avro and Parquet have settings of their own.', {
+  's3.compression.type': string('Whether to compress files. Avro and Parquet have settings of their own.', {
     default: 'none',
     oneOf: ['none', 'gzip'],
   }),
-  'avro.codec': text('The compression in files of Avro.', { default: 'null', oneOf: ['null', 'deflate'] }),
-  'parquet.codec': text('The compression in files of Parquet.', {
+  'avro.codec': string('The compression in files of Avro.', { default: 'null', oneOf: ['null', 'deflate'] }),
+  'parquet.codec': string('The compression in files of Parquet.', {
     default: 'snappy',
     oneOf: ['none', 'snappy', 'gzip', 'zstd'],
   }),
@@ -75,13 +77,13 @@ export const s3Config: ConfigDefOf<S3Config> = {
     { default: 'io.confluent.connect.storage.partitioner.DefaultPartitioner' },
   ),
   'partition.field.name': list('The fields for `FieldPartitioner`.', { default: [] }),
-  'path.format': text("The folders for `TimeBasedPartitioner`, such as `'year'=YYYY/'month'=MM`.", { default: null }),
+  'path.format': string("The folders for `TimeBasedPartitioner`, such as `'year'=YYYY/'month'=MM`.", { default: null }),
   'partition.duration.ms': long('The time that one folder covers, for `TimeBasedPartitioner`.', { default: -1 }),
-  timezone: text('The time zone of folders and schedules, such as `Europe/Berlin`.', { default: 'UTC' }),
-  'timestamp.extractor': text('The time of a record: `Wallclock` (now), `Record` or `RecordField`.', {
+  timezone: string('The time zone of folders and schedules, such as `Europe/Berlin`.', { default: 'UTC' }),
+  'timestamp.extractor': string('The time of a record: `Wallclock` (now), `Record` or `RecordField`.', {
     default: 'Wallclock',
   }),
-  'timestamp.field': text('The field for `RecordField`.', { default: 'timestamp' }),
+  'timestamp.field': string('The field for `RecordField`.', { default: 'timestamp' }),
   'flush.size': int('The number of records of a partition after which its files are stored.', { check: positive }),
   'rotate.interval.ms': long('The time that files of a partition cover at most, by the times of the records.', {
     default: -1,
@@ -90,7 +92,7 @@ export const s3Config: ConfigDefOf<S3Config> = {
     'Stores files at fixed times of the clock, also if they are not full. After a crash, some records can then be in two files.',
     { default: -1 },
   ),
-  'behavior.on.null.values': text('What happens with records that have no value.', {
+  'behavior.on.null.values': string('What happens with records that have no value.', {
     default: 'fail',
     oneOf: ['fail', 'ignore'],
   }),

@@ -53,7 +53,7 @@ async function openSink(store: Store, props: Record<string, string>): Promise<Si
     name: 'sink',
     signal: new AbortController().signal,
     props: {},
-    waits: () => {},
+    reportRetry: () => {},
     logger: { log: () => {} } as never,
     reject: async (_record, error) => {
       throw error
@@ -115,7 +115,7 @@ it('forgets the records of a partition that moves to another task', async () => 
   const store = await startStore()
   const task = await openSink(store, { 'flush.size': '2' })
   await task.write([record(0)])
-  task.forget?.([{ topic: 'orders', partition: 3 }])
+  task.onPartitionsRevoked?.([{ topic: 'orders', partition: 3 }])
   await task.write([record(4), record(5)])
   expect(linesOf(store)).toEqual({ 'orders/partition=3/orders+3+0000000004.json': ['{"n":4}', '{"n":5}'] })
 })

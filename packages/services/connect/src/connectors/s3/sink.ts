@@ -58,7 +58,7 @@ export const s3Sink: Connector = sinkConnector({
         }
         return [...partitions.values()].flatMap(({ stored }) => stored)
       },
-      forget: (gone) => {
+      onPartitionsRevoked: (gone) => {
         for (const { topic, partition } of gone) partitions.delete(`${topic}-${partition}`)
       },
     }

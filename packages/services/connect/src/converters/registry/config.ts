@@ -1,5 +1,5 @@
 /** The settings that Confluent's converters share. */
-import { boolean, type ConfigKey, className, int, list, password, text } from '../../config/key.ts'
+import { boolean, type ConfigKey, className, int, list, password, string } from '../../config/key.ts'
 import type { ConfigDefOf } from '../../config/read.ts'
 import type { Schema } from '../../data/schema.ts'
 import { DataError } from '../../errors.ts'
@@ -33,7 +33,7 @@ export const registryConfig: ConfigDefOf<RegistryConfig> = {
         ? null
         : 'Write addresses such as http://127.0.0.1:8081',
   }),
-  'basic.auth.credentials.source': text('Where the name and the password are.', {
+  'basic.auth.credentials.source': string('Where the name and the password are.', {
     default: 'URL',
     oneOf: ['URL', 'USER_INFO'],
   }),

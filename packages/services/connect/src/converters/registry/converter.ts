@@ -112,7 +112,7 @@ export class RegistryConverter implements Converter {
       if (error.status === 401 || error.status === 403) {
         throw new ConfigError(`${error.message}. Check ${this.#part}.converter.basic.auth.user.info`)
       }
-      if (!error.canPass) throw new DataError(error.message)
+      if (!error.retriable) throw new DataError(error.message)
       this.#clients.push(this.#clients.shift()!)
       throw new RetriableError(error.message)
     }

@@ -1,7 +1,7 @@
 /** Confluent's JsonSchemaConverter. */
 import { parseJson } from '@ottla/base'
 import type { JsonSchema } from '@ottla/schema'
-import { boolean, text } from '../../config/key.ts'
+import { boolean, string } from '../../config/key.ts'
 import { readConfig } from '../../config/read.ts'
 import type { ConverterType } from '../converter.ts'
 import { fromJson, type JsonOptions, toJson } from '../json-value.ts'
@@ -11,7 +11,7 @@ import { jsonSchemaOf, schemaOfJsonSchema } from './json-schema-types.ts'
 
 const jsonSchemaConfig = {
   ...registryConfig,
-  'decimal.format': text('Decimals as bytes (BASE64) or as numbers (NUMERIC).', {
+  'decimal.format': string('Decimals as bytes (BASE64) or as numbers (NUMERIC).', {
     default: 'BASE64',
     oneOf: ['BASE64', 'NUMERIC', 'base64', 'numeric'],
   }),
