@@ -15,7 +15,8 @@ const inPurePackages: readonly Ban[] = [
   { pattern: /\bMath\.random\b/g, instead: 'random, an argument' },
   // `process.roles` is a key of server.properties.
   { pattern: /\bprocess\.(?!roles\b)\w/g, instead: 'an argument' },
-  { pattern: /\bconsole\.\w/g, instead: 'logger, an argument' },
+  // So are the keys that begin with `ottla.console`.
+  { pattern: /(?<!ottla\.)\bconsole\.\w/g, instead: 'logger, an argument' },
   { pattern: /from\s+['"]node:/g, instead: 'an interface of base' },
   { pattern: /\blocaleCompare\b|\bIntl\./g, instead: 'comparison by code unit: traces must be equal everywhere' },
   { pattern: /\breadBigU?Int64[BL]E\b/g, instead: 'reader.int64(): 7 ns instead of 40' },

@@ -2,7 +2,7 @@
 import { type Layer, layers, testOnlyImports } from '../layers.ts'
 import { type Finding, isTest, lineOf, packageOf, type SourceFile } from './files.ts'
 
-const IMPORT =
+export const IMPORT: RegExp =
   /(?:^|\n)\s*(?:import|export)\b[^'"\n]*(?:\n[^'"]*?)?from\s*['"]([^'"]+)['"]|import\(\s*['"]([^'"]+)['"]\s*\)/g
 
 export function layering(files: readonly SourceFile[], table: Readonly<Record<string, Layer>> = layers): Finding[] {

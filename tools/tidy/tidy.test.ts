@@ -1,6 +1,7 @@
 import { describe, expect, it } from 'vitest'
 import { banned } from './banned.ts'
 import { apis, documents, scripts } from './completeness.ts'
+import { cycles } from './cycles.ts'
 import type { Finding, SourceFile } from './files.ts'
 import { functions } from './functions.ts'
 import { layering } from './layering.ts'
@@ -8,6 +9,21 @@ import { foreignWords } from './words.ts'
 
 const file = (path: string, text: string): SourceFile => ({ path, text })
 const messages = (findings: readonly Finding[]): string[] => findings.map((finding) => finding.message)
+
+describe('cycles', () => {
+  const parts = [
+    file('src/whole.ts', `import { A } from './x/a.ts'\n`),
+    file('src/x/a.ts', `import { b } from './b.ts'\n`),
+  ]
+  const check = (b: string): string[] => messages(cycles([...parts, file('src/x/b.ts', b)], ['src/whole.ts']))
+  it('finds a cycle through an import of a type', () => {
+    expect(check(`import type { Whole } from '../whole.ts'\n`)).toEqual([
+      'is in an import cycle: whole.ts -> x/a.ts -> x/b.ts -> whole.ts',
+    ])
+  })
+  it('ignores cycles among other files', () => expect(check(`import { A } from './a.ts'\n`)).toEqual([]))
+  it('fails if the file has moved', () => expect(cycles(parts, ['src/other.ts'])).toHaveLength(1))
+})
 
 describe('layering', () => {
   it('allows only imports that go down', () => {

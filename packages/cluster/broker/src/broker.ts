@@ -8,50 +8,39 @@
  */
 import type { Clock, Logger, Meter, Metrics, Network, Random } from '@ottla/base'
 import type { ActiveController } from '@ottla/controller'
-import {
-  type GroupConfig,
-  GroupCoordinator,
-  ShareCoordinator,
-  type TransactionConfig,
-  TransactionCoordinator,
-} from '@ottla/coordinator'
-import type { Durability, LogManager, PartitionLog } from '@ottla/log'
+import type { LogManager, PartitionLog } from '@ottla/log'
 import type { BrokerConfig, MetadataDelta, MetadataImage, MetadataPublisher } from '@ottla/metadata'
 import type { Authenticate } from '@ottla/net'
 import type { RecordSummarizer } from '@ottla/protocol'
 import { AutoTopics } from './cluster/auto-topics.ts'
 import { BrokerPeers } from './cluster/broker-peers.ts'
-import { MetadataView } from './cluster/metadata-view.ts'
-import { Coordinators } from './coordinators/coordinators.ts'
-import { GROUP_TOPIC, SHARE_STATE_TOPIC, TRANSACTION_TOPIC } from './coordinators/internal-topics.ts'
-import { memberTimes } from './coordinators/member-times.ts'
-import { streamsGroupConfig } from './coordinators/streams-group-config.ts'
+import type { MetadataView } from './cluster/metadata-view.ts'
+import type { Coordinators } from './coordinators/coordinators.ts'
+import { createCoordinators } from './coordinators/create.ts'
 import { FetchSessionCache } from './fetch/session.ts'
 import { Waiters } from './fetch/waiters.ts'
+import { AppendOrder } from './produce/append-order.ts'
 import { BatchSummaries } from './produce/batch-summaries.ts'
 import { ClientQuotas } from './quotas/client-quotas.ts'
 import { ReplicationQuota } from './quotas/replication-quota.ts'
 import { RecordChecks } from './record-rules/record-checks.ts'
 import type { RecordRulesSource } from './record-rules/rules.ts'
-import type { ReplicationRules } from './replication/in-sync-replicas.ts'
 import { IsrChanges } from './replication/isr-changes.ts'
 import type { Partition } from './replication/partition.ts'
 import { ReplicaFetchers } from './replication/replica-fetchers.ts'
-import { ReplicaManager } from './replication/replica-manager.ts'
+import { ReplicaManager, type ReplicaManagerOptions } from './replication/replica-manager.ts'
+import { replicationRulesOf } from './replication/rules.ts'
 import { SharePartitionManager } from './share/share-partition-manager.ts'
-import { BrokerShareStateStore } from './share/share-state-store.ts'
 import { ClientTelemetry } from './telemetry/client-telemetry.ts'
 import { ConsumerLag } from './telemetry/consumer-lag.ts'
 import type { BrokerEvents } from './telemetry/events.ts'
 import { TopicMetrics } from './telemetry/topic-metrics.ts'
 import { TransactionGate } from './transactions/gate.ts'
-import { MarkerSender } from './transactions/markers.ts'
 import { ProducerIds } from './transactions/producer-ids.ts'
 
 export interface BrokerOptions {
   readonly config: BrokerConfig
   readonly clusterId: string
-  readonly durability: Durability
   readonly clock: Clock
   /** The network to other brokers. */
   readonly network: Network
@@ -62,8 +51,10 @@ export interface BrokerOptions {
   readonly metrics: Metrics
   readonly controller: ActiveController
   readonly events: BrokerEvents
-  /** See `MetadataViewOptions`. */
-  readonly committedMetadataOffset: () => number | Promise<number>
+  /** It exists before the broker, because the logs take their configs from it. */
+  readonly metadata: MetadataView
+  /** The open logs. Their owner closes them after `whenIdle`. */
+  readonly logs: LogManager
   /** The finalized level of `kraft.version`. Raft stores it in its own records, so it is not in the image. */
   readonly kraftVersion: () => number
   /** Returns the secret of a delegation token. Missing or null if the cluster has no delegation tokens. */
@@ -86,6 +77,7 @@ export class Broker implements MetadataPublisher {
   readonly controller: ActiveController
   readonly events: BrokerEvents
   readonly metadata: MetadataView
+  readonly replicas: ReplicaManager
   readonly coordinators: Coordinators
   readonly fetchSessions: FetchSessionCache
   /** For what followers copy from this broker. */
@@ -105,22 +97,23 @@ export class Broker implements MetadataPublisher {
   readonly recordChecks: RecordChecks
   /** null if this broker has no other threads. Then the logs read all batches. */
   readonly batchSummaries: BatchSummaries | null
+  readonly appendOrder: AppendOrder = new AppendOrder()
   /** The metrics that clients report. */
   readonly telemetry: ClientTelemetry
   /** Assigned by the controller at the registration. -1 before that. */
   brokerEpoch = -1
   readonly #options: BrokerOptions
   readonly #applyErrors: Meter
-  #replicas: ReplicaManager | null = null
   readonly #fetchers: ReplicaFetchers
   readonly #isrChanges: IsrChanges
-  #consumerLag: ConsumerLag | null = null
+  readonly #consumerLag: ConsumerLag
   #applying: Promise<void> = Promise.resolve()
 
   constructor(options: BrokerOptions) {
-    const { config, clock, random, logger, metrics, controller } = options
+    const { config, clock, random, logger, metrics, controller, events, metadata } = options
+    const id = config.nodeId
     this.#options = options
-    this.id = config.nodeId
+    this.id = id
     this.clusterId = options.clusterId
     this.config = config
     this.clock = clock
@@ -128,38 +121,44 @@ export class Broker implements MetadataPublisher {
     this.logger = logger
     this.metrics = metrics
     this.controller = controller
-    this.events = options.events
-    this.metadata = new MetadataView(options)
-    this.peers = new BrokerPeers({ ...options, metadata: this.metadata })
-    this.transactionGate = new TransactionGate(this)
-    this.coordinators = new Coordinators(
-      this.#groupCoordinator(),
-      this.#transactionCoordinator(),
-      this.#shareCoordinator(),
-      logger,
-    )
-    this.fetchSessions = new FetchSessionCache(
-      config.number('max.incremental.fetch.session.cache.slots'),
-      random.fork('fetch-sessions'),
+    this.events = events
+    this.metadata = metadata
+    const peers = new BrokerPeers(options)
+    this.peers = peers
+    const member = { brokerId: id, brokerEpoch: () => this.brokerEpoch }
+    this.replicationQuota = new ReplicationQuota({ side: 'leader', brokerId: id, clock, metadata })
+    const quota = new ReplicationQuota({ side: 'follower', brokerId: id, clock, metadata })
+    this.#fetchers = new ReplicaFetchers({ ...options, ...member, quota })
+    this.#isrChanges = new IsrChanges({ ...options, ...member })
+    this.replicas = new ReplicaManager({
+      brokerId: id,
+      metadata,
+      logs: options.logs,
+      rules: replicationRulesOf(config, clock, metadata),
+      fetchers: this.#fetchers,
+      clock,
+      logger: logger.child('replicas'),
       metrics,
-    )
+      listener: this.#partitionListener(),
+    })
+    // Only finished parts are in here. Each later part declares in its options which of them it uses.
+    const parts = { id, config, clock, logger, metrics, controller, events, metadata, peers, replicas: this.replicas }
+    const autoTopics = new AutoTopics(parts)
+    this.autoTopics = autoTopics
+    this.producerIds = new ProducerIds(controller, () => ({ brokerId: id, brokerEpoch: this.brokerEpoch }))
+    this.coordinators = createCoordinators({ ...parts, random, autoTopics, producerIds: this.producerIds })
+    this.transactionGate = new TransactionGate({ ...parts, transactions: this.coordinators.transactions })
+    this.shares = new SharePartitionManager({ ...parts, autoTopics, shareCoordinator: this.coordinators.shares })
+    const slots = config.number('max.incremental.fetch.session.cache.slots')
+    this.fetchSessions = new FetchSessionCache(slots, random.fork('fetch-sessions'), metrics)
     this.fetchWaiters = new Waiters(clock, metrics, 'Fetch')
     this.deleteWaiters = new Waiters(clock, metrics, 'DeleteRecords')
-    this.shares = new SharePartitionManager(this)
-    this.producerIds = new ProducerIds(controller, () => ({ brokerId: this.id, brokerEpoch: this.brokerEpoch }))
-    this.autoTopics = new AutoTopics(this)
     this.topicMetrics = new TopicMetrics(metrics)
-    this.recordChecks = new RecordChecks(this, options.recordRules ?? null)
+    this.recordChecks = new RecordChecks(parts, options.recordRules ?? null)
     this.batchSummaries = this.summarizer === null ? null : new BatchSummaries(clock, this.summarizer)
-    this.clientQuotas = new ClientQuotas({ config, clock, image: () => this.metadata.newest.clientQuotas })
-    const maxBytes = config.number('telemetry.max.bytes')
-    this.telemetry = new ClientTelemetry({ clock, metrics, metadata: this.metadata, maxBytes })
-    const member = { brokerId: this.id, brokerEpoch: () => this.brokerEpoch }
-    const copying = { brokerId: this.id, clock, metadata: this.metadata }
-    this.replicationQuota = new ReplicationQuota({ side: 'leader', ...copying })
-    const quota = new ReplicationQuota({ side: 'follower', ...copying })
-    this.#fetchers = new ReplicaFetchers({ ...options, ...member, metadata: this.metadata, quota })
-    this.#isrChanges = new IsrChanges({ ...options, ...member })
+    this.clientQuotas = new ClientQuotas({ config, clock, image: () => metadata.newest.clientQuotas })
+    this.telemetry = new ClientTelemetry({ clock, metrics, metadata, maxBytes: config.number('telemetry.max.bytes') })
+    this.#consumerLag = new ConsumerLag(parts)
     const group = { group: 'kafka.server', type: 'broker-metadata-metrics' }
     this.#applyErrors = metrics.meter({ ...group, name: 'metadata-apply-error-count' })
     metrics.gauge({ ...group, name: 'last-applied-record-offset' }, () => this.metadata.appliedOffset)
@@ -179,42 +178,6 @@ export class Broker implements MetadataPublisher {
     return this.#options.tokenHmac ?? null
   }
 
-  /** Available after `attachLogs`. */
-  get replicas(): ReplicaManager {
-    return this.#replicas!
-  }
-
-  /** Gives the broker its open logs. From now on it applies images. */
-  attachLogs(logs: LogManager): void {
-    this.#replicas = new ReplicaManager({
-      brokerId: this.id,
-      metadata: this.metadata,
-      logs,
-      rules: this.#replicationRules(),
-      fetchers: this.#fetchers,
-      clock: this.clock,
-      logger: this.logger.child('replicas'),
-      metrics: this.metrics,
-      listener: {
-        moved: (partition) => {
-          this.fetchWaiters.wake(partition)
-          this.deleteWaiters.wake(partition)
-          this.shares.waiters.wake(partition)
-        },
-        written: ({ log }) => {
-          if (log !== null) this.fetchWaiters.wake(log)
-        },
-        isrProposed: (partition) => this.#isrChanges.add(partition),
-        elected: (partition) => this.coordinators.elected(partition),
-        resigned: (partition) => {
-          this.coordinators.resigned(partition)
-          this.shares.partitions.resigned(partition)
-        },
-      },
-    })
-    this.#consumerLag = new ConsumerLag(this)
-  }
-
   /** Called by the loader for each image, in order. The image is applied after the previous one. */
   onMetadataUpdate(delta: MetadataDelta, image: MetadataImage): void {
     this.metadata.received(image)
@@ -224,7 +187,7 @@ export class Broker implements MetadataPublisher {
   /** Resolves when all images so far are applied. After `close`, also waits until replication does not use the logs any more. */
   async whenIdle(): Promise<void> {
     await this.#applying
-    await this.#replicas?.whenClosed()
+    await this.replicas.whenClosed()
   }
 
   /**
@@ -244,12 +207,32 @@ export class Broker implements MetadataPublisher {
   close(): void {
     this.answerWaiting()
     this.#isrChanges.close()
-    this.#consumerLag?.close()
+    this.#consumerLag.close()
     this.shares.partitions.close()
     this.telemetry.close()
     this.peers.close()
-    this.#replicas?.close()
+    this.replicas.close()
     this.metadata.close()
+  }
+
+  /** Partitions exist only after the first image, so no event comes before the constructor has ended. */
+  #partitionListener(): ReplicaManagerOptions['listener'] {
+    return {
+      moved: (partition) => {
+        this.fetchWaiters.wake(partition)
+        this.deleteWaiters.wake(partition)
+        this.shares.waiters.wake(partition)
+      },
+      written: ({ log }) => {
+        if (log !== null) this.fetchWaiters.wake(log)
+      },
+      isrProposed: (partition) => this.#isrChanges.add(partition),
+      elected: (partition) => this.coordinators.elected(partition),
+      resigned: (partition) => {
+        this.coordinators.resigned(partition)
+        this.shares.partitions.resigned(partition)
+      },
+    }
   }
 
   async #apply(delta: MetadataDelta, image: MetadataImage): Promise<void> {
@@ -271,110 +254,9 @@ export class Broker implements MetadataPublisher {
     this.recordChecks.onMetadataUpdate()
     this.coordinators.onMetadataUpdate(delta, image)
   }
-
-  #replicationRules(): ReplicationRules {
-    const { clock, metadata } = this
-    return {
-      now: () => clock.monotonic(),
-      lagTimeMaxMs: this.config.number('replica.lag.time.max.ms'),
-      isEligible: (id, epoch) => {
-        const known = metadata.newest.cluster.broker(id)
-        if (known === undefined || known.fenced || known.inControlledShutdown) return false
-        return epoch === -1 || epoch === known.epoch
-      },
-    }
-  }
-
-  #groupCoordinator(): GroupCoordinator {
-    const { config, clock, random, logger, metrics, events } = this.#options
-    const topics = () => this.metadata.image.topics
-    return new GroupCoordinator({
-      config: groupConfigOf(config, () => this.metadata),
-      clock,
-      random: random.fork('groups'),
-      logger: logger.child('groups'),
-      metrics,
-      onGroupStable: (groupId, generation, members) => events.groupStable?.(groupId, generation, members),
-      topics: {
-        nameOf: (id) => topics().topicById(id)?.name ?? null,
-        idOf: (name) => topics().topic(name)?.id ?? null,
-        partitionCountOf: (name) => topics().topic(name)?.partitions.size ?? null,
-        names: () => topics().names(),
-      },
-      partitionCount: () => topics().topic(GROUP_TOPIC)?.partitions.size ?? 0,
-      shareState: new BrokerShareStateStore(this),
-    })
-  }
-
-  #transactionCoordinator(): TransactionCoordinator {
-    const { config, clock, logger } = this.#options
-    return new TransactionCoordinator({
-      config: transactionConfigOf(config),
-      clock,
-      logger: logger.child('transactions'),
-      partitionCount: () => this.metadata.image.topics.topic(TRANSACTION_TOPIC)?.partitions.size ?? 0,
-      transactionVersion: () => this.metadata.newest.features.finalized.get('transaction.version') ?? 0,
-      newProducerId: () => this.producerIds.next(),
-      writeMarkers: new MarkerSender(this).write,
-    })
-  }
-
-  #shareCoordinator(): ShareCoordinator {
-    const { config, clock, logger } = this.#options
-    return new ShareCoordinator({
-      config: {
-        updatesPerSnapshot: config.number('share.coordinator.snapshot.update.records.per.snapshot'),
-        coldSnapshotIntervalMs: config.number('share.coordinator.cold.partition.snapshot.interval.ms'),
-        pruneIntervalMs: config.number('share.coordinator.state.topic.prune.interval.ms'),
-      },
-      clock,
-      logger: logger.child('shares'),
-      partitionCount: () => this.metadata.image.topics.topic(SHARE_STATE_TOPIC)?.partitions.size ?? 0,
-      partitionExists: (topicId, partition) =>
-        this.metadata.image.topics.topicById(topicId)?.partitions.has(partition) ?? false,
-      prune: (index, offset) => this.#pruneShareState(index, offset),
-    })
-  }
-
-  #pruneShareState(index: number, offset: number): void {
-    const partition = this.replicas.findByName(SHARE_STATE_TOPIC, index)
-    if (typeof partition === 'number') return
-    partition.deleteRecordsTo(offset).catch((error: unknown) => {
-      this.logger.log('warn', 'old records of share groups could not be deleted; trying again later', { index, error })
-    })
-  }
-}
-
-function transactionConfigOf(config: BrokerConfig): TransactionConfig {
-  return {
-    maxTimeoutMs: config.number('transaction.max.timeout.ms'),
-    idExpirationMs: config.number('transactional.id.expiration.ms'),
-    abortIntervalMs: config.number('transaction.abort.timed.out.transaction.cleanup.interval.ms'),
-    expiryIntervalMs: config.number('transaction.remove.expired.transaction.cleanup.interval.ms'),
-  }
 }
 
 function deletedTopics({ topics }: MetadataDelta): string[] {
   if (topics === null) return []
   return [...topics.deletedTopicIds].flatMap((id) => topics.image.topicById(id)?.name ?? [])
-}
-
-function groupConfigOf(config: BrokerConfig, metadata: () => MetadataView): GroupConfig {
-  return {
-    minSessionTimeoutMs: config.number('group.min.session.timeout.ms'),
-    maxSessionTimeoutMs: config.number('group.max.session.timeout.ms'),
-    initialRebalanceDelayMs: config.number('group.initial.rebalance.delay.ms'),
-    maxSize: config.number('group.max.size'),
-    consumer: {
-      settings: memberTimes('consumer', metadata),
-      maxSize: config.number('group.consumer.max.size'),
-      migrationPolicy: config.text('group.consumer.migration.policy')!.toLowerCase(),
-      assignors: config.list('group.consumer.assignors'),
-    },
-    share: { maxSize: config.number('group.share.max.size'), settings: memberTimes('share', metadata) },
-    streams: streamsGroupConfig(config, metadata),
-    offsetMetadataMaxBytes: config.number('offset.metadata.max.bytes'),
-    offsetsRetentionMs: config.number('offsets.retention.minutes') * 60_000,
-    offsetsRetentionCheckIntervalMs: config.number('offsets.retention.check.interval.ms'),
-  }
 }

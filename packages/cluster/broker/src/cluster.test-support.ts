@@ -33,6 +33,7 @@ import {
 import type { Decision } from '@ottla/state-machine'
 import { Broker } from './broker.ts'
 import { BrokerLifecycle } from './cluster/broker-lifecycle.ts'
+import { MetadataView } from './cluster/metadata-view.ts'
 import { factsOf } from './cluster/node-facts.ts'
 import { brokerHandlers } from './handlers/index.ts'
 import { batch } from './replication/partition.test-support.ts'
@@ -324,10 +325,18 @@ export class TestCluster {
     const random = this.#random.fork(`broker-${id}`)
     const metrics = new MetricRegistry()
     const config = this.#config(id)
+    const committedMetadataOffset = (): number => this.#log.length
+    const metadata = new MetadataView({ config, durability: 'fsync', clock, committedMetadataOffset })
+    const world = { clock, random, disk: machine.disk.mount(), logger: silentLogger, metrics }
+    const dir = await LogDir.open({ path: '/logs', world })
+    const logs = await LogManager.open({
+      dirs: [dir],
+      configFor: (topic) => metadata.topicConfig(topic).log,
+      world,
+    })
     const broker = new Broker({
       config,
       clusterId: CLUSTER_ID,
-      durability: 'fsync',
       clock,
       network: host,
       random,
@@ -335,17 +344,10 @@ export class TestCluster {
       metrics,
       controller: this.#controllerOf(machine, clock),
       events: {},
-      committedMetadataOffset: () => this.#log.length,
+      metadata,
+      logs,
       kraftVersion: () => 1,
     })
-    const world = { clock, random, disk: machine.disk.mount(), logger: silentLogger, metrics }
-    const dir = await LogDir.open({ path: '/logs', world })
-    const logs = await LogManager.open({
-      dirs: [dir],
-      configFor: (topic) => broker.metadata.topicConfig(topic).log,
-      world,
-    })
-    broker.attachLogs(logs)
     const loader = new MetadataLoader(silentLogger)
     loader.addPublisher(broker)
     const lifecycle = new BrokerLifecycle({

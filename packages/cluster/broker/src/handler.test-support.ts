@@ -36,6 +36,7 @@ import {
 } from '@ottla/protocol'
 import type { Decision } from '@ottla/state-machine'
 import { Broker } from './broker.ts'
+import { MetadataView } from './cluster/metadata-view.ts'
 import { factsOf } from './cluster/node-facts.ts'
 import type { AnyHandler, BrokerServices, Call } from './handler.ts'
 import { brokerHandlers } from './handlers/index.ts'
@@ -79,7 +80,8 @@ export class TestNode {
   readonly shard: ControllerShard
   readonly controller: ActiveController
   readonly #activeController: Controller
-  readonly broker: Broker
+  /** `start` sets it before it returns the node. */
+  broker!: Broker
   /** The events that the broker reported. */
   readonly events: string[] = []
   /** The permissions of the client for the next requests. */
@@ -95,8 +97,7 @@ export class TestNode {
   isStale = false
   #published = 0
 
-  private constructor(properties: Readonly<Record<string, string>>) {
-    const config = new BrokerConfig(new Map(Object.entries({ ...PROPERTIES, ...properties })))
+  private constructor(config: BrokerConfig) {
     const options: ControllerOptions = controllerOptionsOf(config, {
       clusterId: CLUSTER_ID,
       bootstrapRecords: bootstrapRecords('4.3-IV0')!,
@@ -123,10 +124,29 @@ export class TestNode {
       image: () => this.#loader.image,
       heardFrom: () => {},
     })
-    this.broker = new Broker({
+  }
+
+  /** A node whose broker is registered and unfenced. */
+  static async start(properties: Readonly<Record<string, string>> = {}): Promise<TestNode> {
+    const config = new BrokerConfig(new Map(Object.entries({ ...PROPERTIES, ...properties })))
+    const node = new TestNode(config)
+    await node.clock.drive(node.#start(config))
+    return node
+  }
+
+  async #start(config: BrokerConfig): Promise<void> {
+    const { clock, random, disk } = this
+    const world = { clock, random, disk, logger: silentLogger, metrics: new MetricRegistry() }
+    await world.disk.makeDir('/logs')
+    const meta = { version: 1 as const, clusterId: CLUSTER_ID, nodeId: BROKER_ID, directoryId: DIRECTORY }
+    await writeMetaProperties(world.disk, '/logs', meta)
+    const dir = await LogDir.open({ path: '/logs', world })
+    const committedMetadataOffset = (): number => this.log.length
+    const metadata = new MetadataView({ config, durability: 'fsync', clock, committedMetadataOffset })
+    const logs = await LogManager.open({ dirs: [dir], configFor: (topic) => metadata.topicConfig(topic).log, world })
+    const broker = new Broker({
       config,
       clusterId: CLUSTER_ID,
-      durability: 'fsync',
       clock: this.clock,
       network: new SimNetwork({ clock: this.clock }).host('broker-1'),
       random: this.random,
@@ -138,28 +158,11 @@ export class TestNode {
           void this.events.push(`created ${name} ${partitions}${automatic ? ' automatically' : ''}`),
         topicDeleted: (name) => void this.events.push(`deleted ${name}`),
       },
-      committedMetadataOffset: () => this.log.length,
+      metadata,
+      logs,
       kraftVersion: () => 1,
     })
-  }
-
-  /** A node whose broker is registered and unfenced. */
-  static async start(properties: Readonly<Record<string, string>> = {}): Promise<TestNode> {
-    const node = new TestNode(properties)
-    await node.clock.drive(node.#start())
-    return node
-  }
-
-  async #start(): Promise<void> {
-    const { clock, random, disk, broker } = this
-    const world = { clock, random, disk, logger: silentLogger, metrics: new MetricRegistry() }
-    await world.disk.makeDir('/logs')
-    const meta = { version: 1 as const, clusterId: CLUSTER_ID, nodeId: BROKER_ID, directoryId: DIRECTORY }
-    await writeMetaProperties(world.disk, '/logs', meta)
-    const dir = await LogDir.open({ path: '/logs', world })
-    broker.attachLogs(
-      await LogManager.open({ dirs: [dir], configFor: (topic) => broker.metadata.topicConfig(topic).log, world }),
-    )
+    this.broker = broker
     this.#loader.addPublisher(broker)
     await this.#activeController.activate()
     broker.brokerEpoch = await this.join(BROKER_ID)

@@ -3,8 +3,10 @@
  * FindCoordinator requests create internal topics. These requests wait a short time until the topic exists. Heartbeats of Streams applications create the internal
  * topics of the application, and do not wait.
  */
-import { settledWithin } from '@ottla/base'
+import { type Clock, type Logger, settledWithin } from '@ottla/base'
+import type { ActiveController } from '@ottla/controller'
 import type { BaseCall } from '@ottla/dispatch'
+import type { BrokerConfig } from '@ottla/metadata'
 import {
   CreateTopicsRequestType,
   createCreateTopicsRequest,
@@ -12,8 +14,9 @@ import {
   createCreateTopicsRequestCreatableTopicConfig,
   ErrorCode,
 } from '@ottla/protocol'
-import type { Broker } from '../broker.ts'
 import { GROUP_TOPIC, INTERNAL_TOPICS, SHARE_STATE_TOPIC, TRANSACTION_TOPIC } from '../coordinators/internal-topics.ts'
+import type { BrokerEvents } from '../telemetry/events.ts'
+import type { MetadataView } from './metadata-view.ts'
 
 /** The maximum number of topics that are being created at the same time. Clients have to repeat requests for more. */
 const MAX_IN_FLIGHT = 10_000
@@ -38,21 +41,30 @@ interface Failure {
   readonly at: number
 }
 
+export interface AutoTopicsOptions {
+  readonly config: BrokerConfig
+  readonly clock: Clock
+  readonly logger: Logger
+  readonly controller: ActiveController
+  readonly events: BrokerEvents
+  readonly metadata: MetadataView
+}
+
 export class AutoTopics {
-  readonly #broker: Broker
+  readonly #options: AutoTopicsOptions
   /** The topics that are being created, by name. */
   readonly #inFlight = new Map<string, Promise<void>>()
   readonly #failures = new Map<string, Failure>()
 
-  constructor(broker: Broker) {
-    this.#broker = broker
+  constructor(options: AutoTopicsOptions) {
+    this.#options = options
   }
 
   /** Resolves when clients can see the topics, when creating them has failed, or after WAIT_MS. */
   async create(names: readonly string[], cause: Cause = null): Promise<void> {
     this.#start(names, (name) => this.#topic(name), cause)
     await settledWithin(
-      this.#broker.clock,
+      this.#options.clock,
       WAIT_MS,
       Promise.all(names.flatMap((name) => this.#inFlight.get(name) ?? [])),
     )
@@ -60,7 +72,7 @@ export class AutoTopics {
 
   /** Begins to create the topics, and does not wait. Returns texts about topics that could not be created a short time ago. */
   begin(topics: readonly NewTopic[], cause: Cause): string[] {
-    const now = this.#broker.clock.monotonic()
+    const now = this.#options.clock.monotonic()
     const failed = topics.flatMap(({ name }) => {
       const failure = this.#failures.get(name)
       return failure === undefined || now - failure.at > RETRY_MS ? [] : [{ name, reason: failure.reason }]
@@ -94,7 +106,7 @@ export class AutoTopics {
 
   /** Never rejects. */
   async #make(names: readonly string[], describe: (name: string) => NewTopic, cause: Cause): Promise<void> {
-    const { controller, events, logger } = this.#broker
+    const { controller, events, logger } = this.#options
     try {
       const topics = names.map(describe)
       const request = createCreateTopicsRequest({ topics, timeoutMs: TIMEOUT_MS })
@@ -106,7 +118,7 @@ export class AutoTopics {
           cause?.createdTopic(name)
         } else if (errorCode !== ErrorCode.TOPIC_ALREADY_EXISTS) this.#report(name, errorCode, errorMessage)
       }
-      await this.#broker.metadata.caughtUp()
+      await this.#options.metadata.caughtUp()
     } catch (error) {
       logger.log('error', 'topics that clients requested could not be created', { topics: names, error })
     } finally {
@@ -117,20 +129,20 @@ export class AutoTopics {
   #report(name: string, errorCode: number, errorMessage: string | null): void {
     const isReported = this.#failures.has(name)
     if (!isReported && this.#failures.size === MAX_REPORTED) this.#failures.clear()
-    this.#failures.set(name, { reason: errorMessage ?? `error ${errorCode}`, at: this.#broker.clock.monotonic() })
+    this.#failures.set(name, { reason: errorMessage ?? `error ${errorCode}`, at: this.#options.clock.monotonic() })
     if (isReported) return
     const remedy =
       errorCode === ErrorCode.INVALID_REPLICATION_FACTOR
         ? `start more brokers, or lower ${REPLICATION_FACTORS.get(name) ?? 'default.replication.factor'}`
         : undefined
     const fields = { topic: name, errorCode, errorMessage, ...(remedy === undefined ? {} : { remedy }) }
-    this.#broker.logger.log('warn', 'a topic that a client requested could not be created', fields)
+    this.#options.logger.log('warn', 'a topic that a client requested could not be created', fields)
   }
 
   #topic(name: string): NewTopic {
     if (!INTERNAL_TOPICS.has(name))
       return createCreateTopicsRequestCreatableTopic({ name, numPartitions: -1, replicationFactor: -1 })
-    const { partitions, replicas, configs } = internalSettings(this.#broker, name)
+    const { partitions, replicas, configs } = internalSettings(this.#options, name)
     return createCreateTopicsRequestCreatableTopic({
       name,
       numPartitions: partitions,
@@ -155,7 +167,7 @@ interface InternalSettings {
   readonly configs: Readonly<Record<string, string>>
 }
 
-function internalSettings({ config }: Broker, name: string): InternalSettings {
+function internalSettings({ config }: AutoTopicsOptions, name: string): InternalSettings {
   const number = (key: string): number => config.number(key)
   if (name === GROUP_TOPIC) {
     return {

@@ -33,7 +33,10 @@ export interface AdvertisedListener {
 }
 
 export interface BrokerLifecycleOptions {
-  readonly broker: Broker
+  readonly broker: Pick<
+    Broker,
+    'id' | 'clusterId' | 'config' | 'clock' | 'logger' | 'controller' | 'metadata' | 'brokerEpoch'
+  >
   readonly random: Random
   readonly listeners: readonly AdvertisedListener[]
   /** Ids of the log directories that are online. */

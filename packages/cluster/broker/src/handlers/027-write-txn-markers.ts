@@ -31,9 +31,10 @@ export const writeTxnMarkersHandler: AnyHandler = handler<WriteTxnMarkersRequest
 
 async function writeTxnMarkers({ markers }: WriteTxnMarkersRequest, call: Call): Promise<WriteTxnMarkersResponse> {
   const isAllowed = isAllowedOnCluster(call, 'ALTER') || isAllowedOnCluster(call, 'CLUSTER_ACTION')
+  const local = { replicas: call.broker.replicas, groups: call.broker.coordinators.groups }
   return createWriteTxnMarkersResponse({
     markers: isAllowed
-      ? await Promise.all(markers.map(async (marker) => await writeMarker(call.broker, marker)))
+      ? await Promise.all(markers.map(async (marker) => await writeMarker(local, marker)))
       : markers.map(refused),
   })
 }

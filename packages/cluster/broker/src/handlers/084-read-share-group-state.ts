@@ -3,6 +3,7 @@
  * coordinator refuses earlier leaders.
  */
 import type { AnyHandler } from '../handler.ts'
-import { readShareState, shareStateHandler } from '../share/share-state-apis.ts'
+import { readShareState } from '../share/share-state-apis.ts'
+import { shareStateHandler } from '../share/share-state-handler.ts'
 
 export const readShareGroupStateHandler: AnyHandler = shareStateHandler(readShareState)

@@ -3,6 +3,7 @@
  * coordinator.
  */
 import type { AnyHandler } from '../handler.ts'
-import { deleteShareState, shareStateHandler } from '../share/share-state-apis.ts'
+import { deleteShareState } from '../share/share-state-apis.ts'
+import { shareStateHandler } from '../share/share-state-handler.ts'
 
 export const deleteShareGroupStateHandler: AnyHandler = shareStateHandler(deleteShareState)

@@ -5,6 +5,7 @@
  * - v1: the number of records after the start offset that the group has finished. It is needed for the lag.
  */
 import type { AnyHandler } from '../handler.ts'
-import { shareStateHandler, summarizeShareState } from '../share/share-state-apis.ts'
+import { summarizeShareState } from '../share/share-state-apis.ts'
+import { shareStateHandler } from '../share/share-state-handler.ts'
 
 export const readShareGroupStateSummaryHandler: AnyHandler = shareStateHandler(summarizeShareState)

@@ -1,4 +1,4 @@
-/** The part of a Produce request that waits for the transaction coordinator: the first records of a transaction in a partition. */
+/** The stage of a Produce request that waits for the transaction coordinator: the first records of a transaction in a partition. */
 import type { ProducerIdentity } from '@ottla/coordinator'
 import type { TopicImage } from '@ottla/metadata'
 import {
@@ -7,20 +7,13 @@ import {
   batchProducerId,
   ErrorCode,
   isTransactional,
-  type ProduceRequest,
   type ProduceRequestTopicProduceData,
 } from '@ottla/protocol'
 import type { Call } from '../handler.ts'
 import type { Partition } from '../replication/partition.ts'
 import { produceError } from '../transactions/errors.ts'
 import { recordsError } from './checks.ts'
-import { copyRecords } from './order.ts'
-
-/**
- * Call this once, directly before the appends. The result is NONE for each partition, or the reason why it does not take the records.
- * It is undefined for partitions in which the transaction does not begin with this request.
- */
-export type JoinedTransaction = () => (topic: string, index: number) => number | undefined
+import type { JoinedTransaction, Stage } from './work.ts'
 
 /** First version whose clients let the broker add partitions to the transaction (KIP-890). */
 const ADDS_PARTITIONS = 12
@@ -32,21 +25,18 @@ interface Beginning {
   readonly sequence: number
 }
 
-/**
- * Returns null if no transaction begins in a partition with this request. `topicOf` returns null for topics that the client may not write to.
- *
- * While this request waits, other requests may use the memory of its frame. So this function copies the records first.
- */
-export function joinTransaction(
-  request: ProduceRequest,
-  call: Call,
-  topicOf: (topic: ProduceRequestTopicProduceData) => TopicImage | null,
-): Promise<JoinedTransaction> | null {
-  const beginnings = request.topicData.flatMap((topic) => beginningsIn(topic, topicOf(topic), call))
+/** Waits only if a transaction begins in a partition with this request. */
+export const joinTransaction: Stage = (work) => {
+  const { request, call } = work
+  const { transactionalId } = request
+  if (work.problem !== null || transactionalId === null) return null
+  const beginnings = request.topicData.flatMap((topic) => beginningsIn(topic, work.knownTopic(topic), call))
   const first = beginnings[0]
   if (first === undefined) return null
-  copyRecords(request, call.frame)
-  return join(request.transactionalId!, first.producer, beginnings, call)
+  return (next) =>
+    join(transactionalId, first.producer, beginnings, call)
+      .then((joined) => void (work.joined = joined))
+      .then(next)
 }
 
 /**
@@ -67,8 +57,8 @@ function asksCoordinator({ broker, apiVersion }: Call): boolean {
   return broker.metadata.configs.brokerValue('transaction.partition.verification.enable') === 'true'
 }
 
-function beginningsIn(data: ProduceRequestTopicProduceData, topic: TopicImage | null, call: Call): Beginning[] {
-  if (topic === null) return []
+function beginningsIn(data: ProduceRequestTopicProduceData, topic: TopicImage | number, call: Call): Beginning[] {
+  if (typeof topic === 'number') return []
   return data.partitionData.flatMap(({ index, records }) => {
     if (records === null || recordsError(records, call.apiVersion) !== ErrorCode.NONE) return []
     const partition = call.broker.replicas.get(topic.id, index)

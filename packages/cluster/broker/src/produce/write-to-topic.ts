@@ -1,5 +1,5 @@
 /** Records that a broker itself writes to ordinary topics. */
-import { sleep } from '@ottla/base'
+import { type Clock, type Logger, sleep } from '@ottla/base'
 import {
   createProduceRequest,
   createProduceRequestPartitionProduceData,
@@ -8,8 +8,10 @@ import {
   errorInfo,
   ProduceRequestType,
 } from '@ottla/protocol'
-import type { Broker } from '../broker.ts'
+import type { BrokerPeers } from '../cluster/broker-peers.ts'
+import type { MetadataView } from '../cluster/metadata-view.ts'
 import { ACKS_ALL } from '../replication/partition.ts'
+import type { ReplicaManager } from '../replication/replica-manager.ts'
 
 const MAX_ATTEMPTS = 5
 const RETRY_MS = 1000
@@ -24,22 +26,31 @@ const RETRIABLE: ReadonlySet<number> = new Set([
   ErrorCode.NOT_ENOUGH_REPLICAS,
 ])
 
+export interface TopicWriter {
+  readonly id: number
+  readonly clock: Clock
+  readonly logger: Logger
+  readonly metadata: MetadataView
+  readonly peers: BrokerPeers
+  readonly replicas: ReplicaManager
+}
+
 /**
  * Writes a batch to a partition of the topic, on this broker or on another one. `hint` chooses the partition. Resolves when all in-sync replicas have the batch. Throws
  * an error with the reason if that fails several times.
  */
-export async function writeToTopic(broker: Broker, topic: string, hint: number, batch: Buffer): Promise<void> {
+export async function writeToTopic(options: TopicWriter, topic: string, hint: number, batch: Buffer): Promise<void> {
   for (let attempt = 1; ; attempt++) {
-    const errorCode = await attemptOnce(broker, topic, hint, batch)
+    const errorCode = await attemptOnce(options, topic, hint, batch)
     if (errorCode === ErrorCode.NONE) return
     if (!RETRIABLE.has(errorCode) || attempt === MAX_ATTEMPTS) throw new Error(errorInfo(errorCode).text)
-    await sleep(broker.clock, RETRY_MS * 2 ** (attempt - 1))
+    await sleep(options.clock, RETRY_MS * 2 ** (attempt - 1))
   }
 }
 
 /** Resolves to NONE or an error code. */
-async function attemptOnce(broker: Broker, name: string, hint: number, batch: Buffer): Promise<number> {
-  const { id, metadata, replicas, peers, logger } = broker
+async function attemptOnce(options: TopicWriter, name: string, hint: number, batch: Buffer): Promise<number> {
+  const { id, metadata, replicas, peers, logger } = options
   const topic = metadata.image.topics.topic(name)
   if (topic === undefined) return ErrorCode.UNKNOWN_TOPIC_OR_PARTITION
   const index = hint % topic.partitions.size

@@ -4,11 +4,12 @@
  * - The broker may know less than the client, which has just registered a schema. So it reads the topic to its end before it refuses anything.
  * - After a start, all records wait until the rules are known, but not for long: one topic without a leader must not stop all others.
  */
-import { settledWithin, sleep } from '@ottla/base'
+import { type Clock, type Logger, settledWithin, sleep } from '@ottla/base'
 import type { RecordError } from '@ottla/log'
 import type { TopicImage } from '@ottla/metadata'
 import { batchError, ErrorCode, readRecords } from '@ottla/protocol'
-import type { Broker } from '../broker.ts'
+import type { BrokerPeers } from '../cluster/broker-peers.ts'
+import type { MetadataView } from '../cluster/metadata-view.ts'
 import { recordsError } from '../produce/checks.ts'
 import type { RecordCheck, RecordRules, RecordRulesSource } from './rules.ts'
 import { EARLIEST, LATEST, offsetOf, readFrom } from './topic-reader.ts'
@@ -43,8 +44,15 @@ const TRY_AGAIN: Refusal = {
   recordErrors: [],
 }
 
+export interface RecordChecksOptions {
+  readonly clock: Clock
+  readonly logger: Logger
+  readonly metadata: MetadataView
+  readonly peers: BrokerPeers
+}
+
 export class RecordChecks {
-  readonly #broker: Broker
+  readonly #options: RecordChecksOptions
   readonly #source: RecordRulesSource | null
   /** null: no topic has a rule. */
   #rules: RecordRules | null = null
@@ -60,8 +68,8 @@ export class RecordChecks {
   #firstReadDone: () => void = () => {}
   #progress: (() => void)[] = []
 
-  constructor(broker: Broker, source: RecordRulesSource | null) {
-    this.#broker = broker
+  constructor(options: RecordChecksOptions, source: RecordRulesSource | null) {
+    this.#options = options
     this.#source = source
   }
 
@@ -69,7 +77,7 @@ export class RecordChecks {
   onMetadataUpdate(): void {
     if (this.#source === null || this.#isRunning || this.#isClosed || this.#topic() === undefined) return
     this.#isRunning = true
-    const { clock, logger } = this.#broker
+    const { clock, logger } = this.#options
     const read = new Promise<void>((resolve) => {
       this.#firstReadDone = resolve
     })
@@ -94,7 +102,7 @@ export class RecordChecks {
     if (this.#isClosed) return new Map(batches.map(({ records }) => [records, TRY_AGAIN]))
     const refused = this.#refusals(batches)
     if (refused.size === 0) return refused
-    const { clock, logger } = this.#broker
+    const { clock, logger } = this.#options
     let isCurrent = false
     const catchUp = this.#catchUp().then(
       () => {
@@ -123,13 +131,13 @@ export class RecordChecks {
   }
 
   #topic(): TopicImage | undefined {
-    return this.#broker.metadata.image.topics.topic(this.#source!.topic)
+    return this.#options.metadata.image.topics.topic(this.#source!.topic)
   }
 
   async #catchUp(): Promise<void> {
     const topic = this.#topic()
     if (topic === undefined) return
-    const end = await offsetOf(this.#broker, topic, LATEST)
+    const end = await offsetOf(this.#options.peers, topic, LATEST)
     while (!this.#isClosed && (this.#next ?? 0) < end) {
       await new Promise<void>((resolve) => this.#progress.push(resolve))
     }
@@ -144,7 +152,7 @@ export class RecordChecks {
 
   /** Reads the topic as long as it exists. Never rejects. */
   async #follow(): Promise<void> {
-    const { clock, logger } = this.#broker
+    const { clock, logger } = this.#options
     let retryMs = RETRY_MS
     for (let topic = this.#topic(); topic !== undefined && !this.#isClosed; topic = this.#topic()) {
       try {
@@ -170,12 +178,12 @@ export class RecordChecks {
     }
     if (this.#next === null) {
       this.#reading = null
-      this.#next = await offsetOf(this.#broker, topic, EARLIEST)
+      this.#next = await offsetOf(this.#options.peers, topic, EARLIEST)
     }
     const isWaiting = this.#firstRead === null && this.#reading === this.#rules
     let result: Awaited<ReturnType<typeof readFrom>>
     try {
-      result = await readFrom(this.#broker, topic, this.#next, isWaiting ? MAX_WAIT_MS : 0)
+      result = await readFrom(this.#options.peers, topic, this.#next, isWaiting ? MAX_WAIT_MS : 0)
     } catch (error) {
       // The leader may have lost or deleted the records at this place.
       if ((error as Error).message === 'OFFSET_OUT_OF_RANGE') this.#next = null
@@ -184,14 +192,14 @@ export class RecordChecks {
     const { marker, open } = this.#source!
     if (this.#reading === null && result.records.some(({ value }) => value?.includes(marker) === true)) {
       this.#reading = await open()
-      this.#next = await offsetOf(this.#broker, topic, EARLIEST)
+      this.#next = await offsetOf(this.#options.peers, topic, EARLIEST)
       return
     }
     for (const { key, value, timestamp, offset } of result.records) {
       try {
         if (key !== null) this.#reading?.apply(String(key), value === null ? null : String(value), timestamp)
       } catch (error) {
-        this.#broker.logger.log('warn', 'a record of the schemas is not valid', { topic: topic.name, offset, error })
+        this.#options.logger.log('warn', 'a record of the schemas is not valid', { topic: topic.name, offset, error })
       }
     }
     this.#next = result.next

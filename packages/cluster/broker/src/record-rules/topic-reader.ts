@@ -19,7 +19,7 @@ import {
   nextBatch,
   readRecords,
 } from '@ottla/protocol'
-import type { Broker } from '../broker.ts'
+import type { BrokerPeers } from '../cluster/broker-peers.ts'
 
 export const LATEST = -1n
 export const EARLIEST = -2n
@@ -39,7 +39,7 @@ export interface ReadResult {
 
 /** Waits up to `maxWaitMs` for a record. Rejects if the leader does not answer or refuses. */
 export async function readFrom(
-  broker: Broker,
+  peers: BrokerPeers,
   topic: TopicImage,
   offset: number,
   maxWaitMs: number,
@@ -47,7 +47,7 @@ export async function readFrom(
   const wanted = createFetchRequestFetchPartition({ partition: 0, fetchOffset: offset, partitionMaxBytes: MAX_BYTES })
   const topics = [createFetchRequestFetchTopic({ topicId: topic.id, partitions: [wanted] })]
   const request = createFetchRequest({ maxWaitMs, minBytes: 1, maxBytes: MAX_BYTES, topics })
-  const answer = await broker.peers.request(leaderOf(topic), FetchRequestType, request, FETCH_BY_ID)
+  const answer = await peers.request(leaderOf(topic), FetchRequestType, request, FETCH_BY_ID)
   const partition = answer.responses[0]?.partitions[0]
   check(answer.errorCode === ErrorCode.NONE ? (partition?.errorCode ?? ErrorCode.NONE) : answer.errorCode)
   const bytes = inOnePiece(partition?.records ?? Buffer.alloc(0))
@@ -64,11 +64,11 @@ export async function readFrom(
 }
 
 /** The first or the next offset of the topic. Rejects if the leader does not answer or refuses. */
-export async function offsetOf(broker: Broker, topic: TopicImage, timestamp: bigint): Promise<number> {
+export async function offsetOf(peers: BrokerPeers, topic: TopicImage, timestamp: bigint): Promise<number> {
   const wanted = createListOffsetsRequestListOffsetsPartition({ partitionIndex: 0, timestamp })
   const topics = [createListOffsetsRequestListOffsetsTopic({ name: topic.name, partitions: [wanted] })]
   const request = createListOffsetsRequest({ topics })
-  const answer = await broker.peers.request(leaderOf(topic), ListOffsetsRequestType, request, LIST_OFFSETS_VERSION)
+  const answer = await peers.request(leaderOf(topic), ListOffsetsRequestType, request, LIST_OFFSETS_VERSION)
   const { errorCode, offset } = answer.topics[0]!.partitions[0]!
   check(errorCode)
   return offset

@@ -9,8 +9,10 @@ import type { Broker } from '../broker.ts'
 
 const RETRY_MS = 1000
 
+export type Reporter = Pick<Broker, 'clock' | 'logger' | 'brokerEpoch' | 'whenIdle'>
+
 export interface ControllerReportOptions {
-  readonly broker: Broker
+  readonly broker: Reporter
   /** The subject of the report, for log lines: "the directories of replicas". */
   readonly subject: string
   /**

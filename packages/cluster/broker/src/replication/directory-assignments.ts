@@ -14,18 +14,20 @@ import {
   createAssignReplicasToDirsRequestTopicData,
 } from '@ottla/protocol'
 import type { Broker } from '../broker.ts'
-import { ControllerReport } from './controller-report.ts'
+import { ControllerReport, type Reporter } from './controller-report.ts'
 
 /** 3.7-IV2: partition records contain directories. */
 const DIRECTORY_ASSIGNMENTS = 17
 
+type Uses = Reporter & Pick<Broker, 'id' | 'controller' | 'metadata' | 'replicas'>
+
 export class DirectoryAssignments implements MetadataPublisher {
   readonly name = 'directory-assignments'
-  readonly #broker: Broker
+  readonly #broker: Uses
   readonly #idOf: (dir: LogDir) => Uuid
   readonly #report: ControllerReport
 
-  constructor(broker: Broker, idOf: (dir: LogDir) => Uuid) {
+  constructor(broker: Uses, idOf: (dir: LogDir) => Uuid) {
     this.#broker = broker
     this.#idOf = idOf
     this.#report = new ControllerReport({

@@ -13,17 +13,19 @@ import {
   ErrorCode,
 } from '@ottla/protocol'
 import type { Broker } from '../broker.ts'
-import { ControllerReport } from './controller-report.ts'
+import { ControllerReport, type Reporter } from './controller-report.ts'
 
 const RECOVERED = 0
 const RECOVERING = 1
 
+type Uses = Reporter & Pick<Broker, 'id' | 'controller' | 'replicas'>
+
 export class RecoveredPartitions implements MetadataPublisher {
   readonly name = 'recovered-partitions'
-  readonly #broker: Broker
+  readonly #broker: Uses
   readonly #report: ControllerReport
 
-  constructor(broker: Broker) {
+  constructor(broker: Uses) {
     this.#broker = broker
     this.#report = new ControllerReport({
       broker,

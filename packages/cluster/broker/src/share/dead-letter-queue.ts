@@ -4,6 +4,8 @@
  *
  * If copying is impossible, the log says why, and the group goes on without the copy, like in Apache Kafka. The record itself stays in its topic.
  */
+
+import type { ActiveController } from '@ottla/controller'
 import { ConfigResourceType } from '@ottla/metadata'
 import {
   BatchBuilder,
@@ -15,8 +17,7 @@ import {
   errorInfo,
   type RecordHeader,
 } from '@ottla/protocol'
-import type { Broker } from '../broker.ts'
-import { writeToTopic } from '../produce/write-to-topic.ts'
+import { type TopicWriter, writeToTopic } from '../produce/write-to-topic.ts'
 import type { Partition } from '../replication/partition.ts'
 import { type Original, originalsOf } from './originals.ts'
 import type { StateBatch } from './share-partition-state.ts'
@@ -25,11 +26,15 @@ import type { ShareSettings } from './share-settings.ts'
 const CREATE_TIMEOUT_MS = 30_000
 const ENABLED = 'errors.deadletterqueue.group.enable'
 
-export class DeadLetterQueue {
-  readonly #broker: Broker
+export interface DeadLetterQueueOptions extends TopicWriter {
+  readonly controller: ActiveController
+}
 
-  constructor(broker: Broker) {
-    this.#broker = broker
+export class DeadLetterQueue {
+  readonly #options: DeadLetterQueueOptions
+
+  constructor(options: DeadLetterQueueOptions) {
+    this.#options = options
   }
 
   /** Resolves when the records are copied, or cannot be copied. */
@@ -46,13 +51,17 @@ export class DeadLetterQueue {
       for (const batch of batches) await this.#copy(groupId, source, batch, settings)
     } catch (error) {
       const fields = { group: groupId, topic: source.topic, partition: source.index, queue: topic, error }
-      this.#broker.logger.log('error', 'a share group gives up records without a copy in its dead letter queue', fields)
+      this.#options.logger.log(
+        'error',
+        'a share group gives up records without a copy in its dead letter queue',
+        fields,
+      )
     }
   }
 
   /** Creates the topic if it is missing and the config allows that. Resolves to the reason if the topic cannot be used. */
   async #prepare(topic: string): Promise<string | null> {
-    const { metadata, controller } = this.#broker
+    const { metadata, controller } = this.#options
     const brokerValue = (name: string): string | null => metadata.configs.brokerValue(name)
     const prefix = brokerValue('errors.deadletterqueue.topic.name.prefix') ?? ''
     if (topic.startsWith('__')) return `${topic} is the name of an internal topic`
@@ -85,7 +94,7 @@ export class DeadLetterQueue {
     { first, last, deliveryCount }: StateBatch,
     { deadLetterTopic, copiesDeadLetters, maxDeliveryCount }: ShareSettings,
   ): Promise<void> {
-    const { clock, metadata } = this.#broker
+    const { clock, metadata } = this.#options
     const isExhausted = deliveryCount >= maxDeliveryCount
     const headersOf = (offset: number): RecordHeader[] =>
       Object.entries({
@@ -103,7 +112,7 @@ export class DeadLetterQueue {
     const flush = async (): Promise<void> => {
       const batch = builder.build()
       builder = new BatchBuilder()
-      await writeToTopic(this.#broker, deadLetterTopic, source.index, batch)
+      await writeToTopic(this.#options, deadLetterTopic, source.index, batch)
     }
     const none: Original = { key: null, value: null }
     for (let offset = first; offset <= last; ) {

@@ -1,14 +1,21 @@
 /** Everything that this broker does as the leader of partitions for share groups (KIP-932). */
+
+import type { Metrics } from '@ottla/base'
 import type { ConnectionContext } from '@ottla/dispatch'
-import type { Broker } from '../broker.ts'
+import type { BrokerConfig } from '@ottla/metadata'
 import { Waiters } from '../fetch/waiters.ts'
 import type { Partition } from '../replication/partition.ts'
-import { DeadLetterQueue } from './dead-letter-queue.ts'
+import { DeadLetterQueue, type DeadLetterQueueOptions } from './dead-letter-queue.ts'
 import { ShareMetrics } from './share-metrics.ts'
 import type { SharePartition } from './share-partition.ts'
 import { SharePartitions } from './share-partitions.ts'
 import { type ShareSession, ShareSessions } from './share-sessions.ts'
-import { ShareStateSender } from './share-state-sender.ts'
+import { ShareStateSender, type ShareStateSenderOptions } from './share-state-sender.ts'
+
+export interface SharePartitionManagerOptions extends ShareStateSenderOptions, DeadLetterQueueOptions {
+  readonly config: BrokerConfig
+  readonly metrics: Metrics
+}
 
 export class SharePartitionManager {
   readonly partitions: SharePartitions
@@ -16,22 +23,22 @@ export class SharePartitionManager {
   readonly metrics: ShareMetrics
   /** Members wait for new records, and for records that other members release. */
   readonly waiters: Waiters<Partition | SharePartition>
-  readonly #broker: Broker
+  readonly #options: SharePartitionManagerOptions
   readonly #byConnection = new WeakMap<ConnectionContext, Set<ShareSession>>()
 
-  constructor(broker: Broker) {
-    const { config, clock, metrics } = broker
-    this.#broker = broker
+  constructor(options: SharePartitionManagerOptions) {
+    const { config, clock, metrics } = options
+    this.#options = options
     this.metrics = new ShareMetrics(metrics)
     this.waiters = new Waiters(clock, metrics, 'ShareFetch')
     this.sessions = new ShareSessions(config.number('group.share.max.share.sessions'), metrics)
     this.partitions = new SharePartitions({
       clock,
       metrics,
-      logger: broker.logger.child('shares'),
-      metadata: broker.metadata,
-      persister: new ShareStateSender(broker),
-      deadLetters: new DeadLetterQueue(broker),
+      logger: options.logger.child('shares'),
+      metadata: options.metadata,
+      persister: new ShareStateSender(options),
+      deadLetters: new DeadLetterQueue(options),
       moved: (shared) => this.waiters.wake(shared),
     })
   }
@@ -60,7 +67,7 @@ export class SharePartitionManager {
   async end(session: ShareSession): Promise<void> {
     if (!this.sessions.end(session)) return
     const { groupId, memberId } = session
-    const { replicas } = this.#broker
+    const { replicas } = this.#options
     await Promise.all(
       Array.from(session.partitions.values(), async ({ topicId, partition }) => {
         const found = replicas.find(topicId, partition)

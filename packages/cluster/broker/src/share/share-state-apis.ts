@@ -11,10 +11,8 @@ import {
   summaryAnswer,
   writeAnswer,
 } from '@ottla/coordinator'
-import { isAllowedOnCluster } from '@ottla/dispatch'
 import * as protocol from '@ottla/protocol'
-import { ErrorCode, errorInfo } from '@ottla/protocol'
-import { type AnyHandler, handler } from '../handler.ts'
+import { errorInfo } from '@ottla/protocol'
 
 export type AnyRequest = ShareStateRequest<{ readonly partition: number }>
 
@@ -73,28 +71,6 @@ export const summarizeShareState: ShareStateApi<
   type: protocol.ReadShareGroupStateSummaryRequestType,
   ask: (coordinator, request) => coordinator.summary(request),
   answer: summaryAnswer,
-}
-
-/** The client needs CLUSTER_ACTION on the cluster. */
-export function shareStateHandler<Q extends AnyRequest, P extends FailedPartition, S extends object>({
-  type,
-  ask,
-  answer,
-}: ShareStateApi<Q, P, S>): AnyHandler {
-  return handler<Q, S>({
-    request: type,
-    response: type.response,
-    handle: async (request, call) => {
-      if (!isAllowedOnCluster(call, 'CLUSTER_ACTION')) {
-        return answer(failed(request, ErrorCode.CLUSTER_AUTHORIZATION_FAILED))
-      }
-      const { coordinators, metadata } = call.broker
-      // This broker may not know a new topic yet.
-      const isNew = request.topics.some(({ topicId }) => metadata.image.topics.topicById(topicId) === undefined)
-      if (isNew) await metadata.caughtUp()
-      return await ask(coordinators.shares, request)
-    },
-  })
 }
 
 /** The results if no partition of the request can be served. */

@@ -2,8 +2,8 @@
  * Sends the state of share groups to their coordinator. This is the leader of a partition of `__share_group_state`, and may be this broker itself.
  * If the coordinator is moving or loading, the request is repeated for some time.
  */
-import { sleep } from '@ottla/base'
-import { type FailedPartition, shareCoordinatorKey } from '@ottla/coordinator'
+import { type Clock, type Logger, sleep } from '@ottla/base'
+import { type FailedPartition, type ShareCoordinator, shareCoordinatorKey } from '@ottla/coordinator'
 import {
   ErrorCode,
   type ReadShareGroupStateRequest,
@@ -11,7 +11,9 @@ import {
   type WriteShareGroupStateRequest,
   type WriteShareGroupStateResponse,
 } from '@ottla/protocol'
-import type { Broker } from '../broker.ts'
+import type { AutoTopics } from '../cluster/auto-topics.ts'
+import type { BrokerPeers } from '../cluster/broker-peers.ts'
+import type { MetadataView } from '../cluster/metadata-view.ts'
 import { SHARE_STATE_TOPIC } from '../coordinators/internal-topics.ts'
 import { type AnyRequest, failed, readShareState, type ShareStateApi, writeShareState } from './share-state-apis.ts'
 import type { ShareStatePersister } from './share-state-persister.ts'
@@ -29,11 +31,21 @@ interface AnyResponse {
   readonly results: readonly { readonly partitions: readonly { readonly errorCode: number }[] }[]
 }
 
-export class ShareStateSender implements ShareStatePersister {
-  readonly #broker: Broker
+export interface ShareStateSenderOptions {
+  readonly id: number
+  readonly clock: Clock
+  readonly logger: Logger
+  readonly metadata: MetadataView
+  readonly peers: BrokerPeers
+  readonly autoTopics: AutoTopics
+  readonly shareCoordinator: ShareCoordinator
+}
 
-  constructor(broker: Broker) {
-    this.#broker = broker
+export class ShareStateSender implements ShareStatePersister {
+  readonly #options: ShareStateSenderOptions
+
+  constructor(options: ShareStateSenderOptions) {
+    this.#options = options
   }
 
   read(request: ReadShareGroupStateRequest): Promise<ReadShareGroupStateResponse> {
@@ -49,7 +61,7 @@ export class ShareStateSender implements ShareStatePersister {
     api: ShareStateApi<Q, P, S>,
     request: Q,
   ): Promise<S> {
-    const { clock } = this.#broker
+    const { clock } = this.#options
     const deadline = clock.monotonic() + TIMEOUT_MS
     for (;;) {
       const response = await this.#attempt(api, request)
@@ -63,13 +75,13 @@ export class ShareStateSender implements ShareStatePersister {
     { type, ask, answer }: ShareStateApi<Q, P, S>,
     request: Q,
   ): Promise<S> {
-    const { id, coordinators, metadata, autoTopics, peers, logger } = this.#broker
+    const { id, shareCoordinator, metadata, autoTopics, peers, logger } = this.#options
     const { topicId, partitions } = request.topics[0]!
     const key = shareCoordinatorKey({ groupId: request.groupId, topicId, partition: partitions[0]!.partition })
     if (metadata.image.topics.topic(SHARE_STATE_TOPIC) === undefined) await autoTopics.create([SHARE_STATE_TOPIC])
-    const index = coordinators.shares.partitionFor(key)
+    const index = shareCoordinator.partitionFor(key)
     const leader = metadata.image.topics.topic(SHARE_STATE_TOPIC)?.partitions.get(index)?.leader ?? -1
-    if (leader === id) return await ask(coordinators.shares, request)
+    if (leader === id) return await ask(shareCoordinator, request)
     try {
       if (leader >= 0) return await peers.request(leader, type, request, 0)
     } catch (error) {

@@ -12,19 +12,23 @@ import {
   errorInfo,
   ListOffsetsRequestType,
 } from '@ottla/protocol'
-import type { Broker } from '../broker.ts'
+import type { ReplicaManager } from '../replication/replica-manager.ts'
 import { deleteShareState, initializeShareState, summarizeShareState } from './share-state-apis.ts'
-import { ShareStateSender } from './share-state-sender.ts'
+import { ShareStateSender, type ShareStateSenderOptions } from './share-state-sender.ts'
 
 const LATEST = -1n
 
+export interface ShareStateStoreOptions extends ShareStateSenderOptions {
+  readonly replicas: ReplicaManager
+}
+
 export class BrokerShareStateStore implements ShareStateStore {
-  readonly #broker: Broker
+  readonly #options: ShareStateStoreOptions
   readonly #sender: ShareStateSender
 
-  constructor(broker: Broker) {
-    this.#broker = broker
-    this.#sender = new ShareStateSender(broker)
+  constructor(options: ShareStateStoreOptions) {
+    this.#options = options
+    this.#sender = new ShareStateSender(options)
   }
 
   async initialize(key: SharePartitionKey, stateEpoch: number, startOffset: number): Promise<ShareOutcome> {
@@ -44,7 +48,7 @@ export class BrokerShareStateStore implements ShareStateStore {
   }
 
   async endOffset(topicId: Uuid, index: number): Promise<{ offset: number } | ShareOutcome> {
-    const { id, metadata, replicas } = this.#broker
+    const { id, metadata, replicas } = this.#options
     const topic = metadata.image.topics.topicById(topicId)
     const leader = topic?.partitions.get(index)?.leader ?? -1
     if (topic === undefined || leader < 0) return failure(ErrorCode.LEADER_NOT_AVAILABLE)
@@ -64,11 +68,11 @@ export class BrokerShareStateStore implements ShareStateStore {
     const topics = [createListOffsetsRequestListOffsetsTopic({ name, partitions })]
     const request = createListOffsetsRequest({ replicaId: -1, topics })
     try {
-      const response = await this.#broker.peers.request(leader, ListOffsetsRequestType, request, 1)
+      const response = await this.#options.peers.request(leader, ListOffsetsRequestType, request, 1)
       const { errorCode, offset } = response.topics[0]!.partitions[0]!
       return errorCode === ErrorCode.NONE ? { offset } : failure(errorCode)
     } catch (error) {
-      this.#broker.logger.log('debug', 'the leader of a partition does not answer', { broker: leader, error })
+      this.#options.logger.log('debug', 'the leader of a partition does not answer', { broker: leader, error })
       return failure(ErrorCode.LEADER_NOT_AVAILABLE)
     }
   }

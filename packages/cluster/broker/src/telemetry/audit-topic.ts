@@ -1,4 +1,6 @@
 /** Writes the events of the audit log to a topic, as JSON. */
+
+import type { ActiveController } from '@ottla/controller'
 import type { AuditEvent } from '@ottla/dispatch'
 import {
   BatchBuilder,
@@ -8,22 +10,25 @@ import {
   ErrorCode,
   errorInfo,
 } from '@ottla/protocol'
-import type { Broker } from '../broker.ts'
-import { writeToTopic } from '../produce/write-to-topic.ts'
+import { type TopicWriter, writeToTopic } from '../produce/write-to-topic.ts'
 
 /** More events than this do not wait for the topic. They are still in the log. */
 const MAX_WAITING = 10_000
 const MAX_IN_BATCH = 500
 const CREATE_TIMEOUT_MS = 30_000
 
+export interface AuditTopicOptions extends TopicWriter {
+  readonly controller: ActiveController
+}
+
 export class AuditTopic {
-  readonly #broker: Broker
+  readonly #options: AuditTopicOptions
   readonly #topic: string
   #waiting: AuditEvent[] = []
   #isWriting = false
 
-  constructor(broker: Broker, topic: string) {
-    this.#broker = broker
+  constructor(options: AuditTopicOptions, topic: string) {
+    this.#options = options
     this.#topic = topic
   }
 
@@ -40,17 +45,17 @@ export class AuditTopic {
         await this.#createTopic()
         const builder = new BatchBuilder()
         for (const event of events) builder.append(event.time, null, Buffer.from(JSON.stringify(event)), [])
-        await writeToTopic(this.#broker, this.#topic, this.#broker.id, builder.build())
+        await writeToTopic(this.#options, this.#topic, this.#options.id, builder.build())
       } catch (error) {
         const fields = { topic: this.#topic, events: events.length, error }
-        this.#broker.logger.log('error', 'events are missing in the audit topic', fields)
+        this.#options.logger.log('error', 'events are missing in the audit topic', fields)
       }
     }
     this.#isWriting = false
   }
 
   async #createTopic(): Promise<void> {
-    const { metadata, controller } = this.#broker
+    const { metadata, controller } = this.#options
     if (metadata.image.topics.topic(this.#topic) !== undefined) return
     const wanted = createCreateTopicsRequestCreatableTopic({
       name: this.#topic,

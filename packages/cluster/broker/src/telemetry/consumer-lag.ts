@@ -2,11 +2,13 @@
  * How far consumer groups are behind, under the names of kafka_exporter. A broker shows the partitions that it leads, because it has their records. It asks
  * all coordinators for the committed offsets, but only while somebody reads the metrics.
  */
-import type { MetricSample, Timer } from '@ottla/base'
+import { type Clock, type Logger, type MetricSample, type Metrics, type Timer } from '@ottla/base'
 import type { PartitionLog } from '@ottla/log'
 import { ErrorCode, ListGroupsRequestType, maxTimestampOf, OffsetFetchRequestType } from '@ottla/protocol'
-import type { Broker } from '../broker.ts'
+import type { BrokerPeers } from '../cluster/broker-peers.ts'
+import type { MetadataView } from '../cluster/metadata-view.ts'
 import { copyBatches } from '../fetch/copy-batches.ts'
+import type { ReplicaManager } from '../replication/replica-manager.ts'
 
 const REFRESH_MS = 5000
 /** Prometheus reads the metrics at least once a minute. */
@@ -22,16 +24,25 @@ interface Committed {
   readonly offset: number
 }
 
+export interface ConsumerLagOptions {
+  readonly clock: Clock
+  readonly logger: Logger
+  readonly metrics: Metrics
+  readonly metadata: MetadataView
+  readonly peers: BrokerPeers
+  readonly replicas: ReplicaManager
+}
+
 export class ConsumerLag {
-  readonly #broker: Broker
+  readonly #options: ConsumerLagOptions
   #samples: readonly MetricSample[] = []
   #readAt = 0
   #timer: Timer | null = null
   #closed = false
 
-  constructor(broker: Broker) {
-    this.#broker = broker
-    broker.metrics.source(() => this.#read())
+  constructor(options: ConsumerLagOptions) {
+    this.#options = options
+    options.metrics.source(() => this.#read())
   }
 
   close(): void {
@@ -40,14 +51,14 @@ export class ConsumerLag {
   }
 
   #read(): readonly MetricSample[] {
-    const { clock } = this.#broker
+    const { clock } = this.#options
     this.#readAt = clock.monotonic()
     this.#timer ??= clock.schedule(0, () => void this.#refresh())
     return this.#samples
   }
 
   async #refresh(): Promise<void> {
-    const { clock, logger } = this.#broker
+    const { clock, logger } = this.#options
     try {
       this.#samples = await this.#measure()
     } catch (error) {
@@ -60,7 +71,7 @@ export class ConsumerLag {
   }
 
   async #measure(): Promise<MetricSample[]> {
-    const { metadata, replicas, clock } = this.#broker
+    const { metadata, replicas, clock } = this.#options
     const live = [...metadata.image.cluster.brokers.values()].filter(({ fenced }) => !fenced)
     const committed = (await Promise.all(live.map(({ id }) => this.#committedAt(id)))).flat()
     const samples: MetricSample[] = []
@@ -85,7 +96,7 @@ export class ConsumerLag {
 
   /** The committed offsets of all groups that the broker coordinates. */
   async #committedAt(brokerId: number): Promise<Committed[]> {
-    const { peers } = this.#broker
+    const { peers } = this.#options
     const listed = await peers.request(brokerId, ListGroupsRequestType, ListGroupsRequestType.create(), 0)
     const groups = listed.groups
       .filter(({ protocolType }) => protocolType !== 'share' && protocolType !== 'connect')

@@ -4,8 +4,9 @@
  *
  * Newer clients let the leader tell the coordinator (`adds`). Older clients tell it themselves, and the leader only checks.
  */
-import { sleep } from '@ottla/base'
-import { contains, type ProducerIdentity, type TopicPartitions } from '@ottla/coordinator'
+import { type Clock, sleep } from '@ottla/base'
+import { contains, type ProducerIdentity, type TopicPartitions, type TransactionCoordinator } from '@ottla/coordinator'
+import type { BrokerConfig } from '@ottla/metadata'
 import { UnsupportedRequestError } from '@ottla/net'
 import {
   type AddPartitionsToTxnRequestAddPartitionsToTxnTransaction,
@@ -16,8 +17,9 @@ import {
   createAddPartitionsToTxnRequestAddPartitionsToTxnTransaction,
   ErrorCode,
 } from '@ottla/protocol'
-import type { Broker } from '../broker.ts'
 import { Batched } from '../cluster/batched.ts'
+import type { BrokerPeers } from '../cluster/broker-peers.ts'
+import type { MetadataView } from '../cluster/metadata-view.ts'
 import { TRANSACTION_TOPIC } from '../coordinators/internal-topics.ts'
 
 export interface JoinRequest {
@@ -38,18 +40,27 @@ const FOR_BROKERS = 4
 /** The transaction version of clients that let the leader add their partitions. */
 const WITH_IMPLICIT_PARTITIONS = 2
 
+export interface TransactionGateOptions {
+  readonly id: number
+  readonly config: BrokerConfig
+  readonly clock: Clock
+  readonly metadata: MetadataView
+  readonly peers: BrokerPeers
+  readonly transactions: TransactionCoordinator
+}
+
 export class TransactionGate {
-  readonly #broker: Broker
+  readonly #options: TransactionGateOptions
   readonly #byCoordinator = new Map<number, Batched<Asked, Answer | null>>()
 
-  constructor(broker: Broker) {
-    this.#broker = broker
+  constructor(options: TransactionGateOptions) {
+    this.#options = options
   }
 
   async join(request: JoinRequest): Promise<JoinResult> {
     const { transactionalId } = request
-    const { coordinators, metadata, id } = this.#broker
-    const index = coordinators.transactions.partitionFor(transactionalId)
+    const { transactions, metadata, id } = this.#options
+    const index = transactions.partitionFor(transactionalId)
     const coordinator = metadata.image.topics.topic(TRANSACTION_TOPIC)?.partitions.get(index)?.leader ?? -1
     if (coordinator < 0) return () => ErrorCode.COORDINATOR_NOT_AVAILABLE
     return coordinator === id ? await this.#askHere(request) : await this.#askUntilReady(coordinator, request)
@@ -57,7 +68,7 @@ export class TransactionGate {
 
   /** Asks again while the last transaction of the producer is being completed. This usually takes a few milliseconds. */
   async #askUntilReady(coordinator: number, request: JoinRequest): Promise<JoinResult> {
-    const { clock, config } = this.#broker
+    const { clock, config } = this.#options
     const deadline = clock.monotonic() + config.number('add.partitions.to.txn.retry.backoff.max.ms')
     for (;;) {
       const result = await this.#askAt(coordinator, request)
@@ -70,7 +81,7 @@ export class TransactionGate {
   }
 
   async #askHere({ transactionalId, producer, partitions, adds }: JoinRequest): Promise<JoinResult> {
-    const { transactions } = this.#broker.coordinators
+    const { transactions } = this.#options
     if (adds) {
       const error = await transactions.addPartitions(transactionalId, producer, partitions, WITH_IMPLICIT_PARTITIONS)
       return () => error
@@ -118,7 +129,7 @@ export class TransactionGate {
   async #send(coordinator: number, transactions: readonly Asked[]): Promise<(Answer | null)[]> {
     const once = new Map(transactions.toReversed().map((asked) => [asked.transactionalId, asked]))
     const request = createAddPartitionsToTxnRequest({ transactions: [...once.values()] })
-    const { peers } = this.#broker
+    const { peers } = this.#options
     const answer = await peers.request(coordinator, AddPartitionsToTxnRequestType, request, FOR_BROKERS)
     if (answer.errorCode !== ErrorCode.NONE) return transactions.map(() => null)
     return transactions.map((asked) =>

@@ -2,7 +2,9 @@
  * Markers tell a partition that a producer's transaction is committed or aborted. The transaction coordinator sends them to the leaders.
  * Markers for this broker itself go the same way, without the network.
  */
-import type { TopicPartitions, WriteMarkers } from '@ottla/coordinator'
+
+import type { Logger } from '@ottla/base'
+import type { GroupCoordinator, TopicPartitions, WriteMarkers } from '@ottla/coordinator'
 import {
   createWriteTxnMarkersRequest,
   createWriteTxnMarkersRequestWritableTxnMarker,
@@ -16,16 +18,24 @@ import {
   type WriteTxnMarkersResponseWritableTxnMarkerResult,
 } from '@ottla/protocol'
 import type { EndTransaction } from '@ottla/state-machine'
-import type { Broker } from '../broker.ts'
 import { Batched } from '../cluster/batched.ts'
+import type { BrokerPeers } from '../cluster/broker-peers.ts'
+import type { MetadataView } from '../cluster/metadata-view.ts'
 import { GROUP_TOPIC } from '../coordinators/internal-topics.ts'
 import { ACKS_ALL } from '../replication/partition.ts'
+import type { ReplicaManager } from '../replication/replica-manager.ts'
 
 type Marker = WriteTxnMarkersRequestWritableTxnMarker
 type MarkerResult = WriteTxnMarkersResponseWritableTxnMarkerResult
 
+interface LocalPartitions {
+  readonly replicas: ReplicaManager
+  /** It writes the markers of the offsets topic itself. */
+  readonly groups: GroupCoordinator
+}
+
 /** Writes a marker to partitions of this broker. Resolves when each of them has committed it or has refused it. */
-export async function writeMarker(broker: Broker, marker: Marker): Promise<MarkerResult> {
+export async function writeMarker(local: LocalPartitions, marker: Marker): Promise<MarkerResult> {
   const { producerId, producerEpoch, transactionResult: committed, coordinatorEpoch, transactionVersion } = marker
   const end = { producerId, producerEpoch, committed, coordinatorEpoch, transactionVersion }
   const topics = await Promise.all(
@@ -36,7 +46,7 @@ export async function writeMarker(broker: Broker, marker: Marker): Promise<Marke
           partitionIndexes.map(async (partitionIndex) =>
             createWriteTxnMarkersResponseWritableTxnMarkerPartitionResult({
               partitionIndex,
-              errorCode: await writeTo(broker, name, partitionIndex, end),
+              errorCode: await writeTo(local, name, partitionIndex, end),
             }),
           ),
         ),
@@ -47,10 +57,10 @@ export async function writeMarker(broker: Broker, marker: Marker): Promise<Marke
 }
 
 /** Resolves to NONE or an error code. */
-async function writeTo(broker: Broker, topic: string, index: number, end: EndTransaction): Promise<number> {
-  const partition = broker.replicas.findByName(topic, index)
+async function writeTo(local: LocalPartitions, topic: string, index: number, end: EndTransaction): Promise<number> {
+  const partition = local.replicas.findByName(topic, index)
   if (typeof partition === 'number') return partition
-  if (topic === GROUP_TOPIC) return forPartitions(await broker.coordinators.groups.endTransaction(index, end))
+  if (topic === GROUP_TOPIC) return forPartitions(await local.groups.endTransaction(index, end))
   const result = partition.appendMarker(end)
   if (typeof result === 'number') return result
   if (result.errorCode !== ErrorCode.NONE) return result.errorCode
@@ -69,13 +79,20 @@ function forPartitions(errorCode: number): number {
   }
 }
 
+export interface MarkerSenderOptions extends LocalPartitions {
+  readonly id: number
+  readonly logger: Logger
+  readonly metadata: MetadataView
+  readonly peers: BrokerPeers
+}
+
 /** Sends markers to the leaders of partitions, for the transaction coordinator of this broker. */
 export class MarkerSender {
-  readonly #broker: Broker
+  readonly #options: MarkerSenderOptions
   readonly #byLeader = new Map<number, Batched<Marker, MarkerResult>>()
 
-  constructor(broker: Broker) {
-    this.#broker = broker
+  constructor(options: MarkerSenderOptions) {
+    this.#options = options
   }
 
   readonly write: WriteMarkers = async (end, partitions) => {
@@ -92,7 +109,7 @@ export class MarkerSender {
   async #leadersOf(
     partitions: TopicPartitions,
   ): Promise<{ leaders: Map<number, Map<string, number[]>>; left: Map<string, number[]> }> {
-    const { metadata } = this.#broker
+    const { metadata } = this.#options
     // This broker may not know a new topic yet.
     const isMissing = [...partitions.keys()].some((topic) => metadata.image.topics.topic(topic) === undefined)
     if (isMissing) await metadata.caughtUp()
@@ -124,8 +141,8 @@ export class MarkerSender {
       ),
     })
     try {
-      const result = await (leader === this.#broker.id
-        ? writeMarker(this.#broker, marker)
+      const result = await (leader === this.#options.id
+        ? writeMarker(this.#options, marker)
         : this.#batchedFor(leader).add(marker))
       return result.topics.flatMap(({ name, partitions }) =>
         partitions
@@ -133,7 +150,10 @@ export class MarkerSender {
           .map(({ partitionIndex }): [string, number] => [name, partitionIndex]),
       )
     } catch (error) {
-      this.#broker.logger.log('debug', 'the markers of a transaction did not reach a broker', { broker: leader, error })
+      this.#options.logger.log('debug', 'the markers of a transaction did not reach a broker', {
+        broker: leader,
+        error,
+      })
       return Array.from(topics).flatMap(([topic, indexes]) => indexes.map((index): [string, number] => [topic, index]))
     }
   }
@@ -145,7 +165,7 @@ export class MarkerSender {
     }
     // The partition already has a marker with a newer epoch, for example from an administrator. So the transaction has ended there.
     const fields = { topic, producerId, producerEpoch, errorCode }
-    this.#broker.logger.log(
+    this.#options.logger.log(
       'warn',
       'a partition refused the marker of a transaction, because it already has a newer marker',
       fields,
@@ -158,7 +178,7 @@ export class MarkerSender {
     if (batched === undefined) {
       batched = new Batched(async (markers) => {
         const request = createWriteTxnMarkersRequest({ markers: [...markers] })
-        const { markers: results } = await this.#broker.peers.request(leader, WriteTxnMarkersRequestType, request, 1)
+        const { markers: results } = await this.#options.peers.request(leader, WriteTxnMarkersRequestType, request, 1)
         // Kafka's brokers may answer in another order.
         return markers.map(({ producerId }) => results.find((result) => result.producerId === producerId)!)
       })

@@ -6,6 +6,7 @@ import {
   DirectoryAssignments,
   isCordoned,
   isReplicaOf,
+  MetadataView,
   RecoveredPartitions,
 } from '@ottla/broker'
 import { LogManager } from '@ottla/log'
@@ -48,10 +49,18 @@ export class NodeBroker {
     const { options, closers, toBrokers } = context
     const { config, world, metrics, events = {} } = options
     const { log, loader } = metadata
+    const view = new MetadataView({
+      config,
+      durability: nodeSettingsOf(config).durability,
+      clock: world.clock,
+      committedMetadataOffset: () => cluster.committedOffset(),
+    })
+    // A move that ends while the logs are opened is reported with the first image.
+    let assignments: DirectoryAssignments | null = null
+    const logs = await openLogs(context, storage, view, (partition) => assignments?.moved(partition))
     const broker = new Broker({
       config,
       clusterId: storage.clusterId,
-      durability: nodeSettingsOf(config).durability,
       clock: world.clock,
       ...toBrokers!,
       random: world.random.fork('broker'),
@@ -59,18 +68,17 @@ export class NodeBroker {
       metrics,
       controller: cluster.controller,
       events,
-      committedMetadataOffset: () => cluster.committedOffset(),
+      metadata: view,
+      logs,
       kraftVersion: () => log.voters.kraftVersion,
       tokenHmac: tokenHmacOf(config, world),
       recordRules: schemaRules,
       summarizer: world.summarizer ?? null,
     })
-    const assignments = new DirectoryAssignments(broker, storage.idOf)
-    const logs = await openLogs(context, storage, broker, assignments)
+    assignments = new DirectoryAssignments(broker, storage.idOf)
     closeDirectories(() => closeLogs(logs, storage, broker))
     const { topics } = loader.image
     await logs.setStraysAside((stored) => isReplicaOf(topics, config.nodeId, stored))
-    broker.attachLogs(logs)
     const reports = [new RecoveredPartitions(broker), assignments]
     const publishers = [broker, ...reports]
     for (const publisher of publishers) loader.addPublisher(publisher)
@@ -130,24 +138,23 @@ export class NodeBroker {
 async function openLogs(
   { options, failure }: NodeContext,
   storage: Storage,
-  broker: Broker,
-  assignments: DirectoryAssignments,
+  metadata: MetadataView,
+  onMoved: DirectoryAssignments['moved'],
 ): Promise<LogManager> {
   const { config, tailBytes } = options
   return await LogManager.open({
     dirs: storage.logDirs,
-    configFor: (topic) => broker.metadata.topicConfig(topic).log,
-    cleaner: () => cleanerSettingsOf(broker.metadata.configs),
-    isCordoned: (dir) => isCordoned(broker.metadata.configs, dir.path),
+    configFor: (topic) => metadata.topicConfig(topic).log,
+    cleaner: () => cleanerSettingsOf(metadata.configs),
+    isCordoned: (dir) => isCordoned(metadata.configs, dir.path),
     world: logWorldOf(options),
     ...(tailBytes === undefined ? {} : { tailBytes }),
     retentionCheckIntervalMs: config.number('log.retention.check.interval.ms'),
     recoveryPointCheckpointIntervalMs: config.number('log.flush.offset.checkpoint.interval.ms'),
     logStartCheckpointIntervalMs: config.number('log.flush.start.offset.checkpoint.interval.ms'),
     highWatermarkCheckpointIntervalMs: config.number('replica.high.watermark.checkpoint.interval.ms'),
-    moveBytesPerSecond: () =>
-      Number(broker.metadata.configs.brokerValue('replica.alter.log.dirs.io.max.bytes.per.second')),
-    onMoved: (partition) => assignments.moved(partition),
+    moveBytesPerSecond: () => Number(metadata.configs.brokerValue('replica.alter.log.dirs.io.max.bytes.per.second')),
+    onMoved,
     onDirFailure: (_dir, error) => {
       if (storage.logDirs.every((dir) => !dir.online)) failure.report(error)
     },

@@ -1,0 +1,19 @@
+import type { ConnectionContext } from '@ottla/dispatch'
+
+/** For each connection, the last Produce request that has let the next one begin before its own append. */
+export class AppendOrder {
+  readonly #last = new Map<ConnectionContext, Promise<unknown>>()
+
+  /** Resolves when that request has appended its batches or has failed. undefined if no request waits. */
+  lastOf(connection: ConnectionContext): Promise<unknown> | undefined {
+    return this.#last.get(connection)
+  }
+
+  add(connection: ConnectionContext, appended: Promise<unknown>): void {
+    const done = appended.catch(() => {})
+    this.#last.set(connection, done)
+    void done.then(() => {
+      if (this.#last.get(connection) === done) this.#last.delete(connection)
+    })
+  }
+}

@@ -1,0 +1,227 @@
+/** The end of a Produce request: appends its batches, waits for the acknowledgements, and builds the response. */
+import type { AppendResult, RecordError, Retainer } from '@ottla/log'
+import type { TopicImage } from '@ottla/metadata'
+import {
+  createProduceResponse,
+  createProduceResponseBatchIndexAndErrorMessage,
+  createProduceResponseLeaderIdAndEpoch,
+  createProduceResponseNodeEndpoint,
+  createProduceResponsePartitionProduceResponse,
+  createProduceResponseTopicProduceResponse,
+  ErrorCode,
+  type ProduceRequestPartitionProduceData,
+  type ProduceResponse,
+  type ProduceResponseBatchIndexAndErrorMessage,
+  type ProduceResponsePartitionProduceResponse,
+  type ProduceResponseTopicProduceResponse,
+  type RecordSummary,
+} from '@ottla/protocol'
+import { endpointOf, type NodeEndpoint } from '../cluster/leader-endpoint.ts'
+import { INTERNAL_TOPICS } from '../coordinators/internal-topics.ts'
+import type { Answered, Call } from '../handler.ts'
+import type { Refusal } from '../record-rules/record-checks.ts'
+import { ACKS_ALL, ACKS_NONE } from '../replication/partition.ts'
+import { Acknowledgements } from './acknowledgements.ts'
+import { recordsError } from './checks.ts'
+import { partitionsOnce, topicsOnce } from './duplicates.ts'
+import { endedError } from './transaction.ts'
+import { BY_ID, type JoinedTransaction, type ProduceWork } from './work.ts'
+
+/** First version whose answer has the new leader of a partition (KIP-951). */
+const CURRENT_LEADER = 10
+/** After these errors, Kafka's answer has -1 as start of the log. After other errors, it has the real start. */
+const WITHOUT_LOG_START: ReadonlySet<number> = new Set([
+  ErrorCode.UNKNOWN_TOPIC_OR_PARTITION,
+  ErrorCode.NOT_LEADER_OR_FOLLOWER,
+  ErrorCode.MESSAGE_TOO_LARGE,
+  ErrorCode.RECORD_LIST_TOO_LARGE,
+  ErrorCode.CORRUPT_MESSAGE,
+  ErrorCode.KAFKA_STORAGE_ERROR,
+])
+/** Kafka's admin tools have this client id. Only they may write internal topics. */
+const ADMIN_CLIENT = '__admin_client'
+
+export function append(work: ProduceWork): Answered<ProduceResponse> {
+  const { request, call } = work
+  const results = new Appends(work)
+  results.appendAll()
+  call.frame.allowNext()
+  const { acknowledgements } = results
+  if (request.acks !== ACKS_NONE) {
+    if (acknowledgements.isEmpty) return results.response()
+    return acknowledgements.whenComplete(request.acks, request.timeoutMs, call.clock).then(() => results.response())
+  }
+  if (results.failure !== null) {
+    call.refuse(`with acks=0, ${results.failure}`)
+    return null
+  }
+  return acknowledgements.isEmpty ? null : acknowledgements.whenStored().then(() => null)
+}
+
+/** Appends the batches of a request and collects the results. */
+class Appends {
+  readonly acknowledgements: Acknowledgements = new Acknowledgements()
+  /** The first partition that failed, and its error code. */
+  failure: string | null = null
+  readonly #work: ProduceWork
+  /** The reason why a partition does not take the first records of a transaction. */
+  readonly #transactionError: ReturnType<JoinedTransaction> | null
+  readonly #topics: ProduceResponseTopicProduceResponse[] = []
+  /** The endpoints of the new leaders, for partitions that have moved. */
+  readonly #leaders = new Map<number, NodeEndpoint>()
+
+  constructor(work: ProduceWork) {
+    this.#work = work
+    this.#transactionError = work.joined?.() ?? null
+  }
+
+  appendAll(): void {
+    const { request, call, problem, summaries } = this.#work
+    const { topicData } = request
+    for (const topic of topicsOnce(topicData, call.apiVersion >= BY_ID)) {
+      if (topic.partitionData.length === 0) continue
+      const { name, topicId, partitionData } = topic
+      const answer = createProduceResponseTopicProduceResponse({ name, topicId })
+      this.#topics.push(answer)
+      const known = this.#work.knownTopic(topic)
+      const appendTo = (data: ProduceRequestPartitionProduceData): ProduceResponsePartitionProduceResponse =>
+        typeof known === 'number' ? failed(data.index, known) : this.#appendOne(known, data, summaries?.get(data))
+      for (const { answered, silent } of partitionsOnce(partitionData, call.apiVersion)) {
+        if (silent !== null && problem === null) appendTo(silent)
+        const result =
+          problem === null ? appendTo(answered) : failed(answered.index, problem.errorCode, problem.errorMessage)
+        answer.partitionResponses.push(result)
+        if (result.errorCode !== ErrorCode.NONE) {
+          this.failure ??= `partition ${name}-${answered.index}: error ${result.errorCode}`
+        }
+      }
+    }
+  }
+
+  response(): ProduceResponse {
+    return createProduceResponse({
+      responses: this.#topics,
+      nodeEndpoints: [...this.#leaders].map(([nodeId, node]) => createProduceResponseNodeEndpoint({ nodeId, ...node })),
+    })
+  }
+
+  #appendOne(
+    topic: TopicImage,
+    { index, records }: ProduceRequestPartitionProduceData,
+    summary: RecordSummary | undefined,
+  ): ProduceResponsePartitionProduceResponse {
+    const { broker, clientId, frame, connection } = this.#work.call
+    const invalid = this.#batchError(topic, index, records)
+    if (invalid === ErrorCode.OUT_OF_ORDER_SEQUENCE_NUMBER) {
+      // In Kafka this error comes from the log, so the answer has the start of the log.
+      const logStartOffset = broker.replicas.get(topic.id, index)?.log?.logStartOffset ?? -1
+      return { ...failed(index, invalid), logStartOffset }
+    }
+    if (invalid !== ErrorCode.NONE) return failed(index, invalid)
+    const { topicMetrics } = broker
+    topicMetrics.mark(topic.name, 'TotalProduceRequestsPerSec', 1)
+    if (INTERNAL_TOPICS.has(topic.name) && clientId !== ADMIN_CLIENT) {
+      return failed(index, ErrorCode.INVALID_TOPIC_EXCEPTION)
+    }
+    const refusal = this.#work.refusals?.get(records!)
+    if (refusal !== undefined) {
+      topicMetrics.mark(topic.name, 'FailedProduceRequestsPerSec', 1)
+      topicMetrics.mark(topic.name, 'BytesRejectedPerSec', records!.length)
+      return refused(index, refusal)
+    }
+    const partition = broker.replicas.get(topic.id, index)
+    if (partition === undefined) return this.#movedAway(failed(index, ErrorCode.NOT_LEADER_OR_FOLLOWER), topic.id)
+    const result = partition.append(records!, this.#work.request.acks, retainerOf(frame.buffer), summary)
+    const errorCode = typeof result === 'number' ? result : result.errorCode
+    if (errorCode !== ErrorCode.NONE) {
+      topicMetrics.mark(topic.name, 'FailedProduceRequestsPerSec', 1)
+      topicMetrics.mark(topic.name, 'BytesRejectedPerSec', records!.length)
+    }
+    if (typeof result === 'number') {
+      const answer = failed(index, errorCode)
+      if (!WITHOUT_LOG_START.has(errorCode)) answer.logStartOffset = partition.log?.logStartOffset ?? -1
+      return errorCode === ErrorCode.NOT_LEADER_OR_FOLLOWER ? this.#movedAway(answer, topic.id) : answer
+    }
+    const answer = appended(index, result)
+    if (errorCode !== ErrorCode.NONE) return answer
+    if (!result.duplicate) {
+      const count = result.lastOffset - result.baseOffset + 1
+      const writes = connection.client?.writes
+      writes?.set(topic.name, (writes.get(topic.name) ?? 0) + count)
+      topicMetrics.mark(topic.name, 'BytesInPerSec', records!.length)
+      topicMetrics.mark(topic.name, 'MessagesInPerSec', count)
+    }
+    this.acknowledgements.add(answer, partition, result.lastOffset)
+    return answer
+  }
+
+  /** Checks a batch before the partition gets it, in the same order as Kafka. Returns an error code. */
+  #batchError(topic: TopicImage, index: number, records: Buffer | null): number {
+    const call = this.#work.call
+    if (!topic.partitions.has(index)) return ErrorCode.UNKNOWN_TOPIC_OR_PARTITION
+    if (records === null) return ErrorCode.INVALID_RECORD
+    const invalid = recordsError(records, call.apiVersion)
+    if (invalid !== ErrorCode.NONE) return invalid
+    const { acks } = this.#work.request
+    if (acks < ACKS_ALL || acks > 1) return ErrorCode.INVALID_REQUIRED_ACKS
+    if (this.#work.request.transactionalId === null) return ErrorCode.NONE
+    return (
+      this.#transactionError?.(topic.name, index) ??
+      endedError(call.broker.replicas.get(topic.id, index), records, call)
+    )
+  }
+
+  /** Adds the new leader to the response, so that the client does not have to ask for it. */
+  #movedAway(
+    answer: ProduceResponsePartitionProduceResponse,
+    topicId: string,
+  ): ProduceResponsePartitionProduceResponse {
+    const { broker, apiVersion, connection } = this.#work.call
+    const registration = broker.metadata.image.topics.partition(topicId, answer.index)
+    if (apiVersion < CURRENT_LEADER || registration === undefined) return answer
+    const { leader: leaderId, leaderEpoch } = registration
+    answer.currentLeader = createProduceResponseLeaderIdAndEpoch({ leaderId, leaderEpoch })
+    const node = endpointOf(broker, leaderId, connection)
+    if (node !== null) this.#leaders.set(leaderId, node)
+    return answer
+  }
+}
+
+function appended(index: number, result: AppendResult): ProduceResponsePartitionProduceResponse {
+  const { errorCode, errorMessage, recordErrors } = result
+  return createProduceResponsePartitionProduceResponse({
+    index,
+    errorCode,
+    // Like Kafka, send the text only if single records are invalid.
+    errorMessage: recordErrors.length > 0 ? errorMessage : null,
+    baseOffset: result.baseOffset,
+    logAppendTimeMs: result.logAppendTimeMs,
+    logStartOffset: WITHOUT_LOG_START.has(errorCode) ? -1 : result.logStartOffset,
+    recordErrors: recordErrorsOf(recordErrors),
+  })
+}
+
+function refused(index: number, refusal: Refusal): ProduceResponsePartitionProduceResponse {
+  const { errorCode, errorMessage, recordErrors } = refusal
+  return { ...failed(index, errorCode, errorMessage), recordErrors: recordErrorsOf(recordErrors) }
+}
+
+function recordErrorsOf(errors: readonly RecordError[]): ProduceResponseBatchIndexAndErrorMessage[] {
+  return errors.map(({ batchIndex, message }) =>
+    createProduceResponseBatchIndexAndErrorMessage({ batchIndex, batchIndexErrorMessage: message }),
+  )
+}
+
+function failed(
+  index: number,
+  errorCode: number,
+  errorMessage: string | null = null,
+): ProduceResponsePartitionProduceResponse {
+  return createProduceResponsePartitionProduceResponse({ index, errorCode, errorMessage, baseOffset: -1 })
+}
+
+/** The log may keep a batch in the memory of the frame instead of copying it. */
+function retainerOf(buffer: Call['frame']['buffer']): Retainer | null {
+  if (buffer === null) return null
+  return { retain: () => buffer.retain(), release: () => buffer.release(), retainedBytes: buffer.bytes.length }
+}

@@ -1,0 +1,21 @@
+/** The stage of a Produce request that checks its records against the rules of their topics. */
+import type { WrittenBatch } from '../record-rules/record-checks.ts'
+import type { ProduceWork, Stage } from './work.ts'
+
+export const checkRecordRules: Stage = (work) => {
+  const { recordChecks } = work.call.broker
+  if (work.problem !== null || !recordChecks.isInDoubt(() => batchesOf(work))) return null
+  return (next) =>
+    recordChecks
+      .refusals(batchesOf(work))
+      .then((refusals) => void (work.refusals = refusals))
+      .then(next)
+}
+
+function batchesOf(work: ProduceWork): WrittenBatch[] {
+  return work.request.topicData.flatMap((data) => {
+    const known = work.knownTopic(data)
+    if (typeof known === 'number') return []
+    return data.partitionData.flatMap(({ records }) => (records === null ? [] : { topic: known.name, records }))
+  })
+}

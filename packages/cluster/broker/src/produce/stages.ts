@@ -1,0 +1,40 @@
+/** The way of a Produce request from the handler to the logs. If no stage has to wait, all of it is synchronous. */
+import type { ProduceRequest, ProduceResponse } from '@ottla/protocol'
+import type { Answered, Call } from '../handler.ts'
+import { append } from './append.ts'
+import { summarizeInOrder } from './order.ts'
+import { checkRecordRules } from './record-rules.ts'
+import { joinTransaction } from './transaction.ts'
+import { ProduceWork, type Stage } from './work.ts'
+
+/** A request is authorized (`ProduceWork`), passes these stages in order, and is then appended (`append`). */
+const STAGES: readonly Stage[] = [
+  joinTransaction,
+  checkRecordRules,
+  // This one must be the last. It lets the connection's next request begin, which could overtake a later wait.
+  summarizeInOrder,
+]
+
+export function produce(request: ProduceRequest, call: Call): Answered<ProduceResponse> {
+  return continueAt(0, new ProduceWork(request, call))
+}
+
+function continueAt(first: number, work: ProduceWork): Answered<ProduceResponse> {
+  for (let at = first; at < STAGES.length; at++) {
+    const wait = STAGES[at]!(work)
+    if (wait === null) continue
+    copyRecords(work)
+    const next = at + 1
+    return wait(() => continueAt(next, work))
+  }
+  return append(work)
+}
+
+/** While a request waits, the memory of a small frame belongs to the next request. */
+function copyRecords(work: ProduceWork): void {
+  if (work.ownsRecords) return
+  work.ownsRecords = true
+  for (const { partitionData } of work.request.topicData) {
+    for (const data of partitionData) if (data.records !== null) data.records = Buffer.from(data.records)
+  }
+}

@@ -1,0 +1,68 @@
+import { type AllowedNames, isAllowed } from '@ottla/dispatch'
+import type { TopicImage } from '@ottla/metadata'
+import {
+  ErrorCode,
+  type ProduceRequest,
+  type ProduceRequestPartitionProduceData,
+  type ProduceRequestTopicProduceData,
+  type RecordSummary,
+} from '@ottla/protocol'
+import type { Call } from '../handler.ts'
+import type { Refusals } from '../record-rules/record-checks.ts'
+import { type ProduceProblem, requestProblem } from './checks.ts'
+
+/** First version that names topics by id. */
+export const BY_ID = 13
+
+/**
+ * Returns null if the request can go on at once. A stage must not keep the `records` of the request for later: they may
+ * be in borrowed memory. Its `Wait` may, because they are copied before it is called.
+ */
+export type Stage = (work: ProduceWork) => Wait | null
+
+/** Calls `next` when the request can go on, and resolves to its result. */
+type Wait = <T>(next: () => T | Promise<T>) => Promise<T>
+
+/**
+ * Call this once, directly before the appends. The result is NONE for each partition, or the reason why it does not take the records.
+ * It is undefined for partitions in which the transaction does not begin with this request.
+ */
+export type JoinedTransaction = () => (topic: string, index: number) => number | undefined
+
+/** An authorized Produce request, and what the stages have found out about it. */
+export class ProduceWork {
+  readonly request: ProduceRequest
+  readonly call: Call
+  /** The error that fails the whole request. */
+  readonly problem: ProduceProblem | null
+  /** True if the memory of the records is valid until the response. */
+  ownsRecords: boolean
+  joined: JoinedTransaction | null = null
+  /** The batches with records that break a rule of their topic. */
+  refusals: Refusals | null = null
+  /** The summaries of the compressed batches. */
+  summaries: ReadonlyMap<ProduceRequestPartitionProduceData, RecordSummary> | null = null
+  readonly #allowed: AllowedNames
+
+  constructor(request: ProduceRequest, call: Call) {
+    this.request = request
+    this.call = call
+    this.ownsRecords = call.frame.buffer !== null
+    this.problem = requestProblem(request, call.apiVersion, (id) => isAllowed(call, 'WRITE', 'TRANSACTIONAL_ID', id))
+    const names = request.topicData.map((topic) => this.#topicOf(topic)?.name ?? topic.name)
+    this.#allowed = call.authorize('WRITE', 'TOPIC', names)
+  }
+
+  /** The topic, or the error for all its partitions. */
+  knownTopic(topic: ProduceRequestTopicProduceData): TopicImage | number {
+    const known = this.#topicOf(topic)
+    if (known === undefined && this.call.apiVersion >= BY_ID) return ErrorCode.UNKNOWN_TOPIC_ID
+    if (!this.#allowed.has(known?.name ?? topic.name)) return ErrorCode.TOPIC_AUTHORIZATION_FAILED
+    return known ?? ErrorCode.UNKNOWN_TOPIC_OR_PARTITION
+  }
+
+  #topicOf({ name, topicId }: ProduceRequestTopicProduceData): TopicImage | undefined {
+    const { topics } = this.call.broker.metadata.image
+    return this.call.apiVersion >= BY_ID ? topics.topicById(topicId) : topics.topic(name)
+  }
+}

@@ -1,0 +1,17 @@
+import type { Clock } from '@ottla/base'
+import type { BrokerConfig } from '@ottla/metadata'
+import type { MetadataView } from '../cluster/metadata-view.ts'
+import type { ReplicationRules } from './in-sync-replicas.ts'
+
+/** Which followers may be in the ISR. */
+export function replicationRulesOf(config: BrokerConfig, clock: Clock, metadata: MetadataView): ReplicationRules {
+  return {
+    now: () => clock.monotonic(),
+    lagTimeMaxMs: config.number('replica.lag.time.max.ms'),
+    isEligible: (id, epoch) => {
+      const known = metadata.newest.cluster.broker(id)
+      if (known === undefined || known.fenced || known.inControlledShutdown) return false
+      return epoch === -1 || epoch === known.epoch
+    },
+  }
+}
