@@ -91,7 +91,7 @@ async function fillTopics(kafka: Kafka, programs: readonly Program[]): Promise<v
 const work = mkdtempSync(join(tmpdir(), 'ottla-bench-'))
 const execute = promisify(execFile)
 const commands = {
-  kafka: ['java', '-Xmx2G', '-cp', `${work}:${jars('streams-4.3.1')}`, 'Programs'],
+  kafka: ['java', '-Xmx2G', '-cp', `${work}:${jars('streams-4.4.0')}`, 'Programs'],
   ottla: [nodeBinary, join(import.meta.dirname, 'streams', 'programs.ts')],
 } as const
 
@@ -122,7 +122,7 @@ const broker = await freshStart({
 try {
   await using kafka = new Kafka({ brokers: [broker.bootstrap] })
   const source = join(import.meta.dirname, 'streams', 'Programs.java')
-  await Promise.all([execute('javac', ['-cp', jars('streams-4.3.1'), '-d', work, source]), fillTopics(kafka, programs)])
+  await Promise.all([execute('javac', ['-cp', jars('streams-4.4.0'), '-d', work, source]), fillTopics(kafka, programs)])
   const both = await inTurn('streams', Number(options.pairs), (side, run) =>
     measure(side, broker.bootstrap, run, programs),
   )
@@ -130,7 +130,7 @@ try {
   const write = (heading: string, wanted: readonly Row[], text: readonly string[]): void => {
     if (wanted.length === 0) return
     writeSection(options.out, heading, [
-      `Written by \`node bench/streams.ts\`; do not edit. Kafka Streams 4.3.1 with RocksDB and \`ottla/streams\` with \`stateDir\`, in alternation.`,
+      `Written by \`node bench/streams.ts\`; do not edit. Kafka Streams 4.4.0 with RocksDB and \`ottla/streams\` with \`stateDir\`, in alternation.`,
       'Both have one thread and `at_least_once`, and use the same Ottla broker on this machine.',
       ...text,
       '',

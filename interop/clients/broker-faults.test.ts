@@ -5,7 +5,7 @@ import { askedServer, runChecks, since, version } from '../harness/checks.ts'
 import { runCommand, sleep, until } from '../harness/process.ts'
 import { type Faults, MARK } from '../harness/proxy.ts'
 import { startBrokers } from '../harness/targets/brokers.ts'
-import { expect } from './admin/stage.ts'
+import { expectPartial } from './admin/stage.ts'
 
 const LIMIT_MS = 60_000
 const PARTITIONS = 6
@@ -24,15 +24,15 @@ async function replicasMove(): Promise<void> {
   await targets.get(1)!.kill()
   // Broker 1 is dead, so the copy cannot be finished.
   await replicas.reassign({ ...moved, replicas: [2, 3, 1] })
-  expect(await replicas.reassignments(), [{ ...moved, replicas: [2, 3, 1], adding: [1], removing: [] }])
+  expectPartial(await replicas.reassignments(), [{ ...moved, replicas: [2, 3, 1], adding: [1], removing: [] }])
   await replicas.reassign({ ...moved, replicas: null })
-  expect(await replicas.reassignments(), [])
+  expectPartial(await replicas.reassignments(), [])
   await targets.get(1)!.restart()
   await replicas.reassign({ ...moved, replicas: [3, 1] })
   await until('the replicas have moved', LIMIT_MS, async () =>
     (await replicas.reassignments()).length === 0 ? true : undefined,
   )
-  expect(await partition(), { replicas: [3, 1] })
+  expectPartial(await partition(), { replicas: [3, 1] })
 }
 
 async function leadGoesBack(): Promise<void> {
@@ -45,7 +45,7 @@ async function leadGoesBack(): Promise<void> {
     return succeeded.length === 1 ? true : undefined
   })
   await until('all brokers know it', LIMIT_MS, async () => ((await leader()) === 2 ? true : undefined))
-  expect(await replicas.electLeaders('unclean', 'led'), [])
+  expectPartial(await replicas.electLeaders('unclean', 'led'), [])
 }
 
 /** A producer and a consumer group that work while a check causes faults. */

@@ -147,7 +147,7 @@ class Stage {
   /** Runs `kafka-cluster unregister`. Returns its exit code. */
   async unregister(id: number): Promise<number | string> {
     const address = ['--bootstrap-server', this.#nodes[0]!.address]
-    const command = [...JVM, '-cp', serverJars('4.3.1'), CLUSTER, 'unregister', ...address, '--id', String(id)]
+    const command = [...JVM, '-cp', serverJars('4.4.0'), CLUSTER, 'unregister', ...address, '--id', String(id)]
     return (await runCommand('java', command)).code
   }
 

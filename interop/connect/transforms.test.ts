@@ -33,7 +33,7 @@ const questions: Question[] = all
 const json = new JsonConverter({ schemas: true, decimals: 'BASE64' })
 
 function answersOfKafka(): Answer[] {
-  const path = [classes('connect-4.3.1'), jars('connect-4.3.1'), jars('debezium-3.7.1')].join(':')
+  const path = [classes('connect-4.4.0'), jars('connect-4.4.0'), jars('debezium-3.7.1')].join(':')
   const done = spawnSync('java', [...JVM, '-cp', path, 'Transforms'], {
     input: questions.map((question) => JSON.stringify(question)).join('\n'),
     encoding: 'utf8',

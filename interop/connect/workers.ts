@@ -100,7 +100,7 @@ export function kafkaWorker(plugins: readonly string[] = []): string[] {
   return [
     '-Dorg.slf4j.simpleLogger.defaultLogLevel=error',
     '-cp',
-    ['connect-4.3.1', ...plugins].map(jars).join(':'),
+    ['connect-4.4.0', ...plugins].map(jars).join(':'),
     'org.apache.kafka.connect.cli.ConnectDistributed',
   ]
 }

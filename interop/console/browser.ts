@@ -1,4 +1,5 @@
 // A real browser (Chromium of the system), and a check of each page for people who use a keyboard or a screen reader.
+import { outsideStart } from '../harness/process.ts'
 import { readFileSync } from 'node:fs'
 import { createRequire } from 'node:module'
 import { join } from 'node:path'
@@ -61,7 +62,7 @@ interface Playwright {
 export async function launchBrowser(): Promise<Browser> {
   const { chromium } = require('playwright-core') as Playwright
   // Chromium refuses its sandbox to root, and these tests open only pages of this machine.
-  return await chromium.launch({ executablePath: '/usr/bin/chromium', args: ['--no-sandbox'] })
+  return await outsideStart(chromium.launch({ executablePath: '/usr/bin/chromium', args: ['--no-sandbox'] }))
 }
 
 /** Calls the API from the page, with its login. */

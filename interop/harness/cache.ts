@@ -1,10 +1,10 @@
-// The paths where `install.mjs` has installed the clients and servers.
+// The paths where `install.ts` has installed the clients and servers.
 import { homedir } from 'node:os'
 import { join } from 'node:path'
 
 const cacheHome = process.env['XDG_CACHE_HOME'] ?? join(homedir(), '.cache')
 
-/** The directory of `install.mjs`. `OTTLA_INTEROP_CACHE` changes it. */
+/** The directory of `install.ts`. `OTTLA_INTEROP_CACHE` changes it. */
 export const cacheDir: string = process.env['OTTLA_INTEROP_CACHE'] ?? join(cacheHome, 'ottla-interop')
 
 export const interopDir: string = join(import.meta.dirname, '..')
@@ -29,7 +29,7 @@ export const pythonFileModules: string = join(cacheDir, 'python-files')
 /** OpenTelemetry's own definitions of its messages. */
 export const pythonOtlpModules: string = join(cacheDir, 'python-otlp')
 
-/** The folder of a package that `install.mjs` has from conda-forge. Its programs are in `bin`. */
+/** The folder of a package that `install.ts` has from conda-forge. Its programs are in `bin`. */
 export function condaFolder(name: string): string {
   return join(cacheDir, 'conda', name)
 }

@@ -1,6 +1,5 @@
 // A network that exists only for one test: each node has a network namespace with an address of its own, and `nft` drops packets between them.
 import { spawnSync } from 'node:child_process'
-import { mkdirSync } from 'node:fs'
 import type { Place } from './targets/local-nodes.ts'
 
 const VARIABLE = 'OTTLA_OWN_NETWORK'
@@ -14,25 +13,20 @@ export function cannotMakeNetworks(): string | null {
   return missing.length === 0 ? null : `these programs are missing: ${missing.join(', ')}`
 }
 
+const PREPARE = 'mkdir -p /run/netns && mount -t tmpfs namespaces /run/netns && ip link set lo up'
+
 /**
- * Runs this program again in namespaces of its own. The call returns only there. When that program ends, the kernel ends all its processes
- * and removes its network, so nothing stays on the machine.
+ * Runs the command after it in its own namespaces. When that command ends, the kernel ends all its processes and
+ * removes its network, so nothing stays on the machine.
  */
-export function enterOwnNetwork(): void {
-  if (process.env[VARIABLE] !== undefined) {
-    mkdirSync('/run/netns', { recursive: true })
-    run('mount', '-t', 'tmpfs', 'namespaces', '/run/netns')
-    run('ip', 'link', 'set', 'lo', 'up')
-    return
-  }
-  const namespaces = ['--net', '--mount', '--pid', '--mount-proc', '--fork', '--kill-child']
-  const again = [process.execPath, ...process.argv.slice(1)]
-  const env = { ...process.env, [VARIABLE]: '1' }
-  process.exit(spawnSync('unshare', [...namespaces, ...again], { stdio: 'inherit', env }).status ?? 1)
-}
+export const IN_OWN_NETWORK: readonly string[] = [
+  ...'unshare --net --mount --pid --mount-proc --fork --kill-child'.split(' '),
+  'sh', '-c', `${PREPARE} && ${VARIABLE}=1 "$@"`, 'sh',
+]
 
 /** Makes `count` namespaces that are connected with each other and with this process. */
 export function makePlaces(count: number): Place[] {
+  if (process.env[VARIABLE] === undefined) throw new Error('this test needs its own network: use `npm run interop`')
   run('ip', 'link', 'add', 'switch', 'type', 'bridge')
   run('ip', 'address', 'add', '10.99.0.254/24', 'dev', 'switch')
   run('ip', 'link', 'set', 'switch', 'up')

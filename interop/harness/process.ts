@@ -13,12 +13,37 @@ export interface Child {
   ended(): boolean
 }
 
+/**
+ * A program of another project did not start or timed out, so the test says nothing about Ottla. This is the only
+ * failure that CI may try again. Never throw it where Ottla can be the cause.
+ */
+export class OutsideProgramError extends Error {
+  override readonly name = 'OutsideProgramError'
+}
+
+/** Waits for the start of an outside program that does not depend on Ottla. */
+export async function outsideStart<T>(starting: Promise<T>): Promise<T> {
+  try {
+    return await starting
+  } catch (error) {
+    throw new OutsideProgramError((error as Error).message, { cause: error })
+  }
+}
+
 const running = new Set<ChildProcessWithoutNullStreams>()
-// A test that fails or is stopped leaves no process behind.
-process.on('exit', () => {
+
+export function killAllChildren(): void {
   for (const child of running) child.kill('SIGKILL')
-})
-for (const signal of ['SIGINT', 'SIGTERM'] as const) process.once(signal, () => process.exit(1))
+}
+
+// A test that fails or is stopped leaves no process behind.
+process.on('exit', killAllChildren)
+for (const signal of ['SIGINT', 'SIGTERM'] as const) {
+  process.once(signal, () => {
+    killAllChildren()
+    process.kill(process.pid, signal)
+  })
+}
 
 export function startChild(
   command: string,

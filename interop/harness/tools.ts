@@ -54,7 +54,7 @@ export class Tools {
   }
 
   #start(): Child {
-    const path = [classes('server-4.3.1'), jars('server-4.3.1'), jars('shell-4.3.1')].join(':')
+    const path = [classes('server-4.4.0'), jars('server-4.4.0')].join(':')
     const jvm = startChild('java', [...TOOL_JVM, '-cp', path, 'Tools'])
     jvm.process.stdout.setEncoding('utf8')
     jvm.process.stdout.on('data', (text: string) => this.#take(text))

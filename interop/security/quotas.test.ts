@@ -53,7 +53,7 @@ async function reported(metric: string, clientId: string): Promise<void> {
 function javaProducer(clientId: string, records: number, perSecond: number): string[] {
   const props = [`bootstrap.servers=${server.bootstrap}`, `client.id=${clientId}`, 'batch.size=20000']
   const amount = ['--num-records', records, '--record-size', RECORD_BYTES, '--throughput', perSecond].map(String)
-  const path = `${jars('clients-4.4.0')}:${jars('server-4.3.1')}`
+  const path = jars('server-4.4.0')
   const main = 'org.apache.kafka.tools.ProducerPerformance'
   return [
     ...TOOL_JVM,

@@ -1,4 +1,4 @@
-// The same topologies with Java's TopologyTestDriver 4.3.1 and with ours. Both get the same records, also late ones and deletes. The descriptions, all records
+// The same topologies with Java's TopologyTestDriver 4.4.0 and with ours. Both get the same records, also late ones and deletes. The descriptions, all records
 // of output and internal topics, and the number of dropped records must be equal.
 //
 //   node interop/streams/dsl.test.ts [PART OF A NAME] [--show]
@@ -47,7 +47,7 @@ function runJava(input: readonly Input[]): Map<string, string> {
     const file = join(dir, 'input')
     const line = (one: Input): string => [one.topic, one.key ?? '-', one.value ?? '-', one.timestamp].join('\t')
     writeFileSync(file, input.map(line).join('\n'))
-    const path = [classes('streams-4.3.1'), jars('streams-4.3.1')].join(delimiter)
+    const path = [classes('streams-4.4.0'), jars('streams-4.4.0')].join(delimiter)
     const output = execFileSync('java', [`-Djava.io.tmpdir=${dir}`, '-cp', path, 'Topologies', file], {
       encoding: 'utf8',
       stdio: ['ignore', 'pipe', 'ignore'],

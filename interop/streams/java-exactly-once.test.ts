@@ -1,4 +1,4 @@
-// A word count with Kafka Streams 4.3.1 and exactly_once_v2 reads a book, while the broker is killed three times. Each word must be counted
+// A word count with Kafka Streams 4.4.0 and exactly_once_v2 reads a book, while the broker is killed three times. Each word must be counted
 // exactly once. Runs with both group protocols, against Apache Kafka first, and then against Ottla.
 //
 //   node interop/streams/java-exactly-once.test.ts [--target kafka|ottla|both] [--protocol classic|streams|both]

@@ -20,7 +20,7 @@ export interface WordCount {
 /** Each of the `settings` is `key=value`. */
 export function startWordCount(bootstrap: string, protocol: string, settings: readonly string[] = []): WordCount {
   const state = mkdtempSync(join(tmpdir(), 'interop-streams-'))
-  const path = `${classes('streams-4.3.1')}:${jars('streams-4.3.1')}`
+  const path = `${classes('streams-4.4.0')}:${jars('streams-4.4.0')}`
   const args = [bootstrap, INPUT, OUTPUT, state, protocol, ...settings]
   const program = startChild('java', [...JVM, '-cp', path, 'WordCount', ...args])
   return {

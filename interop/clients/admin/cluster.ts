@@ -1,21 +1,21 @@
 // The cluster, its directories and its replicas. `interop/clients/broker-faults.test.ts` moves replicas between brokers.
 import { until } from '../../harness/process.ts'
-import { expect, refused, type StagedChecks } from './stage.ts'
+import { expectPartial, refused, type StagedChecks } from './stage.ts'
 
 export const clusterChecks: StagedChecks = {
   'the cluster, its controllers and its features': async ({ admin: { cluster } }) => {
-    expect(await cluster.describe(), { clusterId: 'AAAAAAAAAAAAAAAAAAAAAQ', controllerId: 1 })
-    expect((await cluster.describe()).brokers, [{ id: 1, rack: null, isFenced: false }])
+    expectPartial(await cluster.describe(), { clusterId: 'AAAAAAAAAAAAAAAAAAAAAQ', controllerId: 1 })
+    expectPartial((await cluster.describe()).brokers, [{ id: 1, rack: null, isFenced: false }])
     const quorum = await cluster.quorum()
-    expect(quorum, { leaderId: 1, observers: [] })
-    expect(quorum.voters, [{ nodeId: 1 }])
+    expectPartial(quorum, { leaderId: 1, observers: [] })
+    expectPartial(quorum.voters, [{ nodeId: 1 }])
     if (!(quorum.highWatermark > 0)) throw new Error(`the high watermark is ${quorum.highWatermark}`)
     const level = async (): Promise<number> =>
       (await cluster.features()).find(({ name }) => name === 'metadata.version')!.level
     const before = await level()
     if (!(before > 1)) throw new Error(`metadata.version is ${before}`)
     await cluster.updateFeatures({ 'metadata.version': before }, { validateOnly: true })
-    expect(await level(), before)
+    expectPartial(await level(), before)
     await refused(cluster.updateFeatures({ 'metadata.version': 1000 }), 'INVALID_UPDATE_VERSION')
   },
 
@@ -26,13 +26,13 @@ export const clusterChecks: StagedChecks = {
         all.some(({ topic, isFuture }) => topic === 'stored' && !isFuture),
       )?.path
     const found = await cluster.logDirectories()
-    expect(found.map(({ path }) => path).sort(), logDirs)
+    expectPartial(found.map(({ path }) => path).sort(), logDirs)
     for (const { totalBytes, usableBytes, error } of found) {
       if (error !== null || !(totalBytes! > usableBytes! && usableBytes! > 0)) throw new Error(JSON.stringify(found))
     }
     const from = await at()
     const other = logDirs.find((path) => path !== from)!
-    expect(await replicas.moveToDirectory(1, other, { topic: 'stored', partition: 0 }), [{ topic: 'stored' }])
+    expectPartial(await replicas.moveToDirectory(1, other, { topic: 'stored', partition: 0 }), [{ topic: 'stored' }])
     await until('the replica has moved', 30_000, async () => ((await at()) === other ? true : undefined))
     await refused(replicas.moveToDirectory(1, '/nowhere', { topic: 'stored', partition: 0 }), 'LOG_DIR_NOT_FOUND')
   },
@@ -40,9 +40,9 @@ export const clusterChecks: StagedChecks = {
   'elections and moves that change nothing': async ({ admin: { replicas, topics } }) => {
     await topics.create('still')
     const still = { topic: 'still', partition: 0 }
-    expect(await replicas.electLeaders('preferred', 'still'), [])
-    expect(await replicas.reassign({ ...still, replicas: [1] }), [still])
-    expect(await replicas.reassignments(), [])
+    expectPartial(await replicas.electLeaders('preferred', 'still'), [])
+    expectPartial(await replicas.reassign({ ...still, replicas: [1] }), [still])
+    expectPartial(await replicas.reassignments(), [])
     await refused(replicas.reassign({ ...still, replicas: null }), 'NO_REASSIGNMENT_IN_PROGRESS')
     await refused(replicas.reassign({ ...still, replicas: [9] }), 'INVALID_REPLICA_ASSIGNMENT')
   },

@@ -1,7 +1,7 @@
 // Groups with and without members, and transactions.
 import { type ConsumerOptions, partial } from '@ottla/client'
 import { until } from '../../harness/process.ts'
-import { expect, fill, refused, type Stage, type StagedChecks } from './stage.ts'
+import { expectPartial, fill, refused, type Stage, type StagedChecks } from './stage.ts'
 
 const LIMIT_MS = 40_000
 
@@ -24,9 +24,9 @@ async function staticMember(stage: Stage, groupId: string, options: ConsumerOpti
     await Promise.race([running, until('the group is stable', LIMIT_MS, isStable)])
     const [group] = await admin.groups.describe(groupId)
     const type = options.groupProtocol ?? 'classic'
-    expect(group, { groupId, type, state: 'Stable', protocolType: 'consumer', assignor })
-    expect(group!.members, [{ instanceId: 'worker-1', clientId: 'ottla' }])
-    expect(group!.members[0]!.assignment, [{ topic: groupId, partition: 0 }, { partition: 1 }])
+    expectPartial(group, { groupId, type, state: 'Stable', protocolType: 'consumer', assignor })
+    expectPartial(group!.members, [{ instanceId: 'worker-1', clientId: 'ottla' }])
+    expectPartial(group!.members[0]!.assignment, [{ topic: groupId, partition: 0 }, { partition: 1 }])
     await consumer.commit()
     await until('all records are committed', LIMIT_MS, async () => {
       const [first] = await admin.groups.lag(groupId, { time: true })
@@ -35,7 +35,7 @@ async function staticMember(stage: Stage, groupId: string, options: ConsumerOpti
     })
     await refused(admin.groups.delete(groupId), 'NON_EMPTY_GROUP')
     await refused(admin.groups.deleteOffsets(groupId, groupId), 'GROUP_SUBSCRIBED_TO_TOPIC')
-    expect(await admin.groups.removeMembers(groupId, 'worker-1'), ['worker-1'])
+    expectPartial(await admin.groups.removeMembers(groupId, 'worker-1'), ['worker-1'])
     await refused(admin.groups.removeMembers(groupId, 'nobody'), 'UNKNOWN_MEMBER_ID')
     await until('the member is back', LIMIT_MS, isStable)
   } finally {
@@ -44,7 +44,7 @@ async function staticMember(stage: Stage, groupId: string, options: ConsumerOpti
   }
   // A static member does not leave when it closes.
   await partial(admin.groups.removeMembers(groupId, 'worker-1'))
-  expect(await admin.groups.delete(groupId), [groupId])
+  expectPartial(await admin.groups.delete(groupId), [groupId])
 }
 
 export const groupChecks: StagedChecks = {
@@ -53,24 +53,24 @@ export const groupChecks: StagedChecks = {
     await topics.create({ name: 'read', partitions: 2 })
     await fill(kafka, 'read', 10)
     await groups.commit('billing', { topic: 'read', partition: 0, offset: 4, metadata: 'hello' })
-    expect(await groups.committed('billing'), [{ topic: 'read', partition: 0, offset: 4, metadata: 'hello' }])
+    expectPartial(await groups.committed('billing'), [{ topic: 'read', partition: 0, offset: 4, metadata: 'hello' }])
     const listed = (await groups.list()).filter(({ groupId }) => groupId === 'billing')
-    expect(listed, [{ state: 'Empty', coordinator: 1 }])
-    expect(await groups.describe('billing'), [{ state: 'Empty', type: 'classic' }])
+    expectPartial(listed, [{ state: 'Empty', coordinator: 1 }])
+    expectPartial(await groups.describe('billing'), [{ state: 'Empty', type: 'classic' }])
     const [lag] = await groups.lag('billing', { time: true })
-    expect(lag, { committed: 4, start: 0, end: 10, lag: 6, member: null })
+    expectPartial(lag, { committed: 4, start: 0, end: 10, lag: 6, member: null })
     if (Math.abs(Date.now() - 1_000_004 - lag!.lagMs!) > 60_000) throw new Error(`${lag!.lagMs} ms behind`)
     const plan = await groups.planReset('billing', 'read', { shift: -3 })
-    expect(plan, [
+    expectPartial(plan, [
       { before: 4, offset: 1 },
       { before: null, offset: 0 },
     ])
     await groups.commit('billing', plan)
-    expect(await groups.committed('billing'), [{ offset: 1 }, { offset: 0 }])
+    expectPartial(await groups.committed('billing'), [{ offset: 1 }, { offset: 0 }])
     await groups.deleteOffsets('billing', { topic: 'read', partition: 1 })
-    expect(await groups.committed('billing'), [{ offset: 1 }])
+    expectPartial(await groups.committed('billing'), [{ offset: 1 }])
     const { succeeded, failed } = await partial(groups.delete(['billing', 'missing']))
-    expect([succeeded, [...failed.keys()]], [['billing'], ['missing']])
+    expectPartial([succeeded, [...failed.keys()]], [['billing'], ['missing']])
     await refused(groups.describe('billing'), 'GROUP_ID_NOT_FOUND')
   },
 
@@ -86,16 +86,16 @@ export const groupChecks: StagedChecks = {
     const producer = kafka.producer({ transactionalId: 'payments' })
     const transaction = await producer.beginTransaction()
     await transaction.send('paid', { value: 'x' })
-    expect(await transactions.list({ states: ['Ongoing'] }), [{ transactionalId: 'payments', state: 'Ongoing' }])
+    expectPartial(await transactions.list({ states: ['Ongoing'] }), [{ transactionalId: 'payments', state: 'Ongoing' }])
     const described = await transactions.describe('payments')
-    expect(described, { state: 'Ongoing', partitions: [{ topic: 'paid', partition: 0 }] })
+    expectPartial(described, { state: 'Ongoing', partitions: [{ topic: 'paid', partition: 0 }] })
     if (Math.abs(Date.now() - described.startedAt!) > 60_000) throw new Error(`it began at ${described.startedAt}`)
     const open = await transactions.producers('paid')
-    expect(open, [{ topic: 'paid', partition: 0, producerId: described.producerId, openSince: 0 }])
-    expect(await offsets.list('paid', 'end', { isolation: 'committed' }), [{ offset: 0 }])
+    expectPartial(open, [{ topic: 'paid', partition: 0, producerId: described.producerId, openSince: 0 }])
+    expectPartial(await offsets.list('paid', 'end', { isolation: 'committed' }), [{ offset: 0 }])
     await transactions.abort(open[0]!)
-    expect(await transactions.producers('paid'), [{ openSince: null }])
-    expect(await offsets.list('paid', 'end', { isolation: 'committed' }), [{ offset: 2 }])
+    expectPartial(await transactions.producers('paid'), [{ openSince: null }])
+    expectPartial(await offsets.list('paid', 'end', { isolation: 'committed' }), [{ offset: 2 }])
     await transaction.abort()
     await refused(transactions.describe('nobody'), 'TRANSACTIONAL_ID_NOT_FOUND')
   },

@@ -1,6 +1,6 @@
 // Users, permissions, quotas and delegation tokens.
 import { until } from '../../harness/process.ts'
-import { expect, expectSoon, refused, type Stage, type StagedChecks } from './stage.ts'
+import { expectPartial, expectSoon, refused, type Stage, type StagedChecks } from './stage.ts'
 
 async function canLogIn({ login }: Stage, username: string, password: string, isToken = false): Promise<void> {
   await using kafka = login(username, password, isToken)
@@ -36,14 +36,14 @@ export const securityChecks: StagedChecks = {
     await topics.create('secret')
     const acl = { resource: 'topic', name: 'secret', principal: 'User:carol', operation: 'read' } as const
     const made = { ...acl, pattern: 'literal', host: '*', permission: 'allow' }
-    expect(await acls.create([acl, { ...acl, operation: 'write', permission: 'deny' }]), [made, { permission: 'deny' }])
-    expect(await acls.list({ operation: 'read' }), [made])
-    expect(await acls.list({ principal: 'User:nobody' }), [])
+    expectPartial(await acls.create([acl, { ...acl, operation: 'write', permission: 'deny' }]), [made, { permission: 'deny' }])
+    expectPartial(await acls.list({ operation: 'read' }), [made])
+    expectPartial(await acls.list({ principal: 'User:nobody' }), [])
     await users.setPassword('carol', { password: 'carol-secret' })
     await using carol = stage.login('carol', 'carol-secret', false)
     await refused(carol.producer().send('secret', { value: 'x' }), 'TOPIC_AUTHORIZATION_FAILED')
-    expect((await acls.delete({ name: 'secret' })).length, 2)
-    expect(await acls.list(), [])
+    expectPartial((await acls.delete({ name: 'secret' })).length, 2)
+    expectPartial(await acls.list(), [])
     await carol.producer().send('secret', { value: 'x' })
   },
 
@@ -53,9 +53,9 @@ export const securityChecks: StagedChecks = {
     await quotas.set({ 'client-id': 'batch' }, { request_percentage: 12.5 }, { validateOnly: true })
     const set = { entity: { user: 'bob', 'client-id': null }, values: { producer_byte_rate: 5000 } }
     await until('the quota is there', 10_000, async () => ((await quotas.list()).length > 0 ? true : undefined))
-    expect(await quotas.list(), [set])
-    expect(await quotas.list({ user: 'bob' }), [set])
-    expect(await quotas.list({ user: 'alice' }), [])
+    expectPartial(await quotas.list(), [set])
+    expectPartial(await quotas.list({ user: 'bob' }), [set])
+    expectPartial(await quotas.list({ user: 'alice' }), [])
     await quotas.set({ user: 'bob', 'client-id': null }, { producer_byte_rate: null })
     await refused(quotas.set({ user: 'bob' }, { speed: 1 }), 'INVALID_REQUEST')
   },
@@ -63,10 +63,10 @@ export const securityChecks: StagedChecks = {
   'delegation tokens': async (stage) => {
     const { tokens } = stage.alice
     const token = await tokens.create({ maxLifetimeMs: 3_600_000, renewers: ['User:bob'] })
-    expect(token, { owner: 'User:alice' })
-    expect(token.maxExpiresAt - token.issuedAt, 3_600_000)
+    expectPartial(token, { owner: 'User:alice' })
+    expectPartial(token.maxExpiresAt - token.issuedAt, 3_600_000)
     await until('the token is listed', 10_000, async () => ((await tokens.list()).length > 0 ? true : undefined))
-    expect(await tokens.list(), [{ tokenId: token.tokenId, hmac: token.hmac }])
+    expectPartial(await tokens.list(), [{ tokenId: token.tokenId, hmac: token.hmac }])
     await canLogIn(stage, token.tokenId, token.hmac.toString('base64'), true)
     const expiresAt = await tokens.renew(token.hmac, 1_800_000)
     if (expiresAt > token.maxExpiresAt) throw new Error('the token lives too long')

@@ -18,7 +18,7 @@ export interface Stage {
 export type StagedChecks = Readonly<Record<string, (stage: Stage) => Promise<void>>>
 
 /** Compares lists item by item. Ignores the keys of an object that `expected` does not have. */
-export function expect(seen: unknown, expected: unknown): void {
+export function expectPartial(seen: unknown, expected: unknown): void {
   if (Array.isArray(seen) && Array.isArray(expected) && seen.length !== expected.length) {
     throw new Error(`${seen.length} items in place of ${expected.length}: ${JSON.stringify(seen)}`)
   }
@@ -29,7 +29,7 @@ export function expect(seen: unknown, expected: unknown): void {
 export async function expectSoon(look: () => Promise<unknown>, expected: unknown): Promise<void> {
   for (const end = Date.now() + 20_000; ; await sleep(100)) {
     try {
-      expect(await look(), expected)
+      expectPartial(await look(), expected)
       return
     } catch (error) {
       if (Date.now() > end) throw error

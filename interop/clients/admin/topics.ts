@@ -1,6 +1,6 @@
 // Topics, configs and offsets.
 import type { DescribedConfigs } from '@ottla/client'
-import { expect, expectSoon, fill, refused, type StagedChecks } from './stage.ts'
+import { expectPartial, expectSoon, fill, refused, type StagedChecks } from './stage.ts'
 
 export const topicChecks: StagedChecks = {
   'topics are created, described, grown and deleted': async ({ admin }) => {
@@ -9,16 +9,16 @@ export const topicChecks: StagedChecks = {
       { name: 'a', partitions: 2, configs: { 'retention.ms': '5000' } },
       { name: 'b', assignments: [[1], [1], [1]] },
     ])
-    expect(created.map(({ name, partitions }) => `${name} ${partitions}`).sort(), ['a 2', 'b 3'])
+    expectPartial(created.map(({ name, partitions }) => `${name} ${partitions}`).sort(), ['a 2', 'b 3'])
     await topics.create('c', { validateOnly: true })
-    expect(
+    expectPartial(
       (await topics.list()).map(({ name }) => name),
       ['a', 'b'],
     )
     await topics.addPartitions('a', 4)
     const [a] = await topics.describe('a')
-    expect(a, { name: 'a', isInternal: false })
-    expect(
+    expectPartial(a, { name: 'a', isInternal: false })
+    expectPartial(
       a!.partitions,
       [0, 1, 2, 3].map((index) => ({ index, leader: 1, replicas: [1], isr: [1], offline: [] })),
     )
@@ -26,7 +26,7 @@ export const topicChecks: StagedChecks = {
     await refused(topics.create({ name: 'd', replicationFactor: 7 }), 'INVALID_REPLICATION_FACTOR')
     await refused(topics.addPartitions('a', 3), 'INVALID_PARTITIONS')
     await refused(topics.describe('nowhere'), 'UNKNOWN_TOPIC_OR_PARTITION')
-    expect((await topics.delete(['a', 'b'])).sort(), ['a', 'b'])
+    expectPartial((await topics.delete(['a', 'b'])).sort(), ['a', 'b'])
     await refused(topics.delete('a'), 'UNKNOWN_TOPIC_OR_PARTITION')
   },
 
@@ -81,14 +81,14 @@ export const topicChecks: StagedChecks = {
     await fill(kafka, 'timed', 10)
     const at = async (position: Parameters<typeof offsets.list>[1]): Promise<string> =>
       (await offsets.list('timed', position)).map(({ offset }) => offset).join()
-    expect([await at('start'), await at('end'), await at(new Date(1_000_004))], ['0,0', '10,0', '4,0'])
-    expect(await offsets.list({ topic: 'timed', partition: 0 }, 'max-timestamp'), [{ offset: 9, timestamp: 1_000_009 }])
+    expectPartial([await at('start'), await at('end'), await at(new Date(1_000_004))], ['0,0', '10,0', '4,0'])
+    expectPartial(await offsets.list({ topic: 'timed', partition: 0 }, 'max-timestamp'), [{ offset: 9, timestamp: 1_000_009 }])
     const before = [
       { topic: 'timed', partition: 0, offset: 6 },
       { topic: 'timed', partition: 1, offset: -1 },
     ]
-    expect(await topics.deleteRecords(before), [{ offset: 6 }, { offset: 0 }])
-    expect(await at('start'), '6,0')
+    expectPartial(await topics.deleteRecords(before), [{ offset: 6 }, { offset: 0 }])
+    expectPartial(await at('start'), '6,0')
     await refused(topics.deleteRecords({ topic: 'timed', partition: 0, offset: 11 }), 'OFFSET_OUT_OF_RANGE')
   },
 }

@@ -200,7 +200,7 @@ export class ConsoleTools implements Driver {
 
   /** Starts a console consumer in its own process, so that it waits at its position while the producer runs. */
   async #consumeLater(params: Calls['consume'][0], args: readonly string[]): Promise<Calls['consume'][1]> {
-    const path = jars('server-4.3.1')
+    const path = jars('server-4.4.0')
     const all = ['--bootstrap-server', this.#bootstrap, ...args]
     const child = startChild('java', [...TOOL_JVM, '-Dpositions=info', '-cp', path, CONSUMER, ...all])
     const out: Buffer[] = []
@@ -226,7 +226,7 @@ export class ConsoleTools implements Driver {
       'auto.commit.interval.ms=200',
     ].flatMap((pair) => ['--command-property', pair])
     const args = ['--bootstrap-server', this.#bootstrap, '--topic', params.topic, '--group', params.group, ...conf]
-    const child = startChild('java', [...TOOL_JVM, '-cp', jars('server-4.3.1'), CONSUMER, ...args])
+    const child = startChild('java', [...TOOL_JVM, '-cp', jars('server-4.4.0'), CONSUMER, ...args])
     const member: Member = { child, group: params.group, values: [] }
     let rest = ''
     child.process.stdout.on('data', (chunk: Buffer) => {

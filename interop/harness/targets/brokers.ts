@@ -1,4 +1,5 @@
 // Three nodes of Apache Kafka or of Ottla. Each is a broker and a controller. Clients reach them through proxies.
+import { outsideStart } from '../process.ts'
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -66,7 +67,7 @@ export async function startBrokers(server: KafkaVersion | 'ottla'): Promise<Brok
         return [id, await startOttla(dir, file, bootstrap)] as const
       }
       await formatKafka(server, file, CLUSTER_ID, { staticVoters: true, format })
-      return [id, await startKafka(server, dir, file, bootstrap)] as const
+      return [id, await outsideStart(startKafka(server, dir, file, bootstrap))] as const
     }),
   )
   const targets = new Map(started)

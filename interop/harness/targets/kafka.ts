@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { freePort } from '../../../tools/free-port.mjs'
 import { jars } from '../cache.ts'
-import { killChild, runCommand, startChild, stopChild, until } from '../process.ts'
+import { killChild, outsideStart, runCommand, startChild, stopChild, until } from '../process.ts'
 import { isServing } from '../wire.ts'
 import { combinedProperties, propertiesText } from './properties.ts'
 import { Served, type Target } from './target.ts'
@@ -91,7 +91,7 @@ export async function freshKafka(
   version: KafkaVersion = '4.4.0',
   settings: Readonly<Record<string, string>> = {},
 ): Promise<Target> {
-  if (version === '2.1.1') return await withZooKeeper(version)
+  if (version === '2.1.1') return await outsideStart(withZooKeeper(version))
   const dir = mkdtempSync(join(tmpdir(), 'interop-kafka-'))
   const kafkaPort = await freePort()
   const properties = join(dir, 'server.properties')
@@ -99,7 +99,7 @@ export async function freshKafka(
   if (!existsSync(logs)) mkdirSync(logs)
   writeFileSync(properties, combinedProperties(kafkaPort, await freePort(), logs, settings))
   await formatKafka(version, properties, 'AAAAAAAAAAAAAAAAAAAAAQ')
-  return await startKafka(version, dir, properties, `127.0.0.1:${kafkaPort}`)
+  return await outsideStart(startKafka(version, dir, properties, `127.0.0.1:${kafkaPort}`))
 }
 
 /** Versions before KRaft keep their metadata in ZooKeeper. */

@@ -14,7 +14,6 @@ import {
 import { NodeClock, NodeNetwork } from '@ottla/server'
 import { freePort } from '../../../tools/free-port.mjs'
 import { type Child, killChild, runCommand, sleep, startChild, stopChild, until } from '../process.ts'
-import type { Tally } from '../tally.ts'
 import { isServing } from '../wire.ts'
 import { OTTLA, type Program } from './local-nodes.ts'
 
@@ -213,15 +212,11 @@ export class Controllers {
   }
 
   /** The metadata logs of stopped controllers must be equal byte for byte. The last records may be missing in some of them. */
-  compareLogs(tally: Tally): void {
+  haveEqualLogs(): boolean {
     const logs = this.members.map(({ logDir }) =>
       readFileSync(join(logDir, '__cluster_metadata-0', '00000000000000000000.log')),
     )
     const length = Math.min(...logs.map((bytes) => bytes.length))
-    const isEqual = logs.every((bytes) => bytes.subarray(0, length).equals(logs[0]!.subarray(0, length)))
-    tally.result(
-      `the metadata logs are equal in ${length} bytes`,
-      isEqual ? null : `see ${this.members.map(({ logDir }) => logDir).join(', ')}`,
-    )
+    return logs.every((bytes) => bytes.subarray(0, length).equals(logs[0]!.subarray(0, length)))
   }
 }

@@ -3,7 +3,7 @@ import { mkdirSync, mkdtempSync, readFileSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { freePort } from '../../../tools/free-port.mjs'
-import { runCommand } from '../process.ts'
+import { outsideStart, runCommand } from '../process.ts'
 import { formatKafka, type KafkaVersion, startKafka } from './kafka.ts'
 import { formatOttla, startOttla } from './ottla.ts'
 import { combinedProperties } from './properties.ts'
@@ -54,7 +54,7 @@ const CLUSTER = 'AAAAAAAAAAAAAAAAAAAAAQ'
 export async function securedKafka(version: KafkaVersion, more: More = {}): Promise<SecuredServer> {
   return await secured(more, async (dir, file, at, format) => {
     await formatKafka(version, file, CLUSTER, { format })
-    return await startKafka(version, dir, file, at)
+    return await outsideStart(startKafka(version, dir, file, at))
   })
 }
 

@@ -216,7 +216,7 @@ export async function dump(logs: string, compacted: readonly string[] = []): Pro
     if (files.length === 0) continue
     const args = ['--files', files.join(','), '--deep-iteration', kind]
     const main = 'org.apache.kafka.tools.DumpLogSegments'
-    const done = await runCommand('java', ['-cp', jars('server-4.3.1'), main, ...args])
+    const done = await runCommand('java', ['-cp', jars('server-4.4.0'), main, ...args])
     const output = `${done.stdout}\n${done.stderr}`
     assert.equal(done.code, 0, output.slice(-2_000))
     // The tool also prints "-1 is followed by N" for correct logs with several segments.

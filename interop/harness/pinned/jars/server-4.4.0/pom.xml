@@ -1,5 +1,5 @@
 <?xml version="1.0" encoding="UTF-8"?>
-<!-- Apache Kafka 4.4.0: the broker, and the tools API that it loads at start (4.3.1 is the newest published one). -->
+<!-- Apache Kafka 4.4.0: the broker with its tools. -->
 <project xmlns="http://maven.apache.org/POM/4.0.0">
   <modelVersion>4.0.0</modelVersion>
   <groupId>ottla.interop</groupId>
@@ -14,8 +14,13 @@
     </dependency>
     <dependency>
       <groupId>org.apache.kafka</groupId>
-      <artifactId>kafka-tools-api</artifactId>
-      <version>4.3.1</version>
+      <artifactId>kafka-tools</artifactId>
+      <version>4.4.0</version>
+    </dependency>
+    <dependency>
+      <groupId>org.apache.kafka</groupId>
+      <artifactId>kafka-shell</artifactId>
+      <version>4.4.0</version>
     </dependency>
     <!-- Without it the tools keep the errors of a producer to themselves. -->
     <dependency>

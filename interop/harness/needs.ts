@@ -1,0 +1,74 @@
+// What each test file needs from outside. `npm run interop` installs it before the file runs.
+import { globSync } from 'node:fs'
+import { interopDir } from './cache.ts'
+import type { Installable } from './install.ts'
+
+/** The clients that write and read while a test harms a cluster. */
+const LOAD: readonly Installable[] = ['java-client', 'python']
+const DRIVERS: readonly Installable[] = [...LOAD, 'java-client-2.8.2', 'kcat', 'npm']
+
+/** A file with `network-tools` runs in its own network namespace. */
+export const NEEDS: Readonly<Record<string, readonly Installable[]>> = {
+  'clients/admin': ['kafka'],
+  'clients/basics': ['kafka', 'kafka-3.9.2', 'kafka-2.1.1', 'kcat'],
+  'clients/broker-faults': ['kafka', 'kcat'],
+  'clients/consumer-groups': ['kafka', ...LOAD, 'npm'],
+  'clients/flink-spark': ['kafka', 'java-client', 'kcat', 'flink', 'spark'],
+  'clients/franz-go': ['kafka', 'franz-go'],
+  'clients/kafkajs-suite': ['kafka-3.9.2'],
+  'clients/kafkajs-types': ['npm'],
+  'clients/share-groups': ['kafka', 'java-client'],
+  'cluster/controller-failover': ['kafka', 'kafka-4.3.1'],
+  'cluster/dead-broker': ['network-tools'],
+  'cluster/failover': LOAD,
+  'cluster/mixed-quorum': ['kafka', 'kafka-4.3.1'],
+  'cluster/network-faults': [...LOAD, 'network-tools'],
+  'cluster/placement': ['kafka'],
+  'cluster/reassignment': LOAD,
+  'cluster/rebalance': ['kafka'],
+  'cluster/rolling-migration': ['kafka', 'kafka-4.3.1', ...LOAD],
+  'connect/databases': ['postgresql', 'mariadb'],
+  'connect/debezium': ['postgresql', 'mariadb', 'kafka-connect', 'debezium', 'minio', 'python-files', 'python-schemas'],
+  'connect/mongodb': ['kafka-connect', 'mongodb', 'mongo-kafka'],
+  'connect/mysql': ['kafka-connect', 'mariadb', 'mysql', 'debezium-mysql'],
+  'connect/opensearch': ['opensearch'],
+  'connect/runtime': ['kafka-connect'],
+  'connect/sinks': ['minio', 'python-files', 'redis', 'mosquitto'],
+  'connect/transforms': ['kafka-connect', 'debezium'],
+  'console/console': ['kafka', 'npm', 'chromium'],
+  'operations/admin-tools': ['kafka'],
+  'operations/image': ['network-tools'],
+  'operations/kafka-tools': ['kafka'],
+  'operations/metrics': ['prometheus', 'kcat'],
+  'operations/otlp': ['python-otlp'],
+  'operations/share-tools': ['kafka'],
+  'protocol/differential': ['kafka'],
+  'protocol/scenarios': ['kafka', ...DRIVERS],
+  'registry/apicurio': ['apicurio'],
+  'registry/confluent-node': ['npm-schemas'],
+  'registry/confluent-python': ['kafka', 'python-schemas'],
+  'registry/karapace': [],
+  'security/acls': ['kafka'],
+  'security/authentication': ['kafka', 'python', 'npm', 'franz-go'],
+  'security/documented-settings': ['kafka', 'python', 'npm'],
+  'security/ottla-client': ['kafka', 'kcat'],
+  'security/quotas': ['kafka', 'python'],
+  'security/tokens': ['kafka', 'python'],
+  'storage/directories': ['kafka', 'kafka-4.3.1', ...DRIVERS],
+  'storage/disk-faults': ['kafka', 'strace'],
+  'storage/file-descriptors': [],
+  'storage/kill': ['kafka'],
+  'streams/dsl': ['kafka-streams'],
+  'streams/examples': [],
+  'streams/java-exactly-once': ['kafka', 'kafka-streams', 'java-client', 'book'],
+  'streams/java-handover': ['kafka', 'kafka-streams', 'book'],
+  'streams/kills': [],
+  'streams/tools': ['kafka', 'kafka-streams', 'java-client'],
+}
+
+/** The names of all test files, like `cluster/failover`. */
+export function testFiles(): string[] {
+  return globSync('**/*.test.ts', { cwd: interopDir })
+    .map((file) => file.slice(0, -'.test.ts'.length))
+    .sort()
+}

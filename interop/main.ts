@@ -1,0 +1,56 @@
+// `npm run interop -- NAME... [OPTIONS OF VITEST]`: installs what the test files need, and runs them one after another.
+import { execFileSync, spawnSync } from 'node:child_process'
+import { chmodSync, mkdtempSync, rmSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { delimiter, join } from 'node:path'
+import { interopDir, rootDir } from './harness/cache.ts'
+import { install } from './harness/install.ts'
+import { NEEDS, testFiles } from './harness/needs.ts'
+import { askedServer } from './harness/options.ts'
+import { cannotMakeNetworks, IN_OWN_NETWORK } from './harness/own-network.ts'
+import { buildImageRoot } from './operations/image-root.ts'
+
+const args = process.argv.slice(2)
+const firstOption = args.findIndex((arg) => arg.startsWith('-'))
+const names = firstOption < 0 ? args : args.slice(0, firstOption)
+const options = args.slice(names.length)
+
+function usage(problem: string): never {
+  console.error(`${problem}\n\nusage: npm run interop -- FILE|FOLDER... [-t PATTERN]\n\n${testFiles().join('\n')}`)
+  process.exit(2)
+}
+
+function filesOf(argument: string): string[] {
+  const name = argument.replaceAll(/^interop\/|\.test\.ts$|\/$/g, '')
+  const files = testFiles().filter((file) => file === name || file.startsWith(`${name}/`))
+  return files.length > 0 ? files : usage(`There is no test file or folder ${argument}.`)
+}
+
+/** Returns true if the file has passed. */
+function runFile(file: string): boolean {
+  const needs = NEEDS[file] ?? usage(`Add ${file} to interop/harness/needs.ts.`)
+  install(needs)
+  if (askedServer !== undefined && askedServer !== 'ottla' && askedServer !== '4.4.0') install([`kafka-${askedServer}`])
+  const scratch = mkdtempSync(join(tmpdir(), 'ottla-'))
+  // Databases and containers run as other users.
+  chmodSync(scratch, 0o1777)
+  const isIsolated = needs.includes('network-tools') && cannotMakeNetworks() === null
+  if (isIsolated && file === 'operations/image') {
+    // The image installs packages from the registry, which the test cannot reach from its own network.
+    execFileSync(process.execPath, [join(rootDir, 'tools', 'build.ts')], { stdio: 'inherit' })
+    buildImageRoot(join(scratch, 'image'))
+  }
+  const vitest = [join(rootDir, 'node_modules', 'vitest', 'vitest.mjs'), 'run', '--config', join(interopDir, 'vitest.config.ts')]
+  const [command, ...rest] = [...(isIsolated ? IN_OWN_NETWORK : []), process.execPath, ...vitest, join(interopDir, `${file}.test.ts`), ...options]
+  const { status } = spawnSync(command!, rest, { stdio: 'inherit', env: { ...process.env, TMPDIR: scratch } })
+  if (status === 0) rmSync(scratch, { recursive: true, force: true })
+  else console.log(`The files of ${file} are in ${scratch}.`)
+  return status === 0
+}
+
+if (names.length === 0) usage('Name a test file or a folder.')
+// Programs that look for `node` in the path must find the project's own Node.
+process.env['PATH'] = [join(rootDir, 'node_modules', '.bin'), process.env['PATH']].join(delimiter)
+const failed = names.flatMap(filesOf).filter((file) => !runFile(file))
+if (failed.length > 0) console.log(`failed: ${failed.join(', ')}`)
+process.exitCode = failed.length === 0 ? 0 : 1

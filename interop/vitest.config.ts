@@ -1,0 +1,16 @@
+import { defineConfig } from 'vitest/config'
+
+export default defineConfig({
+  test: {
+    root: import.meta.dirname,
+    setupFiles: ['harness/setup.ts'],
+    reporters: ['verbose'],
+    // Hang guards. Each wait in a test has its own, shorter limit.
+    testTimeout: 900_000,
+    hookTimeout: 900_000,
+    fileParallelism: false,
+    maxConcurrency: 4,
+    disableConsoleIntercept: true,
+    experimental: { viteModuleRunner: false, nodeLoader: false },
+  },
+})
