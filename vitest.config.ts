@@ -1,6 +1,12 @@
 import { configDefaults, defineConfig } from 'vitest/config'
 
-const ALL = ['packages/*/*/{src,app}/**/*.test.ts', 'tools/**/*.test.ts', 'examples/**/*.test.ts', 'bench/*.test.ts']
+const ALL = [
+  'packages/*/*/{src,app}/**/*.test.ts',
+  'tools/**/*.test.ts',
+  'examples/**/*.test.ts',
+  'bench/*.test.ts',
+  '.ci/*.test.ts',
+]
 /** These try thousands of random or hostile inputs, and need half of the time. `npm run test:long` runs them. */
 const LONG = [
   'packages/app/simulator/src/{sim,campaign,shrink}.test.ts',

@@ -40,8 +40,19 @@ function runFile(file: string): boolean {
     execFileSync(process.execPath, [join(rootDir, 'tools', 'build.ts')], { stdio: 'inherit' })
     buildImageRoot(join(scratch, 'image'))
   }
-  const vitest = [join(rootDir, 'node_modules', 'vitest', 'vitest.mjs'), 'run', '--config', join(interopDir, 'vitest.config.ts')]
-  const [command, ...rest] = [...(isIsolated ? IN_OWN_NETWORK : []), process.execPath, ...vitest, join(interopDir, `${file}.test.ts`), ...options]
+  const vitest = [
+    join(rootDir, 'node_modules', 'vitest', 'vitest.mjs'),
+    'run',
+    '--config',
+    join(interopDir, 'vitest.config.ts'),
+  ]
+  const [command, ...rest] = [
+    ...(isIsolated ? IN_OWN_NETWORK : []),
+    process.execPath,
+    ...vitest,
+    join(interopDir, `${file}.test.ts`),
+    ...options,
+  ]
   const { status } = spawnSync(command!, rest, { stdio: 'inherit', env: { ...process.env, TMPDIR: scratch } })
   if (status === 0) rmSync(scratch, { recursive: true, force: true })
   else console.log(`The files of ${file} are in ${scratch}.`)

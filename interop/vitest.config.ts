@@ -1,6 +1,6 @@
-import { defineConfig } from 'vitest/config'
+import { defineConfig, type ViteUserConfig } from 'vitest/config'
 
-export default defineConfig({
+const config: ViteUserConfig = defineConfig({
   test: {
     root: import.meta.dirname,
     setupFiles: ['harness/setup.ts'],
@@ -8,9 +8,12 @@ export default defineConfig({
     // Hang guards. Each wait in a test has its own, shorter limit.
     testTimeout: 900_000,
     hookTimeout: 900_000,
+    chaiConfig: { truncateThreshold: 2000 },
     fileParallelism: false,
     maxConcurrency: 4,
     disableConsoleIntercept: true,
     experimental: { viteModuleRunner: false, nodeLoader: false },
   },
 })
+
+export default config

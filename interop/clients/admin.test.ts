@@ -1,9 +1,9 @@
 // Every function of our admin, and the commands of `ottla`: against Apache Kafka, and the same against Ottla. Ottla must do the same
 // as Apache Kafka, or say that it does not serve the request. The commands must print the same.
-// node_modules/.bin/node interop/clients/admin.test.ts [PART OF A NAME] [--server 3.9.2]
-import { rmSync } from 'node:fs'
+
 import { Kafka, type KafkaError } from '@ottla/client'
-import { type Checks, runChecks, version } from '../harness/checks.ts'
+import { afterAll, describe, expect, test } from 'vitest'
+import { version } from '../harness/options.ts'
 import { type SecuredServer, securedKafka, securedOttla, USER } from '../harness/targets/secured.ts'
 import { clusterChecks } from './admin/cluster.ts'
 import { commandChecks } from './admin/commands.ts'
@@ -53,20 +53,21 @@ async function servedOrRefused(check: StagedChecks[string]): Promise<void> {
 }
 
 const staged: StagedChecks = { ...topicChecks, ...groupChecks, ...clusterChecks, ...securityChecks }
-const checks: Checks = {
-  // These come first, because they print all topics and groups.
-  ...commandChecks(server.plain, ottla.plain),
-  ...Object.fromEntries(Object.entries(staged).map(([name, check]) => [`Kafka: ${name}`, () => check(onKafka)])),
-  'Kafka: every function was called': async () => {
-    const missing = uncalled()
-    if (missing.length > 0) throw new Error(missing.join(', '))
-  },
-  ...Object.fromEntries(
-    Object.entries(staged).map(([name, check]) => [`Ottla: ${name}`, () => servedOrRefused(check)]),
-  ),
-}
-await runChecks(checks, async () => {
+// These come first, because they print all topics and groups.
+for (const [name, check] of Object.entries(commandChecks(server.plain, ottla.plain))) test(name, check)
+
+describe('Apache Kafka', () => {
+  for (const [name, check] of Object.entries(staged)) test(name, () => check(onKafka))
+  test('every function was called', () => {
+    expect(uncalled()).toEqual([])
+  })
+})
+
+describe('Ottla', () => {
+  for (const [name, check] of Object.entries(staged)) test(name, () => servedOrRefused(check))
+})
+
+afterAll(async () => {
   await Promise.all(clients.map((client) => client.close()))
   await Promise.all([server.target.stop(), ottla.target.stop()])
-  for (const { dir } of [server.target, ottla.target]) rmSync(dir, { recursive: true, force: true })
 })

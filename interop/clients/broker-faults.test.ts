@@ -1,9 +1,11 @@
 // Tests Ottla's client with three brokers of Apache Kafka or of Ottla: replicas move, leaders are killed under load, and the network is bad.
-// node_modules/.bin/node interop/clients/broker-faults.test.ts [PART OF A NAME] [--server 3.9.2] [--server ottla]
+
 import { type Consumer, type ConsumerOptions, Kafka, partial } from '@ottla/client'
-import { askedServer, runChecks, since, version } from '../harness/checks.ts'
+import { afterAll, test } from 'vitest'
+import { askedServer, version } from '../harness/options.ts'
 import { runCommand, sleep, until } from '../harness/process.ts'
 import { type Faults, MARK } from '../harness/proxy.ts'
+import { since } from '../harness/since.ts'
 import { startBrokers } from '../harness/targets/brokers.ts'
 import { expectPartial } from './admin/stage.ts'
 
@@ -165,19 +167,18 @@ async function badNetwork(faults: Partial<Faults>): Promise<void> {
 }
 
 const classic: ConsumerOptions = { groupProtocol: 'classic', sessionTimeoutMs: 10_000 }
-await runChecks(
-  {
-    'replicas move between brokers': replicasMove,
-    'the first replica leads again': leadGoesBack,
-    'leaders are killed, classic group': () => withLoad('killed-classic', classic, killEach),
-    'leaders are killed, new group':
-      askedServer === 'ottla' ? null : since(4, () => withLoad('killed-new', { groupProtocol: 'consumer' }, killEach)),
-    'connections are cut': () => withLoad('cut', {}, () => badNetwork({ cut: 0.02 })),
-    'bytes come late': () => withLoad('late', {}, () => badNetwork({ delay: 0.2 })),
-    'bytes are changed': () => withLoad('changed', {}, () => badNetwork({ corrupt: 0.02 })),
-  },
-  async () => {
-    await steady.close()
-    await brokers.stop()
-  },
+afterAll(async () => {
+  await steady.close()
+  await brokers.stop()
+})
+
+test('replicas move between brokers', replicasMove)
+test('the first replica leads again', leadGoesBack)
+test('leaders are killed, classic group', () => withLoad('killed-classic', classic, killEach))
+test(
+  'leaders are killed, new group',
+  since(4, () => withLoad('killed-new', { groupProtocol: 'consumer' }, killEach)),
 )
+test('connections are cut', () => withLoad('cut', {}, () => badNetwork({ cut: 0.02 })))
+test('bytes come late', () => withLoad('late', {}, () => badNetwork({ delay: 0.2 })))
+test('bytes are changed', () => withLoad('changed', {}, () => badNetwork({ corrupt: 0.02 })))

@@ -1,11 +1,12 @@
 // Tests Ottla's consumers with Apache Kafka: groups with both protocols, also together with other clients.
-// node_modules/.bin/node interop/clients/consumer-groups.test.ts [PART OF A NAME] [--server 3.9.2]
-import { rmSync } from 'node:fs'
+
 import { type AssignorName, type Consumer, type ConsumerOptions, Kafka } from '@ottla/client'
-import { type Checks, runChecks, since, version } from '../harness/checks.ts'
+import { afterAll, test } from 'vitest'
 import type { Driver } from '../harness/drivers/driver.ts'
 import { clients } from '../harness/drivers/index.ts'
+import { version } from '../harness/options.ts'
 import { until } from '../harness/process.ts'
+import { since } from '../harness/since.ts'
 import { freshKafka } from '../harness/targets/kafka.ts'
 
 const PARTITIONS = 6
@@ -241,24 +242,28 @@ async function renewed(): Promise<void> {
 }
 
 const classic = (...partitionAssignors: AssignorName[]): ConsumerOptions => ({ partitionAssignors })
-const checks: Checks = {
-  'records of aborted transactions are left out': committedOnly,
-  'a share group (KIP-932)': since(4.2, shared),
-  'slow consumers of a share group keep their records (KIP-1222)': since(4.2, renewed),
-  'a group with the new protocol (KIP-848)': since(4, () => comeAndGo('new', { groupProtocol: 'consumer' })),
-  'a group with the classic protocol': () => comeAndGo('classic', { groupProtocol: 'classic' }),
-  'in a group with Java, librdkafka and KafkaJS, range': () =>
-    together('range', ['java-4.4.0', 'confluent-python', 'kafkajs'], classic('range'), 'range'),
-  'in a group with Java and librdkafka, cooperative-sticky': () =>
-    together('cooperative', ['java-4.4.0', 'confluent-python'], classic('cooperative-sticky'), 'cooperative-sticky'),
-  'in a group with KafkaJS': () => together('kafkajs', ['kafkajs'], classic('RoundRobinAssigner')),
-  'the new protocol in a group with classic members in Java': () => together('migrating', ['java-4.4.0'], {}),
-  'the broker is killed, new protocol': since(4, () => killedBroker('killed-new', 'consumer')),
-  'the broker is killed, classic protocol': () => killedBroker('killed-classic', 'classic'),
-}
 
-await runChecks(checks, async () => {
+afterAll(async () => {
   await kafka.close()
   await target.stop()
-  rmSync(target.dir, { recursive: true, force: true })
 })
+
+test('records of aborted transactions are left out', committedOnly)
+test('a share group (KIP-932)', since(4.2, shared))
+test('slow consumers of a share group keep their records (KIP-1222)', since(4.2, renewed))
+test(
+  'a group with the new protocol (KIP-848)',
+  since(4, () => comeAndGo('new', { groupProtocol: 'consumer' })),
+)
+test('a group with the classic protocol', () => comeAndGo('classic', { groupProtocol: 'classic' }))
+test('in a group with Java, librdkafka and KafkaJS, range', () =>
+  together('range', ['java-4.4.0', 'confluent-python', 'kafkajs'], classic('range'), 'range'))
+test('in a group with Java and librdkafka, cooperative-sticky', () =>
+  together('cooperative', ['java-4.4.0', 'confluent-python'], classic('cooperative-sticky'), 'cooperative-sticky'))
+test('in a group with KafkaJS', () => together('kafkajs', ['kafkajs'], classic('RoundRobinAssigner')))
+test('the new protocol in a group with classic members in Java', () => together('migrating', ['java-4.4.0'], {}))
+test(
+  'the broker is killed, new protocol',
+  since(4, () => killedBroker('killed-new', 'consumer')),
+)
+test('the broker is killed, classic protocol', () => killedBroker('killed-classic', 'classic'))

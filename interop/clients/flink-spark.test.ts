@@ -1,11 +1,9 @@
 // Flink's exactly-once sink and Spark's source, against Apache Kafka first, and then against Ottla.
-//
-//   node interop/harness/install.mjs flink spark && node interop/clients/flink-spark.test.ts [Flink|Spark] [--server ottla]
 import assert from 'node:assert/strict'
-import { existsSync, mkdtempSync } from 'node:fs'
+import { mkdtempSync } from 'node:fs'
 import { join } from 'node:path'
 import { isDeepStrictEqual } from 'node:util'
-import { checkBothServers } from '../harness/both-servers.ts'
+import { testBothServers } from '../harness/both-servers.ts'
 import { classes, jars } from '../harness/cache.ts'
 import type { Driver } from '../harness/drivers/driver.ts'
 import { clients } from '../harness/drivers/index.ts'
@@ -24,7 +22,7 @@ const JAVA = [
   '--add-opens=java.base/java.nio=ALL-UNNAMED',
 ]
 
-/** Runs a program of `clients/java` to its end, and returns the lines that it printed. */
+/** Runs a program of `harness/java` to its end, and returns the lines that it printed. */
 async function runJava(
   set: string,
   program: string,
@@ -32,8 +30,6 @@ async function runJava(
   topic: string,
   ...more: string[]
 ): Promise<string[]> {
-  if (!existsSync(classes(set)))
-    throw new Error(`${program} is missing: run \`node interop/harness/install.mjs ${set}\``)
   const args = [program, target.bootstrap, topic, mkdtempSync(join(target.dir, set)), ...more]
   const done = await runCommand('java', [...JAVA, '-cp', `${classes(set)}:${jars(set)}`, ...args], {
     timeoutMs: LIMIT_MS,
@@ -123,7 +119,7 @@ function withDriver(check: (target: Target, driver: Driver) => Promise<void>): (
   }
 }
 
-await checkBothServers(
+testBothServers(
   {
     'Flink writes each number once, with new transactional ids': withDriver((...both) =>
       flink(...both, 'INCREMENTING'),

@@ -1,10 +1,9 @@
 // The integration tests of franz-go for transactions, KIP-848 and share groups, unchanged. They run against Apache Kafka first, and then against Ottla.
-//
-//   node interop/harness/install.mjs franz-go && node interop/clients/franz-go.test.ts [PART OF A NAME] [--server ottla]
-import { existsSync } from 'node:fs'
+
 import { join } from 'node:path'
-import { checkBothServers } from '../harness/both-servers.ts'
+import { testBothServers } from '../harness/both-servers.ts'
 import { cacheDir } from '../harness/cache.ts'
+import { sized } from '../harness/options.ts'
 import { runCommand } from '../harness/process.ts'
 import type { Target } from '../harness/targets/target.ts'
 
@@ -22,12 +21,10 @@ const TESTS = [
 ]
 /** The tests expect the limit that franz-go's own CI sets. */
 const SETTINGS = { 'group.share.delivery.count.limit': '10' }
-const RECORDS = process.env['KGO_TEST_RECORDS'] ?? '25000'
+const RECORDS = sized('25000', '500000')
 const LIMIT_MS = 600_000
 
 const program = join(cacheDir, 'go', 'kgo.test')
-if (!existsSync(program))
-  throw new Error('the tests of franz-go are missing: run `node interop/harness/install.mjs franz-go`')
 
 async function runTest(name: string, { bootstrap }: Target): Promise<void> {
   const { code, stdout, stderr } = await runCommand(program, ['-test.v', `-test.run=^(${name})$`], {
@@ -42,4 +39,4 @@ async function runTest(name: string, { bootstrap }: Target): Promise<void> {
   throw new Error(`ended with ${code}\n${lines.slice(-60).join('\n')}\n${stderr.slice(-2000)}`)
 }
 
-await checkBothServers(Object.fromEntries(TESTS.map((name) => [name, (target) => runTest(name, target)])), SETTINGS)
+testBothServers(Object.fromEntries(TESTS.map((name) => [name, (target) => runTest(name, target)])), SETTINGS)

@@ -1,15 +1,16 @@
-// Runs KafkaJS's own tests with `ottla/kafkajs` instead of KafkaJS, or with KafkaJS itself, on Apache Kafka 3.9.2. Needs a checkout of
+// Runs KafkaJS's own tests with `ottla/kafkajs` instead of KafkaJS, on Apache Kafka 3.9.2. Needs a checkout of
 // github.com/tulios/kafkajs whose packages are installed. The checkout is not changed.
-// node_modules/.bin/node interop/clients/kafkajs-suite.test.ts PATH_OF_CHECKOUT [FILES...] [--kafkajs] [--out RESULTS.json]
+
 import { spawnSync } from 'node:child_process'
-import { cpSync, mkdtempSync, readdirSync, readFileSync, renameSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
+import { cpSync, mkdtempSync, readdirSync, readFileSync, renameSync, symlinkSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { parseArgs } from 'node:util'
 import { build } from 'esbuild'
+import { expect, test } from 'vitest'
 import { NOT_BUNDLED } from '../../tools/build/command.mjs'
 import { rootDir } from '../harness/cache.ts'
 import { securedKafka } from '../harness/targets/secured.ts'
+import { kafkaJsPassed } from '../protocol/known-differences.ts'
 
 /** The folders and files with tests of the public functions. */
 const PUBLIC = [
@@ -32,8 +33,6 @@ const TEST_LIMIT_MS = 20_000
 
 interface Results {
   readonly testResults: readonly {
-    readonly name: string
-    readonly message: string
     readonly assertionResults: readonly {
       readonly fullName: string
       readonly status: 'passed' | 'failed' | 'pending'
@@ -42,12 +41,7 @@ interface Results {
   }[]
 }
 
-const { values, positionals } = parseArgs({
-  options: { kafkajs: { type: 'boolean', default: false }, out: { type: 'string' } },
-  allowPositionals: true,
-})
-const [checkout, ...files] = positionals
-if (checkout === undefined) throw new Error('give the path of a KafkaJS checkout')
+const checkout = process.env['KAFKAJS_CHECKOUT']
 
 /**
  * These replace files of KafkaJS. Its tests call the functions in them with a `Cluster`, which has the options of `new Kafka()`. Some tests then use this
@@ -157,7 +151,6 @@ function limitTests(dir: string): void {
 }
 
 function chosen(dir: string): string[] {
-  if (files.length > 0) return files
   const names = readdirSync(join(dir, 'src'), { recursive: true, encoding: 'utf8' }).map((name) => `src/${name}`)
   const isPublic = (name: string): boolean => PUBLIC.some((start) => name.startsWith(start))
   return names.filter(
@@ -165,20 +158,21 @@ function chosen(dir: string): string[] {
   )
 }
 
-const secured = await securedKafka('3.9.2', {
-  settings: {
-    'listener.security.protocol.map': 'CONTROLLER:PLAINTEXT,PLAINTEXT:PLAINTEXT,SASL:SASL_SSL,TLS:SSL',
-    'listener.name.sasl.plain.sasl.jaas.config':
-      'org.apache.kafka.common.security.plain.PlainLoginModule required user_test="testtest";',
-    'super.users': 'User:ANONYMOUS;User:test',
-    'num.partitions': '2',
-    'group.initial.rebalance.delay.ms': '0',
-  },
-  scram: [256, 512].map((bits) => `SCRAM-SHA-${bits}=[name=testscram,password=testtestscram=${bits}]`),
-})
-const dir = mkdtempSync(join(tmpdir(), 'interop-kafkajs-'))
-const report = join(dir, 'report.json')
-try {
+test("KafkaJS's own tests pass, except for the known differences", { timeout: 2 * LIMIT_MS }, async ({ skip }) => {
+  if (checkout === undefined) return skip('KAFKAJS_CHECKOUT does not name a checkout of KafkaJS')
+  const secured = await securedKafka('3.9.2', {
+    settings: {
+      'listener.security.protocol.map': 'CONTROLLER:PLAINTEXT,PLAINTEXT:PLAINTEXT,SASL:SASL_SSL,TLS:SSL',
+      'listener.name.sasl.plain.sasl.jaas.config':
+        'org.apache.kafka.common.security.plain.PlainLoginModule required user_test="testtest";',
+      'super.users': 'User:ANONYMOUS;User:test',
+      'num.partitions': '2',
+      'group.initial.rebalance.delay.ms': '0',
+    },
+    scram: [256, 512].map((bits) => `SCRAM-SHA-${bits}=[name=testscram,password=testtestscram=${bits}]`),
+  })
+  const dir = mkdtempSync(join(tmpdir(), 'interop-kafkajs-'))
+  const report = join(dir, 'report.json')
   cpSync(checkout, dir, { recursive: true, filter: (name) => !/\/(node_modules|\.git|website)$/.test(name) })
   symlinkSync(join(checkout, 'node_modules'), join(dir, 'node_modules'))
   const [plain, tls, sasl] = [secured.plain, secured.tls, secured.sasl].map((address) => address.split(':')[1]!)
@@ -195,12 +189,12 @@ try {
   }
   usePorts(dir, ports)
   limitTests(dir)
-  if (!values.kafkajs) await useDropIn(dir)
+  await useDropIn(dir)
   const jest = [
     'node_modules/jest/bin/jest.js',
     // Its Babel does not know newer syntax.
     '--transformIgnorePatterns=/drop-in\\.js$',
-    ...(values.kafkajs ? [] : [`--env=${join(dir, 'environment.js')}`]),
+    `--env=${join(dir, 'environment.js')}`,
     '--ci',
     '--verbose',
     '--forceExit',
@@ -215,27 +209,12 @@ try {
     stdio: ['ignore', 'ignore', 'inherit'],
     timeout: LIMIT_MS,
   })
-  const results = JSON.parse(readFileSync(report, 'utf8')) as Results
-  if (values.out !== undefined) writeFileSync(values.out, JSON.stringify(results, null, 1))
-  print(results)
-} finally {
-  await secured.target.kill()
-  for (const made of [dir, secured.target.dir]) rmSync(made, { recursive: true, force: true })
-}
-
-function print({ testResults }: Results): void {
-  let passed = 0
-  let failed = 0
-  for (const { name, message, assertionResults } of testResults) {
-    console.log(name.slice(dir.length + 1))
-    if (assertionResults.length === 0) console.log(message)
-    for (const { fullName, status, failureMessages } of assertionResults) {
-      if (status === 'passed') passed++
-      if (status !== 'failed') continue
-      failed++
-      console.log(`FAIL   ${fullName}\n       ${failureMessages[0]?.split('\n').slice(0, 12).join('\n       ')}`)
-    }
-  }
-  console.log(`${passed} passed, ${failed} failed`)
-  process.exitCode = failed === 0 && passed > 0 ? 0 : 1
-}
+  const { testResults } = JSON.parse(readFileSync(report, 'utf8')) as Results
+  const all = testResults.flatMap(({ assertionResults }) => assertionResults)
+  const failures = all
+    .filter(({ status }) => status === 'failed')
+    .map(({ fullName, failureMessages }) => `${fullName}: ${failureMessages[0]?.split('\n')[0]}`)
+  expect(all.filter(({ status }) => status === 'passed').length, failures.join('\n')).toBeGreaterThanOrEqual(
+    kafkaJsPassed,
+  )
+})

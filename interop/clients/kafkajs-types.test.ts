@@ -1,9 +1,10 @@
 // Checks that the types of ottla/kafkajs are the same as in KafkaJS 2.2.4. It writes a program that assigns every exported type and value of
 // one library to the other, in both directions, and compiles it.
-// node_modules/.bin/node interop/clients/kafkajs-types.ts
-import { mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
+
+import { mkdirSync, mkdtempSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { expect, test } from 'vitest'
 import { npmModules, rootDir } from '../harness/cache.ts'
 import { runCommand } from '../harness/process.ts'
 
@@ -31,8 +32,8 @@ function checks(declarations: string): { name: string; code: string }[] {
   return [...types, ...values]
 }
 
-const dir = mkdtempSync(join(tmpdir(), 'interop-types-'))
-try {
+test('only the known types differ', async () => {
+  const dir = mkdtempSync(join(tmpdir(), 'interop-types-'))
   const all = checks(readFileSync(join(npmModules, 'kafkajs', 'types', 'index.d.ts'), 'utf8'))
   const ours = join(rootDir, 'packages', 'clients', 'client', 'src', 'kafkajs.ts')
   const lines = all.map(({ name, code }) => `export const of${name} = ${code}`)
@@ -58,17 +59,9 @@ try {
   symlinkSync(join(npmModules, 'kafkajs'), join(dir, 'node_modules', 'kafkajs'))
   symlinkSync(join(rootDir, 'node_modules', '@types'), join(dir, 'node_modules', '@types'))
   const { stdout } = await runCommand(join(rootDir, 'node_modules', '.bin', 'tsc'), ['-p', dir, '--pretty', 'false'])
-  const differing = new Set<string>()
-  for (const [text, line] of stdout.matchAll(/check\.ts\((\d+),.*/g)) {
-    const name = all[Number(line) - head.length - 1]?.name ?? 'the imports'
-    if (!differing.has(name) && KNOWN[name] === undefined) console.log(`FAIL   ${name}: ${text}`)
-    differing.add(name)
-  }
-  const unexpected = [...differing].filter((name) => KNOWN[name] === undefined)
-  const outdated = Object.keys(KNOWN).filter((name) => !differing.has(name))
-  for (const name of outdated) console.log(`FAIL   ${name} is no longer different: remove it from the list`)
-  if (unexpected.length + outdated.length > 0) process.exitCode = 1
-  console.log(`${all.length - differing.size} of ${all.length} types and values are the same, ${differing.size} differ`)
-} finally {
-  rmSync(dir, { recursive: true, force: true })
-}
+  const differing = Array.from(
+    stdout.matchAll(/check\.ts\((\d+),/g),
+    ([, line]) => all[Number(line) - head.length - 1]?.name ?? 'the imports',
+  )
+  expect(new Set(differing), stdout).toEqual(new Set(Object.keys(KNOWN)))
+})

@@ -1,9 +1,5 @@
-// Apache Kafka's share consumers, with Apache Kafka 4.4.0 and then with Ottla: the Java client takes some records and rejects a few, which go to the dead letter
-// queue. The server is killed, and the console consumer gets exactly the rest. node_modules/.bin/node interop/clients/share-groups.test.ts [PART OF A NAME]
-import { rmSync } from 'node:fs'
-import { isDeepStrictEqual } from 'node:util'
 import { Kafka } from '@ottla/client'
-import { runChecks } from '../harness/checks.ts'
+import { afterAll, expect, test } from 'vitest'
 import { Estate } from '../harness/drivers/estate.ts'
 import { until } from '../harness/process.ts'
 import { freshKafka } from '../harness/targets/kafka.ts'
@@ -43,8 +39,8 @@ async function sharesRecords(start: () => Promise<Target>): Promise<void> {
     await producer.close()
 
     const taken = await estate.share({ group: GROUP, topic: TOPIC, count: TAKEN })
-    expect('the Java client gets the first records', taken, numbers(0, TAKEN))
-    expect('the dead letter queue gets the rejected records', await deadLetters(kafka), REJECTED)
+    expect(taken, 'the Java client gets the first records').toEqual(numbers(0, TAKEN))
+    expect(await deadLetters(kafka), 'the dead letter queue gets the rejected records').toEqual(REJECTED)
     await target.crash()
     const rest = RECORDS - TAKEN
     const args = ['--bootstrap-server', target.bootstrap, '--topic', TOPIC, '--group', GROUP]
@@ -57,12 +53,11 @@ async function sharesRecords(start: () => Promise<Target>): Promise<void> {
     ])
     if (code !== 0) throw new Error(`the console consumer failed: ${stderr}`)
     const read = stdout.trim().split('\n').map(Number)
-    expect('the console consumer gets the others', read, numbers(TAKEN, rest))
+    expect(read, 'the console consumer gets the others').toEqual(numbers(TAKEN, rest))
   } finally {
     await estate.kill()
     await kafka.close()
     await target.kill()
-    rmSync(target.dir, { recursive: true, force: true })
   }
 }
 
@@ -93,11 +88,7 @@ function numbers(from: number, count: number): number[] {
   return Array.from({ length: count }, (_, i) => from + i)
 }
 
-function expect(what: string, got: readonly number[], wanted: readonly number[]): void {
-  if (!isDeepStrictEqual(got, wanted)) throw new Error(`${what}: ${got.join(' ')} instead of ${wanted.join(' ')}`)
-}
+afterAll(async () => await tools.close())
 
-await runChecks(
-  { 'Apache Kafka': () => sharesRecords(freshKafka), Ottla: () => sharesRecords(freshDev) },
-  async () => await tools.close(),
-)
+test('Apache Kafka', () => sharesRecords(freshKafka))
+test('Ottla', () => sharesRecords(freshDev))

@@ -1,10 +1,11 @@
 // Clients that use a cluster while a test does harm to it. librdkafka and Kafka's Java client write with idempotence, and read as one consumer
 // group. Ottla's client sends one record after the other and measures how long it has to wait.
+
 import { Kafka, type Producer } from '@ottla/client'
+import { expect } from 'vitest'
 import type { Driver } from '../harness/drivers/driver.ts'
 import { clients } from '../harness/drivers/index.ts'
 import { sleep, until } from '../harness/process.ts'
-import { firstOf, type Tally } from '../harness/tally.ts'
 
 const TOPIC = 'orders'
 const GROUP = 'billing'
@@ -155,13 +156,13 @@ export class ClusterLoad {
     return Math.round(Math.max(...times.slice(1).map((time, at) => time - times[at]!)))
   }
 
-  /** The errors of all sends since the last call, in short. null if there were none. */
-  failedSends(): string | null {
-    return firstOf([...this.#others, this.#probe].flatMap(({ errors }) => errors.splice(0)))
+  /** The errors of all sends since the last call. */
+  failedSends(): string[] {
+    return [...this.#others, this.#probe].flatMap(({ errors }) => errors.splice(0))
   }
 
   /** Ends the writing, and compares the topic with everything that was acknowledged and read. */
-  async end(tally: Tally): Promise<void> {
+  async end(): Promise<void> {
     await Promise.all([this.#probe.end(), ...this.#others.map((other) => other.endWriting())])
     const values = await this.#readAll()
     const counts = new Map<string, number>()
@@ -169,9 +170,9 @@ export class ClusterLoad {
     const acknowledged = [...this.#others, this.#probe].flatMap((one) => one.acknowledged)
     const lost = acknowledged.filter((value) => !counts.has(value))
     const doubled = [...counts].filter(([, count]) => count > 1).map(([value]) => value)
-    tally.result(`none of ${acknowledged.length} acknowledged records is lost`, firstOf(lost))
-    tally.result('no record is there twice', firstOf(doubled))
-    tally.result(`the consumer group has read all ${counts.size} records`, await this.#unread(counts))
+    expect.soft(lost, `none of ${acknowledged.length} acknowledged records is lost`).toHaveLength(0)
+    expect.soft(doubled, 'no record is there twice').toHaveLength(0)
+    expect.soft(await this.#unread(counts), `the consumer group has read all ${counts.size} records`).toHaveLength(0)
     await Promise.all(this.#others.map((other) => other.close()))
     await this.#kafka.close()
   }
@@ -185,8 +186,8 @@ export class ClusterLoad {
     return values
   }
 
-  /** Waits until the group has read everything. Returns the records that it did not read, in short. */
-  async #unread(records: ReadonlyMap<string, number>): Promise<string | null> {
+  /** Waits until the group has read everything. Returns the records that it did not read. */
+  async #unread(records: ReadonlyMap<string, number>): Promise<string[]> {
     let missing: string[] = []
     const reading = until('the group has read everything', LIMIT_MS, async () => {
       const seen = new Set((await Promise.all(this.#others.map((other) => other.seen()))).flat())
@@ -194,6 +195,6 @@ export class ClusterLoad {
       return missing.length === 0 ? true : undefined
     })
     await reading.catch(() => {})
-    return firstOf(missing)
+    return missing
   }
 }

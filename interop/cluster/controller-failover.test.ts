@@ -1,24 +1,21 @@
 // Tests a cluster of Ottla with three controllers and a broker, each in its own process. While topics are created, the active controller is
 // killed many times. No acknowledged topic may be lost. Then Apache Kafka's `kafka-metadata-quorum` describes the quorum, adds a fourth
 // controller and removes it.
+
 import { mkdtempSync, readdirSync, readFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { parseArgs } from 'node:util'
+import { afterAll, expect, test } from 'vitest'
 import { freePort } from '../../tools/free-port.mjs'
+import { sized } from '../harness/options.ts'
 import { sleep, until } from '../harness/process.ts'
-import { Tally } from '../harness/tally.ts'
 import { CLUSTER_ID, Controllers, LIMIT_MS, Member } from '../harness/targets/members.ts'
 import { type Done, METADATA_SHELL, QUORUM, Tools } from '../harness/tools.ts'
 import { dump } from '../storage/directories/handover.ts'
 import { compareFormats } from './formats.ts'
 import { TopicLoad } from './topic-load.ts'
 
-const { values: options } = parseArgs({
-  options: { kills: { type: 'string', default: '20' }, tools: { type: 'boolean', default: true } },
-  allowNegative: true,
-})
-const KILLS = Number(options.kills)
+const KILLS = sized(5, 20)
 const SHELL_LIMIT_MS = 10_000
 const BROKER = 4
 const JOINING = 5
@@ -26,7 +23,6 @@ const JOINING = 5
 const OFTEN_SNAPSHOTS = ['metadata.log.max.record.bytes.between.snapshots=10000']
 
 const dir = mkdtempSync(join(tmpdir(), 'interop-cluster-'))
-const tally = new Tally()
 
 /** The whole output of a tool. */
 function printed({ stdout, stderr }: Done): string {
@@ -48,32 +44,39 @@ const broker = new Member({ dir, id: BROKER, port: await freePort(), role: 'brok
 await broker.format()
 for (const member of [...members, broker]) member.start()
 
-const load = await TopicLoad.begin(broker)
-const tookMs: number[] = []
-for (let round = 1; round <= KILLS; round++) {
-  await controllers.allFollow()
-  const { member, described } = await controllers.leader()
-  await member.kill()
-  const killedAt = performance.now()
-  const next = await controllers.leaderAfter(described.leaderEpoch)
-  tookMs.push(Math.round(performance.now() - killedAt))
-  console.log(`      kill ${round}: node ${member.id}, then node ${next.member.id} after ${tookMs.at(-1)} ms`)
-  member.start()
-}
-await controllers.allFollow()
-const shown = await load.end(tally, KILLS)
-const sorted = tookMs.toSorted((a, b) => a - b)
-console.log(
-  `      from kill to next active controller: median ${sorted[sorted.length >> 1]} ms, worst ${sorted.at(-1)} ms`,
-)
-
 const tools = new Tools()
 const joining = new Member({ dir, id: JOINING, port: await freePort(), role: 'controller', settings })
-if (options.tools) {
-  tally.result(
-    'ottla storage format writes the same files as kafka-storage format',
-    await compareFormats(dir, controllers),
+/** The topics of the cluster after the kills. */
+let shown: ReadonlySet<string> = new Set()
+
+afterAll(() => tools.close())
+
+test(`no acknowledged topic is lost in ${KILLS} kills`, async () => {
+  const load = await TopicLoad.begin(broker)
+  const tookMs: number[] = []
+  for (let round = 1; round <= KILLS; round++) {
+    await controllers.allFollow()
+    const { member, described } = await controllers.leader()
+    await member.kill()
+    const killedAt = performance.now()
+    const next = await controllers.leaderAfter(described.leaderEpoch)
+    tookMs.push(Math.round(performance.now() - killedAt))
+    console.log(`      kill ${round}: node ${member.id}, then node ${next.member.id} after ${tookMs.at(-1)} ms`)
+    member.start()
+  }
+  await controllers.allFollow()
+  shown = await load.end(KILLS)
+  const sorted = tookMs.toSorted((a, b) => a - b)
+  console.log(
+    `      from kill to next active controller: median ${sorted[sorted.length >> 1]} ms, worst ${sorted.at(-1)} ms`,
   )
+})
+
+test('ottla storage format writes the same files as kafka-storage format', async () => {
+  expect(await compareFormats(dir, controllers)).toBeNull()
+})
+
+test('kafka-metadata-quorum describes the quorum, adds a controller and removes it', async () => {
   const onBroker = ['--bootstrap-server', broker.address]
   const status = await tools.run(QUORUM, [...onBroker, 'describe', '--status'])
   const wanted = [
@@ -82,11 +85,7 @@ if (options.tools) {
     'CurrentVoters: +.*"id": 3',
     'CurrentObservers: +.*"id": 4',
   ]
-  const missing = wanted.filter((pattern) => !new RegExp(pattern).test(status.stdout))
-  tally.result(
-    'kafka-metadata-quorum describes the quorum',
-    missing.length === 0 ? null : `${missing.join(', ')} in ${printed(status)}`,
-  )
+  for (const pattern of wanted) expect.soft(status.stdout, printed(status)).toMatch(new RegExp(pattern))
 
   await joining.format('--no-initial-controllers')
   joining.start()
@@ -104,16 +103,16 @@ if (options.tools) {
     () => joining.child!.output(),
   )
   const added = await tools.run(QUORUM, [...onBroker, '--command-config', joining.properties, 'add-controller'])
-  tally.result('it adds a controller', (await votersNow()).includes(JOINING) ? null : printed(added))
+  expect(await votersNow(), printed(added)).toContain(JOINING)
   const directoryId = /directory\.id=(\S+)/.exec(readFileSync(join(joining.logDir, 'meta.properties'), 'utf8'))![1]!
   const which = ['--controller-id', String(JOINING), '--controller-directory-id', directoryId]
   const removed = await tools.run(QUORUM, [...onBroker, 'remove-controller', ...which])
-  tally.result('it removes the controller', (await votersNow()).includes(JOINING) ? printed(removed) : null)
-}
+  expect(await votersNow(), printed(removed)).not.toContain(JOINING)
+})
 
-for (const member of [broker, joining, ...members]) await member.stop()
-controllers.compareLogs(tally)
-if (options.tools) {
+test('the metadata logs are equal, and the tools of Apache Kafka read them', async () => {
+  for (const member of [broker, joining, ...members]) await member.stop()
+  expect(controllers.haveEqualLogs(), 'the logs are equal').toBe(true)
   const newest = newestSnapshot(members[0]!)
   // The tool does not wait until it has loaded the whole snapshot. Each run in the same JVM loads it faster. In rare cases the tool
   // never ends, because it misses the moment when the snapshot is loaded.
@@ -134,10 +133,9 @@ if (options.tools) {
     },
     () => last,
   )
-  const isRight = found.every((name) => shown.has(name))
-  tally.result(`kafka-metadata-shell finds ${found.length} topics in a snapshot`, isRight ? null : last)
-  const wrong = await dump(members[0]!.logDir).then(() => null, String)
-  tally.result('kafka-dump-log reads the metadata log and its snapshots', wrong)
-}
-await tools.close()
-tally.exit(dir)
+  expect(
+    found.filter((name) => !shown.has(name)),
+    'unknown topics in the snapshot',
+  ).toEqual([])
+  await dump(members[0]!.logDir)
+})

@@ -1,36 +1,41 @@
 // Tests when the active controller fences a broker. It must not fence a broker that is only slow or hard to reach. It must fence a broker that was
 // killed, long before its session ends: the session timeout is an hour. Each of the three nodes of Ottla has a network of its own.
-// node_modules/.bin/node interop/cluster/dead-broker.test.ts [--kills 5]
+
 import { mkdtempSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { parseArgs } from 'node:util'
-import { Kafka } from '@ottla/client'
-import { addRule, cannotMakeNetworks, enterOwnNetwork, heal, makePlaces } from '../harness/own-network.ts'
+import { type Admin, Kafka } from '@ottla/client'
+import { afterAll, beforeAll, beforeEach, expect, test } from 'vitest'
+import { sized } from '../harness/options.ts'
+import { addRule, cannotMakeNetworks, heal, makePlaces } from '../harness/own-network.ts'
 import { sleep, until } from '../harness/process.ts'
-import { firstOf, Tally } from '../harness/tally.ts'
 import { type LocalNode, localNodes } from '../harness/targets/local-nodes.ts'
 
-const { values: options } = parseArgs({ options: { kills: { type: 'string', default: '5' } } })
 /** A limit for a program that hangs, many times longer than the work takes. */
 const LIMIT_MS = 60_000
 const TOPIC = 'orders'
 const IDS = [1, 2, 3]
 
 const reason = cannotMakeNetworks()
-if (reason !== null) {
-  console.log(`skip  dead and slow brokers: ${reason}`)
-  console.log('0 passed, 0 failed')
-  process.exit()
-}
-enterOwnNetwork()
+beforeEach(({ skip }) => skip(reason !== null, reason ?? ''))
 
-const tally = new Tally()
-const dir = mkdtempSync(join(tmpdir(), 'interop-dead-broker-'))
-const places = makePlaces(IDS.length)
-const nodes = await localNodes(dir, { places, settings: { 'broker.session.timeout.ms': '3600000' } })
-const kafka = new Kafka({ brokers: nodes.map(({ address }) => address), logger: 'error' })
-const admin = kafka.admin()
+let nodes: LocalNode[] = []
+let kafka: Kafka | undefined
+let admin: Admin
+
+beforeAll(async () => {
+  if (reason !== null) return
+  const dir = mkdtempSync(join(tmpdir(), 'interop-dead-broker-'))
+  nodes = await localNodes(dir, {
+    places: makePlaces(IDS.length),
+    settings: { 'broker.session.timeout.ms': '3600000' },
+  })
+  await Promise.all(nodes.map((node) => node.start()))
+  kafka = new Kafka({ brokers: nodes.map(({ address }) => address), logger: 'error' })
+  admin = kafka.admin()
+  await admin.topics.create({ name: TOPIC, assignments: [IDS] })
+})
+afterAll(() => kafka?.close())
 
 async function filtered(node: LocalNode, chain: 'input' | 'output', rule: string, ms: number): Promise<void> {
   addRule(node.place, chain, rule)
@@ -79,37 +84,24 @@ async function makeLeader(): Promise<LocalNode> {
   return node
 }
 
-try {
-  await Promise.all(nodes.map((node) => node.start()))
-  await admin.topics.create({ name: TOPIC, assignments: [IDS] })
-  for (const [what, suffer] of Object.entries(ALIVE)) {
+for (const [what, suffer] of Object.entries(ALIVE)) {
+  test(`a broker that ${what} is not fenced`, async () => {
     const node = await makeLeader()
     await suffer(node)
     await sleep(1000)
-    const now = await leader()
-    tally.result(`a broker that ${what} is not fenced`, now === node.id ? null : `broker ${now} leads`)
-  }
+    expect(await leader()).toBe(node.id)
+  })
+}
+
+test('a broker that was killed is fenced before its session ends', async () => {
   // The faults have left connections that are open on one side only. After this time the controller ignores them.
   await sleep(10_000)
-  const tookMs: number[] = []
-  const wrong: string[] = []
-  for (let kill = 0; kill < Number(options.kills); kill++) {
+  for (let kill = 0; kill < sized(2, 5); kill++) {
     const node = await makeLeader()
     const from = performance.now()
     await node.kill()
-    try {
-      while ((await leader()) === node.id && performance.now() - from < LIMIT_MS) await sleep(10)
-      tookMs.push(Math.round(performance.now() - from))
-      if (tookMs.at(-1)! >= LIMIT_MS) wrong.push(`broker ${node.id} still leads`)
-    } finally {
-      await node.start()
-    }
+    await expect.poll(leader, { interval: 10, timeout: LIMIT_MS }).not.toBe(node.id)
+    console.log(`      from kill to the next leader: ${Math.round(performance.now() - from)} ms`)
+    await node.start()
   }
-  console.log(`      from kill to the next leader: ${tookMs.join(', ')} ms`)
-  tally.result('a broker that was killed is fenced before its session ends', firstOf(wrong))
-} catch (error) {
-  tally.result('the program runs to its end', (error as Error).stack ?? String(error))
-}
-await kafka.close()
-for (const node of nodes) await node.kill()
-tally.exit(dir)
+})

@@ -1,21 +1,20 @@
 // Three nodes of Ottla as processes. Leaders are killed again and again while clients write and read. Nothing that was acknowledged may be lost
 // or doubled. Then the nodes restart one after the other. No send may fail at any time.
+
 import { mkdtempSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { parseArgs } from 'node:util'
-import { Tally } from '../harness/tally.ts'
+import { expect, test } from 'vitest'
+import { sized } from '../harness/options.ts'
 import { localNodes } from '../harness/targets/local-nodes.ts'
 import { ClusterLoad } from './cluster-load.ts'
 import { TransactionLoad } from './transaction-load.ts'
 
-const { values: options } = parseArgs({ options: { kills: { type: 'string', default: '20' } } })
-const KILLS = Number(options.kills)
+const KILLS = sized(2, 20)
 
-const tally = new Tally()
 const dir = mkdtempSync(join(tmpdir(), 'interop-failover-'))
 const nodes = await localNodes(dir)
-try {
+test(`no record is lost or doubled in ${KILLS} kills and a rolling restart`, async () => {
   await Promise.all(nodes.map((node) => node.start()))
   const bootstrap = nodes.map(({ address }) => address).join()
   const load = await ClusterLoad.begin(bootstrap, nodes.length)
@@ -35,7 +34,7 @@ try {
   pausesMs.sort((a, b) => a - b)
   const median = pausesMs[pausesMs.length >> 1]
   console.log(`      from kill to next acknowledged write: median ${median} ms, worst ${pausesMs.at(-1)} ms`)
-  tally.result(`no send failed while ${KILLS} leaders were killed`, load.failedSends())
+  expect.soft(load.failedSends(), `no send failed while ${KILLS} leaders were killed`).toHaveLength(0)
 
   await load.healthy()
   const restartsFrom = performance.now()
@@ -45,11 +44,7 @@ try {
     await load.healthy()
   }
   console.log(`      longest time without an acknowledged write: ${load.pauseSince(restartsFrom)} ms`)
-  tally.result('no send failed while each node was restarted', load.failedSends())
-  await transactions.end(tally)
-  await load.end(tally)
-} catch (error) {
-  tally.result('the program runs to its end', (error as Error).stack ?? String(error))
-}
-for (const node of nodes) await node.kill()
-tally.exit(dir)
+  expect.soft(load.failedSends(), 'no send failed while each node was restarted').toHaveLength(0)
+  await transactions.end()
+  await load.end()
+})

@@ -1,16 +1,15 @@
 // Three nodes of Ottla, each with a network of its own. The network of a leader is cut in one direction, in both, or becomes slow, while clients
 // write and read. Then the network works again, and the cluster must heal by itself. Nothing that was acknowledged may be lost or doubled.
+
 import { mkdtempSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { parseArgs } from 'node:util'
-import { addRule, cannotMakeNetworks, enterOwnNetwork, heal, makePlaces } from '../harness/own-network.ts'
+import { expect, test } from 'vitest'
+import { sized } from '../harness/options.ts'
+import { addRule, cannotMakeNetworks, heal, makePlaces } from '../harness/own-network.ts'
 import { sleep } from '../harness/process.ts'
-import { Tally } from '../harness/tally.ts'
 import { type LocalNode, localNodes, type Place } from '../harness/targets/local-nodes.ts'
 import { ClusterLoad } from './cluster-load.ts'
-
-const { values: options } = parseArgs({ options: { only: { type: 'string', multiple: true } } })
 
 /** A fault stays for at least this long. Kafka's controller gives up a silent broker after 9 s. */
 const FAULT_MS = 12_000
@@ -32,27 +31,14 @@ const FAULTS: Readonly<Record<string, (leader: Place, others: readonly Place[]) 
   },
 }
 
-const reason = cannotMakeNetworks()
-if (reason !== null) {
-  console.log(`skip  cut networks: ${reason}`)
-  console.log('0 passed, 0 failed')
-  process.exit()
-}
-enterOwnNetwork()
-
-const tally = new Tally()
-const dir = mkdtempSync(join(tmpdir(), 'interop-partitions-'))
-const places = makePlaces(3)
-const nodes = await localNodes(dir, { places })
-
-async function suffer(load: ClusterLoad, what: string): Promise<void> {
+async function suffer(nodes: readonly LocalNode[], load: ClusterLoad, what: string): Promise<void> {
   await load.healthy()
   const leader = await load.leader()
   const { place }: LocalNode = nodes.find(({ id }) => id === leader)!
   const from = performance.now()
   FAULTS[what]!(
     place,
-    places.filter((other) => other !== place),
+    nodes.map((node) => node.place).filter((other) => other !== place),
   )
   await Promise.all([load.acknowledges(), sleep(FAULT_MS)])
   const pauseMs = load.pauseSince(from)
@@ -61,16 +47,15 @@ async function suffer(load: ClusterLoad, what: string): Promise<void> {
   await load.healthy()
   const healedMs = Math.round(performance.now() - healedAt)
   console.log(`      the leader ${what}: writes went on after ${pauseMs} ms, healthy ${healedMs} ms after the repair`)
-  tally.result(`no send failed while the leader ${what}`, load.failedSends())
+  expect.soft(load.failedSends(), `no send failed while the leader ${what}`).toHaveLength(0)
 }
 
-try {
+test('the cluster heals, and no record is lost or doubled', async ({ skip }) => {
+  const reason = cannotMakeNetworks()
+  if (reason !== null) skip(reason)
+  const nodes = await localNodes(mkdtempSync(join(tmpdir(), 'interop-network-')), { places: makePlaces(3) })
   await Promise.all(nodes.map((node) => node.start()))
   const load = await ClusterLoad.begin(nodes.map(({ address }) => address).join(), nodes.length)
-  for (const what of options.only ?? Object.keys(FAULTS)) await suffer(load, what)
-  await load.end(tally)
-} catch (error) {
-  tally.result('the program runs to its end', (error as Error).stack ?? String(error))
-}
-for (const node of nodes) await node.kill()
-tally.exit(dir)
+  for (const what of Object.keys(FAULTS).slice(0, sized(1, Infinity))) await suffer(nodes, load, what)
+  await load.end()
+})

@@ -1,14 +1,13 @@
 // Kafka's tools put replicas into chosen log directories, brokers and racks, and remove a broker. Each step runs with three brokers of Apache
 // Kafka and with three of Ottla, and must lead to the same result. Each broker has two log directories.
-// node_modules/.bin/node interop/cluster/placement.test.ts [--target ottla]
+
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { isDeepStrictEqual, parseArgs } from 'node:util'
 import { Kafka } from '@ottla/client'
+import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { ConsoleTools } from '../harness/drivers/console-tools.ts'
 import { runCommand, until } from '../harness/process.ts'
-import { Tally } from '../harness/tally.ts'
 import { JVM, serverJars } from '../harness/targets/kafka.ts'
 import { apacheKafka, type LocalNode, localNodes, OTTLA, type Program } from '../harness/targets/local-nodes.ts'
 import { CLUSTER, CONFIGS, TOPICS } from '../harness/tools.ts'
@@ -204,23 +203,21 @@ const STEPS: Readonly<Record<string, (stage: Stage) => Promise<unknown>>> = {
   },
 }
 
-const { values: options } = parseArgs({ options: { target: { type: 'string' } } })
-const tally = new Tally()
-const results = new Map<string, unknown>()
-for (const program of options.target === 'ottla' ? [OTTLA] : [apacheKafka('4.4.0'), OTTLA]) {
-  const stage = new Stage(program)
-  try {
+const ofKafka = new Map<string, unknown>()
+
+describe.each([apacheKafka('4.4.0'), OTTLA])('$name', (program) => {
+  let stage: Stage
+  beforeAll(async () => {
+    stage = new Stage(program)
     await stage.start()
-    for (const [what, run] of Object.entries(STEPS)) {
+  })
+  afterAll(() => stage.end())
+  for (const [what, run] of Object.entries(STEPS)) {
+    test(what, async ({ skip }) => {
       const found = await run(stage)
-      const expected = results.get(what) ?? found
-      results.set(what, expected)
-      const wrong = isDeepStrictEqual(found, expected) ? null : `not ${JSON.stringify(expected)}`
-      tally.result(`${program.name}: ${what}: ${JSON.stringify(found)}`, wrong)
-    }
-  } catch (error) {
-    tally.result(`${program.name}: the program runs to its end`, (error as Error).stack ?? String(error))
+      if (program !== OTTLA) ofKafka.set(what, found)
+      else if (ofKafka.has(what)) expect(found).toEqual(ofKafka.get(what))
+      else skip('there is no result of Apache Kafka to compare with')
+    })
   }
-  await stage.end()
-}
-process.exit(tally.end())
+})

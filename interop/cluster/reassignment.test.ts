@@ -1,23 +1,21 @@
 // Partitions move between three brokers of Ottla again and again, while librdkafka and Kafka's Java client write and read as one group. No send may fail,
 // and nothing that was acknowledged may be lost or doubled.
-// node_modules/.bin/node interop/cluster/reassignment.test.ts [--rounds 10]
+
 import { mkdtempSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { parseArgs } from 'node:util'
 import { Kafka } from '@ottla/client'
+import { afterAll, expect, test } from 'vitest'
+import { sized } from '../harness/options.ts'
 import { until } from '../harness/process.ts'
-import { Tally } from '../harness/tally.ts'
 import { localNodes } from '../harness/targets/local-nodes.ts'
 import { ClusterLoad } from './cluster-load.ts'
 
-const { values: options } = parseArgs({ options: { rounds: { type: 'string', default: '10' } } })
-const ROUNDS = Number(options.rounds)
+const ROUNDS = sized(5, 10)
 /** A limit for a program that hangs, many times longer than the work takes. */
 const LIMIT_MS = 120_000
 const COPIES = 2
 
-const tally = new Tally()
 const dir = mkdtempSync(join(tmpdir(), 'interop-reassignment-'))
 const nodes = await localNodes(dir)
 const kafka = new Kafka({ brokers: nodes.map(({ address }) => address), logger: 'error' })
@@ -39,7 +37,9 @@ async function rotate(): Promise<void> {
   await replicas.electLeaders('preferred', all)
 }
 
-try {
+afterAll(() => kafka.close())
+
+test(`no record is lost or doubled while all partitions move ${ROUNDS} times`, async () => {
   await Promise.all(nodes.map((node) => node.start()))
   const load = await ClusterLoad.begin(nodes.map(({ address }) => address).join(), COPIES)
   await load.healthy()
@@ -49,11 +49,6 @@ try {
     await load.acknowledges()
   }
   console.log(`      longest time without an acknowledged write: ${load.pauseSince(from)} ms`)
-  tally.result(`no send failed while all partitions moved ${ROUNDS} times`, load.failedSends())
-  await load.end(tally)
-} catch (error) {
-  tally.result('the program runs to its end', (error as Error).stack ?? String(error))
-}
-await kafka.close()
-for (const node of nodes) await node.kill()
-tally.exit(dir)
+  expect.soft(load.failedSends(), `no send failed while all partitions moved ${ROUNDS} times`).toHaveLength(0)
+  await load.end()
+})

@@ -1,17 +1,17 @@
-// `ottla cluster rebalance` and `ottla cluster drain` with three brokers of Apache Kafka, or of Ottla with `--target ottla`. A producer writes all the
+// `ottla cluster rebalance` and `ottla cluster drain` with three brokers of Apache Kafka, or of Ottla with INTEROP_SERVER=ottla. A producer writes all the
 // time. This program stops and kills the command while partitions move, and starts it again. At the end, no throttle may remain, and no record may be lost.
+
 import { mkdtempSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { parseArgs } from 'node:util'
 import { Kafka } from '@ottla/client'
+import { afterAll, expect, test } from 'vitest'
 import { nodeBinary, rootDir } from '../harness/cache.ts'
+import { askedServer } from '../harness/options.ts'
 import { type Child, sleep, startChild, until } from '../harness/process.ts'
-import { Tally } from '../harness/tally.ts'
 import { apacheKafka, localNodes, OTTLA } from '../harness/targets/local-nodes.ts'
 
-const { values: options } = parseArgs({ options: { target: { type: 'string', default: 'kafka' } } })
-const program = options.target === 'ottla' ? OTTLA : apacheKafka('4.4.0')
+const program = askedServer === 'ottla' ? OTTLA : apacheKafka('4.4.0')
 const MAIN = join(rootDir, 'packages', 'app', 'cli', 'src', 'main.ts')
 /** A limit for a program that hangs, many times longer than the work takes. */
 const LIMIT_MS = 120_000
@@ -25,7 +25,6 @@ const THROTTLE_KEYS = [
   'follower.replication.throttled.replicas',
 ]
 
-const tally = new Tally()
 const dir = mkdtempSync(join(tmpdir(), 'interop-moves-'))
 const nodes = await localNodes(dir, { program })
 const bootstrap = nodes.map(({ address }) => address).join()
@@ -36,12 +35,10 @@ function command(...args: readonly string[]): Child {
   return startChild(nodeBinary, [MAIN, 'cluster', ...args, '-b', bootstrap])
 }
 
-/** Runs a command to its end. Returns null if it succeeds. */
-async function wrongOf(...args: readonly string[]): Promise<string | null> {
+async function succeeds(...args: readonly string[]): Promise<void> {
   const child = command(...args)
   const code = await child.exited
-  console.log(child.output().trimEnd().replaceAll(/^/gm, '      '))
-  return code === 0 ? null : `exit code ${code}`
+  expect(code, `ottla cluster ${args.join(' ')}: ${child.output()}`).toBe(0)
 }
 
 /** Replicas and leaders of each broker, for example `4/2 4/2 4/2`. */
@@ -56,8 +53,7 @@ async function load(): Promise<string> {
 }
 
 async function expectLoad(what: string, wanted: string): Promise<void> {
-  const found = await load()
-  tally.result(what, found === wanted ? null : `replicas/leaders of the brokers are ${found}, not ${wanted}`)
+  expect.soft(await load(), what).toBe(wanted)
 }
 
 async function throttles(): Promise<string> {
@@ -74,8 +70,7 @@ async function throttles(): Promise<string> {
 }
 
 async function expectNoThrottle(when: string): Promise<void> {
-  const left = await throttles()
-  tally.result(`no throttle stays behind ${when}`, left === '' ? null : left)
+  expect.soft(await throttles(), `throttles ${when}`).toBe('')
 }
 
 /** Starts the command with a throttle so low that it cannot finish, and waits until partitions move. */
@@ -99,7 +94,12 @@ async function write(): Promise<void> {
   }
 }
 
-try {
+afterAll(async () => {
+  isWriting = false
+  await kafka.close()
+})
+
+test('rebalance and drain survive interruptions, and leave no throttle', async () => {
   await Promise.all(nodes.map((node) => node.start(program)))
   // Broker 3 has nothing, as if it were new.
   await admin.topics.create({
@@ -115,21 +115,21 @@ try {
   writing.catch(() => {})
 
   const stopped = await slowRebalance()
-  tally.result('the moves have a throttle', (await throttles()) === '' ? 'there is none' : null)
+  expect.soft(await throttles(), 'throttles during the moves').not.toBe('')
   stopped.process.kill('SIGINT')
   const code = await stopped.exited
-  tally.result('Ctrl-C stops the command', code === 1 ? null : `exit code ${code}: ${stopped.output()}`)
+  expect.soft(code, stopped.output()).toBe(1)
   await expectNoThrottle('after Ctrl-C')
-  tally.result('Ctrl-C cancels the moves', (await admin.replicas.reassignments()).length === 0 ? null : 'some go on')
+  expect.soft(await admin.replicas.reassignments(), 'moves after Ctrl-C').toEqual([])
 
   const killed = await slowRebalance()
   killed.process.kill('SIGKILL')
   await killed.exited
-  tally.result('the next run finishes the work of a killed one', await wrongOf('rebalance', '--yes'))
+  await succeeds('rebalance', '--yes')
   await expectLoad('the load is even', '4/2 4/2 4/2')
   await expectNoThrottle('after that')
 
-  tally.result('drain runs', await wrongOf('drain', '2', '--yes'))
+  await succeeds('drain', '2', '--yes')
   await expectLoad('the drained broker is empty', '6/3 0/0 6/3')
   await expectNoThrottle('after drain')
 
@@ -138,21 +138,12 @@ try {
     const { brokers } = await admin.cluster.describe()
     return brokers.some(({ id, isFenced }) => id === 3 && !isFenced) ? undefined : true
   })
-  tally.result('drain runs for a dead broker', await wrongOf('drain', '3', '--yes'))
+  await succeeds('drain', '3', '--yes')
   await expectLoad('the dead broker is empty', '6/3 6/3 0/0')
 
   isWriting = false
   await writing
   const ends = await admin.offsets.list(TOPIC, 'end')
   const kept = ends.reduce((sum, { offset }) => sum + offset, 0) - RECORDS
-  tally.result(
-    `no send failed, and none of ${acknowledged} records is lost`,
-    kept >= acknowledged ? null : `only ${kept} are there`,
-  )
-} catch (error) {
-  isWriting = false
-  tally.result('the program runs to its end', (error as Error).stack ?? String(error))
-}
-await kafka.close()
-for (const node of nodes) await node.kill()
-tally.exit(dir)
+  expect(kept, 'acknowledged records in the topic').toBeGreaterThanOrEqual(acknowledged)
+})

@@ -1,10 +1,11 @@
 // Moves a cluster of Apache Kafka to Ottla and back, one node at a time, as docs/cluster.md describes it. Clients write and read all the time. At the
 // end the logs of all nodes must be equal byte for byte.
+
 import { mkdtempSync, readdirSync, readFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { expect, test } from 'vitest'
 import { until } from '../harness/process.ts'
-import { firstOf, Tally } from '../harness/tally.ts'
 import { apacheKafka, type LocalNode, localNodes, OTTLA, type Program } from '../harness/targets/local-nodes.ts'
 import { ClusterLoad } from './cluster-load.ts'
 import { TransactionLoad } from './transaction-load.ts'
@@ -14,7 +15,6 @@ const LIMIT_MS = 30_000
 /** The programs of the nodes 1, 2 and 3 before the move, and after the way back. */
 const KAFKAS = [apacheKafka('4.3.1'), apacheKafka('4.4.0'), apacheKafka('4.3.1')]
 
-const tally = new Tally()
 const dir = mkdtempSync(join(tmpdir(), 'interop-mixed-'))
 const nodes = await localNodes(dir, {
   program: KAFKAS[0]!,
@@ -47,24 +47,20 @@ function logOf(node: LocalNode, partition: string): Buffer {
   return Buffer.concat(segments.toSorted().map((name) => readFileSync(join(path, name))))
 }
 
-try {
+test('a cluster moves to Ottla and back without a failed send', async () => {
   await Promise.all(nodes.map((node, at) => node.start(KAFKAS[at])))
   const bootstrap = nodes.map(({ address }) => address).join()
   const load = await ClusterLoad.begin(bootstrap, nodes.length)
   const transactions = await TransactionLoad.begin(bootstrap, nodes.length)
   await move(load, [OTTLA, OTTLA, OTTLA])
-  tally.result('no send failed on the way to Ottla', load.failedSends())
+  expect.soft(load.failedSends(), 'no send failed on the way to Ottla').toHaveLength(0)
   await move(load, KAFKAS)
-  tally.result('no send failed on the way back to Apache Kafka', load.failedSends())
-  await transactions.end(tally)
-  await load.end(tally)
+  expect.soft(load.failedSends(), 'no send failed on the way back to Apache Kafka').toHaveLength(0)
+  await transactions.end()
+  await load.end()
   // The followers may still be copying the last commits of the group.
   const copying = until('the logs are equal', LIMIT_MS, () => (differences(nodes).length === 0 ? true : undefined))
   await copying.catch(() => {})
-  tally.result('the logs of all nodes are equal byte for byte', firstOf(differences(nodes)))
+  expect.soft(differences(nodes), 'the logs of all nodes are equal byte for byte').toHaveLength(0)
   await Promise.all(nodes.map((node) => node.stop()))
-} catch (error) {
-  tally.result('the program runs to its end', (error as Error).stack ?? String(error))
-}
-for (const node of nodes) await node.kill()
-tally.exit(dir)
+})

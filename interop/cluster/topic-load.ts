@@ -1,4 +1,5 @@
 // Creates topics on a broker while a test kills controllers. No topic that the broker has acknowledged may be lost.
+
 import {
   CreateTopicsRequestType,
   createCreateTopicsRequest,
@@ -7,8 +8,8 @@ import {
   ErrorCode,
   MetadataRequestType,
 } from '@ottla/protocol'
+import { expect } from 'vitest'
 import { sleep } from '../harness/process.ts'
-import type { Tally } from '../harness/tally.ts'
 import { LIMIT_MS, type Member } from '../harness/targets/members.ts'
 
 export class TopicLoad {
@@ -28,7 +29,7 @@ export class TopicLoad {
   }
 
   /** Returns all topics of the cluster. At least `atLeast` must have been acknowledged. */
-  async end(tally: Tally, atLeast: number): Promise<ReadonlySet<string>> {
+  async end(atLeast: number): Promise<ReadonlySet<string>> {
     this.#isOver = true
     await this.#done
     const peer = await this.#broker.peer()
@@ -36,11 +37,8 @@ export class TopicLoad {
     const { topics } = await peer.request(MetadataRequestType, MetadataRequestType.response, 12, request)
     const shown = new Set(topics.flatMap(({ name }) => name ?? []))
     const lost = this.#acknowledged.filter((name) => !shown.has(name))
-    const isRight = lost.length === 0 && this.#acknowledged.length >= atLeast
-    tally.result(
-      `broker ${this.#broker.id} acknowledged ${this.#acknowledged.length} topics, and the cluster has them`,
-      isRight ? null : `${lost.length} are lost: ${lost.slice(0, 5).join(', ')}`,
-    )
+    expect.soft(lost, `topics that broker ${this.#broker.id} acknowledged and that are lost`).toHaveLength(0)
+    expect.soft(this.#acknowledged.length, 'acknowledged topics').toBeGreaterThanOrEqual(atLeast)
     return shown
   }
 

@@ -1,10 +1,11 @@
 // Kafka's Java client commits and aborts transactions while a test causes faults in a cluster. Each transaction has one record in each partition, and
 // an offset of a group.
+
 import { Kafka } from '@ottla/client'
+import { expect } from 'vitest'
 import type { Driver } from '../harness/drivers/driver.ts'
 import { clients } from '../harness/drivers/index.ts'
 import { until } from '../harness/process.ts'
-import type { Tally } from '../harness/tally.ts'
 
 const TOPIC = 'payments'
 const GROUP = 'payers'
@@ -35,20 +36,20 @@ export class TransactionLoad {
   }
 
   /** Ends the writing, and compares each partition with the transactions that were committed. */
-  async end(tally: Tally): Promise<void> {
+  async end(): Promise<void> {
     this.#isOver = true
     await this.#running
-    tally.result(`all of ${this.#committed.length} transactions were committed`, this.#error)
+    expect.soft(this.#error, `all of ${this.#committed.length} transactions were committed`).toBeNull()
     if (this.#error === null) {
       await this.#transact(LAST, true, 0)
       const wrong = (await this.#read()).findIndex((values) => values.join() !== this.#committed.join())
       const problem = wrong < 0 ? null : `partition ${wrong} has other records`
-      tally.result('each partition has the records of all committed transactions, and no others', problem)
+      expect.soft(problem, 'each partition has the records of all committed transactions, and no others').toBeNull()
       const last = this.#committed.length
       const committed = async (): Promise<true | undefined> =>
         (await this.#kafka.admin().groups.committed(GROUP))[0]?.offset === last ? true : undefined
       const found = await until('the offset of the last transaction', LIMIT_MS, committed).catch(() => false)
-      tally.result('the group has the offset of the last transaction', found ? null : `it is not ${last}`)
+      expect.soft(found ? null : `it is not ${last}`, 'the group has the offset of the last transaction').toBeNull()
     }
     await this.#driver.kill()
     await this.#kafka.close()

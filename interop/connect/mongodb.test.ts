@@ -1,13 +1,12 @@
-// The connectors to MongoDB, with a real server. It needs `node interop/harness/install.mjs mongodb`.
-//
-//   node interop/connect/mongodb.test.ts [PART OF A NAME]
+// The connectors to MongoDB, with a real server.
+
 import { deepStrictEqual } from 'node:assert'
-import { mkdtempSync, rmSync } from 'node:fs'
+import { mkdtempSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { Kafka } from '@ottla/client'
 import { Binary, BSON, BSONRegExp, type Collection, Decimal128, Double, Long, ObjectId } from 'mongodb'
-import { runChecks } from '../harness/checks.ts'
+import { afterAll, test } from 'vitest'
 import { until } from '../harness/process.ts'
 import { freshStart, runOttla } from '../harness/targets/ottla.ts'
 import { startMongoDb } from './servers/mongodb.ts'
@@ -253,17 +252,11 @@ async function addressIsEnough(): Promise<void> {
   await worker.kill()
 }
 
-await runChecks(
-  {
-    "records and documents are the same as with MongoDB's own connector": besideTheOriginal,
-    'a collection is copied despite kills of the worker and of the server': copyDespiteKills,
-    'the address of a database is enough': addressIsEnough,
-  },
-  async () => {
-    await kafka.close()
-    await Promise.all([mongo.stop(), broker.kill()])
-    rmSync(broker.dir, { recursive: true, force: true })
-    rmSync(dir, { recursive: true, force: true })
-  },
-)
-process.exit()
+afterAll(async () => {
+  await kafka.close()
+  await Promise.all([mongo.stop(), broker.kill()])
+})
+
+test("records and documents are the same as with MongoDB's own connector", besideTheOriginal)
+test('a collection is copied despite kills of the worker and of the server', copyDespiteKills)
+test('the address of a database is enough', addressIsEnough)

@@ -1,10 +1,9 @@
-// The connector that follows the log of MySQL, with a real server. It needs `node interop/harness/install.mjs mysql-server`.
-//
-//   node interop/connect/mysql.test.ts [PART OF A NAME]
-import { mkdtempSync, rmSync } from 'node:fs'
+// The connector that follows the log of MySQL, with a real server.
+
+import { mkdtempSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { runChecks } from '../harness/checks.ts'
+import { afterAll, test } from 'vitest'
 import { until } from '../harness/process.ts'
 import { freshStart } from '../harness/targets/ottla.ts'
 import { addressOfMySqlIsEnough } from './checks/addresses.ts'
@@ -82,16 +81,10 @@ async function copyDespiteKills(): Promise<void> {
   }
 }
 
-await runChecks(
-  {
-    'the changes of tables have the same records as with Debezium': sameAsDebezium,
-    'a table is copied despite kills and a log with new files': copyDespiteKills,
-    'the address of a database is enough': () => addressOfMySqlIsEnough(mySql, broker.bootstrap),
-  },
-  async () => {
-    await Promise.all([mySql.stop(), other.stop(), broker.kill()])
-    rmSync(broker.dir, { recursive: true, force: true })
-    rmSync(dir, { recursive: true, force: true })
-  },
-)
-process.exit()
+afterAll(async () => {
+  await Promise.all([mySql.stop(), other.stop(), broker.kill()])
+})
+
+test('the changes of tables have the same records as with Debezium', sameAsDebezium)
+test('a table is copied despite kills and a log with new files', copyDespiteKills)
+test('the address of a database is enough', () => addressOfMySqlIsEnough(mySql, broker.bootstrap))

@@ -1,12 +1,11 @@
-// The sink for Elasticsearch with a real OpenSearch. It needs 740 MB of disk and half a minute to start, so it is not a part of `.ci/run`.
-//
-//   node interop/harness/install.mjs opensearch && node interop/connect/opensearch.test.ts
+// The sink for Elasticsearch with a real OpenSearch. It needs 740 MB of disk and half a minute to start.
+
 import { deepStrictEqual } from 'node:assert'
-import { mkdtempSync, rmSync } from 'node:fs'
+import { mkdtempSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { Kafka } from '@ottla/client'
-import { runChecks } from '../harness/checks.ts'
+import { afterAll, test } from 'vitest'
 import { until } from '../harness/process.ts'
 import { freshDev } from '../harness/targets/ottla.ts'
 import { startOpenSearch } from './servers/opensearch.ts'
@@ -83,11 +82,10 @@ async function documents(): Promise<void> {
   deepStrictEqual(Object.fromEntries(types), { n: 'long', name: 'text', changed: 'date' })
 }
 
-await runChecks({ 'documents are created, replaced and deleted': documents }, async () => {
+afterAll(async () => {
   await kafka.close()
   await server.stop()
   await broker.kill()
-  rmSync(broker.dir, { recursive: true, force: true })
-  rmSync(dir, { recursive: true, force: true })
 })
-process.exit()
+
+test('documents are created, replaced and deleted', documents)

@@ -1,11 +1,10 @@
 // Kafka Connect: the HTTP interface of Ottla's worker beside the one of Apache Kafka's, and both workers take over from each other.
-//
-//   node interop/connect/runtime.test.ts [PART OF A NAME]
+
 import { deepStrictEqual } from 'node:assert'
-import { appendFileSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { appendFileSync, mkdtempSync, readFileSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { runChecks } from '../harness/checks.ts'
+import { afterAll, expect, test } from 'vitest'
 import { until } from '../harness/process.ts'
 import { freshDev } from '../harness/targets/ottla.ts'
 import { type Answer, type ConnectWorker, startWorker } from './workers.ts'
@@ -130,18 +129,7 @@ function comparable([status, body]: Answer, kind: string): Answer {
 async function sameAnswers(): Promise<void> {
   const wanted = await conversation('kafka')
   const got = await conversation('ottla')
-  const different = STEPS.flatMap((step, at) => {
-    try {
-      deepStrictEqual(got[at], wanted[at])
-      return []
-    } catch {
-      return [
-        `${step.slice(0, 2).join(' ')}\n  Kafka ${JSON.stringify(wanted[at])}\n  Ottla ${JSON.stringify(got[at])}`,
-      ]
-    }
-  })
-  if (different.length > 0)
-    throw new Error(`${different.length} of ${STEPS.length} answers differ:\n${different.join('\n')}`)
+  for (const [at, [method, path]] of STEPS.entries()) expect.soft(got[at], `${method} ${path}`).toEqual(wanted[at])
 }
 
 /** Both workers use the same topics, one after the other. Each line of a file arrives once in the other file. */
@@ -221,16 +209,10 @@ function readOr(file: string): string {
   }
 }
 
-await runChecks(
-  {
-    'the HTTP interface gives the same answers': sameAnswers,
-    'workers of both programs take over from each other': takeover,
-    'workers of both programs share the tasks of one group': sharedGroup,
-  },
-  async () => {
-    await broker.kill()
-    rmSync(broker.dir, { recursive: true, force: true })
-    rmSync(dir, { recursive: true, force: true })
-  },
-)
-process.exit()
+afterAll(async () => {
+  await broker.kill()
+})
+
+test('the HTTP interface gives the same answers', sameAnswers)
+test('workers of both programs take over from each other', takeover)
+test('workers of both programs share the tasks of one group', sharedGroup)

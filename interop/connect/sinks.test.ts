@@ -1,12 +1,11 @@
 // The sinks of Connect with the real systems. The worker is killed in the middle of its work, and each record must be there once in the end.
-//
-//   node interop/connect/sinks.test.ts [PART OF A NAME]
+
 import { deepStrictEqual } from 'node:assert'
-import { mkdtempSync, rmSync } from 'node:fs'
+import { mkdtempSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { Kafka } from '@ottla/client'
-import { runChecks } from '../harness/checks.ts'
+import { afterAll, test } from 'vitest'
 import { until } from '../harness/process.ts'
 import { freshStart } from '../harness/targets/ottla.ts'
 import { throughMqtt } from './checks/through-mqtt.ts'
@@ -169,21 +168,14 @@ async function filesWithSchema({ worker }: Stage): Promise<void> {
   deepStrictEqual(await store.read('Parquet'), [{ name: `${name}.parquet`, rows: withPairs }])
 }
 
-// This check mostly waits for the sessions of the killed worker, so it begins before the others.
-const files = filesInS3()
-files.catch(() => {})
-const checks = {
-  'records go to Redis and come back': () => throughRedis(stage),
-  'records go to MQTT and come back': () => throughMqtt(stage),
-  'files of Avro and Parquet in S3': () => filesWithSchema(stage),
-  'files in S3, also after the worker is killed': () => files,
-}
-await runChecks(checks, async () => {
+afterAll(async () => {
   await stage.worker.stop()
   await kafka.close()
   await store.stop()
   await broker.kill()
-  rmSync(broker.dir, { recursive: true, force: true })
-  rmSync(dir, { recursive: true, force: true })
 })
-process.exit()
+
+test('records go to Redis and come back', () => throughRedis(stage))
+test('records go to MQTT and come back', () => throughMqtt(stage))
+test('files of Avro and Parquet in S3', () => filesWithSchema(stage))
+test('files in S3, also after the worker is killed', filesInS3)

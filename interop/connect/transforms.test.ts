@@ -1,11 +1,8 @@
 // Applies every transformation of Kafka Connect and one of Debezium to the same records, with the Java classes and with Ottla's.
-//
-//   node interop/connect/transforms.test.ts [PART OF A NAME]
-//
-// The last line is `N equal, N different`.
+
 import { spawnSync } from 'node:child_process'
-import { isDeepStrictEqual } from 'node:util'
 import { type ConnectRecord, type Data, JsonConverter, transformations } from '@ottla/connect'
+import { beforeAll, expect, test } from 'vitest'
 import { classes, jars } from '../harness/cache.ts'
 import { JVM } from '../harness/targets/kafka.ts'
 import * as debezium from './checks/debezium-cases.ts'
@@ -21,14 +18,13 @@ interface Question {
 type Answer = { readonly record: unknown } | { readonly error: string }
 
 const PACKAGE = 'org.apache.kafka.connect.transforms.'
-const part = process.argv[2] ?? ''
 const all = [
   ...cases.map((one) => ({ ...one, name: PACKAGE + one.name, records })),
   ...debezium.cases.map((one) => ({ ...one, records: debezium.records })),
 ]
-const questions: Question[] = all
-  .filter(({ name }) => name.includes(part))
-  .flatMap(({ name, config, records }) => records.map((record) => ({ class: name, config, record: { ...record } })))
+const questions: Question[] = all.flatMap(({ name, config, records }) =>
+  records.map((record) => ({ class: name, config, record: { ...record } })),
+)
 
 const json = new JsonConverter({ schemas: true, decimals: 'BASE64' })
 
@@ -92,19 +88,19 @@ function isMeant({ class: name, record }: Question): boolean {
   return name.includes('SetSchemaMetadata') && !String(record[part]).includes('"struct"')
 }
 
-const wanted = answersOfKafka()
-let equal = 0
-let different = 0
-for (const [at, question] of questions.entries()) {
-  const got = answerOfOttla(question)
-  const isEqual = isDeepStrictEqual(comparable(got), comparable(wanted[at]!))
-  if (isEqual || ('error' in wanted[at]! && isMeant(question))) {
-    equal++
-    continue
-  }
-  different++
-  console.log(`\n${question.class.replace(PACKAGE, '')} ${JSON.stringify(question.config)}`)
-  console.log(`  Kafka ${JSON.stringify(wanted[at]).slice(0, 6000)}\n  Ottla ${JSON.stringify(got).slice(0, 6000)}`)
+let wanted: Answer[]
+beforeAll(() => {
+  wanted = answersOfKafka()
+})
+
+for (const name of new Set(questions.map((question) => question.class))) {
+  test(name.replace(PACKAGE, ''), () => {
+    for (const [at, question] of questions.entries()) {
+      if (question.class !== name || ('error' in wanted[at]! && isMeant(question))) continue
+      const got = answerOfOttla(question)
+      expect
+        .soft(comparable(got), JSON.stringify({ config: question.config, got, wanted: wanted[at] }))
+        .toStrictEqual(comparable(wanted[at]!))
+    }
+  })
 }
-console.log(`${equal} equal, ${different} different`)
-process.exit(different === 0 ? 0 : 1)

@@ -1,9 +1,10 @@
 // A real browser (Chromium of the system), and a check of each page for people who use a keyboard or a screen reader.
-import { outsideStart } from '../harness/process.ts'
+
 import { readFileSync } from 'node:fs'
 import { createRequire } from 'node:module'
 import { join } from 'node:path'
 import { npmModules } from '../harness/cache.ts'
+import { outsideStart } from '../harness/process.ts'
 
 const require = createRequire(join(npmModules, 'index.js'))
 

@@ -1,9 +1,9 @@
 // A real browser goes through the console, against Ottla and against Apache Kafka.
-// node_modules/.bin/node interop/console/console.test.ts [PART OF A NAME]
+
 import { join } from 'node:path'
+import { afterAll, describe, test } from 'vitest'
 import { currentBundle } from '../../tools/command.mjs'
 import { nodeBinary } from '../harness/cache.ts'
-import { type Checks, runChecks } from '../harness/checks.ts'
 import { type Child, startChild, stopChild, until } from '../harness/process.ts'
 import { freshKafka } from '../harness/targets/kafka.ts'
 import { accessProblems, type Browser, launchBrowser, type Page } from './browser.ts'
@@ -269,82 +269,71 @@ async function withConsole(brokers: string, use: (page: Page) => Promise<void>):
 }
 
 const shown = { Ottla: await open(browser, ottla.address), 'Apache Kafka': await open(browser, beside.address) }
-const checks: Checks = Object.fromEntries(
-  Object.entries(shown).flatMap(([name, one]) => [
-    [`${name}: the first page has examples and starts the demo`, () => startDemo(one)],
-    // The pages are the same for both, so one check of their access and their layout is enough.
-    [`${name}: every page shows its data and works on a phone`, () => everyPage(one, name === 'Ottla')],
-    [`${name}: a topic is created, changed and deleted`, () => topicLife(one)],
-    [`${name}: records are written, found and written again`, () => writeAndFind(one.page)],
-    [`${name}: a new record gets the schema of the demo by default`, () => writeWithSchema(one.page)],
-    [`${name}: made-up records fit the schema of the demo`, () => writeMadeUp(one.page)],
-    [`${name}: the lines of a file are written, but only to a topic of the demo`, () => writeLines(one.page)],
-    [`${name}: the topics of the demo show their schemas`, () => readTopicSchemas(one.page)],
-    [`${name}: new records appear by themselves`, () => followLive(one.page)],
-    [`${name}: the keys open a large record, and its copy is whole`, () => readWithKeys(one.page)],
-    [`${name}: a failed record is sent back`, () => sendBack(one.page)],
-    [`${name}: an alert names the failed records`, () => readAlerts(one.page)],
-    [`${name}: the charts show the records of the demo`, () => readCharts(one.page)],
-    [`${name}: a long list has the right rows after a jump`, () => scrollLongList(one.page, 'long-list')],
-    [
-      `${name}: a long list also has them on a phone`,
-      () => onPhone(one.page, (page) => scrollLongList(page, 'phone-list')),
-    ],
-    [`${name}: a phone shows whole keys and reasons`, () => onPhone(one.page, readOnPhone)],
-    [`${name}: the preview of a reset belongs to the form`, () => dropOldPreview(one.page)],
-    [`${name}: the command for a reset has the group in quotes`, () => quoteGroupName(one.page)],
-    [`${name}: a stopped group is moved, and shows its next records`, () => moveStoppedGroup(one.page)],
-    [`${name}: a group shows its type and earlier values`, () => readLag(one.page, name === 'Ottla')],
-    [
-      `${name}: the overview of a topic shows its load and its users`,
-      () => readTopicOverview(one.page, name === 'Ottla'),
-    ],
-    [`${name}: the flow follows one topic`, () => followFlow(one.page)],
-    [`${name}: a colleague sees a shared filter`, async () => await shareFilter(one.page, await one.colleague())],
-    [
-      `${name}: a colleague does not send failed records twice`,
-      async () => await warnColleague(one.page, await one.colleague()),
-    ],
-    [`${name}: a group with the name .. is opened and deleted`, () => openDotGroup(one.page)],
-    [`${name}: the keyboard is enough`, () => onlyKeys(one)],
-    [`${name}: the demo leaves nothing behind`, () => stopDemo(one)],
-  ]),
-)
 
-await runChecks(
-  {
-    ...checks,
-    'a connector is created, paused and deleted': () => connectorLife(shown.Ottla),
-    'a schema is registered, refused, compared and deleted': () => schemaLife(shown.Ottla.page),
-    'the audit log has the changes of a topic': () => readAudit(shown.Ottla.page),
-    'messages: Ottla: records of transactions are marked': () => markTransactions(shown.Ottla.page, bootstrap),
-    'messages: Apache Kafka: records of transactions are marked': () =>
-      markTransactions(shown['Apache Kafka'].page, kafka.bootstrap),
-    'messages: the list and a record name a partition without a leader': async () =>
-      await missPartition((await open(browser, ottla.address)).page, (brokers) =>
-        startOttla(['console', '-b', brokers, '--port', '0'], /(http:\/\/\S+)/),
-      ),
-    'messages: a record shows MessagePack and CBOR': () => readPacked(shown.Ottla.page, bootstrap),
-    'a browser in UTC also has the choice of the time zone': () => chooseZone(),
-    'the palette has prefixes, recent choices and times': () => usePalette(shown.Ottla.page),
-    'Ottla: groups show their members, rebalances and settings': () => watchMembers(shown.Ottla.page, bootstrap, true),
-    'Apache Kafka: groups show their members, rebalances and settings': () =>
-      watchMembers(shown['Apache Kafka'].page, kafka.bootstrap, false),
-    'a streams program shows its steps': () => readTopology(shown.Ottla.page, bootstrap),
-    'users see only what they may, after a login': async () =>
-      await logInAndOut((await open(browser, secured.address)).page),
-    'a topic shows who may use it, and through which rule': async () =>
-      await readTopicAccess((await open(browser, secured.address)).page),
-    'a banner names a broker that hangs, until it answers again': () => hangOneBroker(withConsole),
-    'a cluster that does not answer is named, and the last numbers stay': async () => {
-      await kafka.kill()
-      await shown['Apache Kafka'].page.getByText(/No broker answers since/).waitFor()
-      await shown['Apache Kafka'].page.goto('/topics')
-      await shown['Apache Kafka'].page.getByText('The numbers on this page are from before.').waitFor()
-    },
-  },
-  async () => {
-    await browser.close()
-    await Promise.all([stopChild(ottla.child), stopChild(secured.child), stopChild(beside.child), kafka.kill()])
-  },
-)
+describe.each(['Ottla', 'Apache Kafka'] as const)('%s', (name) => {
+  const one = shown[name]
+  test('the first page has examples and starts the demo', () => startDemo(one))
+  // The pages are the same for both, so one check of their access and their layout is enough.
+  test('every page shows its data and works on a phone', () => everyPage(one, name === 'Ottla'))
+  test('a topic is created, changed and deleted', () => topicLife(one))
+  test('records are written, found and written again', () => writeAndFind(one.page))
+  test('a new record gets the schema of the demo by default', () => writeWithSchema(one.page))
+  test('made-up records fit the schema of the demo', () => writeMadeUp(one.page))
+  test('the lines of a file are written, but only to a topic of the demo', () => writeLines(one.page))
+  test('the topics of the demo show their schemas', () => readTopicSchemas(one.page))
+  test('new records appear by themselves', () => followLive(one.page))
+  test('the keys open a large record, and its copy is whole', () => readWithKeys(one.page))
+  test('a failed record is sent back', () => sendBack(one.page))
+  test('an alert names the failed records', () => readAlerts(one.page))
+  test('the charts show the records of the demo', () => readCharts(one.page))
+  test('a long list has the right rows after a jump', () => scrollLongList(one.page, 'long-list'))
+  test('a long list also has them on a phone', () => onPhone(one.page, (page) => scrollLongList(page, 'phone-list')))
+  test('a phone shows whole keys and reasons', () => onPhone(one.page, readOnPhone))
+  test('the preview of a reset belongs to the form', () => dropOldPreview(one.page))
+  test('the command for a reset has the group in quotes', () => quoteGroupName(one.page))
+  test('a stopped group is moved, and shows its next records', () => moveStoppedGroup(one.page))
+  test('a group shows its type and earlier values', () => readLag(one.page, name === 'Ottla'))
+  test('the overview of a topic shows its load and its users', () => readTopicOverview(one.page, name === 'Ottla'))
+  test('the flow follows one topic', () => followFlow(one.page))
+  test('a colleague sees a shared filter', async () => await shareFilter(one.page, await one.colleague()))
+  test('a colleague does not send failed records twice', async () =>
+    await warnColleague(one.page, await one.colleague()))
+  test('a group with the name .. is opened and deleted', () => openDotGroup(one.page))
+  test('the keyboard is enough', () => onlyKeys(one))
+  test('the demo leaves nothing behind', () => stopDemo(one))
+})
+
+afterAll(async () => {
+  await browser.close()
+  await Promise.all([stopChild(ottla.child), stopChild(secured.child), stopChild(beside.child), kafka.kill()])
+})
+
+test('a connector is created, paused and deleted', () => connectorLife(shown.Ottla))
+test('a schema is registered, refused, compared and deleted', () => schemaLife(shown.Ottla.page))
+test('the audit log has the changes of a topic', () => readAudit(shown.Ottla.page))
+test('messages: Ottla: records of transactions are marked', () => markTransactions(shown.Ottla.page, bootstrap))
+test('messages: Apache Kafka: records of transactions are marked', () =>
+  markTransactions(shown['Apache Kafka'].page, kafka.bootstrap))
+test('messages: the list and a record name a partition without a leader', async () =>
+  await missPartition((await open(browser, ottla.address)).page, (brokers) =>
+    startOttla(['console', '-b', brokers, '--port', '0'], /(http:\/\/\S+)/),
+  ))
+test('messages: a record shows MessagePack and CBOR', () => readPacked(shown.Ottla.page, bootstrap))
+test('a browser in UTC also has the choice of the time zone', () => chooseZone())
+test('the palette has prefixes, recent choices and times', () => usePalette(shown.Ottla.page))
+test('Ottla: groups show their members, rebalances and settings', () => watchMembers(shown.Ottla.page, bootstrap, true))
+test('Apache Kafka: groups show their members, rebalances and settings', () =>
+  watchMembers(shown['Apache Kafka'].page, kafka.bootstrap, false))
+test('a streams program shows its steps', () => readTopology(shown.Ottla.page, bootstrap))
+test('users see only what they may, after a login', async () =>
+  await logInAndOut((await open(browser, secured.address)).page))
+test('a topic shows who may use it, and through which rule', async () =>
+  await readTopicAccess((await open(browser, secured.address)).page))
+test('a banner names a broker that hangs, until it answers again', () => hangOneBroker(withConsole))
+
+test('a cluster that does not answer is named, and the last numbers stay', async () => {
+  await kafka.kill()
+  await shown['Apache Kafka'].page.getByText(/No broker answers since/).waitFor()
+  await shown['Apache Kafka'].page.goto('/topics')
+  await shown['Apache Kafka'].page.getByText('The numbers on this page are from before.').waitFor()
+})

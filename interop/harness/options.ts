@@ -7,12 +7,19 @@ function choice<const T extends string>(variable: string, allowed: readonly T[])
   throw new Error(`${variable} is ${value}, but must be one of: ${allowed.join(', ')}`)
 }
 
-export const askedServer: KafkaVersion | 'ottla' | undefined = choice('INTEROP_SERVER', ['ottla', '4.4.0', '4.3.1', '3.9.2', '2.1.1'])
+export const askedServer: KafkaVersion | 'ottla' | undefined = choice('INTEROP_SERVER', [
+  'ottla',
+  '4.4.0',
+  '4.3.1',
+  '3.9.2',
+  '2.1.1',
+])
 
 /** The version of Apache Kafka, for tests that use only one. */
 export const version: KafkaVersion = askedServer === undefined || askedServer === 'ottla' ? '4.4.0' : askedServer
 
-export const groupProtocol: 'streams' | 'classic' = choice('INTEROP_GROUP_PROTOCOL', ['streams', 'classic']) ?? 'streams'
+export const groupProtocol: 'streams' | 'classic' =
+  choice('INTEROP_GROUP_PROTOCOL', ['streams', 'classic']) ?? 'streams'
 
 export const seed: number = Number(process.env['SEED'] ?? 1)
 

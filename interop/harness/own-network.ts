@@ -21,7 +21,10 @@ const PREPARE = 'mkdir -p /run/netns && mount -t tmpfs namespaces /run/netns && 
  */
 export const IN_OWN_NETWORK: readonly string[] = [
   ...'unshare --net --mount --pid --mount-proc --fork --kill-child'.split(' '),
-  'sh', '-c', `${PREPARE} && ${VARIABLE}=1 "$@"`, 'sh',
+  'sh',
+  '-c',
+  `${PREPARE} && ${VARIABLE}=1 "$@"`,
+  'sh',
 ]
 
 /** Makes `count` namespaces that are connected with each other and with this process. */

@@ -1,17 +1,16 @@
 // Runs Apache Kafka's admin tools with a controller and a broker of Apache Kafka, and with the same nodes of Ottla. The outputs must be equal.
 // The tools ask the broker (--bootstrap-server) and the controller (--bootstrap-controller). Then both controllers get requests of nodes that do
 // not belong to their cluster, and must answer with the same errors.
-import { mkdirSync, mkdtempSync, rmSync } from 'node:fs'
+
+import { mkdirSync, mkdtempSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { parseArgs } from 'node:util'
+import { afterAll, expect, test } from 'vitest'
 import { freePort } from '../../tools/free-port.mjs'
 import { apacheKafka, OTTLA, type Program } from '../harness/targets/local-nodes.ts'
 import { Member } from '../harness/targets/members.ts'
 import { CLUSTER, CONFIGS, type Done, FEATURES, QUORUM, TOPICS, Tools } from '../harness/tools.ts'
 import { refusals } from './refusals.ts'
-
-const { values: options } = parseArgs({ options: { show: { type: 'boolean', default: false } } })
 
 const CONTROLLER = 1
 const BROKER = 2
@@ -164,25 +163,21 @@ const [kafka, ottla] = await Promise.all([
   Cluster.start(join(dir, 'kafka'), apacheKafka('4.4.0')),
   Cluster.start(join(dir, 'ottla'), OTTLA),
 ])
-let passed = 0
-let failed = 0
 
-function compare(what: string, wanted: string | undefined, got: string | undefined): void {
-  if (got === wanted) passed++
-  else failed++
-  console.log(`${got === wanted ? 'pass' : 'FAIL'}  ${what}`)
-  if (got !== wanted || options.show) console.log(`  Kafka: ${wanted}\n  Ottla: ${got}`)
-}
+afterAll(async () => {
+  await tools.close()
+  await Promise.all([kafka.stop(), ottla.stop()])
+})
 
 for (const command of COMMANDS) {
   const [target, tool, ...args] = command
-  const what = `${target} ${tool.split('.').at(-1)} ${args.join(' ')}`
-  compare(what, await kafka.run(tools, command), await ottla.run(tools, command))
+  test(`${target} ${tool.split('.').at(-1)} ${args.join(' ')}`, async () => {
+    const wanted = await kafka.run(tools, command)
+    expect(await ottla.run(tools, command)).toBe(wanted)
+  })
 }
-const [wanted, got] = [await kafka.refusals(), await ottla.refusals()]
-for (const what of Object.keys(wanted)) compare(`refused: ${what}`, wanted[what], got[what])
-await tools.close()
-await Promise.all([kafka.stop(), ottla.stop()])
-rmSync(dir, { recursive: true })
-console.log(`${passed} passed, ${failed} failed`)
-process.exit(failed === 0 ? 0 : 1)
+
+test('requests of foreign nodes get the same errors', async () => {
+  const wanted = await kafka.refusals()
+  expect(await ottla.refusals()).toEqual(wanted)
+})

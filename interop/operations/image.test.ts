@@ -1,37 +1,24 @@
 // Builds the root file system of the container image, and starts it as containers are started: by Testcontainers for Java and for Node, by Compose, by
-// Kubernetes, and without any settings. The network of this program has no connection to the machine. Needs `npm run build`, and root. The last line is
-// `N passed, N failed`.
+// Kubernetes, and without any settings. The network of this program has no connection to the machine. Needs root.
+
 import { execFileSync } from 'node:child_process'
-import { chmodSync, mkdtempSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs'
+import { chmodSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { beforeEach, test } from 'vitest'
 import { rootDir } from '../harness/cache.ts'
-import { type Checks, runChecks } from '../harness/checks.ts'
-import { cannotMakeNetworks, enterOwnNetwork, makePlaces } from '../harness/own-network.ts'
+import { cannotMakeNetworks, makePlaces } from '../harness/own-network.ts'
 import { until } from '../harness/process.ts'
 import { Container, type Settings } from './container.ts'
-import { buildImageRoot } from './image-root.ts'
 
-const BUILT = 'OTTLA_IMAGE_ROOT'
 const LIMIT_MS = 60_000
 const RUN = ['/etc/kafka/docker/run']
 
 const reason = cannotMakeNetworks()
-if (reason !== null) {
-  console.log(`skip  the container image: ${reason}`)
-  console.log('0 passed, 0 failed')
-  process.exit()
-}
-// The packages come from the registry, so install them before the network is gone.
-if (process.env[BUILT] === undefined) {
-  const built = mkdtempSync(join(tmpdir(), 'interop-image-'))
-  process.env[BUILT] = built
-  process.on('exit', () => rmSync(built, { recursive: true, force: true }))
-  chmodSync(built, 0o755)
-  buildImageRoot(join(built, 'image'))
-}
-enterOwnNetwork()
-const dir = process.env[BUILT]!
+beforeEach(({ skip }) => skip(reason !== null, reason ?? ''))
+
+const dir = tmpdir()
+/** `npm run interop` builds it before the network is gone. */
 const root = join(dir, 'image')
 
 /** The settings of a node that is a whole cluster, as Testcontainers writes them. */
@@ -129,88 +116,84 @@ function podSettings(names: readonly string[]): Settings[] {
   }))
 }
 
-const places = makePlaces(3)
+const places = reason === null ? makePlaces(3) : []
 
-const checks: Checks = {
-  'Testcontainers for Java': async () => {
-    const script = '/tmp/testcontainers_start.sh'
-    const wait = `while [ ! -f ${script} ]; do sleep 0.1; done; ${script}`
-    const container = new Container(root, TESTCONTAINERS, ['sh', '-c', wait])
-    await withContainer(container, async () => {
-      const advertised = 'PLAINTEXT://localhost:9092,BROKER://localhost:9093'
-      copyScript(script, ['#!/bin/bash', `export KAFKA_ADVERTISED_LISTENERS=${advertised}`, ...RUN])
-      await container.logs('Transitioning from RECOVERY to RUNNING')
-      await works(container, 'localhost:9092')
-    })
-  },
+test('Testcontainers for Java', async () => {
+  const script = '/tmp/testcontainers_start.sh'
+  const wait = `while [ ! -f ${script} ]; do sleep 0.1; done; ${script}`
+  const container = new Container(root, TESTCONTAINERS, ['sh', '-c', wait])
+  await withContainer(container, async () => {
+    const advertised = 'PLAINTEXT://localhost:9092,BROKER://localhost:9093'
+    copyScript(script, ['#!/bin/bash', `export KAFKA_ADVERTISED_LISTENERS=${advertised}`, ...RUN])
+    await container.logs('Transitioning from RECOVERY to RUNNING')
+    await works(container, 'localhost:9092')
+  })
+})
 
-  'a container without settings keeps its records': async () => {
-    const first = new Container(root, {}, RUN)
-    try {
-      await first.logs('Kafka Server started')
-      await works(first, 'localhost:9092')
-    } finally {
-      await first.kill()
-    }
-    const second = new Container(root, {}, RUN)
-    await withContainer(second, async () => {
-      await second.logs('Kafka Server started')
-      await reads(second, '--bootstrap-server localhost:9092 --topic orders')
-    })
-  },
+test('a container without settings keeps its records', async () => {
+  const first = new Container(root, {}, RUN)
+  try {
+    await first.logs('Kafka Server started')
+    await works(first, 'localhost:9092')
+  } finally {
+    await first.kill()
+  }
+  const second = new Container(root, {}, RUN)
+  await withContainer(second, async () => {
+    await second.logs('Kafka Server started')
+    await reads(second, '--bootstrap-server localhost:9092 --topic orders')
+  })
+})
 
-  'variables replace keys of a mounted server.properties': async () => {
-    const file = join(root, 'mnt', 'shared', 'config', 'server.properties')
-    const { KAFKA_LISTENERS: listeners, ...rest } = TESTCONTAINERS
-    writeFileSync(file, `num.partitions=5\nlisteners=${listeners}\nlog.dirs=/var/lib/kafka/data`)
-    const advertised = 'PLAINTEXT://localhost:19092,BROKER://localhost:9093'
-    const settings = { ...rest, KAFKA_ADVERTISED_LISTENERS: advertised, KAFKA_NUM_PARTITIONS: '3' }
-    const argument = 'KAFKA_LISTENERS=PLAINTEXT://:19092,BROKER://:9093,CONTROLLER://:9094'
-    const container = new Container(root, settings, [...RUN, argument])
-    await withContainer(container, async () => {
-      await container.logs('Kafka Server started')
-      await works(container, 'localhost:19092')
-      const topic = await container.run('kafka-topics --bootstrap-server localhost:19092 --describe --topic orders')
-      if (!topic.includes('PartitionCount: 3')) throw new Error(topic)
-    })
-  },
+test('variables replace keys of a mounted server.properties', async () => {
+  const file = join(root, 'mnt', 'shared', 'config', 'server.properties')
+  const { KAFKA_LISTENERS: listeners, ...rest } = TESTCONTAINERS
+  writeFileSync(file, `num.partitions=5\nlisteners=${listeners}\nlog.dirs=/var/lib/kafka/data`)
+  const advertised = 'PLAINTEXT://localhost:19092,BROKER://localhost:9093'
+  const settings = { ...rest, KAFKA_ADVERTISED_LISTENERS: advertised, KAFKA_NUM_PARTITIONS: '3' }
+  const argument = 'KAFKA_LISTENERS=PLAINTEXT://:19092,BROKER://:9093,CONTROLLER://:9094'
+  const container = new Container(root, settings, [...RUN, argument])
+  await withContainer(container, async () => {
+    await container.logs('Kafka Server started')
+    await works(container, 'localhost:19092')
+    const topic = await container.run('kafka-topics --bootstrap-server localhost:19092 --describe --topic orders')
+    if (!topic.includes('PartitionCount: 3')) throw new Error(topic)
+  })
+})
 
-  'the three nodes of the Compose file': async () => {
-    const names = ['kafka-1', 'kafka-2', 'kafka-3']
-    await cluster(names, composeSettings('three-nodes.yml'), 'kafka-1:19092')
-  },
+test('the three nodes of the Compose file', async () => {
+  const names = ['kafka-1', 'kafka-2', 'kafka-3']
+  await cluster(names, composeSettings('three-nodes.yml'), 'kafka-1:19092')
+})
 
-  'the three pods of the Kubernetes manifest': async () => {
-    const names = [0, 1, 2].map((at) => `kafka-${at}.kafka-nodes`)
-    await cluster(names, podSettings(names), 'kafka-0.kafka-nodes:9092')
-  },
+test('the three pods of the Kubernetes manifest', async () => {
+  const names = [0, 1, 2].map((at) => `kafka-${at}.kafka-nodes`)
+  await cluster(names, podSettings(names), 'kafka-0.kafka-nodes:9092')
+})
 
-  // It changes the scripts of the image, so it is the last one.
-  'Testcontainers for Node': async () => {
-    const script = '/testcontainers_start.sh'
-    const settings: Settings = {
-      ...TESTCONTAINERS,
-      KAFKA_BROKER_ID: '1',
-      KAFKA_CONFLUENT_SUPPORT_METRICS_ENABLE: 'false',
-      KAFKA_LISTENERS: 'PLAINTEXT://0.0.0.0:9093,BROKER://0.0.0.0:9092,CONTROLLER://0.0.0.0:9094',
-    }
-    const wait = `echo 'Waiting for script...'; while [ ! -f ${script} ]; do sleep 0.1; done; ${script}`
-    const container = new Container(root, settings, ['sh', '-c', wait])
-    await withContainer(container, async () => {
-      await container.logs('Waiting for script...')
-      const format = `kafka-storage format --ignore-formatted -t "${settings['CLUSTER_ID']}" -c /etc/kafka/kafka.properties`
-      copyScript(script, [
-        '#!/bin/bash',
-        'export KAFKA_ADVERTISED_LISTENERS=BROKER://localhost:9092,PLAINTEXT://localhost:9093',
-        "echo '' > /etc/confluent/docker/ensure",
-        "sed -i '/KAFKA_ZOOKEEPER_CONNECT/d' /etc/confluent/docker/configure",
-        `echo '${format}' >> /etc/confluent/docker/configure`,
-        '/etc/confluent/docker/run',
-      ])
-      await container.logs('Kafka Server started')
-      await works(container, 'localhost:9093')
-    })
-  },
-}
-
-await runChecks(checks, async () => {})
+// It changes the scripts of the image, so it is the last one.
+test('Testcontainers for Node', async () => {
+  const script = '/testcontainers_start.sh'
+  const settings: Settings = {
+    ...TESTCONTAINERS,
+    KAFKA_BROKER_ID: '1',
+    KAFKA_CONFLUENT_SUPPORT_METRICS_ENABLE: 'false',
+    KAFKA_LISTENERS: 'PLAINTEXT://0.0.0.0:9093,BROKER://0.0.0.0:9092,CONTROLLER://0.0.0.0:9094',
+  }
+  const wait = `echo 'Waiting for script...'; while [ ! -f ${script} ]; do sleep 0.1; done; ${script}`
+  const container = new Container(root, settings, ['sh', '-c', wait])
+  await withContainer(container, async () => {
+    await container.logs('Waiting for script...')
+    const format = `kafka-storage format --ignore-formatted -t "${settings['CLUSTER_ID']}" -c /etc/kafka/kafka.properties`
+    copyScript(script, [
+      '#!/bin/bash',
+      'export KAFKA_ADVERTISED_LISTENERS=BROKER://localhost:9092,PLAINTEXT://localhost:9093',
+      "echo '' > /etc/confluent/docker/ensure",
+      "sed -i '/KAFKA_ZOOKEEPER_CONNECT/d' /etc/confluent/docker/configure",
+      `echo '${format}' >> /etc/confluent/docker/configure`,
+      '/etc/confluent/docker/run',
+    ])
+    await container.logs('Kafka Server started')
+    await works(container, 'localhost:9093')
+  })
+})

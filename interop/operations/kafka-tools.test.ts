@@ -1,16 +1,14 @@
 // Runs Apache Kafka's command line tools, and those of Ottla that take their place in the container image (`ottla kafka`). Both get the same arguments
 // and a broker of their own. Standard output and exit code must be equal. Each difference on standard error is only in the wording.
-import { rmSync } from 'node:fs'
+
 import { join } from 'node:path'
-import { parseArgs } from 'node:util'
+import { afterAll, expect, test } from 'vitest'
 import { currentBundle } from '../../tools/command.mjs'
 import { nodeBinary } from '../harness/cache.ts'
 import { GROUPS } from '../harness/drivers/console-tools.ts'
 import { runCommand } from '../harness/process.ts'
 import { freshDev } from '../harness/targets/ottla.ts'
 import { CONFIGS, TOPICS, Tools } from '../harness/tools.ts'
-
-const { values: options } = parseArgs({ options: { show: { type: 'boolean', default: false } } })
 
 const MAIN_CLASSES: Readonly<Record<string, string>> = {
   topics: TOPICS,
@@ -79,37 +77,27 @@ const LINES: readonly Line[] = [
 
 /** Replaces ids, ports and times, which always differ. */
 function comparable(stdout: string, code: number | string): string {
-  return (
-    `${stdout}exit ${code}`
-      .replaceAll(/(?<![\w-])[\w-]{22}(?![\w-])/g, 'ID')
-      .replaceAll(/127\.0\.0\.1:\d+/g, 'ADDRESS')
-      .replaceAll(/CreateTime:\d+/g, 'TIME')
-      // The Java tools are a version older than Ottla's messages.
-      .replaceAll(/ \[usable: \d+\]|(UNKNOWN|UnregisterController)(?=\(94\))|\s+\w+\(93\): UNSUPPORTED,/g, '')
-  )
+  return `${stdout}exit ${code}`
+    .replaceAll(/(?<![\w-])[\w-]{22}(?![\w-])/g, 'ID')
+    .replaceAll(/127\.0\.0\.1:\d+/g, 'ADDRESS')
+    .replaceAll(/CreateTime:\d+/g, 'TIME')
 }
 
 const command = join(await currentBundle(), 'command.js')
 const tools = new Tools()
 const [javas, own] = await Promise.all([freshDev(), freshDev()])
-let passed = 0
+
+afterAll(() => tools.close())
+
 for (const line of LINES) {
   const [text, stdin] = typeof line === 'string' ? [line, ''] : line
   const [name = '', ...args] = text.split(' ')
   const all = [command, 'kafka', name, '--bootstrap-server', own.bootstrap, ...args]
-  const [java, ottla] = await Promise.all([
-    tools.run(MAIN_CLASSES[name]!, ['--bootstrap-server', javas.bootstrap, ...args], stdin),
-    runCommand(nodeBinary, all, { stdin }),
-  ])
-  const [wanted, got] = [comparable(java.stdout, java.code), comparable(ottla.stdout, ottla.code)]
-  if (wanted === got) passed++
-  console.log(`${wanted === got ? 'pass' : 'FAIL'}  kafka-${text}`)
-  if (wanted !== got || options.show) console.log(`  Kafka: ${wanted}\n  Ottla: ${got}\n${ottla.stderr}`)
+  test(`kafka-${text}`, async () => {
+    const [java, ottla] = await Promise.all([
+      tools.run(MAIN_CLASSES[name]!, ['--bootstrap-server', javas.bootstrap, ...args], stdin),
+      runCommand(nodeBinary, all, { stdin }),
+    ])
+    expect(comparable(ottla.stdout, ottla.code), ottla.stderr).toBe(comparable(java.stdout, java.code))
+  })
 }
-await tools.close()
-for (const target of [javas, own]) {
-  await target.kill()
-  rmSync(target.dir, { recursive: true, force: true })
-}
-console.log(`${passed} passed, ${LINES.length - passed} failed`)
-process.exit(passed === LINES.length ? 0 : 1)

@@ -1,11 +1,12 @@
 // Runs every query of the Grafana dashboard and of the alert rules in `deploy`. A real Prometheus reads the metrics of a broker while clients write and read,
-// and each query must find data. The last line is `N passed, N failed`.
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+// and each query must find data.
+
+import { mkdtempSync, readFileSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { afterAll, test } from 'vitest'
 import { freePort } from '../../tools/free-port.mjs'
 import { nodeBinary, rootDir } from '../harness/cache.ts'
-import { type Checks, runChecks } from '../harness/checks.ts'
 import { runCommand, startChild, stopChild, until } from '../harness/process.ts'
 
 const LIMIT_MS = 60_000
@@ -76,36 +77,31 @@ const group = ['kafka', 'console-consumer', '--bootstrap-server', address, '--to
 const slow = await runCommand(nodeBinary, [MAIN, ...group, '--from-beginning', '--max-messages', '3'])
 if (slow.code !== 0) throw new Error(slow.stderr)
 
-const checks: Checks = {
-  ...Object.fromEntries(
-    Array.from(queries(), ([name, query]) => [
-      `${name}: ${query}`,
-      async () =>
-        await until('the query finds data', LIMIT_MS, async () => {
-          const found = await ask<{ readonly result: readonly unknown[] }>(`query?query=${encodeURIComponent(query)}`)
-          return found !== undefined && found.result.length > 0 ? true : undefined
-        }),
-    ]),
-  ),
-
-  'Prometheus evaluates all alerts, and none fires': async () => {
-    interface Rule {
-      readonly name: string
-      readonly health: string
-      readonly state: string
-    }
-    const rules = await until('all rules are evaluated', LIMIT_MS, async () => {
-      const found = await ask<{ readonly groups: readonly { readonly rules: readonly Rule[] }[] }>('rules')
-      const all = (found?.groups ?? []).flatMap((one) => one.rules)
-      return all.length > 0 && all.every(({ health }) => health !== 'unknown') ? all : undefined
+for (const [name, query] of queries()) {
+  test(`${name}: ${query}`, async () => {
+    await until('the query finds data', LIMIT_MS, async () => {
+      const found = await ask<{ readonly result: readonly unknown[] }>(`query?query=${encodeURIComponent(query)}`)
+      return found !== undefined && found.result.length > 0 ? true : undefined
     })
-    const wrong = rules.filter(({ health, state }) => health !== 'ok' || state === 'firing')
-    if (wrong.length > 0) throw new Error(JSON.stringify(wrong))
-  },
+  })
 }
 
-await runChecks(checks, async () => {
+afterAll(async () => {
   clearInterval(writing)
   for (const child of [producer, reader, prometheus, broker]) await stopChild(child)
-  rmSync(dir, { recursive: true, force: true })
+})
+
+test('Prometheus evaluates all alerts, and none fires', async () => {
+  interface Rule {
+    readonly name: string
+    readonly health: string
+    readonly state: string
+  }
+  const rules = await until('all rules are evaluated', LIMIT_MS, async () => {
+    const found = await ask<{ readonly groups: readonly { readonly rules: readonly Rule[] }[] }>('rules')
+    const all = (found?.groups ?? []).flatMap((one) => one.rules)
+    return all.length > 0 && all.every(({ health }) => health !== 'unknown') ? all : undefined
+  })
+  const wrong = rules.filter(({ health, state }) => health !== 'ok' || state === 'firing')
+  if (wrong.length > 0) throw new Error(JSON.stringify(wrong))
 })

@@ -1,11 +1,11 @@
 // A broker sends its metrics over OTLP to a receiver that reads them with OpenTelemetry's own definitions. They must be those of `/metrics`.
-// node_modules/.bin/node interop/operations/otlp.test.ts [PART OF A NAME]
+
 import assert from 'node:assert/strict'
 import { join } from 'node:path'
 import { Kafka } from '@ottla/client'
+import { afterAll, test } from 'vitest'
 import { freePort } from '../../tools/free-port.mjs'
 import { interopDir, nodeBinary, pythonOtlpModules, rootDir } from '../harness/cache.ts'
-import { runChecks } from '../harness/checks.ts'
 import { type Child, startChild, stopChild, until } from '../harness/process.ts'
 
 const LIMIT_MS = 60_000
@@ -70,54 +70,52 @@ async function received(url: string, receiver: Child): Promise<{ found: Export; 
   return await until('the receiver has the three records', LIMIT_MS, look, () => receiver.output())
 }
 
-await runChecks(
-  {
-    'protobuf, with the names of /metrics, a header and compression': async () => {
-      const port = await freePort()
-      const receiver = startReceiver(port)
-      const { broker, http } = await startBroker({
-        OTEL_EXPORTER_OTLP_ENDPOINT: `http://127.0.0.1:${port}`,
-        OTEL_EXPORTER_OTLP_HEADERS: 'authorization=Bearer%20abc',
-        OTEL_EXPORTER_OTLP_COMPRESSION: 'gzip',
-        OTEL_SERVICE_NAME: 'shop-kafka',
-        OTEL_RESOURCE_ATTRIBUTES: 'deployment.environment.name=test',
-      })
-      const page = await (await fetch(`${http}/metrics`)).text()
-      const shown = Array.from(page.matchAll(/^# TYPE (.*)$/gm), ([, family]) => family!)
-      const { found, metrics } = await until('all names of /metrics arrive', LIMIT_MS, async () => {
-        const last = await received(`http://127.0.0.1:${port}/v1/metrics`, receiver)
-        const sent = last.metrics.map(({ name, sum }) => `${name} ${sum === undefined ? 'gauge' : 'counter'}`)
-        return shown.every((family) => sent.includes(family)) ? last : undefined
-      })
-      assert.ok(shown.length > 20)
-      assert.partialDeepStrictEqual(found.headers, {
-        'content-type': 'application/x-protobuf',
-        'content-encoding': 'gzip',
-        authorization: 'Bearer abc',
-      })
-      assert.partialDeepStrictEqual(recordOf(found.resourceMetrics[0]!.resource.attributes), {
-        'service.name': 'shop-kafka',
-        'deployment.environment.name': 'test',
-      })
-      assert.partialDeepStrictEqual(metrics.find(({ name }) => name === MESSAGES)!.sum, {
-        isMonotonic: true,
-        aggregationTemporality: 'AGGREGATION_TEMPORALITY_CUMULATIVE',
-      })
-      assert.equal(await stopChild(broker), 0)
-    },
-    'JSON, to a receiver that starts late': async () => {
-      const port = await freePort()
-      const url = `http://127.0.0.1:${port}/own/path`
-      const { broker } = await startBroker({
-        OTEL_EXPORTER_OTLP_METRICS_ENDPOINT: url,
-        OTEL_EXPORTER_OTLP_PROTOCOL: 'http/json',
-        OTEL_EXPORTER_OTLP_TIMEOUT: '1000',
-      })
-      const hasWarned = (): true | undefined => broker.output().includes('the metrics were not sent') || undefined
-      await until('the broker warns', LIMIT_MS, hasWarned, () => broker.output())
-      const { found } = await received(url, startReceiver(port))
-      assert.equal(found.headers['content-type'], 'application/json')
-    },
-  },
-  () => Promise.all(children.map((child) => stopChild(child))),
-)
+afterAll(() => Promise.all(children.map((child) => stopChild(child))))
+
+test('protobuf, with the names of /metrics, a header and compression', async () => {
+  const port = await freePort()
+  const receiver = startReceiver(port)
+  const { broker, http } = await startBroker({
+    OTEL_EXPORTER_OTLP_ENDPOINT: `http://127.0.0.1:${port}`,
+    OTEL_EXPORTER_OTLP_HEADERS: 'authorization=Bearer%20abc',
+    OTEL_EXPORTER_OTLP_COMPRESSION: 'gzip',
+    OTEL_SERVICE_NAME: 'shop-kafka',
+    OTEL_RESOURCE_ATTRIBUTES: 'deployment.environment.name=test',
+  })
+  const page = await (await fetch(`${http}/metrics`)).text()
+  const shown = Array.from(page.matchAll(/^# TYPE (.*)$/gm), ([, family]) => family!)
+  const { found, metrics } = await until('all names of /metrics arrive', LIMIT_MS, async () => {
+    const last = await received(`http://127.0.0.1:${port}/v1/metrics`, receiver)
+    const sent = last.metrics.map(({ name, sum }) => `${name} ${sum === undefined ? 'gauge' : 'counter'}`)
+    return shown.every((family) => sent.includes(family)) ? last : undefined
+  })
+  assert.ok(shown.length > 20)
+  assert.partialDeepStrictEqual(found.headers, {
+    'content-type': 'application/x-protobuf',
+    'content-encoding': 'gzip',
+    authorization: 'Bearer abc',
+  })
+  assert.partialDeepStrictEqual(recordOf(found.resourceMetrics[0]!.resource.attributes), {
+    'service.name': 'shop-kafka',
+    'deployment.environment.name': 'test',
+  })
+  assert.partialDeepStrictEqual(metrics.find(({ name }) => name === MESSAGES)!.sum, {
+    isMonotonic: true,
+    aggregationTemporality: 'AGGREGATION_TEMPORALITY_CUMULATIVE',
+  })
+  assert.equal(await stopChild(broker), 0)
+})
+
+test('JSON, to a receiver that starts late', async () => {
+  const port = await freePort()
+  const url = `http://127.0.0.1:${port}/own/path`
+  const { broker } = await startBroker({
+    OTEL_EXPORTER_OTLP_METRICS_ENDPOINT: url,
+    OTEL_EXPORTER_OTLP_PROTOCOL: 'http/json',
+    OTEL_EXPORTER_OTLP_TIMEOUT: '1000',
+  })
+  const hasWarned = (): true | undefined => broker.output().includes('the metrics were not sent') || undefined
+  await until('the broker warns', LIMIT_MS, hasWarned, () => broker.output())
+  const { found } = await received(url, startReceiver(port))
+  assert.equal(found.headers['content-type'], 'application/json')
+})

@@ -1,6 +1,7 @@
 // Runs Apache Kafka's tools for share groups after a consumer has stopped. The outputs must be the same for Apache Kafka and for Ottla.
-import { rmSync } from 'node:fs'
+
 import { Kafka } from '@ottla/client'
+import { afterAll, beforeAll, expect, test } from 'vitest'
 import { freshKafka } from '../harness/targets/kafka.ts'
 import { freshDev } from '../harness/targets/ottla.ts'
 import type { Target } from '../harness/targets/target.ts'
@@ -56,7 +57,6 @@ async function onFresh(start: () => Promise<Target>): Promise<string[]> {
   } finally {
     await kafka.close()
     await target.kill()
-    rmSync(target.dir, { recursive: true, force: true })
   }
 }
 
@@ -66,15 +66,16 @@ function comparable({ code, stdout, stderr }: Done): string {
   return text.replaceAll(/localhost:\d+|127\.0\.0\.1:\d+/g, 'ADDRESS')
 }
 
-const wanted = await onFresh(freshKafka)
-const got = await onFresh(freshDev)
-await tools.close()
-let failed = 0
-for (const [i, [tool, ...args]] of COMMANDS.entries()) {
-  const isSame = wanted[i] === got[i]
-  if (!isSame) failed++
-  console.log(`${isSame ? 'pass' : 'FAIL'}  ${tool.split('.').at(-1)} ${args.join(' ')}`)
-  if (!isSame) console.log(`  Kafka: ${wanted[i]}\n  Ottla: ${got[i]}`)
+let wanted: string[]
+let got: string[]
+beforeAll(async () => {
+  wanted = await onFresh(freshKafka)
+  got = await onFresh(freshDev)
+})
+afterAll(() => tools.close())
+
+for (const [at, [tool, ...args]] of COMMANDS.entries()) {
+  test(`${tool.split('.').at(-1)} ${args.join(' ')}`, () => {
+    expect(got[at]).toBe(wanted[at])
+  })
 }
-console.log(`${COMMANDS.length - failed} passed, ${failed} failed`)
-process.exit(failed === 0 ? 0 : 1)

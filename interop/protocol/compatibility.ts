@@ -1,20 +1,15 @@
-// Writes docs/compatibility.md from the results of `run.ts` and `differential/main.ts`, which must both be run against Ottla. The
-// page does not depend on the time or the machine, so equal results give an equal page.
-import { readFileSync, writeFileSync } from 'node:fs'
+// Writes docs/compatibility.md from the results of `npm run interop -- protocol storage/directories`.
+// The page does not depend on the time or the machine, so equal results give an equal page.
+
+import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { apiInfo } from '@ottla/protocol'
-import { interopDir, rootDir } from '../harness/cache.ts'
+import { rootDir } from '../harness/cache.ts'
 import { clients } from '../harness/drivers/index.ts'
 import { allowed } from './differential/allowed.ts'
 import { kafkaJsFailed, kafkaJsPassed, notYet, onPurpose } from './known-differences.ts'
+import { type Cell, readResults } from './results.ts'
 import { scenarios } from './scenarios/index.ts'
-
-interface Cell {
-  readonly scenario: string
-  readonly client: string
-  readonly target: string
-  readonly verdict: 'pass' | 'fail' | 'impossible'
-}
 
 interface Differential {
   readonly other: string
@@ -22,14 +17,10 @@ interface Differential {
   readonly versions: Record<string, Record<string, { readonly equal: number; readonly different: number }>>
 }
 
-function read(name: string): unknown {
-  return JSON.parse(readFileSync(join(interopDir, 'results', name), 'utf8'))
-}
-
-const cells = (read('latest.json') as Cell[]).filter((cell) => cell.target === 'ottla')
-const differential = read('differential.json') as Differential
+const cells = [readResults('scenarios'), readResults('directories')].flat() as Cell[]
+const differential = readResults('differential') as Differential
 if (cells.length === 0 || differential.other !== 'ottla') {
-  throw new Error('the results are not those of Ottla: run run.ts and differential/main.ts first')
+  throw new Error('the results are not those of Ottla: run `npm run interop -- protocol storage/directories` first')
 }
 
 function shown(scenario: string, client: string): string {

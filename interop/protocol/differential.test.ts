@@ -1,17 +1,14 @@
 // Sends the same requests to Apache Kafka and to another server, and compares the responses field by field.
-//
-//   node interop/protocol/differential.test.ts [--other ottla|kafka] [--only NAME]... [--show N] [--texts]
-//                                              [--seed N] [--random COUNT] [--coverage] [--ordered]
-//
-// `--other kafka` compares Apache Kafka with itself. If this finds a difference, normalise.ts lacks a rule.
-// `--texts` also compares error messages, `--ordered` also the order of lists. `--coverage` prints the number of tested values
-// for each field. Writes results/differential.json. The last line is `N equal, N different`.
-import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
+// With INTEROP_SERVER=4.4.0 it compares Apache Kafka with itself. If this finds a difference, normalise.ts lacks a rule.
+
+import { mkdirSync, mkdtempSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { isDeepStrictEqual, parseArgs } from 'node:util'
+import { isDeepStrictEqual } from 'node:util'
+import { afterAll, expect, test } from 'vitest'
 import { freePort } from '../../tools/free-port.mjs'
-import { interopDir } from '../harness/cache.ts'
+import { askedServer, seed, sized } from '../harness/options.ts'
+import { outsideStart } from '../harness/process.ts'
 import { formatKafka, startKafka } from '../harness/targets/kafka.ts'
 import { formatOttla, startOttla } from '../harness/targets/ottla.ts'
 import { combinedProperties } from '../harness/targets/properties.ts'
@@ -40,19 +37,15 @@ import { Coverage } from './differential/coverage.ts'
 import type { Plain } from './differential/message.ts'
 import { Names } from './differential/normalise.ts'
 import { apiKey, type Conversation, type Offered, Talk, type Transcript } from './differential/talk.ts'
+import { writeResults } from './results.ts'
 
-const { values: options } = parseArgs({
-  options: {
-    other: { type: 'string', default: 'ottla' },
-    only: { type: 'string', multiple: true, default: [] },
-    show: { type: 'string', default: '200' },
-    texts: { type: 'boolean', default: false },
-    seed: { type: 'string', default: '1' },
-    random: { type: 'string', default: '1000' },
-    coverage: { type: 'boolean', default: false },
-    ordered: { type: 'boolean', default: false },
-  },
-})
+const extras = process.env['DIFFERENTIAL']?.split(',') ?? []
+const options = {
+  texts: extras.includes('texts'),
+  ordered: extras.includes('ordered'),
+  coverage: extras.includes('coverage'),
+}
+const OTHER = askedServer === '4.4.0' ? 'kafka' : 'ottla'
 
 const conversations: readonly Conversation[] = [
   frames.apiVersions,
@@ -91,7 +84,7 @@ const conversations: readonly Conversation[] = [
   configValues.topicConfigValues,
   configValues.brokerConfigValues,
   configValues.groupConfigValues,
-  random(Number(options.seed), Number(options.random)),
+  random(seed, sized(1000, 10_000)),
   mutations('data', [
     'Produce',
     'Fetch',
@@ -131,7 +124,7 @@ const conversations: readonly Conversation[] = [
   ]),
   mutations('configs', ['DescribeConfigs', 'IncrementalAlterConfigs', 'AlterConfigs']),
   frames.defaults,
-].filter(({ name }) => options.only.length === 0 || options.only.includes(name))
+]
 
 const CLUSTER_ID = 'AAAAAAAAAAAAAAAAAAAAAw'
 const TEXT_FIELD = /\.(errorMessage|batchIndexErrorMessage)$/
@@ -160,7 +153,7 @@ async function side(kind: string): Promise<Side> {
   let target: Target
   if (kind === 'kafka') {
     await formatKafka('4.4.0', properties, CLUSTER_ID, { format: ['--release-version', '4.3'] })
-    target = await startKafka('4.4.0', dir, properties, bootstrap)
+    target = await outsideStart(startKafka('4.4.0', dir, properties, bootstrap))
   } else {
     await formatOttla(properties, CLUSTER_ID)
     target = await startOttla(dir, properties, bootstrap)
@@ -231,7 +224,7 @@ const TOPICS_OF_APIS: readonly (readonly [topic: string, api: string])[] = [
   ['__share_group_state', 'ShareFetch'],
 ]
 
-/** Removes APIs and topics that only one server has. The output lists them once at the end. */
+/** Removes APIs and topics that only one server has. The compatibility page lists them. */
 function withoutMissing(value: Plain, both: ReadonlySet<number>): Plain {
   if (Array.isArray(value)) return value.map((item) => withoutMissing(item, both))
   if (typeof value !== 'object' || value === null) return value
@@ -251,16 +244,10 @@ function withoutMissing(value: Plain, both: ReadonlySet<number>): Plain {
   )
 }
 
-interface Finding {
-  readonly conversation: string
-  readonly label: string
-  readonly differences: readonly Difference[]
-}
-
 /** The number of equal and different responses by API and version. */
 const asked = new Map<string, Map<number, { equal: number; different: number }>>()
 
-function tally(label: string, same: boolean): void {
+function noteVersion(label: string, same: boolean): void {
   const [, api, version] = /^(\w+) v(\d+) /.exec(label) ?? []
   if (api === undefined) return
   const counts = asked.get(api) ?? new Map<number, { equal: number; different: number }>()
@@ -271,86 +258,51 @@ function tally(label: string, same: boolean): void {
   else count.different++
 }
 
-const coverage = new Coverage()
-const kafka = await side('kafka')
-const other = await side(options.other)
-const both = new Set([...kafka.offered.keys()].filter((key) => other.offered.has(key)))
-const missing = [...kafka.offered.keys()].filter((key) => !both.has(key))
-const findings: Finding[] = []
-const silent: string[] = []
-let equal = 0
-let notOffered = 0
-let textOnly = 0
-let allowedOnes = 0
-try {
-  for (const conversation of conversations) {
-    const begin = Date.now()
-    const want = await converse(conversation, kafka, kafka)
-    const got = await converse(conversation, other, kafka)
-    let bad = 0
-    for (const label of new Set([...want.keys(), ...got.keys()])) {
-      const a = want.get(label)
-      const b = got.get(label)
-      if (a === 'no answer') silent.push(label)
-      if (b === 'not offered') {
-        notOffered++
-        continue
-      }
-      const found: Difference[] = []
-      differences(
-        a === undefined ? undefined : withoutMissing(a, both),
-        b === undefined ? undefined : withoutMissing(b, both),
-        '',
-        found,
-      )
-      const meant = ([path, reference, value]: Difference): boolean =>
-        allowed.some(
-          (one) =>
-            one.label.test(label) &&
-            (one.path === undefined || one.path.test(path)) &&
-            (one.when === undefined || one.when(reference, value)),
-        )
-      const unmeant = found.filter((one) => !meant(one))
-      if (unmeant.length < found.length) allowedOnes++
-      const serious = unmeant.filter(([path]) => options.texts || !TEXT_FIELD.test(path))
-      tally(label, serious.length === 0)
-      if (serious.length === 0) {
-        equal++
-        if (unmeant.length > 0) textOnly++
-        continue
-      }
-      bad++
-      findings.push({ conversation: conversation.name, label, differences: serious })
-    }
-    console.log(`${conversation.name}: ${want.size} answers, ${bad} different, ${Date.now() - begin} ms`)
-  }
-} finally {
-  await Promise.allSettled([kafka.target.stop(), other.target.stop()])
-}
-for (const one of [kafka, other]) rmSync(one.target.dir, { recursive: true, force: true })
-
-for (const { conversation, label, differences: found } of findings.slice(0, Number(options.show))) {
-  console.log(`\n${conversation}: ${label}`)
-  for (const [path, a, b] of found.slice(0, 6)) {
-    console.log(`    ${path}: ${short(b)} instead of ${short(a)}`)
-  }
-  if (found.length > 6) console.log(`    and ${found.length - 6} more`)
+function isMeant(label: string, [path, reference, value]: Difference): boolean {
+  if (!options.texts && TEXT_FIELD.test(path)) return true
+  return allowed.some(
+    (one) =>
+      one.label.test(label) &&
+      (one.path === undefined || one.path.test(path)) &&
+      (one.when === undefined || one.when(reference, value)),
+  )
 }
 
 function short(value: Plain | undefined): string {
   return (JSON.stringify(value) ?? 'nothing').slice(0, 160)
 }
 
-if (options.coverage) for (const line of coverage.lines([...asked.keys()].sort())) console.log(line)
-mkdirSync(join(interopDir, 'results'), { recursive: true })
-const versions = Object.fromEntries(
-  [...asked].map(([api, counts]) => [api, Object.fromEntries([...counts].sort(([a], [b]) => a - b))]),
-)
-const result = { other: options.other, missing, versions, findings }
-writeFileSync(join(interopDir, 'results', 'differential.json'), `${JSON.stringify(result, null, 1)}\n`)
-console.log(
-  `\nnot offered: APIs ${missing.join(' ') || 'none'} (${notOffered} questions); other texts: ${textOnly}; meant: ${allowedOnes}`,
-)
-if (silent.length > 0) console.log(`the reference gave no answer to: ${silent.join('; ')}`)
-console.log(`${equal} equal, ${findings.length} different`)
-process.exit(findings.length === 0 ? 0 : 1)
+const coverage = new Coverage()
+const kafka = await side('kafka')
+const other = await side(OTHER)
+const both = new Set([...kafka.offered.keys()].filter((key) => other.offered.has(key)))
+
+afterAll(async () => {
+  await Promise.allSettled([kafka.target.stop(), other.target.stop()])
+  if (options.coverage) for (const line of coverage.lines([...asked.keys()].sort())) console.log(line)
+  const versions = Object.fromEntries([...asked].map(([api, counts]) => [api, Object.fromEntries(counts)]))
+  const missing = [...kafka.offered.keys()].filter((key) => !both.has(key))
+  writeResults('differential', { other: OTHER, missing, versions })
+})
+
+for (const conversation of conversations) {
+  test(conversation.name, async () => {
+    const want = await converse(conversation, kafka, kafka)
+    const got = await converse(conversation, other, kafka)
+    const findings: string[] = []
+    for (const label of new Set([...want.keys(), ...got.keys()])) {
+      if (got.get(label) === 'not offered') continue
+      const [a, b] = [want.get(label), got.get(label)].map((one) =>
+        one === undefined ? undefined : withoutMissing(one, both),
+      )
+      const found: Difference[] = []
+      differences(a, b, '', found)
+      const serious = found.filter((one) => !isMeant(label, one))
+      noteVersion(label, serious.length === 0)
+      for (const [path, theirs, ours] of serious.slice(0, 6))
+        findings.push(`${label}: ${path}: ${short(ours)} instead of ${short(theirs)}`)
+    }
+    expect(want.size, 'responses of Apache Kafka').toBeGreaterThan(0)
+    expect(findings.slice(0, 200)).toEqual([])
+  })
+}

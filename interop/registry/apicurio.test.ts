@@ -1,10 +1,9 @@
 // The Java serializers of Apicurio Registry use the registry of `ottla dev`, and exchange values with the code of Ottla.
-// It needs `node interop/harness/install.mjs apicurio`.
+
 import { deepStrictEqual, match } from 'node:assert'
-import { rmSync } from 'node:fs'
 import { decoded, encodedText, RegistryClient, unframe } from '@ottla/schema'
+import { afterAll, test } from 'vitest'
 import { classes, jars } from '../harness/cache.ts'
-import { runChecks } from '../harness/checks.ts'
 import { runCommand, until } from '../harness/process.ts'
 import { JVM } from '../harness/targets/kafka.ts'
 import { freshDev } from '../harness/targets/ottla.ts'
@@ -111,14 +110,10 @@ async function refusals(): Promise<void> {
   match(unknown!.error ?? '', /Could not resolve artifact.*unknown-value/)
 }
 
-await runChecks(
-  {
-    'Ottla reads what Apicurio writes': apicurioWrites,
-    'Apicurio reads what Ottla writes': apicurioReads,
-    'Apicurio gets the reason for a refusal': refusals,
-  },
-  async () => {
-    await target.kill()
-    rmSync(target.dir, { recursive: true, force: true })
-  },
-)
+afterAll(async () => {
+  await target.kill()
+})
+
+test('Ottla reads what Apicurio writes', apicurioWrites)
+test('Apicurio reads what Ottla writes', apicurioReads)
+test('Apicurio gets the reason for a refusal', refusals)

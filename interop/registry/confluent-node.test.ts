@@ -1,13 +1,12 @@
 // Confluent's serializers for Node use the registry of `ottla dev`, and exchange values with the serdes of Ottla.
-// It needs `node interop/harness/install.mjs confluent-node`.
+
 import { deepStrictEqual, rejects } from 'node:assert'
-import { rmSync } from 'node:fs'
 import { createRequire } from 'node:module'
 import { join } from 'node:path'
 import type { Serde } from '@ottla/client'
 import { avro, json, protobuf } from '@ottla/schema/serdes'
+import { afterAll, test } from 'vitest'
 import { cacheDir } from '../harness/cache.ts'
-import { runChecks } from '../harness/checks.ts'
 import { until } from '../harness/process.ts'
 import { freshDev } from '../harness/targets/ottla.ts'
 
@@ -59,16 +58,12 @@ async function refusal(): Promise<void> {
   await rejects(client.register('strict-value', { schema }), { status: 409, message: /the field "total"/ })
 }
 
-await runChecks(
-  {
-    'Avro in both directions': () => bothWays('Avro', avro(AVRO, { registry }), AVRO),
-    'JSON Schema in both directions': () => bothWays('Json', json<Order>(JSON_SCHEMA, { registry }), JSON_SCHEMA),
-    // Confluent's serializer for Protobuf needs generated code.
-    'Confluent reads Protobuf': () => confluentReads('Protobuf', protobuf<Order>(PROTO, { registry })),
-    'Confluent gets the reason for a refusal': refusal,
-  },
-  async () => {
-    await target.kill()
-    rmSync(target.dir, { recursive: true, force: true })
-  },
-)
+afterAll(async () => {
+  await target.kill()
+})
+
+test('Avro in both directions', () => bothWays('Avro', avro(AVRO, { registry }), AVRO))
+test('JSON Schema in both directions', () => bothWays('Json', json<Order>(JSON_SCHEMA, { registry }), JSON_SCHEMA))
+// Confluent's serializer for Protobuf needs generated code.
+test('Confluent reads Protobuf', () => confluentReads('Protobuf', protobuf<Order>(PROTO, { registry })))
+test('Confluent gets the reason for a refusal', refusal)

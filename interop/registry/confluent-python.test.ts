@@ -1,11 +1,11 @@
 // Confluent's client with the schema registry: Avro, JSON Schema and Protobuf, and a schema that must be refused. First with the registry of `ottla dev`, where the
-// broker must also refuse records without a schema, and the client exchanges records with the converters of Connect. Then with two registries for Apache Kafka: the second one takes over when the first one is killed. node_modules/.bin/node interop/registry/confluent-python.test.ts [PART OF A NAME]
-import { rmSync } from 'node:fs'
+// broker must also refuse records without a schema, and the client exchanges records with the converters of Connect. Then with two registries for Apache Kafka: the second one takes over when the first one is killed.
+
 import { join } from 'node:path'
 import { formats } from '@ottla/schema'
+import { test } from 'vitest'
 import { exchangeWithConverters } from '../connect/converters.ts'
 import { interopDir, pythonSchemaModules } from '../harness/cache.ts'
-import { runChecks } from '../harness/checks.ts'
 import { type Child, killChild, runCommand, stopChild, until } from '../harness/process.ts'
 import { freshKafka } from '../harness/targets/kafka.ts'
 import { freshDev } from '../harness/targets/ottla.ts'
@@ -31,7 +31,6 @@ async function withOttla(): Promise<void> {
     await exchangeWithConverters(registry)
   } finally {
     await target.kill()
-    rmSync(target.dir, { recursive: true, force: true })
   }
 }
 
@@ -64,7 +63,6 @@ async function withKafka(): Promise<void> {
   } finally {
     await Promise.all(children.map((child) => stopChild(child)))
     await target.kill()
-    rmSync(target.dir, { recursive: true, force: true })
   }
 }
 
@@ -85,7 +83,6 @@ async function avroCases(): Promise<void> {
   if (cases.length < 100) throw new Error(`the Avro project has only ${cases.length} cases`)
 }
 
-await runChecks(
-  { 'the cases of the Avro project': avroCases, Ottla: withOttla, 'Apache Kafka': withKafka },
-  async () => {},
-)
+test('the cases of the Avro project', avroCases)
+test('Ottla', withOttla)
+test('Apache Kafka', withKafka)

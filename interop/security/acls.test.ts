@@ -1,18 +1,13 @@
-// Compares permissions: users with different ACLs send the same requests of every API to Apache Kafka and to Ottla, and the errors must be equal.
-// node_modules/.bin/node interop/security/acls.test.ts [--show N]. The last line is `N equal, N different`.
-import { rmSync } from 'node:fs'
-import { isDeepStrictEqual, parseArgs } from 'node:util'
 import { brokerHandlers } from '@ottla/broker'
 import { Kafka, type NewAcl } from '@ottla/client'
 import { authenticatorOf } from '@ottla/client/sasl'
 import { NodeClock, NodeNetwork, NodeRandom, nodeCryptography } from '@ottla/io-node'
 import { PeerConnection } from '@ottla/net'
 import * as protocol from '@ottla/protocol'
+import { beforeAll, expect, test } from 'vitest'
 import { sleep } from '../harness/process.ts'
 import { type SecuredServer, securedKafka, securedOttla, USER } from '../harness/targets/secured.ts'
 import { REQUESTS } from './acls/requests.ts'
-
-const { values: options } = parseArgs({ options: { show: { type: 'string', default: '3' } } })
 
 type OwnAcl = Omit<NewAcl, 'principal'>
 const topic: OwnAcl = { resource: 'topic', name: 'orders', operation: 'all' }
@@ -94,9 +89,10 @@ function refusalsOf(value: object, path = ''): string[] {
 const { ApiVersions, SaslHandshake, SaslAuthenticate, GetTelemetrySubscriptions, PushTelemetry } = protocol.ApiKey
 const FOR_EVERYBODY = [ApiVersions, SaslHandshake, SaslAuthenticate, GetTelemetrySubscriptions, PushTelemetry]
 const known = new Set<number>([...FOR_EVERYBODY, ...REQUESTS.map(({ type }) => type.key)])
-const forgotten = [...brokerHandlers.keys()].filter((key) => !known.has(key))
-if (forgotten.length > 0)
-  throw new Error(`add requests for the APIs ${forgotten.join(', ')} to permissions/requests.ts`)
+
+test('acls/requests.ts has a request for each API', () => {
+  expect([...brokerHandlers.keys()].filter((key) => !known.has(key))).toEqual([])
+})
 
 async function verdicts({ plain, sasl }: SecuredServer): Promise<unknown[][]> {
   await using kafka = new Kafka({ brokers: [plain], logger: 'error' })
@@ -135,33 +131,20 @@ async function verdicts({ plain, sasl }: SecuredServer): Promise<unknown[][]> {
   return all
 }
 
-const servers = [await securedKafka('4.4.0', { settings }), await securedOttla({ settings })] as const
-/** The number of differences for each request. */
-const shown = new Map<number, number>()
-let equal = 0
-let different = 0
-try {
-  const [theirs, ours] = [await verdicts(servers[0]), await verdicts(servers[1])]
-  for (const [user, acls] of USERS.entries()) {
-    for (const [at, { type }] of REQUESTS.entries()) {
-      const [expected, seen] = [theirs[user]![at], ours[user]![at]]
-      if (isDeepStrictEqual(expected, seen)) {
-        equal++
-        continue
-      }
-      different++
-      shown.set(at, (shown.get(at) ?? 0) + 1)
-      if (shown.get(at)! > Number(options.show)) continue
+let theirs: unknown[][]
+let ours: unknown[][]
+beforeAll(async () => {
+  const servers = [await securedKafka('4.4.0', { settings }), await securedOttla({ settings })] as const
+  theirs = await verdicts(servers[0])
+  ours = await verdicts(servers[1])
+  for (const { target } of servers) await target.stop()
+})
+
+for (const [at, { type }] of REQUESTS.entries()) {
+  test(type.name, () => {
+    for (const [user, acls] of USERS.entries()) {
       const rights = acls.map((acl) => `${acl.permission ?? 'allow'} ${acl.operation} ${acl.resource} ${acl.name}`)
-      console.log(`${type.name} of a user with [${rights.join(', ')}]`)
-      console.log(`  Apache Kafka ${JSON.stringify(expected)}\n  Ottla        ${JSON.stringify(seen)}`)
+      expect(ours[user]![at], `a user with [${rights.join(', ')}]`).toStrictEqual(theirs[user]![at])
     }
-  }
-} finally {
-  for (const { target } of servers) {
-    await target.stop()
-    rmSync(target.dir, { recursive: true, force: true })
-  }
+  })
 }
-console.log(`${equal} equal, ${different} different`)
-process.exitCode = different === 0 ? 0 : 1

@@ -1,11 +1,10 @@
 // Java, librdkafka, KafkaJS and franz-go log in over TLS with each mechanism. Apache Kafka 4.4.0 and Ottla have the same settings, and must give the same outcomes.
 // For each mechanism, alice writes a record and reads it, is refused a topic that is not hers, and is refused with wrong credentials.
-// node interop/harness/install.mjs franz-go && node_modules/.bin/node interop/security/authentication.test.ts [PART OF A NAME]
+
 import assert from 'node:assert/strict'
-import { rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { Kafka } from '@ottla/client'
-import { type Checks, runChecks } from '../harness/checks.ts'
+import { afterAll, test } from 'vitest'
 import { until } from '../harness/process.ts'
 import { type SecuredServer, securedKafka, securedOttla, USER } from '../harness/targets/secured.ts'
 import { type Attempt, CERTIFICATES, LOGIN_CLIENTS, type Login, type LoginClient } from './authentication/clients.ts'
@@ -85,30 +84,24 @@ const KAFKAJS_TOKENS = {
   ottla: ['read hello', 'topic refused', 'KafkaJSNumberOfRetriesExceeded: Closed connection'],
 }
 
-const checks: Checks = Object.fromEntries(
-  LOGIN_CLIENTS.flatMap((client) => {
-    let outcomes: Promise<string[][][]> | undefined
-    return MECHANISMS.map((mechanism, at) => {
-      // Such a client sends the id of the token as the name of a user, and no server knows that user.
-      const cannot = mechanism === 'delegation token' && !client.hasDelegationTokens
-      const expected = cannot ? Array(3).fill('login refused') : ['read hello', 'topic refused', 'login refused']
-      const check = async (): Promise<void> => {
-        const [kafka, ottla] = await (outcomes ??= outcomesOf(client))
-        const wanted =
-          client.name === 'KafkaJS' && mechanism === 'OAUTHBEARER'
-            ? KAFKAJS_TOKENS
-            : { kafka: expected, ottla: expected }
-        assert.deepEqual({ kafka: kafka![at], ottla: ottla![at] }, wanted)
-      }
-      return [`${client.name}, ${mechanism}${cannot ? ' (the client does not have them)' : ''}`, check]
+for (const client of LOGIN_CLIENTS) {
+  let outcomes: Promise<string[][][]> | undefined
+  for (const [at, mechanism] of MECHANISMS.entries()) {
+    // Such a client sends the id of the token as the name of a user, and no server knows that user.
+    const cannot = mechanism === 'delegation token' && !client.hasDelegationTokens
+    const expected = cannot ? Array(3).fill('login refused') : ['read hello', 'topic refused', 'login refused']
+    test(`${client.name}, ${mechanism}${cannot ? ' (the client does not have them)' : ''}`, async () => {
+      const [kafka, ottla] = await (outcomes ??= outcomesOf(client))
+      const wanted =
+        client.name === 'KafkaJS' && mechanism === 'OAUTHBEARER' ? KAFKAJS_TOKENS : { kafka: expected, ottla: expected }
+      assert.deepEqual({ kafka: kafka![at], ottla: ottla![at] }, wanted)
     })
-  }),
-)
+  }
+}
 
-await runChecks(checks, async () => {
+afterAll(async () => {
   issuer.close()
   for (const { target } of Object.values(servers)) {
     await target.stop()
-    rmSync(target.dir, { recursive: true, force: true })
   }
 })

@@ -1,13 +1,13 @@
 // Runs the commands and settings in docs/security.md: servers with TLS and SCRAM, and Java, librdkafka and KafkaJS as their clients.
-// node_modules/.bin/node interop/security/documented-settings.test.ts
-import { copyFileSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+
+import { copyFileSync, mkdtempSync, readFileSync, writeFileSync } from 'node:fs'
 import { createRequire } from 'node:module'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { pathToFileURL } from 'node:url'
+import { afterAll, test } from 'vitest'
 import { freePort } from '../../tools/free-port.mjs'
 import { npmModules, pythonModules, rootDir } from '../harness/cache.ts'
-import { runChecks } from '../harness/checks.ts'
 import { type Child, runCommand, stopChild, until } from '../harness/process.ts'
 import { formatOttla, ottlaChild, runOttla, startOttla } from '../harness/targets/ottla.ts'
 import type { Target } from '../harness/targets/target.ts'
@@ -135,28 +135,26 @@ async function secureInit(name: string, hosts: readonly string[]): Promise<Clien
 
 const nodes: Child[] = []
 
-await runChecks(
-  {
-    'secure init': async () => {
-      const address = `localhost:${await freePort(3)}`
-      const { java, librdkafka, kafkaJs } = await secureInit('one', [address])
-      await javaCreates('java-init', java, address)
-      await pythonSends(librdkafka, address)
-      await kafkaJsLists('kafkajs-init', `${kafkaJs}\n`)
-    },
-    'secure init with three nodes': async () => {
-      const hosts = [await freePort(3), await freePort(3), await freePort(3)].map((first) => `localhost:${first}`)
-      const { librdkafka } = await secureInit('three', hosts)
-      await pythonSends(librdkafka, hosts.join())
-    },
-    Java: () => javaCreates('java', here(settingsAfter('### Settings of clients')), bootstrap),
-    librdkafka: () => pythonSends(here(settingsAfter('librdkafka, and')), bootstrap),
-    KafkaJS: () => kafkaJsLists('kafkajs', here(text)),
-  },
-  async () => {
-    await tools.close()
-    for (const node of nodes) await stopChild(node)
-    await target.stop()
-    rmSync(dir, { recursive: true, force: true })
-  },
-)
+afterAll(async () => {
+  await tools.close()
+  for (const node of nodes) await stopChild(node)
+  await target.stop()
+})
+
+test('secure init', async () => {
+  const address = `localhost:${await freePort(3)}`
+  const { java, librdkafka, kafkaJs } = await secureInit('one', [address])
+  await javaCreates('java-init', java, address)
+  await pythonSends(librdkafka, address)
+  await kafkaJsLists('kafkajs-init', `${kafkaJs}\n`)
+})
+
+test('secure init with three nodes', async () => {
+  const hosts = [await freePort(3), await freePort(3), await freePort(3)].map((first) => `localhost:${first}`)
+  const { librdkafka } = await secureInit('three', hosts)
+  await pythonSends(librdkafka, hosts.join())
+})
+
+test('Java', () => javaCreates('java', here(settingsAfter('### Settings of clients')), bootstrap))
+test('librdkafka', () => pythonSends(here(settingsAfter('librdkafka, and')), bootstrap))
+test('KafkaJS', () => kafkaJsLists('kafkajs', here(text)))

@@ -1,12 +1,12 @@
-// Tests Ottla's own client against Apache Kafka, or against Ottla with `--server ottla`: TLS, every SASL mechanism, expiring sessions, wrong settings,
+// Tests Ottla's own client against Apache Kafka, or against Ottla with INTEROP_SERVER=ottla: TLS, every SASL mechanism, expiring sessions, wrong settings,
 // transactions, and brokers that are killed under load (Apache Kafka and Ottla).
-// node_modules/.bin/node interop/security/ottla-client.test.ts [PART OF A NAME] [--server 3.9.2]
-import { rmSync } from 'node:fs'
+
 import { Kafka, type KafkaOptions, type SaslOptions } from '@ottla/client'
 import { anyBroker, groupCoordinator, nodeWorld } from '@ottla/client/internal'
 import { PeerConnection } from '@ottla/net'
 import { MetadataRequestType, OffsetFetchRequestType } from '@ottla/protocol'
-import { askedServer, type Checks, runChecks, version } from '../harness/checks.ts'
+import { afterAll, test } from 'vitest'
+import { askedServer, version } from '../harness/options.ts'
 import { runCommand } from '../harness/process.ts'
 import { freshDev } from '../harness/targets/ottla.ts'
 import { SESSION_MS, securedKafka, securedOttla, USER } from '../harness/targets/secured.ts'
@@ -158,44 +158,43 @@ async function killedOttla(): Promise<void> {
     await killedUnderLoad(ottla)
   } finally {
     await ottla.stop()
-    rmSync(ottla.dir, { recursive: true, force: true })
   }
 }
 
-const checks: Checks = {
-  'no security': () => sends({ brokers: [plain] }),
-  TLS: () => sends({ brokers: [tls], tls: { ca } }),
-  'SASL PLAIN': () => sends({ brokers: [sasl], sasl: { mechanism: 'plain', ...USER } }),
-  'SASL SCRAM-SHA-256': () => sends({ brokers: [sasl], sasl: { mechanism: 'scram-sha-256', ...USER } }),
-  'SASL SCRAM-SHA-512': () => sends({ brokers: [sasl], sasl: { mechanism: 'scram-sha-512', ...USER } }),
-  'SASL OAUTHBEARER': () =>
-    sends({ brokers: [sasl], sasl: { mechanism: 'oauthbearer', token: () => ({ value: unsignedToken() }) } }),
-  'sessions are renewed': () => renewsSessions({ mechanism: 'scram-sha-256', ...USER }),
-  transactions: async () => {
-    await using client = new Kafka({ brokers: [plain] })
-    const connection = await (await client.engine.channelTo(anyBroker)).connect()
-    expectText(String(connection.featureLevel('transaction.version')), '2')
-    await transactions('newer')
-  },
-  'transactions before KIP-890': olderTransactions,
-  'wrong password': () =>
-    fails(
-      { brokers: [sasl], sasl: { mechanism: 'scram-sha-256', username: 'alice', password: 'x' } },
-      /SASL_AUTHENTICATION_FAILED/,
-    ),
-  'unknown mechanism': () =>
-    fails(
-      { brokers: [sasl], sasl: { mechanism: 'custom', name: 'GSSAPI', exchange: async () => {} } },
-      /It offers PLAIN/,
-    ),
-  'certificate of an unknown authority': () => fails({ brokers: [tls], tls: true }, /self-signed certificate/),
-  'TLS on a port without TLS': () => fails({ brokers: [plain], tls: true }, /perhaps this port has no TLS/),
-  'no TLS on a port with TLS': () => fails({ brokers: [tls] }, /TLS/i),
-  'the server killed under load': () => killedUnderLoad(server),
-  'Ottla killed under load': killedOttla,
-  'no SASL on a port with SASL': () => fails({ brokers: [sasl] }, /may want .sasl/),
-}
-await runChecks(checks, async () => {
+afterAll(async () => {
   await server.stop()
-  rmSync(server.dir, { recursive: true, force: true })
 })
+
+test('no security', () => sends({ brokers: [plain] }))
+test('TLS', () => sends({ brokers: [tls], tls: { ca } }))
+test('SASL PLAIN', () => sends({ brokers: [sasl], sasl: { mechanism: 'plain', ...USER } }))
+test('SASL SCRAM-SHA-256', () => sends({ brokers: [sasl], sasl: { mechanism: 'scram-sha-256', ...USER } }))
+test('SASL SCRAM-SHA-512', () => sends({ brokers: [sasl], sasl: { mechanism: 'scram-sha-512', ...USER } }))
+test('SASL OAUTHBEARER', () =>
+  sends({ brokers: [sasl], sasl: { mechanism: 'oauthbearer', token: () => ({ value: unsignedToken() }) } }))
+test('sessions are renewed', () => renewsSessions({ mechanism: 'scram-sha-256', ...USER }))
+
+test('transactions', async () => {
+  await using client = new Kafka({ brokers: [plain] })
+  const connection = await (await client.engine.channelTo(anyBroker)).connect()
+  expectText(String(connection.featureLevel('transaction.version')), '2')
+  await transactions('newer')
+})
+
+test('transactions before KIP-890', olderTransactions)
+test('wrong password', () =>
+  fails(
+    { brokers: [sasl], sasl: { mechanism: 'scram-sha-256', username: 'alice', password: 'x' } },
+    /SASL_AUTHENTICATION_FAILED/,
+  ))
+test('unknown mechanism', () =>
+  fails(
+    { brokers: [sasl], sasl: { mechanism: 'custom', name: 'GSSAPI', exchange: async () => {} } },
+    /It offers PLAIN/,
+  ))
+test('certificate of an unknown authority', () => fails({ brokers: [tls], tls: true }, /self-signed certificate/))
+test('TLS on a port without TLS', () => fails({ brokers: [plain], tls: true }, /perhaps this port has no TLS/))
+test('no TLS on a port with TLS', () => fails({ brokers: [tls] }, /TLS/i))
+test('the server killed under load', () => killedUnderLoad(server))
+test('Ottla killed under load', killedOttla)
+test('no SASL on a port with SASL', () => fails({ brokers: [sasl] }, /may want .sasl/))

@@ -1,8 +1,7 @@
 // Limits clients that know nothing of Ottla, and reads the metrics that they report about themselves: the Java client 4.4.0 and librdkafka.
 // Kafka's own tools set the quotas and the subscription.
-// node_modules/.bin/node interop/security/quotas.test.ts
+import { afterAll, test } from 'vitest'
 import { jars, pythonModules } from '../harness/cache.ts'
-import { runChecks } from '../harness/checks.ts'
 import { runCommand, startChild, stopChild, until } from '../harness/process.ts'
 import { freshDev } from '../harness/targets/ottla.ts'
 import { CONFIGS, TOOL_JVM, Tools } from '../harness/tools.ts'
@@ -92,26 +91,24 @@ while True:
 
 await configure('client-metrics', 'all', 'metrics=org.apache.kafka.producer,interval.ms=1000')
 
-await runChecks(
-  {
-    'a Java producer is held at its rate': async () => {
-      await configure('clients', 'java', `producer_byte_rate=${BYTES_PER_SECOND}`)
-      const { code, stdout: printed, stderr } = await runCommand('java', javaProducer('java', RECORDS, -1))
-      if (code !== 0) throw new Error(`ProducerPerformance: ${printed}${stderr}`)
-      // Nothing has to wait after the last record.
-      const leastMs = (((RECORDS - 1) * RECORD_BYTES - BURST_BYTES) / BYTES_PER_SECOND) * 1000
-      const perSecond = Number(/([\d.]+) records\/sec.* 50th/.exec(printed)?.[1])
-      if (!((RECORDS / perSecond) * 1000 >= leastMs)) throw new Error(`the producer was too fast: ${printed}`)
-      const throttled = /produce-throttle-time-max\S*\s*:\s*([\d.]+)/.exec(printed)?.[1]
-      if (!(Number(throttled) > 0)) throw new Error(`the producer did not have to wait: ${printed}`)
-    },
-    'a Java producer reports its latency': () =>
-      reports(LATENCY, 'steady', 'java', javaProducer('steady', 100_000, 10)),
-    'librdkafka reports its latency': () =>
-      reports(NODE_LATENCY, 'rdkafka', 'python3', ['-c', RDKAFKA, server.bootstrap, pythonModules]),
-  },
-  async () => {
-    await tools.close()
-    await server.stop()
-  },
-)
+afterAll(async () => {
+  await tools.close()
+  await server.stop()
+})
+
+test('a Java producer is held at its rate', async () => {
+  await configure('clients', 'java', `producer_byte_rate=${BYTES_PER_SECOND}`)
+  const { code, stdout: printed, stderr } = await runCommand('java', javaProducer('java', RECORDS, -1))
+  if (code !== 0) throw new Error(`ProducerPerformance: ${printed}${stderr}`)
+  // Nothing has to wait after the last record.
+  const leastMs = (((RECORDS - 1) * RECORD_BYTES - BURST_BYTES) / BYTES_PER_SECOND) * 1000
+  const perSecond = Number(/([\d.]+) records\/sec.* 50th/.exec(printed)?.[1])
+  if (!((RECORDS / perSecond) * 1000 >= leastMs)) throw new Error(`the producer was too fast: ${printed}`)
+  const throttled = /produce-throttle-time-max\S*\s*:\s*([\d.]+)/.exec(printed)?.[1]
+  if (!(Number(throttled) > 0)) throw new Error(`the producer did not have to wait: ${printed}`)
+})
+
+test('a Java producer reports its latency', () =>
+  reports(LATENCY, 'steady', 'java', javaProducer('steady', 100_000, 10)))
+test('librdkafka reports its latency', () =>
+  reports(NODE_LATENCY, 'rdkafka', 'python3', ['-c', RDKAFKA, server.bootstrap, pythonModules]))

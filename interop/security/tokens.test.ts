@@ -1,11 +1,11 @@
 // Logins with tokens. OAUTHBEARER: librdkafka gets a token from a small server that signs it, and hand-made wrong tokens must be refused. Delegation tokens:
 // kafka-delegation-tokens makes them, and Java logs in with them. Apache Kafka and Ottla have the same settings, and must give the same answers.
-// node_modules/.bin/node interop/security/tokens.test.ts [PART OF A NAME]
-import { rmSync, writeFileSync } from 'node:fs'
+
+import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { Kafka } from '@ottla/client'
+import { afterAll, expect, test } from 'vitest'
 import { pythonModules } from '../harness/cache.ts'
-import { runChecks } from '../harness/checks.ts'
 import { runCommand, until } from '../harness/process.ts'
 import { type SecuredServer, securedKafka, securedOttla, USER } from '../harness/targets/secured.ts'
 import { Tools } from '../harness/tools.ts'
@@ -116,34 +116,26 @@ async function tokenLife({ sasl, target }: SecuredServer): Promise<string[]> {
   return printed
 }
 
-const checks = Object.fromEntries([
-  ...Object.entries(servers).map(([name, { sasl }]) => [`librdkafka with ${name}`, () => librdkafkaSends(sasl)]),
-  ...Object.entries(tokens).map(([name, [token, isValid]]) => [
-    name,
-    async () => {
-      const theirs = await answerTo(servers['Apache Kafka'].sasl, token)
-      const ours = await answerTo(servers.Ottla.sasl, token)
-      if (theirs !== ours) throw new Error(`Apache Kafka: ${theirs}. Ottla: ${ours}`)
-      if ((ours === 'accepted') !== isValid) throw new Error(ours)
-    },
-  ]),
-  [
-    'delegation tokens',
-    async () => {
-      const theirs = await tokenLife(servers['Apache Kafka'])
-      const ours = await tokenLife(servers.Ottla)
-      for (const [at, text] of theirs.entries()) {
-        if (text !== ours[at]) throw new Error(`step ${at}\nApache Kafka: ${text}\nOttla: ${ours[at]}`)
-      }
-    },
-  ],
-]) as Record<string, () => Promise<void>>
+for (const [name, { sasl }] of Object.entries(servers)) test(`librdkafka with ${name}`, () => librdkafkaSends(sasl))
 
-await runChecks(checks, async () => {
+for (const [name, [token, isValid]] of Object.entries(tokens)) {
+  test(name, async () => {
+    const theirs = await answerTo(servers['Apache Kafka'].sasl, token)
+    const ours = await answerTo(servers.Ottla.sasl, token)
+    expect(ours).toBe(theirs)
+    expect(ours === 'accepted', ours).toBe(isValid)
+  })
+}
+
+test('delegation tokens', async () => {
+  const theirs = await tokenLife(servers['Apache Kafka'])
+  expect(await tokenLife(servers.Ottla)).toEqual(theirs)
+})
+
+afterAll(async () => {
   await tools.close()
   issuer.close()
   for (const { target } of Object.values(servers)) {
     await target.stop()
-    rmSync(target.dir, { recursive: true, force: true })
   }
 })

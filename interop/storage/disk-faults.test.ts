@@ -2,11 +2,11 @@
 // with KAFKA_STORAGE_ERROR and still serve reads. When there is room again, writes must succeed, with and without a restart. The
 // room comes from deleted files, retention, or DeleteRecords. If system calls fail (with strace), the node gives up the
 // directory. If that was the only one, the node exits. After the next start all acknowledged records must be there.
+
 import { execFileSync } from 'node:child_process'
 import { mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { parseArgs } from 'node:util'
 import type { PeerConnection } from '@ottla/net'
 import {
   createDeleteRecordsRequest,
@@ -20,7 +20,10 @@ import {
   IncrementalAlterConfigsRequestType,
   IncrementalAlterConfigsResponseType,
 } from '@ottla/protocol'
+import type { TestContext } from 'vitest'
+import { beforeEach, describe, expect, test } from 'vitest'
 import { freePort } from '../../tools/free-port.mjs'
+import { seed } from '../harness/options.ts'
 import { type Child, killChild, sleep, startChild, until } from '../harness/process.ts'
 import { formatOttla } from '../harness/targets/ottla.ts'
 import { combinedProperties } from '../harness/targets/properties.ts'
@@ -33,19 +36,6 @@ const NOT_LEADER_OR_FOLLOWER = 6
 /** A limit for a program that hangs. Normal runs are many times faster. */
 const LIMIT_MS = 90_000
 const STOP_LIMIT_MS = 30_000
-
-const { values: options } = parseArgs({
-  options: { seed: { type: 'string', default: '1' }, only: { type: 'string', multiple: true, default: [] } },
-})
-let passed = 0
-let failed = 0
-
-function result(what: string, wrong: readonly string[]): void {
-  if (wrong.length === 0) passed++
-  else failed++
-  console.log(`${wrong.length === 0 ? 'pass' : 'FAIL'}  ${what}`)
-  for (const one of wrong) console.log(`      ${one}`)
-}
 
 function succeeds(command: string, args: readonly string[]): boolean {
   try {
@@ -64,7 +54,7 @@ class Stage {
 
   constructor(node: LiveNode) {
     this.node = node
-    this.#producers = producersOf(this.truth, Number(options.seed))
+    this.#producers = producersOf(this.truth, seed)
   }
 
   static async on(dir: string): Promise<Stage> {
@@ -130,7 +120,10 @@ class Stage {
     for (const logs of logDirs) {
       await dump(logs).catch((error: unknown) => void this.truth.wrong.push(String(error)))
     }
-    result(`${what}: all of ${this.truth.acknowledgedRecords} records are there after the next start`, this.wrong())
+    expect(
+      this.wrong(),
+      `${what}: all of ${this.truth.acknowledgedRecords} records are there after the next start`,
+    ).toEqual([])
   }
 }
 
@@ -158,7 +151,7 @@ async function fullDisk(dir: string): Promise<void> {
     const before = truth.acknowledgedRecords
     await stage.loadUntil(child, 'writes go on', () => truth.acknowledgedRecords > before + 200)
     await node.check(truth)
-    result('with room again writes go on without a start', stage.wrong())
+    expect(stage.wrong(), 'with room again writes go on without a start').toEqual([])
 
     const refused = stage.refusals()
     await stage.loadUntil(child, 'the disk becomes full again', () => stage.refusals() > refused + 20)
@@ -190,7 +183,7 @@ async function fullAgainAndAgain(dir: string): Promise<void> {
       }
       const before = truth.acknowledgedRecords
       await stage.loadUntil(child, 'writes go on', () => truth.acknowledgedRecords > before + 2000)
-      result(`retention makes room on a full disk ${when}, and writes go on`, stage.wrong())
+      expect(stage.wrong(), `retention makes room on a full disk ${when}, and writes go on`).toEqual([])
     }
     await node.withPeer(async (peer) => await setConfig(peer, TOPIC, 'retention.bytes', '-1'))
     const refused = stage.refusals()
@@ -199,7 +192,7 @@ async function fullAgainAndAgain(dir: string): Promise<void> {
     if (codes.some((code) => code !== 0)) truth.wrong.push(`DeleteRecords: errors ${codes.join()}`)
     const before = truth.acknowledgedRecords
     await stage.loadUntil(child, 'writes go on', () => truth.acknowledgedRecords > before + 2000)
-    result('DeleteRecords makes room on a full disk, and writes go on', stage.wrong())
+    expect(stage.wrong(), 'DeleteRecords makes room on a full disk, and writes go on').toEqual([])
   } finally {
     await killChild(child)
   }
@@ -238,7 +231,10 @@ async function whileFull(stage: Stage, child: Child): Promise<void> {
   if (created !== KAFKA_STORAGE_ERROR && created !== 0) truth.wrong.push(`CreateTopics: error ${created}`)
   if (child.ended()) truth.wrong.push(`the node ended: ${child.output().slice(-800)}`)
   else if (!(await node.isServing())) truth.wrong.push('the node no longer serves')
-  result(`a full disk refuses batches with KAFKA_STORAGE_ERROR, and all that was acknowledged is read`, stage.wrong())
+  expect(
+    stage.wrong(),
+    `a full disk refuses batches with KAFKA_STORAGE_ERROR, and all that was acknowledged is read`,
+  ).toEqual([])
 }
 
 /** Starts the node on a full disk. It must serve all data, or exit with the reason. */
@@ -250,7 +246,7 @@ async function startedOnFull(stage: Stage): Promise<Child> {
   )
   if (how === 'serves') await stage.node.check(stage.truth)
   else if (!/ENOSPC|no space/i.test(child.output())) stage.truth.wrong.push(`no reason: ${child.output().slice(-500)}`)
-  result(`a start on a full disk ${how}`, stage.wrong())
+  expect(stage.wrong(), `a start on a full disk ${how}`).toEqual([])
   return child
 }
 
@@ -269,7 +265,7 @@ async function failingCall(call: string, error: string, dir: string): Promise<vo
     const code = await child.exited
     if (code === 0) truth.wrong.push('a node that lost its only directory ended with exit code 0')
     if (!new RegExp(error).test(child.output())) truth.wrong.push(`no reason: ${child.output().slice(-500)}`)
-    result(`${call} fails with ${error}: the node ends with ${code}, and prints the reason`, stage.wrong())
+    expect(stage.wrong(), `${call} fails with ${error}: the node ends with ${code}, and prints the reason`).toEqual([])
     await stage.finish(`${call} fails with ${error}`)
   } finally {
     await killChild(child)
@@ -317,7 +313,7 @@ async function oneOfTwo(dir: string): Promise<void> {
     await stage.loadUntil(child, 'the others go on', () => count() > before + 200)
     if (child.ended()) truth.wrong.push(`the node ended: ${child.output().slice(-500)}`)
     if (!child.output().includes('EIO')) truth.wrong.push(`no reason: ${child.output().slice(-500)}`)
-    result(`partitions ${partitions.join(' and ')} are offline, the others are written on`, stage.wrong())
+    expect(stage.wrong(), `partitions ${partitions.join(' and ')} are offline, the others are written on`).toEqual([])
     await killChild(tracer)
     await killChild(child)
     await stage.finish('flushes failed in one of two directories', logDirs)
@@ -327,21 +323,12 @@ async function oneOfTwo(dir: string): Promise<void> {
   }
 }
 
-async function inDirectory(what: string, work: (dir: string) => Promise<void>): Promise<void> {
-  if (options.only.length > 0 && !options.only.includes(what)) return
-  const dir = mkdtempSync(join(tmpdir(), 'interop-disk-'))
-  console.log(`${what}, ${dir}`)
-  const before = failed
-  await work(dir).catch((error: unknown) => result(`${what} runs to its end`, [String(error)]))
-  if (failed === before) rmSync(dir, { recursive: true, force: true })
-}
+const newDir = (): string => mkdtempSync(join(tmpdir(), 'interop-disk-'))
 
-async function onSmallDisk(dir: string, work: (mount: string) => Promise<void>): Promise<void> {
-  const mount = join(dir, 'mount')
-  mkdirSync(mount)
+async function onSmallDisk({ skip }: TestContext, work: (mount: string) => Promise<void>): Promise<void> {
+  const mount = newDir()
   if (!succeeds('mount', ['-t', 'tmpfs', '-o', `size=${DISK_MEBIBYTES}m`, 'tmpfs', mount])) {
-    console.log('skip  a full disk: no tmpfs can be mounted here (it takes root)')
-    return
+    skip('no tmpfs can be mounted here: it needs root')
   }
   try {
     await work(mount)
@@ -350,11 +337,9 @@ async function onSmallDisk(dir: string, work: (mount: string) => Promise<void>):
   }
 }
 
-console.log(`seed ${options.seed}`)
-await inDirectory('full', async (dir) => await onSmallDisk(dir, fullDisk))
-await inDirectory('full-again', async (dir) => await onSmallDisk(dir, fullAgainAndAgain))
-const canTrace = succeeds('strace', ['-qq', '-o', '/dev/null', '-e', 'trace=fdatasync', 'true'])
-if (!canTrace) console.log('skip  failing system calls: strace is not there, or may not trace')
+test('a full disk', (context) => onSmallDisk(context, fullDisk))
+test('a disk that becomes full again and again', (context) => onSmallDisk(context, fullAgainAndAgain))
+
 /** The system returns EROFS after it has remounted a damaged file system as read-only. */
 const CALLS: readonly [call: string, error: string][] = [
   ['fdatasync', 'EIO'],
@@ -363,9 +348,10 @@ const CALLS: readonly [call: string, error: string][] = [
   ['pwritev', 'EROFS'],
   ['openat', 'EROFS'],
 ]
-if (canTrace) await inDirectory('one-of-two', oneOfTwo)
-for (const [call, error] of canTrace ? CALLS : []) {
-  await inDirectory(`${call}-${error}`, async (dir) => await failingCall(call, error, dir))
-}
-console.log(`${passed} passed, ${failed} failed`)
-process.exit(failed === 0 ? 0 : 1)
+
+describe('failing system calls', () => {
+  const canTrace = succeeds('strace', ['-qq', '-o', '/dev/null', '-e', 'trace=fdatasync', 'true'])
+  beforeEach(({ skip }) => skip(!canTrace, 'strace may not trace here'))
+  test('in one of two directories', () => oneOfTwo(newDir()))
+  for (const [call, error] of CALLS) test(`${call} fails with ${error}`, () => failingCall(call, error, newDir()))
+})

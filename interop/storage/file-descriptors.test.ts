@@ -1,10 +1,10 @@
 // A node with more partitions than file descriptors. The program creates them with one request, writes to all of them, kills the
-// node, starts it again, writes again, and stops it. It exits with 1 if anything fails. `--partitions 2600 --limit 4096` is the
+// node, starts it again, writes again, and stops it. The full size is the
 // largest number of partitions that Apache Kafka can serve with that limit.
-import { mkdtempSync, readdirSync, rmSync } from 'node:fs'
+
+import { mkdtempSync, readdirSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { parseArgs } from 'node:util'
 import type { PeerConnection } from '@ottla/net'
 import {
   BatchBuilder,
@@ -14,7 +14,9 @@ import {
   ProduceRequestType,
   ProduceResponseType,
 } from '@ottla/protocol'
+import { test } from 'vitest'
 import { freePort } from '../../tools/free-port.mjs'
+import { sized } from '../harness/options.ts'
 import { type Child, killChild, sleep } from '../harness/process.ts'
 import { createTopic, LiveNode } from './faults/live-node.ts'
 
@@ -23,11 +25,8 @@ const TOPIC = 'many'
 const CREATE_LIMIT_MS = 240_000
 const STOP_LIMIT_MS = 120_000
 
-const { values: options } = parseArgs({
-  options: { partitions: { type: 'string', default: '700' }, limit: { type: 'string', default: '1024' } },
-})
-const partitions = Number(options.partitions)
-const limit = Number(options.limit)
+const partitions = sized(700, 2600)
+const limit = sized(1024, 4096)
 
 /** Writes one record to every partition. Resolves to the number of partitions by result: "error code, offset". */
 async function produce(peer: PeerConnection): Promise<Map<string, number>> {
@@ -61,13 +60,13 @@ async function produceAll(node: LiveNode, child: Child, offset: number): Promise
   }
 }
 
-async function run(dir: string): Promise<void> {
+test(`${partitions} partitions work with ${limit} file descriptors`, async () => {
+  const dir = mkdtempSync(join(tmpdir(), 'interop-descriptors-'))
   const node = new LiveNode(dir, await freePort())
   let begin = performance.now()
   const done = (what: string, child: Child): void => {
     const descriptors = readdirSync(`/proc/${child.process.pid}/fd`).length
-    console.log(`pass  ${what}: ${Math.round(performance.now() - begin)} ms, ${descriptors} descriptors open`)
-    passed++
+    console.log(`      ${what}: ${Math.round(performance.now() - begin)} ms, ${descriptors} descriptors open`)
     begin = performance.now()
   }
   let child = node.spawn('fsync', limit)
@@ -98,18 +97,4 @@ async function run(dir: string): Promise<void> {
   } finally {
     await killChild(child)
   }
-}
-
-const dir = mkdtempSync(join(tmpdir(), 'interop-descriptors-'))
-let passed = 0
-console.log(`${partitions} partitions, ${limit} descriptors, ${dir}`)
-try {
-  await run(dir)
-  rmSync(dir, { recursive: true, force: true })
-  console.log(`${passed} passed, 0 failed`)
-  process.exit(0)
-} catch (error) {
-  console.log(`FAIL  ${String(error)}`)
-  console.log(`${passed} passed, 1 failed`)
-  process.exit(1)
-}
+})

@@ -1,11 +1,13 @@
 // Kills a node under load with `kill -9`, many times on the same directory. All acknowledged records and commits must be there,
 // unchanged and only once. Sometimes the node is stopped by SIGTERM instead, or killed during its start. At the end Apache
 // Kafka's dump tool reads the directory. The page cache survives the death of a process, so the durability `os` must pass too.
-import { existsSync, mkdtempSync, rmSync } from 'node:fs'
+
+import { existsSync, mkdtempSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { parseArgs } from 'node:util'
+import { expect, test } from 'vitest'
 import { freePort } from '../../tools/free-port.mjs'
+import { seed, sized } from '../harness/options.ts'
 import { type Child, killChild, sleep } from '../harness/process.ts'
 import { dump } from './directories/handover.ts'
 import { LiveNode } from './faults/live-node.ts'
@@ -15,29 +17,12 @@ import { type Cycle, scheduleOf } from './faults/schedule.ts'
 /** A limit for a program that hangs. Normal stops are many times faster. */
 const STOP_LIMIT_MS = 30_000
 
-const { values: options } = parseArgs({
-  options: {
-    cycles: { type: 'string', default: '15' },
-    seed: { type: 'string', default: '1' },
-    keep: { type: 'boolean', default: false },
-  },
-})
-const seed = Number(options.seed)
-const schedule = scheduleOf(seed, Number(options.cycles))
+const schedule = scheduleOf(seed, sized(15, 100))
 const dir = mkdtempSync(join(tmpdir(), 'interop-kill-'))
 const node = new LiveNode(dir, await freePort())
 const marker = join(node.logs, '.kafka_cleanshutdown')
 const truth = new Truth()
 const producers = producersOf(truth, seed)
-let passed = 0
-let failed = 0
-
-function result(what: string, wrong: readonly string[]): void {
-  if (wrong.length === 0) passed++
-  else failed++
-  console.log(`${wrong.length === 0 ? 'pass' : 'FAIL'}  ${what}`)
-  for (const one of wrong) console.log(`      ${one}`)
-}
 
 /** Sends SIGTERM. The node must exit with 0 in time and write the marker of a clean shutdown. */
 async function terminate(child: Child): Promise<number> {
@@ -80,7 +65,7 @@ async function live(cycle: Cycle): Promise<void> {
     const note = await loadUntilDeath(child, cycle)
     const what = `cycle ${cycle.number} ${cycle.ending} after ${cycle.afterMs} ms, ${cycle.durability}`
     const wrong = truth.wrong.splice(0)
-    result(`${what}: ready in ${readyMs} ms, ${truth.acknowledgedRecords} acknowledged, ${note}`, wrong)
+    expect(wrong, `${what}: ready in ${readyMs} ms, ${truth.acknowledgedRecords} acknowledged, ${note}`).toEqual([])
   } finally {
     await killChild(child)
   }
@@ -95,22 +80,14 @@ async function last(): Promise<void> {
     await terminate(child)
     if (truth.acknowledgedRecords === 0) truth.wrong.push('no record was acknowledged')
     if (truth.committed.every((one) => one.acknowledged < 0)) truth.wrong.push('no commit was acknowledged')
-    result(`all of ${truth.acknowledgedRecords} records are there at the end`, truth.wrong.splice(0))
+    expect(truth.wrong.splice(0), `all of ${truth.acknowledgedRecords} records are there at the end`).toEqual([])
   } finally {
     await killChild(child)
   }
-  const wrong: string[] = []
-  await dump(node.logs).catch((error: unknown) => wrong.push(String(error)))
-  result('DumpLogSegments of Apache Kafka reads the directory', wrong)
+  await dump(node.logs)
 }
 
-console.log(`seed ${seed}, ${schedule.length} cycles, ${dir}`)
-try {
+test(`no acknowledged record is lost in ${schedule.length} cycles with SEED=${seed}`, async () => {
   for (const cycle of schedule) await live(cycle)
   await last()
-} catch (error) {
-  result('the program runs to its end', [...truth.wrong, error instanceof Error ? (error.stack ?? '') : String(error)])
-}
-if (failed === 0 && !options.keep) rmSync(dir, { recursive: true, force: true })
-console.log(`${passed} passed, ${failed} failed`)
-process.exit(failed === 0 ? 0 : 1)
+})

@@ -1,21 +1,17 @@
 // The same topologies with Java's TopologyTestDriver 4.4.0 and with ours. Both get the same records, also late ones and deletes. The descriptions, all records
 // of output and internal topics, and the number of dropped records must be equal.
-//
-//   node interop/streams/dsl.test.ts [PART OF A NAME] [--show]
+
 import { execFileSync } from 'node:child_process'
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { delimiter, join } from 'node:path'
-import { parseArgs } from 'node:util'
 import { bytes, string, topic } from '@ottla/client'
 import { StreamsBuilder, type Topology } from '@ottla/streams'
 import { TopologyTestDriver } from '@ottla/streams/testing'
+import { beforeAll, expect, test } from 'vitest'
 import { classes, jars } from '../harness/cache.ts'
-import { Tally } from '../harness/tally.ts'
 import { tablesAndTopics } from './dsl/tables-and-topics.ts'
 import { plainTopologies, topologies } from './dsl/topologies.ts'
-
-const { values: options, positionals } = parseArgs({ options: { show: { type: 'boolean' } }, allowPositionals: true })
 
 interface Input {
   readonly topic: string
@@ -88,22 +84,12 @@ function comparable(text: string): string {
   return lines.map((line) => (isUnordered(line) ? sorted.shift()! : line)).join('\n')
 }
 
-function firstDifference(javaText: string, ourText: string): string | null {
-  const java = comparable(javaText)
-  const ours = comparable(ourText)
-  if (java === ours) return null
-  const other = ours.split('\n')
-  const lines = java.split('\n')
-  const at = Math.max(
-    0,
-    lines.findIndex((line, n) => line !== other[n]),
-  )
-  return `line ${at + 1}: Java has\n        ${lines[at]}\n      but Ottla has\n        ${other[at]}`
-}
-
 const input = makeInput()
-const java = runJava(input)
-const tally = new Tally()
+let java: Map<string, string>
+beforeAll(() => {
+  java = runJava(input)
+})
+
 const built = Object.entries({ ...topologies, ...tablesAndTopics }).map(([name, build]) => {
   const make = (): Topology => {
     const builder = new StreamsBuilder({ value: string() })
@@ -113,10 +99,7 @@ const built = Object.entries({ ...topologies, ...tablesAndTopics }).map(([name, 
   return [name, make] as const
 })
 for (const [name, make] of [...built, ...Object.entries(plainTopologies)]) {
-  if (!name.includes(positionals[0] ?? '')) continue
-  const ours = await runOurs(make(), input).catch((error: unknown) => String(error))
-  const theirs = java.get(name) ?? 'nothing'
-  tally.result(`${name}, ${theirs.split('\n').length} lines`, firstDifference(theirs, ours))
-  if (options.show === true) console.log(`${theirs}\n---\n${ours}`)
+  test(name, async () => {
+    expect(comparable(await runOurs(make(), input))).toBe(comparable(java.get(name) ?? 'nothing'))
+  })
 }
-process.exitCode = tally.end()

@@ -1,25 +1,29 @@
 // Starts the four examples of streams as their READMEs say. Each must show results on its page, and end after ctrl-c.
-//
-//   node interop/streams/examples.test.ts
+
 import { join } from 'node:path'
 import { Kafka } from '@ottla/client'
 import { startKafka } from '@ottla/testing'
+import { afterAll, test } from 'vitest'
 import { freePort } from '../../tools/free-port.mjs'
 import { nodeBinary, rootDir } from '../harness/cache.ts'
 import { sleep, startChild } from '../harness/process.ts'
-import { Tally } from '../harness/tally.ts'
 
 const LIMIT_MS = 240_000
 
-await using server = await startKafka({ topics: [{ name: 'card-payments', partitions: 3 }] })
-await using kafka = new Kafka({ brokers: server.brokers })
+const server = await startKafka({ topics: [{ name: 'card-payments', partitions: 3 }] })
+const kafka = new Kafka({ brokers: server.brokers })
 // The random payments of the example need half a minute until a card is suspicious.
 await kafka.producer().sendBatch(
   'card-payments',
   ['France', 'Japan'].map((country) => ({ key: 'stolen', value: JSON.stringify({ country, amount: 1 }) })),
 )
 
-async function check(name: string): Promise<string | null> {
+afterAll(async () => {
+  await kafka.close()
+  await server.stop()
+})
+
+test.concurrent.for(['sales', 'fraud', 'sensors', 'recommendations'])('%s', async (name, { expect }) => {
   const port = await freePort()
   const main = join(rootDir, 'examples', name, 'main.ts')
   const child = startChild(nodeBinary, [main, '--brokers', server.bootstrapServers, '--port', String(port)])
@@ -31,15 +35,10 @@ async function check(name: string): Promise<string | null> {
   for (const end = Date.now() + LIMIT_MS; ((await rows()) as unknown[]).length === 0; await sleep(200)) {
     if (child.ended() || Date.now() > end) {
       child.process.kill('SIGKILL')
-      return `the page has no rows: ${child.output()}`
+      throw new Error(`the page has no rows: ${child.output()}`)
     }
   }
   child.process.kill('SIGINT')
   const status = await child.exited
-  return status === 0 ? null : `it ended with ${status}: ${child.output()}`
-}
-
-const tally = new Tally()
-const names = ['sales', 'fraud', 'sensors', 'recommendations']
-await Promise.all(names.map(async (name) => tally.result(name, await check(name))))
-process.exitCode = tally.end()
+  expect(status, child.output()).toBe(0)
+})

@@ -1,10 +1,9 @@
 // A word count with Kafka Streams 4.4.0 and exactly_once_v2 reads a book, while the broker is killed three times. Each word must be counted
 // exactly once. Runs with both group protocols, against Apache Kafka first, and then against Ottla.
-//
-//   node interop/streams/java-exactly-once.test.ts [--target kafka|ottla|both] [--protocol classic|streams|both]
+
 import assert from 'node:assert/strict'
-import { readFileSync, rmSync } from 'node:fs'
-import { parseArgs } from 'node:util'
+import { readFileSync } from 'node:fs'
+import { describe, test } from 'vitest'
 import { bookFile } from '../harness/cache.ts'
 import type { Driver } from '../harness/drivers/driver.ts'
 import { clients } from '../harness/drivers/index.ts'
@@ -17,10 +16,6 @@ import { INPUT, OUTPUT, startWordCount } from './word-count.ts'
 const INPUT_PARTITIONS = 4
 const KILLS = 3
 const LIMIT_MS = 400_000
-
-const { values: options } = parseArgs({
-  options: { target: { type: 'string', default: 'both' }, protocol: { type: 'string', default: 'both' } },
-})
 
 const lines = readFileSync(bookFile, 'latin1')
   .split(/\r?\n/)
@@ -81,31 +76,14 @@ async function countWords(target: Target, driver: Driver, protocol: string): Pro
   }
 }
 
-const results: boolean[] = []
-
-async function run(name: string, start: () => Promise<Target>, protocol: string): Promise<void> {
-  const what = `${name}, protocol ${protocol}`
-  const begin = Date.now()
-  const target = await start()
-  const driver = clients.find((client) => client.name === 'java-4.4.0')!.start(target.bootstrap)
-  try {
+describe.each(['classic', 'streams'])('protocol %s', (protocol) => {
+  test.for(['Apache Kafka', 'Ottla'])('%s counts each word once', async (server, { onTestFinished }) => {
+    const target = await (server === 'Ottla' ? freshDev() : freshKafka())
+    const driver = clients.find((client) => client.name === 'java-4.4.0')!.start(target.bootstrap)
+    onTestFinished(async () => {
+      await driver.kill()
+      await target.kill()
+    })
     await countWords(target, driver, protocol)
-    results.push(true)
-    console.log(`${what}: pass, ${total} words in ${((Date.now() - begin) / 1000).toFixed(0)} s`)
-  } catch (error) {
-    results.push(false)
-    console.log(`${what}: FAIL: ${error instanceof Error ? error.message : String(error)}`)
-  } finally {
-    await driver.kill()
-    await target.kill()
-    rmSync(target.dir, { recursive: true, force: true })
-  }
-}
-
-for (const protocol of ['classic', 'streams']) {
-  if (options.protocol !== 'both' && options.protocol !== protocol) continue
-  if (options.target !== 'ottla') await run('kafka', freshKafka, protocol)
-  if (options.target !== 'kafka') await run('ottla', freshDev, protocol)
-}
-console.log(`${results.filter((passed) => passed).length} passed, ${results.filter((passed) => !passed).length} failed`)
-process.exitCode = results.every((passed) => passed) ? 0 : 1
+  })
+})

@@ -1,24 +1,18 @@
 // Java's Kafka Streams and `ottla/streams` take over each other's work. Both count the words of a book with the same topology on one cluster of Apache Kafka:
 // first Ottla, then Java, then Ottla again. Each continues with the offsets, the repartition topic and the changelog of the other. Each word must be counted
 // exactly once. Then both run at the same time, and share the tasks. In a classic group they do this twice, so that each of them is the leader once.
-//
-//   node interop/streams/java-handover.test.ts [--protocol streams|classic] [--target kafka|ottla]
 
-import { readFileSync, rmSync } from 'node:fs'
-import { parseArgs } from 'node:util'
+import { readFileSync } from 'node:fs'
 import { Kafka, string, topic } from '@ottla/client'
 import { KafkaStreams, StreamsBuilder, type Topology } from '@ottla/streams'
+import { afterAll, expect, test } from 'vitest'
 import { bookFile } from '../harness/cache.ts'
+import { askedServer, groupProtocol as protocol } from '../harness/options.ts'
 import { sleep } from '../harness/process.ts'
-import { firstOf, Tally } from '../harness/tally.ts'
 import { freshKafka } from '../harness/targets/kafka.ts'
 import { freshDev } from '../harness/targets/ottla.ts'
 import { APPLICATION, INPUT, OUTPUT, startWordCount } from './word-count.ts'
 
-const { values: options } = parseArgs({
-  options: { protocol: { type: 'string', default: 'streams' }, target: { type: 'string', default: 'kafka' } },
-})
-const protocol = options.protocol as 'streams' | 'classic'
 const PART_LINES = 300
 const PARTITIONS = 4
 const LIMIT_MS = 240_000
@@ -27,7 +21,7 @@ const text = { key: string(), value: string() }
 const lines = topic(INPUT, text)
 const counts = topic(OUTPUT, text)
 
-/** The topology of `clients/java/WordCount.java`. */
+/** The topology of `harness/java/WordCount.java`. */
 function wordCount(): Topology {
   const builder = new StreamsBuilder({ value: string() })
   builder
@@ -46,8 +40,7 @@ function wordsOf(line: string): string[] {
   return line.toLowerCase().split(/[^a-z]+/)
 }
 
-const tally = new Tally()
-const target = options.target === 'kafka' ? await freshKafka() : await freshDev()
+const target = askedServer !== 'ottla' ? await freshKafka() : await freshDev()
 const kafka = new Kafka({ brokers: [target.bootstrap] })
 await kafka.admin().topics.create([
   { name: INPUT, partitions: PARTITIONS },
@@ -171,25 +164,29 @@ async function untilCopied(program: Watch): Promise<string | null> {
   return problem ?? (restored() > before ? null : 'Ottla has no standby copy')
 }
 
-tally.result('Ottla counts the first part', await ours(countPart))
-tally.result('Java continues', await java(countPart))
-tally.result('Ottla continues', await ours(countPart))
-tally.result('Java joins the group of Ottla, and they share the tasks', await together(ours, java))
-if (protocol === 'classic') {
-  tally.result('Ottla joins the group of Java, and they share the tasks', await together(java, ours))
-}
-const wrong = [...expected].filter(([word, count]) => {
-  const steps = found.get(word) ?? []
-  return steps.length !== count || steps.some((step, at) => step !== at + 1)
+test(`Java and Ottla take over each other's work in a ${protocol} group`, async () => {
+  expect.soft(await ours(countPart), 'Ottla counts the first part').toBeNull()
+  expect.soft(await java(countPart), 'Java continues').toBeNull()
+  expect.soft(await ours(countPart), 'Ottla continues').toBeNull()
+  expect.soft(await together(ours, java), 'Java joins the group of Ottla, and they share the tasks').toBeNull()
+  if (protocol === 'classic') {
+    expect.soft(await together(java, ours), 'Ottla joins the group of Java, and they share the tasks').toBeNull()
+  }
+  const wrong = [...expected].filter(([word, count]) => {
+    const steps = found.get(word) ?? []
+    return steps.length !== count || steps.some((step, at) => step !== at + 1)
+  })
+  expect
+    .soft(
+      wrong.map(([word]) => `${word}: ${found.get(word)?.join()}`),
+      `each of ${words} words is counted once`,
+    )
+    .toHaveLength(0)
 })
-tally.result(
-  `each of ${words} words is counted once`,
-  firstOf(wrong.map(([word]) => `${word}: ${found.get(word)?.join()}`)),
-)
 
-await reader.close()
-await reading
-await kafka.close()
-await target.kill()
-rmSync(target.dir, { recursive: true, force: true })
-process.exitCode = tally.end()
+afterAll(async () => {
+  await reader.close()
+  await reading
+  await kafka.close()
+  await target.kill()
+})

@@ -1,28 +1,22 @@
-// Two processes of `ottla/streams` with two threads each add up a million numbers, by key and by window, with exactly_once_v2 and their state on disk. One of
+// Two processes of `ottla/streams` with two threads each add up many numbers, by key and by window, with exactly_once_v2 and their state on disk. One of
 // them is killed ten times (kill -9), and starts again. Each number must be in each of its sums exactly once.
-//
-//   node interop/streams/kills.test.ts [--records N] [--protocol streams|classic]
-import { rmSync } from 'node:fs'
+
 import { join } from 'node:path'
-import { parseArgs } from 'node:util'
 import { Kafka, string, topic } from '@ottla/client'
 import { long } from '@ottla/streams'
+import { afterAll, expect, test } from 'vitest'
 import { interopDir, nodeBinary } from '../harness/cache.ts'
+import { groupProtocol, sized } from '../harness/options.ts'
 import { type Child, sleep, startChild } from '../harness/process.ts'
-import { firstOf, Tally } from '../harness/tally.ts'
 import { freshStart } from '../harness/targets/ottla.ts'
 
-const { values: options } = parseArgs({
-  options: { records: { type: 'string', default: '1000000' }, protocol: { type: 'string', default: 'streams' } },
-})
-const RECORDS = Number(options.records)
+const RECORDS = sized(200_000, 1_000_000)
 const KILLS = 10
 const PARTITIONS = 4
 /** The test fails if there is no new result for this time, in ms. */
 const STILL_MS = 240_000
 
 const form = { key: string(), value: long() }
-const tally = new Tally()
 const target = await freshStart({
   // On a busy machine, the broker must not count as dead.
   'broker.session.timeout.ms': 300_000,
@@ -80,7 +74,7 @@ const reading = reader.run({
 
 const program = join(interopDir, 'streams', 'sums-application.ts')
 const launch = (n: number): Child =>
-  startChild(nodeBinary, [program, target.bootstrap, join(target.dir, `state-${n}`), options.protocol])
+  startChild(nodeBinary, [program, target.bootstrap, join(target.dir, `state-${n}`), groupProtocol])
 const children = [launch(0), launch(1)]
 
 async function until(what: string, isDone: () => boolean | Promise<boolean>): Promise<void> {
@@ -103,38 +97,37 @@ async function allThreadsWork(): Promise<boolean> {
     .catch(() => [])
   await sleep(100)
   const isShared = group?.members.length === 4 && group.members.every(({ assignment }) => assignment.length > 0)
-  return isShared && group.type === options.protocol
+  return isShared && group.type === groupProtocol
 }
 
-await until('the start of all threads', allThreadsWork)
-tally.result(`four threads in two processes share the tasks of a ${options.protocol} group`, null)
-const part = Math.ceil(RECORDS / (KILLS + 1))
-for (let kill = 0; kill < KILLS; kill++) {
-  // Each record has two results. The kill comes in the middle of a part, while transactions are open.
-  const middle = 2 * sent + part / 2
-  const sending = sendUpTo(sent + part)
-  await until(`kill ${kill + 1}`, () => results >= middle)
-  const n = kill % 2
-  children[n]!.process.kill('SIGKILL')
-  console.log(`killed process ${n} after ${results} of ${2 * sent} results`)
-  await children[n]!.exited
-  children[n] = launch(n)
-  await sending
-  // Otherwise the next kill could hit a process that has no tasks yet.
-  await until('the return of the process', async () => results >= 2 * sent && (await allThreadsWork()))
-}
-await sendUpTo(RECORDS)
-await until('the last result', () => results >= 2 * RECORDS)
-for (const child of children) child.process.kill('SIGKILL')
-await reader.close()
-await reading
+afterAll(() => kafka.close())
 
-const wrong = [...new Set([...expected.keys(), ...found.keys()])].flatMap((key) => {
-  const [should, is] = [expected, found].map((sums) => JSON.stringify(sums.get(key)))
-  return should === is ? [] : `${key} is ${is}, not ${should}`
+test(`the sums of ${RECORDS} records are exact after ${KILLS} kills in a ${groupProtocol} group`, async () => {
+  await until('the start of all threads', allThreadsWork)
+  const part = Math.ceil(RECORDS / (KILLS + 1))
+  for (let kill = 0; kill < KILLS; kill++) {
+    // Each record has two results. The kill comes in the middle of a part, while transactions are open.
+    const middle = 2 * sent + part / 2
+    const sending = sendUpTo(sent + part)
+    await until(`kill ${kill + 1}`, () => results >= middle)
+    const n = kill % 2
+    children[n]!.process.kill('SIGKILL')
+    console.log(`killed process ${n} after ${results} of ${2 * sent} results`)
+    await children[n]!.exited
+    children[n] = launch(n)
+    await sending
+    // Otherwise the next kill could hit a process that has no tasks yet.
+    await until('the return of the process', async () => results >= 2 * sent && (await allThreadsWork()))
+  }
+  await sendUpTo(RECORDS)
+  await until('the last result', () => results >= 2 * RECORDS)
+  for (const child of children) child.process.kill('SIGKILL')
+  await reader.close()
+  await reading
+
+  const wrong = [...new Set([...expected.keys(), ...found.keys()])].flatMap((key) => {
+    const [should, is] = [expected, found].map((sums) => JSON.stringify(sums.get(key)))
+    return should === is ? [] : `${key} is ${is}, not ${should}`
+  })
+  expect(wrong).toHaveLength(0)
 })
-tally.result(`${expected.size} sums of ${RECORDS} records are exact after ${KILLS} kills`, firstOf(wrong))
-await kafka.close()
-await target.kill()
-rmSync(target.dir, { recursive: true, force: true })
-process.exitCode = tally.end()

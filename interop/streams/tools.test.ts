@@ -1,7 +1,4 @@
-// Runs Apache Kafka's tools for groups while a Streams application runs with group.protocol=streams, and after it has stopped. The outputs must be the same for
-// Apache Kafka and for Ottla.
-import { rmSync } from 'node:fs'
-import { parseArgs } from 'node:util'
+import { afterAll, beforeAll, expect, test } from 'vitest'
 import type { Driver } from '../harness/drivers/driver.ts'
 import { clients } from '../harness/drivers/index.ts'
 import { until } from '../harness/process.ts'
@@ -10,8 +7,6 @@ import { freshDev } from '../harness/targets/ottla.ts'
 import type { Target } from '../harness/targets/target.ts'
 import { type Done, Tools } from '../harness/tools.ts'
 import { APPLICATION, INPUT, OUTPUT, startWordCount } from './word-count.ts'
-
-const { values: options } = parseArgs({ options: { show: { type: 'boolean', default: false } } })
 
 const STREAMS_GROUPS = 'org.apache.kafka.tools.streams.StreamsGroupCommand'
 const GROUPS = 'org.apache.kafka.tools.GroupsCommand'
@@ -53,6 +48,10 @@ const STOPPED: readonly Command[] = [
   [STREAMS_GROUPS, '--delete', ...GROUP],
 ]
 
+function nameOf(when: string, [tool, ...args]: Command): string {
+  return `${when}: ${tool.split('.').at(-1)} ${args.join(' ')}`
+}
+
 /** Starts the server, and stops it at the end. */
 async function onFresh(start: () => Promise<Target>): Promise<Map<string, string>> {
   const target = await start()
@@ -66,7 +65,6 @@ async function onFresh(start: () => Promise<Target>): Promise<Map<string, string
   } finally {
     await driver.kill()
     await target.kill()
-    rmSync(target.dir, { recursive: true, force: true })
   }
 }
 
@@ -76,7 +74,7 @@ async function outputs(target: Target, driver: Driver): Promise<Map<string, stri
   const runAll = async (when: string, commands: readonly Command[]): Promise<void> => {
     for (const [tool, ...args] of commands) {
       const done = await tools.run(tool, ['--bootstrap-server', target.bootstrap, ...args])
-      found.set(`${when}: ${tool.split('.').at(-1)} ${args.join(' ')}`, comparable(done))
+      found.set(nameOf(when, [tool, ...args]), comparable(done))
     }
   }
   const application = startWordCount(target.bootstrap, 'streams')
@@ -119,15 +117,18 @@ function comparable({ code, stdout, stderr }: Done): string {
     .join('\n')
 }
 
-const wanted = await onFresh(freshKafka)
-const got = await onFresh(freshDev)
-await tools.close()
-let failed = 0
-for (const [what, output] of wanted) {
-  const isSame = output === got.get(what)
-  if (!isSame) failed++
-  console.log(`${isSame ? 'pass' : 'FAIL'}  ${what}`)
-  if (!isSame || options.show) console.log(`  Kafka: ${output}\n  Ottla: ${got.get(what)}`)
+let wanted: Map<string, string>
+let got: Map<string, string>
+beforeAll(async () => {
+  wanted = await onFresh(freshKafka)
+  got = await onFresh(freshDev)
+})
+afterAll(() => tools.close())
+
+for (const [when, commands] of Object.entries({ running: RUNNING, stopped: STOPPED, deleted: LISTS })) {
+  for (const name of commands.map((command) => nameOf(when, command))) {
+    test(name, () => {
+      expect(got.get(name)).toBe(wanted.get(name) ?? 'no output of Apache Kafka')
+    })
+  }
 }
-console.log(`${wanted.size - failed} passed, ${failed} failed`)
-process.exit(failed === 0 ? 0 : 1)

@@ -1,7 +1,6 @@
 // The commands of `ottla` print the same on Apache Kafka and on Ottla, and end with the same exit code.
 import { join } from 'node:path'
 import { nodeBinary, rootDir } from '../../harness/cache.ts'
-import type { Checks } from '../../harness/checks.ts'
 import { runCommand } from '../../harness/process.ts'
 
 const MAIN = join(rootDir, 'packages', 'app', 'cli', 'src', 'main.ts')
@@ -109,7 +108,7 @@ async function printed(bootstrap: string, line: Line): Promise<{ text: string; n
 }
 
 /** One check for each script. The commands of a script build on each other. */
-export function commandChecks(kafka: string, ottla: string): Checks {
+export function commandChecks(kafka: string, ottla: string): Record<string, () => Promise<void>> {
   const check = async (lines: readonly Line[]): Promise<void> => {
     const different: string[] = []
     for (const line of lines) {

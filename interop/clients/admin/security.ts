@@ -36,7 +36,10 @@ export const securityChecks: StagedChecks = {
     await topics.create('secret')
     const acl = { resource: 'topic', name: 'secret', principal: 'User:carol', operation: 'read' } as const
     const made = { ...acl, pattern: 'literal', host: '*', permission: 'allow' }
-    expectPartial(await acls.create([acl, { ...acl, operation: 'write', permission: 'deny' }]), [made, { permission: 'deny' }])
+    expectPartial(await acls.create([acl, { ...acl, operation: 'write', permission: 'deny' }]), [
+      made,
+      { permission: 'deny' },
+    ])
     expectPartial(await acls.list({ operation: 'read' }), [made])
     expectPartial(await acls.list({ principal: 'User:nobody' }), [])
     await users.setPassword('carol', { password: 'carol-secret' })

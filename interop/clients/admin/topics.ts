@@ -82,7 +82,9 @@ export const topicChecks: StagedChecks = {
     const at = async (position: Parameters<typeof offsets.list>[1]): Promise<string> =>
       (await offsets.list('timed', position)).map(({ offset }) => offset).join()
     expectPartial([await at('start'), await at('end'), await at(new Date(1_000_004))], ['0,0', '10,0', '4,0'])
-    expectPartial(await offsets.list({ topic: 'timed', partition: 0 }, 'max-timestamp'), [{ offset: 9, timestamp: 1_000_009 }])
+    expectPartial(await offsets.list({ topic: 'timed', partition: 0 }, 'max-timestamp'), [
+      { offset: 9, timestamp: 1_000_009 },
+    ])
     const before = [
       { topic: 'timed', partition: 0, offset: 6 },
       { topic: 'timed', partition: 1, offset: -1 },

@@ -1,12 +1,12 @@
 // Topics, configurations, offsets and groups. `../admin.test.ts` tests every function of the admin with newer servers.
 
 import { until } from '../../harness/process.ts'
-import { expect, refused } from '../admin/stage.ts'
+import { expectPartial, refused } from '../admin/stage.ts'
 import type { Server, ServerCheck } from './server.ts'
 
 async function createdTopics({ kafka }: Server): Promise<void> {
   const { cluster, topics } = kafka.admin()
-  expect((await cluster.describe()).brokers, [{ id: 1 }])
+  expectPartial((await cluster.describe()).brokers, [{ id: 1 }])
   await topics.create({ name: 'orders', partitions: 2, configs: { 'retention.ms': '86400000' } })
   await refused(topics.create('orders'), 'TOPIC_ALREADY_EXISTS')
   await topics.addPartitions('orders', 3)
@@ -14,8 +14,10 @@ async function createdTopics({ kafka }: Server): Promise<void> {
   const partitionCount = async (): Promise<number> =>
     (await topics.list()).find(({ name }) => name === 'orders')?.partitions.length ?? 0
   await until('the topic has grown', 30_000, async () => (await partitionCount()) === 3 || undefined)
-  expect(await topics.describe('orders'), [{ name: 'orders', partitions: [{ index: 0 }, { index: 1 }, { index: 2 }] }])
-  expect(await topics.delete('orders'), ['orders'])
+  expectPartial(await topics.describe('orders'), [
+    { name: 'orders', partitions: [{ index: 0 }, { index: 1 }, { index: 2 }] },
+  ])
+  expectPartial(await topics.delete('orders'), ['orders'])
   await until('the topic is gone', 30_000, async () => (await partitionCount()) === 0 || undefined)
   await refused(topics.describe('orders'), 'UNKNOWN_TOPIC_OR_PARTITION')
 }
@@ -44,17 +46,17 @@ async function offsetsAndGroups({ kafka }: Server): Promise<void> {
   )
   await producer.close()
   await topics.deleteRecords({ topic: 'billed', partition: 0, offset: 2 })
-  expect(
+  expectPartial(
     [await offsets.list('billed', 'start'), await offsets.list('billed', 'end')],
     [[{ offset: 2 }], [{ offset: 10 }]],
   )
   await groups.commit('billing', { topic: 'billed', partition: 0, offset: 7 })
-  expect(await groups.lag('billing'), [{ committed: 7, lag: 3 }])
+  expectPartial(await groups.lag('billing'), [{ committed: 7, lag: 3 }])
   const plan = await groups.planReset('billing', 'billed', { to: 'start' })
-  expect(plan, [{ before: 7, offset: 2 }])
+  expectPartial(plan, [{ before: 7, offset: 2 }])
   await groups.commit('billing', plan)
-  expect(await groups.committed('billing'), [{ offset: 2 }])
-  expect(await groups.delete('billing'), ['billing'])
+  expectPartial(await groups.committed('billing'), [{ offset: 2 }])
+  expectPartial(await groups.delete('billing'), ['billing'])
 }
 
 export const adminChecks: readonly ServerCheck[] = [

@@ -1,10 +1,11 @@
 // A server of MariaDB or MySQL on a free port with a temporary directory.
+
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir, userInfo } from 'node:os'
 import { join } from 'node:path'
 import { freePort } from '../../../tools/free-port.mjs'
 import { condaFolder } from '../../harness/cache.ts'
-import { runCommand, startChild, stopChild, until } from '../../harness/process.ts'
+import { outsideStart, runCommand, startChild, stopChild, until } from '../../harness/process.ts'
 import { PASSWORD, USER } from './postgres.ts'
 
 export interface MariaDb {
@@ -73,7 +74,7 @@ export async function startMariaDb(kind: 'mariadb' | 'mysql' = 'mariadb'): Promi
       () => true,
       () => undefined,
     )
-  await until(`${kind} serves`, 60_000, look, () => child.output())
+  await outsideStart(until(`${kind} serves`, 60_000, look, () => child.output()))
   return {
     port,
     sql: (text) => sql(text),

@@ -1,10 +1,11 @@
 // A server with the interface of S3 on a free port, and a reader for its files.
+
 import { existsSync, mkdirSync, mkdtempSync, readdirSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { freePort } from '../../../tools/free-port.mjs'
 import { condaFolder, interopDir, pythonFileModules } from '../../harness/cache.ts'
-import { runCommand, startChild, stopChild, until } from '../../harness/process.ts'
+import { outsideStart, runCommand, startChild, stopChild, until } from '../../harness/process.ts'
 
 export const KEY = 'interop'
 export const SECRET = 'interop-secret'
@@ -37,17 +38,19 @@ export async function startMinio(): Promise<Minio> {
     ['server', dir, '--address', address, '--console-address', `127.0.0.1:${await freePort()}`],
     keys,
   )
-  await until(
-    'MinIO serves',
-    60_000,
-    async () => {
-      if (child.ended()) throw new Error(`MinIO has ended: ${child.output()}`)
-      return await fetch(`${url}/minio/health/ready`).then(
-        ({ ok }) => (ok ? true : undefined),
-        () => undefined,
-      )
-    },
-    () => child.output(),
+  await outsideStart(
+    until(
+      'MinIO serves',
+      60_000,
+      async () => {
+        if (child.ended()) throw new Error(`MinIO has ended: ${child.output()}`)
+        return await fetch(`${url}/minio/health/ready`).then(
+          ({ ok }) => (ok ? true : undefined),
+          () => undefined,
+        )
+      },
+      () => child.output(),
+    ),
   )
   return {
     url,

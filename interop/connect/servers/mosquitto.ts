@@ -1,10 +1,11 @@
 // Mosquitto, an MQTT broker, on a free port.
+
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { connect } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { freePort } from '../../../tools/free-port.mjs'
-import { runCommand, startChild, stopChild, until } from '../../harness/process.ts'
+import { outsideStart, runCommand, startChild, stopChild, until } from '../../harness/process.ts'
 
 export interface Mosquitto {
   readonly uri: string
@@ -19,20 +20,22 @@ export async function startMosquitto(): Promise<Mosquitto> {
   const config = join(dir, 'mosquitto.conf')
   writeFileSync(config, `listener ${port} 127.0.0.1\nallow_anonymous true\nmax_queued_messages 0\n`)
   const child = startChild('/usr/sbin/mosquitto', ['-c', config])
-  await until(
-    'Mosquitto serves',
-    30_000,
-    () => {
-      if (child.ended()) throw new Error(`Mosquitto has ended: ${child.output()}`)
-      return new Promise<true | undefined>((resolve) => {
-        const socket = connect(port, '127.0.0.1', () => {
-          socket.destroy()
-          resolve(true)
+  await outsideStart(
+    until(
+      'Mosquitto serves',
+      30_000,
+      () => {
+        if (child.ended()) throw new Error(`Mosquitto has ended: ${child.output()}`)
+        return new Promise<true | undefined>((resolve) => {
+          const socket = connect(port, '127.0.0.1', () => {
+            socket.destroy()
+            resolve(true)
+          })
+          socket.on('error', () => resolve(undefined))
         })
-        socket.on('error', () => resolve(undefined))
-      })
-    },
-    () => child.output(),
+      },
+      () => child.output(),
+    ),
   )
   return {
     uri: `tcp://127.0.0.1:${port}`,

@@ -1,10 +1,11 @@
 // OpenSearch on a free port with a temporary directory. Its interface is that of Elasticsearch.
+
 import { cpSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { freePort } from '../../../tools/free-port.mjs'
 import { condaFolder } from '../../harness/cache.ts'
-import { startChild, stopChild, until } from '../../harness/process.ts'
+import { outsideStart, startChild, stopChild, until } from '../../harness/process.ts'
 
 /** The server sees another user, who owns the files of root. */
 const OTHER_USER = ['unshare', '--user', '--map-user=1000', '--map-group=1000'] as const
@@ -50,17 +51,19 @@ export async function startOpenSearch(): Promise<OpenSearch> {
   const [command, ...args] = process.getuid?.() === 0 ? [...OTHER_USER, program] : [program]
   const child = startChild(command, args, env)
   const url = `http://127.0.0.1:${port}`
-  await until(
-    'OpenSearch serves',
-    180_000,
-    async () => {
-      if (child.ended()) throw new Error(`OpenSearch has ended: ${child.output()}`)
-      return await fetch(url).then(
-        ({ ok }) => (ok ? true : undefined),
-        () => undefined,
-      )
-    },
-    () => child.output(),
+  await outsideStart(
+    until(
+      'OpenSearch serves',
+      180_000,
+      async () => {
+        if (child.ended()) throw new Error(`OpenSearch has ended: ${child.output()}`)
+        return await fetch(url).then(
+          ({ ok }) => (ok ? true : undefined),
+          () => undefined,
+        )
+      },
+      () => child.output(),
+    ),
   )
   return {
     url,

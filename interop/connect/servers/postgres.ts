@@ -1,9 +1,10 @@
 // A PostgreSQL server on a free port with a temporary directory.
+
 import { chownSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { freePort } from '../../../tools/free-port.mjs'
-import { runCommand, startChild, stopChild, until } from '../../harness/process.ts'
+import { outsideStart, runCommand, startChild, stopChild, until } from '../../harness/process.ts'
 
 const VERSIONS = '/usr/lib/postgresql'
 
@@ -46,15 +47,17 @@ export async function startPostgres(): Promise<Postgres> {
     const place = ['-h', '127.0.0.1', '-p', String(port), '-U', USER, '-d', 'postgres']
     return succeed([join(programs, 'psql'), '-XAtq', '-v', 'ON_ERROR_STOP=1', ...place, '-c', text])
   }
-  await until(
-    'PostgreSQL serves',
-    30_000,
-    () =>
-      sql('SELECT 1').then(
-        () => true,
-        () => undefined,
-      ),
-    () => child.output(),
+  await outsideStart(
+    until(
+      'PostgreSQL serves',
+      30_000,
+      () =>
+        sql('SELECT 1').then(
+          () => true,
+          () => undefined,
+        ),
+      () => child.output(),
+    ),
   )
   return {
     port,

@@ -1,6 +1,7 @@
 // A Redis server on a free port, which keeps its data in memory.
+
 import { freePort } from '../../../tools/free-port.mjs'
-import { runCommand, startChild, stopChild, until } from '../../harness/process.ts'
+import { outsideStart, runCommand, startChild, stopChild, until } from '../../harness/process.ts'
 
 export interface RedisServer {
   readonly uri: string
@@ -17,17 +18,19 @@ export async function startRedis(): Promise<RedisServer> {
     if (code !== 0) throw new Error(`redis-cli failed: ${stdout}${stderr}`)
     return JSON.parse(stdout) as unknown
   }
-  await until(
-    'Redis serves',
-    30_000,
-    () => {
-      if (child.ended()) throw new Error(`Redis has ended: ${child.output()}`)
-      return ask('PING').then(
-        () => true,
-        () => undefined,
-      )
-    },
-    () => child.output(),
+  await outsideStart(
+    until(
+      'Redis serves',
+      30_000,
+      () => {
+        if (child.ended()) throw new Error(`Redis has ended: ${child.output()}`)
+        return ask('PING').then(
+          () => true,
+          () => undefined,
+        )
+      },
+      () => child.output(),
+    ),
   )
   return { uri: `redis://127.0.0.1:${port}`, ask, stop: async () => void (await stopChild(child)) }
 }

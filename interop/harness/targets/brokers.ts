@@ -1,9 +1,10 @@
 // Three nodes of Apache Kafka or of Ottla. Each is a broker and a controller. Clients reach them through proxies.
-import { outsideStart } from '../process.ts'
+
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { freePort } from '../../../tools/free-port.mjs'
+import { outsideStart } from '../process.ts'
 import { Proxy } from '../proxy.ts'
 import { formatKafka, type KafkaVersion, startKafka } from './kafka.ts'
 import { formatOttla, startOttla } from './ottla.ts'

@@ -1,0 +1,106 @@
+// All stages of CI. The costs are rough and static, so that the choice of stages never depends on a clock.
+
+export interface Stage {
+  readonly name: string
+  /** Seconds on two cores, beside another stage. */
+  readonly cost: number
+  /** `always`, only with `--all`, or if the latest commits touch a path with one of these prefixes. */
+  readonly when: 'always' | 'all' | readonly string[]
+  /** It has the machine for itself. */
+  readonly isAlone?: true
+  /** A shell command whose last line is `N passed, N failed`. Without it, the name is a test file in `interop/`. */
+  readonly command?: string
+}
+
+/** The sum of the costs of one run. A stage that runs alone counts twice, because it blocks both lanes. */
+export const BUDGET = 2500
+
+const CORE = ['packages/core/', 'package-lock.json']
+const BROKER = [...CORE, 'packages/cluster/']
+const CLIENT = [...CORE, 'packages/clients/client/']
+const APP = ['packages/app/cli/', 'packages/app/host/', 'packages/app/ottla/']
+const CLUSTER = [...BROKER, ...CLIENT]
+const CONNECT = [...CLIENT, ...APP, 'packages/services/connect/']
+const REGISTRY = [...CORE, ...APP, 'packages/services/registry/', 'packages/clients/schema/']
+const STREAMS = [...CLIENT, 'packages/clients/streams/', 'packages/clients/streams-state/']
+const PACKAGING = [...APP, 'tools/', 'package.json', 'package-lock.json']
+
+const SIMULATE = 'node packages/app/simulator/src/main.ts --jobs 2 --seeds'
+
+function interop(name: string, cost: number, when: Stage['when']): Stage {
+  const folder = `interop/${name.split('/')[0]!}/`
+  return { name, cost, when: typeof when === 'string' ? when : [...when, folder, 'interop/harness/'] }
+}
+
+export const stages: readonly Stage[] = [
+  { name: 'test', cost: 280, when: 'always', isAlone: true, command: 'npm test' },
+  { name: 'long-tests', cost: 180, when: 'always', isAlone: true, command: 'npm run test:long' },
+  { name: 'simulation', cost: 200, when: 'always', command: `${SIMULATE} 1..40` },
+  // A rare seed finds an old bug. That is work for the night, and no reason to refuse an unrelated commit.
+  { name: 'new-seeds', cost: 100, when: 'all', command: `${SIMULATE} "$SIMULATION_SEEDS"` },
+  { name: 'workflows', cost: 10, when: ['.github/', '.ci/'], command: 'node .ci/lint-workflows.ts' },
+  { name: 'npm-start', cost: 90, when: PACKAGING, command: 'node tools/start-try.mjs' },
+  // It runs alone, because the test of the image also writes `dist/`.
+  {
+    name: 'packages',
+    cost: 90,
+    when: [...PACKAGING, 'packages/'],
+    isAlone: true,
+    command: 'npm run build && node tools/pack-try.mjs',
+  },
+  interop('protocol/differential', 150, 'always'),
+  interop('protocol/scenarios', 480, CLUSTER),
+  interop('clients/admin', 150, 'all'),
+  interop('clients/basics', 90, CLUSTER),
+  interop('clients/broker-faults', 200, 'all'),
+  interop('clients/consumer-groups', 120, CLIENT),
+  interop('clients/flink-spark', 300, 'all'),
+  interop('clients/franz-go', 400, 'all'),
+  interop('clients/kafkajs-suite', 5, 'all'),
+  interop('clients/kafkajs-types', 10, CLIENT),
+  interop('clients/share-groups', 60, BROKER),
+  interop('cluster/controller-failover', 60, BROKER),
+  interop('cluster/dead-broker', 70, BROKER),
+  interop('cluster/failover', 80, CLUSTER),
+  interop('cluster/mixed-quorum', 90, BROKER),
+  interop('cluster/network-faults', 50, CLUSTER),
+  interop('cluster/placement', 100, BROKER),
+  interop('cluster/reassignment', 60, 'all'),
+  interop('cluster/rebalance', 90, [...CLIENT, ...APP]),
+  interop('cluster/rolling-migration', 130, BROKER),
+  interop('connect/databases', 70, CONNECT),
+  interop('connect/debezium', 240, 'all'),
+  interop('connect/mongodb', 100, 'all'),
+  interop('connect/mysql', 100, 'all'),
+  interop('connect/opensearch', 70, 'all'),
+  interop('connect/runtime', 100, CONNECT),
+  interop('connect/sinks', 50, CONNECT),
+  interop('connect/transforms', 15, CONNECT),
+  interop('console/console', 330, [...CLIENT, ...APP, 'packages/services/console/']),
+  interop('operations/admin-tools', 60, BROKER),
+  interop('operations/image', 90, [...PACKAGING, 'deploy/']),
+  interop('operations/kafka-tools', 50, [...CLIENT, ...APP]),
+  interop('operations/metrics', 30, [...BROKER, ...APP, 'deploy/']),
+  interop('operations/otlp', 20, [...BROKER, ...APP]),
+  interop('operations/share-tools', 50, BROKER),
+  interop('registry/apicurio', 40, 'all'),
+  interop('registry/confluent-node', 15, 'all'),
+  interop('registry/confluent-python', 50, REGISTRY),
+  interop('registry/karapace', 5, 'all'),
+  interop('security/acls', 50, BROKER),
+  interop('security/authentication', 100, 'all'),
+  interop('security/documented-settings', 50, [...BROKER, ...APP, 'docs/security.md']),
+  interop('security/ottla-client', 80, 'all'),
+  interop('security/quotas', 40, BROKER),
+  interop('security/tokens', 50, BROKER),
+  interop('storage/directories', 280, BROKER),
+  interop('storage/disk-faults', 150, BROKER),
+  interop('storage/file-descriptors', 30, BROKER),
+  interop('storage/kill', 90, BROKER),
+  interop('streams/dsl', 50, STREAMS),
+  interop('streams/examples', 30, [...STREAMS, 'examples/']),
+  interop('streams/java-exactly-once', 300, BROKER),
+  interop('streams/java-handover', 100, 'all'),
+  interop('streams/kills', 160, 'all'),
+  interop('streams/tools', 90, BROKER),
+]
