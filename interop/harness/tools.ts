@@ -4,7 +4,7 @@ import { classes, interopDir, jars } from './cache.ts'
 import { type Child, killChild, startChild, stopChild } from './process.ts'
 
 export const TOPICS = 'org.apache.kafka.tools.TopicCommand'
-export const CONFIGS = 'kafka.admin.ConfigCommand'
+export const CONFIGS = 'org.apache.kafka.tools.ConfigCommand'
 export const CLUSTER = 'org.apache.kafka.tools.ClusterTool'
 export const FEATURES = 'org.apache.kafka.tools.FeatureCommand'
 export const QUORUM = 'org.apache.kafka.tools.MetadataQuorumCommand'
