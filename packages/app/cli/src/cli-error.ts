@@ -30,6 +30,7 @@ const EXPECTED: ReadonlySet<string> = new Set([
   'NotFormattedError',
   'NotVoterError',
   'ProcessingError',
+  'PropertiesError',
   'RegistrationError',
   'SchemaError',
   'SqlError',

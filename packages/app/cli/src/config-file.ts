@@ -1,7 +1,9 @@
 /** Reads a server.properties. Options of the command line can replace its values. */
+
 import { readFile } from 'node:fs/promises'
 import { resolve } from 'node:path'
-import { BrokerConfig, parseProperties } from '@ottla/metadata'
+import { parseProperties } from '@ottla/base'
+import { BrokerConfig } from '@ottla/metadata'
 import { CliError } from './cli-error.ts'
 
 /** Throws ConfigError. Throws CliError if the file cannot be read. */
@@ -12,7 +14,7 @@ export async function readConfig(
   return new BrokerConfig(new Map([...(await readProperties(file)), ...overrides]))
 }
 
-/** Throws ConfigError. Throws CliError if the file cannot be read. */
+/** Throws PropertiesError. Throws CliError if the file cannot be read. */
 export async function readProperties(file: string): Promise<ReadonlyMap<string, string>> {
   return parseProperties(await textOf(resolve(file)))
 }

@@ -2,10 +2,11 @@
  * Kafka's config providers. A setting of a connector can say where its value is, so that the topic of the connectors has no password. The settings come
  * over the network, so a provider reads only what the settings of the worker allow.
  */
+
 import { readFile, realpath } from 'node:fs/promises'
 import { join, sep } from 'node:path'
+import { parseProperties } from '@ottla/base'
 import { ConfigError, list } from '@ottla/connect'
-import { parseProperties } from '@ottla/metadata'
 
 type Props = Readonly<Record<string, string>>
 /** `param` returns a setting of the provider. The result is undefined if there is no such key. */

@@ -1,6 +1,6 @@
 /** The console of a node. Its code is loaded when the first page is opened, so that it does not delay the start. */
 import type { IncomingMessage, ServerResponse } from 'node:http'
-import type { Address, Clock, Logger, MetricRegistry } from '@ottla/base'
+import { type Clock, formatAddress, type Logger, type MetricRegistry } from '@ottla/base'
 import type { BrokerEvents } from '@ottla/broker'
 import type { Kafka } from '@ottla/client'
 import type { Console, SearchLimit } from '@ottla/console'
@@ -157,7 +157,7 @@ export class LazyConsole {
       import('@ottla/client/internal'),
     ])
     const own = user === null ? null : ownCluster(node, user.listener!, this.#options.security)
-    const bootstrap = own === null ? address(node) : hostPort(own.address)
+    const bootstrap = own === null ? address(node) : formatAddress(own.address)
     const connect = (clientId: string): Kafka => {
       const options = { brokers: [bootstrap], clientId, logger: 'error' } as const
       if (user === null || own === null) return new client.Kafka(options)
@@ -212,10 +212,6 @@ function withLogin(address: string, user: KnownUser | null): string {
   url.username = encodeURIComponent(user.sasl.username)
   url.password = encodeURIComponent(user.sasl.password)
   return url.href
-}
-
-function hostPort({ host, port }: Address): string {
-  return host.includes(':') ? `[${host}]:${port}` : `${host}:${port}`
 }
 
 /** Each line says who has changed something. */

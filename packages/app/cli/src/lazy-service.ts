@@ -1,6 +1,6 @@
 /** A service with an HTTP port of its own. Its code is loaded with the first request, so that it does not delay the start of a broker. */
 import type { IncomingMessage, ServerResponse } from 'node:http'
-import { type Address, MetricRegistry } from '@ottla/base'
+import { type Address, formatAddress, MetricRegistry } from '@ottla/base'
 import { type HttpOptions, type HttpServer, startHttp } from '@ottla/server'
 
 export interface Service {
@@ -54,7 +54,7 @@ export class LazyService<S extends Service = Service> {
 
   get url(): string {
     const { host, port } = this.address
-    return `${this.#scheme}://${host.includes(':') ? `[${host}]` : host}:${port}`
+    return `${this.#scheme}://${formatAddress({ host, port })}`
   }
 
   /** Resolves when the service can answer. Later calls return the same one, unless the first has failed. */

@@ -1,10 +1,9 @@
 /** Users that only one HTTP port knows. A service needs them if its cluster cannot check passwords, because clients log in with certificates. */
 import { createHash, timingSafeEqual } from 'node:crypto'
 import { readFile } from 'node:fs/promises'
-import { type Clock, sleep } from '@ottla/base'
+import { type Clock, parseProperties, sleep } from '@ottla/base'
 import type { KafkaOptions } from '@ottla/client'
 import { FailedLogins } from '@ottla/dispatch'
-import { parseProperties } from '@ottla/metadata'
 import type { HttpUser } from '@ottla/server'
 import { CliError } from './cli-error.ts'
 

@@ -1,6 +1,14 @@
 /** Runs a node in this process until it is stopped, with its HTTP server. */
 import { setFlagsFromString } from 'node:v8'
-import { type Address, type Disk, DiskError, type Logger, type MetricRegistry, NetworkError } from '@ottla/base'
+import {
+  type Address,
+  type Disk,
+  DiskError,
+  formatAddress,
+  type Logger,
+  type MetricRegistry,
+  NetworkError,
+} from '@ottla/base'
 import type { BrokerEvents } from '@ottla/broker'
 import type { BrokerConfig } from '@ottla/metadata'
 import {
@@ -234,7 +242,7 @@ async function openHttp(
     })
   } catch (error) {
     if (!(error instanceof NetworkError)) throw error
-    throw new CliError(`HTTP: cannot listen on ${http.host}:${http.port}: ${error.code}`)
+    throw new CliError(`HTTP: cannot listen on ${formatAddress(http)}: ${error.code}`)
   }
 }
 
@@ -248,7 +256,7 @@ function kafkaPort(config: BrokerConfig, node: KafkaNode | null): number {
 function clientAddress(config: BrokerConfig, node: KafkaNode): string {
   const { host, port } = node.addresses.get(clientListener(config).name)!
   const isEverywhere = host === '' || host === '0.0.0.0' || host === '::'
-  return isEverywhere ? `127.0.0.1:${port}` : host.includes(':') ? `[${host}]:${port}` : `${host}:${port}`
+  return formatAddress({ host: isEverywhere ? '127.0.0.1' : host, port })
 }
 
 /** A node that is only a controller has just its controller listener. */

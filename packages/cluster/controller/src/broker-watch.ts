@@ -7,7 +7,7 @@
  *
  * A timeout or a reset proves nothing. If no listener was ever reachable, the session decides, as in Kafka.
  */
-import { type Clock, type Logger, type Network, NetworkError, settledWithin, sleep } from '@ottla/base'
+import { backoffMs, type Clock, type Logger, type Network, NetworkError, settledWithin, sleep } from '@ottla/base'
 import type { ConnectionContext } from '@ottla/dispatch'
 import type { BrokerRegistration, Endpoint, MetadataDelta, MetadataImage, MetadataPublisher } from '@ottla/metadata'
 import { OperationError } from '@ottla/state-machine'
@@ -97,7 +97,7 @@ export class BrokerWatch implements MetadataPublisher {
   /** Connects once to each listener. */
   async #reach(watched: Watched): Promise<void> {
     const { clock } = this.#options
-    for (let pauseMs = FIRST_REACH_MS; ; pauseMs = Math.min(2 * pauseMs, MAX_REACH_MS)) {
+    for (let retries = 0; ; retries++) {
       const broker = this.#aliveBroker(watched)
       if (broker === null) return
       const missing = [...broker.listeners.values()].filter(({ name }) => !watched.reached.has(name))
@@ -107,7 +107,7 @@ export class BrokerWatch implements MetadataPublisher {
           if ((await this.#connect(listener)) === 'accepted') watched.reached.add(listener.name)
         }),
       )
-      await sleep(clock, pauseMs)
+      await sleep(clock, backoffMs(retries, FIRST_REACH_MS, MAX_REACH_MS))
     }
   }
 

@@ -2,7 +2,7 @@
  * `meta.properties` contains the ids of the cluster, the node and the directory, as written by `kafka-storage format`.
  * `.kafka_cleanshutdown` is the marker of a clean stop.
  */
-import { type Disk, parseUuid, readWhole, replaceWhole, type Uuid } from '@ottla/base'
+import { type Disk, parseProperties, parseUuid, readWhole, replaceWhole, type Uuid } from '@ottla/base'
 
 export interface MetaProperties {
   readonly version: 0 | 1
@@ -88,22 +88,4 @@ export async function readCleanShutdown(disk: Disk, logDir: string): Promise<Cle
 export async function writeCleanShutdown(disk: Disk, logDir: string, brokerEpoch: number): Promise<void> {
   const text = JSON.stringify({ version: 0, brokerEpoch })
   await replaceWhole(disk, `${logDir}/${CLEAN_SHUTDOWN_FILE}`, Buffer.from(text))
-}
-
-/** Parses the parts of Java's properties format that such files use: comments, `=` or `:`, and escapes with a backslash. */
-function parseProperties(text: string): Map<string, string> {
-  const properties = new Map<string, string>()
-  for (const line of text.split(/\r\n|\n|\r/)) {
-    const trimmed = line.trimStart()
-    if (trimmed === '' || trimmed.startsWith('#') || trimmed.startsWith('!')) continue
-    const match = /^((?:\\.|[^\\=:\s])+)\s*[=:\s]\s*(.*)$/.exec(trimmed)
-    if (match !== null) properties.set(unescape(match[1]!), unescape(match[2]!))
-  }
-  return properties
-}
-
-function unescape(text: string): string {
-  return text.replace(/\\u([0-9a-fA-F]{4})|\\(.)/g, (_all, hex: string | undefined, char: string | undefined) =>
-    hex === undefined ? char! : String.fromCharCode(Number.parseInt(hex, 16)),
-  )
 }

@@ -1,4 +1,5 @@
 export { AssertionError, assert, unreachable } from './assert.ts'
+export { backoffMs } from './backoff.ts'
 export { BoundedDisk, type BoundedDiskOptions } from './bounded-disk.ts'
 export { type Clock, settledWithin, sleep, type Timer } from './clock.ts'
 export { crc32, crc32c, crc32cByTable, hasNativeCrc32c } from './crc32c.ts'
@@ -33,12 +34,14 @@ export {
 } from './metrics.ts'
 export {
   type Address,
+  formatAddress,
   type Listener,
   type Network,
   NetworkError,
   type Transport,
   type TransportOwner,
 } from './network.ts'
+export { parseProperties } from './properties.ts'
 export { Pump } from './pump.ts'
 export type { Random } from './random.ts'
 export { HIDDEN, hidePasswords, isSecretName } from './secrets.ts'

@@ -11,6 +11,11 @@ export interface Address {
   readonly port: number
 }
 
+/** `host:port`, with brackets around an IPv6 address: `[::1]:9092`. */
+export function formatAddress({ host, port }: Address): string {
+  return host.includes(':') ? `[${host}]:${port}` : `${host}:${port}`
+}
+
 export interface Listener {
   readonly address: Address
   /** Accepts no more connections. Open ones continue. */

@@ -1,6 +1,6 @@
 import net from 'node:net'
 import tls, { type ConnectionOptions } from 'node:tls'
-import { type Address, type Listener, type Network, NetworkError, type Transport } from '@ottla/base'
+import { type Address, formatAddress, type Listener, type Network, NetworkError, type Transport } from '@ottla/base'
 import { type SecureListening, secureServer } from './secure-server.ts'
 import { NO_CERTIFICATE, NodeTransport, stripMapped } from './transport.ts'
 
@@ -51,12 +51,13 @@ export class NodeNetwork implements Network {
         ? new net.Server({ pauseOnConnect: true, noDelay: true, keepAlive: true }).on('connection', onSocket)
         : secureServer(this.#secureListening, onSocket)
     return new Promise((resolve, reject) => {
-      const onError = (error: NodeJS.ErrnoException): void => reject(networkError(`listen ${show(address)}`, error))
+      const onError = (error: NodeJS.ErrnoException): void =>
+        reject(networkError(`listen ${formatAddress(address)}`, error))
       server.once('error', onError)
       const where = { port: address.port, backlog: this.#backlog }
       server.listen(address.host === '' ? where : { ...where, host: address.host }, () => {
         server.off('error', onError)
-        server.on('error', (error) => this.#onAcceptError(networkError(`accept on ${show(address)}`, error)))
+        server.on('error', (error) => this.#onAcceptError(networkError(`accept on ${formatAddress(address)}`, error)))
         resolve(new NodeListener(server))
       })
     })
@@ -98,7 +99,7 @@ export class NodeNetwork implements Network {
     return new Promise((resolve, reject) => {
       const fail = (error: NodeJS.ErrnoException): void => {
         socket.destroy()
-        reject(networkError(`connect ${show(address)}`, error))
+        reject(networkError(`connect ${formatAddress(address)}`, error))
       }
       socket.once('error', fail)
       socket.setTimeout(this.#connectTimeoutMs, () =>
@@ -143,25 +144,21 @@ function tlsError(address: Address, error: NodeJS.ErrnoException): NetworkError 
   const code = error.code ?? 'EUNKNOWN'
   if (code === 'ECONNRESET') {
     return new NetworkError(
-      `TLS with ${show(address)}: the other side closed the connection before it was secure; perhaps this port has no TLS`,
+      `TLS with ${formatAddress(address)}: the other side closed the connection before it was secure; perhaps this port has no TLS`,
       code,
       error,
     )
   }
   // With TLS 1.2, a server that misses a client certificate only says that the handshake has failed.
   if (/_ALERT_(HANDSHAKE_FAILURE|BAD_CERTIFICATE)$/.test(code)) {
-    const message = `TLS with ${show(address)}: the other side refuses the connection. It may want a client certificate`
+    const message = `TLS with ${formatAddress(address)}: the other side refuses the connection. It may want a client certificate`
     return new NetworkError(message, NO_CERTIFICATE, error)
   }
-  if (/^E[A-Z]+$/.test(code)) return networkError(`connect ${show(address)}`, error)
-  return new NetworkError(`TLS with ${show(address)}: ${error.message} (${code})`, 'ETLS', error)
+  if (/^E[A-Z]+$/.test(code)) return networkError(`connect ${formatAddress(address)}`, error)
+  return new NetworkError(`TLS with ${formatAddress(address)}: ${error.message} (${code})`, 'ETLS', error)
 }
 
 function networkError(what: string, error: NodeJS.ErrnoException): NetworkError {
   const code = error.code ?? 'EUNKNOWN'
   return new NetworkError(`${what}: ${code}`, code, error)
-}
-
-function show(address: Address): string {
-  return `${address.host}:${address.port}`
 }

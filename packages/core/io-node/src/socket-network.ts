@@ -1,5 +1,5 @@
 import type { Socket } from 'node:net'
-import { type Address, type Listener, type Network, NetworkError, type Transport } from '@ottla/base'
+import { type Address, formatAddress, type Listener, type Network, NetworkError, type Transport } from '@ottla/base'
 import { NodeTransport } from './transport.ts'
 
 /** Makes the socket to an address and calls `onConnect` when it is connected, for example through a proxy. */
@@ -17,7 +17,7 @@ export class SocketNetwork implements Network {
     return new Promise((resolve, reject) => {
       const fail = (error: NodeJS.ErrnoException): void => {
         socket.destroy()
-        const message = `connect ${address.host}:${address.port}: ${error.message}`
+        const message = `connect ${formatAddress(address)}: ${error.message}`
         reject(new NetworkError(message, error.code ?? 'EUNKNOWN', error))
       }
       const socket = this.#create(address, () => {

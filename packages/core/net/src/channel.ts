@@ -1,6 +1,8 @@
 import {
   type Address,
+  backoffMs,
   type Clock,
+  formatAddress,
   type Logger,
   type LogLevel,
   type Network,
@@ -328,7 +330,7 @@ export class Channel {
       let late = false
       const timer = clock.schedule(connectTimeoutMs, () => {
         late = true
-        reject(new NetworkError(`connect ${address.host}:${address.port}: ETIMEDOUT`, 'ETIMEDOUT'))
+        reject(new NetworkError(`connect ${formatAddress(address)}: ETIMEDOUT`, 'ETIMEDOUT'))
       })
       PeerConnection.connect(this.#options).then(
         (connection) => {
@@ -369,13 +371,12 @@ export class Channel {
 
   #failed(error: Error): void {
     const { clock, random, reconnectBackoffMs = 50, reconnectBackoffMaxMs = 1000 } = this.#options
-    const delayMs = Math.min(reconnectBackoffMaxMs, reconnectBackoffMs * 2 ** Math.min(this.#failures, 20))
-    this.#failures++
+    const retries = this.#failures++
     if (this.#failures === 1 && !this.#closed)
       this.#log('warn', 'a node cannot be reached; trying again', { reason: error.message })
     this.#lastError = error
     this.#noteTimeout(error)
-    this.#retryAt = clock.monotonic() + delayMs * (0.8 + 0.4 * random.float())
+    this.#retryAt = clock.monotonic() + backoffMs(retries, reconnectBackoffMs, reconnectBackoffMaxMs, random)
     this.#failQueue(error)
   }
 
@@ -384,7 +385,7 @@ export class Channel {
   }
 
   get #name(): string {
-    return `${this.address.host}:${this.address.port}`
+    return formatAddress(this.address)
   }
 
   #log(level: LogLevel, message: string, fields: Readonly<Record<string, unknown>>): void {

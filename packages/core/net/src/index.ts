@@ -15,6 +15,7 @@ export {
 } from './limits.ts'
 export { type Exchange, PeerConnection, type PeerConnectionOptions } from './peer-connection.ts'
 export { type Answer, RequestFrame } from './request-frame.ts'
+export { parseJaas } from './sasl/jaas.ts'
 export {
   type CloseReason,
   type ConnectionHandler,

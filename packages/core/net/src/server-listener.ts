@@ -1,4 +1,15 @@
-import type { Address, Clock, Listener, Logger, Meter, Metrics, Network, Timer, Transport } from '@ottla/base'
+import {
+  type Address,
+  type Clock,
+  formatAddress,
+  type Listener,
+  type Logger,
+  type Meter,
+  type Metrics,
+  type Network,
+  type Timer,
+  type Transport,
+} from '@ottla/base'
 import type { BufferPool } from './buffer-pool.ts'
 import type { ReadBuffer } from './frame-reader.ts'
 import type { ConnectionLimits } from './limits.ts'
@@ -198,7 +209,7 @@ export class ServerListener<C> implements ConnectionHost<C> {
     const level = EXPECTED_CLOSES.has(reason.kind) ? 'debug' : 'warn'
     const { logger, name } = this.#options
     if (!logger.enabled(level)) return
-    const fields = { listener: name, peer: `${transport.remote.host}:${transport.remote.port}`, ...reason }
+    const fields = { listener: name, peer: formatAddress(transport.remote), ...reason }
     if (level === 'debug') {
       logger.log('debug', 'connection closed', fields)
       return

@@ -1,6 +1,8 @@
 /** Converts the properties of Java's clients and of librdkafka to options of Ottla's client. */
+
 import { readFile } from 'node:fs/promises'
 import type { KafkaOptions, SaslOptions } from '@ottla/client'
+import { parseJaas } from '@ottla/net'
 import { CliError } from '../cli-error.ts'
 
 /** Properties with two names. The functions below use the second name, which is Java's. */
@@ -92,11 +94,16 @@ async function pemFile(key: string, take: Take): Promise<string | undefined> {
 
 /** Java's clients have user name and password in `sasl.jaas.config`. librdkafka has a property for each. */
 function saslOf(take: Take): SaslOptions | null {
-  const jaas = take('sasl.jaas.config') ?? ''
-  const inJaas = (name: string): string | undefined => new RegExp(`\\b${name}="([^"]*)"`).exec(jaas)?.[1]
+  const entry = take('sasl.jaas.config')
+  const jaas = entry === undefined ? undefined : parseJaas(entry)
+  if (jaas === null) {
+    // The message does not show the value, because that has the password.
+    const form = 'MODULE required username="NAME" password="PASSWORD";'
+    throw new CliError(`sasl.jaas.config is malformed: write ${form} with the semicolon`, { exitCode: 2 })
+  }
   const mechanism = take('sasl.mechanism')?.toLowerCase()
-  const username = take('sasl.username') ?? inJaas('username')
-  const password = take('sasl.password') ?? inJaas('password')
+  const username = take('sasl.username') ?? jaas?.get('username')
+  const password = take('sasl.password') ?? jaas?.get('password')
   if (mechanism === undefined && username === undefined) return null
   if (mechanism !== 'plain' && mechanism !== 'scram-sha-256' && mechanism !== 'scram-sha-512') {
     throw new CliError(`sasl.mechanism=${mechanism ?? ''}: write PLAIN, SCRAM-SHA-256 or SCRAM-SHA-512`, {

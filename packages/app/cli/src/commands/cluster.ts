@@ -1,4 +1,5 @@
 /** `ottla cluster`: shows the brokers, the health, the features and the controllers of a cluster. */
+import { formatAddress } from '@ottla/base'
 import type { Kafka, TopicInfo } from '@ottla/client'
 import type { Command } from 'commander'
 import { CliError } from '../cli-error.ts'
@@ -55,7 +56,7 @@ async function info(kafka: Kafka, { output }: Options): Promise<void> {
   if (output === 'table') print(`cluster ${clusterId}  ${topics.length} topics, ${partitions.length} partitions\n\n`)
   printRows(rows, output, {
     BROKER: (row) => row.id,
-    ADDRESS: (row) => `${row.host}:${row.port}`,
+    ADDRESS: formatAddress,
     RACK: (row) => row.rack,
     LEADERS: (row) => row.leaders,
     REPLICAS: (row) => row.replicas,

@@ -1,6 +1,6 @@
 /** `ottla dev`: a node for development. It formats its directory itself, and prints a banner and a line for each event. */
 import { join, resolve } from 'node:path'
-import { type Disk, DiskError, MetricRegistry } from '@ottla/base'
+import { type Disk, DiskError, formatAddress, MetricRegistry } from '@ottla/base'
 import { BrokerConfig } from '@ottla/metadata'
 import {
   createTopics,
@@ -103,8 +103,7 @@ async function startServices(running: RunningNode, options: DevOptions): Promise
 }
 
 function addressOf(running: RunningNode): string {
-  const { host, port } = running.node.addresses.get('PLAINTEXT')!
-  return `${host}:${port}`
+  return formatAddress(running.node.addresses.get('PLAINTEXT')!)
 }
 
 function startedOf(
@@ -113,10 +112,9 @@ function startedOf(
   dataDir: string | null,
   topics: readonly TopicSpec[],
 ): Started {
-  const { host, port } = running.http!
   return {
     kafka: addressOf(running),
-    http: `http://${host}:${port}`,
+    http: `http://${formatAddress(running.http!)}`,
     registry: registry.url,
     connect: connect.url,
     data: dataDir,

@@ -1,8 +1,8 @@
 /** `ottla secure init`: makes the files of a new cluster whose clients need a password and see only encrypted connections. */
 import { mkdir, rm, writeFile } from 'node:fs/promises'
 import { join, resolve } from 'node:path'
-import { randomUuid } from '@ottla/base'
-import { BrokerConfig, parseProperties } from '@ottla/metadata'
+import { parseProperties, randomUuid } from '@ottla/base'
+import { BrokerConfig } from '@ottla/metadata'
 import { formatStorage, KRAFT_VERSIONS, type VoterSet } from '@ottla/raft'
 import { controllerEndpoints, formatRecords, NodeClock, NodeDisk, NodeRandom } from '@ottla/server'
 import type { Command } from 'commander'

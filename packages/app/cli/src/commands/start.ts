@@ -1,6 +1,6 @@
 /** `ottla start`: starts a node with a server.properties for Apache Kafka. */
 import { hostname } from 'node:os'
-import { type Address, type Logger, MetricRegistry } from '@ottla/base'
+import { type Address, formatAddress, type Logger, MetricRegistry } from '@ottla/base'
 import { type BrokerConfig, ConfigError } from '@ottla/metadata'
 import {
   isLoopback,
@@ -60,8 +60,8 @@ async function run(options: StartOptions, onReady: (nodeId: number) => void): Pr
   if (config.isBroker) {
     for (const advice of replicationAdvice(config, node.broker.metadata.image)) logger.log('warn', advice)
   }
-  const listeners = [...node.addresses].map(([name, address]) => `${name}://${hostPort(address)}`).join(',')
-  const metrics = http === null ? '' : `, http://${http.host}:${http.port}/metrics`
+  const listeners = [...node.addresses].map(([name, address]) => `${name}://${formatAddress(address)}`).join(',')
+  const metrics = http === null ? '' : `, http://${formatAddress(http)}/metrics`
   process.stdout.write(
     `ottla node ${node.nodeId} ready in ${Math.round(performance.now())} ms: ${listeners}${metrics}, cluster ${node.clusterId}, data in ${config.logDirs.join(',')}\n`,
   )
@@ -79,10 +79,6 @@ function refuseDebugger(): void {
   }
   // Without a listener, this signal opens the debugger.
   if (process.platform !== 'win32') process.on('SIGUSR1', () => {})
-}
-
-function hostPort({ host, port }: Address): string {
-  return host.includes(':') ? `[${host}]:${port}` : `${host}:${port}`
 }
 
 /** Names the keys of server.properties that have no effect, each kind in one line. */

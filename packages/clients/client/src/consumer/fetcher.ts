@@ -1,4 +1,4 @@
-import type { Timer } from '@ottla/base'
+import { backoffMs, type Timer } from '@ottla/base'
 import {
   ErrorCode,
   errorInfo,
@@ -238,7 +238,7 @@ export class Fetcher {
 
   /** Refreshes the metadata, and waits before the partition is fetched again. */
   #retryLater(partition: AssignedPartition): void {
-    const delayMs = Math.min(MAX_RETRY_MS, RETRY_MS * 2 ** partition.failures++)
+    const delayMs = backoffMs(partition.failures++, RETRY_MS, MAX_RETRY_MS)
     partition.notBefore = this.#engine.world.clock.monotonic() + delayMs
     this.#engine.refresh([partition.topic]).catch(() => {})
   }

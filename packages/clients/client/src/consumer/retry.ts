@@ -1,4 +1,4 @@
-import { sleep } from '@ottla/base'
+import { backoffMs, sleep } from '@ottla/base'
 import type { Engine } from '../engine/engine.ts'
 import { KafkaError } from '../errors.ts'
 import { Producer } from '../producer/producer.ts'
@@ -73,7 +73,7 @@ export class RetryPolicy {
         return
       } catch (error) {
         if (attempt >= attempts || isStale()) return await this.putAside(raw, error, true)
-        await sleep(this.#engine.world.clock, Math.min(MAX_RETRY_MS, RETRY_MS * 2 ** (attempt - 1)))
+        await sleep(this.#engine.world.clock, backoffMs(attempt - 1, RETRY_MS, MAX_RETRY_MS))
       }
     }
   }

@@ -1,4 +1,4 @@
-import type { Address } from '@ottla/base'
+import { type Address, formatAddress } from '@ottla/base'
 import { BufferPool, Channel, type ChannelOptions, ReadBuffer } from '@ottla/net'
 import { KafkaError, toKafkaError } from '../errors.ts'
 import type { ClientWorld } from '../world.ts'
@@ -42,7 +42,7 @@ export class Channels {
     if (this.#closed) throw new KafkaError('CLOSED', 'this client was closed')
     const known = lane === '' ? this.#byAddress.get(address) : undefined
     if (known !== undefined) return known
-    const key = `${showAddress(address)}/${lane}`
+    const key = `${formatAddress(address)}/${lane}`
     let channel = this.#channels.get(key)
     if (channel === undefined) {
       channel = new Channel({ ...this.#options, address, onTimeout: () => this.noteTimeout(address) })
@@ -54,7 +54,7 @@ export class Channels {
 
   /** Call it when the broker gave no answer in time, or answered with REQUEST_TIMED_OUT. See `best`. */
   noteTimeout(address: Address): void {
-    this.#timedOutAt.set(showAddress(address), this.#options.clock.monotonic())
+    this.#timedOutAt.set(formatAddress(address), this.#options.clock.monotonic())
   }
 
   /**
@@ -65,7 +65,7 @@ export class Channels {
   best(channels: readonly Channel[]): Channel {
     const now = this.#options.clock.monotonic()
     const doubt = ({ address }: Channel): number =>
-      Math.max(0, (this.#timedOutAt.get(showAddress(address)) ?? -Infinity) + DOUBT_MS - now)
+      Math.max(0, (this.#timedOutAt.get(formatAddress(address)) ?? -Infinity) + DOUBT_MS - now)
     const cost = (channel: Channel): number =>
       channel.load + (channel.connected ? 0 : NOT_CONNECTED_COST * (1 + channel.failures))
     return channels.reduce((best, next) => ((doubt(next) - doubt(best) || cost(next) - cost(best)) < 0 ? next : best))
@@ -75,7 +75,7 @@ export class Channels {
   problem(request: string): Error | null {
     const failing = [...this.#channels.values()].filter((channel) => channel.lastError !== null)
     const [first, ...others] = failing.map(({ address, lastError }) => ({
-      at: showAddress(address),
+      at: formatAddress(address),
       lastError,
     }))
     if (first === undefined) return null
@@ -122,8 +122,4 @@ export function parseAddress(text: string): Address {
     )
   }
   return { host: match[1] ?? match[2]!, port }
-}
-
-export function showAddress({ host, port }: Address): string {
-  return `${host}:${port}`
 }

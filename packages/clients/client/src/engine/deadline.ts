@@ -1,4 +1,4 @@
-import type { Clock, Random } from '@ottla/base'
+import { backoffMs, type Clock, type Random } from '@ottla/base'
 import { ErrorCode } from '@ottla/protocol'
 import { KafkaError } from '../errors.ts'
 
@@ -52,7 +52,7 @@ export class Deadline {
    * in Kafka's clients. Returns false at once if there is not enough time left. Throws when the signal aborts.
    */
   async backOff(): Promise<boolean> {
-    const delayMs = Math.min(MAX_BACKOFF_MS, BACKOFF_MS * 2 ** this.#attempts++) * (0.8 + 0.4 * this.#random.float())
+    const delayMs = backoffMs(this.#attempts++, BACKOFF_MS, MAX_BACKOFF_MS, this.#random)
     if (delayMs >= this.leftMs) return false
     await abortableSleep(this.#clock, delayMs, this.signal)
     return true

@@ -1,4 +1,4 @@
-import { type Address, type Timer, ZERO_UUID } from '@ottla/base'
+import { type Address, formatAddress, type Timer, ZERO_UUID } from '@ottla/base'
 import { type Channel, type ChannelRequestOptions, type PeerConnection, UnsupportedRequestError } from '@ottla/net'
 import {
   ErrorCode,
@@ -10,7 +10,7 @@ import {
 } from '@ottla/protocol'
 import { brokerError, KafkaError, toKafkaError } from '../errors.ts'
 import type { ClientWorld } from '../world.ts'
-import { Channels, parseAddress, showAddress } from './channels.ts'
+import { Channels, parseAddress } from './channels.ts'
 import { Deadline, throwIfAborted } from './deadline.ts'
 import { anyBroker, type CoordinatorType, type Destination } from './destination.ts'
 import { type BrokerInfo, Metadata, type TopicInfo, topicInfo } from './metadata.ts'
@@ -134,7 +134,7 @@ export class Engine {
     if (errorCode === ErrorCode.NONE) return answer
     if (errorCode === ErrorCode.REQUEST_TIMED_OUT) this.noteTimeout(channel.address)
     const { errorMessage = null } = answer as { readonly errorMessage?: string | null }
-    throw brokerError(errorCode, errorMessage, { request, address: showAddress(channel.address), ...topicOf(to) })
+    throw brokerError(errorCode, errorMessage, { request, address: formatAddress(channel.address), ...topicOf(to) })
   }
 
   /** Returns the time limit for a call. Default of `timeoutMs`: `callTimeoutMs`. */
@@ -323,11 +323,11 @@ export class Engine {
 
   /** Turns an error of the network or the protocol into a KafkaError with advice for the user. */
   #explain(error: unknown, to: Destination, request: string, channel: Channel | null): Error {
-    const address = channel === null ? undefined : showAddress(channel.address)
+    const address = channel === null ? undefined : formatAddress(channel.address)
     const failure = toKafkaError(error, { request, address, ...topicOf(to) })
     const advertised = channel !== null && this.metadata.brokers.size > 0 && channel.lastError === error
     if (!advertised || !(failure instanceof KafkaError) || error instanceof UnsupportedRequestError) return failure
-    if (this.#bootstrap.some((one) => showAddress(one) === address)) return failure
+    if (this.#bootstrap.some((one) => formatAddress(one) === address)) return failure
     const message =
       `${failure.message} The cluster was reached, and it gave this address for its broker. If the address is wrong for ` +
       'this machine, change `advertised.listeners` of the broker.'

@@ -1,4 +1,4 @@
-import { type Address, type Timer, ZERO_UUID } from '@ottla/base'
+import { type Address, backoffMs, formatAddress, type Timer, ZERO_UUID } from '@ottla/base'
 import {
   ErrorCode,
   errorInfo,
@@ -277,7 +277,7 @@ export class Sender {
 
   #failed(batches: readonly Sent[], leader: number, error: unknown): void {
     const broker = this.#engine.metadata.brokers.get(leader)
-    const address = broker === undefined ? {} : { address: `${broker.host}:${broker.port}` }
+    const address = broker === undefined ? {} : { address: formatAddress(broker) }
     const failure = toKafkaError(error, { request: 'Produce', ...address })
     for (const { queue, batch } of batches) {
       queue.unanswered(batch, failure)
@@ -289,9 +289,7 @@ export class Sender {
 
   #postpone(queue: PartitionQueue, batch: Batch): void {
     const { clock, random } = this.#engine.world
-    const delayMs =
-      Math.min(MAX_RETRY_MS, RETRY_MS * 2 ** Math.min(10, batch.attempts - 1)) * (0.8 + 0.4 * random.float())
-    queue.notBefore = clock.monotonic() + delayMs
+    queue.notBefore = clock.monotonic() + backoffMs(batch.attempts - 1, RETRY_MS, MAX_RETRY_MS, random)
   }
 
   #wakeAt(at: number): void {

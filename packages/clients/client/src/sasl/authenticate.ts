@@ -1,4 +1,4 @@
-import type { Address } from '@ottla/base'
+import { type Address, formatAddress } from '@ottla/base'
 import type { PeerConnection } from '@ottla/net'
 import { ErrorCode, SaslAuthenticateRequestType, SaslHandshakeRequestType } from '@ottla/protocol'
 import { brokerError, KafkaError } from '../errors.ts'
@@ -16,8 +16,7 @@ export function authenticatorOf(
 ): (connection: PeerConnection) => Promise<number> {
   const name = options.mechanism === 'custom' ? options.name : options.mechanism.toUpperCase()
   return async (connection) => {
-    const { host, port } = connection.address
-    const address = `${host}:${port}`
+    const address = formatAddress(connection.address)
     await handshake(connection, name, address)
     let lifetimeMs = 0
     const send = async (bytes: Buffer): Promise<Buffer> => {

@@ -1,5 +1,5 @@
 /** Records that a broker itself writes to ordinary topics. */
-import { type Clock, type Logger, sleep } from '@ottla/base'
+import { backoffMs, type Clock, type Logger, sleep } from '@ottla/base'
 import {
   createProduceRequest,
   createProduceRequestPartitionProduceData,
@@ -44,7 +44,7 @@ export async function writeToTopic(options: TopicWriter, topic: string, hint: nu
     const errorCode = await attemptOnce(options, topic, hint, batch)
     if (errorCode === ErrorCode.NONE) return
     if (!RETRIABLE.has(errorCode) || attempt === MAX_ATTEMPTS) throw new Error(errorInfo(errorCode).text)
-    await sleep(options.clock, RETRY_MS * 2 ** (attempt - 1))
+    await sleep(options.clock, backoffMs(attempt - 1, RETRY_MS, Infinity))
   }
 }
 

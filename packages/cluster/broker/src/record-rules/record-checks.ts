@@ -4,7 +4,7 @@
  * - The broker may know less than the client, which has just registered a schema. So it reads the topic to its end before it refuses anything.
  * - After a start, all records wait until the rules are known, but not for long: one topic without a leader must not stop all others.
  */
-import { type Clock, type Logger, settledWithin, sleep } from '@ottla/base'
+import { backoffMs, type Clock, type Logger, settledWithin, sleep } from '@ottla/base'
 import type { RecordError } from '@ottla/log'
 import type { TopicImage } from '@ottla/metadata'
 import { batchError, ErrorCode, readRecords } from '@ottla/protocol'
@@ -153,16 +153,15 @@ export class RecordChecks {
   /** Reads the topic as long as it exists. Never rejects. */
   async #follow(): Promise<void> {
     const { clock, logger } = this.#options
-    let retryMs = RETRY_MS
+    let retries = 0
     for (let topic = this.#topic(); topic !== undefined && !this.#isClosed; topic = this.#topic()) {
       try {
         await this.#read(topic)
-        retryMs = RETRY_MS
+        retries = 0
       } catch (error) {
         if (this.#isClosed) return
         logger.log('debug', 'the topic of the schemas cannot be read; trying again', { topic: topic.name, error })
-        await sleep(clock, retryMs)
-        retryMs = Math.min(2 * retryMs, MAX_RETRY_MS)
+        await sleep(clock, backoffMs(retries++, RETRY_MS, MAX_RETRY_MS))
       }
     }
     this.#isRunning = false

@@ -6,7 +6,16 @@
  *    this broker removes its records from there on.
  * 3. When the new records are stored, the next request begins after them. So the leader knows that this broker has them.
  */
-import { type Address, type Clock, type Logger, type Network, type Random, sleep } from '@ottla/base'
+import {
+  type Address,
+  backoffMs,
+  type Clock,
+  formatAddress,
+  type Logger,
+  type Network,
+  type Random,
+  sleep,
+} from '@ottla/base'
 import type { BrokerConfig } from '@ottla/metadata'
 import { type Authenticate, Channel } from '@ottla/net'
 import {
@@ -157,8 +166,7 @@ export class ReplicaFetcher {
     } catch (error) {
       this.#session.reset()
       if (this.#closed) return
-      const { host, port } = this.address
-      logger.log('debug', 'a fetch from a leader failed; trying again', { leader: `${host}:${port}`, error })
+      logger.log('debug', 'a fetch from a leader failed; trying again', { leader: formatAddress(this.address), error })
       await sleep(clock, this.#backoffMs(this.#failures++))
       return
     }
@@ -278,9 +286,6 @@ export class ReplicaFetcher {
   }
 
   #backoffMs(failures: number): number {
-    return Math.min(
-      this.#options.config.number('replica.fetch.backoff.ms'),
-      FIRST_BACKOFF_MS * 2 ** Math.min(failures, 10),
-    )
+    return backoffMs(Math.min(failures, 10), FIRST_BACKOFF_MS, this.#options.config.number('replica.fetch.backoff.ms'))
   }
 }

@@ -2,7 +2,7 @@
  * Brings the decision of a transaction to its partitions. It repeats this until every partition has the marker, or until another broker
  * is the coordinator.
  */
-import { type Clock, type Logger, sleep } from '@ottla/base'
+import { backoffMs, type Clock, type Logger, sleep } from '@ottla/base'
 import type { EndTransaction } from '@ottla/state-machine'
 import type { TopicPartitions } from './topic-partitions.ts'
 
@@ -89,7 +89,7 @@ export class MarkerDelivery {
   }
 
   async #pause(pauses: number): Promise<void> {
-    await sleep(this.#clock, Math.min(LONGEST_PAUSE_MS, FIRST_PAUSE_MS * 2 ** Math.min(pauses, 10)))
+    await sleep(this.#clock, backoffMs(pauses, FIRST_PAUSE_MS, LONGEST_PAUSE_MS))
   }
 }
 

@@ -1,4 +1,4 @@
-import type { Clock } from '@ottla/base'
+import { backoffMs, type Clock } from '@ottla/base'
 
 /** After this time in ms without a failed login, an address starts again with the shortest delay. */
 const FORGET_MS = 60_000
@@ -29,6 +29,6 @@ export class FailedLogins {
     this.#addresses.delete(address)
     this.#addresses.set(address, { count, atMs: nowMs })
     if (this.#addresses.size > MAX_ADDRESSES) this.#addresses.delete(this.#addresses.keys().next().value!)
-    return this.#firstDelayMs * 2 ** Math.min(count, MAX_DOUBLINGS)
+    return backoffMs(Math.min(count, MAX_DOUBLINGS), this.#firstDelayMs, Infinity)
   }
 }

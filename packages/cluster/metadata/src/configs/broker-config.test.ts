@@ -1,6 +1,6 @@
+import { parseProperties } from '@ottla/base'
 import { describe, expect, it } from 'vitest'
 import { BrokerConfig } from './broker-config.ts'
-import { parseProperties } from './properties.ts'
 
 const COMBINED = {
   'process.roles': 'broker,controller',

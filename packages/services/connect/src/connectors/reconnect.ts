@@ -1,4 +1,5 @@
 import { setTimeout as pause } from 'node:timers/promises'
+import { backoffMs } from '@ottla/base'
 import type { TaskContext } from '../connector.ts'
 
 const FIRST_PAUSE_MS = 300
@@ -11,10 +12,10 @@ export async function* reconnecting<T>(
   isRetriable: (error: unknown) => boolean,
   system = 'the database',
 ): AsyncIterable<T> {
-  for (let pauseMs = FIRST_PAUSE_MS; !signal.aborted; pauseMs = Math.min(pauseMs * 2, LONGEST_PAUSE_MS)) {
+  for (let retries = 0; !signal.aborted; retries++) {
     try {
       for await (const records of read()) {
-        pauseMs = FIRST_PAUSE_MS
+        retries = 0
         reportRetry(null)
         yield records
       }
@@ -24,7 +25,7 @@ export async function* reconnecting<T>(
       const { message } = error as Error
       if (!isRetriable(error)) throw new Error(`${system} cannot be read: ${message}`, { cause: error })
       reportRetry(message)
-      await pause(pauseMs, undefined, { signal }).catch(() => {})
+      await pause(backoffMs(retries, FIRST_PAUSE_MS, LONGEST_PAUSE_MS), undefined, { signal }).catch(() => {})
     }
   }
 }

@@ -1,4 +1,5 @@
 /** Runs a task of a sink: reads records, converts and transforms them, gives them to the connector, and commits the offsets. */
+import { backoffMs } from '@ottla/base'
 import { type Consumer, type ConsumerRecord, KafkaError, type RecordBatch } from '@ottla/client'
 import { readConfig } from '../config/read.ts'
 import type { SinkConnector, SinkRecord, SinkTask, TopicOffset } from '../connector.ts'
@@ -144,7 +145,7 @@ class SinkRun {
   /** Repeats while the connector asks for it. */
   async #write(records: readonly SinkRecord[], batch: RecordBatch): Promise<void> {
     if (records.length === 0) return
-    for (let delayMs = FIRST_PAUSE_MS; ; delayMs = Math.min(delayMs * 2, MAX_PAUSE_MS)) {
+    for (let retries = 0; ; retries++) {
       try {
         await this.#sink!.write(records)
         this.#task.reportRetry(null)
@@ -153,7 +154,11 @@ class SinkRun {
         if (!(error instanceof RetriableError) || this.#task.signal.aborted) throw error
         this.#task.reportRetry(error.message)
         batch.touch()
-        await pause(this.#host.kafka.engine.world.clock, delayMs, this.#task.signal)
+        await pause(
+          this.#host.kafka.engine.world.clock,
+          backoffMs(retries, FIRST_PAUSE_MS, MAX_PAUSE_MS),
+          this.#task.signal,
+        )
       }
     }
   }

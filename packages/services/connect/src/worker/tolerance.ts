@@ -1,4 +1,5 @@
 /** What happens if a record cannot be converted or transformed: new attempts, then an error, or the next record. */
+import { backoffMs } from '@ottla/base'
 import type { Kafka } from '@ottla/client'
 import { ConfigError, RetriableError } from '../errors.ts'
 import type { CommonConfig } from './connector-config.ts'
@@ -55,10 +56,10 @@ export class Tolerance {
     const { clock } = this.#kafka.engine.world
     const limit = this.#config['errors.retry.timeout']
     const end = limit < 0 ? Infinity : clock.monotonic() + limit
-    for (let delayMs = FIRST_PAUSE_MS; ; delayMs *= 2) {
+    for (let retries = 0; ; retries++) {
       try {
         const result = await work()
-        if (delayMs > FIRST_PAUSE_MS) this.#reportRetry(null)
+        if (retries > 0) this.#reportRetry(null)
         return result
       } catch (error) {
         if (!(error instanceof StageError)) throw error
@@ -67,11 +68,11 @@ export class Tolerance {
         if (error.reason instanceof RetriableError) {
           if (signal.aborted) throw error
           this.#reportRetry(error.message)
-          await pause(clock, Math.min(delayMs, LONGEST_WAIT_MS), signal)
+          await pause(clock, backoffMs(retries, FIRST_PAUSE_MS, LONGEST_WAIT_MS), signal)
           continue
         }
         if (clock.monotonic() < end && !signal.aborted) {
-          await pause(clock, Math.min(delayMs, this.#config['errors.retry.delay.max.ms']), signal)
+          await pause(clock, backoffMs(retries, FIRST_PAUSE_MS, this.#config['errors.retry.delay.max.ms']), signal)
           continue
         }
         this.drop(error, where)

@@ -1,3 +1,4 @@
+import { formatAddress } from '@ottla/base'
 import { KafkaError, type LogDirectory, type Quorum } from '@ottla/client'
 import type { BrokerRow, ClusterPage, DirectoryRow, QuorumState } from '../api-types.ts'
 import type { Call, Route } from '../http/route.ts'
@@ -86,7 +87,7 @@ function brokerRows({ cluster, silent, topics, slow }: Round): BrokerRow[] {
     const shares = directories.map(diskOf).filter((share) => share !== null)
     return {
       id,
-      address: `${host}:${port}`,
+      address: formatAddress({ host, port }),
       rack,
       isAlive: !isFenced,
       isSilent: silent.has(id),

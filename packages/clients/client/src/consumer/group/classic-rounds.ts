@@ -1,4 +1,4 @@
-import type { Timer } from '@ottla/base'
+import { backoffMs, type Timer } from '@ottla/base'
 import {
   ErrorCode,
   errorInfo,
@@ -239,7 +239,7 @@ export class ClassicRounds {
     const to = groupCoordinator(groupId)
     // The broker answers only when all members have joined.
     const options = { lane, timeoutMs: rebalanceTimeoutMs + ANSWER_MS, errorOf: () => ErrorCode.NONE }
-    for (let delayMs = RETRY_MS; ; delayMs = Math.min(2 * delayMs, MAX_RETRY_MS)) {
+    for (let retries = 0; ; retries++) {
       const sentAtMs = this.#engine.world.clock.monotonic()
       let errorCode: number
       // The client also retries some errors that Kafka's table does not mark, for example if the coordinator is fenced.
@@ -261,7 +261,7 @@ export class ClassicRounds {
       if (!isRetriable && !errorInfo(errorCode).retriable)
         throw this.#refusal(errorCode, type.name.replace(/Request$/, ''))
       this.#engine.forget(to, errorCode)
-      await this.#pause(delayMs)
+      await this.#pause(backoffMs(retries, RETRY_MS, MAX_RETRY_MS))
       if (this.#left) return 'again'
     }
   }

@@ -1,4 +1,4 @@
-import { randomUuid, type Uuid } from '@ottla/base'
+import { backoffMs, randomUuid, type Uuid } from '@ottla/base'
 import { ErrorCode, errorInfo } from '@ottla/protocol'
 import type { TopicPartition } from '../../engine/call-leaders.ts'
 import { groupCoordinator } from '../../engine/destination.ts'
@@ -86,13 +86,13 @@ export class ConsumerMember implements Membership {
 
   async #work(): Promise<void> {
     const firstTry = this.#engine.world.clock.monotonic()
-    let delayMs = RETRY_MS
+    let retries = 0
     try {
       while (!this.#left) {
         if (this.#failure !== null) throw this.#failure
         const errorCode = await this.#beat()
         if (errorCode === ErrorCode.NONE) {
-          delayMs = RETRY_MS
+          retries = 0
           continue
         }
         if (this.#left) return
@@ -109,8 +109,7 @@ export class ConsumerMember implements Membership {
         const retriable = errorInfo(errorCode).retriable || errorCode === ErrorCode.BROKER_NOT_AVAILABLE
         if (!retriable && !occupied) throw this.#refusal(errorCode)
         this.#engine.forget(to, errorCode)
-        await this.#pause(delayMs)
-        delayMs = Math.min(2 * delayMs, MAX_RETRY_MS)
+        await this.#pause(backoffMs(retries++, RETRY_MS, MAX_RETRY_MS))
       }
     } catch (error) {
       this.#left = true

@@ -1,10 +1,12 @@
-/**
- * Parses the text of a `.properties` file like Java. A line is `key=value`, `key: value` or `key value`. `#` and `!` begin
- * comments. A backslash at the end of a line joins the next line. `\t`, `
- * `, `\uXXXX` and similar are escapes. The last value of a repeated key wins. Throws ConfigError for a broken escape.
- */
-import { ConfigError } from './definition.ts'
+class PropertiesError extends Error {
+  override readonly name = 'PropertiesError'
+}
 
+/**
+ * Parses a `.properties` file like Java. A line is `key=value`, `key: value` or `key value`. `#` and `!` begin
+ * comments. A backslash at the end of a line joins the next line. `\t`, `\n`, `\uXXXX` and similar are escapes.
+ * The last value of a repeated key wins. Throws a PropertiesError for a malformed escape.
+ */
 export function parseProperties(text: string): Map<string, string> {
   const properties = new Map<string, string>()
   for (const line of logicalLines(text)) {
@@ -52,7 +54,7 @@ function unescaped(text: string, line: string): string {
   return text.replace(/\\(u[0-9a-fA-F]{4}|[\s\S])/g, (_match, escape: string) => {
     if (escape.length === 5) return String.fromCharCode(Number.parseInt(escape.slice(1), 16))
     // Do not show the line: it may hold a password.
-    if (escape === 'u') throw new ConfigError(`Malformed \\uxxxx encoding in the value of ${splitLine(line).key}`)
+    if (escape === 'u') throw new PropertiesError(`Malformed \\uxxxx encoding in the value of ${splitLine(line).key}`)
     return ESCAPES.get(escape) ?? escape
   })
 }

@@ -1,0 +1,19 @@
+import { parseProperties } from '@ottla/base'
+import { expect, it } from 'vitest'
+import { kafkaOptionsOf } from './properties.ts'
+
+function optionsWith(jaasOptions: string): ReturnType<typeof kafkaOptionsOf> {
+  const file = `security.protocol=SASL_PLAINTEXT\nsasl.mechanism=PLAIN\nsasl.jaas.config=a.PlainLoginModule required ${jaasOptions}`
+  return kafkaOptionsOf(parseProperties(file))
+}
+
+it('reads escaped and unquoted values in sasl.jaas.config', async () => {
+  const { sasl } = await optionsWith(String.raw`username = alice password="a\\"b\\\\c; username=\\"bob\\"";`)
+  expect(sasl).toEqual({ mechanism: 'plain', username: 'alice', password: String.raw`a"b\c; username="bob"` })
+})
+
+it('refuses a malformed sasl.jaas.config, and does not show the password', async () => {
+  const refused = optionsWith('username="alice" password="hunter2"')
+  await expect(refused).rejects.toThrow('sasl.jaas.config is malformed')
+  await expect(refused).rejects.not.toThrow('hunter2')
+})
