@@ -39,7 +39,7 @@ export const layers: Readonly<Record<string, Layer>> = {
   'io-sim': { level: 1, pure: true, imports: below('base', 'protocol') },
   schema: { level: 1, pure: true, imports: below('base'), entryPoints: ['/avro', '/serdes'] },
   http: { level: 1, pure: false, imports: [] },
-  net: { level: 2, pure: true, imports: below('base', 'protocol') },
+  net: { level: 2, pure: true, imports: below('base', 'protocol'), tests: below('io-node') },
   // Brokers and clients share the real clock and network. The disk has its own entry point, because a client must not need its native package.
   'io-node': { level: 2, pure: false, imports: below('base'), tests: below('net'), entryPoints: ['/disk'] },
   log: { level: 2, pure: true, imports: below('base', 'protocol'), entryPoints: ['/simulation'] },
@@ -58,7 +58,7 @@ export const layers: Readonly<Record<string, Layer>> = {
     pure: true,
     imports: below('base', 'protocol', 'net', 'io-node'),
     tests: below('testing'),
-    entryPoints: ['/internal', '/kafkajs', '/moves', '/sasl'],
+    entryPoints: ['/internal', '/kafkajs', '/moves'],
   },
   dispatch: { level: 3, pure: true, imports: below('base', 'protocol', 'net') },
   // The console needs only what a client can know, so it works with every Kafka cluster.
@@ -122,8 +122,8 @@ export const layers: Readonly<Record<string, Layer>> = {
     ),
     entryPoints: ['/simulation'],
   },
-  // A node logs in to other nodes like a client. Brokers check records by the rules of the registry.
-  server: { level: 6, pure: false, imports: below(...nodeParts, 'io-node', 'client', 'registry') },
+  // Brokers check records by the rules of the registry.
+  server: { level: 6, pure: false, imports: below(...nodeParts, 'io-node', 'registry'), tests: below('client') },
   testing: { level: 7, pure: false, imports: below(...nodeParts, 'server', 'io-sim'), tests: below('client') },
   simulator: {
     level: 7,

@@ -18,6 +18,7 @@ export class CliError extends Error {
  * load packages that the command may not need.
  */
 const EXPECTED: ReadonlySet<string> = new Set([
+  'AuthenticationError',
   'CliError',
   'ConfigError',
   'CorruptLogError',
@@ -65,7 +66,7 @@ export function exitCodeOf(error: unknown): number {
     if (status !== null) return exitCodeOfStatus(status)
     return retriable ? 7 : 1
   }
-  if (name !== 'KafkaError' || typeof code !== 'string') return 1
+  if ((name !== 'KafkaError' && name !== 'AuthenticationError') || typeof code !== 'string') return 1
   return EXIT_CODES.find(([pattern]) => pattern.test(code))?.[1] ?? 1
 }
 

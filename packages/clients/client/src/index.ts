@@ -1,5 +1,13 @@
 /** The public API of the client. `internal.ts` has what only other packages of Ottla may use. */
 export type { Logger, LogLevel } from '@ottla/base'
+export type {
+  BearerToken,
+  CustomSasl,
+  OauthBearerOptions,
+  PlainOptions,
+  SaslOptions,
+  ScramOptions,
+} from '@ottla/net'
 export type { Acl, NewAcl } from './admin/acls.ts'
 export { Admin } from './admin/admin.ts'
 export type { ClusterDescription, Feature, LogDirectory, Quorum, QuorumReplica } from './admin/cluster.ts'
@@ -39,14 +47,6 @@ export type { ProducerRecord, RecordOptions, SendOptions } from './producer/reco
 export type { RecordMetadata } from './producer/ticket.ts'
 export type { Transaction } from './producer/transaction.ts'
 export type { CommittingGroup, OffsetToCommit } from './producer/transactions.ts'
-export type {
-  BearerToken,
-  CustomSasl,
-  OauthBearerOptions,
-  PlainOptions,
-  SaslOptions,
-  ScramOptions,
-} from './sasl/options.ts'
 export {
   type AcknowledgeType,
   ShareConsumer,

@@ -1,6 +1,8 @@
 import type { Logger, LogLevel } from '@ottla/base'
 import type { ConnectionOptions as TlsOptions } from '@ottla/io-node'
+import type { SaslOptions } from '@ottla/net'
 import { Admin } from './admin/admin.ts'
+import { clientAuthenticator } from './authenticator.ts'
 import { Consumer } from './consumer/consumer.ts'
 import type { ConsumerOptions, RecordOf, Subscription } from './consumer/options.ts'
 import { Engine } from './engine/engine.ts'
@@ -8,8 +10,6 @@ import type { ConnectionOptions } from './engine/options.ts'
 import { nodeWorld } from './node-world.ts'
 import type { ProducerOptions } from './producer/options.ts'
 import { Producer } from './producer/producer.ts'
-import { authenticatorOf } from './sasl/authenticate.ts'
-import type { SaslOptions } from './sasl/options.ts'
 import { ShareConsumer, type ShareConsumerOptions } from './share/share-consumer.ts'
 import type { ClientWorld } from './world.ts'
 
@@ -41,7 +41,7 @@ export class Kafka {
   constructor(options: KafkaOptions) {
     const { logger, tls = false, sasl, world, ...engineOptions } = options
     const chosen = world ?? nodeWorld(logger === undefined ? { tls } : { tls, logger })
-    const authenticate = sasl === undefined ? {} : { authenticate: authenticatorOf(sasl, chosen) }
+    const authenticate = sasl === undefined ? {} : { authenticate: clientAuthenticator(sasl, chosen) }
     this.engine = new Engine({ ...engineOptions, ...authenticate }, chosen)
   }
 

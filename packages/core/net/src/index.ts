@@ -15,7 +15,17 @@ export {
 } from './limits.ts'
 export { type Exchange, PeerConnection, type PeerConnectionOptions } from './peer-connection.ts'
 export { type Answer, RequestFrame } from './request-frame.ts'
+export { authenticatorOf, saslExchange } from './sasl/authenticate.ts'
+export { AuthenticationError } from './sasl/error.ts'
 export { parseJaas } from './sasl/jaas.ts'
+export type {
+  BearerToken,
+  CustomSasl,
+  OauthBearerOptions,
+  PlainOptions,
+  SaslOptions,
+  ScramOptions,
+} from './sasl/options.ts'
 export {
   type CloseReason,
   type ConnectionHandler,

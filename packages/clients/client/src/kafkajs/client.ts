@@ -1,10 +1,10 @@
 import { type ConnectionOptions, SocketNetwork } from '@ottla/io-node'
 import type { Exchange } from '@ottla/net'
 import { ApiKey, MetadataRequestType } from '@ottla/protocol'
+import { clientAuthenticator } from '../authenticator.ts'
 import { anyBroker } from '../engine/destination.ts'
 import { Engine } from '../engine/engine.ts'
 import { nodeWorld } from '../node-world.ts'
-import { authenticatorOf } from '../sasl/authenticate.ts'
 import type { ClientWorld } from '../world.ts'
 import { kafkaJsError } from './convert-error.ts'
 import { KafkaJSError, KafkaJSNonRetriableError } from './errors.ts'
@@ -114,7 +114,7 @@ export class Client<Names extends CommonEvents> {
     const { config, metadataMaxAge, logger } = this.#options
     const { brokers, clientId = 'kafkajs', connectionTimeout = DEFAULT_CONNECT_TIMEOUT_MS, sasl } = config
     const authenticate =
-      sasl === undefined ? {} : { authenticate: authenticatorOf(saslOptions(sasl, logger), this.world) }
+      sasl === undefined ? {} : { authenticate: clientAuthenticator(saslOptions(sasl, logger), this.world) }
     const options = {
       brokers: typeof brokers === 'function' ? brokers : checked(brokers),
       clientId,

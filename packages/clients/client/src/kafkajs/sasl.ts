@@ -1,4 +1,4 @@
-import type { CustomSasl, SaslOptions } from '../sasl/options.ts'
+import type { CustomSasl, SaslOptions } from '@ottla/net'
 import { KafkaJSSASLAuthenticationError } from './errors.ts'
 import type { Logger, Mechanism, SASLOptions, SaslAuthenticateArgs } from './types/client.ts'
 

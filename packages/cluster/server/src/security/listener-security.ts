@@ -1,6 +1,6 @@
 /** The security protocols of listeners: the network for each of them, and how their clients prove who they are. */
+
 import type { Network } from '@ottla/base'
-import type { Authenticate } from '@ottla/client/sasl'
 import { ANONYMOUS, type Authentication, noAuthentication, parsePrincipalRules } from '@ottla/dispatch'
 import {
   type BrokerConfig,
@@ -9,6 +9,7 @@ import {
   type MetadataImage,
   SECURITY_PROTOCOLS,
 } from '@ottla/metadata'
+import { type Authenticate } from '@ottla/net'
 import type { NodeWorld } from '../node-options.ts'
 import { loginOf, saslServerOf } from './sasl-settings.ts'
 import { acceptsUnsignedTokens } from './token-settings.ts'

@@ -1,6 +1,5 @@
 /** The SASL settings in server.properties: how clients log in, and how this node logs in to others. */
 
-import { type Authenticate, authenticatorOf, type SaslOptions } from '@ottla/client/sasl'
 import {
   FailedLogins,
   oauthBearerMechanism,
@@ -10,7 +9,7 @@ import {
   scramMechanism,
 } from '@ottla/dispatch'
 import { type BrokerConfig, ConfigError, type MetadataImage } from '@ottla/metadata'
-import { parseJaas } from '@ottla/net'
+import { type Authenticate, authenticatorOf, parseJaas, type SaslOptions } from '@ottla/net'
 import type { NodeWorld } from '../node-options.ts'
 import { tokenLogins } from './delegation-tokens.ts'
 import { tokenCheckOf } from './token-settings.ts'

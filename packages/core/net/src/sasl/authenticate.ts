@@ -1,19 +1,21 @@
-import { type Address, formatAddress } from '@ottla/base'
-import type { PeerConnection } from '@ottla/net'
-import { ErrorCode, SaslAuthenticateRequestType, SaslHandshakeRequestType } from '@ottla/protocol'
-import { brokerError, KafkaError } from '../errors.ts'
-import type { ClientWorld } from '../world.ts'
+import { type Address, type Cryptography, formatAddress, type Random } from '@ottla/base'
+import { ErrorCode, errorInfo, SaslAuthenticateRequestType, SaslHandshakeRequestType } from '@ottla/protocol'
+import type { Authenticate } from '../channel.ts'
+import type { PeerConnection } from '../peer-connection.ts'
+import { AuthenticationError } from './error.ts'
 import type { BearerToken, SaslOptions } from './options.ts'
 import { ScramExchange } from './scram.ts'
 
+interface SaslWorld {
+  readonly cryptography: Cryptography
+  readonly random: Random
+}
+
 /**
  * Returns the function that authenticates a connection. A channel calls it for each connection, and again before the session ends. It resolves to the
- * length of the session in ms.
+ * length of the session in ms, or rejects with an AuthenticationError.
  */
-export function authenticatorOf(
-  options: SaslOptions,
-  world: Pick<ClientWorld, 'cryptography' | 'random'>,
-): (connection: PeerConnection) => Promise<number> {
+export function authenticatorOf(options: SaslOptions, world: SaslWorld): Authenticate {
   const name = options.mechanism === 'custom' ? options.name : options.mechanism.toUpperCase()
   return async (connection) => {
     const address = formatAddress(connection.address)
@@ -29,13 +31,21 @@ export function authenticatorOf(
         body,
       )
       const { errorCode, errorMessage, sessionLifetimeMs, authBytes } = answer
-      if (errorCode !== ErrorCode.NONE) throw brokerError(errorCode, errorMessage, { request: `SASL ${name}`, address })
+      if (errorCode !== ErrorCode.NONE) throw refusalOf(errorCode, errorMessage, `SASL ${name}`, address)
       lifetimeMs = sessionLifetimeMs
       return authBytes
     }
     await saslExchange(options, world, send, connection.address)
     return lifetimeMs > 0 ? lifetimeMs : Infinity
   }
+}
+
+function refusalOf(errorCode: number, errorMessage: string | null, request: string, address: string): Error {
+  const { name, text } = errorInfo(errorCode)
+  const reason = (errorMessage || text).replace(/\.$/, '')
+  const advice = errorCode === ErrorCode.SASL_AUTHENTICATION_FAILED ? ' Check user name, password and mechanism.' : ''
+  const message = `${request} at ${address} failed: ${reason} (${name}).${advice}`
+  return new AuthenticationError(errorCode, message, { request, address })
 }
 
 async function handshake(connection: PeerConnection, mechanism: string, address: string): Promise<void> {
@@ -49,17 +59,17 @@ async function handshake(connection: PeerConnection, mechanism: string, address:
   )
   if (errorCode === ErrorCode.NONE) return
   const offered = mechanisms.length === 0 ? 'It offers no SASL here.' : `It offers ${mechanisms.join(', ')}.`
-  throw new KafkaError(
-    'UNSUPPORTED_SASL_MECHANISM',
+  throw new AuthenticationError(
+    ErrorCode.UNSUPPORTED_SASL_MECHANISM,
     `the broker at ${address} refuses SASL ${mechanism}. ${offered} Set \`sasl.mechanism\` to one of these, or use another port.`,
-    { errorCode, address, request: 'SaslHandshake' },
+    { address, request: 'SaslHandshake' },
   )
 }
 
 /** Does the client's part of a login. `send` sends a message and resolves to the answer. */
 export async function saslExchange(
   options: SaslOptions,
-  world: Pick<ClientWorld, 'cryptography' | 'random'>,
+  world: SaslWorld,
   send: (bytes: Buffer) => Promise<Buffer>,
   broker: Address,
 ): Promise<void> {
@@ -89,7 +99,7 @@ export async function saslExchange(
 }
 
 /** Builds the first message of OAUTHBEARER (RFC 7628), with Kafka's extensions (KIP-342). */
-export function bearerMessage(token: BearerToken): Buffer {
+function bearerMessage(token: BearerToken): Buffer {
   const extensions = Object.entries(token.extensions ?? {}).map(([name, value]) => `${name}=${value}\x01`)
   return Buffer.from(`n,,\x01auth=Bearer ${token.value}\x01${extensions.join('')}\x01`)
 }

@@ -1,5 +1,6 @@
 import type { Cryptography, HashAlgorithm } from '@ottla/base'
-import { KafkaError } from '../errors.ts'
+import { ErrorCode } from '@ottla/protocol'
+import { AuthenticationError } from './error.ts'
 
 /** The client part of SCRAM (RFC 5802). Like Kafka, it encodes passwords as UTF-8 without other changes. */
 export class ScramExchange {
@@ -80,6 +81,6 @@ function attributes(message: string): Map<string, string> {
   return new Map(message.split(',').map((part) => [part.slice(0, 1), part.slice(2)]))
 }
 
-function untrusted(why: string): KafkaError {
-  return new KafkaError('SASL_AUTHENTICATION_FAILED', `the broker did not prove who it is: ${why}.`, { errorCode: 58 })
+function untrusted(why: string): AuthenticationError {
+  return new AuthenticationError(ErrorCode.SASL_AUTHENTICATION_FAILED, `the broker did not prove who it is: ${why}.`)
 }
