@@ -1,4 +1,5 @@
-import { type Authenticate, AuthenticationError, authenticatorOf, type SaslOptions } from '@ottla/net'
+import { type SaslOptions } from '@ottla/base'
+import { type Authenticate, AuthenticationError, authenticatorOf } from '@ottla/net'
 import { errorInfo } from '@ottla/protocol'
 import { KafkaError } from './errors.ts'
 import type { ClientWorld } from './world.ts'

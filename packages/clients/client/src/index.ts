@@ -1,13 +1,14 @@
 /** The public API of the client. `internal.ts` has what only other packages of Ottla may use. */
-export type { Logger, LogLevel } from '@ottla/base'
 export type {
   BearerToken,
   CustomSasl,
+  Logger,
+  LogLevel,
   OauthBearerOptions,
   PlainOptions,
   SaslOptions,
   ScramOptions,
-} from '@ottla/net'
+} from '@ottla/base'
 export type { Acl, NewAcl } from './admin/acls.ts'
 export { Admin } from './admin/admin.ts'
 export type { ClusterDescription, Feature, LogDirectory, Quorum, QuorumReplica } from './admin/cluster.ts'

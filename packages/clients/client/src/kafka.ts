@@ -1,6 +1,5 @@
-import type { Logger, LogLevel } from '@ottla/base'
+import { type Logger, type LogLevel, type SaslOptions } from '@ottla/base'
 import type { ConnectionOptions as TlsOptions } from '@ottla/io-node'
-import type { SaslOptions } from '@ottla/net'
 import { Admin } from './admin/admin.ts'
 import { clientAuthenticator } from './authenticator.ts'
 import { Consumer } from './consumer/consumer.ts'

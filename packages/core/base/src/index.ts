@@ -44,6 +44,14 @@ export {
 export { parseProperties } from './properties.ts'
 export { Pump } from './pump.ts'
 export type { Random } from './random.ts'
+export type {
+  BearerToken,
+  CustomSasl,
+  OauthBearerOptions,
+  PlainOptions,
+  SaslOptions,
+  ScramOptions,
+} from './sasl-options.ts'
 export { HIDDEN, hidePasswords, isSecretName } from './secrets.ts'
 export { shareOut } from './share-out.ts'
 export { SortedMap } from './sorted-map.ts'

@@ -18,14 +18,6 @@ export { type Answer, RequestFrame } from './request-frame.ts'
 export { authenticatorOf, saslExchange } from './sasl/authenticate.ts'
 export { AuthenticationError } from './sasl/error.ts'
 export { parseJaas } from './sasl/jaas.ts'
-export type {
-  BearerToken,
-  CustomSasl,
-  OauthBearerOptions,
-  PlainOptions,
-  SaslOptions,
-  ScramOptions,
-} from './sasl/options.ts'
 export {
   type CloseReason,
   type ConnectionHandler,

@@ -1,4 +1,4 @@
-import type { CustomSasl, SaslOptions } from '@ottla/net'
+import { type CustomSasl, type SaslOptions } from '@ottla/base'
 import { KafkaJSSASLAuthenticationError } from './errors.ts'
 import type { Logger, Mechanism, SASLOptions, SaslAuthenticateArgs } from './types/client.ts'
 

@@ -1,5 +1,6 @@
 /** The SASL settings in server.properties: how clients log in, and how this node logs in to others. */
 
+import { type SaslOptions } from '@ottla/base'
 import {
   FailedLogins,
   oauthBearerMechanism,
@@ -9,7 +10,7 @@ import {
   scramMechanism,
 } from '@ottla/dispatch'
 import { type BrokerConfig, ConfigError, type MetadataImage } from '@ottla/metadata'
-import { type Authenticate, authenticatorOf, parseJaas, type SaslOptions } from '@ottla/net'
+import { type Authenticate, authenticatorOf, parseJaas } from '@ottla/net'
 import type { NodeWorld } from '../node-options.ts'
 import { tokenLogins } from './delegation-tokens.ts'
 import { tokenCheckOf } from './token-settings.ts'

@@ -1,6 +1,6 @@
 /** The users of a node with their passwords and rights, for its HTTP interfaces. They are the same as for Kafka clients. */
 
-import { type Address, sleep } from '@ottla/base'
+import { type Address, type SaslOptions, sleep } from '@ottla/base'
 import {
   type AuditLog,
   type Authorizer,
@@ -9,7 +9,7 @@ import {
   type SaslMechanism,
   type SaslServer,
 } from '@ottla/dispatch'
-import { type SaslOptions, saslExchange } from '@ottla/net'
+import { saslExchange } from '@ottla/net'
 import type { NodeWorld } from '../node-options.ts'
 
 export interface KnownUser {

@@ -1,9 +1,15 @@
-import { type Address, type Cryptography, formatAddress, type Random } from '@ottla/base'
+import {
+  type Address,
+  type BearerToken,
+  type Cryptography,
+  formatAddress,
+  type Random,
+  type SaslOptions,
+} from '@ottla/base'
 import { ErrorCode, errorInfo, SaslAuthenticateRequestType, SaslHandshakeRequestType } from '@ottla/protocol'
 import type { Authenticate } from '../channel.ts'
 import type { PeerConnection } from '../peer-connection.ts'
 import { AuthenticationError } from './error.ts'
-import type { BearerToken, SaslOptions } from './options.ts'
 import { ScramExchange } from './scram.ts'
 
 interface SaslWorld {

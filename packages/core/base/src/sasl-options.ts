@@ -1,4 +1,5 @@
-import type { Address } from '@ottla/base'
+// `net` implements these mechanisms. The types are here because they are public, and nothing of `net` is.
+import type { Address } from './network.ts'
 
 /** The authentication of this client. */
 export type SaslOptions = PlainOptions | ScramOptions | OauthBearerOptions | CustomSasl
