@@ -66,7 +66,7 @@ export const layers: Readonly<Record<string, Layer>> = {
     level: 4,
     pure: false,
     imports: below('base', 'http', 'protocol', 'schema', 'client'),
-    tests: below('testing', 'server'),
+    tests: below('testing', 'server', 'host'),
     entryPoints: ['/recorders'],
   },
   // Streams programs are clients: they work with every Kafka cluster. Pure except for the directory of the state, threads, and queries over HTTP.
@@ -83,7 +83,7 @@ export const layers: Readonly<Record<string, Layer>> = {
     pure: false,
     imports: below('http', 'client', 'schema'),
     tests: below('testing'),
-    entryPoints: ['/rules'],
+    entryPoints: ['/enforcement'],
   },
   // Connect is a client, too. Its connectors talk to databases, files and other systems.
   connect: { level: 4, pure: false, imports: below('base', 'http', 'client', 'schema'), tests: below('testing') },
@@ -122,13 +122,35 @@ export const layers: Readonly<Record<string, Layer>> = {
     ),
     entryPoints: ['/simulation'],
   },
-  // Brokers check records by the rules of the registry.
-  server: { level: 6, pure: false, imports: below(...nodeParts, 'io-node', 'registry'), tests: below('client') },
-  testing: { level: 7, pure: false, imports: below(...nodeParts, 'server', 'io-sim'), tests: below('client') },
+  server: { level: 6, pure: false, imports: below(...nodeParts, 'io-node'), tests: below('client', 'registry') },
+  testing: {
+    level: 7,
+    pure: false,
+    imports: below(...nodeParts, 'server', 'io-sim', 'registry'),
+    tests: below('client'),
+  },
   simulator: {
     level: 7,
     pure: false,
-    imports: below(...nodeParts, 'client', 'io-node', 'server', 'io-sim', 'testing'),
+    imports: below(...nodeParts, 'client', 'io-node', 'server', 'io-sim', 'testing', 'registry'),
+  },
+  // The index loads the server. Commands that are only clients use the entry points.
+  host: {
+    level: 7,
+    pure: false,
+    imports: below(
+      'base',
+      'broker',
+      'client',
+      'connect',
+      'console',
+      'dispatch',
+      'io-node',
+      'metadata',
+      'registry',
+      'server',
+    ),
+    entryPoints: ['/addresses', '/config-providers', '/login', '/process'],
   },
   cli: {
     level: 7,
@@ -138,7 +160,7 @@ export const layers: Readonly<Record<string, Layer>> = {
       'client',
       'connect',
       'console',
-      'registry',
+      'host',
       'schema',
       'server',
       'sql',

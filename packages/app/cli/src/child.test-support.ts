@@ -4,14 +4,14 @@ import { mkdtempSync, rmSync } from 'node:fs'
 import { createServer, type Server } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { errorText } from '@ottla/host/process'
 import { PeerConnection } from '@ottla/net'
 import { NodeClock, NodeNetwork } from '@ottla/server'
-import { errorText } from './cli-error.ts'
 import { program } from './program.ts'
 
 /** The bundle that the test runner has built, or the source if there is none. */
 export const MAIN: string = process.env['OTTLA_TEST_COMMAND'] ?? join(import.meta.dirname, 'main.ts')
-export const NODE: string = join(import.meta.dirname, '..', '..', '..', 'node_modules', '.bin', 'node')
+export const NODE: string = join(import.meta.dirname, '..', '..', '..', '..', 'node_modules', '.bin', 'node')
 
 export interface Ended {
   readonly code: number | null

@@ -1,7 +1,8 @@
 /** Runs commands inside this process, because a new process for each command would take much longer. */
 import { Readable } from 'node:stream'
+import { errorText } from '@ottla/host/process'
 import { vi } from 'vitest'
-import { errorText, exitCodeOf } from './cli-error.ts'
+import { exitCodeOf } from './exit-codes.ts'
 import { program } from './program.ts'
 
 export interface Ran {

@@ -1,3 +1,2 @@
-export { errorText } from './cli-error.ts'
+export { errorText, VERSION } from '@ottla/host/process'
 export { program } from './program.ts'
-export { VERSION } from './version.ts'

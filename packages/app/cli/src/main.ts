@@ -1,8 +1,8 @@
 #!/usr/bin/env node
 /** The `ottla` command. The code of a subcommand is loaded only when the subcommand runs, so that all commands start fast. */
 import * as nodeModule from 'node:module'
-import { errorText, exitCodeOf } from './cli-error.ts'
-import { watchOutput } from './output.ts'
+import { errorText, watchOutput } from '@ottla/host/process'
+import { exitCodeOf } from './exit-codes.ts'
 
 /** After this time in ms, a node has started, and V8 has compiled all code of the start. */
 const SAVE_CODE_AFTER_MS = 2000

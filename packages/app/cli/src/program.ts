@@ -1,14 +1,14 @@
 /** The subcommands of `ottla` and their options. The files in `commands/` do the work. */
+
+import { helpAsTyped, VERSION } from '@ottla/host/process'
 import { Command, Help, InvalidArgumentError, Option } from 'commander'
 import type { StartOptions } from './commands/start.ts'
 import type { StorageFormatOptions } from './commands/storage-format.ts'
 import type { StorageInfoOptions } from './commands/storage-info.ts'
 import type { DebugLogOptions } from './debug/debug-log.ts'
-import type { DevOptions } from './dev-options.ts'
+import type { DevOptions } from './dev/dev-options.ts'
+import { port } from './input/port.ts'
 import { addLazyCommands } from './lazy-commands.ts'
-import { helpAsTyped } from './own-command.ts'
-import { port } from './port.ts'
-import { VERSION } from './version.ts'
 
 /** Exit code for wrong arguments. */
 const USAGE_ERROR = 2
@@ -157,7 +157,7 @@ function addStorage(root: Command): void {
 
 function addDebug(root: Command): void {
   const debug = root.command('debug').description("shows Kafka's messages and files in readable form")
-  const lines = async (): Promise<AsyncIterable<string>> => (await import('./lines.ts')).linesOf(process.stdin)
+  const lines = async (): Promise<AsyncIterable<string>> => (await import('./input/lines.ts')).linesOf(process.stdin)
   debug
     .command('message')
     .description('reads lines {"type","version","hex"}, and prints each message as JSON and encoded again')

@@ -2,10 +2,12 @@
  * One machine with one node: the real KafkaNode on a simulated clock, disk and network. At any time, also during a start, it can
  * be killed, lose its power, or be stopped. Then it can start again on the same disk.
  */
+
 import { type Clock, type Disk, type Logger, MetricRegistry, type Uuid, ZERO_UUID } from '@ottla/base'
 import { type PowerCutOptions, ProcessClock, type SimDisk, type SimHost, SimSummarizer } from '@ottla/io-sim'
 import { BrokerConfig } from '@ottla/metadata'
 import type { QuorumWatcher } from '@ottla/raft'
+import { schemaRules } from '@ottla/registry/enforcement'
 import { devProperties, KafkaNode } from '@ottla/server'
 import { CONSUMER_SESSION_MS } from './consumer-ops.ts'
 import { BROKER_PORT, CONTROLLER_PORT, hostOf, type Roles } from './shapes.ts'
@@ -173,6 +175,7 @@ export class NodeProcess {
     const logger = this.#logger()
     const { watch } = this.#options
     return await KafkaNode.start({
+      recordRules: schemaRules,
       config: new BrokerConfig(propertiesOf(this.#options, this.#world.copies)),
       world: {
         clock: this.#options.wrapClock?.(clock) ?? clock,

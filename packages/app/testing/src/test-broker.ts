@@ -2,6 +2,7 @@
 import { type Logger, type MetricReader, MetricRegistry, type Network } from '@ottla/base'
 import { MemoryDisk, ProcessNetwork, type SimHost } from '@ottla/io-sim'
 import { BrokerConfig } from '@ottla/metadata'
+import { schemaRules } from '@ottla/registry/enforcement'
 import { KafkaNode, NodeClock, NodeNetwork, NodeRandom } from '@ottla/server'
 
 export interface RunningBroker {
@@ -82,6 +83,7 @@ export class TestBroker implements RunningBroker {
     const clients = new ProcessNetwork(new NodeNetwork())
     const metrics = new MetricRegistry()
     const node = await KafkaNode.start({
+      recordRules: schemaRules,
       config: new BrokerConfig(propertiesOf(this.#port)),
       world: {
         clock,

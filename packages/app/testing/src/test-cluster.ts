@@ -2,11 +2,13 @@
  * Several brokers in this process, and one controller. The controller lives as long as the cluster, so a test can kill any brokers, also
  * all of them. It learns of a kill at once: a test need not wait until a session runs out, and a slow test does not lose a broker.
  */
+
 import { type Logger, MetricRegistry, randomUuid } from '@ottla/base'
 import { MemoryDisk, SimNetwork } from '@ottla/io-sim'
 import { BrokerConfig } from '@ottla/metadata'
 import { Channel } from '@ottla/net'
 import { BrokerHeartbeatRequestType, createBrokerHeartbeatRequest } from '@ottla/protocol'
+import { schemaRules } from '@ottla/registry/enforcement'
 import { devProperties, KafkaNode, NodeClock, NodeRandom } from '@ottla/server'
 import { TestBroker } from './test-broker.ts'
 
@@ -44,6 +46,7 @@ export class TestCluster {
     const network = new SimNetwork({ clock })
     const id = randomUuid(random)
     const controller = await KafkaNode.start({
+      recordRules: schemaRules,
       config: new BrokerConfig(controllerProperties(options)),
       world: {
         clock,

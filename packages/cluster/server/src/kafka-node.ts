@@ -73,6 +73,10 @@ export class KafkaNode {
    * DamagedMetadataError, NotFormattedError and NotVoterError. Then everything is closed again.
    */
   static async start(options: KafkaNodeOptions): Promise<KafkaNode> {
+    // JavaScript has no compiler that asks for the option.
+    if ((options as Partial<KafkaNodeOptions>).recordRules == null) {
+      throw new TypeError('KafkaNode.start needs the option `recordRules`: pass `schemaRules`')
+    }
     const { config, world } = options
     checkServable(config, nodeSettingsOf(config))
     const { logger } = world

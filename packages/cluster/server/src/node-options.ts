@@ -1,5 +1,5 @@
 import type { Clock, Cryptography, Disk, Logger, Metrics, Network, Random } from '@ottla/base'
-import type { BrokerEvents } from '@ottla/broker'
+import type { BrokerEvents, RecordRulesSource } from '@ottla/broker'
 import type { TokenCheck } from '@ottla/dispatch'
 import type { BrokerConfig } from '@ottla/metadata'
 import type { RecordSummarizer } from '@ottla/protocol'
@@ -43,6 +43,8 @@ export interface KafkaNodeOptions {
   readonly config: BrokerConfig
   readonly world: NodeWorld
   readonly metrics: Metrics
+  /** Pass `schemaRules`. It is required, so that no broker ignores a schema that its topic enforces. */
+  readonly recordRules: RecordRulesSource
   readonly events?: BrokerEvents
   /** Formats the directories if all of them are empty or missing. By default the node refuses to start on them. */
   readonly formatIfEmpty?: boolean

@@ -1,4 +1,5 @@
 /** A machine with a node in a simulated world, and a client. For tests. */
+
 import { type Disk, type Logger, MetricRegistry, silentLogger } from '@ottla/base'
 import {
   ProcessClock,
@@ -31,6 +32,7 @@ import {
   ProduceResponseType,
   readRecords,
 } from '@ottla/protocol'
+import { schemaRules } from '@ottla/registry/enforcement'
 import { devProperties } from './config/dev-properties.ts'
 import { KafkaNode } from './kafka-node.ts'
 import type { KafkaNodeOptions } from './node-options.ts'
@@ -69,6 +71,7 @@ export class SimMachine {
     this.#process = new ProcessClock(this.clock)
     const random = this.random.fork(`process ${this.#starts++}`)
     return KafkaNode.start({
+      recordRules: schemaRules,
       config: new BrokerConfig(devProperties({ logDir: '/kafka', kafkaPort: KAFKA_PORT, config })),
       world: {
         clock: this.#process,

@@ -1,6 +1,7 @@
 import { MetricRegistry, silentLogger } from '@ottla/base'
 import { type ClientWorld, Kafka } from '@ottla/client'
-import { NodeClock, startHttp } from '@ottla/server'
+import { startHttp } from '@ottla/host'
+import { NodeClock } from '@ottla/server'
 import { type StartKafkaOptions, startKafka } from '@ottla/testing'
 import { onTestFinished } from 'vitest'
 import { Console } from './console.ts'

@@ -1,11 +1,11 @@
 /** The options that name a cluster, and the client for that cluster. All commands that need a cluster use them. */
 import { Kafka, type KafkaError, type KafkaOptions } from '@ottla/client'
 import { anyBroker } from '@ottla/client/internal'
+import { CliError } from '@ottla/host/process'
 import { MetadataRequestType } from '@ottla/protocol'
 import type { Command } from 'commander'
-import { CliError } from '../cli-error.ts'
-import { DEFAULT_CLUSTER } from '../default-cluster.ts'
-import { keyValues } from '../key-values.ts'
+import { keyValues } from '../input/key-values.ts'
+import { DEFAULT_CLUSTER } from './default-cluster.ts'
 import { kafkaOptionsOf } from './properties.ts'
 
 export interface ClusterOptions {
@@ -93,7 +93,7 @@ export async function propertiesOf({ brokers, config, profile, X }: ClusterOptio
   const properties = new Map(profile === undefined && isNamed ? [] : Object.entries(await profileProperties(profile)))
   if (fromEnvironment !== undefined && profile === undefined) properties.set('bootstrap.servers', fromEnvironment)
   if (config !== undefined) {
-    const { readProperties } = await import('../config-file.ts')
+    const { readProperties } = await import('../node/config-file.ts')
     for (const [key, value] of await readProperties(config)) properties.set(key, value)
   }
   for (const [key, value] of keyValues('-X', X)) properties.set(key, value)

@@ -1,6 +1,6 @@
 /** Asks the user before a command deletes or changes something important. */
 import { createInterface } from 'node:readline/promises'
-import { CliError } from '../cli-error.ts'
+import { CliError } from '@ottla/host/process'
 
 /** Throws CliError unless the user agrees. Scripts cannot answer the question, so they must pass `--yes`. */
 export async function confirm(what: string, yes: boolean | undefined): Promise<void> {

@@ -1,8 +1,9 @@
 /** Talks to a worker of Kafka Connect, also of Apache Kafka. */
 import { webAddress } from '@ottla/base'
+import { defaultConnect } from '@ottla/host/addresses'
+import { CliError } from '@ottla/host/process'
 import type { Command } from 'commander'
-import { CliError, exitCodeOfStatus } from '../cli-error.ts'
-import { defaultConnect } from '../connect-server.ts'
+import { exitCodeOfStatus } from '../exit-codes.ts'
 
 export interface WorkerOptions {
   readonly url?: string

@@ -1,6 +1,6 @@
 /** Parses a position in a partition. Users write `start`, `end`, an offset, or a time. */
 import type { OffsetPosition } from '@ottla/client'
-import { CliError } from '../cli-error.ts'
+import { CliError } from '@ottla/host/process'
 
 export const POSITION_HELP =
   'start, end, an offset, or a time: @-1h, @2026-02-14, @2026-02-14T08:00:00Z, @1700000000000'

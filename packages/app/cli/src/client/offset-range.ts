@@ -4,7 +4,7 @@
  */
 import type { Admin, PartitionOffset, TopicPartition } from '@ottla/client'
 import type { PartitionRange } from '@ottla/client/internal'
-import { CliError } from '../cli-error.ts'
+import { CliError } from '@ottla/host/process'
 import { timeOf } from './offset-position.ts'
 
 export const RANGE_HELP =

@@ -1,6 +1,7 @@
 /** Prints results: as tables for people, as JSON and CSV for programs. */
+
+import { asTyped } from '@ottla/host/process'
 import { type Command, Option } from 'commander'
-import { asTyped } from '../own-command.ts'
 
 export type Format = 'table' | 'json' | 'jsonl' | 'csv'
 

@@ -2,7 +2,7 @@
 import { chmod, mkdir, readFile, writeFile } from 'node:fs/promises'
 import { homedir } from 'node:os'
 import { dirname, join } from 'node:path'
-import { CliError } from '../cli-error.ts'
+import { CliError } from '@ottla/host/process'
 
 export interface Profiles {
   /** The profile that commands use if the user names no cluster. null if there is none. */

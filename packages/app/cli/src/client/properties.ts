@@ -2,8 +2,8 @@
 
 import { readFile } from 'node:fs/promises'
 import type { KafkaOptions, SaslOptions } from '@ottla/client'
+import { CliError } from '@ottla/host/process'
 import { parseJaas } from '@ottla/net'
-import { CliError } from '../cli-error.ts'
 
 /** Properties with two names. The functions below use the second name, which is Java's. */
 const ALIASES: Readonly<Record<string, string>> = {

@@ -1,6 +1,6 @@
 /** Format strings for records, as in rpk and kcat: `%t`, `%k`, `%v{hex}`, `%d{strftime[%F %T]}`. */
 import type { ConsumerRecord } from '@ottla/client'
-import { CliError } from '../cli-error.ts'
+import { CliError } from '@ottla/host/process'
 
 export const FORMAT_HELP = `
 Formats:

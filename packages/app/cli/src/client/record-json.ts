@@ -1,7 +1,7 @@
 /** Records as lines of JSON. `ottla consume --json` writes them, and `ottla produce --json` reads them. */
 import { isUtf8 } from 'node:buffer'
 import type { ConsumerRecord, ProducerRecord } from '@ottla/client'
-import { CliError } from '../cli-error.ts'
+import { CliError } from '@ottla/host/process'
 import { headersOf } from './record-format.ts'
 
 /** A string, or `{"base64": "..."}` for bytes that are not UTF-8. */

@@ -1,7 +1,8 @@
 /** If a topic or group does not exist, the error names existing ones with similar names. */
 import type { Kafka, KafkaError } from '@ottla/client'
+import { CliError, errorText } from '@ottla/host/process'
 import { distance } from 'fastest-levenshtein'
-import { CliError, errorText, exitCodeOf } from '../cli-error.ts'
+import { exitCodeOf } from '../exit-codes.ts'
 
 /** Returns at most three names that differ from `wrong` by a few letters. The most similar one is first. */
 export function similar(wrong: string, names: readonly string[]): string[] {

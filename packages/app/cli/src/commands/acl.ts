@@ -1,7 +1,7 @@
 /** `ottla acl`: what users may do. */
 import type { Acl } from '@ottla/client'
+import { CliError } from '@ottla/host/process'
 import { type Command, Option } from 'commander'
-import { CliError } from '../cli-error.ts'
 import { type ClusterOptions, withCluster, withKafka } from '../client/cluster.ts'
 import { type OutputOptions, print, printRows, withOutput } from '../client/print.ts'
 

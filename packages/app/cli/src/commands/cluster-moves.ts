@@ -11,9 +11,9 @@ import {
   removeThrottle,
   runMoves,
 } from '@ottla/client/moves'
+import { CliError } from '@ottla/host/process'
 import { NodeClock } from '@ottla/server'
 import type { Command } from 'commander'
-import { CliError } from '../cli-error.ts'
 import { type ClusterOptions, withCluster, withKafka } from '../client/cluster.ts'
 import { confirm } from '../client/confirm.ts'
 import { counted, note, type OutputOptions, printRows, withOutput } from '../client/print.ts'

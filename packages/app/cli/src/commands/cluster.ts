@@ -1,8 +1,8 @@
 /** `ottla cluster`: shows the brokers, the health, the features and the controllers of a cluster. */
 import { formatAddress } from '@ottla/base'
 import type { Kafka, TopicInfo } from '@ottla/client'
+import { CliError } from '@ottla/host/process'
 import type { Command } from 'commander'
-import { CliError } from '../cli-error.ts'
 import { type ClusterOptions, withCluster, withKafka } from '../client/cluster.ts'
 import { counted, duration, type OutputOptions, print, printRows, withOutput } from '../client/print.ts'
 import { addDrain, addRebalance } from './cluster-moves.ts'

@@ -1,7 +1,7 @@
 /** `ottla completion`: makes shells complete commands, options, topics and groups. */
 import type { Kafka } from '@ottla/client'
+import { CliError } from '@ottla/host/process'
 import type { Command, Option } from 'commander'
-import { CliError } from '../cli-error.ts'
 import { withKafka } from '../client/cluster.ts'
 import { print } from '../client/print.ts'
 import { lazyCommands, wholeCommand } from '../lazy-commands.ts'

@@ -1,11 +1,11 @@
 /** `ottla config`: configs of topics, brokers and groups. */
 import type { ConfigResource, Kafka } from '@ottla/client'
+import { CliError } from '@ottla/host/process'
 import type { Command } from 'commander'
-import { CliError } from '../cli-error.ts'
 import { type ClusterOptions, collect, withCluster, withKafka } from '../client/cluster.ts'
 import { type OutputOptions, print, printRows, withOutput } from '../client/print.ts'
 import { similar, suggestingTopics } from '../client/suggest.ts'
-import { keyValues } from '../key-values.ts'
+import { keyValues } from '../input/key-values.ts'
 
 export function config(command: Command): void {
   command.description('configs of topics, brokers and groups').addHelpText(

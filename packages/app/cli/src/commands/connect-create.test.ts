@@ -3,10 +3,10 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { DatabaseSync } from 'node:sqlite'
 import { Kafka } from '@ottla/client'
+import { startConnect } from '@ottla/host'
 import { startKafka } from '@ottla/testing'
 import { expect, it, onTestFinished, vi } from 'vitest'
 import { output } from '../commands.test-support.ts'
-import { startConnect } from '../connect-server.ts'
 
 it('the address of a database is enough to bring its rows into a topic', async () => {
   const dir = mkdtempSync(join(tmpdir(), 'ottla-connect-'))

@@ -3,11 +3,10 @@ import { existsSync } from 'node:fs'
 import { readFile } from 'node:fs/promises'
 import { HIDDEN, hidePasswords, isSecretName } from '@ottla/base'
 import type { Plan } from '@ottla/connect'
+import { asTyped, CliError, helpAsTyped } from '@ottla/host/process'
 import type { Command } from 'commander'
-import { CliError } from '../cli-error.ts'
 import { ask, type ConnectorStatus, hint, type WorkerOptions, withWorker } from '../client/connect-worker.ts'
 import { print } from '../client/print.ts'
-import { asTyped, helpAsTyped } from '../own-command.ts'
 
 interface CreateOptions extends WorkerOptions {
   readonly file?: string

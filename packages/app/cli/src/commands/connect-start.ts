@@ -1,12 +1,12 @@
 /** `ottla connect start`: a worker that runs connectors. */
 import { Kafka } from '@ottla/client'
+import { CONNECTORS_TOPIC, startConnect } from '@ottla/host'
+import { CONNECT_PORT } from '@ottla/host/addresses'
+import { ServiceLogin } from '@ottla/host/login'
+import { StopWish } from '@ottla/host/process'
 import { type ClusterOptions, propertiesOf } from '../client/cluster.ts'
+import { DEFAULT_CLUSTER } from '../client/default-cluster.ts'
 import { kafkaOptionsOf } from '../client/properties.ts'
-import { CONNECT_PORT, startConnect } from '../connect-server.ts'
-import { DEFAULT_CLUSTER } from '../default-cluster.ts'
-import { CONNECTORS_TOPIC } from '../dev-services.ts'
-import { ServiceLogin } from '../service-login.ts'
-import { StopWish } from '../stop-wish.ts'
 
 export interface ConnectStartOptions extends ClusterOptions {
   readonly port?: number

@@ -1,8 +1,8 @@
 /** `ottla consume`: prints records. */
 import type { ConsumerRecord, TopicPartition } from '@ottla/client'
 import { readRanges } from '@ottla/client/internal'
+import { CliError, StopWish } from '@ottla/host/process'
 import { type Command, Option } from 'commander'
-import { CliError } from '../cli-error.ts'
 import { type ClusterOptions, collect, withCluster, withKafka } from '../client/cluster.ts'
 import { RANGE_HELP, rangeOf, resolveRange } from '../client/offset-range.ts'
 import { readAsGroup, writeOut } from '../client/read-range.ts'
@@ -10,7 +10,6 @@ import { FORMAT_HELP, recordFormat } from '../client/record-format.ts'
 import { recordToJson } from '../client/record-json.ts'
 import { SchemaRecords } from '../client/schema-records.ts'
 import { suggestingTopics } from '../client/suggest.ts'
-import { StopWish } from '../stop-wish.ts'
 
 interface ConsumeOptions extends ClusterOptions {
   readonly offset: string

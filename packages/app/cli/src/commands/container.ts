@@ -1,11 +1,11 @@
 /** `ottla container`: the two steps of the container image. Its scripts call them, so the help does not list them. */
 import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
+import { CliError } from '@ottla/host/process'
 import type { BrokerConfig } from '@ottla/metadata'
 import type { Command } from 'commander'
-import { CliError } from '../cli-error.ts'
-import { readConfig } from '../config-file.ts'
 import { SECRETS_DIR, serverProperties } from '../container/image-settings.ts'
+import { readConfig } from '../node/config-file.ts'
 import { start } from './start.ts'
 import { storageFormat } from './storage-format.ts'
 

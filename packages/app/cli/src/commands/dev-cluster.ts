@@ -1,15 +1,12 @@
 /** `ottla dev --brokers N`: a cluster of N processes on this machine, to see how clients go on when a broker dies. */
 import { join, resolve } from 'node:path'
 import { Kafka, partial } from '@ottla/client'
-import { type Style, styleFor } from '../banner.ts'
-import { CliError } from '../cli-error.ts'
-import { DEFAULT_DIR, type DevOptions, ignoreByGit, otherPort, shortest, topicOf } from '../dev-options.ts'
-import { CONNECTORS_TOPIC, runConnectors, startDevServices } from '../dev-services.ts'
-import { LocalBroker, RESTART_MS } from '../local-broker.ts'
-import { prepareLocalCluster } from '../local-cluster.ts'
-import { devCommand, ottlaCommand } from '../own-command.ts'
-import { StopWish } from '../stop-wish.ts'
-import { VERSION } from '../version.ts'
+import { CONNECTORS_TOPIC, runConnectors, startDevServices } from '@ottla/host'
+import { CliError, devCommand, ottlaCommand, StopWish, VERSION } from '@ottla/host/process'
+import { type Style, styleFor } from '../dev/banner.ts'
+import { DEFAULT_DIR, type DevOptions, ignoreByGit, otherPort, shortest, topicOf } from '../dev/dev-options.ts'
+import { LocalBroker, RESTART_MS } from '../dev/local-broker.ts'
+import { prepareLocalCluster } from '../dev/local-cluster.ts'
 
 /** How long brokers need to hear of a new topic. */
 const NEWS_MS = 20

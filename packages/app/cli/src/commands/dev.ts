@@ -1,6 +1,8 @@
 /** `ottla dev`: a node for development. It formats its directory itself, and prints a banner and a line for each event. */
 import { join, resolve } from 'node:path'
 import { type Disk, DiskError, formatAddress, MetricRegistry } from '@ottla/base'
+import { CONNECTORS_TOPIC, type DevServices, RunningNode, runConnectors, startDevServices } from '@ottla/host'
+import { CliError, devCommand, ottlaCommand } from '@ottla/host/process'
 import { BrokerConfig } from '@ottla/metadata'
 import {
   createTopics,
@@ -11,13 +13,9 @@ import {
   NodeDisk,
   type TopicSpec,
 } from '@ottla/server'
-import { activityLines } from '../activity.ts'
-import { banner, bannerJson, type Started, styleFor } from '../banner.ts'
-import { CliError } from '../cli-error.ts'
-import { DEFAULT_DIR, type DevOptions, ignoreByGit, otherPort, shortest, topicOf } from '../dev-options.ts'
-import { CONNECTORS_TOPIC, type DevServices, runConnectors, startDevServices } from '../dev-services.ts'
-import { devCommand, ottlaCommand } from '../own-command.ts'
-import { RunningNode } from '../run-node.ts'
+import { activityLines } from '../dev/activity.ts'
+import { banner, bannerJson, type Started, styleFor } from '../dev/banner.ts'
+import { DEFAULT_DIR, type DevOptions, ignoreByGit, otherPort, shortest, topicOf } from '../dev/dev-options.ts'
 
 const HOST = '127.0.0.1'
 

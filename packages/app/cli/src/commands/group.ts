@@ -1,7 +1,7 @@
 /** `ottla group`: consumer groups, their lag and their offsets. */
 import { type GroupMember, type Kafka, type PartitionLag, partial, type ResetTarget } from '@ottla/client'
+import { CliError } from '@ottla/host/process'
 import type { Command } from 'commander'
-import { CliError } from '../cli-error.ts'
 import { type ClusterOptions, collect, withCluster, withKafka } from '../client/cluster.ts'
 import { confirm } from '../client/confirm.ts'
 import { durationOf, POSITION_HELP, positionOf } from '../client/offset-position.ts'

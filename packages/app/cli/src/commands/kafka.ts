@@ -1,6 +1,7 @@
 /** `ottla kafka`: the command line tools of Apache Kafka, with their options and their output. */
+
+import { CliError } from '@ottla/host/process'
 import type { Command } from 'commander'
-import { CliError } from '../cli-error.ts'
 import { ToolOptions } from '../kafka-tools/options.ts'
 import type { Tool } from '../kafka-tools/tool.ts'
 

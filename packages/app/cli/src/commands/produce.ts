@@ -1,13 +1,13 @@
 /** `ottla produce`: sends the lines of standard input. */
 import type { CompressionName, Kafka, ProducerRecord } from '@ottla/client'
+import { CliError } from '@ottla/host/process'
 import { type Command, Option } from 'commander'
-import { CliError } from '../cli-error.ts'
 import { type ClusterOptions, collect, withCluster, withKafka } from '../client/cluster.ts'
 import { counted, note } from '../client/print.ts'
 import { recordFromJson } from '../client/record-json.ts'
 import { suggestingTopics } from '../client/suggest.ts'
-import { keyValues } from '../key-values.ts'
-import { linesOf } from '../lines.ts'
+import { keyValues } from '../input/key-values.ts'
+import { linesOf } from '../input/lines.ts'
 
 interface ProduceOptions extends ClusterOptions {
   readonly key?: string

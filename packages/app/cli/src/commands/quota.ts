@@ -1,11 +1,11 @@
 /** `ottla quota`: limits of users, client ids and addresses. */
 import type { Kafka, QuotaEntity } from '@ottla/client'
+import { CliError } from '@ottla/host/process'
 import { type Command, Option } from 'commander'
-import { CliError } from '../cli-error.ts'
 import { type ClusterOptions, withCluster, withKafka } from '../client/cluster.ts'
 import { type OutputOptions, print, printRows, withOutput } from '../client/print.ts'
 import { similar } from '../client/suggest.ts'
-import { keyValues } from '../key-values.ts'
+import { keyValues } from '../input/key-values.ts'
 
 /** Short names for people, by the names in Kafka. */
 const KEYS = {

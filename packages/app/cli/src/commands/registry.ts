@@ -1,14 +1,14 @@
 /** `ottla registry`: a schema registry for any Kafka cluster. */
 import { readFile } from 'node:fs/promises'
 import { Kafka, type KafkaOptions } from '@ottla/client'
+import { type RegistryTls, startRegistry } from '@ottla/host'
+import { REGISTRY_PORT } from '@ottla/host/addresses'
+import { ServiceLogin } from '@ottla/host/login'
+import { CliError, StopWish } from '@ottla/host/process'
 import { isLoopback } from '@ottla/server'
 import type { Command } from 'commander'
-import { CliError } from '../cli-error.ts'
 import { type ClusterOptions, clusterOf, withCluster, withKafka } from '../client/cluster.ts'
-import { port } from '../port.ts'
-import { REGISTRY_PORT, type RegistryTls, startRegistry } from '../registry-server.ts'
-import { ServiceLogin } from '../service-login.ts'
-import { StopWish } from '../stop-wish.ts'
+import { port } from '../input/port.ts'
 
 interface RegistryOptions extends ClusterOptions {
   readonly port: number

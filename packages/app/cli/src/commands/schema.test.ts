@@ -2,11 +2,11 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { Kafka, topic } from '@ottla/client'
+import { startRegistry } from '@ottla/host'
 import { avro } from '@ottla/schema/serdes'
 import { startKafka } from '@ottla/testing'
 import { beforeAll, describe, expect, it, vi } from 'vitest'
 import { output, run } from '../commands.test-support.ts'
-import { startRegistry } from '../registry-server.ts'
 
 let folder: string
 let registry: string

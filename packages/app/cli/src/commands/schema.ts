@@ -1,6 +1,7 @@
 /** `ottla schema`: the schemas in a registry, of Ottla or of Confluent. */
 import { readFile } from 'node:fs/promises'
 import { extname } from 'node:path'
+import { CliError } from '@ottla/host/process'
 import {
   lineDiff,
   type RegistryClient,
@@ -10,7 +11,6 @@ import {
   typeScriptOf,
 } from '@ottla/schema'
 import { Argument, type Command } from 'commander'
-import { CliError } from '../cli-error.ts'
 import { confirm } from '../client/confirm.ts'
 import { counted, type OutputOptions, print, printRows, withOutput } from '../client/print.ts'
 import { type RegistryOption, registryOf, withRegistry } from '../client/registry-options.ts'

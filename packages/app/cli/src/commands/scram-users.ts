@@ -1,8 +1,8 @@
 /** Parses `--add-scram 'SCRAM-SHA-256=[name=alice,password=...]'` of `ottla storage format`, like `kafka-storage format`. */
 import { scramKeys } from '@ottla/dispatch'
+import { CliError } from '@ottla/host/process'
 import { createUserScramCredentialRecord, type MetadataRecord, metadataRecord } from '@ottla/protocol'
 import { NodeRandom, nodeCryptography } from '@ottla/server'
-import { CliError } from '../cli-error.ts'
 
 const MECHANISMS = new Map([
   ['SCRAM-SHA-256', { code: 1, hash: 'sha256' }],

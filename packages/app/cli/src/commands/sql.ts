@@ -1,8 +1,8 @@
 /** `ottla sql`: prints the results of a query, and their changes. */
 import type { Kafka } from '@ottla/client'
+import { CliError, StopWish } from '@ottla/host/process'
 import { parse, Query, runCreate, runDrop, type Statement, type View } from '@ottla/sql'
 import { type Command, Option } from 'commander'
-import { CliError } from '../cli-error.ts'
 import { type ClusterOptions, withCluster, withKafka } from '../client/cluster.ts'
 import { confirm } from '../client/confirm.ts'
 import { note } from '../client/print.ts'
@@ -10,7 +10,6 @@ import { type RegistryOption, registryOf, withRegistry } from '../client/registr
 import { suggestingTopics } from '../client/suggest.ts'
 import { LiveTable } from '../sql/live-table.ts'
 import { changes, nothingFound, rowWriter } from '../sql/views.ts'
-import { StopWish } from '../stop-wish.ts'
 
 interface SqlOptions extends ClusterOptions, RegistryOption {
   readonly exit?: boolean

@@ -1,6 +1,8 @@
 /** `ottla start`: starts a node with a server.properties for Apache Kafka. */
 import { hostname } from 'node:os'
 import { type Address, formatAddress, type Logger, MetricRegistry } from '@ottla/base'
+import { RunningNode } from '@ottla/host'
+import { CliError } from '@ottla/host/process'
 import { type BrokerConfig, ConfigError } from '@ottla/metadata'
 import {
   isLoopback,
@@ -11,11 +13,9 @@ import {
   replicationAdvice,
   securityWarnings,
 } from '@ottla/server'
-import { CliError } from '../cli-error.ts'
-import { readConfig } from '../config-file.ts'
-import { keyValues } from '../key-values.ts'
-import { notServedLines } from '../not-served.ts'
-import { RunningNode } from '../run-node.ts'
+import { keyValues } from '../input/key-values.ts'
+import { readConfig } from '../node/config-file.ts'
+import { notServedLines } from '../node/not-served.ts'
 
 export interface StartOptions {
   readonly config: string

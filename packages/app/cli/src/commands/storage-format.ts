@@ -2,6 +2,7 @@
 
 import { hostname } from 'node:os'
 import { parseUuid } from '@ottla/base'
+import { CliError } from '@ottla/host/process'
 import { readMetaProperties } from '@ottla/log'
 import type { BrokerConfig } from '@ottla/metadata'
 import { METADATA_VERSION_FEATURE, metadataVersionNamed, metadataVersionOf, supportedFeatures } from '@ottla/protocol'
@@ -15,9 +16,8 @@ import {
   NodeDisk,
   NodeRandom,
 } from '@ottla/server'
-import { CliError } from '../cli-error.ts'
-import { readConfig } from '../config-file.ts'
-import { keyValues } from '../key-values.ts'
+import { keyValues } from '../input/key-values.ts'
+import { readConfig } from '../node/config-file.ts'
 import { scramUser } from './scram-users.ts'
 
 export interface StorageFormatOptions {

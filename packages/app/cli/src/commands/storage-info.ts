@@ -2,7 +2,7 @@
 import { type Disk, DiskError } from '@ottla/base'
 import { type MetaProperties, readMetaProperties } from '@ottla/log'
 import { directoriesOf, NodeDisk } from '@ottla/server'
-import { readConfig } from '../config-file.ts'
+import { readConfig } from '../node/config-file.ts'
 
 export interface StorageInfoOptions {
   readonly config: string

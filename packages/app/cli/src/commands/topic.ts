@@ -1,13 +1,13 @@
 /** `ottla topic`: topics, their partitions and their configs. */
 import { type Kafka, type NewTopic, partial, type TopicInfo } from '@ottla/client'
+import { CliError } from '@ottla/host/process'
 import type { Command } from 'commander'
-import { CliError } from '../cli-error.ts'
 import { type ClusterOptions, collect, withCluster, withKafka } from '../client/cluster.ts'
 import { confirm } from '../client/confirm.ts'
 import { POSITION_HELP, positionOf } from '../client/offset-position.ts'
 import { counted, note, type OutputOptions, print, printRows, table, withOutput } from '../client/print.ts'
 import { suggestingTopics } from '../client/suggest.ts'
-import { keyValues } from '../key-values.ts'
+import { keyValues } from '../input/key-values.ts'
 import { addConfig } from './config.ts'
 
 export function topic(command: Command): void {

@@ -1,6 +1,7 @@
 /** `ottla txn`: shows transactions, and aborts those that block consumers. */
+
+import { CliError } from '@ottla/host/process'
 import type { Command } from 'commander'
-import { CliError } from '../cli-error.ts'
 import { type ClusterOptions, withCluster, withKafka } from '../client/cluster.ts'
 import { confirm } from '../client/confirm.ts'
 import { duration, type OutputOptions, print, printRows, withOutput } from '../client/print.ts'

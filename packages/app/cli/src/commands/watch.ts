@@ -1,14 +1,13 @@
 /** `ottla watch`: prints problems of a cluster, and sends them to a chat. */
 import { settledWithin } from '@ottla/base'
 import { type Alert, Alerts } from '@ottla/console'
+import { CliError, StopWish } from '@ottla/host/process'
 import { NodeClock } from '@ottla/server'
 import type { Command } from 'commander'
-import { CliError } from '../cli-error.ts'
 import { type ClusterOptions, withCluster, withKafka } from '../client/cluster.ts'
 import { durationOf } from '../client/offset-position.ts'
 import { duration, note, print } from '../client/print.ts'
 import { Webhook } from '../client/webhook.ts'
-import { StopWish } from '../stop-wish.ts'
 
 interface WatchOptions extends ClusterOptions {
   readonly webhook?: string

@@ -2,7 +2,7 @@
  * Turns the environment variables of the container image `apache/kafka` into the lines of a server.properties. KAFKA_LOG_DIRS becomes `log.dirs`,
  * two underscores become one, and three become a hyphen.
  */
-import { CliError } from '../cli-error.ts'
+import { CliError } from '@ottla/host/process'
 
 export type Environment = Readonly<Record<string, string | undefined>>
 

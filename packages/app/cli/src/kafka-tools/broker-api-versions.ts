@@ -1,8 +1,8 @@
 /** `kafka-broker-api-versions`. Compose files use it to check whether a broker is healthy. */
 import type { Kafka } from '@ottla/client'
 import { broker } from '@ottla/client/internal'
+import { VERSION } from '@ottla/host/process'
 import { type ApiInfo, ApiVersionsRequestType, apiInfo } from '@ottla/protocol'
-import { VERSION } from '../version.ts'
 import { CONNECTION, printLine, type Tool, withCluster } from './tool.ts'
 
 export const brokerApiVersions: Tool = {

@@ -1,9 +1,9 @@
 /** `kafka-configs`. */
 import type { Kafka } from '@ottla/client'
 import { anyBroker, broker } from '@ottla/client/internal'
+import { CliError } from '@ottla/host/process'
 import { DescribeConfigsRequestType } from '@ottla/protocol'
-import { CliError } from '../cli-error.ts'
-import { readProperties } from '../config-file.ts'
+import { readProperties } from '../node/config-file.ts'
 import type { ToolOptions } from './options.ts'
 import { CONNECTION, printLine, type Tool, withCluster } from './tool.ts'
 import { alterUser, describeUsers, type Entity } from './user-configs.ts'

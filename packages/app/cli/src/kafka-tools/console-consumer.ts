@@ -1,8 +1,7 @@
 /** `kafka-console-consumer`. */
 import type { ConsumerRecord, Kafka, StartOffset } from '@ottla/client'
-import { CliError } from '../cli-error.ts'
+import { CliError, StopWish } from '@ottla/host/process'
 import { writeOut } from '../client/read-range.ts'
-import { StopWish } from '../stop-wish.ts'
 import type { ToolOptions } from './options.ts'
 import { recordPrinter } from './record-printer.ts'
 import { CONNECTION, type Tool, withCluster, words } from './tool.ts'

@@ -1,7 +1,7 @@
 /** `kafka-console-producer`. */
 import type { CompressionName, ProducerRecord } from '@ottla/client'
-import { CliError } from '../cli-error.ts'
-import { linesOf } from '../lines.ts'
+import { CliError } from '@ottla/host/process'
+import { linesOf } from '../input/lines.ts'
 import { CONNECTION, type Tool, withCluster, words } from './tool.ts'
 
 /** These options set buffers and times of Java's producer. They do not change which records arrive. */

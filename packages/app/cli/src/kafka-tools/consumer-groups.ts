@@ -8,7 +8,7 @@ import {
   type ResetTarget,
   type TopicPartition,
 } from '@ottla/client'
-import { CliError } from '../cli-error.ts'
+import { CliError } from '@ottla/host/process'
 import type { ToolOptions } from './options.ts'
 import { aligned, brokerMessage, CONNECTION, printLine, type Tool, withCluster, words } from './tool.ts'
 

@@ -1,5 +1,5 @@
 /** Reads the options of Apache Kafka's tools: `--topic orders`, `--topic=orders`, and the beginning of a name if it fits only one option. */
-import { CliError } from '../cli-error.ts'
+import { CliError } from '@ottla/host/process'
 
 export interface OptionNames {
   /** Options without a value. */

@@ -1,6 +1,6 @@
 /** Prints records like Kafka's DefaultMessageFormatter, with its properties: `print.key`, `key.separator` and so on. */
 import type { ConsumerRecord, Kafka } from '@ottla/client'
-import { CliError } from '../cli-error.ts'
+import { CliError } from '@ottla/host/process'
 import type { ToolOptions } from './options.ts'
 
 type Decode = (bytes: Buffer) => Buffer | string

@@ -1,8 +1,8 @@
 /** `kafka-topics`. */
 import { type Kafka, KafkaError, type NewTopic, type Reassignment, type TopicInfo } from '@ottla/client'
 import { anyBroker } from '@ottla/client/internal'
+import { CliError } from '@ottla/host/process'
 import { DescribeTopicPartitionsRequestType, type DescribeTopicPartitionsResponse } from '@ottla/protocol'
-import { CliError } from '../cli-error.ts'
 import type { ToolOptions } from './options.ts'
 import { brokerMessage, CONNECTION, printLine, type Tool, withCluster } from './tool.ts'
 

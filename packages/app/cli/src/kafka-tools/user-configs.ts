@@ -1,6 +1,6 @@
 /** The part of `kafka-configs` for users, clients and addresses: quotas and SCRAM passwords. */
 import type { Kafka, QuotaEntity } from '@ottla/client'
-import { CliError } from '../cli-error.ts'
+import { CliError } from '@ottla/host/process'
 import { printLine } from './tool.ts'
 
 /** What `--entity-type` and `--entity-name` name. The name is '' for the default, and null for all. */

@@ -1,7 +1,7 @@
 /** The nodes of a new cluster, and the server.properties of each. */
 import { isIP } from 'node:net'
+import { CliError } from '@ottla/host/process'
 import { isLoopback } from '@ottla/server'
-import { CliError } from '../cli-error.ts'
 
 export interface PlannedNode {
   readonly id: number

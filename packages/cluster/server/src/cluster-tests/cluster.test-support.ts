@@ -1,10 +1,12 @@
 /** Several nodes in a simulated world. Each has its own machine, with a disk, a clock and a network address. */
+
 import { assert, type Disk, type Logger, MetricRegistry, silentLogger } from '@ottla/base'
 import { Kafka } from '@ottla/client'
 import { nodeCryptography } from '@ottla/io-node'
 import { ProcessClock, SimClock, SimDisk, SimNetwork, SimRandom } from '@ottla/io-sim'
 import { BrokerConfig, type PartitionRegistration } from '@ottla/metadata'
 import { formatStorage, KRAFT_VERSIONS, type VoterSet } from '@ottla/raft'
+import { schemaRules } from '@ottla/registry/enforcement'
 import { KafkaNode } from '../kafka-node.ts'
 import { formatRecords } from '../storage/storage.ts'
 
@@ -71,6 +73,7 @@ export class SimCluster {
     const clock = new ProcessClock(this.clock)
     member.clock = clock
     const node = await KafkaNode.start({
+      recordRules: schemaRules,
       config: new BrokerConfig(this.#propertiesOf(id, member.roles)),
       world: {
         clock,

@@ -1,4 +1,5 @@
 /** A real node with a disk in memory, sockets that can send any bytes, and a normal client. For tests. */
+
 import net from 'node:net'
 import { MetricRegistry } from '@ottla/base'
 import { NodeClock, NodeNetwork, NodeRandom } from '@ottla/io-node'
@@ -16,6 +17,7 @@ import {
   ProduceRequestType,
   ProduceResponseType,
 } from '@ottla/protocol'
+import { schemaRules } from '@ottla/registry/enforcement'
 import { devProperties } from '../config/dev-properties.ts'
 import { KafkaNode } from '../kafka-node.ts'
 import { createTopics } from '../lifecycle/create-topics.ts'
@@ -48,6 +50,7 @@ export class HostileStage {
     const log = new ErrorLog()
     const metrics = new MetricRegistry()
     const node = await KafkaNode.start({
+      recordRules: schemaRules,
       config: new BrokerConfig(devProperties({ logDir: '/kafka', kafkaPort: 0, config })),
       world: {
         clock,

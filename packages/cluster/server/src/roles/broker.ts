@@ -13,7 +13,6 @@ import { LogManager } from '@ottla/log'
 import { nodeSettingsOf } from '../config/settings.ts'
 import { logWorldOf, type NodeContext } from '../lifecycle/parts.ts'
 import type { NodeListeners } from '../listeners/listeners.ts'
-import { schemaRules } from '../schema-rules.ts'
 import { tokenHmacOf } from '../security/delegation-tokens.ts'
 import type { Storage } from '../storage/storage.ts'
 import type { NodeCluster } from './cluster-link.ts'
@@ -72,7 +71,7 @@ export class NodeBroker {
       logs,
       kraftVersion: () => log.voters.kraftVersion,
       tokenHmac: tokenHmacOf(config, world),
-      recordRules: schemaRules,
+      recordRules: context.options.recordRules,
       summarizer: world.summarizer ?? null,
     })
     assignments = new DirectoryAssignments(broker, storage.idOf)

@@ -1,10 +1,12 @@
 /** Nodes on the real network with TLS and SASL, and their settings. For tests. */
+
 import { join } from 'node:path'
 import { MetricRegistry, silentLogger } from '@ottla/base'
 import { Kafka, type KafkaOptions } from '@ottla/client'
 import { NodeClock, NodeNetwork, NodeRandom } from '@ottla/io-node'
 import { MemoryDisk } from '@ottla/io-sim'
 import { BrokerConfig } from '@ottla/metadata'
+import { schemaRules } from '@ottla/registry/enforcement'
 import { devProperties } from '../config/dev-properties.ts'
 import { KafkaNode } from '../kafka-node.ts'
 import type { KafkaNodeOptions, NodeWorld } from '../node-options.ts'
@@ -40,6 +42,7 @@ export async function startSecured(
     }),
   )
   return await KafkaNode.start({
+    recordRules: schemaRules,
     config: parsed,
     world: {
       clock,

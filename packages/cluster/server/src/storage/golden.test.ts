@@ -1,4 +1,5 @@
 /** Opens directories that Apache Kafka wrote on the real disk, reads them over the real network, and opens them again. */
+
 import { execFileSync } from 'node:child_process'
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -8,6 +9,7 @@ import { NodeClock, NodeNetwork, NodeRandom } from '@ottla/io-node'
 import { NodeDisk } from '@ottla/io-node/disk'
 import { BrokerConfig } from '@ottla/metadata'
 import { PeerConnection } from '@ottla/net'
+import { schemaRules } from '@ottla/registry/enforcement'
 import { afterEach, describe, expect, it } from 'vitest'
 import { devProperties } from '../config/dev-properties.ts'
 import { KafkaNode } from '../kafka-node.ts'
@@ -42,6 +44,7 @@ function scratchDir(): string {
 
 async function startAt(logDir: string): Promise<KafkaNode> {
   return await KafkaNode.start({
+    recordRules: schemaRules,
     config: new BrokerConfig(devProperties({ logDir, kafkaPort: 0 })),
     world: {
       clock: new NodeClock(),

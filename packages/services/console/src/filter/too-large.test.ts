@@ -1,6 +1,6 @@
 import { MetricRegistry } from '@ottla/base'
+import { startHttp } from '@ottla/host'
 import { BatchBuilder } from '@ottla/protocol'
-import { startHttp } from '@ottla/server'
 import { expect, it, onTestFinished } from 'vitest'
 import type { RecordRow } from '../record-types.ts'
 import { searchBatches } from '../search/batches.ts'

@@ -1,5 +1,5 @@
 import { MetricRegistry } from '@ottla/base'
-import { startHttp } from '@ottla/server'
+import { startHttp } from '@ottla/host'
 import { expect, it, onTestFinished } from 'vitest'
 import { ask, openGuardedConsole } from '../team/team.test-support.ts'
 

@@ -1,0 +1,68 @@
+/** The text that `ottla dev` prints when the node is ready. */
+
+import { VERSION } from '@ottla/host/process'
+import { DEFAULT_CLUSTER } from '../client/default-cluster.ts'
+
+export interface Started {
+  /** `host:port` */
+  readonly kafka: string
+  /** `http://host:port` */
+  readonly http: string
+  /** The schema registry, also `http://host:port`. */
+  readonly registry: string
+  /** Kafka Connect, also `http://host:port`. */
+  readonly connect: string
+  /** The absolute path of the data. null if the data is in memory. */
+  readonly data: string | null
+  /** The same path in its shortest form. */
+  readonly shownData: string | null
+  readonly clusterId: string
+  readonly readyMs: number
+  /** A topic for the examples. */
+  readonly topic: string
+  /** `ottla` as the user can type it. */
+  readonly command: string
+  /** The command that starts a node without a disk, as the user can type it. */
+  readonly memoryCommand: string
+}
+
+/** Gives text a colour or another style, if the output is a terminal. */
+export type Style = (kind: 'bold' | 'dim' | 'cyan', text: string) => string
+
+const CODES = { bold: 1, dim: 2, cyan: 36 } as const
+
+/** Uses colours on a terminal, unless the user has set NO_COLOR (no-color.org). */
+export function styleFor(
+  stream: { readonly isTTY?: boolean },
+  env: Readonly<Record<string, string | undefined>>,
+): Style {
+  const noColor = env['NO_COLOR']
+  if (stream.isTTY !== true || (noColor !== undefined && noColor !== '')) return (_kind, text) => text
+  return (kind, text) => `\u001b[${CODES[kind]}m${text}\u001b[0m`
+}
+
+export function bannerJson({ kafka, http, registry, connect, data, clusterId, readyMs }: Started): string {
+  return `${JSON.stringify({ kafka, http, registry, connect, data, clusterId, readyMs })}\n`
+}
+
+export function banner(started: Started, style: Style): string {
+  const { kafka, http, registry, connect, shownData, readyMs, topic, command, memoryCommand } = started
+  const cluster = kafka === DEFAULT_CLUSTER ? '' : ` -b ${kafka}`
+  const where =
+    shownData === null ? 'data in memory, lost at the end' : `data in ${shownData} (in memory: ${memoryCommand})`
+  const line = (label: string, value: string, note: string): string =>
+    `  ${style('cyan', '➜')} ${label.padEnd(9)}${style('bold', value)}${note === '' ? '' : `   ${style('dim', note)}`}\n`
+  return [
+    `\n  ${style('bold', `ottla ${VERSION}`)}   ready in ${readyMs} ms   ${style('dim', where)}\n`,
+    line('Kafka', kafka, ''),
+    line('Console', http, 'see topics and consumers in your browser'),
+    line('Schemas', registry, 'a registry for Avro, JSON Schema and Protobuf'),
+    line('Connect', connect, 'brings data from other systems into topics, and out of them'),
+    line('Metrics', `${http}/metrics`, 'also /healthz, /readyz'),
+    '\n',
+    `  try   echo hello | ${command} produce ${topic}${cluster}\n`,
+    `        ${command} consume ${topic}${cluster}\n`,
+    `        new Kafka({ brokers: ['${kafka}'] })${style('dim', '   // KafkaJS')}\n`,
+    `  stop  Ctrl-C\n\n`,
+  ].join('')
+}

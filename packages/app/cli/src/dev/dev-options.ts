@@ -1,0 +1,52 @@
+/** What `ottla dev` takes, with one broker and with several. */
+import { mkdir, stat, writeFile } from 'node:fs/promises'
+import { relative } from 'node:path'
+import { CliError } from '@ottla/host/process'
+import type { TopicSpec } from '@ottla/server'
+
+export interface DevOptions {
+  readonly brokers: number
+  readonly kafkaPort: number
+  readonly httpPort: number
+  readonly registryPort?: number
+  readonly connectPort?: number
+  /** Files or packages with connectors of the user. */
+  readonly connector: readonly string[]
+  readonly data?: string
+  readonly memory?: boolean
+  readonly topic: readonly string[]
+  readonly durability: string
+  readonly json?: boolean
+}
+
+export const DEFAULT_DIR = '.ottla'
+
+/** A port that is probably free where `port` is not. */
+export function otherPort(port: number): number {
+  return port < 50_000 ? port + 10_000 : port - 10_000
+}
+
+/** A path as a user would write it. */
+export function shortest(path: string): string {
+  const short = relative(process.cwd(), path)
+  return short === '' ? '.' : short.startsWith('..') ? path : short
+}
+
+/** `name` or `name:partitions`. */
+export function topicOf(text: string): TopicSpec {
+  const match = /^([^:]+)(?::(\d{1,9}))?$/.exec(text)
+  if (match === null) throw new CliError(`--topic ${text}: write it as name:partitions, for example orders:6`)
+  return { name: match[1]!, ...(match[2] === undefined ? {} : { partitions: Number(match[2]) }) }
+}
+
+/** The default directory is often inside a git repository, and must not be committed there. */
+export async function ignoreByGit(dir: string): Promise<void> {
+  const file = `${dir}/.gitignore`
+  const exists = await stat(file).then(
+    () => true,
+    () => false,
+  )
+  if (exists) return
+  await mkdir(dir, { recursive: true })
+  await writeFile(file, '*\n')
+}

@@ -1,0 +1,101 @@
+/** One broker of `ottla dev --brokers N`: a process that is started again when it dies. */
+import { type ChildProcess, spawn } from 'node:child_process'
+import { closeSync, openSync, readFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { CliError } from '@ottla/host/process'
+import type { LocalNode } from './local-cluster.ts'
+
+export interface LocalBrokerEvents {
+  /** The broker has ended, and nobody asked for it. */
+  readonly died: (broker: LocalBroker, how: string) => void
+  /** It runs again. */
+  readonly returned: (broker: LocalBroker) => void
+}
+
+/** Long enough to see that the cluster works without the broker. */
+export const RESTART_MS = 10_000
+
+export class LocalBroker {
+  readonly id: number
+  /** `host:port` */
+  kafka = ''
+  /** `http://host:port` */
+  http = ''
+  clusterId = ''
+  readonly #node: LocalNode
+  readonly #events: LocalBrokerEvents
+  #child: ChildProcess | null = null
+  #ended: Promise<void> = Promise.resolve()
+  #restart: NodeJS.Timeout | null = null
+  #stopping = false
+
+  constructor(node: LocalNode, events: LocalBrokerEvents) {
+    this.id = node.id
+    this.#node = node
+    this.#events = events
+  }
+
+  get pid(): number {
+    return this.#child?.pid ?? 0
+  }
+
+  /** Resolves when the broker serves clients. Throws CliError with its last words if it ends before. */
+  async start(): Promise<void> {
+    const log = join(this.#node.dir, 'ottla.log')
+    const errors = openSync(log, 'a')
+    const args = [...process.execArgv, process.argv[1]!, 'start', '-c', this.#node.config]
+    const child = spawn(process.execPath, args, {
+      // Ctrl-C in the terminal reaches only this process, which then stops the brokers.
+      detached: true,
+      stdio: ['ignore', 'pipe', errors],
+      env: { ...process.env, OTTLA_STOP_WITH_PARENT: String(process.pid) },
+    })
+    closeSync(errors)
+    this.#child = child
+    let isReady = false
+    let out = ''
+    this.#ended = new Promise((resolve) => {
+      child.once('exit', (code, signal) => {
+        this.#child = null
+        resolve()
+        if (isReady && !this.#stopping) this.#died(signal ?? `status ${code}`)
+      })
+    })
+    await new Promise<void>((resolve, reject) => {
+      child.stdout!.on('data', (chunk: Buffer) => {
+        out += chunk.toString()
+        if (isReady || !out.endsWith('\n')) return
+        isReady = true
+        this.kafka = /PLAINTEXT:\/\/([^,]+)/.exec(out)![1]!
+        this.http = /(http:\/\/[^/]+)\/metrics/.exec(out)![1]!
+        this.clusterId = /cluster (\S+),/.exec(out)![1]!
+        resolve()
+      })
+      void this.#ended.then(() => reject(new CliError(`broker ${this.id} ended: ${lastLineOf(log)}`)))
+    })
+  }
+
+  /** Asks the broker to stop, and resolves when it has ended. */
+  async stop(): Promise<void> {
+    this.#stopping = true
+    if (this.#restart !== null) clearTimeout(this.#restart)
+    this.#child?.kill('SIGTERM')
+    await this.#ended
+  }
+
+  #died(how: string): void {
+    this.#events.died(this, how)
+    this.#restart = setTimeout(() => {
+      this.start().then(
+        () => this.#events.returned(this),
+        (error: Error) => {
+          if (!this.#stopping) this.#died(error.message)
+        },
+      )
+    }, RESTART_MS)
+  }
+}
+
+function lastLineOf(file: string): string {
+  return readFileSync(file, 'utf8').trimEnd().split('\n').at(-1) ?? ''
+}

@@ -1,0 +1,131 @@
+/** The directories and settings of the nodes that `ottla dev --brokers N` runs on this machine. */
+import { mkdir, writeFile } from 'node:fs/promises'
+import { join } from 'node:path'
+import { type Address, NetworkError, randomUuid } from '@ottla/base'
+import { CliError } from '@ottla/host/process'
+import { readMetaProperties } from '@ottla/log'
+import { formatStorage } from '@ottla/raft'
+import { devProperties, formatRecords, NodeClock, NodeDisk, NodeNetwork, NodeRandom } from '@ottla/server'
+
+export interface LocalNode {
+  readonly id: number
+  readonly dir: string
+  /** Its server.properties. */
+  readonly config: string
+}
+
+export interface LocalClusterOptions {
+  readonly brokers: number
+  /** The port of the first broker. The others have the next ones. 0: any free ports. */
+  readonly kafkaPort: number
+  readonly httpPort: number
+  readonly durability: string
+  readonly dir: string
+  /** A command that works where these ports are busy. */
+  readonly otherCommand: string
+}
+
+const HOST = '127.0.0.1'
+const MAX_COPIES = 3
+const MAX_CONTROLLERS = 5
+
+/** Writes the settings, and formats the directories that are new. Throws CliError if a port is in use. */
+export async function prepareLocalCluster(options: LocalClusterOptions): Promise<LocalNode[]> {
+  const { brokers, kafkaPort, httpPort, otherCommand, dir } = options
+  const ids = Array.from({ length: brokers }, (_, at) => at + 1)
+  const kafkaPorts = await portsFrom(kafkaPort, brokers, otherCommand)
+  const controllerPorts = await portsFrom(controllerPortFor(kafkaPort), brokers, otherCommand)
+  // The consoles find each other by these ports in the settings, so 0 is not enough.
+  const httpPorts = httpPort === 0 ? await portsFrom(0, brokers, otherCommand) : ids.map((id) => httpPort + id - 1)
+  // An even number of controllers survives no more deaths than one less.
+  const controllers = Math.min(MAX_CONTROLLERS, brokers - ((brokers + 1) % 2))
+  // The voters are in the settings and not in the log, so that the next start can use other ports.
+  const voters = ids.slice(0, controllers).map((id) => `${id}@${HOST}:${controllerPorts[id - 1]!}`)
+  const nodes = ids.map((id) => ({
+    id,
+    dir: join(dir, String(id)),
+    config: join(dir, String(id), 'server.properties'),
+  }))
+  const disk = new NodeDisk()
+  const known = await readMetaProperties(disk, join(nodes[0]!.dir, 'kafka'))
+  const clusterId = known?.clusterId ?? randomUuid(new NodeRandom())
+  for (const node of nodes) {
+    const logDir = join(node.dir, 'kafka')
+    await mkdir(logDir, { recursive: true })
+    const properties = propertiesOf(node.id, logDir, { kafkaPorts, controllerPorts, httpPorts }, voters, options)
+    await writeFile(node.config, [...properties].map(([key, value]) => `${key}=${value}\n`).join(''))
+    await formatStorage({
+      disk,
+      clock: new NodeClock(),
+      random: new NodeRandom(),
+      logDirs: [logDir],
+      metadataLogDir: logDir,
+      nodeId: node.id,
+      clusterId,
+      controllerEndpoints: null,
+      bootstrapRecords: formatRecords()!,
+      ignoreFormatted: true,
+    })
+  }
+  return nodes
+}
+
+/** The ports of all brokers, in the order of their ids. */
+interface Ports {
+  readonly kafkaPorts: readonly number[]
+  readonly controllerPorts: readonly number[]
+  readonly httpPorts: readonly number[]
+}
+
+function propertiesOf(
+  id: number,
+  logDir: string,
+  { kafkaPorts, controllerPorts, httpPorts }: Ports,
+  voters: readonly string[],
+  { brokers, durability }: LocalClusterOptions,
+): Map<string, string> {
+  const isController = id <= voters.length
+  const kafka = `PLAINTEXT://${HOST}:${kafkaPorts[id - 1]!}`
+  const properties = devProperties({
+    logDir,
+    kafkaPort: kafkaPorts[id - 1]!,
+    copies: Math.min(MAX_COPIES, brokers),
+    config: {
+      'process.roles': isController ? 'broker,controller' : 'broker',
+      'node.id': String(id),
+      listeners: isController ? `${kafka},CONTROLLER://${HOST}:${controllerPorts[id - 1]!}` : kafka,
+      'controller.quorum.voters': voters.join(','),
+      'ottla.durability': durability,
+      'ottla.console.search.bytes.per.second': 'unlimited',
+      'ottla.http.address': `${HOST}:${httpPorts[id - 1]!}`,
+    },
+  })
+  properties.delete('controller.quorum.bootstrap.servers')
+  return properties
+}
+
+function controllerPortFor(kafkaPort: number): number {
+  if (kafkaPort === 0) return 0
+  return kafkaPort < 50_000 ? kafkaPort + 10_000 : kafkaPort - 10_000
+}
+
+/** Ports that nobody uses at this moment. */
+async function portsFrom(first: number, count: number, otherCommand: string): Promise<number[]> {
+  const network = new NodeNetwork()
+  const wanted = Array.from({ length: count }, (_, at): Address => ({ host: HOST, port: first === 0 ? 0 : first + at }))
+  const listeners = await Promise.allSettled(wanted.map(async (address) => await network.listen(address, () => {})))
+  const ports: number[] = []
+  for (const [at, result] of listeners.entries()) {
+    if (result.status === 'fulfilled') {
+      ports.push(result.value.address.port)
+      await result.value.close()
+    } else if (!(result.reason instanceof NetworkError)) throw result.reason
+    else if (ports.length === at) {
+      const { port } = wanted[at]!
+      throw new CliError(
+        `port ${port} on ${HOST} is in use by another process. Stop that process, or use: ${otherCommand}`,
+      )
+    }
+  }
+  return ports
+}

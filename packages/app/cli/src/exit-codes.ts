@@ -1,0 +1,32 @@
+import { CliError } from '@ottla/host/process'
+import type { SchemaError } from '@ottla/schema'
+
+/**
+ * Exit codes for Kafka's errors, so that scripts can tell them apart. The first pattern that matches the name of the error counts.
+ * docs/commands.md lists the codes.
+ */
+const EXIT_CODES: readonly [RegExp, number][] = [
+  [/^UNKNOWN_TOPIC_OR_PARTITION$|_NOT_FOUND$/, 3],
+  [/_AUTHORIZATION_FAILED$|_AUTHENTICATION_FAILED$/, 4],
+  [/_ALREADY_EXISTS$|^NON_EMPTY_GROUP$|^UNKNOWN_MEMBER_ID$/, 5],
+  [/^REQUEST_TIMED_OUT$/, 6],
+  [/^NETWORK_EXCEPTION$/, 7],
+]
+
+/** The same for answers of a registry or of Kafka Connect. A registry also answers 409 for a schema that does not fit, so 409 has no code of its own. */
+export function exitCodeOfStatus(status: number): number {
+  if (status === 404) return 3
+  return status === 401 || status === 403 ? 4 : 1
+}
+
+export function exitCodeOf(error: unknown): number {
+  if (error instanceof CliError) return error.exitCode
+  const { name, code } = error as { readonly name?: unknown; readonly code?: unknown }
+  if (name === 'SchemaError') {
+    const { status, retriable } = error as SchemaError
+    if (status !== null) return exitCodeOfStatus(status)
+    return retriable ? 7 : 1
+  }
+  if ((name !== 'KafkaError' && name !== 'AuthenticationError') || typeof code !== 'string') return 1
+  return EXIT_CODES.find(([pattern]) => pattern.test(code))?.[1] ?? 1
+}

@@ -1,0 +1,119 @@
+import { once } from 'node:events'
+import { readFileSync, writeFileSync } from 'node:fs'
+import type { IncomingMessage } from 'node:http'
+import { request } from 'node:https'
+import { join } from 'node:path'
+import { text } from 'node:stream/consumers'
+import { Kafka, type KafkaOptions } from '@ottla/client'
+import type { LazyService } from '@ottla/host'
+import { startRegistry } from '@ottla/host'
+import { ServiceLogin } from '@ottla/host/login'
+import { expect, it, onTestFinished } from 'vitest'
+import { Ottla, removeScratch, scratchDir } from '../child.test-support.ts'
+import { ask } from '../client/connect-worker.ts'
+import { run } from '../commands.test-support.ts'
+import { startWorker } from './connect.test-support.ts'
+import { ADMIN, ALICE, basic, startBroker } from './users.test-support.ts'
+
+const pemFile = (name: string): string =>
+  join(import.meta.dirname, `../../../../cluster/server/testdata/tls/${name}.pem`)
+const pem = (name: string): string => readFileSync(pemFile(name), 'utf8')
+const ca = pem('ca')
+
+/** Starts a broker that knows its clients by their certificates. Resolves to its address, and to the arguments of a command that uses it. */
+async function startWithCertificates(): Promise<{ address: string; args: string[] }> {
+  const stores = {
+    'ssl.keystore.type': 'PEM',
+    'ssl.keystore.location': pemFile('node'),
+    'ssl.truststore.type': 'PEM',
+    'ssl.truststore.location': pemFile('ca'),
+  }
+  const { node } = await startBroker({
+    ...stores,
+    'listener.security.protocol.map': 'CLIENTS:SSL,CONTROLLER:PLAINTEXT',
+    'ssl.client.auth': 'required',
+    'allow.everyone.if.no.acl.found': 'true',
+  })
+  const address = `localhost:${node.addresses.get('CLIENTS')!.port}`
+  const properties = Object.entries({ ...stores, 'security.protocol': 'SSL' })
+  return { address, args: ['-b', address, '--port', '0', ...properties.flatMap((pair) => ['-X', pair.join('=')])] }
+}
+
+it('the users of the cluster log in to its registries, and ACLs say what they may do', async () => {
+  const { node } = await startBroker()
+  const options: KafkaOptions = {
+    brokers: [`127.0.0.1:${node.addresses.get('CLIENTS')!.port}`],
+    sasl: { mechanism: 'plain', username: 'admin', password: 'admin-secret' },
+    logger: 'error',
+  }
+  const open = async (): Promise<LazyService> => {
+    const registry = await startRegistry({
+      host: '127.0.0.1',
+      port: 0,
+      connect: async () => new Kafka(options),
+      login: await ServiceLogin.for(options, '_schemas'),
+      tls: { cert: pem('node'), key: pem('node'), ca },
+    })
+    onTestFinished(() => registry.close())
+    await registry.open()
+    return registry
+  }
+  const registries = [await open(), await open()]
+  await using kafka = new Kafka(options)
+  const topic = { resource: 'topic', name: '_schemas' } as const
+  await kafka.admin().acls.create({ ...topic, principal: 'User:alice', operation: 'read' })
+
+  const send = async (at: number, headers: Record<string, string>, schema?: string): Promise<[number, unknown]> => {
+    const path = schema === undefined ? '/subjects' : '/subjects/orders-value/versions'
+    const method = schema === undefined ? 'GET' : 'POST'
+    const sent = request(`${registries[at]!.url}${path}`, { method, headers, ca })
+    sent.end(schema === undefined ? undefined : JSON.stringify({ schema }))
+    const [answer] = (await once(sent, 'response')) as [IncomingMessage]
+    return [answer.statusCode!, JSON.parse(await text(answer))]
+  }
+  expect(await send(0, {})).toMatchObject([401, { error_code: 401, message: expect.any(String) as string }])
+  expect((await send(0, basic('admin:wrong')))[0]).toBe(401)
+  // One of the registries sends the schema on to the other one.
+  for (const at of [0, 1]) expect(await send(at, ADMIN, '"long"')).toMatchObject([200, { id: 1 }])
+  expect(await send(1, ALICE)).toEqual([200, ['orders-value']])
+  expect(await send(1, ALICE, '"int"')).toMatchObject([403, { error_code: 40301 }])
+})
+
+it('S54: a service that logs in with a certificate needs a file of users', async () => {
+  const { address, args } = await startWithCertificates()
+  for (const command of [['connect', 'start'], ['registry']]) {
+    expect(await run(...command, ...args)).toMatchObject({ code: 2, err: expect.stringContaining('--users') as string })
+  }
+  onTestFinished(removeScratch)
+  const users = join(scratchDir(), 'users')
+  writeFileSync(users, 'alice=\n')
+  expect((await run('connect', 'start', ...args, '--users', users)).err).toContain('write a line NAME=PASSWORD')
+
+  writeFileSync(users, 'alice=a,b\nbob=b,read\n')
+  const options: KafkaOptions = {
+    brokers: [address],
+    tls: { ca, cert: pem('node'), key: pem('node') },
+    logger: 'error',
+  }
+  const worker = await startWorker(options, { login: await ServiceLogin.for(options, 'connect-configs', users) })
+  onTestFinished(() => worker.close())
+  const as = (user: string): { url: string } => ({ url: worker.url.replace('//', `//${user}@`) })
+  await expect(ask(worker, 'GET', '/connectors')).rejects.toThrow('wants a login')
+  for (const wrong of ['alice:b', 'nobody:']) await expect(ask(as(wrong), 'GET', '/')).rejects.toThrow('is wrong')
+  expect(await ask(as('bob:b'), 'GET', '/connectors')).toEqual([])
+  await expect(ask(as('bob:b'), 'DELETE', '/connectors/a')).rejects.toThrow('may only read')
+  await expect(ask(as('alice:a,b'), 'DELETE', '/connectors/a')).rejects.toThrow('not found')
+})
+
+it('S61: `ottla console` with a certificate asks for the password that it prints', async () => {
+  const { args } = await startWithCertificates()
+  const started = new Ottla(['console', ...args])
+  onTestFinished(async () => {
+    started.child.kill()
+    await started.ended
+  })
+  const [, url, password] = /(http:\S+)\n.* password (\S+)/.exec(await started.says('log in as console'))!
+  expect((await fetch(`${url}/api/topics`)).status).toBe(401)
+  expect((await fetch(`${url}/api/topics`, { headers: basic('console:wrong') })).status).toBe(401)
+  expect((await fetch(`${url}/api/topics`, { headers: basic(`console:${password}`) })).status).toBe(200)
+})

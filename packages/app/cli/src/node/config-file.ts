@@ -1,0 +1,30 @@
+/** Reads a server.properties. Options of the command line can replace its values. */
+
+import { readFile } from 'node:fs/promises'
+import { resolve } from 'node:path'
+import { parseProperties } from '@ottla/base'
+import { CliError } from '@ottla/host/process'
+import { BrokerConfig } from '@ottla/metadata'
+
+/** Throws ConfigError. Throws CliError if the file cannot be read. */
+export async function readConfig(
+  file: string,
+  overrides: ReadonlyMap<string, string> = new Map(),
+): Promise<BrokerConfig> {
+  return new BrokerConfig(new Map([...(await readProperties(file)), ...overrides]))
+}
+
+/** Throws PropertiesError. Throws CliError if the file cannot be read. */
+export async function readProperties(file: string): Promise<ReadonlyMap<string, string>> {
+  return parseProperties(await textOf(resolve(file)))
+}
+
+async function textOf(file: string): Promise<string> {
+  try {
+    return await readFile(file, 'utf8')
+  } catch (error) {
+    const { code } = error as NodeJS.ErrnoException
+    const why = code === 'ENOENT' ? 'does not exist' : code === 'EISDIR' ? 'is a directory' : `cannot be read: ${code}`
+    throw new CliError(`${file} ${why}`, { cause: error })
+  }
+}

@@ -1,0 +1,3 @@
+export { ConsoleLogin } from './console-login.ts'
+export { hasCredentials } from './listed-users.ts'
+export { ServiceLogin } from './service-login.ts'

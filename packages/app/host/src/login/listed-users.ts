@@ -1,0 +1,59 @@
+/** Users that only one HTTP port knows. A service needs them if its cluster cannot check passwords, because clients log in with certificates. */
+import { createHash, timingSafeEqual } from 'node:crypto'
+import { readFile } from 'node:fs/promises'
+import { type Clock, parseProperties, sleep } from '@ottla/base'
+import type { KafkaOptions } from '@ottla/client'
+import { FailedLogins } from '@ottla/dispatch'
+import { CliError } from '../process/cli-error.ts'
+import type { HttpUser } from './http-login.ts'
+
+export interface ServiceUser extends HttpUser {
+  readonly mayRead: boolean
+  readonly mayChange: boolean
+}
+
+/** Resolves to null if the password is wrong. */
+export type FindUser = (name: string, password: string, clientHost: string) => Promise<ServiceUser | null>
+
+export interface ListedUser {
+  readonly name: string
+  readonly password: string
+  readonly mayChange: boolean
+}
+
+/** The default of `connection.failed.authentication.delay.ms`. */
+const FIRST_DELAY_MS = 100
+const ONLY_READS = /,\s*read$/
+
+/** True if a client with these options proves who it is. */
+export function hasCredentials({ sasl, tls }: KafkaOptions): boolean {
+  return sasl !== undefined || (typeof tls === 'object' && tls.cert !== undefined)
+}
+
+/** Reads lines such as `alice=secret` and `bob=secret,read`. Throws CliError. */
+export async function readUsers(file: string): Promise<ListedUser[]> {
+  const text = await readFile(file, 'utf8').catch((error: Error) => {
+    throw new CliError(`--users: ${error.message}`, { cause: error, exitCode: 2 })
+  })
+  const users = Array.from(parseProperties(text), ([name, value]) => ({
+    name,
+    password: value.replace(ONLY_READS, ''),
+    mayChange: !ONLY_READS.test(value),
+  }))
+  if (users.length > 0 && users.every(({ password }) => password !== '')) return users
+  throw new CliError(`--users ${file}: write a line NAME=PASSWORD for each user`, { exitCode: 2 })
+}
+
+/** Wrong passwords wait longer and longer, as on a broker. */
+export function findAmong(users: readonly ListedUser[], clock: Clock): FindUser {
+  const failedLogins = new FailedLogins(clock, FIRST_DELAY_MS)
+  const hash = (text: string): Buffer => createHash('sha256').update(text).digest()
+  return async (name, password, clientHost) => {
+    const user = users.find((one) => one.name === name)
+    if (timingSafeEqual(hash(password), hash(user?.password ?? '')) && user !== undefined) {
+      return { principal: `User:${name}`, mayRead: true, mayChange: user.mayChange }
+    }
+    await sleep(clock, failedLogins.delayMs(clientHost))
+    return null
+  }
+}

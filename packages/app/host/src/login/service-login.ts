@@ -1,0 +1,70 @@
+/**
+ * Logins for `ottla registry` and `ottla connect start`. Their users are those of the cluster: the service logs in to the cluster with their name and password.
+ * Who may read the topic of the service may read from the service, and who may write the topic may change things.
+ * A cluster that knows its clients by their certificates cannot check passwords. Then the users are in a file.
+ */
+import type { IncomingMessage, ServerResponse } from 'node:http'
+import { Kafka, KafkaError, type KafkaOptions } from '@ottla/client'
+import { topicRights } from '@ottla/client/internal'
+import { NodeClock, NodeRandom } from '@ottla/server'
+import { CliError } from '../process/cli-error.ts'
+import { HttpLogin } from './http-login.ts'
+import { type FindUser, findAmong, hasCredentials, readUsers, type ServiceUser } from './listed-users.ts'
+
+export class ServiceLogin {
+  /** The ACLs of this topic decide. null if the users are in a file. */
+  readonly #topic: string | null
+  readonly #login: HttpLogin<ServiceUser>
+
+  private constructor(find: FindUser, topic: string | null) {
+    this.#topic = topic
+    this.#login = new HttpLogin({ find, clock: new NodeClock(), random: new NodeRandom() })
+  }
+
+  /** Resolves to null if the service itself needs no credentials. Rejects with CliError if it has some, and cannot check those of its users. */
+  static async for(options: KafkaOptions, topic: string, usersFile?: string): Promise<ServiceLogin | null> {
+    if (usersFile !== undefined) return new ServiceLogin(findAmong(await readUsers(usersFile), new NodeClock()), null)
+    if (!hasCredentials(options)) return null
+    const { sasl } = options
+    if (sasl === undefined || !('password' in sasl)) {
+      throw new CliError(
+        'the cluster knows this service by its certificate, and everybody who reaches its port would have its rights: write a line NAME=PASSWORD for each user into a file, and name it with --users',
+        { exitCode: 2 },
+      )
+    }
+    const find: FindUser = (username, password) => userOf({ ...options, sasl: { ...sasl, username, password } }, topic)
+    return new ServiceLogin(find, topic)
+  }
+
+  /** Says why the user may not do something. */
+  refusal({ principal }: ServiceUser, operation: 'READ' | 'WRITE'): string {
+    if (this.#topic === null) return `${principal} may only read, because the file of the users says so`
+    return `${principal} needs the permission ${operation} for the topic ${this.#topic}`
+  }
+
+  /** Resolves to the user who has sent the request. Resolves to null after it has refused the request. */
+  async userOf(request: IncomingMessage, response: ServerResponse): Promise<ServiceUser | null> {
+    return await this.#login.userOf(request, response)
+  }
+
+  close(): void {
+    this.#login.close()
+  }
+}
+
+type PasswordOptions = Extract<NonNullable<KafkaOptions['sasl']>, { readonly password: string }>
+
+/** Resolves to null if the cluster does not accept the password. */
+async function userOf(options: KafkaOptions, topic: string): Promise<ServiceUser | null> {
+  const kafka = new Kafka(options)
+  try {
+    const { mayRead, mayWrite } = await topicRights(kafka.engine, topic)
+    const { username } = options.sasl as PasswordOptions
+    return { principal: `User:${username}`, mayRead, mayChange: mayWrite }
+  } catch (error) {
+    if (error instanceof KafkaError && error.code === 'SASL_AUTHENTICATION_FAILED') return null
+    throw error
+  } finally {
+    await kafka.close()
+  }
+}

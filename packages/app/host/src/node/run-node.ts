@@ -1,0 +1,267 @@
+/** Runs a node in this process until it is stopped, with its HTTP server. */
+
+import { setFlagsFromString } from 'node:v8'
+import {
+  type Address,
+  type Disk,
+  DiskError,
+  formatAddress,
+  type Logger,
+  type MetricRegistry,
+  NetworkError,
+} from '@ottla/base'
+import type { BrokerEvents } from '@ottla/broker'
+import type { BrokerConfig } from '@ottla/metadata'
+import { schemaRules } from '@ottla/registry/enforcement'
+import {
+  addProcessMetrics,
+  isLoopback,
+  KafkaNode,
+  type KafkaNodeOptions,
+  knowsItsClients,
+  ListenError,
+  type NodeClock,
+  NodeNetwork,
+  NodeRandom,
+  nodeSecurity,
+  SummaryThreads,
+} from '@ottla/server'
+import { LazyConsole } from '../console/lazy-console.ts'
+import { type HttpServer, startHttp } from '../http/server.ts'
+import { otlpSettings } from '../otlp/settings.ts'
+import { CliError, errorText } from '../process/cli-error.ts'
+import { outliveOutput } from '../process/output.ts'
+import { StopWish } from '../process/stop-wish.ts'
+import type { DevServices } from '../services/dev-services.ts'
+import type { LazyService } from '../services/lazy-service.ts'
+
+export interface RunOptions {
+  readonly config: BrokerConfig
+  readonly clock: NodeClock
+  readonly disk: Disk
+  readonly logger: Logger
+  /** Gets a line for each change that a user makes in the console. Default: `logger`. */
+  readonly consoleLogger?: Logger
+  readonly metrics: MetricRegistry
+  readonly events?: BrokerEvents
+  /** null: no HTTP server. */
+  readonly http: Address | null
+  /** Advice for the case that another process uses a port or a directory of this node. It follows the error message. */
+  readonly remedies: { readonly port: (port: number) => string; readonly directory: string }
+  readonly node: Pick<KafkaNodeOptions, 'formatIfEmpty' | 'bindControllerListeners' | 'hostname'>
+}
+
+/** The node was stopped before it was ready. */
+class StoppedError extends Error {
+  override name = 'StoppedError'
+}
+
+export class RunningNode {
+  readonly node: KafkaNode
+  /** The address of the HTTP server; null if there is none. */
+  readonly http: Address | null
+  readonly #http: HttpServer | null
+  readonly #console: LazyConsole
+  readonly #fatal: Promise<Error>
+  readonly #stop: StopWish
+  /** They are clients of the node, so they are closed before it. */
+  readonly #services: LazyService[] = []
+  #stopExport: (() => void) | null = null
+
+  private constructor(
+    node: KafkaNode,
+    http: HttpServer | null,
+    webConsole: LazyConsole,
+    fatal: Promise<Error>,
+    stop: StopWish,
+  ) {
+    this.node = node
+    this.#http = http
+    this.#console = webConsole
+    this.http = http?.address ?? null
+    this.#fatal = fatal
+    this.#stop = stop
+  }
+
+  /** Binds all ports before it changes anything on disk. Throws errors that `errorText` explains in one line. */
+  static async start(options: RunOptions): Promise<RunningNode> {
+    outliveOutput()
+    let node: KafkaNode | null = null
+    let onFatal: (error: Error) => void = () => {}
+    const fatal = new Promise<Error>((resolve) => {
+      onFatal = resolve
+    })
+    // A signal may also arrive during the start. Then the node stops as soon as it can stop cleanly.
+    const stop = new StopWish()
+    addProcessMetrics(options.metrics)
+    const waiting = new AbortController()
+    // A broker may wait for controllers that never start. A signal ends this wait.
+    void stop.wanted.then((why) => waiting.abort(new StoppedError(why)))
+    const { config, clock, logger } = options
+    const security = nodeSecurity(config, clock, logger.child('network'))
+    const webConsole = new LazyConsole({
+      clock,
+      logger: options.consoleLogger ?? logger,
+      security,
+      metrics: options.metrics,
+      node: () => node,
+      hasLogin: knowsItsClients(config),
+      address: (started) => clientAddress(config, started),
+    })
+    const http = await openHttp(options, () => node, webConsole)
+    try {
+      node = await KafkaNode.start({
+        recordRules: schemaRules,
+        config: options.config,
+        world: {
+          clock: options.clock,
+          random: new NodeRandom(),
+          disk: options.disk,
+          network: new NodeNetwork({
+            onAcceptError: (error) =>
+              options.logger.log('warn', 'a connection was not accepted', { error: error.message }),
+          }),
+          security,
+          logger: options.logger,
+          summarizer: new SummaryThreads(options.logger),
+        },
+        metrics: options.metrics,
+        events: webConsole.watch(options.events ?? {}),
+        ...options.node,
+        signal: waiting.signal,
+        onFatal,
+      })
+    } catch (error) {
+      await http?.close()
+      if (error instanceof StoppedError) {
+        options.logger.log('info', 'stopped before the node was ready', { why: error.message })
+        process.exit(0)
+      }
+      throw withRemedy(error, options)
+    }
+    keepRequestsYoung()
+    if (http !== null && config.isBroker) webConsole.recordMetrics()
+    const port = options.http?.port ?? 0
+    if (http !== null && port !== 0 && http.address.port !== port) {
+      options.logger.log('warn', `port ${port} is in use, so the HTTP server uses port ${http.address.port}`)
+    }
+    const running = new RunningNode(node, http, webConsole, fatal, stop)
+    running.#stopExport = await startExport(options, node)
+    return running
+  }
+
+  /** Waits for a signal or a fatal error, stops the node, and resolves to the exit code. */
+  async untilStopped(onStopping: (why: string) => void): Promise<number> {
+    const why = await Promise.race([this.#stop.wanted, this.#fatal])
+    const failed = why instanceof Error
+    onStopping(failed ? errorText(why) : why)
+    await this.close()
+    return failed ? 1 : 0
+  }
+
+  /** The console uses these services, too. */
+  useServices({ registry, connect }: DevServices): void {
+    this.#services.push(registry, connect)
+    this.#console.registry = registry.url
+    this.#console.worker = connect.url
+  }
+
+  async close(): Promise<void> {
+    this.#stop.close()
+    this.#stopExport?.()
+    // The demo of the console needs the registry to delete its schema.
+    await this.#console.close()
+    await Promise.all(this.#services.map((service) => service.close()))
+    await this.node.stop()
+    await this.#http?.close()
+  }
+}
+
+/**
+ * If many fetches wait, V8 begins to create their objects in its old generation. There they keep their whole request alive long after the answer, and
+ * each collection of young objects must copy it. With 1,000 waiting fetches, its pauses were four times as long.
+ * Call this after the start, because V8 does not use cached code that was compiled with other flags.
+ */
+function keepRequestsYoung(): void {
+  setFlagsFromString('--no-allocation-site-pretenuring')
+}
+
+/** Wrong variables do not stop the node, because platforms often set the same ones for all their programs. */
+async function startExport({ metrics, clock, logger }: RunOptions, node: KafkaNode): Promise<(() => void) | null> {
+  const settings = otlpSettings(process.env)
+  if (settings === null) return null
+  if (typeof settings === 'string') {
+    logger.log('error', `no metrics are sent to OpenTelemetry: ${settings}`)
+    return null
+  }
+  const { exportMetrics } = await import('../otlp/export.ts')
+  return exportMetrics({ ...settings, node, metrics, clock, logger: logger.child('otlp') })
+}
+
+function withRemedy(error: unknown, { remedies }: RunOptions): unknown {
+  const remedy =
+    error instanceof ListenError && error.code === 'EADDRINUSE'
+      ? remedies.port(error.address.port)
+      : error instanceof DiskError && error.code === 'ELOCKED'
+        ? remedies.directory
+        : null
+  return remedy === null ? error : new CliError(`${errorText(error)}. ${remedy}`, { cause: error })
+}
+
+/**
+ * If the HTTP port is in use, the HTTP server uses another one. This must not stop the broker: Kafka clients do not need the HTTP
+ * port, and users see the new address on the screen.
+ */
+async function openHttp(
+  options: RunOptions,
+  startedNode: () => KafkaNode | null,
+  webConsole: LazyConsole,
+): Promise<HttpServer | null> {
+  const { http, metrics, config, logger } = options
+  if (http === null) return null
+  const avoid = new Set(config.listeners.map((listener) => listener.port))
+  const notReady = (): string | null => {
+    const node = startedNode()
+    return node === null ? 'starting' : node.notReady()
+  }
+  const onKafkaClient = (port: number): void => {
+    const right = kafkaPort(config, startedNode())
+    logger.log('warn', `a Kafka client connected to port ${port}, which serves HTTP; Kafka clients need port ${right}`)
+  }
+  try {
+    // Without a login, the console is only for this machine.
+    const { login } = webConsole
+    const hasConsole = config.isBroker && (login !== null || isLoopback(http.host))
+    return await startHttp({
+      host: http.host,
+      port: http.port,
+      metrics,
+      notReady,
+      avoid,
+      onKafkaClient,
+      ...(login === null ? {} : { mayRead: login.mayRead }),
+      ...(hasConsole ? { others: webConsole.handle } : {}),
+    })
+  } catch (error) {
+    if (!(error instanceof NetworkError)) throw error
+    throw new CliError(`HTTP: cannot listen on ${formatAddress(http)}: ${error.code}`)
+  }
+}
+
+/** The port for Kafka clients. */
+function kafkaPort(config: BrokerConfig, node: KafkaNode | null): number {
+  const { name, port } = clientListener(config)
+  return node?.addresses.get(name)?.port ?? port
+}
+
+/** `host:port` for clients on this machine. */
+function clientAddress(config: BrokerConfig, node: KafkaNode): string {
+  const { host, port } = node.addresses.get(clientListener(config).name)!
+  const isEverywhere = host === '' || host === '0.0.0.0' || host === '::'
+  return formatAddress({ host: isEverywhere ? '127.0.0.1' : host, port })
+}
+
+/** A node that is only a controller has just its controller listener. */
+function clientListener({ listeners, controllerListenerNames }: BrokerConfig): BrokerConfig['listeners'][number] {
+  return listeners.find((one) => !controllerListenerNames.includes(one.name)) ?? listeners[0]!
+}

@@ -1,0 +1,60 @@
+/** Errors that a user can repair are printed as one line. All others are printed with their stack. */
+import { asTyped } from './own-command.ts'
+
+/** The command prints the message on standard error and ends with `exitCode`. Its default is 1. */
+export class CliError extends Error {
+  override name = 'CliError'
+  readonly exitCode: number
+
+  constructor(message: string, options: ErrorOptions & { readonly exitCode?: number } = {}) {
+    super(message, options)
+    this.exitCode = options.exitCode ?? 1
+  }
+}
+
+/**
+ * Errors whose message says what is wrong and what to do. They are listed by name, because importing their classes would
+ * load packages that the command may not need.
+ */
+const EXPECTED: ReadonlySet<string> = new Set([
+  'AuthenticationError',
+  'CliError',
+  'ConfigError',
+  'CorruptLogError',
+  'DamagedMetadataError',
+  'DebugLogError',
+  'DuplicateLogError',
+  'KafkaError',
+  'ListenError',
+  'NetworkError',
+  'NotFormattedError',
+  'NotVoterError',
+  'ProcessingError',
+  'PropertiesError',
+  'RegistrationError',
+  'SchemaError',
+  'SqlError',
+  'StreamsError',
+  'StorageError',
+  'TopicError',
+])
+
+/** Returns the text to print for an error. It shows commands in backquotes as the user can type them. */
+export function errorText(error: unknown): string {
+  if (!(error instanceof Error)) return String(error)
+  if (EXPECTED.has(error.name)) return asTyped(error.message.replaceAll('\n', ' '))
+  return diskErrorText(error) ?? error.stack ?? error.message
+}
+
+function diskErrorText(error: Error): string | null {
+  const { code, path, operation } = error as { code?: unknown; path?: unknown; operation?: unknown }
+  if (typeof code !== 'string' || typeof path !== 'string') return null
+  if (code === 'ELOCKED') {
+    return `${path.replace(/\/\.lock$/, '')} is locked: another process, Ottla or Apache Kafka, uses this directory`
+  }
+  if (code === 'ENOENT') return `${path} does not exist`
+  if (code === 'EACCES' || code === 'EPERM') return `${path}: permission denied`
+  if (code === 'EROFS') return `${path}: the file system is read-only`
+  if (code === 'ENOSPC') return `${path}: the disk is full`
+  return `${path}: ${typeof operation === 'string' ? `${operation} failed with ` : ''}${code}`
+}

@@ -1,0 +1,16 @@
+/** Where commands and the console find the services. This file loads no server. */
+
+/** The port of Confluent's registry, which clients and tools try first. */
+export const REGISTRY_PORT = 8081
+/** The port of Kafka Connect, which tools try first. */
+export const CONNECT_PORT = 8083
+
+/** The registry that commands and the console use if nobody names another one. */
+export function defaultRegistry(): string {
+  return process.env['OTTLA_REGISTRY'] ?? `http://127.0.0.1:${REGISTRY_PORT}`
+}
+
+/** The worker that commands and the console use if nobody names another one. */
+export function defaultConnect(): string {
+  return process.env['OTTLA_CONNECT'] ?? `http://127.0.0.1:${CONNECT_PORT}`
+}

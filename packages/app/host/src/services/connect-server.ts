@@ -1,0 +1,75 @@
+/** A worker of Kafka Connect with its HTTP port. */
+import { resolve } from 'node:path'
+import { pathToFileURL } from 'node:url'
+import type { Kafka } from '@ottla/client'
+import type { Connector } from '@ottla/connect'
+import type { ServiceLogin } from '../login/service-login.ts'
+import { CliError } from '../process/cli-error.ts'
+import { LazyService, type Service } from './lazy-service.ts'
+
+export interface ConnectServerOptions {
+  readonly host: string
+  readonly port: number
+  readonly connect: () => Promise<Kafka>
+  /** Files or packages with connectors of the user. */
+  readonly connectors: readonly string[]
+  /** The settings of the worker. */
+  readonly props: Readonly<Record<string, string>>
+  /** null or missing: everybody who reaches the port may change connectors. */
+  readonly login?: ServiceLogin | null
+}
+
+export async function startConnect(options: ConnectServerOptions): Promise<LazyService> {
+  const { connect, connectors, props, login = null, ...address } = options
+  return await LazyService.start({ ...address, errorCode: 500 }, async ({ host, port }) => {
+    const { connectHandler, Plugins, Worker } = await import('@ottla/connect')
+    const { resolveReferences } = await import('./config-providers.ts')
+    const plugins = new Plugins((await Promise.all(connectors.map(load))).flat())
+    const kafka = await connect()
+    try {
+      const worker = await Worker.start({
+        kafka,
+        props,
+        plugins,
+        address: `${host}:${port}`,
+        resolve: (given) => resolveReferences(props, given),
+      })
+      const close = async (): Promise<void> => {
+        login?.close()
+        await worker.close()
+        await kafka.close()
+      }
+      const handle = connectHandler(worker)
+      return { handle: login === null ? handle : withLogin(handle, login), close }
+    } catch (error) {
+      await kafka.close()
+      throw error
+    }
+  })
+}
+
+function withLogin(handle: Service['handle'], login: ServiceLogin): Service['handle'] {
+  return async (request, response) => {
+    const user = await login.userOf(request, response)
+    if (user === null) return
+    const isReading = request.method === 'GET'
+    if (isReading ? user.mayRead : user.mayChange) return await handle(request, response)
+    const message = login.refusal(user, isReading ? 'READ' : 'WRITE')
+    response.writeHead(403, { 'content-type': 'application/json' }).end(JSON.stringify({ error_code: 403, message }))
+  }
+}
+
+/** Loads the connectors that a module exports. `name` is a file or an installed package. */
+async function load(name: string): Promise<Connector[]> {
+  const isFile = /^[./]/.test(name)
+  const found = (await import(isFile ? pathToFileURL(resolve(name)).href : name).catch((error: unknown) => {
+    throw new CliError(`the connector ${name} cannot be loaded: ${(error as Error).message}`, { exitCode: 2 })
+  })) as Readonly<Record<string, unknown>>
+  const isConnector = (value: unknown): value is Connector =>
+    typeof value === 'object' && value !== null && 'class' in value && 'config' in value
+  const connectors = Object.values(found).filter(isConnector)
+  if (connectors.length > 0) return connectors
+  throw new CliError(`${name} exports no connector. Make one with \`sourceConnector\` or \`sinkConnector\``, {
+    exitCode: 2,
+  })
+}

@@ -1,0 +1,68 @@
+/** A schema registry on its own HTTP port. */
+import { hostname } from 'node:os'
+import type { Kafka } from '@ottla/client'
+import type { SchemaRegistry } from '@ottla/registry'
+import type { ServiceLogin } from '../login/service-login.ts'
+import { LazyService, type Service } from './lazy-service.ts'
+
+/** "Error in the backend data store", as in Confluent's registry. */
+const STORE_ERROR = 50_001
+
+export interface RegistryServerOptions {
+  readonly host: string
+  readonly port: number
+  readonly connect: () => Promise<Kafka>
+  /** null or missing: everybody who reaches the port may change schemas. */
+  readonly login?: ServiceLogin | null
+  /** Missing: HTTP without TLS. */
+  readonly tls?: RegistryTls
+  readonly topic?: string
+  /** The group of the registries that share the topic. */
+  readonly groupId?: string
+}
+
+export interface RegistryTls {
+  /** The certificate and its private key, as PEM. */
+  readonly cert: string
+  readonly key: string
+  /** It has signed the certificates of all registries of the cluster. Missing: an authority that Node knows. */
+  readonly ca?: string | undefined
+}
+
+export async function startRegistry(options: RegistryServerOptions): Promise<LazyService> {
+  const { host, port, tls, connect, topic, groupId, login = null } = options
+  const served = { host, port, errorCode: STORE_ERROR, ...(tls === undefined ? {} : { tls }) }
+  return await LazyService.start(served, async (address) => {
+    const { SchemaRegistry: Opened } = await import('@ottla/registry')
+    const kafka = await connect()
+    try {
+      const registry = await Opened.open(kafka, {
+        address: isEverywhere(host) ? { ...address, host: hostname() } : address,
+        ...(tls === undefined ? {} : { tls: { ca: tls.ca } }),
+        ...(topic === undefined ? {} : { topic }),
+        ...(groupId === undefined ? {} : { groupId }),
+      })
+      return login === null ? registry : withLogin(registry, login)
+    } catch (error) {
+      await kafka.close()
+      throw error
+    }
+  })
+}
+
+function isEverywhere(host: string): boolean {
+  return host === '0.0.0.0' || host === '::'
+}
+
+function withLogin(registry: SchemaRegistry, login: ServiceLogin): Service {
+  return {
+    handle: async (request, response) => {
+      const user = await login.userOf(request, response)
+      if (user !== null) await registry.handle(request, response, user)
+    },
+    close: async () => {
+      login.close()
+      await registry.close()
+    },
+  }
+}
