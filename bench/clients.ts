@@ -9,6 +9,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { parseArgs } from 'node:util'
 import { npmModules } from '../interop/harness/cache.ts'
+import { install } from '../interop/harness/install.ts'
 import { digits, median, sectionsOf, writeSection } from './report.ts'
 import { startServer } from './servers.ts'
 
@@ -21,6 +22,7 @@ const { values: options } = parseArgs({
     out: { type: 'string', default: join(import.meta.dirname, '..', 'docs', 'performance.md') },
   },
 })
+install(['npm'])
 
 const packed = join(import.meta.dirname, '..', 'dist', 'npm', 'client')
 /** The first column of the table, the code that uses the client, and its package. */

@@ -6,6 +6,7 @@ import { setTimeout as pause } from 'node:timers/promises'
 import { Kafka } from '@ottla/client'
 import { type ConnectWorker, createConnector, kafkaWorker, startWorker } from '../interop/connect/workers.ts'
 import { nodeBinary } from '../interop/harness/cache.ts'
+import { install } from '../interop/harness/install.ts'
 import { type Child, startChild, stopChild, until } from '../interop/harness/process.ts'
 import { digits, median, spread, writeSection } from './report.ts'
 import { JVM, ottlaCommand, type ServerKind, startServer } from './servers.ts'
@@ -21,6 +22,7 @@ const TEXT = { 'value.converter': 'org.apache.kafka.connect.storage.StringConver
 
 /** Writes the section about Connect into the page `out`. */
 export async function connect(work: string, pairs: number, out: string): Promise<void> {
+  install(['kafka-connect'])
   const broker = await startServer('ottla', join(work, 'connect'), false)
   try {
     await using kafka = new Kafka({ brokers: [broker.bootstrap], logger: 'error' })

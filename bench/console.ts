@@ -6,6 +6,7 @@
 import { cpus, loadavg } from 'node:os'
 import { parseArgs } from 'node:util'
 import { launchBrowser } from '../interop/console/browser.ts'
+import { install } from '../interop/harness/install.ts'
 import { type ConsoleNode, RECORDS, startConsoleNode } from './console-node.ts'
 import { ATTEMPTS, filterTopics, scrollRecords, sizeOfFirstPage, TOPICS, WHEEL_PX } from './console-pages.ts'
 import { median, writeSection } from './report.ts'
@@ -17,6 +18,7 @@ const NO_MATCH = encodeURIComponent('total > 100000 && status == "paid"')
 const { values } = parseArgs({
   options: { out: { type: 'string', default: 'docs/performance.md' } },
 })
+install(['npm', 'chromium'])
 /** Other programs slow down everything that this measures. */
 const load = loadavg()[0]!.toFixed(1)
 

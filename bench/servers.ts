@@ -1,8 +1,9 @@
 /** The two servers, started like their users start them: Kafka with the options of its start script, Ottla from its package. */
 import { type ChildProcess, execFileSync, spawn, spawnSync } from 'node:child_process'
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs'
-import { homedir } from 'node:os'
 import { join } from 'node:path'
+import { jars } from '../interop/harness/cache.ts'
+import { install } from '../interop/harness/install.ts'
 import type { Program } from '../interop/harness/targets/local-nodes.ts'
 import { freePort } from '../tools/free-port.mjs'
 import { memoryMegabytes } from './usage.ts'
@@ -25,9 +26,6 @@ export interface RunningServer {
 }
 
 const root = join(import.meta.dirname, '..')
-const cache =
-  process.env['OTTLA_INTEROP_CACHE'] ??
-  join(process.env['XDG_CACHE_HOME'] ?? join(homedir(), '.cache'), 'ottla-interop')
 const CLUSTER_ID = 'MkU3OEVBNTcwNTJENDM2Qg'
 /** The options that kafka-server-start.sh and kafka-run-class.sh pass. */
 export const JVM: readonly string[] = [
@@ -44,7 +42,8 @@ export const JVM: readonly string[] = [
 /** The same commands that users run. */
 export function programOf(kind: ServerKind): Program {
   if (kind === 'kafka') {
-    const classPath = join(cache, 'jars', 'server-4.4.0', '*')
+    install(['kafka'])
+    const classPath = jars('server-4.4.0')
     const format = ['-cp', classPath, 'kafka.tools.StorageTool', 'format']
     return { name: 'Apache Kafka', command: 'java', format, start: [...JVM, '-cp', classPath, 'kafka.Kafka'] }
   }

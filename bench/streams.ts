@@ -10,6 +10,7 @@ import { join } from 'node:path'
 import { parseArgs, promisify } from 'node:util'
 import { Kafka, type ProducerRecord } from '@ottla/client'
 import { jars, nodeBinary } from '../interop/harness/cache.ts'
+import { install } from '../interop/harness/install.ts'
 import { freshStart } from '../interop/harness/targets/ottla.ts'
 import { inTurn } from './in-turn.ts'
 import { type Row, rowText, writeSection } from './report.ts'
@@ -23,6 +24,7 @@ const { values: options } = parseArgs({
     out: { type: 'string', default: join(import.meta.dirname, '..', 'docs', 'performance.md') },
   },
 })
+install(['kafka-streams'])
 const scaled = (count: number): number => Math.round(count * Number(options.scale))
 const [MANY, LEFT, RIGHT, STATE] = [scaled(2_000_000), scaled(400_000), scaled(100_000), scaled(1_000_000)]
 const KEYS = 50_000

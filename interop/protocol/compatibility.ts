@@ -130,7 +130,7 @@ const page = [
   '',
   '## franz-go, Flink and Spark',
   '',
-  'These programs run against Apache Kafka and against Ottla, with commands of their own (see `interop/README.md`).',
+  'These programs run against Apache Kafka and against Ottla (`npm run interop -- clients/franz-go clients/flink-spark`).',
   '',
   '| program | what it does |',
   '| --- | --- |',

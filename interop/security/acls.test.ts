@@ -1,3 +1,4 @@
+// Compares permissions: users with different ACLs send the same requests of every API to Apache Kafka and to Ottla, and the errors must be equal.
 import { brokerHandlers } from '@ottla/broker'
 import { Kafka, type NewAcl } from '@ottla/client'
 import { NodeClock, NodeNetwork, NodeRandom, nodeCryptography } from '@ottla/io-node'

@@ -1,4 +1,4 @@
-// Starts clients/java/WordCount, a Kafka Streams application.
+// Starts harness/java/WordCount, a Kafka Streams application.
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'

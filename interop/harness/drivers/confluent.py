@@ -1,4 +1,4 @@
-"""confluent-kafka (librdkafka) as a driver: JSON lines on standard input and output, see lib/driver.ts for the calls.
+"""confluent-kafka (librdkafka) as a driver: JSON lines on standard input and output, see drivers/driver.ts for the calls.
 
 Run with: python3 confluent.py BOOTSTRAP MODULES
 """

@@ -121,7 +121,7 @@ export const clients: readonly Client[] = [
     },
   },
   {
-    // This client only sends its own bytes, see lib/wire.ts.
+    // This client only sends its own bytes, see harness/wire.ts.
     name: 'raw',
     start: () => ({
       call: async () => await Promise.reject(new Error('the raw client has no driver')),

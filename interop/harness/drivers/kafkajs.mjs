@@ -1,4 +1,4 @@
-// A driver for KafkaJS, and for our drop-in in its place. It reads and writes JSON lines. lib/driver.ts describes the calls.
+// A driver for KafkaJS, and for our drop-in in its place. It reads and writes JSON lines. drivers/driver.ts describes the calls.
 // Run with: node kafkajs.mjs BOOTSTRAP MODULES, or node kafkajs.mjs BOOTSTRAP ottla
 import { createRequire } from 'node:module'
 import { join } from 'node:path'

@@ -1,4 +1,4 @@
-// A driver for @platformatic/kafka. It reads and writes JSON lines. lib/driver.ts describes the calls.
+// A driver for @platformatic/kafka. It reads and writes JSON lines. drivers/driver.ts describes the calls.
 // Run with: node platformatic.mjs BOOTSTRAP MODULES
 import { join } from 'node:path'
 import { pathToFileURL } from 'node:url'

@@ -48,7 +48,7 @@ import org.apache.kafka.common.serialization.ByteArrayDeserializer;
 import org.apache.kafka.common.serialization.ByteArraySerializer;
 
 /**
- * Apache Kafka's Java client as a driver: JSON lines on standard input and output, see lib/driver.ts for the calls. The
+ * Apache Kafka's Java client as a driver: JSON lines on standard input and output, see drivers/driver.ts for the calls. The
  * same source is compiled against each clients jar. Run with: java Driver BOOTSTRAP
  */
 public final class Driver {

@@ -63,7 +63,7 @@ import org.apache.kafka.common.serialization.ByteArraySerializer;
 
 /**
  * What only Apache Kafka's own clients make (transactions, groups of every kind, credentials, quotas), and all that a server
- * says of its directory. JSON lines on standard input and output, see lib/estate.ts. Run with: java Estate BOOTSTRAP
+ * says of its directory. JSON lines on standard input and output, see drivers/estate.ts. Run with: java Estate BOOTSTRAP
  */
 public final class Estate {
   private static String bootstrap;

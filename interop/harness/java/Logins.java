@@ -1,4 +1,4 @@
-// The Java client for logins.ts. logins/clients.ts describes the input and the output.
+// The Java client for authentication.test.ts. security/authentication/clients.ts describes the input and the output.
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;

@@ -1,6 +1,5 @@
-// The clients of `logins.ts`. Each program reads its attempts as one line of JSON. In each attempt, it writes "hello" to the topic and reads the first record.
+// The clients of `authentication.test.ts`. Each program reads its attempts as one line of JSON. In each attempt, it writes "hello" to the topic and reads the first record.
 // It prints one line for each attempt: `read VALUE`, or the error.
-import { existsSync } from 'node:fs'
 import { join } from 'node:path'
 import { cacheDir, classes, jars, nodeBinary, npmModules, pythonModules, rootDir } from '../../harness/cache.ts'
 import { runCommand } from '../../harness/process.ts'
@@ -45,8 +44,6 @@ function outcomeOf(line: string): string {
 
 function client(name: string, hasDelegationTokens: boolean, command: string, ...args: string[]): LoginClient {
   const run = async (attempts: readonly Attempt[]): Promise<string[]> => {
-    if (name === 'franz-go' && !existsSync(command))
-      throw new Error('run `node interop/harness/install.mjs franz-go` first')
     const stdin = `${JSON.stringify(attempts.map((one) => ({ ...one, ca: join(CERTIFICATES, 'ca.pem') })))}\n`
     const { code, stdout, stderr } = await runCommand(command, args, { stdin, timeoutMs: 300_000 })
     const lines = stdout.trim().split('\n')

@@ -1,4 +1,4 @@
-// KafkaJS for logins.ts. clients.ts describes the input and the output.
+// KafkaJS for authentication.test.ts. clients.ts describes the input and the output.
 import { readFileSync } from 'node:fs'
 import { createRequire } from 'node:module'
 import { join } from 'node:path'

@@ -1,4 +1,4 @@
-# librdkafka for logins.ts. clients.ts describes the input and the output.
+# librdkafka for authentication.test.ts. clients.ts describes the input and the output.
 import json
 import sys
 

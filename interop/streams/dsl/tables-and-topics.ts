@@ -1,4 +1,4 @@
-// More of the topologies in `clients/java/Topologies.java`: sources, sinks, and tables with stores or versions.
+// More of the topologies in `harness/java/Topologies.java`: sources, sinks, and tables with stores or versions.
 import { topic } from '@ottla/client'
 import {
   keyValueStore,

@@ -1,4 +1,4 @@
-// The same topologies as in `clients/java/Topologies.java`.
+// The same topologies as in `harness/java/Topologies.java`.
 import { string, type Topic, topic } from '@ottla/client'
 import {
   JoinWindows,

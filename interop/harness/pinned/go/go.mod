@@ -1,4 +1,4 @@
-// Pins franz-go. install.mjs compiles the tests of its package kgo.
+// Pins franz-go. install.ts compiles the tests of its package kgo.
 module ottla.interop
 
 go 1.26.0

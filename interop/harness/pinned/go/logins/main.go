@@ -1,4 +1,4 @@
-// franz-go for logins.ts. logins/clients.ts describes the input and the output.
+// franz-go for authentication.test.ts. security/authentication/clients.ts describes the input and the output.
 package main
 
 import (

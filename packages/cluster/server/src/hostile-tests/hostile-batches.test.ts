@@ -1,6 +1,6 @@
 /**
  * Sends batches that no producer creates. Each must be refused with Kafka's error code and not be stored, or be stored unchanged.
- * The program in interop/protocol/differential compares more of them with Apache Kafka.
+ * interop/protocol/differential.test.ts compares more of them with Apache Kafka.
  */
 import { gzipSync } from 'node:zlib'
 import { BatchBuilder, CompressionCodec, computeCrc, ErrorCode } from '@ottla/protocol'
