@@ -8,7 +8,9 @@ it('answers an error if this broker cannot log in to another one', async () => {
   const node = await TestNode.start()
   for (const name of ['__share_group_state', 'orders']) await makeTopic(node, name, { leader: 2 })
   node.broker.peers.request = () => Promise.reject(new Error('the password is wrong'))
-  const store = new BrokerShareStateStore({ ...node.broker, shareCoordinator: node.broker.coordinators.shares })
+  const { id, clock, logger, metadata, peers, replicas, autoTopics, coordinators } = node.broker
+  const parts = { id, clock, logger, metadata, peers, replicas, autoTopics }
+  const store = new BrokerShareStateStore({ ...parts, shareCoordinator: coordinators.shares })
   const topicId = node.broker.metadata.image.topics.topic('orders')!.id
   const deleted = await node.clock.drive(store.delete({ groupId: 'workers', topicId, partition: 0 }))
   expect(deleted.errorCode).toBe(ErrorCode.COORDINATOR_NOT_AVAILABLE)
