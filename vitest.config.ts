@@ -26,6 +26,12 @@ export default defineConfig({
     maxWorkers: 2,
     // Node loads the TypeScript files itself. That is several times faster than Vite, but `vi.mock` does not work.
     experimental: { viteModuleRunner: false, nodeLoader: false },
+    // Only code that runs in the process of a test counts, so the command and the browser's code look less tested.
+    coverage: {
+      include: ['packages/*/*/src/**/*.ts'],
+      exclude: ['**/generated/**', '**/*.test-support.ts', '**/*.d.ts'],
+      reporter: ['text-summary', 'html', 'lcovonly'],
+    },
     projects: [
       // These files share their processes, because loading the code takes longer than most of them. So a test must undo each global change.
       {

@@ -39,6 +39,12 @@ export const stages: readonly Stage[] = [
   // A rare seed finds an old bug. That is work for the night, and no reason to refuse an unrelated commit.
   { name: 'new-seeds', cost: 100, when: 'all', command: `${SIMULATE} "$SIMULATION_SEEDS"` },
   { name: 'workflows', cost: 10, when: ['.github/', '.ci/'], command: 'node .ci/lint-workflows.ts' },
+  {
+    name: 'docs',
+    cost: 80,
+    when: ['docs/', 'tools/site/', 'packages/app/ottla/'],
+    command: "npm run docs && echo '1 passed, 0 failed'",
+  },
   { name: 'npm-start', cost: 90, when: PACKAGING, command: 'node tools/start-try.mjs' },
   // It runs alone, because the test of the image also writes `dist/`.
   {

@@ -66,7 +66,7 @@ function exchanged(cell: string): string {
   if (cell.includes(' > '))
     return 'the second server starts on the data directory of the first, reads everything and writes more; then the first does the same'
   if (cell.startsWith('estate')) {
-    return 'Ottla keeps data of features that it does not support yet (delegation tokens), and Apache Kafka finds them again'
+    return 'Ottla keeps the data that Apache Kafka has written, also its delegation tokens, and Apache Kafka finds it again'
   }
   if (cell.startsWith('format'))
     return 'kafka-storage formats a directory, at the newest and the oldest metadata version, and Ottla starts on it'

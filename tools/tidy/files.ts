@@ -16,7 +16,7 @@ export interface Finding {
   readonly message: string
 }
 
-const TEXT = /\.(ts|mts|mjs|cjs|js|json|md|txt|tsv|yml|yaml|py|java|sh|xml)$/
+const TEXT = /\.(ts|tsx|mts|mjs|cjs|js|json|md|txt|tsv|yml|yaml|py|java|sh|xml)$/
 
 /** Returns the tracked files, and new files that git does not ignore. */
 export function readFiles(root: string): SourceFile[] {

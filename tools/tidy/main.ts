@@ -6,12 +6,21 @@ import { cycles } from './cycles.ts'
 import { type Finding, readFiles } from './files.ts'
 import { functions } from './functions.ts'
 import { layering } from './layering.ts'
+import { links } from './links.ts'
 import { foreignWords } from './words.ts'
 
 const files = readFiles(join(import.meta.dirname, '..', '..'))
-const findings: Finding[] = [layering, cycles, banned, functions, foreignWords, apis, scripts, documents].flatMap(
-  (rule) => rule(files),
-)
+const findings: Finding[] = [
+  layering,
+  cycles,
+  banned,
+  functions,
+  foreignWords,
+  apis,
+  scripts,
+  documents,
+  links,
+].flatMap((rule) => rule(files))
 for (const { path, line, message } of findings) console.log(`${path}${line > 0 ? `:${line}` : ''}: ${message}`)
 console.log(findings.length === 0 ? `tidy: ${files.length} files, nothing found` : `tidy: ${findings.length} found`)
 process.exit(findings.length === 0 ? 0 : 1)

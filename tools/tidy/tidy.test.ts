@@ -5,6 +5,7 @@ import { cycles } from './cycles.ts'
 import type { Finding, SourceFile } from './files.ts'
 import { functions } from './functions.ts'
 import { layering } from './layering.ts'
+import { links } from './links.ts'
 import { foreignWords } from './words.ts'
 
 const file = (path: string, text: string): SourceFile => ({ path, text })
@@ -94,6 +95,21 @@ describe('words', () => {
   it('finds paths of machines and hosts of registries', () => {
     expect(foreignWords([file('docs/a.md', `see /${'work'}/main/x`)])).toHaveLength(1)
     expect(foreignWords([file('docs/a.md', 'an issue of the disk')])).toEqual([])
+  })
+})
+
+describe('links', () => {
+  const others = [file('docs/b.md', '# A title (CDC)'), file('packages/core/net/src/frames/read.ts', '')]
+  const found = (path: string, text: string): Finding[] => links([file(path, text), ...others], () => false)
+  it('finds links to missing pages and headings', () => {
+    expect(found('docs/a.md', '[b](b.md#a-title-cdc) [net](../packages/core/net) [web](https://example.com)')).toEqual(
+      [],
+    )
+    expect(found('docs/a.md', '[c](c.md) [b](b.md#a-title) [here](#nothing)')).toHaveLength(3)
+  })
+  it('finds names of source files that do not exist', () => {
+    expect(found('packages/core/net/README.md', '`read.ts` `src/frames/read.ts` `net/src/frames/read.ts`')).toEqual([])
+    expect(found('packages/core/net/README.md', '`write.ts` `src/read.ts`')).toHaveLength(2)
   })
 })
 

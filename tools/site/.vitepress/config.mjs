@@ -1,0 +1,102 @@
+// The navigation of the documentation site. `tools/site/build.ts` writes the pages.
+const section = (text, pages) => ({ text, items: Object.entries(pages).map(([link, text]) => ({ text, link })) })
+
+/** The accent color of the console. */
+const COLORS = `html:root { --vp-c-brand-1: #08646d; --vp-c-brand-2: #0a7f8a; --vp-c-brand-3: #08646d }
+html.dark:root { --vp-c-brand-1: #62c9cd; --vp-c-brand-2: #8adadd }`
+
+export default {
+  title: 'Ottla',
+  description: "Apache Kafka's whole platform in TypeScript",
+  srcDir: 'dist/pages',
+  outDir: '../../dist/site',
+  cacheDir: 'dist/cache',
+  head: [
+    ['link', { rel: 'icon', href: '/icon.svg' }],
+    ['style', {}, COLORS],
+  ],
+  ignoreDeadLinks: 'localhostLinks',
+  markdown: {
+    languageAlias: { properties: 'ini' },
+    // The same anchors as on a code host, because the pages link to them.
+    anchor: {
+      slugify: (title) =>
+        title
+          .toLowerCase()
+          .replace(/[^\w\- ]/g, '')
+          .replaceAll(' ', '-'),
+    },
+    config(markdown) {
+      // Vue must not read `{{ }}` in code as a template.
+      const inline = markdown.renderer.rules.code_inline
+      markdown.renderer.rules.code_inline = (...args) => inline(...args).replace('<code', '<code v-pre')
+    },
+  },
+  vite: { build: { chunkSizeWarningLimit: 4000 } },
+  themeConfig: {
+    logo: '/icon.svg',
+    search: {
+      provider: 'local',
+      options: {
+        detailedView: true,
+        miniSearch: { searchOptions: { boostDocument: (id) => (id.startsWith('/docs/') ? 4 : 1) } },
+      },
+    },
+    outline: [2, 3],
+    nav: [
+      { text: 'Guide', link: '/' },
+      { text: 'API reference', link: '/reference/' },
+      { text: 'Changelog', link: '/CHANGELOG' },
+    ],
+    sidebar: [
+      section('Start', {
+        '/': 'What is Ottla?',
+        '/docs/getting-started': 'Getting started',
+        '/docs/commands': 'Command line and console',
+        '/docs/glossary': 'Glossary',
+      }),
+      section('Build', {
+        '/docs/client/producer': 'Producer',
+        '/docs/client/consumer': 'Consumer',
+        '/docs/client/admin': 'Admin',
+        '/docs/client/kafkajs': 'Migrate from KafkaJS',
+        '/docs/share-groups': 'Share groups',
+        '/docs/schema-registry': 'Schema Registry',
+        '/docs/streams': 'Streams',
+        '/docs/sql': 'SQL',
+        '/docs/connect': 'Connect and CDC',
+        '/docs/connectors': 'Write a connector',
+        '/packages/app/testing/': 'Testing',
+      }),
+      section('Operate', {
+        '/docs/configuration': 'Configuration',
+        '/docs/cluster': 'Clusters and replication',
+        '/docs/deployment': 'Deployment',
+        '/docs/security': 'Security',
+        '/docs/security-checks': 'Security checks',
+        '/docs/quotas': 'Quotas',
+        '/docs/client-metrics': 'Client metrics',
+        '/docs/troubleshooting': 'Troubleshooting',
+        '/docs/compatibility': 'Compatibility',
+        '/docs/performance': 'Performance',
+      }),
+      section(
+        'API reference',
+        Object.fromEntries(
+          ['client', 'schema', 'streams', 'streams/testing', 'connect', 'testing', 'kafkajs'].map((name) => [
+            `/reference/${name}`,
+            `ottla/${name}`,
+          ]),
+        ),
+      ),
+      section('Contribute', {
+        '/CONTRIBUTING': 'Contributing',
+        '/packages/': 'Map of the packages',
+        '/docs/design': 'Design',
+        '/docs/simulation': 'Simulation',
+        '/docs/dependencies': 'Dependencies',
+        '/SECURITY': 'Report a vulnerability',
+      }),
+    ],
+  },
+}

@@ -1,0 +1,68 @@
+/**
+ * `npm run docs`: builds the documentation site into `dist/site`. It has the Markdown pages of the repository, an API
+ * reference from the docstrings, and a search. With `--serve`, it then serves the site on 127.0.0.1.
+ */
+import { spawnSync } from 'node:child_process'
+import { copyFileSync, existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { dirname, join } from 'node:path'
+import { copyDeclarations, emitDeclarations } from '../build/declarations.ts'
+import { readPackages, root } from '../build/packages.ts'
+import { readFiles } from '../tidy/files.ts'
+import { sitePage } from './pages.ts'
+
+const here = import.meta.dirname
+/** Below this folder, so that the pages find the site's packages. */
+const work = join(here, 'dist')
+const pages = join(work, 'pages')
+
+function run(command: string, ...args: string[]): void {
+  const done = spawnSync(command, args, { cwd: here, stdio: 'inherit' })
+  if (done.status !== 0) throw new Error(`${command} ${args.join(' ')} has failed; see its messages above`)
+}
+
+function install(): void {
+  const stamp = join(here, 'node_modules', '.ottla-installed')
+  const lock = readFileSync(join(here, 'package-lock.json'), 'utf8')
+  if (existsSync(stamp) && readFileSync(stamp, 'utf8') === lock) return
+  console.log("Installing the site's tools (once) ...")
+  run('npm', 'ci', '--no-audit', '--no-fund', '--ignore-scripts', '--loglevel=error')
+  writeFileSync(stamp, lock)
+}
+
+function target(path: string): string {
+  mkdirSync(dirname(join(pages, path)), { recursive: true })
+  return join(pages, path)
+}
+
+function copyPages(): void {
+  const all = readFiles(root).filter(({ path }) => path.endsWith('.md') && !path.includes('/testdata/'))
+  const paths = new Set(all.map(({ path }) => path))
+  for (const file of all) {
+    const { path, text, images } = sitePage(file, paths)
+    writeFileSync(target(path), text)
+    for (const image of images) copyFileSync(join(root, image), target(image))
+  }
+  copyFileSync(join(root, 'packages/services/console/app/icon.svg'), target('public/icon.svg'))
+}
+
+/** TypeDoc reads the same declarations that the package publishes, so the reference has nothing internal. */
+function writeReference(): void {
+  const packages = readPackages()
+  emitDeclarations(join(work, 'emitted'))
+  copyDeclarations(join(work, 'emitted'), join(work, 'ottla'), 'app/ottla', packages)
+  run(process.execPath, 'node_modules/typedoc/bin/typedoc')
+}
+
+install()
+rmSync(work, { recursive: true, force: true })
+copyPages()
+console.log('Writing the API reference ...')
+writeReference()
+const vitepress = 'node_modules/vitepress/bin/vitepress.js'
+run(process.execPath, vitepress, 'build')
+rmSync(work, { recursive: true })
+console.log('The site is in dist/site. `npm run docs -- --serve` shows it.')
+if (process.argv.includes('--serve')) {
+  const out = join(root, 'dist', 'site')
+  run(process.execPath, 'node_modules/vite/bin/vite.js', 'preview', '--host', '127.0.0.1', '--outDir', out)
+}
