@@ -15,8 +15,8 @@ describe('the stages', () => {
     expect(Object.keys(NEEDS).sort()).toEqual(testFiles())
   })
 
-  test('a change of the docs runs only the core', () => {
-    expect(chosenFor(['docs/design.md'])).toEqual(['long-tests', 'protocol/differential', 'simulation', 'test'])
+  test('a change of the docs runs only the core and the site', () => {
+    expect(chosenFor(['docs/design.md'])).toEqual(['docs', 'long-tests', 'protocol/differential', 'simulation', 'test'])
   })
 
   test('a change of a package adds its stages', () => {
