@@ -38,7 +38,7 @@ export const layers: Readonly<Record<string, Layer>> = {
   protocol: { level: 1, pure: true, imports: below('base') },
   'io-sim': { level: 1, pure: true, imports: below('base', 'protocol') },
   schema: { level: 1, pure: true, imports: below('base'), entryPoints: ['/avro', '/serdes'] },
-  http: { level: 1, pure: false, imports: [] },
+  http: { level: 1, pure: false, imports: [], entryPoints: ['/light'] },
   net: { level: 2, pure: true, imports: below('base', 'protocol'), tests: below('io-node') },
   // Brokers and clients share the real clock and network. The disk has its own entry point, because a client must not need its native package.
   'io-node': { level: 2, pure: false, imports: below('base'), tests: below('net'), entryPoints: ['/disk'] },
@@ -86,7 +86,13 @@ export const layers: Readonly<Record<string, Layer>> = {
     entryPoints: ['/enforcement'],
   },
   // Connect is a client, too. Its connectors talk to databases, files and other systems.
-  connect: { level: 4, pure: false, imports: below('base', 'http', 'client', 'schema'), tests: below('testing') },
+  connect: {
+    level: 4,
+    pure: false,
+    imports: below('base', 'http', 'client', 'schema'),
+    tests: below('testing'),
+    entryPoints: ['/http'],
+  },
   sql: {
     level: 5,
     pure: true,
@@ -145,6 +151,7 @@ export const layers: Readonly<Record<string, Layer>> = {
       'connect',
       'console',
       'dispatch',
+      'http',
       'io-node',
       'metadata',
       'registry',

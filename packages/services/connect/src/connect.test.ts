@@ -4,9 +4,10 @@ import type { AddressInfo } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { Kafka } from '@ottla/client'
+import { listenerOf } from '@ottla/http'
 import { startKafka } from '@ottla/testing'
 import { expect, it, onTestFinished, vi } from 'vitest'
-import { connectHandler } from './http/handler.ts'
+import { connectApp } from './http/app.ts'
 import { Plugins } from './worker/plugins.ts'
 import { Worker } from './worker/worker.ts'
 
@@ -32,7 +33,7 @@ async function startConnect(): Promise<Connect> {
   const start = (): Promise<Worker> =>
     Worker.start({ kafka, props: SETTINGS, plugins: new Plugins(), address: 'here:8083' })
   let worker = await start()
-  const server = createServer((request, response) => void connectHandler(worker)(request, response))
+  const server = createServer((request, response) => listenerOf(connectApp(worker))(request, response))
   await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve))
   const { port } = server.address() as AddressInfo
   onTestFinished(async () => {

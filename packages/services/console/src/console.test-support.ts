@@ -5,6 +5,7 @@ import { NodeClock } from '@ottla/server'
 import { type StartKafkaOptions, startKafka } from '@ottla/testing'
 import { onTestFinished } from 'vitest'
 import { Console } from './console.ts'
+import type { Rights } from './http/app.ts'
 import { SearchLimit } from './records/search-limit.ts'
 
 /** Serves the console of a cluster until the test ends. Resolves to its address. */
@@ -13,7 +14,7 @@ export async function serveConsole(
   registry = 'http://127.0.0.1:1',
   worker = 'http://127.0.0.1:1',
   world?: ClientWorld,
-  rights?: Parameters<Console['handle']>[2],
+  rights?: Rights,
 ): Promise<string> {
   const connect = (clientId: string): Kafka =>
     new Kafka({ brokers: [bootstrap], clientId, ...(world === undefined ? { logger: 'error' } : { world }) })
@@ -32,7 +33,7 @@ export async function serveConsole(
     port: 0,
     metrics: new MetricRegistry(),
     notReady: () => null,
-    others: (request, response) => void shown.handle(request, response, rights),
+    others: () => ({ fetch: (request, env) => shown.app.fetch(request, { ...env, rights }) }),
   })
   onTestFinished(async () => {
     await http.close()

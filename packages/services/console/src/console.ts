@@ -1,4 +1,3 @@
-import type { IncomingMessage, ServerResponse } from 'node:http'
 import type { Clock, Logger } from '@ottla/base'
 import type { Kafka } from '@ottla/client'
 import type { AuthorizerSettings } from './access/decide.ts'
@@ -8,8 +7,7 @@ import { AllBrokers } from './brokers/others.ts'
 import { FailedConnectors } from './connect/failed.ts'
 import { ConnectWorker } from './connect/worker.ts'
 import { Demo } from './demo/demo.ts'
-import { answer } from './http/answer.ts'
-import { sendPage } from './http/pages.ts'
+import { type ConsoleApp, consoleApp } from './http/app.ts'
 import type { Call } from './http/route.ts'
 import { Mover } from './moves/mover.ts'
 import { Leaders } from './records/leaders.ts'
@@ -43,19 +41,10 @@ export interface ConsoleOptions {
   readonly own?: OwnBroker
 }
 
-/** What the sender of a request may do with the things that no broker checks, because they are not Kafka's requests. */
-interface Rights {
-  /** For the clients and the metrics of the brokers. */
-  readonly maySeeCluster: boolean
-  /** For the audit log and for connectors. An administrator may also read and change all schemas. */
-  readonly isAdministrator: boolean
-}
-
-const ALL_RIGHTS: Rights = { maySeeCluster: true, isAdministrator: true }
-
 /** Shows one cluster. It uses only a client, so it works with every Kafka cluster. */
 export class Console {
-  readonly #options: ConsoleOptions
+  /** The API and the pages. */
+  readonly app: ConsoleApp
   readonly #tools: Pick<
     Call,
     | 'kafka'
@@ -73,7 +62,6 @@ export class Console {
   >
 
   constructor(options: ConsoleOptions) {
-    this.#options = options
     const { connect, clock, logger, registry, worker, own } = options
     const kafka = connect('ottla-console')
     const alerts = new AlertLog()
@@ -94,26 +82,14 @@ export class Console {
       brokers: own === undefined ? null : new AllBrokers(kafka.admin(), clock, own),
       mover: new Mover(kafka.admin(), clock, logger),
     }
-  }
-
-  async handle(request: IncomingMessage, response: ServerResponse, rights: Rights = ALL_RIGHTS): Promise<void> {
-    const path = request.url!.split('?')[0]!
-    if (path.startsWith('/api/')) {
-      await answer(
-        routes,
-        {
-          ...this.#options,
-          ...this.#tools,
-          isAdministrator: rights.isAdministrator,
-          brokers: rights.maySeeCluster ? this.#tools.brokers : null,
-          user: this.#options.user ?? null,
-          authorizer: this.#options.authorizer ?? null,
-        },
-        request,
-        response,
-      )
-    } else if (request.method === 'GET' || request.method === 'HEAD') await sendPage(request, response, path)
-    else response.writeHead(405, { 'content-type': 'text/plain' }).end('only GET and HEAD\n')
+    this.app = consoleApp(routes, (rights) => ({
+      ...options,
+      ...this.#tools,
+      isAdministrator: rights.isAdministrator,
+      brokers: rights.maySeeCluster ? this.#tools.brokers : null,
+      user: options.user ?? null,
+      authorizer: options.authorizer ?? null,
+    }))
   }
 
   /** Resolves when no partitions are moving any more that a user of this console has started to move. */

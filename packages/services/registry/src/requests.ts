@@ -1,5 +1,7 @@
 /** Reads the bodies of requests. */
-import { isObject, type JsonObject } from '@ottla/schema'
+import { anyObject, checked, jsonObject } from '@ottla/http'
+import type { JsonObject } from '@ottla/schema'
+import * as v from 'valibot'
 import {
   LEVELS,
   type Level,
@@ -25,50 +27,49 @@ export interface SchemaRequest {
   readonly version: number | null
 }
 
-export function schemaRequest(body: unknown): SchemaRequest {
-  if (!isObject(body)) throw new RegistryError(422, 'the body must be a JSON object with the field `schema`')
-  const { schema, schemaType, metadata, ruleSet, references } = body
-  if (typeof schema !== 'string') throw new RegistryError(422, 'the field `schema` must be a text')
-  if (!Array.isArray(references ?? [])) throw new RegistryError(422, 'the field `references` must be a list')
-  return {
-    schema,
-    schemaType: typeof schemaType === 'string' ? schemaType : 'AVRO',
-    references: Array.isArray(references) ? references.map(referenceOf) : [],
-    metadata: isObject(metadata) ? metadata : null,
-    ruleSet: isObject(ruleSet) ? ruleSetOf(ruleSet) : null,
-    id: positive(body['id']),
-    version: positive(body['version']),
-  }
-}
+const integer = v.pipe(v.number(), v.safeInteger())
 
 /** Clients send 0 or -1 if they do not choose a number. */
-function positive(value: unknown): number | null {
-  return Number.isInteger(value) && (value as number) > 0 ? (value as number) : null
+const chosenNumber = v.pipe(
+  v.nullish(integer, 0),
+  v.transform((value) => (value > 0 ? value : null)),
+)
+
+const SchemaBody = jsonObject({
+  schema: v.string(),
+  schemaType: v.nullish(v.string(), 'AVRO'),
+  references: v.nullish(v.array(jsonObject({ name: v.string(), subject: v.string(), version: integer })), []),
+  metadata: v.nullish(anyObject, null),
+  ruleSet: v.nullish(anyObject, null),
+  id: chosenNumber,
+  version: chosenNumber,
+})
+
+const Rules = v.nullish(
+  v.pipe(
+    v.array(jsonObject({ name: v.pipe(v.string(), v.nonEmpty('must not be empty')) })),
+    v.check(
+      (rules) => new Set(rules.map(({ name }) => name)).size === rules.length,
+      'must not have two rules with the same name',
+    ),
+  ),
+)
+const RuleSetBody = jsonObject({ migrationRules: Rules, domainRules: Rules, encodingRules: Rules })
+
+const unprocessable = (message: string): RegistryError => new RegistryError(422, message)
+
+export function schemaRequest(body: unknown): SchemaRequest {
+  const request = checked(SchemaBody, body, (message, field) =>
+    field.startsWith('references.') ? invalidSchema(message) : unprocessable(message),
+  )
+  // The rules are stored as the client has sent them.
+  checked(RuleSetBody, request.ruleSet ?? {}, (message) => new RegistryError(42210, `Invalid ruleset: ${message}`))
+  return request
 }
 
-function referenceOf(value: unknown): Reference {
-  if (isObject(value)) {
-    const { name, subject, version } = value
-    if (typeof name === 'string' && typeof subject === 'string' && Number.isInteger(version)) {
-      return { name, subject, version: version as number }
-    }
-  }
-  throw invalidSchema('a reference needs a name, a subject and a version')
-}
-
-function ruleSetOf(value: JsonObject): RuleSet {
-  for (const kind of ['migrationRules', 'domainRules', 'encodingRules']) {
-    const rules = value[kind] ?? []
-    if (!Array.isArray(rules)) throw new RegistryError(42210, `Invalid ruleset: ${kind} must be a list`)
-    const names = new Set<unknown>()
-    for (const rule of rules as readonly unknown[]) {
-      const name = isObject(rule) ? rule['name'] : null
-      if (typeof name !== 'string' || name === '') throw new RegistryError(42210, 'Invalid ruleset: a rule has no name')
-      if (names.has(name)) throw new RegistryError(42210, `Invalid ruleset: there are two rules "${name}"`)
-      names.add(name)
-    }
-  }
-  return value
+/** Clients may write these names in any case. */
+function oneOf<T extends string>(names: readonly T[]): v.GenericSchema<string, T> {
+  return v.pipe(v.string(), v.toUpperCase(), v.picklist(names))
 }
 
 export interface SettingsRequest {
@@ -77,17 +78,26 @@ export interface SettingsRequest {
   readonly level: Level | null
 }
 
+const WRONG_LEVEL =
+  'Invalid compatibility level. Valid values are none, backward, forward, full, backward_transitive, forward_transitive, and full_transitive'
+
+const SettingsBody = jsonObject({
+  normalize: v.nullish(v.boolean()),
+  alias: v.nullish(v.string()),
+  compatibilityGroup: v.nullish(v.string()),
+  defaultMetadata: v.nullish(anyObject),
+  overrideMetadata: v.nullish(anyObject),
+  defaultRuleSet: v.nullish(anyObject),
+  overrideRuleSet: v.nullish(anyObject),
+})
+
 export function settingsRequest(body: unknown): SettingsRequest {
-  if (!isObject(body)) throw new RegistryError(422, 'the body must be a JSON object')
-  const { compatibility, compatibilityLevel, ...others } = body
+  checked(SettingsBody, body, unprocessable)
+  // Settings that this registry does not know are stored, too.
+  const { compatibility, compatibilityLevel, ...others } = body as JsonObject
   const wanted = compatibility ?? compatibilityLevel
-  if (wanted === undefined) return { others, level: null }
-  const level = typeof wanted === 'string' ? LEVELS.find((one) => one === wanted.toUpperCase()) : undefined
-  if (level !== undefined) return { others, level }
-  throw new RegistryError(
-    42203,
-    'Invalid compatibility level. Valid values are none, backward, forward, full, backward_transitive, forward_transitive, and full_transitive',
-  )
+  const level = checked(v.optional(oneOf(LEVELS)), wanted, () => new RegistryError(42203, WRONG_LEVEL))
+  return { others, level: level ?? null }
 }
 
 export function changedSettings(old: Settings | null, { others, level }: SettingsRequest): Settings {
@@ -96,8 +106,6 @@ export function changedSettings(old: Settings | null, { others, level }: Setting
 }
 
 export function modeRequest(body: unknown): Mode {
-  const wanted = isObject(body) ? body['mode'] : undefined
-  const mode = typeof wanted === 'string' ? MODES.find((one) => one === wanted.toUpperCase()) : undefined
-  if (mode !== undefined) return mode
-  throw new RegistryError(42204, `Invalid mode. Valid values are ${MODES.join(', ')}`)
+  const wrongMode = (): Error => new RegistryError(42204, `Invalid mode. Valid values are ${MODES.join(', ')}`)
+  return checked(jsonObject({ mode: oneOf(MODES) }), body, wrongMode).mode
 }

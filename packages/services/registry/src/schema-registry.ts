@@ -1,7 +1,6 @@
-import type { IncomingMessage, ServerResponse } from 'node:http'
 import type { Kafka } from '@ottla/client'
 import { Election, type Identity } from './election.ts'
-import { answer } from './http/handler.ts'
+import { type RegistryApp, registryApp } from './http/app.ts'
 import { Registry } from './registry.ts'
 import { SchemaLog } from './schema-log.ts'
 import { State } from './state.ts'
@@ -17,26 +16,17 @@ export interface SchemaRegistryOptions {
   readonly groupId?: string
 }
 
-/** The rights of the user who has sent a request. */
-export interface Rights {
-  readonly mayRead: boolean
-  readonly mayChange: boolean
-}
-
-const EVERYTHING: Rights = { mayRead: true, mayChange: true }
-
 /** A registry for one cluster. It keeps everything in a topic of that cluster. */
 export class SchemaRegistry {
+  /** The REST API. */
+  readonly app: RegistryApp
   readonly #kafka: Kafka
-  readonly #registry: Registry
   readonly #election: Election
-  readonly #ca: string | Buffer | undefined
 
   private constructor(kafka: Kafka, registry: Registry, election: Election, ca: string | Buffer | undefined) {
+    this.app = registryApp(registry, { primary: () => election.primary(), ca })
     this.#kafka = kafka
-    this.#registry = registry
     this.#election = election
-    this.#ca = ca
   }
 
   /** Resolves when all schemas are read. `close` also closes the client. */
@@ -49,12 +39,6 @@ export class SchemaRegistry {
     const election = new Election(kafka, groupId, { ...address, scheme: tls === undefined ? 'http' : 'https' })
     election.start()
     return new SchemaRegistry(kafka, registry, election, tls?.ca)
-  }
-
-  /** Without `rights`, the request may do everything. */
-  async handle(request: IncomingMessage, response: ServerResponse, rights: Rights = EVERYTHING): Promise<void> {
-    const others = { primary: () => this.#election.primary(), ca: this.#ca }
-    await answer(this.#registry, others, rights, request, response)
   }
 
   async close(): Promise<void> {

@@ -4,6 +4,7 @@ import type { AddressInfo } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { Kafka, type Serde, topic } from '@ottla/client'
+import { listenerOf } from '@ottla/http'
 import { avro, json, protobuf } from '@ottla/schema/serdes'
 import { startKafka } from '@ottla/testing'
 import { beforeAll, describe, expect, it, vi } from 'vitest'
@@ -19,7 +20,7 @@ beforeAll(async () => {
   const connect = (): Kafka => new Kafka({ brokers: broker.brokers, logger: 'error' })
   kafka = connect()
   let served: SchemaRegistry | null = null
-  const server = createServer((request, response) => void served!.handle(request, response))
+  const server = createServer((request, response) => listenerOf(served!.app)(request, response))
   await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve))
   const { port } = server.address() as AddressInfo
   served = await SchemaRegistry.open(connect(), { address: { host: '127.0.0.1', port } })

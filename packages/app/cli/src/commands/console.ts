@@ -1,5 +1,4 @@
 /** `ottla console`: the console for any Kafka cluster. */
-import type { IncomingMessage, ServerResponse } from 'node:http'
 import { MetricRegistry } from '@ottla/base'
 import { Kafka } from '@ottla/client'
 import { Console, SearchLimit } from '@ottla/console'
@@ -66,15 +65,13 @@ async function show(options: ConsoleOptions): Promise<void> {
     worker: options.connect ?? defaultConnect(),
     ...(login === null ? {} : { user: login.principal }),
   })
-  const answer = async (request: IncomingMessage, response: ServerResponse): Promise<void> => {
-    if (login === null || (await login.admits(request, response))) await shown.handle(request, response)
-  }
+  const app = login?.protect(shown.app) ?? shown.app
   const http = await startHttp({
     host: HOST,
     port: options.port,
     metrics: new MetricRegistry(),
     notReady: () => null,
-    others: (request, response) => void answer(request, response).catch(() => response.destroy()),
+    others: () => app,
   })
   const { port: actual } = http.address
   const note = options.port === 0 || actual === options.port ? '' : `   (port ${options.port} is in use)`

@@ -2,7 +2,7 @@
 import { once } from 'node:events'
 import { createServer } from 'node:http'
 import type { AddressInfo } from 'node:net'
-import { Console } from '@ottla/console'
+import { Kafka } from '@ottla/client'
 import { expect, it, onTestFinished, vi } from 'vitest'
 import { ADMIN, ALICE, basic, start, startBroker, USERS } from './users.test-support.ts'
 
@@ -61,6 +61,9 @@ it('S57 S59 S61: shows each user what this user may see', async () => {
 it('gives all sessions of a user one console, and ends only the answers of the session that ends', async () => {
   const url = await serve()
   const json = { 'content-type': 'application/json' }
+  // Each console makes one producer.
+  const producer = vi.spyOn(Kafka.prototype, 'producer')
+  onTestFinished(() => producer.mockRestore())
   const topic = JSON.stringify({ name: 'orders', partitions: 1 })
   await fetch(`${url}/api/topics`, { method: 'POST', body: topic, headers: { ...json, ...ADMIN } })
   const follow = async (): Promise<{ cookie: string; lines: ReadableStreamDefaultReader }> => {
@@ -70,10 +73,8 @@ it('gives all sessions of a user one console, and ends only the answers of the s
     const live = await fetch(`${url}/api/topics/orders/records?start=live`, { headers: { cookie } })
     return { cookie, lines: live.body!.getReader() }
   }
-  const handle = vi.spyOn(Console.prototype, 'handle')
-  onTestFinished(() => handle.mockRestore())
   const [first, second] = [await follow(), await follow()]
-  expect(new Set(handle.mock.contexts).size).toBe(1)
+  expect(producer).toHaveBeenCalledTimes(1)
 
   await fetch(`${url}/api/session`, { method: 'DELETE', headers: { cookie: first.cookie } })
   const readAll = async (): Promise<void> => {

@@ -1,10 +1,12 @@
 /** The console of a node. Its code is loaded when the first page is opened, so that it does not delay the start. */
-import type { IncomingMessage, ServerResponse } from 'node:http'
+
+import type { ServerResponse } from 'node:http'
 import { type Clock, formatAddress, type Logger, type MetricRegistry } from '@ottla/base'
 import type { BrokerEvents } from '@ottla/broker'
 import type { Kafka } from '@ottla/client'
 import type { Console, SearchLimit } from '@ottla/console'
 import { MetricHistory, RecentAudit } from '@ottla/console/recorders'
+import type { App } from '@ottla/http'
 import {
   authorizerSettings,
   isLoopback,
@@ -15,7 +17,6 @@ import {
   ownCluster,
   type RealSecurity,
 } from '@ottla/server'
-import { SESSION_PATH } from '../login/http-login.ts'
 import { NodeLogin } from '../login/node-login.ts'
 import { ottlaCommand } from '../process/own-command.ts'
 import { defaultConnect, defaultRegistry } from '../services/addresses.ts'
@@ -58,6 +59,7 @@ export class LazyConsole {
   readonly #consoles = new Map<string, UsersConsole>()
   /** The consoles of all users share it. */
   #searchLimit: SearchLimit | null = null
+  #app: Promise<App> | null = null
 
   constructor(options: LazyConsoleOptions) {
     this.#options = options
@@ -88,13 +90,12 @@ export class LazyConsole {
     }
   }
 
-  readonly handle = (request: IncomingMessage, response: ServerResponse): void => {
-    // A failure in the console must not end the broker.
-    this.#answer(request, response).catch((error: unknown) => {
-      const reason = error instanceof Error ? error.message : String(error)
-      this.#options.logger.log('error', 'console: a request has failed', { path: request.url, error: reason })
-      response.destroy()
-    })
+  async app(): Promise<App> {
+    const { logger, node } = this.#options
+    this.#app ??= import('./app.ts').then(({ nodeConsoleApp }) =>
+      nodeConsoleApp({ logger, node, login: this.login, consoleOf: (...args) => this.#consoleOf(...args) }),
+    )
+    return await this.#app
   }
 
   async #leave(user: KnownUser): Promise<void> {
@@ -115,26 +116,6 @@ export class LazyConsole {
     this.login?.close()
     this.#history.stop()
     await Promise.all(Array.from(this.#consoles.values(), async ({ opened }) => await (await opened).close()))
-  }
-
-  async #answer(request: IncomingMessage, response: ServerResponse): Promise<void> {
-    const { login } = this
-    const node = this.#options.node()
-    const path = request.url!.split('?')[0]!
-    if (node === null) response.writeHead(503, { 'content-type': 'text/plain', 'retry-after': '1' }).end('starting\n')
-    else if (login === null) await (await this.#consoleOf(null, node, response)).handle(request, response)
-    else if (path === SESSION_PATH) await login.answer(request, response)
-    else if (path.startsWith('/api/')) {
-      const user = await login.userOf(request, response)
-      if (user === null) return
-      const opened = await this.#consoleOf(user, node, response)
-      await opened.handle(request, response, {
-        maySeeCluster: login.maySeeCluster(user, request),
-        isAdministrator: login.isAdministrator(user, request),
-      })
-    }
-    // The pages contain no data. Without a user, they ask for the name and the password.
-    else if (login.canLogIn(response)) await (await import('@ottla/console')).sendPage(request, response, path)
   }
 
   /** `response` is cut off if the session ends first. */

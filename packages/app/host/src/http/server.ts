@@ -2,12 +2,11 @@
  * The HTTP server: `/metrics` for Prometheus, `/healthz` (the process is alive), `/readyz` (the node serves clients). Another handler can answer
  * all other paths.
  */
-import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http'
+import { createServer, type IncomingMessage, type RequestListener, type Server } from 'node:http'
 import { createServer as createSecureServer } from 'node:https'
 import type { Duplex } from 'node:stream'
 import { type Address, type MetricRegistry, NetworkError } from '@ottla/base'
-import { isLoopback, PROMETHEUS_CONTENT_TYPE, prometheusText } from '@ottla/server'
-import { metricsRefusal, refusal } from './guard.ts'
+import type { App } from '@ottla/http'
 
 const MAX_HEADER_BYTES = 16 * 1024
 const REQUEST_TIMEOUT_MS = 10_000
@@ -15,6 +14,9 @@ const MAX_CONNECTIONS = 100
 /** If the port is in use, the search for a free one begins here. 8081 and 8083 belong to the Schema Registry and Connect. */
 const FIRST_OTHER_PORT = 8090
 const OTHER_PORTS = 100
+
+/** What the server needs of a Hono app. */
+export type Served = Pick<App, 'fetch'>
 
 export interface HttpOptions {
   readonly host: string
@@ -25,12 +27,12 @@ export interface HttpOptions {
   readonly metrics: MetricRegistry
   /** null if the node is ready, otherwise the reason why it is not. */
   readonly notReady: () => string | null
-  /** Resolves to true if the sender may read the metrics. Otherwise it has refused the request. Default: everybody may. */
-  readonly mayRead?: (request: IncomingMessage, response: ServerResponse) => Promise<boolean>
+  /** Resolves to the refusal, or to null if the sender may read the metrics. Default: everybody may. */
+  readonly checkReader?: (request: IncomingMessage) => Promise<Response | null>
   /** The certificate and its private key as PEM. Missing: HTTP without TLS. */
   readonly tls?: { readonly cert: string | Buffer; readonly key: string | Buffer }
-  /** Answers all requests with other paths. */
-  readonly others?: (request: IncomingMessage, response: ServerResponse) => void
+  /** Returns the app for all other paths. It is called for each request, so it can load the app with the first one. */
+  readonly others?: () => Served | Promise<Served>
   /** Called once, when the first Kafka client connects to this port by mistake. */
   readonly onKafkaClient?: (port: number) => void
 }
@@ -48,7 +50,12 @@ export async function startHttp(options: HttpOptions): Promise<HttpServer> {
     requestTimeout: REQUEST_TIMEOUT_MS,
     headersTimeout: REQUEST_TIMEOUT_MS,
   }
-  const onRequest = (request: IncomingMessage, response: ServerResponse): void => answer(options, request, response)
+  // Hono and Node's `Response` take tens of ms to load, so they must not delay the start of a broker.
+  let listener: Promise<RequestListener> | null = null
+  const onRequest: RequestListener = (request, response) => {
+    listener ??= import('./app.ts').then(({ serverListener }) => serverListener(options))
+    listener.then((handle) => handle(request, response)).catch(() => response.destroy())
+  }
   const server =
     options.tls === undefined
       ? createServer(limits, onRequest)
@@ -104,36 +111,6 @@ function listen(server: Server, host: string, port: number): Promise<void> {
   })
 }
 
-const OWN_PATHS: ReadonlySet<string> = new Set(['/metrics', '/healthz', '/readyz'])
-
-function answer(options: HttpOptions, request: IncomingMessage, response: ServerResponse): void {
-  const path = (request.url ?? '/').split('?')[0]!
-  const isOnlyHere = options.mayRead === undefined && isLoopback(options.host)
-  if (options.others !== undefined && !OWN_PATHS.has(path)) {
-    const refused = refusal(request, isOnlyHere)
-    if (refused === null) options.others(request, response)
-    else send(response, request, 403, 'text/plain', `${refused}\n`)
-  } else if (request.method !== 'GET' && request.method !== 'HEAD') {
-    send(response, request, 405, 'text/plain', 'only GET and HEAD\n')
-  } else if (path === '/metrics') {
-    const refused = isOnlyHere ? metricsRefusal(request) : null
-    if (refused === null) sendMetrics(options, request, response).catch(() => response.destroy())
-    else send(response, request, 403, 'text/plain', `${refused}\n`)
-  } else if (path === '/healthz') {
-    send(response, request, 200, 'text/plain', 'ok\n')
-  } else if (path === '/readyz') {
-    const missing = options.notReady()
-    send(response, request, missing === null ? 200 : 503, 'text/plain', `${missing ?? 'ready'}\n`)
-  } else {
-    send(response, request, 404, 'text/plain', 'not found; this server has /metrics, /healthz and /readyz\n')
-  }
-}
-
-async function sendMetrics(options: HttpOptions, request: IncomingMessage, response: ServerResponse): Promise<void> {
-  if (options.mayRead !== undefined && !(await options.mayRead(request, response))) return
-  send(response, request, 200, PROMETHEUS_CONTENT_TYPE, prometheusText(options.metrics))
-}
-
 interface ClientError extends Error {
   readonly code?: string
   /** The bytes that are not HTTP. */
@@ -153,14 +130,4 @@ const REFUSALS: Readonly<Record<string, string>> = {
 function refuse(socket: Duplex, { code }: ClientError): void {
   if (!socket.writable) socket.destroy()
   else socket.end(`HTTP/1.1 ${REFUSALS[code ?? ''] ?? '400 Bad Request'}\r\nConnection: close\r\n\r\n`)
-}
-
-function send(response: ServerResponse, request: IncomingMessage, status: number, type: string, body: string): void {
-  response.writeHead(status, {
-    'content-type': type,
-    'content-length': Buffer.byteLength(body),
-    'cache-control': 'no-store',
-    'x-content-type-options': 'nosniff',
-  })
-  response.end(request.method === 'HEAD' ? undefined : body)
 }

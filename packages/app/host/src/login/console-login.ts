@@ -1,10 +1,13 @@
 /** The login of `ottla console`. It acts with the credentials of the person who has started it, so other people on the machine must stay out. */
-import type { IncomingMessage, ServerResponse } from 'node:http'
+
 import type { Clock } from '@ottla/base'
 import type { KafkaOptions } from '@ottla/client'
+import { type App, createApp } from '@ottla/http'
 import { NodeRandom } from '@ottla/server'
-import { HttpLogin, SESSION_PATH } from './http-login.ts'
+import type { Served } from '../http/server.ts'
+import { HttpLogin } from './http-login.ts'
 import { findAmong, type ServiceUser } from './listed-users.ts'
+import { addSessionRoutes } from './session-routes.ts'
 
 export class ConsoleLogin {
   readonly principal: string
@@ -22,13 +25,16 @@ export class ConsoleLogin {
     this.#login = new HttpLogin({ find: findAmong([{ name, password, mayChange: true }], clock), clock, random })
   }
 
-  /** Resolves to false after it has answered the request itself. The pages contain no data, so only the API needs the login. */
-  async admits(request: IncomingMessage, response: ServerResponse): Promise<boolean> {
-    const path = request.url!.split('?')[0]!
-    if (path !== SESSION_PATH)
-      return !path.startsWith('/api/') || (await this.#login.userOf(request, response)) !== null
-    await this.#login.answer(request, response)
-    return false
+  /** Returns the console behind the login. The pages contain no data, so only the API needs it. */
+  protect(shown: Served): App {
+    const app = createApp()
+    addSessionRoutes(app, this.#login)
+    app.use('/api/*', async ({ env }, next) => {
+      const user = await this.#login.userOf(env.incoming)
+      return user instanceof Response ? user : await next()
+    })
+    app.all('*', ({ req, env }) => shown.fetch(req.raw, env))
+    return app
   }
 
   close(): void {

@@ -1,5 +1,5 @@
 import { createHash } from 'node:crypto'
-import type { IncomingMessage, ServerResponse } from 'node:http'
+import type { IncomingMessage } from 'node:http'
 import { sleep } from '@ottla/base'
 import { SimClock, SimRandom } from '@ottla/io-sim'
 import { expect, it } from 'vitest'
@@ -20,8 +20,7 @@ function setUp() {
   })
   const authorization = `Basic ${Buffer.from('alice:secret').toString('base64')}`
   const request = { headers: { authorization }, socket: {} } as IncomingMessage
-  const response = { writeHead: () => response, end: () => response } as unknown as ServerResponse
-  const isKnown = async (): Promise<boolean> => (await login.userOf(request, response)) !== null
+  const isKnown = async (): Promise<boolean> => !((await login.userOf(request)) instanceof Response)
   return { clock, passwords, ended, login, isKnown }
 }
 
@@ -45,7 +44,7 @@ it('gives a session the new rights of its user within minutes', async () => {
     random: new SimRandom(1),
   })
   const request = { headers: { authorization: `Basic ${btoa('alice:secret')}` }, socket: {} } as IncomingMessage
-  const user = (): Promise<object | null> => login.userOf(request, {} as ServerResponse)
+  const user = (): Promise<object | null> => login.userOf(request)
   const first = await user()
   await clock.runFor(6 * MINUTE)
   expect(await user()).toBe(first)
@@ -88,8 +87,7 @@ it('S59: checks one login at a time for each address, and refuses those that can
   const send = (password: string, remoteAddress: string): Promise<unknown> => {
     const authorization = `Basic ${Buffer.from(`alice:${password}`).toString('base64')}`
     const request = { headers: { authorization }, socket: { remoteAddress } } as IncomingMessage
-    const response = { writeHead: (status: number) => statuses.push(status), end: () => {} }
-    return login.userOf(request, response as unknown as ServerResponse)
+    return login.userOf(request).then((user) => (user instanceof Response ? statuses.push(user.status) : user))
   }
   const guesses = Array.from({ length: 100 }, (_, at) => send(`guess${at}`, '::ffff:10.0.0.1'))
   const users = [send('right', '10.0.0.2'), send('right', '10.0.0.2')]
@@ -109,12 +107,11 @@ it('S59: a session of a program does not tell others whether they have guessed i
   expect(await isKnown()).toBe(true)
   // From now on, each check of the password fails. So only a request that skips the check gets a user.
   passwords.clear()
-  const response = { writeHead: () => response, end: () => response } as unknown as ServerResponse
   const authorization = `Basic ${btoa('alice:secret')}`
   const cookie = `ottla-80=${createHash('sha256').update(authorization).digest('base64url')}`
   for (const headers of [{ authorization }, { cookie }]) {
     const request = { headers, socket: { remoteAddress: '10.0.0.9', localPort: 80 } } as unknown as IncomingMessage
-    expect(await login.userOf(request, response)).toBeNull()
+    expect(await login.userOf(request)).toMatchObject({ status: 401 })
   }
   expect(await isKnown()).toBe(true)
 })
@@ -135,7 +132,7 @@ it('S59: a user who logs in very often ends only their own sessions', async () =
   passwords.set('eve', 'secret')
   for (let n = 0; n < 1001; n++) {
     const headers = { authorization: `Basic ${btoa('eve:secret')} ${n}` }
-    await login.userOf({ headers, socket: {} } as IncomingMessage, {} as ServerResponse)
+    await login.userOf({ headers, socket: {} } as IncomingMessage)
   }
   expect(ended).toEqual(['User:eve', 'User:eve'])
   login.close()

@@ -2,15 +2,15 @@
  * Logins for an HTTP port. A person logs in at `/api/session` and gets a cookie. A program sends the name and the password with each request (HTTP
  * Basic).
  */
+
 import { createHash } from 'node:crypto'
-import type { IncomingMessage, ServerResponse } from 'node:http'
+import type { IncomingMessage } from 'node:http'
 import { isDeepStrictEqual } from 'node:util'
 import type { Clock, Random, Timer } from '@ottla/base'
+import { respond } from '@ottla/http/light'
 import { stripMapped } from '@ottla/io-node'
 import { isFromOtherSite } from '../http/guard.ts'
 import { LoginQueue } from './login-queue.ts'
-
-export const SESSION_PATH = '/api/session'
 
 /** A session ends after this time in ms without a request. */
 const IDLE_MS = 30 * 60_000
@@ -18,7 +18,6 @@ const LONGEST_MS = 12 * 3_600_000
 /** Then the password is checked again. So a user who was removed is out after this time in ms. */
 const CHECK_MS = 5 * 60_000
 const MAX_SESSIONS = 1000
-const MAX_BODY_BYTES = 10_000
 
 export interface HttpUser {
   /** For example `User:alice`. */
@@ -34,7 +33,7 @@ export interface HttpLoginOptions<U extends HttpUser> {
   readonly random: Random
 }
 
-interface Credentials {
+export interface Credentials {
   readonly name: string
   readonly password: string
 }
@@ -60,60 +59,38 @@ export class HttpLogin<U extends HttpUser> {
     this.#options = options
   }
 
-  /** Resolves to the user who has sent the request. Resolves to null after it has refused the request. */
-  async userOf(request: IncomingMessage, response: ServerResponse): Promise<U | null> {
+  /** Resolves to the user who has sent the request, or to the response that refuses it. */
+  async userOf(request: IncomingMessage): Promise<U | Response> {
+    if (isFromOtherSite(request)) return otherSite()
     const { authorization } = request.headers
-    if (isFromOtherSite(request)) refuse(response, 403, 'OTHER_SITE', 'Another website has sent this request')
-    else {
-      const key = authorization === undefined ? cookieKey(tokenOf(request)) : basicKey(authorization, request)
-      const known = this.#current(key)
-      if (known !== null) return known
-      const given = authorization === undefined ? null : basicCredentials(authorization)
-      const login = given === null ? null : this.#begin(key, given, request)
-      const user = await login
-      if (user !== null) return user
-      if (given !== null && login === null) refuseForNow(response)
-      else askForLogin(request, response, given !== null)
-    }
-    return null
+    const key = authorization === undefined ? cookieKey(tokenOf(request)) : basicKey(authorization, request)
+    const known = this.#current(key)
+    if (known !== null) return known
+    const given = authorization === undefined ? null : basicCredentials(authorization)
+    if (given === null) return askForLogin(request, false)
+    const login = this.#begin(key, given, request)
+    return login === null ? refuseForNow() : ((await login) ?? askForLogin(request, true))
   }
 
-  /** Answers requests for `/api/session`: POST logs in, GET returns the user, and DELETE logs out. */
-  async answer(request: IncomingMessage, response: ServerResponse): Promise<void> {
-    if (request.method === 'POST') {
-      await this.#logIn(request, response)
-      return
-    }
-    const user = await this.userOf(request, response)
-    if (user === null) return
-    if (request.method === 'DELETE') {
-      this.#end(cookieKey(tokenOf(request)))
-      send(response, 200, { user: null }, { 'set-cookie': cookie(request, '', 0) })
-    } else if (request.method === 'GET') send(response, 200, { user: user.principal })
-    else refuse(response, 405, 'WRONG_METHOD', 'use GET, POST or DELETE')
+  /** Begins a session with a cookie. */
+  async logIn(request: IncomingMessage, given: Credentials): Promise<Response> {
+    if (isFromOtherSite(request)) return otherSite()
+    const token = this.#options.random.bytes(32).toString('base64url')
+    const login = this.#begin(cookieKey(token), given, request)
+    if (login === null) return refuseForNow()
+    const user = await login
+    if (user === null) return refuse(401, 'WRONG_PASSWORD', 'The name or the password is wrong')
+    return json(200, { user: user.principal }, { 'set-cookie': cookie(request, token, LONGEST_MS / 1000) })
+  }
+
+  logOut(request: IncomingMessage): Response {
+    this.#end(cookieKey(tokenOf(request)))
+    return json(200, { user: null }, { 'set-cookie': cookie(request, '', 0) })
   }
 
   /** Ends all sessions. */
   close(): void {
     for (const key of this.#sessions.keys()) this.#end(key)
-  }
-
-  async #logIn(request: IncomingMessage, response: ServerResponse): Promise<void> {
-    if (isFromOtherSite(request)) {
-      refuse(response, 403, 'OTHER_SITE', 'Another website has sent this request')
-      return
-    }
-    const given = await sentCredentials(request)
-    if (given === null) {
-      refuse(response, 400, 'INVALID_REQUEST', 'send JSON with `name` and `password`')
-      return
-    }
-    const token = this.#options.random.bytes(32).toString('base64url')
-    const login = this.#begin(cookieKey(token), given, request)
-    const user = await login
-    if (login === null) refuseForNow(response)
-    else if (user === null) refuse(response, 401, 'WRONG_PASSWORD', 'The name or the password is wrong')
-    else send(response, 200, { user: user.principal }, { 'set-cookie': cookie(request, token, LONGEST_MS / 1000) })
   }
 
   /** Returns null if too many logins wait. Otherwise it resolves to null if the password is wrong. */
@@ -234,59 +211,33 @@ function basicCredentials(header: string): Credentials | null {
   return colon < 0 ? null : { name: text.slice(0, colon), password: text.slice(colon + 1) }
 }
 
-/** Only pages of the same origin can send JSON. */
-async function sentCredentials(request: IncomingMessage): Promise<Credentials | null> {
-  if (!/^application\/json\b/.test(request.headers['content-type'] ?? '')) return null
-  let text = ''
-  for await (const chunk of request as AsyncIterable<Buffer>) {
-    text += chunk.toString('latin1')
-    if (text.length > MAX_BODY_BYTES) return null
-  }
-  try {
-    const { name, password } = JSON.parse(Buffer.from(text, 'latin1').toString()) as Record<string, unknown>
-    return typeof name === 'string' && typeof password === 'string' ? { name, password } : null
-  } catch {
-    return null
-  }
-}
-
-function askForLogin(request: IncomingMessage, response: ServerResponse, isWrong: boolean): void {
+function askForLogin(request: IncomingMessage, isWrong: boolean): Response {
   const mode = request.headers['sec-fetch-mode']
   // With this header, a browser opens a window of its own for the password. The pages of the console have a better one.
   const header = mode === undefined || mode === 'navigate' ? { 'www-authenticate': 'Basic realm="Ottla"' } : {}
   const message = isWrong ? 'The name or the password is wrong' : 'Log in with the name and password of a Kafka client'
-  refuse(response, 401, isWrong ? 'WRONG_PASSWORD' : 'LOGIN_REQUIRED', message, header)
+  return refuse(401, isWrong ? 'WRONG_PASSWORD' : 'LOGIN_REQUIRED', message, header)
 }
 
-function refuseForNow(response: ServerResponse): void {
+function refuseForNow(): Response {
   const message = 'Too many logins from this address wait for their check. Try again in a minute'
-  refuse(response, 429, 'TOO_MANY_LOGINS', message, { 'retry-after': '60' })
+  return refuse(429, 'TOO_MANY_LOGINS', message, { 'retry-after': '60' })
 }
 
-function refuse(
-  response: ServerResponse,
+export function refuse(
   status: number,
   code: string,
   message: string,
   headers: Readonly<Record<string, string>> = {},
-): void {
+): Response {
   // The clients of schema registries look for the last two.
-  send(response, status, { error: { code, message }, error_code: status, message }, headers)
+  return json(status, { error: { code, message }, error_code: status, message }, headers)
 }
 
-function send(
-  response: ServerResponse,
-  status: number,
-  value: object,
-  headers: Readonly<Record<string, string>> = {},
-): void {
-  const body = `${JSON.stringify(value)}\n`
-  response.writeHead(status, {
-    'content-type': 'application/json',
-    'content-length': Buffer.byteLength(body),
-    'cache-control': 'no-store',
-    'x-content-type-options': 'nosniff',
-    ...headers,
-  })
-  response.end(body)
+function otherSite(): Response {
+  return refuse(403, 'OTHER_SITE', 'Another website has sent this request')
+}
+
+export function json(status: number, value: object, headers: Readonly<Record<string, string>> = {}): Response {
+  return respond(status, 'application/json', `${JSON.stringify(value)}\n`, headers)
 }

@@ -3,7 +3,7 @@
  * Who may read the topic of the service may read from the service, and who may write the topic may change things.
  * A cluster that knows its clients by their certificates cannot check passwords. Then the users are in a file.
  */
-import type { IncomingMessage, ServerResponse } from 'node:http'
+import type { IncomingMessage } from 'node:http'
 import { Kafka, KafkaError, type KafkaOptions } from '@ottla/client'
 import { topicRights } from '@ottla/client/internal'
 import { NodeClock, NodeRandom } from '@ottla/server'
@@ -42,9 +42,9 @@ export class ServiceLogin {
     return `${principal} needs the permission ${operation} for the topic ${this.#topic}`
   }
 
-  /** Resolves to the user who has sent the request. Resolves to null after it has refused the request. */
-  async userOf(request: IncomingMessage, response: ServerResponse): Promise<ServiceUser | null> {
-    return await this.#login.userOf(request, response)
+  /** Resolves to the user who has sent the request, or to the response that refuses it. */
+  async userOf(request: IncomingMessage): Promise<ServiceUser | Response> {
+    return await this.#login.userOf(request)
   }
 
   close(): void {

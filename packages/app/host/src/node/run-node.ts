@@ -239,8 +239,8 @@ async function openHttp(
       notReady,
       avoid,
       onKafkaClient,
-      ...(login === null ? {} : { mayRead: login.mayRead }),
-      ...(hasConsole ? { others: webConsole.handle } : {}),
+      ...(login === null ? {} : { checkReader: login.checkReader }),
+      ...(hasConsole ? { others: () => webConsole.app() } : {}),
     })
   } catch (error) {
     if (!(error instanceof NetworkError)) throw error

@@ -5,7 +5,7 @@ import type { Kafka } from '@ottla/client'
 import type { Connector } from '@ottla/connect'
 import type { ServiceLogin } from '../login/service-login.ts'
 import { CliError } from '../process/cli-error.ts'
-import { LazyService, type Service } from './lazy-service.ts'
+import { LazyService } from './lazy-service.ts'
 
 export interface ConnectServerOptions {
   readonly host: string
@@ -22,7 +22,9 @@ export interface ConnectServerOptions {
 export async function startConnect(options: ConnectServerOptions): Promise<LazyService> {
   const { connect, connectors, props, login = null, ...address } = options
   return await LazyService.start({ ...address, errorCode: 500 }, async ({ host, port }) => {
-    const { connectHandler, Plugins, Worker } = await import('@ottla/connect')
+    const { Plugins, Worker } = await import('@ottla/connect')
+    const { connectApp } = await import('@ottla/connect/http')
+    const { connectWithLogin } = await import('./with-login.ts')
     const { resolveReferences } = await import('./config-providers.ts')
     const plugins = new Plugins((await Promise.all(connectors.map(load))).flat())
     const kafka = await connect()
@@ -39,24 +41,13 @@ export async function startConnect(options: ConnectServerOptions): Promise<LazyS
         await worker.close()
         await kafka.close()
       }
-      const handle = connectHandler(worker)
-      return { handle: login === null ? handle : withLogin(handle, login), close }
+      const app = connectApp(worker)
+      return { app: login === null ? app : connectWithLogin(app, login), close }
     } catch (error) {
       await kafka.close()
       throw error
     }
   })
-}
-
-function withLogin(handle: Service['handle'], login: ServiceLogin): Service['handle'] {
-  return async (request, response) => {
-    const user = await login.userOf(request, response)
-    if (user === null) return
-    const isReading = request.method === 'GET'
-    if (isReading ? user.mayRead : user.mayChange) return await handle(request, response)
-    const message = login.refusal(user, isReading ? 'READ' : 'WRITE')
-    response.writeHead(403, { 'content-type': 'application/json' }).end(JSON.stringify({ error_code: 403, message }))
-  }
 }
 
 /** Loads the connectors that a module exports. `name` is a file or an installed package. */

@@ -1,10 +1,11 @@
 /** A service with an HTTP port of its own. Its code is loaded with the first request, so that it does not delay the start of a broker. */
-import type { IncomingMessage, ServerResponse } from 'node:http'
+
 import { type Address, formatAddress, MetricRegistry } from '@ottla/base'
-import { type HttpOptions, type HttpServer, startHttp } from '../http/server.ts'
+import { respond } from '@ottla/http/light'
+import { type HttpOptions, type HttpServer, type Served, startHttp } from '../http/server.ts'
 
 export interface Service {
-  handle(request: IncomingMessage, response: ServerResponse): Promise<void>
+  readonly app: Served
   close(): Promise<void>
 }
 
@@ -43,7 +44,7 @@ export class LazyService<S extends Service = Service> {
       ...(tls === undefined ? {} : { tls }),
       metrics: new MetricRegistry(),
       notReady: () => null,
-      others: (request, response) => void server.#answer(request, response),
+      others: () => server.#app(),
     })
     return server
   }
@@ -74,13 +75,12 @@ export class LazyService<S extends Service = Service> {
     await this.#http?.close()
   }
 
-  async #answer(request: IncomingMessage, response: ServerResponse): Promise<void> {
+  async #app(): Promise<Served> {
     try {
-      await (await this.open()).handle(request, response)
+      return (await this.open()).app
     } catch (error) {
       const message = error instanceof Error ? error.message : String(error)
-      if (!response.headersSent) response.writeHead(500, { 'content-type': 'application/json' })
-      response.end(JSON.stringify({ error_code: this.#errorCode, message }))
+      return { fetch: () => respond(500, 'application/json', JSON.stringify({ error_code: this.#errorCode, message })) }
     }
   }
 }

@@ -1,9 +1,8 @@
 /** A schema registry on its own HTTP port. */
 import { hostname } from 'node:os'
 import type { Kafka } from '@ottla/client'
-import type { SchemaRegistry } from '@ottla/registry'
 import type { ServiceLogin } from '../login/service-login.ts'
-import { LazyService, type Service } from './lazy-service.ts'
+import { LazyService } from './lazy-service.ts'
 
 /** "Error in the backend data store", as in Confluent's registry. */
 const STORE_ERROR = 50_001
@@ -34,6 +33,7 @@ export async function startRegistry(options: RegistryServerOptions): Promise<Laz
   const served = { host, port, errorCode: STORE_ERROR, ...(tls === undefined ? {} : { tls }) }
   return await LazyService.start(served, async (address) => {
     const { SchemaRegistry: Opened } = await import('@ottla/registry')
+    const { registryWithLogin } = await import('./with-login.ts')
     const kafka = await connect()
     try {
       const registry = await Opened.open(kafka, {
@@ -42,7 +42,12 @@ export async function startRegistry(options: RegistryServerOptions): Promise<Laz
         ...(topic === undefined ? {} : { topic }),
         ...(groupId === undefined ? {} : { groupId }),
       })
-      return login === null ? registry : withLogin(registry, login)
+      if (login === null) return registry
+      const close = async (): Promise<void> => {
+        login.close()
+        await registry.close()
+      }
+      return { app: registryWithLogin(registry.app, login, STORE_ERROR), close }
     } catch (error) {
       await kafka.close()
       throw error
@@ -52,17 +57,4 @@ export async function startRegistry(options: RegistryServerOptions): Promise<Laz
 
 function isEverywhere(host: string): boolean {
   return host === '0.0.0.0' || host === '::'
-}
-
-function withLogin(registry: SchemaRegistry, login: ServiceLogin): Service {
-  return {
-    handle: async (request, response) => {
-      const user = await login.userOf(request, response)
-      if (user !== null) await registry.handle(request, response, user)
-    },
-    close: async () => {
-      login.close()
-      await registry.close()
-    },
-  }
 }

@@ -1,6 +1,6 @@
 import { sleep } from '@ottla/base'
 import { type GroupDescription, type Kafka, KafkaError, partitionOfKey } from '@ottla/client'
-import { ask } from '@ottla/http'
+import { ask } from '@ottla/http/light'
 import { decodeSubscriptionInfo } from '../cluster/member-info.ts'
 import type { OtherThread } from '../cluster/threads.ts'
 import { StreamsError } from '../errors.ts'

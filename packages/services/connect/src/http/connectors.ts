@@ -1,33 +1,24 @@
 /** The operations on connectors, as the HTTP interface offers them. Names and texts are those of Apache Kafka. */
+
 import { HIDDEN } from '@ottla/base'
-import { HttpError } from '@ottla/http'
+import { anyObject, checked, HttpError } from '@ottla/http'
 import type { Props } from '../config/read.ts'
-import { type Fields, isFields, settingsOf } from '../data/values.ts'
+import { settingsOf } from '../data/values.ts'
 import { ConfigError } from '../errors.ts'
 import type { ConfigRecord, TargetState } from '../worker/config-records.ts'
 import type { StoredConnector } from '../worker/config-store.ts'
 import { groupOf } from '../worker/sink-run.ts'
 import type { RunState, TaskNumber } from '../worker/status-store.ts'
 import type { Worker } from '../worker/worker.ts'
+import { Offsets, type ShownOffset, SinkPartition, TaskConfigs } from './requests.ts'
 import { withoutSecrets, withStoredSecrets } from './secrets.ts'
 import { type Validation, validated } from './validate.ts'
-
-const INITIAL_STATES: Readonly<Record<string, TargetState>> = {
-  RUNNING: 'STARTED',
-  PAUSED: 'PAUSED',
-  STOPPED: 'STOPPED',
-}
 
 interface ConnectorInfo {
   readonly name: string
   readonly config: Props
   readonly tasks: readonly { readonly connector: string; readonly task: number }[]
   readonly type: 'source' | 'sink' | 'unknown'
-}
-
-interface ShownOffset {
-  readonly partition: Fields
-  readonly offset: Fields | null
 }
 
 export class Connectors {
@@ -80,13 +71,10 @@ export class Connectors {
   }
 
   /** Returns true if the connector is new. */
-  async put(name: string, given: unknown, initialState: unknown, mayExist: boolean): Promise<boolean> {
+  async put(name: string, given: Props, state: TargetState | null, mayExist: boolean): Promise<boolean> {
     const config = this.#withSecrets(configOf(name, given))
     const isKnown = this.#worker.configs.get(name) !== undefined
     if (isKnown && !mayExist) throw new HttpError(409, `Connector ${name} already exists`)
-    const state = (initialState ?? null) === null ? null : INITIAL_STATES[initialState as string]
-    if (state === undefined)
-      throw new HttpError(400, `initial_state must be one of ${Object.keys(INITIAL_STATES).join(', ')}`)
     await this.#check(config)
     const records: ConfigRecord[] = [{ type: 'connector', connector: name, config }]
     if (state !== null) records.unshift({ type: 'target-state', connector: name, state })
@@ -96,16 +84,14 @@ export class Connectors {
 
   /** null removes a setting. */
   async patch(name: string, change: unknown): Promise<void> {
-    if (!isFields(change)) throw new HttpError(400, 'The body must be a JSON object with settings')
-    const merged = Object.entries({ ...this.#get(name).config, ...change }).filter(([, value]) => value !== null)
-    await this.put(name, Object.fromEntries(merged), null, true)
+    const changed = checked(anyObject, change)
+    await this.put(name, settingsOf({ ...this.#get(name).config, ...changed }), null, true)
   }
 
   /** Workers of Apache Kafka send the tasks of their connectors to the leader of the group. */
   async putTasks(name: string, given: unknown): Promise<void> {
     this.#get(name)
-    if (!Array.isArray(given)) throw new HttpError(400, 'The body must be a list of configurations')
-    const tasks = given.map((config, task) => ({
+    const tasks = checked(TaskConfigs, given).map((config, task) => ({
       type: 'task' as const,
       connector: name,
       task,
@@ -163,16 +149,18 @@ export class Connectors {
   /** Changes the given offsets. null forgets an offset. */
   async alterOffsets(name: string, given: unknown): Promise<void> {
     this.#checkStopped(name)
-    const offsets = shownOffsets(given)
+    const { offsets } = checked(Offsets, given)
     if (this.#typeOf(this.#get(name).config) === 'source') {
       await this.#worker.host.offsets.write(name, offsets)
       return
     }
     const { groups } = this.#worker.host.kafka.admin()
     const set = offsets.flatMap(({ partition, offset }) =>
-      offset === null ? [] : [{ ...topicPartition(partition), offset: Number(offset['kafka_offset']) }],
+      offset === null ? [] : [{ ...checked(SinkPartition, partition), offset: Number(offset['kafka_offset']) }],
     )
-    const removed = offsets.flatMap(({ partition, offset }) => (offset === null ? [topicPartition(partition)] : []))
+    const removed = offsets.flatMap(({ partition, offset }) =>
+      offset === null ? [checked(SinkPartition, partition)] : [],
+    )
     if (set.length > 0) await groups.commit(groupOf(name), set)
     if (removed.length > 0) await groups.deleteOffsets(groupOf(name), removed)
   }
@@ -180,11 +168,8 @@ export class Connectors {
   async resetOffsets(name: string): Promise<void> {
     this.#checkStopped(name)
     const offsets = await this.offsets(name)
-    if (offsets.length > 0)
-      await this.alterOffsets(
-        name,
-        offsets.map(({ partition }) => ({ partition, offset: null })),
-      )
+    if (offsets.length === 0) return
+    await this.alterOffsets(name, { offsets: offsets.map(({ partition }) => ({ partition, offset: null })) })
   }
 
   topics(name: string): object {
@@ -251,9 +236,7 @@ export class Connectors {
   }
 }
 
-function configOf(name: string, given: unknown): Props {
-  if (!isFields(given)) throw new HttpError(400, 'The configuration must be a JSON object with texts')
-  const config = settingsOf(given)
+function configOf(name: string, config: Props): Props {
   if (config['name'] !== undefined && config['name'] !== name) {
     throw new HttpError(
       400,
@@ -261,28 +244,6 @@ function configOf(name: string, given: unknown): Props {
     )
   }
   return { ...config, name }
-}
-
-function shownOffsets(given: unknown): ShownOffset[] {
-  const offsets = isFields(given) ? given['offsets'] : given
-  if (!Array.isArray(offsets) || offsets.length === 0) {
-    throw new HttpError(400, 'Partitions / offsets need to be provided for an alter offsets request')
-  }
-  return offsets.map((one: unknown) => {
-    const offset = isFields(one) ? (one['offset'] ?? null) : undefined
-    if (!isFields(one) || !isFields(one['partition']) || (offset !== null && !isFields(offset))) {
-      throw new HttpError(400, 'Each offset needs the objects `partition` and `offset`. A null as offset forgets it')
-    }
-    return { partition: one['partition'], offset: offset as Fields | null }
-  })
-}
-
-function topicPartition(partition: Fields): { topic: string; partition: number } {
-  const { kafka_topic: topic, kafka_partition: number } = partition
-  if (typeof topic !== 'string' || !Number.isInteger(Number(number))) {
-    throw new HttpError(400, 'The partition of a sink needs `kafka_topic` and `kafka_partition`')
-  }
-  return { topic, partition: Number(number) }
 }
 
 export function failureOf(error: unknown): { status: number; message: string } {

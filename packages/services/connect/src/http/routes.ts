@@ -1,12 +1,11 @@
-import type { RoutePattern } from '@ottla/http'
-import { HttpError } from '@ottla/http'
+import { checked, HttpError, respond } from '@ottla/http'
 import { converters } from '../converters/types.ts'
-import { isFields, settingsOf } from '../data/values.ts'
 import { transformations } from '../transforms/index.ts'
 import { predicates } from '../transforms/predicates.ts'
 import { configOf } from '../worker/connector-config.ts'
 import type { Worker } from '../worker/worker.ts'
 import type { Connectors } from './connectors.ts'
+import { Config, NewConnector } from './requests.ts'
 import { definitionOf } from './validate.ts'
 
 /** The version of Apache Kafka whose interface this is. Some tools compare it. */
@@ -21,37 +20,33 @@ export interface Call {
   readonly authorization: string | undefined
 }
 
-/** An answer with another status than 200. */
-export class Answer {
-  readonly status: number
-  readonly body: unknown
-  readonly headers: Readonly<Record<string, string>>
-
-  constructor(status: number, body?: unknown, headers: Readonly<Record<string, string>> = {}) {
-    this.status = status
-    this.body = body
-    this.headers = headers
-  }
+export function json(status: number, body: unknown, headers: Readonly<Record<string, string>> = {}): Response {
+  const text = JSON.stringify(body, (_key, value: unknown) => (typeof value === 'bigint' ? String(value) : value))
+  return respond(status, 'application/json', text, headers)
 }
 
-interface Route extends RoutePattern {
-  /** Returns the JSON of the answer, or an `Answer`. */
+const empty = (status: number): Response => new Response(null, { status })
+
+interface Route {
+  readonly method: 'GET' | 'POST' | 'PUT' | 'PATCH' | 'DELETE'
+  readonly path: string
+  /** Returns a `Response`, or the JSON of one with the status 200. */
   readonly run: (call: Call) => unknown
 }
 
 const name = ({ path }: Call): string => path['connector']!
 const task = ({ path }: Call): number => Number(path['task'])
 const isSet = ({ query }: Call, flag: string): boolean => query.get(flag) === 'true'
-const created = (call: Call, connector: string, isNew: boolean): Answer => {
+const created = (call: Call, connector: string, isNew: boolean): Response => {
   const location = `/connectors/${encodeURIComponent(connector)}`
-  return new Answer(isNew ? 201 : 200, call.connectors.info(connector), isNew ? { location } : {})
+  return json(isNew ? 201 : 200, call.connectors.info(connector), isNew ? { location } : {})
 }
 /** Runs an operation whose answer has no body. */
 const done =
   (status: number, work: (call: Call) => Promise<void>): Route['run'] =>
   async (call) => {
     await work(call)
-    return new Answer(status)
+    return empty(status)
   }
 
 const connectorRoutes: readonly Route[] = [
@@ -60,64 +55,64 @@ const connectorRoutes: readonly Route[] = [
     method: 'POST',
     path: '/connectors',
     run: async (call) => {
-      const { name: wanted, config, initial_state: state } = isFields(call.body) ? call.body : {}
-      const connector = typeof wanted === 'string' ? wanted.trim() : ''
+      const { name: connector, config, initial_state: state = null } = checked(NewConnector, call.body)
       return created(call, connector, await call.connectors.put(connector, config, state, false))
     },
   },
-  { method: 'GET', path: '/connectors/{connector}', run: (call) => call.connectors.info(name(call)) },
-  { method: 'DELETE', path: '/connectors/{connector}', run: done(204, (call) => call.connectors.delete(name(call))) },
-  { method: 'GET', path: '/connectors/{connector}/config', run: (call) => call.connectors.info(name(call)).config },
+  { method: 'GET', path: '/connectors/:connector', run: (call) => call.connectors.info(name(call)) },
+  { method: 'DELETE', path: '/connectors/:connector', run: done(204, (call) => call.connectors.delete(name(call))) },
+  { method: 'GET', path: '/connectors/:connector/config', run: (call) => call.connectors.info(name(call)).config },
   {
     method: 'PUT',
-    path: '/connectors/{connector}/config',
-    run: async (call) => created(call, name(call), await call.connectors.put(name(call), call.body, null, true)),
+    path: '/connectors/:connector/config',
+    run: async (call) =>
+      created(call, name(call), await call.connectors.put(name(call), checked(Config, call.body), null, true)),
   },
   {
     method: 'PATCH',
-    path: '/connectors/{connector}/config',
+    path: '/connectors/:connector/config',
     run: async (call) => {
       await call.connectors.patch(name(call), call.body)
       return call.connectors.info(name(call))
     },
   },
-  { method: 'GET', path: '/connectors/{connector}/status', run: (call) => call.connectors.status(name(call)) },
+  { method: 'GET', path: '/connectors/:connector/status', run: (call) => call.connectors.status(name(call)) },
   {
     method: 'POST',
-    path: '/connectors/{connector}/restart',
+    path: '/connectors/:connector/restart',
     run: async (call) => {
       const [includeTasks, onlyFailed] = [isSet(call, 'includeTasks'), isSet(call, 'onlyFailed')]
       await call.connectors.restart(name(call), includeTasks, onlyFailed)
-      return includeTasks || onlyFailed ? new Answer(202, call.connectors.status(name(call), true)) : new Answer(204)
+      return includeTasks || onlyFailed ? json(202, call.connectors.status(name(call), true)) : empty(204)
     },
   },
-  { method: 'PUT', path: '/connectors/{connector}/stop', run: stateChange(204, 'STOPPED') },
-  { method: 'PUT', path: '/connectors/{connector}/pause', run: stateChange(202, 'PAUSED') },
-  { method: 'PUT', path: '/connectors/{connector}/resume', run: stateChange(202, 'STARTED') },
-  { method: 'GET', path: '/connectors/{connector}/tasks', run: (call) => call.connectors.taskConfigs(name(call)) },
+  { method: 'PUT', path: '/connectors/:connector/stop', run: stateChange(204, 'STOPPED') },
+  { method: 'PUT', path: '/connectors/:connector/pause', run: stateChange(202, 'PAUSED') },
+  { method: 'PUT', path: '/connectors/:connector/resume', run: stateChange(202, 'STARTED') },
+  { method: 'GET', path: '/connectors/:connector/tasks', run: (call) => call.connectors.taskConfigs(name(call)) },
   {
     method: 'POST',
-    path: '/connectors/{connector}/tasks',
+    path: '/connectors/:connector/tasks',
     run: done(204, (call) => call.connectors.putTasks(name(call), call.body)),
   },
   {
     method: 'GET',
-    path: '/connectors/{connector}/tasks/{task}/status',
+    path: '/connectors/:connector/tasks/:task/status',
     run: (call) => call.connectors.taskStatus(name(call), task(call)),
   },
   {
     method: 'POST',
-    path: '/connectors/{connector}/tasks/{task}/restart',
+    path: '/connectors/:connector/tasks/:task/restart',
     run: done(204, (call) => call.connectors.restartTask(name(call), task(call), call.authorization)),
   },
   {
     method: 'GET',
-    path: '/connectors/{connector}/offsets',
+    path: '/connectors/:connector/offsets',
     run: async (call) => ({ offsets: await call.connectors.offsets(name(call)) }),
   },
   {
     method: 'PATCH',
-    path: '/connectors/{connector}/offsets',
+    path: '/connectors/:connector/offsets',
     run: async (call) => {
       await call.connectors.alterOffsets(name(call), call.body)
       return { message: 'The offsets for this connector have been altered successfully' }
@@ -125,16 +120,16 @@ const connectorRoutes: readonly Route[] = [
   },
   {
     method: 'DELETE',
-    path: '/connectors/{connector}/offsets',
+    path: '/connectors/:connector/offsets',
     run: async (call) => {
       await call.connectors.resetOffsets(name(call))
       return { message: 'The offsets for this connector have been reset successfully' }
     },
   },
-  { method: 'GET', path: '/connectors/{connector}/topics', run: (call) => call.connectors.topics(name(call)) },
+  { method: 'GET', path: '/connectors/:connector/topics', run: (call) => call.connectors.topics(name(call)) },
   {
     method: 'PUT',
-    path: '/connectors/{connector}/topics/reset',
+    path: '/connectors/:connector/topics/reset',
     run: done(202, (call) => call.connectors.resetTopics(name(call))),
   },
 ]
@@ -176,7 +171,7 @@ const pluginRoutes: readonly Route[] = [
   },
   {
     method: 'GET',
-    path: '/connector-plugins/{plugin}/config',
+    path: '/connector-plugins/:plugin/config',
     run: ({ worker, path }) => {
       const type = [...converters, ...transformations, ...predicates].find((one) => one.class === path['plugin'])
       const def = type?.config ?? configOf(worker.plugins.connector(path['plugin']!))
@@ -185,9 +180,9 @@ const pluginRoutes: readonly Route[] = [
   },
   {
     method: 'PUT',
-    path: '/connector-plugins/{plugin}/config/validate',
+    path: '/connector-plugins/:plugin/config/validate',
     run: async ({ worker, connectors, path, body }) => {
-      const props = isFields(body) ? settingsOf(body) : {}
+      const props = checked(Config, body ?? {})
       const wanted = worker.plugins.connector(path['plugin']!)
       const named = props['connector.class']
       if (named !== undefined && worker.plugins.connector(named) !== wanted) {

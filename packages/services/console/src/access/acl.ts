@@ -1,6 +1,6 @@
 import type { Acl } from '@ottla/client'
-import type { Body } from '../http/body.ts'
-import { ApiError } from '../http/route.ts'
+import { jsonObject } from '@ottla/http'
+import * as v from 'valibot'
 
 const RESOURCES: readonly Acl['resource'][] = [
   'topic',
@@ -27,28 +27,16 @@ const OPERATIONS: readonly Acl['operation'][] = [
   'two-phase-commit',
 ]
 
-/** Reads a rule from a request. */
-export function aclOf(body: Body): Acl {
-  const choice = <T extends string>(field: string, values: readonly T[], missing?: T): T => {
-    const text = body.optional(field) ?? missing
-    const value = values.find((one) => one === text)
-    if (value !== undefined) return value
-    throw new ApiError(400, 'INVALID_REQUEST', `\`${field}\` must be one of ${values.join(', ')}`)
-  }
-  const principal = body.text('principal')
-  if (!/^\w+:./.test(principal)) {
-    throw new ApiError(400, 'INVALID_REQUEST', '`principal` must be like User:alice. User:* means all users')
-  }
-  return {
-    principal,
-    host: body.optional('host') ?? '*',
-    permission: choice('permission', ['allow', 'deny'], 'allow'),
-    operation: choice('operation', OPERATIONS),
-    resource: choice('resource', RESOURCES),
-    pattern: choice('pattern', ['literal', 'prefixed'], 'literal'),
-    name: body.text('name'),
-  }
-}
+/** A rule in a request. */
+export const AclBody: v.GenericSchema<unknown, Acl> = jsonObject({
+  principal: v.pipe(v.string(), v.regex(/^\w+:./, 'must be like User:alice. User:* means all users')),
+  host: v.nullish(v.string(), '*'),
+  permission: v.nullish(v.picklist(['allow', 'deny']), 'allow'),
+  operation: v.picklist(OPERATIONS),
+  resource: v.picklist(RESOURCES),
+  pattern: v.nullish(v.picklist(['literal', 'prefixed']), 'literal'),
+  name: v.string(),
+})
 
 /** For the log. */
 export function inWords({ permission, principal, operation, resource, pattern, name }: Acl): string {

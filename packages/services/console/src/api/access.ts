@@ -1,12 +1,18 @@
 /** The calls about users and their permissions. */
+
 import { type Acl, KafkaError } from '@ottla/client'
-import { aclOf, inWords } from '../access/acl.ts'
+import { checked, jsonObject } from '@ottla/http'
+import * as v from 'valibot'
+import { AclBody, inWords } from '../access/acl.ts'
 import { type AccessQuestion, verdictOf } from '../access/decide.ts'
 import { topicAccess } from '../access/topic.ts'
 import type { AccessAnswer, AclList, TopicAccess, UserList } from '../api-types.ts'
-import { Body } from '../http/body.ts'
 import { ApiError, type Call, type Route } from '../http/route.ts'
 import { done } from './topics.ts'
+
+const NewAcls = jsonObject({ acls: v.array(AclBody) })
+const filled = v.pipe(v.string(), v.nonEmpty('must not be empty'))
+const NewUser = jsonObject({ name: filled, password: filled })
 
 export const accessRoutes: readonly Route[] = [
   {
@@ -22,7 +28,7 @@ export const accessRoutes: readonly Route[] = [
     summary: 'Adds rules. `acls` is a list like the one of the answer to GET',
     answer: 'Done',
     run: async (call) => {
-      const acls = new Body(call.body).objects('acls').map(aclOf)
+      const { acls } = checked(NewAcls, call.body)
       await call.kafka.admin().acls.create(acls)
       return await done(call, 'permissions added', { acls: acls.map(inWords).join(', ') })
     },
@@ -33,7 +39,7 @@ export const accessRoutes: readonly Route[] = [
     summary: 'Deletes one rule. The body is an entry of the list',
     answer: 'Done',
     run: async (call) => {
-      const acl = aclOf(new Body(call.body))
+      const acl = checked(AclBody, call.body)
       await call.kafka.admin().acls.delete(acl)
       return await done(call, 'permission deleted', { acl: inWords(acl) })
     },
@@ -80,10 +86,7 @@ export const accessRoutes: readonly Route[] = [
     summary: 'Adds the user `name` with `password`, or changes the password',
     answer: 'Done',
     run: async (call) => {
-      const body = new Body(call.body)
-      const [name, password] = [body.text('name'), body.text('password')]
-      if (name === '' || password === '')
-        throw new ApiError(400, 'INVALID_REQUEST', 'the name or the password is empty')
+      const { name, password } = checked(NewUser, call.body)
       const { users } = call.kafka.admin()
       const old = (await users.list()).find((user) => user.name === name)?.credentials ?? []
       // Clients choose the mechanism, so the old password must not stay valid for one of them.
@@ -120,7 +123,7 @@ async function aclsOf({ kafka, signal }: Pick<Call, 'kafka' | 'signal'>): Promis
 
 async function check(call: Call): Promise<AccessAnswer> {
   const { query, authorizer } = call
-  const { principal, operation, resource, name } = aclOf(new Body(Object.fromEntries(query)))
+  const { principal, operation, resource, name } = checked(AclBody, Object.fromEntries(query))
   const question: AccessQuestion = { principal, operation, resource, name, host: query.get('host') }
   const acls = await aclsOf(call)
   const knowsSuperUsers = authorizer !== null

@@ -1,10 +1,13 @@
 /** The calls about Kafka Connect. */
+
 import { isSecretName } from '@ottla/base'
+import { checked, jsonObject } from '@ottla/http'
+import * as v from 'valibot'
 import type { ConnectorForm, ConnectorKinds, ConnectorList, ConnectorPage, Settings } from '../api-types.ts'
 import { reasonOf } from '../connect/reason.ts'
 import { connectorRow, formField, shortName } from '../connect/rows.ts'
 import type { ConfigInfo, ConnectWorker, Expanded } from '../connect/worker.ts'
-import { Body } from '../http/body.ts'
+import { SettingsChange, stringMap } from '../http/fields.ts'
 import { ApiError, type Call, type Route } from '../http/route.ts'
 import { done } from './topics.ts'
 
@@ -17,6 +20,10 @@ const ACTIONS: Readonly<Record<string, readonly ['POST' | 'PUT', string]>> = {
 }
 /** A password inside of an address: `redis://:password@host`, or `jdbc:mysql://host/shop?password=...` */
 const SECRET_VALUE = /:\/\/\S*@|[?&;][^=&;]*(password|pwd|secret|token)[^=&;]*=/i
+
+const NewConnector = jsonObject({ name: v.string(), settings: stringMap })
+const Action = jsonObject({ do: v.picklist(['pause', 'resume', 'restart']) })
+const SettingsToCheck = jsonObject({ settings: stringMap })
 
 export const connectorRoutes: readonly Route[] = [
   {
@@ -32,8 +39,7 @@ export const connectorRoutes: readonly Route[] = [
     summary: 'Creates the connector `name` with `settings`',
     answer: 'Done',
     run: async (call) => {
-      const body = new Body(call.body)
-      const [name, config] = [body.text('name'), body.map('settings')]
+      const { name, settings: config } = checked(NewConnector, call.body)
       await workerOf(call).ask('/connectors', { body: { name, config }, signal: call.signal })
       return await done(call, 'connector created', { connector: name })
     },
@@ -51,10 +57,8 @@ export const connectorRoutes: readonly Route[] = [
     summary: 'Changes the state of a connector. `do` is pause, resume or restart',
     answer: 'Done',
     run: async (call) => {
-      const wish = new Body(call.body).text('do')
-      const action = ACTIONS[wish]
-      if (action === undefined) throw new ApiError(400, 'INVALID_REQUEST', '`do` must be pause, resume or restart')
-      const [method, path] = action
+      const wish = checked(Action, call.body).do
+      const [method, path] = ACTIONS[wish]!
       await workerOf(call).ask(`${pathOf(call)}/${path}`, { method, signal: call.signal })
       return await done(call, `connector: ${wish}`, { connector: call.path['connector']! })
     },
@@ -83,8 +87,7 @@ export const connectorRoutes: readonly Route[] = [
       'Changes settings of a connector: `set` has new values, `reset` names settings that get their default. It starts again',
     answer: 'Settings',
     run: async (call) => {
-      const body = new Body(call.body)
-      const [set, reset] = [body.map('set'), body.texts('reset')]
+      const { set, reset } = checked(SettingsChange, call.body)
       const old = Object.entries(await configOf(call)).filter(([name]) => !reset.includes(name))
       const config = { ...Object.fromEntries(old), ...set }
       await workerOf(call).ask(`${pathOf(call)}/config`, { method: 'PUT', body: config, signal: call.signal })
@@ -114,8 +117,8 @@ export const connectorRoutes: readonly Route[] = [
     summary: 'The settings of a kind of connector, and what is wrong with the given `settings`. Nothing changes',
     answer: 'ConnectorForm',
     run: async (call): Promise<ConnectorForm> => {
-      const checked = await check(call, call.path['kind']!, new Body(call.body).map('settings'))
-      return { fields: checked.filter(({ value }) => value.visible).map(formField) }
+      const fields = await check(call, call.path['kind']!, checked(SettingsToCheck, call.body).settings)
+      return { fields: fields.filter(({ value }) => value.visible).map(formField) }
     },
   },
 ]

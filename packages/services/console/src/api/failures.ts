@@ -1,10 +1,21 @@
 /** The calls about dead letter topics. */
+
+import { checked, jsonObject } from '@ottla/http'
+import * as v from 'valibot'
 import { failuresOf } from '../failures/reasons.ts'
 import { sendBack } from '../failures/send-back.ts'
-import { Body } from '../http/body.ts'
+import { flag, optionalInteger, optionalString } from '../http/fields.ts'
 import type { Call, Route } from '../http/route.ts'
 import type { SentBack } from '../record-types.ts'
 import { sendingsOf } from '../team/sendings.ts'
+
+const SendBack = jsonObject({
+  only: v.nullish(jsonObject({ reason: optionalString, origin: optionalString }), null),
+  after: optionalString,
+  target: optionalString,
+  perSecond: optionalInteger,
+  delete: flag,
+})
 
 export const failureRoutes: readonly Route[] = [
   {
@@ -34,17 +45,8 @@ export const failureRoutes: readonly Route[] = [
 ]
 
 async function* run(call: Call): AsyncGenerator<SentBack> {
-  const { path, body: json } = call
-  const topic = path['topic']!
-  const body = new Body(json)
-  const only = body.has('only') ? body.object('only') : null
-  const options = {
-    topic,
-    only: only && { reason: only.optional('reason'), origin: only.optional('origin') },
-    after: body.optional('after'),
-    target: body.optional('target'),
-    perSecond: body.has('perSecond') ? Math.max(1, body.integer('perSecond')) : null,
-    isDeleting: body.flag('delete'),
-  }
+  const { perSecond, delete: isDeleting, ...choice } = checked(SendBack, call.body)
+  const limit = perSecond === null ? null : Math.max(1, perSecond)
+  const options = { ...choice, topic: call.path['topic']!, perSecond: limit, isDeleting }
   yield* sendBack(call, options)
 }

@@ -1,6 +1,8 @@
 import type { PlannedOffset, ResetTarget } from '@ottla/client'
+import { checked, jsonObject } from '@ottla/http'
+import * as v from 'valibot'
 import type { GroupList, GroupPage, InFlight, RebalanceList, ResetPlan } from '../api-types.ts'
-import { Body } from '../http/body.ts'
+import { integer, optionalInteger, optionalString, strings } from '../http/fields.ts'
 import { groupOfPart } from '../http/group-path.ts'
 import { ApiError, type Call, type Route } from '../http/route.ts'
 import { reportTopic } from '../streams/reports.ts'
@@ -12,6 +14,18 @@ import { notAvailable } from './cluster.ts'
 import { groupRow, groupRows, groupTrend } from './rows.ts'
 import { byCount, deliveriesOf, withRecordsInFlight } from './share-work.ts'
 import { done } from './topics.ts'
+
+const Reset = jsonObject({
+  topics: strings,
+  group: optionalString,
+  time: optionalInteger,
+  offset: optionalInteger,
+  shift: optionalInteger,
+  to: v.nullish(v.picklist(['start', 'end']), null),
+})
+const NewOffsets = jsonObject({
+  offsets: v.array(jsonObject({ topic: v.string(), partition: integer, offset: integer })),
+})
 
 export const groupRoutes: readonly Route[] = [
   {
@@ -68,12 +82,12 @@ export const groupRoutes: readonly Route[] = [
       'Shows what a reset would change. `topics` names the topics, and one of `to` (start or end), `time` (ms), `offset`, `shift` and `group` (another one) the new position',
     answer: 'ResetPlan',
     run: async ({ kafka, path, body }): Promise<ResetPlan> => {
-      const fields = new Body(body)
+      const fields = checked(Reset, body)
       const { groups } = kafka.admin()
-      const [group, topics] = [groupOfPart(path['group']!), fields.texts('topics')]
-      if (!fields.has('group'))
+      const [group, topics] = [groupOfPart(path['group']!), fields.topics]
+      if (fields.group === null)
         return { offsets: (await groups.planReset(group, topics, targetOf(fields))).map(inText) }
-      const other = fields.text('group')
+      const other = fields.group
       const [own, theirs] = await Promise.all([group, other].map((id) => groups.planReset(id, topics, { shift: 0 })))
       // A partition stays as it is if the other group has no position in it.
       const plan = own!.flatMap((one) => {
@@ -91,11 +105,7 @@ export const groupRoutes: readonly Route[] = [
     answer: 'Done',
     run: async (call) => {
       const group = groupOfPart(call.path['group']!)
-      const offsets = new Body(call.body).objects('offsets').map((one) => ({
-        topic: one.text('topic'),
-        partition: one.integer('partition'),
-        offset: one.integer('offset'),
-      }))
+      const { offsets } = checked(NewOffsets, call.body)
       call.watcher.moving.add(group)
       try {
         await call.kafka.admin().groups.commit(group, offsets)
@@ -143,13 +153,12 @@ function inText({ topic, partition, before, offset }: PlannedOffset): ResetPlan[
   return { topic, partition, before: before === null ? null : String(before), offset: String(offset) }
 }
 
-function targetOf(fields: Body): ResetTarget {
+function targetOf({ time, offset, shift, to }: v.InferOutput<typeof Reset>): ResetTarget {
   // In Kafka's request, negative times have other meanings.
-  if (fields.has('time')) return { to: Math.max(0, fields.integer('time')) }
-  if (fields.has('offset')) return { offset: fields.integer('offset') }
-  if (fields.has('shift')) return { shift: fields.integer('shift') }
-  const to = fields.text('to')
-  if (to === 'start' || to === 'end') return { to }
+  if (time !== null) return { to: Math.max(0, time) }
+  if (offset !== null) return { offset }
+  if (shift !== null) return { shift }
+  if (to !== null) return { to }
   throw new ApiError(400, 'INVALID_REQUEST', '`to` must be start or end')
 }
 

@@ -1,12 +1,20 @@
 /** Partitions on their way to other brokers. */
+
 import { partial } from '@ottla/client'
 import { type Move, nameOf, placedPartitions, planDrain, planRebalance } from '@ottla/client/moves'
+import { checked, jsonObject } from '@ottla/http'
+import * as v from 'valibot'
 import type { MoveList, MovePlan } from '../api-types.ts'
-import { Body } from '../http/body.ts'
+import { integer, integers, optionalInteger } from '../http/fields.ts'
 import { ApiError, type Call, type Route } from '../http/route.ts'
 import { shownPlan } from '../moves/plan.ts'
 import { notAvailable, TO_CONTROLLER } from './cluster.ts'
 import { done } from './topics.ts'
+
+const NewMoves = jsonObject({
+  megabytesPerSecond: optionalInteger,
+  moves: v.array(jsonObject({ topic: v.string(), partition: integer, target: integers })),
+})
 
 export const moveRoutes: readonly Route[] = [
   {
@@ -101,13 +109,13 @@ async function list({ kafka, mover, clock, signal }: Call): Promise<MoveList> {
 }
 
 async function start(call: Call): Promise<object> {
-  const body = new Body(call.body)
-  const limit = body.has('megabytesPerSecond') ? body.integer('megabytesPerSecond') : 0
+  const body = checked(NewMoves, call.body)
+  const limit = body.megabytesPerSecond ?? 0
   const placed = new Map((await placedPartitions(call.kafka.admin())).map((one) => [nameOf(one), one]))
-  const moves = body.objects('moves').flatMap((one): Move[] => {
-    const partition = placed.get(nameOf({ topic: one.text('topic'), partition: one.integer('partition') }))
+  const moves = body.moves.flatMap((one): Move[] => {
+    const partition = placed.get(nameOf(one))
     // The topic was deleted after the plan was made.
-    return partition === undefined ? [] : [{ ...partition, target: one.integers('target') }]
+    return partition === undefined ? [] : [{ ...partition, target: one.target }]
   })
   if (!call.mover.start(moves, limit <= 0 ? null : limit * 1_000_000)) {
     throw new ApiError(409, 'REASSIGNMENT_IN_PROGRESS', 'another plan is running; wait for its end, or stop it')

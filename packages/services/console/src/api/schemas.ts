@@ -1,6 +1,9 @@
 /** The calls about the schemas in a registry. */
+
 import { topicRights } from '@ottla/client/internal'
-import { Body } from '../http/body.ts'
+import { checked, jsonObject } from '@ottla/http'
+import * as v from 'valibot'
+import { integer, optionalString } from '../http/fields.ts'
 import { ApiError, type Call, type Route } from '../http/route.ts'
 import type { SchemaTypeScript, SubjectList, SubjectPage, TopicSubjects } from '../schema-types.ts'
 import type { NewSchema, Subjects } from '../schemas/subjects.ts'
@@ -11,6 +14,13 @@ const TOPIC = '_schemas'
 const NEW_SCHEMA = 'the schema `text` with the `type` AVRO, JSON or PROTOBUF, and maybe with `references`'
 
 type Permission = 'READ' | 'WRITE'
+
+const NewLevel = jsonObject({ level: optionalString })
+const SchemaBody = jsonObject({
+  type: v.string(),
+  text: v.string(),
+  references: v.nullish(v.array(jsonObject({ name: v.string(), subject: v.string(), version: integer })), []),
+})
 
 export const schemaRoutes: readonly Route[] = [
   {
@@ -49,7 +59,7 @@ export const schemaRoutes: readonly Route[] = [
     summary: 'Sets the compatibility `level` of a subject. With null, it gets the level of the registry',
     answer: 'Done',
     run: needing('WRITE', async (subjects, call) => {
-      const [subject, level] = [call.path['subject']!, new Body(call.body).optional('level')]
+      const [subject, level] = [call.path['subject']!, checked(NewLevel, call.body).level]
       await subjects.setLevel(subject, level)
       return await done(call, 'compatibility changed', { subject, level: level ?? 'default' })
     }),
@@ -138,11 +148,6 @@ function needing(
 }
 
 function newSchema(json: unknown): NewSchema {
-  const body = new Body(json)
-  const references = (body.has('references') ? body.objects('references') : []).map((one) => ({
-    name: one.text('name'),
-    subject: one.text('subject'),
-    version: one.integer('version'),
-  }))
-  return { schemaType: body.text('type'), schema: body.text('text'), references }
+  const { type, text, references } = checked(SchemaBody, json)
+  return { schemaType: type, schema: text, references }
 }

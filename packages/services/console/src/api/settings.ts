@@ -1,7 +1,9 @@
 /** The settings of topics, groups and brokers, with their origin. */
+
 import type { ConfigResource } from '@ottla/client'
+import { checked } from '@ottla/http'
 import type { Settings } from '../api-types.ts'
-import { Body } from '../http/body.ts'
+import { SettingsChange } from '../http/fields.ts'
 import { groupOfPart } from '../http/group-path.ts'
 import { ApiError, type Call, type Route } from '../http/route.ts'
 import { done } from './topics.ts'
@@ -28,8 +30,7 @@ export const settingRoutes: readonly Route[] = (['topic', 'group', 'broker'] as 
       summary: `Changes settings of a ${type}: \`set\` has new values, \`reset\` names settings that get their default`,
       answer: 'Settings',
       run: async (call) => {
-        const body = new Body(call.body)
-        const [set, reset] = [body.map('set'), body.texts('reset')]
+        const { set, reset } = checked(SettingsChange, call.body)
         await call.kafka.admin().configs.change(resourceOf(call), { set, reset })
         // Values may be passwords, so the log has only names.
         const changes = [...Object.keys(set), ...reset].join(', ')

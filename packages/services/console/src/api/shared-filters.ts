@@ -1,5 +1,7 @@
 /** The calls about the filters that all users of a cluster share. */
-import { Body } from '../http/body.ts'
+
+import { checked, jsonObject } from '@ottla/http'
+import * as v from 'valibot'
 import { ApiError, type Call, type Route } from '../http/route.ts'
 import { MAX_FILTER, MAX_FILTERS, MAX_NAME } from '../team/filter-limits.ts'
 import { checkReader, Shelf } from '../team/shelf.ts'
@@ -7,6 +9,25 @@ import type { NamedFilter, SharedFilters } from '../team-types.ts'
 import { checkFilter } from './records.ts'
 
 const PATH = '/api/topics/{topic}/filters'
+
+const FilterBody = jsonObject({
+  name: v.pipe(
+    v.string(),
+    v.trim(),
+    v.check(
+      (name) => name !== '' && name.length <= MAX_NAME && !/[\p{Cc}\p{Cs}]/u.test(name),
+      `The name must be one line with 1 to ${MAX_NAME} characters.`,
+    ),
+  ),
+  filter: v.pipe(
+    v.string(),
+    v.check(
+      (filter) => filter !== '' && filter.length <= MAX_FILTER,
+      `A shared filter must have 1 to ${MAX_FILTER} characters.`,
+    ),
+  ),
+})
+const FilterName = jsonObject({ name: v.string() })
 
 export const sharedFilterRoutes: readonly Route[] = [
   {
@@ -25,7 +46,7 @@ export const sharedFilterRoutes: readonly Route[] = [
     summary: 'Saves `filter` with a `name` for everybody. Returns all filters of the topic',
     answer: 'SharedFilters',
     run: async (call): Promise<SharedFilters> => {
-      const added = namedFilter(new Body(call.body))
+      const added = checked(FilterBody, call.body)
       const { name } = added
       checkFilter(added.filter, [])
       const shelf = await shelfOf(call)
@@ -47,7 +68,7 @@ export const sharedFilterRoutes: readonly Route[] = [
     summary: 'Deletes the shared filter with this `name`. Returns the other filters of the topic',
     answer: 'SharedFilters',
     run: async (call): Promise<SharedFilters> => {
-      const name = new Body(call.body).text('name')
+      const { name } = checked(FilterName, call.body)
       const shelf = await shelfOf(call)
       const filters = await filtersOn(shelf)
       // Somebody else may have deleted it already.
@@ -63,7 +84,7 @@ export const sharedFilterRoutes: readonly Route[] = [
 async function shelfOf(call: Call): Promise<Shelf<NamedFilter>> {
   const topic = call.path['topic']!
   await checkReader(call, topic)
-  return new Shelf(call, 'filter', topic, namedFilter)
+  return new Shelf(call, 'filter', topic, FilterBody)
 }
 
 /** Nobody could delete a filter whose key has another name. */
@@ -75,15 +96,4 @@ function listOf(filters: readonly NamedFilter[]): SharedFilters {
   // Two users can save at the same time, so there may be a few more than the limit.
   const shown = filters.slice(0, 2 * MAX_FILTERS)
   return { filters: shown.sort((a, b) => a.name.localeCompare(b.name, 'en', { numeric: true })), problem: null }
-}
-
-function namedFilter(fields: Body): NamedFilter {
-  const [name, filter] = [fields.text('name').trim(), fields.text('filter')]
-  if (name === '' || name.length > MAX_NAME || /[\p{Cc}\p{Cs}]/u.test(name)) {
-    throw new ApiError(400, 'INVALID_REQUEST', `The name must be one line with 1 to ${MAX_NAME} characters.`)
-  }
-  if (filter === '' || filter.length > MAX_FILTER) {
-    throw new ApiError(400, 'INVALID_REQUEST', `A shared filter must have 1 to ${MAX_FILTER} characters.`)
-  }
-  return { name, filter }
 }

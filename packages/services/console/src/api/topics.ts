@@ -1,5 +1,7 @@
+import { checked, jsonObject } from '@ottla/http'
+import * as v from 'valibot'
 import type { PartitionRow, TopicList, TopicLoad, TopicPage } from '../api-types.ts'
-import { Body } from '../http/body.ts'
+import { integer, optionalInteger, stringMap } from '../http/fields.ts'
 import { ApiError, type Call, type Route } from '../http/route.ts'
 import { CHART_PARTS } from '../watch/history.ts'
 import { offsetsOf, type Round, type TopicState } from '../watch/round.ts'
@@ -7,6 +9,20 @@ import type { Watcher } from '../watch/watcher.ts'
 import { groupRow, topicRow, topicRows } from './rows.ts'
 
 const OFFSETS_MS = 500
+
+const NewTopic = jsonObject({
+  name: v.string(),
+  partitions: optionalInteger,
+  replicas: optionalInteger,
+  settings: stringMap,
+})
+const MorePartitions = jsonObject({ partitions: integer })
+const RecordsToDelete = jsonObject({ partition: optionalInteger, before: optionalInteger })
+const OldRecords = jsonObject({
+  partition: integer,
+  // For Kafka, -1 means all records.
+  before: v.pipe(integer, v.minValue(0, 'must not be negative')),
+})
 
 export const topicRoutes: readonly Route[] = [
   {
@@ -25,13 +41,12 @@ export const topicRoutes: readonly Route[] = [
     summary: 'Creates a topic: `name`, and if you want `partitions`, `replicas` and `settings`',
     answer: 'Done',
     run: async (call) => {
-      const body = new Body(call.body)
-      const name = body.text('name')
+      const { name, partitions, replicas, settings } = checked(NewTopic, call.body)
       await call.kafka.admin().topics.create({
         name,
-        ...(body.has('partitions') ? { partitions: body.integer('partitions') } : {}),
-        ...(body.has('replicas') ? { replicationFactor: body.integer('replicas') } : {}),
-        configs: body.map('settings'),
+        ...(partitions === null ? {} : { partitions }),
+        ...(replicas === null ? {} : { replicationFactor: replicas }),
+        configs: settings,
       })
       return await done(call, 'topic created', { topic: name })
     },
@@ -50,7 +65,7 @@ export const topicRoutes: readonly Route[] = [
     answer: 'Done',
     run: async (call) => {
       const topic = call.path['topic']!
-      const partitions = new Body(call.body).integer('partitions')
+      const { partitions } = checked(MorePartitions, call.body)
       await call.kafka.admin().topics.addPartitions(topic, partitions)
       return await done(call, 'partitions added', { topic, partitions })
     },
@@ -73,8 +88,8 @@ export const topicRoutes: readonly Route[] = [
     answer: 'Done',
     run: async (call) => {
       const topic = call.path['topic']!
-      const body = new Body(call.body)
-      if (body.has('partition') || body.has('before')) return await deleteOldRecords(call, topic, body)
+      const given = checked(RecordsToDelete, call.body)
+      if (given.partition !== null || given.before !== null) return await deleteOldRecords(call, topic)
       // The newest round may not have all partitions yet.
       await call.watcher.refresh()
       const { info } = find(await call.watcher.latest(), topic)
@@ -85,10 +100,8 @@ export const topicRoutes: readonly Route[] = [
   },
 ]
 
-async function deleteOldRecords(call: Call, topic: string, body: Body): Promise<object> {
-  const [partition, offset] = [body.integer('partition'), body.integer('before')]
-  // For Kafka, -1 means all records.
-  if (offset < 0) throw new ApiError(400, 'INVALID_REQUEST', '`before` must not be negative')
+async function deleteOldRecords(call: Call, topic: string): Promise<object> {
+  const { partition, before: offset } = checked(OldRecords, call.body)
   const admin = call.kafka.admin()
   const [end] = await admin.offsets.list({ topic, partition }, 'end')
   if (offset > end!.offset) {

@@ -1,6 +1,8 @@
 import { type ProducerRecord, partial } from '@ottla/client'
+import { checked, jsonObject } from '@ottla/http'
+import * as v from 'valibot'
 import { beginNote } from '../failures/send-one.ts'
-import { Body } from '../http/body.ts'
+import { flag, integer, optionalInteger, optionalString, strings } from '../http/fields.ts'
 import { ApiError, type Call, type Route } from '../http/route.ts'
 import type { MadeUpValue, TopicSchema, WrittenRecords } from '../record-types.ts'
 import { fillIn, placeholdersIn } from '../records/placeholders.ts'
@@ -12,6 +14,21 @@ const MAX_RECORDS = 10_000
 const MAX_BYTES = 32 * 1024 * 1024
 /** For the headers and placeholders of all records together. Each takes about a microsecond, and the broker waits meanwhile. */
 const MAX_PARTS = 200_000
+
+const WriteBody = jsonObject({
+  key: optionalString,
+  value: optionalString,
+  headers: v.nullish(v.array(jsonObject({ name: v.string(), value: optionalString })), []),
+  partition: optionalInteger,
+  copies: optionalInteger,
+  base64: strings,
+  fillIn: flag,
+  schemaId: optionalInteger,
+  madeUp: flag,
+  eachLine: flag,
+  failed: v.nullish(jsonObject({ topic: v.string(), partition: integer, offset: integer }), null),
+})
+type Body = v.InferOutput<typeof WriteBody>
 
 export const writeRoutes: readonly Route[] = [
   {
@@ -60,13 +77,13 @@ async function topicForSchema(call: Call): Promise<string> {
 
 async function write(call: Call): Promise<WrittenRecords> {
   const { producer, clock, logger, signal } = call
-  const body = new Body(call.body)
+  const body = checked(WriteBody, call.body)
   const values = valuesOf(body, JSON.stringify(call.body).length)
   const topic = await existingTopic(call)
   const begin = clock.monotonic()
   const plain = values.map(({ text }, at) => recordOf(body, text, at + 1, clock.now()))
-  const records = body.has('schemaId') ? await withSchema(call, body, plain, values) : plain
-  const note = body.has('failed') ? await beginNote(call, body.object('failed'), topic) : null
+  const records = body.schemaId !== null ? await withSchema(call, body, plain, values) : plain
+  const note = body.failed !== null ? await beginNote(call, body.failed, topic) : null
   const written = await producer.sendBatch(topic, records, { signal }).catch(async (error: unknown) => {
     await note?.end('stopped', 0, [])
     throw error
@@ -82,13 +99,13 @@ async function write(call: Call): Promise<WrittenRecords> {
 
 /** The value of each record. `size` is the size of the request. */
 function valuesOf(body: Body, size: number): WantedValue[] {
-  const copies = body.has('copies') ? body.integer('copies') : 1
+  const copies = body.copies ?? 1
   if (copies < 1 || copies > MAX_RECORDS) throw invalid(`\`copies\` must be from 1 to ${MAX_RECORDS}`)
-  if (body.flag('madeUp') && (!body.has('schemaId') || body.has('value'))) {
+  if (body.madeUp && (body.schemaId === null || body.value !== null)) {
     throw invalid('`madeUp` needs a `schemaId` and no `value`')
   }
-  const text = body.optional('value')
-  const values = body.flag('eachLine') ? linesOf(body.text('value')) : [{ text, name: 'The value' }]
+  const text = body.value
+  const values = body.eachLine ? linesOf(text ?? '') : [{ text, name: 'The value' }]
   // Each line gets its own copy of the key and the headers.
   const sizeOfCopy = size + (values.length - 1) * (size - JSON.stringify(text).length)
   const parts = partsOfCopy(body, values.length)
@@ -102,10 +119,10 @@ function valuesOf(body: Body, size: number): WantedValue[] {
 }
 
 function partsOfCopy(body: Body, lines: number): number {
-  const count = body.flag('fillIn') ? placeholdersIn : () => 0
-  let ofLine = count(body.optional('key'))
-  for (const header of body.has('headers') ? body.objects('headers') : []) ofLine += 1 + count(header.optional('value'))
-  return lines * ofLine + count(body.optional('value'))
+  const count = body.fillIn ? placeholdersIn : () => 0
+  let ofLine = count(body.key)
+  for (const header of body.headers) ofLine += 1 + count(header.value)
+  return lines * ofLine + count(body.value)
 }
 
 function linesOf(text: string): WantedValue[] {
@@ -126,13 +143,13 @@ async function withSchema(
   values: readonly WantedValue[],
 ): Promise<readonly ProducerRecord[]> {
   // Bytes and missing values need no schema.
-  if (!body.flag('madeUp') && typeof records[0]!.value !== 'string') return records
+  if (!body.madeUp && typeof records[0]!.value !== 'string') return records
   // Made-up values and errors show the fields of the schema.
   await checkSchemaRight(call, 'READ')
   const wanted = values.map(({ name }, at) => ({ name, text: records[at]!.value as string | null }))
   const encoded: ProducerRecord[] = []
   let size = 0
-  for await (const value of encodedValues(call, body.integer('schemaId'), wanted)) {
+  for await (const value of encodedValues(call, body.schemaId!, wanted)) {
     size += value.length
     if (size > MAX_BYTES) throw invalid(`These values are large. Write at most ${encoded.length} at a time`)
     encoded.push({ ...records[encoded.length]!, value })
@@ -145,8 +162,8 @@ function invalid(message: string): ApiError {
 }
 
 function recordOf(body: Body, value: string | null, number: number, now: number): ProducerRecord {
-  const encoded = new Set(body.texts('base64'))
-  const isFilled = body.flag('fillIn')
+  const encoded = new Set(body.base64)
+  const isFilled = body.fillIn
   const bytes = (field: string, text: string | null): Buffer | string | null => {
     if (text === null) return null
     if (encoded.has(field)) return fromBase64(field, text)
@@ -154,15 +171,15 @@ function recordOf(body: Body, value: string | null, number: number, now: number)
   }
   // An object without a prototype allows all names, also `__proto__`.
   const headers = Object.create(null) as Record<string, (Buffer | string | null)[]>
-  for (const header of body.has('headers') ? body.objects('headers') : []) {
-    const name = header.text('name')
-    ;(headers[name] ??= []).push(bytes('headers', header.optional('value')))
+  for (const header of body.headers) {
+    const name = header.name
+    ;(headers[name] ??= []).push(bytes('headers', header.value))
   }
   return {
-    key: bytes('key', body.optional('key')),
+    key: bytes('key', body.key),
     value: bytes('value', value),
     headers,
-    ...(body.has('partition') ? { partition: body.integer('partition') } : {}),
+    ...(body.partition !== null ? { partition: body.partition } : {}),
   }
 }
 

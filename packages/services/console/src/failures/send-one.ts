@@ -1,12 +1,15 @@
 /** A user can correct one record of a dead letter topic, and write it to another topic. That is a sending, too. */
-import type { Body } from '../http/body.ts'
 import { ApiError, type Call } from '../http/route.ts'
 import { SendingNote } from '../team/sendings.ts'
 import { rangesNow } from './read.ts'
 
 /** Begins the entry about the record that `failed` names. The entry has no reasons, because the other records of the reason stay unsent. */
-export async function beginNote(call: Call, failed: Body, target: string): Promise<SendingNote> {
-  const [topic, partition, offset] = [failed.text('topic'), failed.integer('partition'), failed.integer('offset')]
+export async function beginNote(
+  call: Call,
+  failed: { readonly topic: string; readonly partition: number; readonly offset: number },
+  target: string,
+): Promise<SendingNote> {
+  const { topic, partition, offset } = failed
   const all = await rangesNow(call.kafka, topic)
   if (offset < 0 || !all.some((one) => one.partition === partition)) {
     throw new ApiError(400, 'INVALID_REQUEST', `${topic} has no record ${partition}:${offset}. Check \`failed\``)

@@ -49,7 +49,7 @@ it.each([
       port: 0,
       metrics: new MetricRegistry(),
       notReady: () => null,
-      others: (_request, response) => void response.end(JSON.stringify({ schemaType, schema: JSON.stringify(schema) })),
+      others: () => ({ fetch: () => Response.json({ schemaType, schema: JSON.stringify(schema) }) }),
     })
     onTestFinished(() => registry.close())
     const texts = new SchemaTexts(`http://127.0.0.1:${registry.address.port}`)

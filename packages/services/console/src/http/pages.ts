@@ -1,6 +1,5 @@
 /** Sends the files of the browser application. The build puts them into the folder `console` beside the code of the command. */
 import { readFile } from 'node:fs/promises'
-import type { IncomingMessage, ServerResponse } from 'node:http'
 import { SECURITY_HEADERS } from './headers.ts'
 
 const FOLDER = new URL('./console/', import.meta.url)
@@ -11,7 +10,7 @@ const TYPES: Readonly<Record<string, string>> = {
   svg: 'image/svg+xml',
 }
 
-export async function sendPage(request: IncomingMessage, response: ServerResponse, path: string): Promise<void> {
+export async function sendPage(path: string): Promise<Response> {
   const asset = /^\/assets\/([\w-]+\.(js|css|svg))$/.exec(path)
   // All other paths are pages. The application reads the path and shows the right one.
   const [name, type] = asset === null ? ['index.html', 'html'] : [asset[1]!, asset[2]!]
@@ -21,15 +20,14 @@ export async function sendPage(request: IncomingMessage, response: ServerRespons
   } catch {
     const text =
       asset === null ? 'The console is not part of this build. Start Ottla with `npm start` or `npx ottla`.' : ''
-    response.writeHead(404, { ...SECURITY_HEADERS, 'content-type': 'text/plain' }).end(`${text}\n`)
-    return
+    return new Response(`${text}\n`, { status: 404, headers: { ...SECURITY_HEADERS, 'content-type': 'text/plain' } })
   }
-  response.writeHead(200, {
+  const headers = {
     ...SECURITY_HEADERS,
     'content-type': TYPES[type]!,
-    'content-length': body.length,
+    'content-length': String(body.length),
     // The name of an asset contains a hash of its content.
     'cache-control': asset === null ? 'no-cache' : 'public, max-age=31536000, immutable',
-  })
-  response.end(request.method === 'HEAD' ? undefined : body)
+  }
+  return new Response(body, { headers })
 }

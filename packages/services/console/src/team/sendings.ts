@@ -1,7 +1,10 @@
 /** The cluster remembers which dead letters were sent back, so that a colleague does not send them again. */
+
 import { randomUUID } from 'node:crypto'
+import { jsonObject } from '@ottla/http'
+import * as v from 'valibot'
 import type { Range } from '../failures/read.ts'
-import type { Body } from '../http/body.ts'
+import { integer, integers, optionalString } from '../http/fields.ts'
 import { ApiError, type Call } from '../http/route.ts'
 import type { Sending, Sendings } from '../team-types.ts'
 import { checkReader, Shelf } from './shelf.ts'
@@ -19,6 +22,17 @@ interface Stored extends Omit<Sending, 'id' | 'isStillHere'> {
   /** For each partition, the offset after the records of the sending. */
   readonly ends: readonly number[]
 }
+
+const StoredEntry = jsonObject({
+  time: integer,
+  user: optionalString,
+  state: v.picklist(STATES),
+  sent: integer,
+  what: v.string(),
+  reasons: v.nullish(v.array(v.string()), null),
+  topicId: v.string(),
+  ends: integers,
+})
 
 export async function sendingsOf(call: Call, topic: string): Promise<Sendings> {
   const topicId = await checkReader(call, topic)
@@ -121,20 +135,5 @@ function limited(reasons: readonly string[] | null): readonly string[] | null {
 }
 
 function shelfOf(call: Call, topic: string): Shelf<Stored> {
-  return new Shelf(call, 'sent-back', topic, storedOf)
-}
-
-function storedOf(fields: Body): Stored {
-  const state = STATES.find((one) => one === fields.text('state'))
-  if (state === undefined) throw new Error('the state of the sending is unknown')
-  return {
-    time: fields.integer('time'),
-    user: fields.optional('user'),
-    state,
-    sent: fields.integer('sent'),
-    what: fields.text('what'),
-    reasons: fields.has('reasons') ? fields.texts('reasons') : null,
-    topicId: fields.text('topicId'),
-    ends: fields.integers('ends'),
-  }
+  return new Shelf(call, 'sent-back', topic, StoredEntry)
 }

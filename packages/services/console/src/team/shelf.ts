@@ -2,11 +2,12 @@
  * Reads and writes the shared entries about one topic. Each call asks the brokers as the user, so a changed permission counts at once.
  * A `TopicLog` would decode the records in the thread of the broker, and would stop at a damaged batch. So a search reads them.
  */
+
 import { settledWithin } from '@ottla/base'
 import { KafkaError } from '@ottla/client'
 import { checkCompacted, prepareCompacted, topicRights } from '@ottla/client/internal'
+import * as v from 'valibot'
 import { exported } from '../api/records.ts'
-import { Body } from '../http/body.ts'
 import { ApiError, type Call } from '../http/route.ts'
 import { TEAM_TOPIC } from './topic.ts'
 
@@ -19,13 +20,12 @@ const TIMEOUT_MS = 10_000
 export class Shelf<T extends object> {
   readonly #call: Call
   readonly #prefix: string
-  readonly #parse: (fields: Body) => T
+  readonly #schema: v.GenericSchema<unknown, T>
 
-  /** `parse` throws if an entry is not valid. */
-  constructor(call: Call, kind: string, topic: string, parse: (fields: Body) => T) {
+  constructor(call: Call, kind: string, topic: string, schema: v.GenericSchema<unknown, T>) {
     this.#call = call
     this.#prefix = `${kind}/${topic}/`
-    this.#parse = parse
+    this.#schema = schema
   }
 
   /** The entries by their names. Creates nothing. Leaves out records that it does not understand. */
@@ -69,7 +69,7 @@ export class Shelf<T extends object> {
 
   #entryOf(value: string): T | undefined {
     try {
-      return this.#parse(new Body(JSON.parse(value)))
+      return v.parse(this.#schema, JSON.parse(value), { abortEarly: true })
     } catch {
       return undefined
     }

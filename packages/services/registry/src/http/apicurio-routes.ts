@@ -2,7 +2,8 @@
  * The calls that the serializers of Apicurio Registry 3 make. They use the same subjects and ids as all other clients. An artifact is a subject. Both the
  * content id and the global id are the id of the schema.
  */
-import { isObject, type JsonObject } from '@ottla/schema'
+import { checked, jsonObject } from '@ottla/http'
+import * as v from 'valibot'
 import type { Version } from '../entities.ts'
 import { noSchema, RegistryError } from '../errors.ts'
 import { schemaRequest } from '../requests.ts'
@@ -12,15 +13,15 @@ export const APICURIO = '/apis/registry/v3'
 const DEFAULT_GROUP = 'default'
 const LATEST = 'branch=latest'
 
-const VERSION = `${APICURIO}/groups/{group}/artifacts/{artifact}/versions/{version}`
+const VERSION = `${APICURIO}/groups/:group/artifacts/:artifact/versions/:version`
 
 export const apicurioRoutes: readonly Route[] = [
-  { method: 'POST', changes: true, path: `${APICURIO}/groups/{group}/artifacts`, run: register },
+  { method: 'POST', changes: true, path: `${APICURIO}/groups/:group/artifacts`, run: register },
   { method: 'POST', isText: true, path: `${APICURIO}/search/versions`, run: search },
   { method: 'GET', path: VERSION, run: (call) => shown(named(call), call.path['group'], call.path['artifact']) },
   ...textAndReferences(`${VERSION}/content`, `${VERSION}/references`, named),
   ...['contentIds', 'globalIds'].flatMap((kind) =>
-    textAndReferences(`${APICURIO}/ids/${kind}/{id}`, `${APICURIO}/ids/${kind}/{id}/references`, withId),
+    textAndReferences(`${APICURIO}/ids/${kind}/:id`, `${APICURIO}/ids/${kind}/:id/references`, withId),
   ),
 ]
 
@@ -69,21 +70,41 @@ function shown({ id, version, schemaType }: Version, groupId: unknown, artifactI
   return { groupId, artifactId, version: String(version), ...ids, artifactType: schemaType, state: 'ENABLED' }
 }
 
+const ArtifactBody = jsonObject({
+  artifactId: v.string(),
+  artifactType: v.nullish(v.string()),
+  firstVersion: jsonObject({
+    version: v.nullish(v.never('this registry counts the versions itself, so do not name one')),
+    content: jsonObject({
+      content: v.string(),
+      references: v.nullish(
+        v.array(
+          jsonObject({
+            name: v.string(),
+            groupId: v.nullish(v.string()),
+            artifactId: v.string(),
+            version: v.union([v.string(), v.number()]),
+          }),
+        ),
+        [],
+      ),
+    }),
+  }),
+})
+
 async function register({ registry, path, query, body }: Call): Promise<object> {
   if (query.get('ifExists') !== 'FIND_OR_CREATE_VERSION') {
     throw new RegistryError(400, 'this registry has only the value FIND_OR_CREATE_VERSION for auto-register.if-exists')
   }
-  const { artifactId, artifactType, firstVersion } = objectOf(body)
-  const { version, content } = objectOf(firstVersion)
-  if (version != null) throw new RegistryError(400, 'this registry counts the versions itself, so do not name one')
-  const { content: schema, references } = objectOf(content)
+  const { artifactId, artifactType, firstVersion } = checked(ArtifactBody, body)
+  const { content: schema, references } = firstVersion.content
   const request = schemaRequest({
     schema,
     schemaType: artifactType,
-    references: (Array.isArray(references) ? references : []).map(objectOf).map((one) => ({
-      name: one['name'],
-      subject: subjectOf(one['groupId'], one['artifactId']),
-      version: Number(one['version']),
+    references: references.map((one) => ({
+      name: one.name,
+      subject: subjectOf(one.groupId, one.artifactId),
+      version: Number(one.version),
     })),
   })
   const found = await registry.register(subjectOf(path['group'], artifactId), request, false)
@@ -102,9 +123,4 @@ function search(call: Call): object {
   const found = registry.catalog.same(subject, request, options)
   const versions = found === null ? [] : [shown(found, group, artifact)]
   return { count: versions.length, versions }
-}
-
-function objectOf(value: unknown): JsonObject {
-  if (isObject(value)) return value
-  throw new RegistryError(400, 'the body must be an artifact with `firstVersion` and its `content`')
 }

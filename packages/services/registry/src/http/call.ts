@@ -3,7 +3,7 @@ import type { Registry } from '../registry.ts'
 /** A request, as the routes see it. */
 export interface Call {
   readonly registry: Registry
-  /** The parts of the path in braces. Subjects have their context. */
+  /** The parameters of the path. Subjects have their context. */
   readonly path: Readonly<Record<string, string>>
   readonly query: URLSearchParams
   readonly body: unknown

@@ -13,15 +13,16 @@ const PASSED: readonly string[] = ['accept', 'content-type', 'authorization']
 export async function forward(
   primary: string,
   ca: string | Buffer | undefined,
-  { url, method, headers }: IncomingMessage,
+  { url, method, headers }: Request,
   body: Buffer,
 ): Promise<{ readonly status: number; readonly text: string }> {
-  if (headers[FORWARDED] !== undefined) {
+  if (headers.has(FORWARDED)) {
     throw new RegistryError(50003, `another registry took this one for the primary, but that is ${primary}`)
   }
   const passed: Record<string, string> = { [FORWARDED]: 'true', 'content-length': String(body.length) }
-  for (const name of PASSED) if (headers[name] !== undefined) passed[name] = String(headers[name])
-  const target = new URL(url!, primary)
+  for (const name of PASSED) if (headers.has(name)) passed[name] = headers.get(name)!
+  const { pathname, search } = new URL(url)
+  const target = new URL(pathname + search, primary)
   const options = { method, headers: passed, timeout: TIMEOUT_MS, ...(ca === undefined ? {} : { ca }) }
   try {
     const sent = target.protocol === 'https:' ? https.request(target, options) : http.request(target, options)

@@ -35,7 +35,7 @@ export const schemaRoutes: readonly Route[] = [
   },
   {
     method: 'GET',
-    path: '/schemas/ids/{id}',
+    path: '/schemas/ids/:id',
     run: (call) => {
       const [first] = versionsOf(call)
       const { context } = call.path
@@ -45,17 +45,17 @@ export const schemaRoutes: readonly Route[] = [
   },
   {
     method: 'GET',
-    path: '/schemas/ids/{id}/schema',
+    path: '/schemas/ids/:id/schema',
     run: (call) => new PlainText(call.registry.catalog.textOf(versionsOf(call)[0]!, call.query.get('format'))),
   },
   {
     method: 'GET',
-    path: '/schemas/ids/{id}/subjects',
+    path: '/schemas/ids/:id/subjects',
     run: (call) => page(call, [...new Set(usesOf(call).map(({ subject }) => subject))]),
   },
   {
     method: 'GET',
-    path: '/schemas/ids/{id}/versions',
+    path: '/schemas/ids/:id/versions',
     run: (call) =>
       page(
         call,
@@ -64,7 +64,7 @@ export const schemaRoutes: readonly Route[] = [
   },
   {
     method: 'GET',
-    path: '/schemas/guids/{guid}',
+    path: '/schemas/guids/:guid',
     run: (call) => {
       const [first] = idsOf(call)
       const { catalog } = call.registry
@@ -73,7 +73,7 @@ export const schemaRoutes: readonly Route[] = [
       return { ...shownContent(call, found), guid: found.guid }
     },
   },
-  { method: 'GET', path: '/schemas/guids/{guid}/ids', run: (call) => idsOf(call) },
+  { method: 'GET', path: '/schemas/guids/:guid/ids', run: (call) => idsOf(call) },
 ]
 
 function idsOf({ registry, path }: Call): { context: string; id: number }[] {

@@ -9,7 +9,7 @@ const subjectOf = ({ path }: Call): string | null => path['subject'] ?? null
 /** Each setting has the same routes for one subject and for the whole registry. */
 const both = (path: string, method: Route['method'], run: Route['run']): Route[] => [
   { method, path, run, changes: method !== 'GET' },
-  { method, path: `${path}/{subject}`, run, changes: method !== 'GET' },
+  { method, path: `${path}/:subject`, run, changes: method !== 'GET' },
 ]
 
 export const settingRoutes: readonly Route[] = [

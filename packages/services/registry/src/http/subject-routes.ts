@@ -17,7 +17,7 @@ export const subjectRoutes: readonly Route[] = [
   },
   {
     method: 'POST',
-    path: '/subjects/{subject}',
+    path: '/subjects/:subject',
     run: (call) => {
       const options = { normalize: flag(call, 'normalize'), deleted: flag(call, 'deleted') }
       return shownVersion(call, call.registry.lookUp(subjectOf(call), schemaRequest(call.body), options))
@@ -26,12 +26,12 @@ export const subjectRoutes: readonly Route[] = [
   {
     method: 'DELETE',
     changes: true,
-    path: '/subjects/{subject}',
+    path: '/subjects/:subject',
     run: async (call) => await call.registry.deleteSubject(call.path['subject']!, flag(call, 'permanent')),
   },
   {
     method: 'GET',
-    path: '/subjects/{subject}/metadata',
+    path: '/subjects/:subject/metadata',
     run: (call) => {
       const values = call.query.getAll('value')
       const wanted = Object.fromEntries(call.query.getAll('key').map((key, at) => [key, values[at] ?? '']))
@@ -40,7 +40,7 @@ export const subjectRoutes: readonly Route[] = [
   },
   {
     method: 'GET',
-    path: '/subjects/{subject}/versions',
+    path: '/subjects/:subject/versions',
     run: (call) => {
       const versions = call.registry.catalog.versions(subjectOf(call), deletedOf(call))
       if (versions.length === 0) throw noSubject(call.path['subject']!)
@@ -53,7 +53,7 @@ export const subjectRoutes: readonly Route[] = [
   {
     method: 'POST',
     changes: true,
-    path: '/subjects/{subject}/versions',
+    path: '/subjects/:subject/versions',
     run: async (call) => {
       const request = schemaRequest(call.body)
       const found = await call.registry.register(call.path['subject']!, request, flag(call, 'normalize'))
@@ -63,32 +63,32 @@ export const subjectRoutes: readonly Route[] = [
   },
   {
     method: 'GET',
-    path: '/subjects/{subject}/versions/{version}',
+    path: '/subjects/:subject/versions/:version',
     run: (call) => shownVersion(call, versionOf(call)),
   },
   {
     method: 'GET',
-    path: '/subjects/{subject}/versions/{version}/schema',
+    path: '/subjects/:subject/versions/:version/schema',
     run: (call) => new PlainText(call.registry.catalog.textOf(versionOf(call), call.query.get('format'))),
   },
   {
     method: 'GET',
-    path: '/subjects/{subject}/versions/{version}/referencedby',
+    path: '/subjects/:subject/versions/:version/referencedby',
     run: (call) => [...new Set(call.registry.catalog.referencing(versionOf(call)).map(({ id }) => id))],
   },
   {
     method: 'DELETE',
     changes: true,
-    path: '/subjects/{subject}/versions/{version}',
+    path: '/subjects/:subject/versions/:version',
     run: async ({ registry, path, ...call }) =>
       await registry.deleteVersion(path['subject']!, path['version']!, flag({ registry, path, ...call }, 'permanent')),
   },
   {
     method: 'POST',
-    path: '/compatibility/subjects/{subject}/versions/{version}',
+    path: '/compatibility/subjects/:subject/versions/:version',
     run: (call) => checked(call, call.path['version']!),
   },
-  { method: 'POST', path: '/compatibility/subjects/{subject}/versions', run: (call) => checked(call, null) },
+  { method: 'POST', path: '/compatibility/subjects/:subject/versions', run: (call) => checked(call, null) },
 ]
 
 function checked(call: Call, version: string | null): object {

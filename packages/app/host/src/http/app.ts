@@ -1,0 +1,36 @@
+/** The paths that every port has, and the guard in front of all others. */
+import type { RequestListener } from 'node:http'
+import { createApp, listenerOf, respond } from '@ottla/http'
+import { isLoopback, PROMETHEUS_CONTENT_TYPE, prometheusText } from '@ottla/server'
+import { metricsRefusal, refusal } from './guard.ts'
+import type { HttpOptions } from './server.ts'
+
+const text = (status: number, line: string): Response => respond(status, 'text/plain', `${line}\n`)
+const onlyGet = (): Response => text(405, 'only GET and HEAD')
+
+export function serverListener({ host, metrics, notReady, checkReader, others }: HttpOptions): RequestListener {
+  const isOnlyHere = checkReader === undefined && isLoopback(host)
+  const app = createApp()
+  app.onError(() => text(500, 'the request has failed'))
+  app.get('/metrics', async ({ env: { incoming } }) => {
+    const refused = isOnlyHere ? metricsRefusal(incoming) : null
+    if (refused !== null) return text(403, refused)
+    return (await checkReader?.(incoming)) ?? respond(200, PROMETHEUS_CONTENT_TYPE, prometheusText(metrics))
+  })
+  app.get('/healthz', () => text(200, 'ok'))
+  app.get('/readyz', () => {
+    const missing = notReady()
+    return missing === null ? text(200, 'ready') : text(503, missing)
+  })
+  if (others === undefined) {
+    app.get('*', () => text(404, 'not found; this server has /metrics, /healthz and /readyz'))
+    app.notFound(onlyGet)
+  } else {
+    for (const path of ['/metrics', '/healthz', '/readyz']) app.all(path, onlyGet)
+    app.notFound(async ({ req, env }) => {
+      const refused = refusal(env.incoming, isOnlyHere)
+      return refused === null ? await (await others()).fetch(req.raw, env) : text(403, refused)
+    })
+  }
+  return listenerOf(app)
+}

@@ -1,0 +1,31 @@
+/** The apps of the services behind their login. */
+import { type App, createApp, respond } from '@ottla/http'
+import type { Served } from '../http/server.ts'
+import type { ServiceLogin } from '../login/service-login.ts'
+
+/** The registry decides by the rights of the user, because only it knows which requests change something. */
+export function registryWithLogin(registry: Served, login: ServiceLogin, errorCode: number): App {
+  return appOf(errorCode).all('*', async ({ req, env }) => {
+    const user = await login.userOf(env.incoming)
+    return user instanceof Response ? user : await registry.fetch(req.raw, { ...env, rights: user })
+  })
+}
+
+export function connectWithLogin(connect: Served, login: ServiceLogin): App {
+  return appOf(500).all('*', async ({ req, env }) => {
+    const user = await login.userOf(env.incoming)
+    if (user instanceof Response) return user
+    const isReading = req.method === 'GET'
+    if (isReading ? user.mayRead : user.mayChange) return await connect.fetch(req.raw, env)
+    return failure(403, 403, login.refusal(user, isReading ? 'READ' : 'WRITE'))
+  })
+}
+
+/** `errorCode` is for a password that cannot be checked, for example because the cluster is down. */
+function appOf(errorCode: number): App {
+  return createApp().onError((error) => failure(500, errorCode, error.message))
+}
+
+function failure(status: number, code: number, message: string): Response {
+  return respond(status, 'application/json', JSON.stringify({ error_code: code, message }))
+}

@@ -1,0 +1,82 @@
+import { type App, type Context, createApi, HttpError, respond } from '@ottla/http'
+import { StreamsError } from '../errors.ts'
+import type { Queries } from './queries.ts'
+import type { SentAnswer, WindowRange } from './sent.ts'
+
+const DEFAULT_LIMIT = 1000
+
+interface Call {
+  readonly queries: Queries
+  readonly path: Readonly<Record<string, string>>
+  readonly query: URLSearchParams
+  readonly limit: number
+  readonly range: Required<WindowRange>
+}
+
+export function queryApp(queries: Queries): App {
+  const app = createApi({
+    onError: (error) => json(statusOf(error), { message: error.message }),
+    notFound: 'there is nothing here: try /stores',
+    notAllowed: 'the state can only be read: use GET',
+  })
+  const get = (path: string, run: (call: Call) => unknown): void => {
+    app.get(path, async (c) => json(200, await run(callOf(queries, c))))
+  }
+  get('/stores', () => queries.stores)
+  get('/stores/:store', (call) => find(call, null))
+  get('/stores/:store/keys/:key', async (call) => {
+    const { store, key } = call.path
+    const found = await find(call, Buffer.from(key!))
+    if (queries.hasWindows(store!)) return found
+    if (found.length === 0) throw new HttpError(404, `the store "${store}" does not have the key "${key}"`)
+    return found[0]
+  })
+  // The other processes of the application use this one.
+  get('/stores/:store/partitions/:partition', answerOf)
+  return app
+}
+
+async function find({ queries, path, limit, range }: Call, wanted: Buffer | null): Promise<object[]> {
+  const codec = queries.codecOf(path['store']!)
+  const entries = await queries.find(path['store']!, wanted, limit, range)
+  return entries.map((one) => ({ ...one, key: codec.decodeKey(one.key), value: codec.decodeValue(one.value) }))
+}
+
+async function answerOf({ queries, path, query, limit, range }: Call): Promise<SentAnswer> {
+  const place = { store: path['store']!, partition: Number(path['partition']) }
+  const answer = await queries.answerInProcess({ ...place, key: query.get('key'), limit, ...range })
+  if (answer === undefined) throw new HttpError(421, 'this process does not have the partition')
+  return answer
+}
+
+function timeOf(query: URLSearchParams, name: string, byDefault: number): number {
+  const time = Number(query.get(name) ?? byDefault)
+  if (Number.isNaN(time)) throw new HttpError(400, `\`${name}\` must be a time in ms since 1970`)
+  return time
+}
+
+function callOf(queries: Queries, { req }: Context): Call {
+  const path: Call['path'] = req.param()
+  const query = new URL(req.url).searchParams
+  const { store } = path
+  if (store !== undefined && !queries.stores.includes(store)) {
+    throw new HttpError(404, `there is no store "${store}" for queries: try /stores`)
+  }
+  const limit = Number(query.get('limit') ?? DEFAULT_LIMIT)
+  if (!(limit >= 0)) throw new HttpError(400, '`limit` must be a number')
+  const range = {
+    fromMs: timeOf(query, 'fromMs', Number.NEGATIVE_INFINITY),
+    toMs: timeOf(query, 'toMs', Number.POSITIVE_INFINITY),
+  }
+  return { queries, path, query, limit, range }
+}
+
+function statusOf(error: Error): number {
+  if (error instanceof HttpError) return error.status
+  return error instanceof StreamsError ? 503 : 500
+}
+
+function json(status: number, body: unknown): Response {
+  const text = JSON.stringify(body, (_key, value: unknown) => (typeof value === 'bigint' ? String(value) : value))
+  return respond(status, 'application/json', text)
+}

@@ -1,0 +1,69 @@
+import { once } from 'node:events'
+import { createServer } from 'node:http'
+import { type AddressInfo, connect } from 'node:net'
+import { text } from 'node:stream/consumers'
+import * as v from 'valibot'
+import { beforeAll, expect, it } from 'vitest'
+import { checked, createApi, type HttpError, jsonObject, listenerOf, readBody, respond } from './index.ts'
+
+const globals = [Request, Response]
+let port: number
+
+beforeAll(async () => {
+  const app = createApi({ onError: (error) => respond((error as HttpError).status, 'text/plain', error.message) })
+  app.get('/names/:name', ({ req }) => respond(200, 'text/plain', req.param('name')))
+  app.post('/size', async ({ req }) => respond(200, 'text/plain', String((await readBody(req.raw, 10)).length)))
+  const server = createServer(listenerOf(app)).listen(0, '127.0.0.1')
+  await once(server, 'listening')
+  port = (server.address() as AddressInfo).port
+  return () => server.close().closeAllConnections()
+})
+
+async function call(path: string, init?: RequestInit): Promise<[number, string]> {
+  const response = await fetch(`http://127.0.0.1:${port}${path}`, init)
+  return [response.status, await response.text()]
+}
+
+it.each(['a/b', '100%', '%2F', '%25', 'a\nb', 'ä ?#', '*', ':name', ':.shop:orders'])(
+  'decodes the name %j once',
+  async (name) => {
+    expect(await call(`/names/${encodeURIComponent(name)}`)).toEqual([200, name])
+  },
+)
+
+it('ignores a trailing slash, and refuses wrong paths and methods', async () => {
+  expect(await call('/names/a/')).toEqual([200, 'a'])
+  expect(await call('/names/:name')).toEqual([200, ':name'])
+  expect(await call('/names//')).toEqual([404, 'HTTP 404 Not Found'])
+  expect(await call('/names/a', { method: 'PUT' })).toEqual([405, 'HTTP 405 Method Not Allowed'])
+  expect(await call('/names/%E0')).toEqual([400, 'the path contains "%E0", which is not valid'])
+})
+
+it('responds to HEAD with the length and no body, also without a host', async () => {
+  const socket = connect(port, '127.0.0.1')
+  socket.write('HEAD /names/abc HTTP/1.0\r\n\r\n')
+  expect(await text(socket)).toMatch(/^HTTP\/1.1 200 .*content-length: 3\r\n.*\r\n\r\n$/s)
+})
+
+it('limits bodies with and without a length', async () => {
+  const chunked = (body: string): RequestInit => ({ method: 'POST', body: new Blob([body]).stream(), duplex: 'half' })
+  expect(await call('/size', chunked('x'.repeat(10)))).toEqual([200, '10'])
+  expect(await call('/size', chunked('x'.repeat(11)))).toEqual([413, 'the request has more than 10 bytes'])
+  expect((await call('/size', { method: 'POST', body: 'x'.repeat(11) }))[0]).toBe(413)
+})
+
+it('leaves the global Request and Response alone', () => {
+  expect(Request).toBe(globals[0])
+  expect(Response).toBe(globals[1])
+})
+
+it.each([
+  [null, 'the body must be a JSON object'],
+  [[], 'the body must be a JSON object'],
+  [{}, '`users` must be there'],
+  [{ users: null }, '`users` must be an array'],
+  [{ users: [{ role: 'secret' }] }, '`users.0.role` must be one of reader, writer'],
+])('names the wrong field of %j', (body, message) => {
+  const schema = jsonObject({ users: v.array(jsonObject({ role: v.picklist(['reader', 'writer']) })) })
+  expect(() => checked(schema, body)).toThrow(expect.objectContaining({ status: 400, message }) as Error)
+})

@@ -1,0 +1,58 @@
+import type { RequestListener } from 'node:http'
+import { getRequestListener, type HttpBindings } from '@hono/node-server'
+import { Hono, type Context as HonoContext, type MiddlewareHandler } from 'hono'
+import { methodNotAllowed } from 'hono/method-not-allowed'
+import { HttpError } from './http-error.ts'
+
+/** `B` is what the caller of `fetch` passes in besides Node's request and response, such as the rights of the user. */
+type Env<B> = { Bindings: HttpBindings & B }
+export type App<B = object> = Hono<Env<B>>
+export type Context<B = object> = HonoContext<Env<B>>
+export type Middleware<B = object> = MiddlewareHandler<Env<B>>
+
+/** An app that ignores a trailing slash. Routes see the path still encoded, so a name can contain `/`, `%` or a newline. */
+export function createApp<B = object>(): App<B> {
+  return new Hono<Env<B>>({ getPath: ({ url }) => new URL(url).pathname.replace(/(?<=.)\/$/, '') })
+}
+
+interface ApiOptions {
+  /** Makes the response for every error, also for an HttpError of an unknown path or method. */
+  readonly onError: (error: Error, path: string) => Response
+  /** The messages of 404 and 405. Default: those of Java's servers. */
+  readonly notFound?: string
+  readonly notAllowed?: string
+}
+
+/** An app that refuses unknown paths with 404, unknown methods with 405, and paths that cannot be decoded with 400. */
+export function createApi<B = object>(options: ApiOptions): App<B> {
+  const { onError, notFound = 'HTTP 404 Not Found', notAllowed = 'HTTP 405 Method Not Allowed' } = options
+  const app = createApp<B>()
+  app.use(methodNotAllowed({ app, onMethodNotAllowed: (c) => onError(new HttpError(405, notAllowed), c.req.path) }))
+  app.use(checkPath)
+  app.notFound((c) => onError(new HttpError(404, notFound), c.req.path))
+  app.onError((error, c) => onError(error, c.req.path))
+  return app
+}
+
+/** Hono passes on a name that it cannot decode. Then two paths would have the same name. */
+export const checkPath: MiddlewareHandler = async (c, next) => {
+  for (const part of c.req.path.split('/')) {
+    try {
+      decodeURIComponent(part)
+    } catch {
+      throw new HttpError(400, `the path contains "${part}", which is not valid`)
+    }
+  }
+  await next()
+}
+
+/** For `createServer` of Node. */
+export function listenerOf(app: Pick<App, 'fetch'>): RequestListener {
+  const listener = getRequestListener((request, env) => app.fetch(request, env), {
+    // The process may also run connectors and other code of the user, which expects Node's `Request` and `Response`.
+    overrideGlobalObjects: false,
+    // Health probes with HTTP/1.0 send no host.
+    hostname: 'localhost',
+  })
+  return (incoming, outgoing) => void listener(incoming, outgoing)
+}

@@ -1,0 +1,4 @@
+/** The parts that load neither Hono nor valibot. */
+export { ask } from './ask.ts'
+export { HttpError } from './http-error.ts'
+export { respond, send } from './respond.ts'

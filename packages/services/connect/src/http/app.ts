@@ -1,0 +1,48 @@
+/** The REST API of Kafka Connect. */
+import { parseJson } from '@ottla/base'
+import { type App, createApi, HttpError, readBody } from '@ottla/http'
+import type { Worker } from '../worker/worker.ts'
+import { Connectors, failureOf } from './connectors.ts'
+import { json, routes } from './routes.ts'
+
+const MAX_BODY_BYTES = 8 * 1024 * 1024
+
+export function connectApp(worker: Worker): App {
+  const connectors = new Connectors(worker)
+  const app = createApi({ onError })
+  for (const { method, path, run } of routes) {
+    app.on(method, path, async ({ req }) => {
+      const result = await run({
+        worker,
+        connectors,
+        path: req.param(),
+        query: new URL(req.url).searchParams,
+        body: await bodyOf(req.raw),
+        authorization: req.header('authorization'),
+      })
+      return result instanceof Response ? result : json(200, result)
+    })
+  }
+  return app
+}
+
+function onError(error: Error): Response {
+  const { status, message } = failureOf(error)
+  return json(status, { error_code: status, message })
+}
+
+async function bodyOf(request: Request): Promise<unknown> {
+  const bytes = await readBody(request, MAX_BODY_BYTES)
+  if (bytes.length === 0) return undefined
+  if (!/^application\/json\b/.test(request.headers.get('content-type') ?? '')) {
+    throw new HttpError(
+      415,
+      'HTTP 415 Unsupported Media Type. Send JSON with the header `content-type: application/json`',
+    )
+  }
+  try {
+    return parseJson(bytes.toString())
+  } catch {
+    throw new HttpError(400, 'The body of the request is not JSON')
+  }
+}

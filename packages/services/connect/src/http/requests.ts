@@ -1,0 +1,57 @@
+/** The bodies of requests. */
+import { anyObject, jsonObject } from '@ottla/http'
+import * as v from 'valibot'
+import type { Props } from '../config/read.ts'
+import { type Fields, settingsOf } from '../data/values.ts'
+import type { TargetState } from '../worker/config-records.ts'
+
+export const Config: v.GenericSchema<unknown, Props> = v.pipe(anyObject, v.transform(settingsOf))
+
+export const NewConnector: v.GenericSchema<
+  unknown,
+  { name: string; config: Props; initial_state?: TargetState | null | undefined }
+> = jsonObject({
+  // The validation of the config refuses an empty name, as in Apache Kafka.
+  name: v.pipe(v.nullish(v.string(), ''), v.trim()),
+  config: Config,
+  initial_state: v.nullish(
+    v.pipe(
+      v.picklist(['RUNNING', 'PAUSED', 'STOPPED']),
+      v.transform((state) => (state === 'RUNNING' ? 'STARTED' : state)),
+    ),
+  ),
+})
+
+export const TaskConfigs: v.GenericSchema<unknown, Fields[]> = v.array(anyObject)
+
+export interface ShownOffset {
+  readonly partition: Fields
+  /** null deletes the offset. */
+  readonly offset: Fields | null
+}
+
+const NO_OFFSETS = 'Partitions / offsets need to be provided for an alter offsets request'
+
+export const Offsets: v.GenericSchema<unknown, { offsets: ShownOffset[] }> = jsonObject({
+  offsets: v.pipe(
+    v.nullish(v.array(jsonObject({ partition: anyObject, offset: v.nullish(anyObject, null) })), []),
+    v.nonEmpty(NO_OFFSETS),
+  ),
+})
+
+const WRONG_PARTITION = 'The partition of a sink needs `kafka_topic` and `kafka_partition`'
+
+export const SinkPartition: v.GenericSchema<unknown, { topic: string; partition: number }> = v.pipe(
+  v.object(
+    {
+      kafka_topic: v.string(WRONG_PARTITION),
+      kafka_partition: v.pipe(
+        v.union([v.number(), v.string()], WRONG_PARTITION),
+        v.transform(Number),
+        v.integer(WRONG_PARTITION),
+      ),
+    },
+    WRONG_PARTITION,
+  ),
+  v.transform(({ kafka_topic: topic, kafka_partition: partition }) => ({ topic, partition })),
+)

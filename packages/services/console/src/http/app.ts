@@ -1,0 +1,108 @@
+/** Serves the API below `/api/`, and the pages. */
+import type { UnderlyingSource } from 'node:stream/web'
+import { KafkaError } from '@ottla/client'
+import { type App, type Context, checkPath, createApp, HttpError, readBody, respond } from '@ottla/http'
+import type { ApiFailure } from '../api-types.ts'
+import { SECURITY_HEADERS } from './headers.ts'
+import { sendPage } from './pages.ts'
+import { ApiError, type Call, type Route } from './route.ts'
+
+const MAX_BODY_BYTES = 8 * 1024 * 1024
+
+type Surroundings = Omit<Call, 'path' | 'query' | 'body' | 'signal'>
+
+/** What the sender of a request may do with the things that no broker checks, because they are not Kafka's requests. */
+export interface Rights {
+  /** For the clients and the metrics of the brokers. */
+  readonly maySeeCluster: boolean
+  /** For the audit log and for connectors. An administrator may also read and change all schemas. */
+  readonly isAdministrator: boolean
+}
+
+/** Without `rights`, a request may do everything. */
+type Bindings = { readonly rights?: Rights }
+export type ConsoleApp = App<Bindings>
+
+const ALL_RIGHTS: Rights = { maySeeCluster: true, isAdministrator: true }
+
+export function consoleApp(routes: readonly Route[], surroundings: (rights: Rights) => Surroundings): ConsoleApp {
+  const app = createApp<Bindings>()
+  app.onError((error) => json(...failureOf(error)))
+  app.use('/api/*', checkPath)
+  for (const { method, path, run } of routes) {
+    // The table has the notation of OpenAPI.
+    app.on(method, path.replace(/\{(\w+)\}/g, ':$1'), async (c) => {
+      const result = run({
+        ...surroundings(c.env.rights ?? ALL_RIGHTS),
+        path: c.req.param(),
+        query: new URL(c.req.url).searchParams,
+        body: method === 'GET' ? undefined : await bodyOf(c.req.raw),
+        signal: untilClosed(c),
+      })
+      return Symbol.asyncIterator in result ? await streamOf(result[Symbol.asyncIterator]()) : json(200, await result)
+    })
+  }
+  app.all('/api/*', ({ req }) => {
+    throw new ApiError(404, 'NOT_FOUND', `there is no ${req.method} ${req.path}; /api/openapi.json lists all calls`)
+  })
+  app.get('*', ({ req }) => sendPage(req.path))
+  app.notFound(() => respond(405, 'text/plain', 'only GET and HEAD\n'))
+  return app
+}
+
+/** Unlike the signal of the request, it also stops the work that is left after a complete response. */
+function untilClosed({ env: { outgoing } }: Context<Bindings>): AbortSignal {
+  const closed = new AbortController()
+  if (outgoing.closed) closed.abort()
+  else outgoing.once('close', () => closed.abort())
+  return closed.signal
+}
+
+/** Only pages of this origin can send JSON, so another website cannot change anything. */
+async function bodyOf(request: Request): Promise<unknown> {
+  if (!/^application\/json\b/.test(request.headers.get('content-type') ?? '')) {
+    throw new ApiError(415, 'WRONG_CONTENT_TYPE', 'send JSON with the header `content-type: application/json`')
+  }
+  const body = await readBody(request, MAX_BODY_BYTES)
+  try {
+    return JSON.parse(body.toString() || '{}') as unknown
+  } catch {
+    throw new ApiError(400, 'INVALID_JSON', 'the body of the request is not JSON')
+  }
+}
+
+function json(status: number, value: object): Response {
+  return respond(status, 'application/json', JSON.stringify(value), SECURITY_HEADERS)
+}
+
+/** Waits for the first line, so that an early error gets its status. Later lines are read only as fast as they are sent. */
+async function streamOf(lines: AsyncIterator<object | string>): Promise<Response> {
+  const first = await lines.next()
+  const bytesOf = (line: object | string): Buffer =>
+    Buffer.from(typeof line === 'string' ? line : `${JSON.stringify(line)}\n`)
+  const source: UnderlyingSource<Uint8Array> = {
+    start: (stream) => (first.done === true ? stream.close() : stream.enqueue(bytesOf(first.value))),
+    pull: async (stream) => {
+      // After the first line, the status cannot change any more. So an error is the last line.
+      const next = await lines.next().catch((error: unknown) => {
+        stream.enqueue(bytesOf(failureOf(error)[1]))
+        return { done: true } as const
+      })
+      if (next.done === true) stream.close()
+      else stream.enqueue(bytesOf(next.value))
+    },
+    cancel: async () => void (await lines.return?.()),
+  }
+  const type = typeof first.value === 'string' ? 'text/csv; charset=utf-8' : 'application/x-ndjson'
+  const headers = { ...SECURITY_HEADERS, 'content-type': type, 'cache-control': 'no-store' }
+  return new Response(new ReadableStream(source, { highWaterMark: 0 }), { headers })
+}
+
+function failureOf(error: unknown): [number, ApiFailure] {
+  const message = error instanceof Error ? error.message : String(error)
+  if (error instanceof HttpError) return [error.status, { error: { code: 'INVALID_REQUEST', message } }]
+  if (error instanceof ApiError) return [error.status, { error: { code: error.code, message } }]
+  if (!(error instanceof KafkaError)) return [502, { error: { code: 'UNAVAILABLE', message } }]
+  // An error that stays the same after a new attempt is in the request.
+  return [error.retriable ? 502 : 400, { error: { code: error.code, message } }]
+}

@@ -1,0 +1,107 @@
+/** Answers HTTP requests of clients of the registry. */
+import { KafkaError } from '@ottla/client'
+import { type App, type Context, createApi, HttpError, readBody, respond } from '@ottla/http'
+import { RegistryError } from '../errors.ts'
+import type { Registry } from '../registry.ts'
+import { DEFAULT_CONTEXT, subjectIn } from '../subject-name.ts'
+import { APICURIO, apicurioRoutes } from './apicurio-routes.ts'
+import { type Call, PlainText, type Route } from './call.ts'
+import { forward } from './forward.ts'
+import { answerType, bodyText } from './media-types.ts'
+import { schemaRoutes } from './schema-routes.ts'
+import { settingRoutes } from './setting-routes.ts'
+import { subjectRoutes } from './subject-routes.ts'
+
+const MAX_BODY_BYTES = 8 * 1024 * 1024
+const ERROR_TYPE = 'application/vnd.schemaregistry.v1+json'
+
+const routes: readonly Route[] = [
+  { method: 'GET', path: '/', run: () => ({}) },
+  { method: 'POST', path: '/', run: () => ({}) },
+  ...subjectRoutes,
+  ...schemaRoutes,
+  ...settingRoutes,
+  ...apicurioRoutes,
+]
+
+interface Others {
+  /** Resolves to the URL of the registry that makes changes, or to null if it is this one. */
+  readonly primary: () => Promise<string | null>
+  /** The authority that has signed its certificate. */
+  readonly ca: string | Buffer | undefined
+}
+
+/** The rights of the user who has sent a request. */
+interface Rights {
+  readonly mayRead: boolean
+  readonly mayChange: boolean
+}
+
+/** Without `rights`, a request may do everything. */
+type Bindings = { readonly rights?: Rights }
+export type RegistryApp = App<Bindings>
+
+const EVERYTHING: Rights = { mayRead: true, mayChange: true }
+
+export function registryApp(registry: Registry, others: Others): RegistryApp {
+  const app = createApi<Bindings>({ onError })
+  for (const route of routes) {
+    // Paths may begin with a context: `/contexts/.shop/subjects`.
+    const paths = [route.path, `/contexts/:context${route.path === '/' ? '' : route.path}`]
+    app.on(route.method, paths, async (c) => {
+      const type = answerType(c.req.header('accept'))
+      const bytes = await readBody(c.req.raw, MAX_BODY_BYTES)
+      checkRights(c.env.rights ?? EVERYTHING, route)
+      const other = route.changes === true ? await others.primary() : null
+      if (other === null) {
+        const result = await route.run(callOf(c, registry, route, bytes))
+        return respond(200, type, result instanceof PlainText ? result.text : JSON.stringify(result))
+      }
+      const { status, text } = await forward(other, others.ca, c.req.raw, bytes)
+      // The client may ask this registry for the result next.
+      await registry.catchUp()
+      return respond(status, type, text)
+    })
+  }
+  return app
+}
+
+function onError(error: Error, path: string): Response {
+  const { status, code, message } = failureOf(error)
+  const body = path.startsWith(APICURIO) ? { status, title: message, detail: message } : { error_code: code, message }
+  return respond(status, ERROR_TYPE, JSON.stringify(body))
+}
+
+function checkRights({ mayRead, mayChange }: Rights, { changes = false }: Route): void {
+  if (changes ? mayChange : mayRead) return
+  const needed = changes ? 'WRITE' : 'READ'
+  throw new RegistryError(40301, `This needs the permission ${needed} for the topic of the schemas`)
+}
+
+function callOf({ req }: Context<Bindings>, registry: Registry, { isText }: Route, bytes: Buffer): Call {
+  const given: Call['path'] = req.param()
+  const context = given['context']?.replaceAll(':', '') ?? DEFAULT_CONTEXT
+  const { subject } = given
+  const path = { ...given, context, ...(subject === undefined ? {} : { subject: subjectIn(context, subject) }) }
+  const query = new URL(req.url).searchParams
+  if (query.has('subject')) query.set('subject', subjectIn(context, query.get('subject')!))
+  return { registry, path, query, body: isText === true ? bytes.toString() : jsonOf(bytes, req.header('content-type')) }
+}
+
+function jsonOf(bytes: Buffer, contentType: string | undefined): unknown {
+  if (bytes.length === 0) return undefined
+  const text = bodyText(bytes, contentType)
+  try {
+    return JSON.parse(text) as unknown
+  } catch {
+    throw new RegistryError(400, 'the body of the request is not JSON')
+  }
+}
+
+function failureOf(error: unknown): { status: number; code: number; message: string } {
+  if (error instanceof HttpError) return { status: error.status, code: error.status, message: error.message }
+  if (error instanceof RegistryError) return { status: error.status, code: error.code, message: error.message }
+  const message = error instanceof Error ? error.message : String(error)
+  const isTimeout = error instanceof KafkaError && error.code === 'REQUEST_TIMED_OUT'
+  return { status: 500, code: isTimeout ? 50002 : 50001, message }
+}
