@@ -54,7 +54,7 @@ export const stages: readonly Stage[] = [
     isAlone: true,
     command: 'npm run build && node tools/pack-try.mjs',
   },
-  interop('protocol/differential', 150, 'always'),
+  interop('protocol/differential', 200, 'always'),
   interop('protocol/scenarios', 480, CLUSTER),
   interop('clients/admin', 150, 'all'),
   interop('clients/basics', 90, CLUSTER),

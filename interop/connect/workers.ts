@@ -2,7 +2,7 @@
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { freePort } from '../../tools/free-port.mjs'
-import { jars, nodeBinary, rootDir } from '../harness/cache.ts'
+import { classes, jars, nodeBinary, rootDir } from '../harness/cache.ts'
 import { killChild, startChild, stopChild, until } from '../harness/process.ts'
 import { JVM } from '../harness/targets/kafka.ts'
 
@@ -100,7 +100,7 @@ export function kafkaWorker(plugins: readonly string[] = []): string[] {
   return [
     '-Dorg.slf4j.simpleLogger.defaultLogLevel=error',
     '-cp',
-    ['connect-4.4.0', ...plugins].map(jars).join(':'),
+    [classes('connect-4.4.0'), ...['connect-4.4.0', ...plugins].map(jars)].join(':'),
     'org.apache.kafka.connect.cli.ConnectDistributed',
   ]
 }
