@@ -122,7 +122,7 @@ function requestFrame(topic: string, codec: CodecName): Buffer {
   return Buffer.concat(writer.chunks())
 }
 
-/** Sends the frame `count` times and resolves after the last answer. Rejects if an answer has an error. */
+/** Sends the frame `count` times and resolves after the last response. Rejects if a response has an error. */
 function replay(socket: Socket, frame: Buffer, count: number): Promise<void> {
   return new Promise((resolve, reject) => {
     let sent = 0
@@ -137,7 +137,7 @@ function replay(socket: Socket, frame: Buffer, count: number): Promise<void> {
         const error = errorOf(pending)
         pending = pending.subarray(4 + pending.readInt32BE(0))
         answered++
-        if (error !== 0) reject(new Error(`the server answers with error ${error}`))
+        if (error !== 0) reject(new Error(`the server responds with error ${error}`))
       }
       send()
       if (answered === count) {
@@ -152,8 +152,8 @@ function replay(socket: Socket, frame: Buffer, count: number): Promise<void> {
 }
 
 /** The error of the only partition: after length, correlation id, tags, the topic with its name, and the index of the partition. */
-function errorOf(answer: Buffer): number {
+function errorOf(response: Buffer): number {
   const topicsAt = 4 + 4 + 1
-  const nameLength = answer[topicsAt + 1]! - 1
-  return answer.readInt16BE(topicsAt + 2 + nameLength + 1 + 4)
+  const nameLength = response[topicsAt + 1]! - 1
+  return response.readInt16BE(topicsAt + 2 + nameLength + 1 + 4)
 }

@@ -64,9 +64,9 @@ export async function connect(work: string, pairs: number, out: string): Promise
       row('from a file into a topic', 0),
       row('from a topic into a file', 1),
       '',
-      `Apache Kafka has no schema registry. So the comparison is a server of Node that only sends a fixed answer. One program asks on ${CONNECTIONS} connections.`,
+      `Apache Kafka has no schema registry. So the comparison is a server of Node that only sends a fixed response. One program asks on ${CONNECTIONS} connections.`,
       '',
-      '| thousand look-ups a second | fixed answer | Ottla | ratio |',
+      '| thousand look-ups a second | fixed response | Ottla | ratio |',
       '| --- | --- | --- | --- |',
       await lookUps(broker.bootstrap, pairs),
     ])
@@ -152,7 +152,7 @@ async function askMany(url: string): Promise<number> {
     new Promise((resolve, reject) => {
       get(`${url}/schemas/ids/${id}`, { agent }, (response) => {
         if (response.statusCode === 200) response.resume().on('end', resolve)
-        else reject(new Error(`${url} answered with ${response.statusCode}`))
+        else reject(new Error(`${url} responded with ${response.statusCode}`))
       }).on('error', reject)
     })
   const start = performance.now()

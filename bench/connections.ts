@@ -53,7 +53,7 @@ export async function manyConnections(work: string, pairs: number): Promise<Row[
   return [
     { what: '10,000 idle connections: memory, MB', ...less, goal: 1 / 3, ...both(({ megabytes }) => megabytes) },
     {
-      what: '2,000 connections that write and read slowly: end to end, 99th percentile, ms',
+      what: '2,000 connections that write and read slowly: end to end, p99, ms',
       ...less,
       goal: 0.7,
       ...both(({ p99 }) => p99),
@@ -82,7 +82,7 @@ async function withConnections<T>(
   }
 }
 
-/** Half of the connections write, and the others read. Returns the 99th percentile of the ms from a producer to a consumer. */
+/** Half of the connections write, and the others read. Returns the p99 of the ms from a producer to a consumer. */
 async function slowClients(connections: readonly PeerConnection[]): Promise<number> {
   const half = connections.length / 2
   const began = performance.now()
@@ -111,8 +111,8 @@ async function write(connection: PeerConnection, index: number, firstAt: number)
     const partitionData = [createProduceRequestPartitionProduceData({ index, records: builder.build() })]
     const topicData = [createProduceRequestTopicProduceData({ name: TOPIC, partitionData })]
     const request = createProduceRequest({ acks: -1, timeoutMs: 30_000, topicData })
-    const answer = await connection.request(ProduceRequestType, ProduceRequestType.response, 9, request)
-    const { errorCode } = answer.responses[0]!.partitionResponses[0]!
+    const response = await connection.request(ProduceRequestType, ProduceRequestType.response, 9, request)
+    const { errorCode } = response.responses[0]!.partitionResponses[0]!
     if (errorCode !== 0) throw new Error(`Produce has the error ${errorCode}`)
   }
 }
@@ -123,8 +123,8 @@ async function read(connection: PeerConnection, partition: number, onRecord: (se
     const partitions = [createFetchRequestFetchPartition({ partition, fetchOffset, partitionMaxBytes: 1 << 20 })]
     const topics = [createFetchRequestFetchTopic({ topic: TOPIC, partitions })]
     const request = createFetchRequest({ maxWaitMs: PERIOD_MS, minBytes: 1, topics })
-    const answer = await connection.request(FetchRequestType, FetchRequestType.response, 12, request)
-    const { errorCode, records } = answer.responses[0]!.partitions[0]!
+    const response = await connection.request(FetchRequestType, FetchRequestType.response, 12, request)
+    const { errorCode, records } = response.responses[0]!.partitions[0]!
     if (errorCode !== 0) throw new Error(`Fetch has the error ${errorCode}`)
     const bytes = inOnePiece(records ?? [])
     for (let at = 0; nextBatch(bytes, at) > 0; at += nextBatch(bytes, at)) {

@@ -22,7 +22,7 @@ export async function sizeOfFirstPage(address: string): Promise<number> {
   return sizes.reduce((total, one) => total + one, 0) / 1000
 }
 
-/** Returns the pictures per second for both speeds, and the most rows that the page had. */
+/** Returns the frames per second for both speeds, and the most rows that the page had. */
 export async function scrollRecords(page: Page): Promise<{ wheel: number; drag: number; rows: number }> {
   await page.goto('/topics/events')
   await page.getByRole('table', { name: 'Records' }).getByRole('link').first().waitFor()

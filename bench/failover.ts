@@ -83,7 +83,7 @@ async function someoneChanges(members: readonly Member[]): Promise<void> {
 
 let lastValue = 1_000_000
 
-/** Sets a config of all brokers. False if the controller is not the active one, or does not answer. */
+/** Sets a config of all brokers. False if the controller is not the active one, or does not respond. */
 async function changes(member: Member): Promise<boolean> {
   const config = createIncrementalAlterConfigsRequestAlterableConfig({
     name: 'message.max.bytes',

@@ -8,7 +8,7 @@ import { type ServerKind, startServer } from './servers.ts'
 
 const RATES = [1_000, 5_000, 20_000]
 const SECONDS = 4
-/** The JVM needs long to compile its code while it serves. After only 8 s, its 99th percentile at the lowest rate was three times as high. */
+/** The JVM needs long to compile its code while it serves. After only 8 s, its p99 at the lowest rate was three times as high. */
 const WARM_UP_SECONDS: Readonly<Record<ServerKind, number>> = { kafka: 40, ottla: 8 }
 const LIMIT_MS = 60_000
 
@@ -32,7 +32,7 @@ export async function latency(work: string, pairs: number, drive: Drive): Promis
     return { os, onlyOttlaFlushes: kind === 'ottla' ? await measure(kind, join(work, run), true) : os }
   })
   return RATES.flatMap((rate, at): Row[] => {
-    const what = `end to end at ${rate.toLocaleString('en')} records a second, 99th percentile, µs`
+    const what = `end to end at ${rate.toLocaleString('en')} records a second, p99, µs`
     const policy = 'Ottla flushes before every response, Kafka does not'
     const less = { what, better: 'less', overloadedFrom: OVERLOADED_US } as const
     return [

@@ -46,8 +46,8 @@ export async function overload(work: string, pairs: number, drive: Drive, driver
   })
   const less = { policy: 'os on both sides', better: 'less', goal: null } as const
   return [
-    { what: 'overload for 30 s: 99th percentile before it, µs', ...less, ...both(({ before }) => before) },
-    { what: 'overload for 30 s: 99th percentile 15 to 30 s after it, µs', ...less, ...both(({ after }) => after) },
+    { what: 'overload for 30 s: p99 before it, µs', ...less, ...both(({ before }) => before) },
+    { what: 'overload for 30 s: p99 15 to 30 s after it, µs', ...less, ...both(({ after }) => after) },
     { what: 'overload for 30 s: memory at its end, MB', ...less, ...both(({ megabytes }) => megabytes) },
   ]
 }

@@ -1,5 +1,5 @@
 /**
- * Three nodes with three copies of each partition: throughput, and the time without writes after a leader was killed. Both servers leave
+ * Three nodes with three replicas of each partition: throughput, and the time without writes after a leader was killed. Both servers leave
  * the flush to the operating system, and everything else has Kafka's default settings.
  */
 import { mkdirSync, rmSync } from 'node:fs'
@@ -36,21 +36,21 @@ export async function replication(work: string, pairs: number, drive: Drive): Pr
   const both = await inTurn('replication', pairs, (kind, run) => measure(kind, join(work, run), drive))
   return [
     {
-      what: 'three copies: produce, 1 KiB records, one partition, acks=all, MB/s',
+      what: 'three replicas: produce, 1 KiB records, one partition, acks=all, MB/s',
       policy: POLICY,
       better: 'more',
       goal: 1.5,
       ...both(({ rate }) => rate),
     },
     {
-      what: 'three copies: processor seconds of the nodes for each GB',
+      what: 'three replicas: processor seconds of the nodes for each GB',
       policy: POLICY,
       better: 'less',
       goal: 0.5,
       ...both(({ cpu }) => cpu),
     },
     {
-      what: 'three copies: end to end at 1,000 records a second, 99th percentile, µs',
+      what: 'three replicas: end to end at 1,000 records a second, p99, µs',
       policy: POLICY,
       better: 'less',
       goal: 0.5,
@@ -58,7 +58,7 @@ export async function replication(work: string, pairs: number, drive: Drive): Pr
       ...both(({ p99 }) => p99),
     },
     {
-      what: 'three copies: kill -9 of a leader until the next acknowledged write, ms',
+      what: 'three replicas: kill -9 of a leader until the next acknowledged write, ms',
       policy: POLICY,
       better: 'less',
       goal: 0.2,
@@ -109,7 +109,7 @@ async function failovers(
   const producer = kafka.producer()
   const milliseconds: number[] = []
   for (let kill = 0; kill < KILLS; kill++) {
-    const leader = await until('all copies are in sync', LIMIT_MS, async () => {
+    const leader = await until('all replicas are in sync', LIMIT_MS, async () => {
       const [described] = await kafka.admin().topics.describe(topic)
       const { isr, leader: id } = described!.partitions[0]!
       return isr.length === nodes.length ? nodes.find((node) => node.id === id) : undefined

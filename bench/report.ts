@@ -14,7 +14,7 @@ export interface Row {
   readonly ottla: readonly number[]
 }
 
-/** A 99th percentile of this many µs shows a queue. The ratio then says nothing about the time for a request. */
+/** A p99 of this many µs shows a queue. The ratio then says nothing about the time for a request. */
 export const OVERLOADED_US = 250_000
 
 /** Writes the section about the broker. With `keepOthers`, rows of earlier runs stay if `rows` does not replace them. */
@@ -27,7 +27,7 @@ export function performancePage(file: string, rows: readonly Row[], keepOthers: 
     `machine (${cpus().length} processors, ${Math.round(totalmem() / 2 ** 30)} GiB), both used by the same client. Median of the runs, with minimum and maximum in`,
     'brackets. The ratio is Ottla to Kafka, the median of the pairs. Compare the ratios: the other numbers depend on the machine.',
     'Rows can be from different days, so do not compare the numbers of two rows. `npm run bench -- --only NAME` measures a part of them again.',
-    `If Apache Kafka's 99th percentile is ${OVERLOADED_US / 1000} ms or more, it did not keep up with the load. The chart and the sentences above leave out such rows.`,
+    `If Apache Kafka's p99 is ${OVERLOADED_US / 1000} ms or more, it did not keep up with the load. The chart and the sentences above leave out such rows.`,
     '',
     ...TABLE_HEAD,
     ...table.values(),

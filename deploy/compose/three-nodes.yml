@@ -1,4 +1,4 @@
-# Three brokers with three copies of each topic. One of them may stop, and clients go on. Clients on this machine use
+# Three brokers with a replication factor of 3. One of them may stop, and clients go on. Clients on this machine use
 # localhost:9092,localhost:9094,localhost:9096, other containers kafka-1:19092,kafka-2:19092,kafka-3:19092.
 #   docker compose --file deploy/compose/three-nodes.yml up --detach --wait
 name: ottla-cluster

@@ -16,14 +16,14 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: "{{ $value }} partitions have no leader"
-          description: Clients cannot use them. Start the brokers that have their copies.
+          description: Clients cannot use them. Start the brokers that have their replicas.
 
       - alert: KafkaWritesRefused
         expr: sum(kafka_server_replicamanager_underminisrpartitioncount) > 0
         for: 1m
         labels: { severity: critical }
         annotations:
-          summary: "{{ $value }} partitions have fewer copies than min.insync.replicas"
+          summary: "{{ $value }} partitions have fewer replicas than min.insync.replicas"
           description: Writes with acks=all fail. Start the missing brokers.
 
       - alert: KafkaCopiesMissing
@@ -31,7 +31,7 @@ groups:
         for: 10m
         labels: { severity: warning }
         annotations:
-          summary: "{{ $value }} partitions have missing copies"
+          summary: "{{ $value }} partitions have missing replicas"
           description: If another broker fails, records may be lost. `ottla cluster health` names the partitions.
 
       - alert: KafkaBrokerFenced
@@ -55,7 +55,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "{{ $labels.instance }} is busy all the time"
-          description: Clients wait longer for their answers. Add a broker, and run `ottla cluster rebalance`.
+          description: Clients wait longer for their responses. Add a broker, and run `ottla cluster rebalance`.
 
       - alert: KafkaConsumerBehind
         expr: max by (consumergroup, topic) (ottla_consumergroup_lag_seconds) > 300

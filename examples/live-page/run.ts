@@ -1,4 +1,4 @@
-// The frame of the examples: it starts a program and its page, and sends records until ctrl-c.
+// The frame of the examples: it starts an application and its page, and sends records until ctrl-c.
 import type { Server } from 'node:http'
 import { parseArgs } from 'node:util'
 import { Kafka, type Producer, partial } from 'ottla/client'
@@ -15,7 +15,7 @@ export interface Example {
   readonly send: (producer: Producer) => Promise<unknown>
 }
 
-/** Resolves after ctrl-c. Rejects if the program fails. */
+/** Resolves after ctrl-c. Rejects if the application fails. */
 export async function runExample({ applicationId, topology, topics, page, everyMs, send }: Example): Promise<void> {
   const { values: options } = parseArgs({
     options: { brokers: { type: 'string', default: '127.0.0.1:9092' }, port: { type: 'string', default: '3000' } },

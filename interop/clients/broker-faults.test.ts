@@ -143,7 +143,7 @@ async function withLoad(topic: string, group: ConsumerOptions, trouble: () => Pr
 async function killEach(): Promise<void> {
   for (const target of targets.values()) {
     await target.crash()
-    await until('all copies are there again', LIMIT_MS, async () => {
+    await until('all replicas are there again', LIMIT_MS, async () => {
       const all = await topics.list({ internal: true })
       return all.every(({ partitions }) => partitions.every((one) => one.isr.length === one.replicas.length))
         ? true

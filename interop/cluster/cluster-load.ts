@@ -116,11 +116,11 @@ export class ClusterLoad {
     return load
   }
 
-  /** Resolves when every partition has all its copies in sync. */
+  /** Resolves when every partition has all its replicas in sync. */
   async healthy(): Promise<void> {
     let last = ''
     await until(
-      'all copies are in sync',
+      'all replicas are in sync',
       LIMIT_MS,
       async () => {
         const topics = await this.#kafka.admin().topics.list({ internal: true })
@@ -146,7 +146,7 @@ export class ClusterLoad {
   async acknowledges(): Promise<void> {
     const { times } = this.#probe
     const before = times.length
-    // The answer to the next record may already be under way.
+    // The response to the next record may already be under way.
     await until('a record is acknowledged', LIMIT_MS, () => (times.length > before + 1 ? true : undefined))
   }
 

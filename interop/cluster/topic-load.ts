@@ -42,7 +42,7 @@ export class TopicLoad {
     return shown
   }
 
-  /** If a topic already exists, an earlier request has created it, and its answer was lost. */
+  /** If a topic already exists, an earlier request has created it, and its response was lost. */
   async #create(): Promise<void> {
     for (let count = 0; !this.#isOver; count++) {
       const name = `topic-${this.#broker.id}-${count}`

@@ -224,7 +224,7 @@ async function copyDespiteKills(): Promise<void> {
   await untilEqual(stock, copy, worker)
   await mongo.interrupt(async () => {
     await kafka.producer().send('shop.stock', { value: '{"operationType": "delete", "documentKey": {"_id": -1}}' })
-    for (const name of ['source', 'sink']) await has(`/connectors/${name}/status`, 'waits and tries again')
+    for (const name of ['source', 'sink']) await has(`/connectors/${name}/status`, 'retries')
   })
   await change(3)
   await untilEqual(stock, copy, worker)

@@ -18,7 +18,7 @@ type Step = readonly [method: string, path: string, body?: unknown]
 const SOURCE = { 'connector.class': 'FileStreamSource', topic: 'lines-of-NAME', file: 'DIR/NAME.txt' }
 const SINK = { 'connector.class': 'FileStreamSink', topics: 'lines-of-NAME', file: 'DIR/NAME.out' }
 
-/** Requests whose answers must be the same. After each change, the next request waits until the connectors have settled. */
+/** Requests whose responses must be the same. After each change, the next request waits until the connectors have settled. */
 const STEPS: readonly Step[] = [
   ['GET', '/connectors'],
   ['POST', '/connectors', { name: 'in', config: SOURCE }],
@@ -101,17 +101,17 @@ async function conversation(kind: 'kafka' | 'ottla'): Promise<Answer[]> {
     value === undefined ? undefined : JSON.parse(JSON.stringify(value).replaceAll('NAME', kind).replaceAll('DIR', dir))
   writeFileSync(join(dir, `${kind}.txt`), 'one\ntwo\n')
   const worker = await startWorker(kind, `talk-${kind}`, broker.bootstrap, dir)
-  const answers: Answer[] = []
+  const responses: Answer[] = []
   try {
     for (const [method, path, body] of STEPS) {
-      const answer = await worker.ask(method, path, fill(body))
-      answers.push(comparable(answer, kind))
-      if (method !== 'GET' && answer[0] < 300) await settled(worker)
+      const response = await worker.ask(method, path, fill(body))
+      responses.push(comparable(response, kind))
+      if (method !== 'GET' && response[0] < 300) await settled(worker)
     }
   } finally {
     await worker.stop()
   }
-  return answers
+  return responses
 }
 
 /** Texts of errors may differ. The tasks of a new connector appear a moment later. */
@@ -126,7 +126,7 @@ function comparable([status, body]: Answer, kind: string): Answer {
   return status === 201 ? [status, { ...value, tasks: [] }] : [status, value]
 }
 
-async function sameAnswers(): Promise<void> {
+async function sameResponses(): Promise<void> {
   const wanted = await conversation('kafka')
   const got = await conversation('ottla')
   for (const [at, [method, path]] of STEPS.entries()) expect.soft(got[at], `${method} ${path}`).toEqual(wanted[at])
@@ -213,6 +213,6 @@ afterAll(async () => {
   await broker.kill()
 })
 
-test('the HTTP interface gives the same answers', sameAnswers)
+test('the HTTP interface gives the same responses', sameResponses)
 test('workers of both programs take over from each other', takeover)
 test('workers of both programs share the tasks of one group', sharedGroup)

@@ -28,7 +28,7 @@ const questions: Question[] = all.flatMap(({ name, config, records }) =>
 
 const json = new JsonConverter({ schemas: true, decimals: 'BASE64' })
 
-function answersOfKafka(): Answer[] {
+function responsesOfKafka(): Answer[] {
   const path = [classes('connect-4.4.0'), jars('connect-4.4.0'), jars('debezium-3.7.1')].join(':')
   const done = spawnSync('java', [...JVM, '-cp', path, 'Transforms'], {
     input: questions.map((question) => JSON.stringify(question)).join('\n'),
@@ -42,7 +42,7 @@ function answersOfKafka(): Answer[] {
     .map((line) => JSON.parse(line) as Answer)
 }
 
-function answerOfOttla({ class: name, config, record }: Question): Answer {
+function responseOfOttla({ class: name, config, record }: Question): Answer {
   try {
     const type = transformations.find((one) => one.class === name)!
     const changed = type.make(config)(recordOf(record))
@@ -70,9 +70,9 @@ function shown({ topic, partition, timestamp, key, value, headers }: ConnectReco
 }
 
 /** The order of fields without a schema depends on hash codes in Java. */
-function comparable(answer: Answer): unknown {
-  if ('error' in answer) return 'an error'
-  return JSON.parse(JSON.stringify(answer), (key, value: unknown) =>
+function comparable(response: Answer): unknown {
+  if ('error' in response) return 'an error'
+  return JSON.parse(JSON.stringify(response), (key, value: unknown) =>
     (key === 'key' || key === 'value' || key === 'data') && typeof value === 'string' && value.startsWith('{')
       ? (JSON.parse(value) as unknown)
       : value,
@@ -90,14 +90,14 @@ function isMeant({ class: name, record }: Question): boolean {
 
 let wanted: Answer[]
 beforeAll(() => {
-  wanted = answersOfKafka()
+  wanted = responsesOfKafka()
 })
 
 for (const name of new Set(questions.map((question) => question.class))) {
   test(name.replace(PACKAGE, ''), () => {
     for (const [at, question] of questions.entries()) {
       if (question.class !== name || ('error' in wanted[at]! && isMeant(question))) continue
-      const got = answerOfOttla(question)
+      const got = responseOfOttla(question)
       expect
         .soft(comparable(got), JSON.stringify({ config: question.config, got, wanted: wanted[at] }))
         .toStrictEqual(comparable(wanted[at]!))

@@ -14,7 +14,7 @@ import { logInAndOut, securedProperties } from './checks/login.ts'
 import { watchMembers } from './checks/members.ts'
 import { markTransactions, missPartition, readPacked } from './checks/messages.ts'
 import { readAlerts, readAudit, readCharts } from './checks/operation.ts'
-import { followLive, readWithKeys, scrollLongList, sendBack, writeAndFind } from './checks/records.ts'
+import { followLive, readWithKeys, redrive, scrollLongList, writeAndFind } from './checks/records.ts'
 import { readTopicSchemas, schemaLife } from './checks/schemas.ts'
 import { readTopology } from './checks/streams.ts'
 import { openDotGroup, readOnPhone, shareFilter, usePalette, warnColleague } from './checks/team.ts'
@@ -78,9 +78,9 @@ const beside = await startOttla(
 
 const secured = await startOttla(['start', '-c', await securedProperties()], /(http:\/\/[^/]+)\/metrics/)
 
-/** Each page with a text that it shows as soon as it has its data. */
+/** Each page with a string that it shows as soon as it has its data. */
 const pages: readonly (readonly [path: string, text: string | RegExp])[] = [
-  ['/', 'Distance to now'],
+  ['/', 'Consumer lag'],
   ['/topics', 'demo-orders'],
   ['/topics/demo-orders', 'Partition:offset'],
   ['/topics/demo-orders?record=0:0', 'Where the groups are'],
@@ -153,7 +153,7 @@ async function topicLife({ page }: Shown): Promise<void> {
   await page.getByText('More settings').click()
   await page.getByLabel('Settings, one in each line').fill('segment.ms=2 days')
   await page.getByRole('button', { name: 'Create topic' }).click()
-  await page.getByText('Latest per key').waitFor()
+  await page.getByText('Compacted').waitFor()
   await page.locator('main').getByRole('link', { name: 'Settings' }).click()
   await page.getByText('172800000').waitFor()
   await page.getByRole('searchbox', { name: 'Filter by name' }).fill('max.message')
@@ -210,7 +210,7 @@ async function connectorLife({ page }: Shown): Promise<void> {
 /** Nothing here uses the mouse. */
 async function onlyKeys({ page }: Shown): Promise<void> {
   await page.goto('/')
-  await page.getByRole('heading', { name: 'Distance to now' }).waitFor()
+  await page.getByRole('heading', { name: 'Consumer lag' }).waitFor()
   await page.keyboard.press('g')
   await page.keyboard.press('t')
   await page.getByRole('link', { name: 'demo-shipments' }).waitFor()
@@ -283,7 +283,7 @@ describe.each(['Ottla', 'Apache Kafka'] as const)('%s', (name) => {
   test('the topics of the demo show their schemas', () => readTopicSchemas(one.page))
   test('new records appear by themselves', () => followLive(one.page))
   test('the keys open a large record, and its copy is whole', () => readWithKeys(one.page))
-  test('a failed record is sent back', () => sendBack(one.page))
+  test('a failed record is sent back', () => redrive(one.page))
   test('an alert names the failed records', () => readAlerts(one.page))
   test('the charts show the records of the demo', () => readCharts(one.page))
   test('a long list has the right rows after a jump', () => scrollLongList(one.page, 'long-list'))
@@ -324,12 +324,12 @@ test('the palette has prefixes, recent choices and times', () => usePalette(show
 test('Ottla: groups show their members, rebalances and settings', () => watchMembers(shown.Ottla.page, bootstrap, true))
 test('Apache Kafka: groups show their members, rebalances and settings', () =>
   watchMembers(shown['Apache Kafka'].page, kafka.bootstrap, false))
-test('a streams program shows its steps', () => readTopology(shown.Ottla.page, bootstrap))
+test('a streams application shows its steps', () => readTopology(shown.Ottla.page, bootstrap))
 test('users see only what they may, after a login', async () =>
   await logInAndOut((await open(browser, secured.address)).page))
 test('a topic shows who may use it, and through which rule', async () =>
   await readTopicAccess((await open(browser, secured.address)).page))
-test('a banner names a broker that hangs, until it answers again', () => hangOneBroker(withConsole))
+test('a banner names a broker that hangs, until it responds again', () => hangOneBroker(withConsole))
 
 test('a cluster that does not answer is named, and the last numbers stay', async () => {
   await kafka.kill()

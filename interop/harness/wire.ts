@@ -54,7 +54,7 @@ export class Wire {
     length.writeInt32BE(payload.length, 0)
     this.#socket.write(Buffer.concat([length, payload]))
     return await new Promise((resolve, reject) => {
-      const timer = setTimeout(() => this.#end(new Error(`no answer within ${limitMs} ms`)), limitMs)
+      const timer = setTimeout(() => this.#end(new Error(`no response within ${limitMs} ms`)), limitMs)
       this.#waiting.push({
         resolve: (frame) => {
           clearTimeout(timer)
@@ -113,8 +113,8 @@ export async function isServing(address: string): Promise<boolean> {
   try {
     using wire = await Wire.open(address)
     // Metadata v1 for no topics.
-    const answer = await wire.request(3, 1, false, Buffer.from([0, 0, 0, 0]), 3_000)
-    return answer.readInt32BE(0) > 0
+    const response = await wire.request(3, 1, false, Buffer.from([0, 0, 0, 0]), 3_000)
+    return response.readInt32BE(0) > 0
   } catch {
     // The server is not ready yet. The caller tries again.
     return false

@@ -1,5 +1,5 @@
 // Sends requests as nodes that do not belong to the cluster. For example, they have the id of another cluster, or the directory of another
-// broker. Returns the errors in the answers of the active controller.
+// broker. Returns the errors in the responses of the active controller.
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import {
@@ -40,8 +40,8 @@ export async function refusals(controller: Member, broker: Member): Promise<Reco
     const partition = createVoteRequestPartitionData({ ...candidate, ...(voterDirectoryId && { voterDirectoryId }) })
     const topics = [createVoteRequestTopicData({ topicName: TOPIC, partitions: [partition] })]
     const request = createVoteRequest({ clusterId, voterId, topics })
-    const answer = await peer.request(VoteRequestType, VoteRequestType.response, 2, request)
-    return nameOf(answer.errorCode || answer.topics[0]!.partitions[0]!.errorCode)
+    const response = await peer.request(VoteRequestType, VoteRequestType.response, 2, request)
+    return nameOf(response.errorCode || response.topics[0]!.partitions[0]!.errorCode)
   }
   const begin = async (clusterId: string, voterId: number): Promise<string> => {
     const partition = createBeginQuorumEpochRequestPartitionData({ leaderId: controller.id, leaderEpoch })
@@ -49,8 +49,8 @@ export async function refusals(controller: Member, broker: Member): Promise<Reco
     const endpoint = { name: 'CONTROLLER', host: '127.0.0.1', port: controller.port }
     const leaderEndpoints = [createBeginQuorumEpochRequestLeaderEndpoint(endpoint)]
     const request = createBeginQuorumEpochRequest({ clusterId, voterId, topics, leaderEndpoints })
-    const answer = await peer.request(BeginQuorumEpochRequestType, BeginQuorumEpochRequestType.response, 1, request)
-    return nameOf(answer.errorCode || answer.topics[0]!.partitions[0]!.errorCode)
+    const response = await peer.request(BeginQuorumEpochRequestType, BeginQuorumEpochRequestType.response, 1, request)
+    return nameOf(response.errorCode || response.topics[0]!.partitions[0]!.errorCode)
   }
   const fetch = async (clusterId: string): Promise<string> => {
     const request = createFetchRequest({ clusterId })

@@ -87,7 +87,7 @@ function ranges(numbers: readonly number[]): string {
 
 function apis(): string[] {
   const lines = [
-    row(['API', 'versions in Apache Kafka', 'same answers', 'answers compared']),
+    row(['API', 'versions in Apache Kafka', 'same responses', 'answers compared']),
     row(['---', '---', '---', '---']),
   ]
   for (let key = 0; key < 100; key++) {
@@ -140,7 +140,7 @@ const page = [
   '',
   '## API versions',
   '',
-  'The same requests went to Ottla and to Apache Kafka. "Same answers" lists the versions for which every field of every answer was equal.',
+  'The same requests went to Ottla and to Apache Kafka. "Same answers" lists the versions for which every field of every response was equal.',
   '',
   ...apis(),
   '',

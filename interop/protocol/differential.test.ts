@@ -170,10 +170,10 @@ async function side(kind: string): Promise<Side> {
 
 async function offeredBy(address: string, names: Names): Promise<Map<number, Offered>> {
   const talk = new Talk(address, new Map(), new Map(), names)
-  const answer = await talk.quietly('ApiVersions', 3, { clientSoftwareName: 'talk', clientSoftwareVersion: '1' })
+  const response = await talk.quietly('ApiVersions', 3, { clientSoftwareName: 'talk', clientSoftwareVersion: '1' })
   talk.close()
-  if (typeof answer === 'string') throw new Error(`ApiVersions: ${answer}`)
-  const keys = answer['apiKeys'] as { apiKey: number; minVersion: number; maxVersion: number }[]
+  if (typeof response === 'string') throw new Error(`ApiVersions: ${response}`)
+  const keys = response['apiKeys'] as { apiKey: number; minVersion: number; maxVersion: number }[]
   return new Map(
     keys.map(({ apiKey, minVersion, maxVersion }) => [apiKey, { key: apiKey, min: minVersion, max: maxVersion }]),
   )

@@ -4,19 +4,19 @@
 /** Missing features, besides the APIs that are marked as "not served". */
 export const notYet: readonly string[] = [
   'Two-phase commit of transactions (KIP-939): InitProducerId with `enable2Pc` is refused, as in a cluster that does not allow it.',
-  'Changing `listeners` while the broker runs: the answer is INVALID_REQUEST.',
+  'Changing `listeners` while the broker runs: the response is INVALID_REQUEST.',
   'Some configurations that can change while the broker runs are accepted and have no effect, for example the numbers of threads. The broker logs a warning when one is set, and DescribeConfigs says it in their documentation. `packages/cluster/metadata/src/configs/without-effect.ts` lists them.',
   'The SASL mechanism GSSAPI in the broker.',
-  'SaslHandshake version 0, which clients before Kafka 1.0 use: the answer is UNSUPPORTED_VERSION.',
+  'SaslHandshake version 0, which clients before Kafka 1.0 use: the response is UNSUPPORTED_VERSION.',
 ]
 
 /** Cases in which Ottla is stricter than Apache Kafka, or guarantees more. */
 export const onPurpose: readonly string[] = [
-  'Metadata and FindCoordinator wait up to 3 s for the topics that they create. Apache Kafka answers with an error at once, which ends some KafkaJS programs.',
+  'Metadata and FindCoordinator wait up to 3 s for the topics that they create. Apache Kafka responds with an error at once, which ends some KafkaJS programs.',
   'A request of a transactional producer waits up to half a second for the end of its last transaction. Apache Kafka answers CONCURRENT_TRANSACTIONS, and the client tries again after a pause.',
   'An answered DeleteRecords survives `kill -9`. Apache Kafka may forget it for up to a minute.',
   'A request may have at most 4 MiB, JoinGroup and SyncGroup 16 MiB. Only Produce may have `socket.request.max.bytes`.',
-  'A client must send its first request within 10 s, complete each request within 30 s, and read an answer within 60 s.',
+  'A client must send its first request within 10 s, complete each request within 30 s, and read a response within 60 s.',
   'A tagged field must have exactly the length that it announces, and a message has at most 10,000 of them.',
   'A batch may have at most 100 MiB after decompression. A larger one is refused with MESSAGE_TOO_LARGE.',
   'If stored records are damaged, Ottla keeps the file aside and does not serve the partition. Apache Kafka cuts the log there and loses what follows.',

@@ -35,12 +35,12 @@ async function withOttla(): Promise<void> {
 }
 
 async function register(url: string, subject: string, schema: string): Promise<unknown> {
-  const answer = await fetch(`${url}/subjects/${subject}/versions`, {
+  const response = await fetch(`${url}/subjects/${subject}/versions`, {
     method: 'POST',
     headers: { 'content-type': 'application/json' },
     body: JSON.stringify({ schema }),
   })
-  return ((await answer.json()) as { id?: unknown }).id
+  return ((await response.json()) as { id?: unknown }).id
 }
 
 async function withKafka(): Promise<void> {
@@ -66,7 +66,7 @@ async function withKafka(): Promise<void> {
   }
 }
 
-/** The test cases of the Avro project must get the same answer here, with the same broken rules. */
+/** The test cases of the Avro project must get the same response here, with the same broken rules. */
 async function avroCases(): Promise<void> {
   const script = join(interopDir, 'registry', 'avro_cases.py')
   const { code, stdout, stderr } = await runCommand('python3', [script, pythonSchemaModules], { timeoutMs: 120_000 })

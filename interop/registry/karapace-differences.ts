@@ -21,7 +21,7 @@ export const DIFFERENCES: readonly Difference[] = [
     tests: ['test_schema_json_subject_comparison'],
   },
   {
-    reason: 'Ottla does not have the parameter `includeSubjects`. `/schemas/ids/{id}/subjects` has the same answer.',
+    reason: 'Ottla does not have the parameter `includeSubjects`. `/schemas/ids/{id}/subjects` has the same response.',
     tests: ['test_union_comparing_to_other_types', 'test_get_schema_with_subjects'],
   },
   {

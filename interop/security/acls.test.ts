@@ -72,7 +72,7 @@ function verdictOf(value: object): unknown {
   return Object.fromEntries(kept)
 }
 
-/** The errors about permissions in an answer, each with the names on the way to it. */
+/** The errors about permissions in a response, each with the names on the way to it. */
 function refusalsOf(value: object, path = ''): string[] {
   const { name = '' } = value as { readonly name?: string }
   return Object.entries(value).flatMap(([key, field]: [string, unknown]) => {
@@ -98,7 +98,7 @@ async function verdicts({ plain, sasl }: SecuredServer): Promise<unknown[][]> {
   await using kafka = new Kafka({ brokers: [plain], logger: 'error' })
   const admin = kafka.admin()
   await admin.topics.create('orders')
-  // The answers about groups and transactions need the topics of the coordinators.
+  // The responses about groups and transactions need the topics of the coordinators.
   await kafka
     .producer({ transactionalId: 'first' })
     .transact((tx) => tx.sendOffsets({ groupId: 'readers' }, [{ topic: 'orders', partition: 0, offset: 0 }]))
@@ -120,10 +120,10 @@ async function verdicts({ plain, sasl }: SecuredServer): Promise<unknown[][]> {
     await authenticatorOf({ mechanism: 'plain', username: `u${at}`, password: 'u' }, world)(peer)
     const own: unknown[] = []
     for (const { type, version, body, isOnlyRefusals = false } of REQUESTS) {
-      const answer = await peer.request(type, type.response, version, body, 20_000).catch((error: Error) => {
+      const response = await peer.request(type, type.response, version, body, 20_000).catch((error: Error) => {
         throw new Error(`${type.name} of u${at} was not answered`, { cause: error })
       })
-      own.push(isOnlyRefusals ? refusalsOf(answer).toSorted() : verdictOf(answer))
+      own.push(isOnlyRefusals ? refusalsOf(response).toSorted() : verdictOf(response))
     }
     peer.close()
     all.push(own)

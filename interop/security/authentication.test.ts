@@ -78,7 +78,7 @@ async function outcomesOf(client: LoginClient): Promise<string[][][]> {
   return prepared.map((logins) => logins.map(() => outcomes.splice(0, 3)))
 }
 
-/** KafkaJS does not notice that its token was refused, and sends its next request. Apache Kafka answers with an error, and Ottla closes the connection. */
+/** KafkaJS does not notice that its token was refused, and sends its next request. Apache Kafka responds with an error, and Ottla closes the connection. */
 const KAFKAJS_TOKENS = {
   kafka: ['read hello', 'topic refused', 'KafkaJSNonRetriableError: Request is not valid given the current SASL state'],
   ottla: ['read hello', 'topic refused', 'KafkaJSNumberOfRetriesExceeded: Closed connection'],

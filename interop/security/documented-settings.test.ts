@@ -38,7 +38,7 @@ const here = (settings: string): string =>
     .replaceAll('9092', String(port))
     .replaceAll('9093', String(controllerPort))
     .replaceAll(/\b(node|ca)\.pem/g, (name) => join(dir, name))
-/** Starts a node with these settings, and nothing else but a listener without TLS: `startOttla` waits for its answer. */
+/** Starts a node with these settings, and nothing else but a listener without TLS: `startOttla` waits for its response. */
 async function start(name: string, settings: Record<string, string>, format: readonly string[] = []): Promise<Target> {
   const plain = await freePort()
   const listener = `,PLAINTEXT://127.0.0.1:${plain}`

@@ -1,5 +1,5 @@
-// Logins with tokens. OAUTHBEARER: librdkafka gets a token from a small server that signs it, and hand-made wrong tokens must be refused. Delegation tokens:
-// kafka-delegation-tokens makes them, and Java logs in with them. Apache Kafka and Ottla have the same settings, and must give the same answers.
+// Authentication with tokens. OAUTHBEARER: librdkafka gets a token from a small server that signs it, and hand-made wrong tokens must be refused. Delegation tokens:
+// kafka-delegation-tokens makes them, and Java authenticates with them. Apache Kafka and Ottla have the same settings, and must give the same responses.
 
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
@@ -80,7 +80,7 @@ async function tokenLife({ sasl, target }: SecuredServer): Promise<string[]> {
     const jaas = `org.apache.kafka.common.security.scram.ScramLoginModule required ${login};`
     writeFileSync(file, `security.protocol=SASL_PLAINTEXT\nsasl.mechanism=SCRAM-SHA-512\nsasl.jaas.config=${jaas}\n`)
     // Apache Kafka answers before its broker knows about the change.
-    const text = await until(`the answer to ${args[0]}`, 30_000, async () => {
+    const text = await until(`the response to ${args[0]}`, 30_000, async () => {
       const done = await tools.run(tool, ['--bootstrap-server', sasl, '--command-config', file, ...args])
       const all = `${done.code}\n${done.stdout}${done.stderr}`
       return expected.test(all) ? all : undefined

@@ -206,8 +206,13 @@ async function setConfig(peer: PeerConnection, topic: string, name: string, valu
   const request = createIncrementalAlterConfigsRequest({
     resources: [createIncrementalAlterConfigsRequestAlterConfigsResource(resource)],
   })
-  const answer = await peer.request(IncrementalAlterConfigsRequestType, IncrementalAlterConfigsResponseType, 1, request)
-  const code = answer.responses[0]?.errorCode
+  const response = await peer.request(
+    IncrementalAlterConfigsRequestType,
+    IncrementalAlterConfigsResponseType,
+    1,
+    request,
+  )
+  const code = response.responses[0]?.errorCode
   if (code !== 0) throw new Error(`IncrementalAlterConfigs: error ${code}`)
 }
 
@@ -220,8 +225,8 @@ async function deleteAllRecords(peer: PeerConnection): Promise<number[]> {
     topics: [createDeleteRecordsRequestDeleteRecordsTopic({ name: TOPIC, partitions })],
     timeoutMs: 30_000,
   })
-  const answer = await peer.request(DeleteRecordsRequestType, DeleteRecordsResponseType, 2, request)
-  return answer.topics[0]!.partitions.map(({ errorCode }) => errorCode)
+  const response = await peer.request(DeleteRecordsRequestType, DeleteRecordsResponseType, 2, request)
+  return response.topics[0]!.partitions.map(({ errorCode }) => errorCode)
 }
 
 async function whileFull(stage: Stage, child: Child): Promise<void> {
@@ -304,7 +309,7 @@ async function oneOfTwo(dir: string): Promise<void> {
     const only = paths.flatMap((path) => ['-P', path])
     const inject = ['-e', 'trace=fdatasync', '-e', 'inject=fdatasync:error=EIO:when=1+']
     tracer = startChild('strace', ['-f', '-qq', '-o', '/dev/null', ...inject, ...only, '-p', String(child.process.pid)])
-    // The broker answers with the second error when the controller knows that the directory is lost.
+    // The broker responds with the second error when the controller knows that the directory is lost.
     const refusals = (): number => stage.refusals() + (truth.refused.get(NOT_LEADER_OR_FOLLOWER) ?? 0)
     await stage.loadUntil(child, 'partitions go offline', () => refusals() > 20)
     const sound = truth.acknowledged.filter((_, partition) => !partitions.includes(partition))

@@ -37,9 +37,9 @@ async function produce(peer: PeerConnection): Promise<Map<string, number>> {
   })
   const topicData = [createProduceRequestTopicProduceData({ name: TOPIC, partitionData })]
   const request = createProduceRequest({ acks: -1, timeoutMs: 60_000, topicData })
-  const answer = await peer.request(ProduceRequestType, ProduceResponseType, 9, request)
+  const response = await peer.request(ProduceRequestType, ProduceResponseType, 9, request)
   const counts = new Map<string, number>()
-  for (const { errorCode, baseOffset } of answer.responses[0]?.partitionResponses ?? []) {
+  for (const { errorCode, baseOffset } of response.responses[0]?.partitionResponses ?? []) {
     const key = `${errorCode}, ${baseOffset}`
     counts.set(key, (counts.get(key) ?? 0) + 1)
   }

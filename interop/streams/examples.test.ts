@@ -29,7 +29,7 @@ test.concurrent.for(['sales', 'fraud', 'sensors', 'recommendations'])('%s', asyn
   const child = startChild(nodeBinary, [main, '--brokers', server.bootstrapServers, '--port', String(port)])
   const rows = (): Promise<unknown> =>
     fetch(`http://127.0.0.1:${port}/rows`).then(
-      (answer) => answer.json(),
+      (response) => response.json(),
       () => [],
     )
   for (const end = Date.now() + LIMIT_MS; ((await rows()) as unknown[]).length === 0; await sleep(200)) {

@@ -140,7 +140,7 @@ async function untilWorking(threads: number, program: Watch): Promise<string | n
 }
 
 /**
- * Starts one program after the other, and counts with both. In a classic group, the first one is the leader. Only this one asks for standby copies, so
+ * Starts one program after the other, and counts with both. In a classic group, the first one is the leader. Only this one asks for standby replicas, so
  * Ottla's copies show that it has assigned the tasks.
  */
 function together(first: typeof ours, second: typeof ours): Promise<string | null> {
@@ -156,12 +156,12 @@ function together(first: typeof ours, second: typeof ours): Promise<string | nul
   )
 }
 
-/** Counts one more part. No task moves now, so only standby copies read the changelog. */
+/** Counts one more part. No task moves now, so only standby replicas read the changelog. */
 async function untilCopied(program: Watch): Promise<string | null> {
   const before = restored()
   const problem = await countPart(program)
   for (const end = Date.now() + 30_000; restored() === before && Date.now() < end; ) await sleep(50)
-  return problem ?? (restored() > before ? null : 'Ottla has no standby copy')
+  return problem ?? (restored() > before ? null : 'Ottla has no standby replica')
 }
 
 test(`Java and Ottla take over each other's work in a ${protocol} group`, async () => {

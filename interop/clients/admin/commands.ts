@@ -70,7 +70,7 @@ const scripts: Readonly<Record<string, readonly Line[]>> = {
     'group describe billing',
     'group describe biling',
     'group lag billing',
-    'group lag billing --max-behind 1s',
+    'group lag billing --max-time-lag 1s',
     'group describe billing -o json',
     'group delete billing --yes',
     'group delete billing --yes',

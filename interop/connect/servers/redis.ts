@@ -5,7 +5,7 @@ import { outsideStart, runCommand, startChild, stopChild, until } from '../../ha
 
 export interface RedisServer {
   readonly uri: string
-  /** Runs a command with Redis' own program, and returns the JSON of the answer. */
+  /** Runs a command with Redis' own program, and returns the JSON of the response. */
   readonly ask: (...command: readonly string[]) => Promise<unknown>
   readonly stop: () => Promise<void>
 }

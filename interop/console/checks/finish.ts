@@ -7,19 +7,19 @@ import type { Page } from '../browser.ts'
 const ALLOWED_PX = 4
 const ANSWER_MS = 100
 
-/** Each of the `pages` has a text that it shows as soon as it has its data. */
+/** Each of the `pages` has a string that it shows as soon as it has its data. */
 export async function finishProblems(
   page: Page,
   pages: readonly (readonly [path: string, text: string | RegExp])[],
   sizes: readonly { readonly width: number; readonly height: number }[],
 ): Promise<string[]> {
-  // The answers come late, so each page is drawn first without its data. A page always gets the same answer, so a change of the cluster moves nothing.
-  const answers = new Map<string, Promise<unknown>>()
+  // The responses come late, so each page is drawn first without its data. A page always gets the same response, so a change of the cluster moves nothing.
+  const responses = new Map<string, Promise<unknown>>()
   await page.route('**/api/**', async (route) => {
     const url = route.request().url()
-    if (!answers.has(url)) answers.set(url, route.fetch())
+    if (!responses.has(url)) responses.set(url, route.fetch())
     // After a failure, the page does not get its text. Or the browser has already left the page.
-    await Promise.all([answers.get(url), sleep(ANSWER_MS)])
+    await Promise.all([responses.get(url), sleep(ANSWER_MS)])
       .then(([response]) => route.fulfill({ response }))
       .catch(() => {})
   })
@@ -27,7 +27,7 @@ export async function finishProblems(
   for (const size of sizes) {
     await page.setViewportSize(size)
     for (const [path, text] of pages) {
-      answers.clear()
+      responses.clear()
       await page.goto(path)
       await page.locator('main').getByText(text).first().waitFor({ state: 'attached' })
       await sleep(3 * ANSWER_MS)

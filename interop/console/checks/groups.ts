@@ -4,7 +4,7 @@ import { type Page, send } from '../browser.ts'
 /** The button moves the group to the positions of the preview. So the preview of an earlier choice must not stay. */
 export async function dropOldPreview(page: Page): Promise<void> {
   await page.goto('/groups/demo-billing/move')
-  const button = page.getByRole('button', { name: 'Move position' })
+  const button = page.getByRole('button', { name: 'Reset offsets' })
   await button.waitFor()
   await page.getByLabel('continues at').selectOption('group')
   await page.getByLabel('Name of the group').fill('nobody')
@@ -33,7 +33,7 @@ export async function moveStoppedGroup(page: Page): Promise<void> {
   const top = async (selector: string): Promise<number> =>
     await page.evaluate<number>(`document.querySelector('${selector}').getBoundingClientRect().top`)
   if ((await top('main button.main')) > (await top('table.preview'))) throw new Error('the button is below the preview')
-  await page.getByRole('button', { name: 'Move position' }).click()
+  await page.getByRole('button', { name: 'Reset offsets' }).click()
   await page.getByRole('link', { name: 'Show next records' }).click()
   await page
     .getByText(/^\d:1$/)

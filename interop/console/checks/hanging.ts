@@ -27,7 +27,7 @@ async function readBanner(page: Page, pid: number): Promise<void> {
   await page.goto('/topics/orders/overview')
   await page.getByText('brokers 1, 2, 3').waitFor()
   process.kill(pid, 'SIGSTOP')
-  const banner = page.getByRole('status').getByText('Broker 3 does not answer. The numbers leave out its partitions.')
+  const banner = page.getByRole('status').getByText('Broker 3 does not respond. The numbers leave out its partitions.')
   await banner.waitFor()
   await page.getByText('number of records unknown').waitFor()
   const problems = await accessProblems(page, 'a page with a broker that hangs')

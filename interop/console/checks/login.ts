@@ -55,7 +55,7 @@ export async function logIn(page: Page, name: string, password: string): Promise
   await page.getByRole('button', { name: 'Log in' }).click()
 }
 
-/** Logs in as a user without rights, and then as one who may do everything. */
+/** Logs in as a user without permissions, and then as one who may do everything. */
 export async function logInAndOut(page: Page): Promise<void> {
   await page.goto('/topics')
   await page.getByRole('heading', { name: 'Log in' }).waitFor()

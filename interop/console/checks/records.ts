@@ -135,7 +135,7 @@ export async function readWithKeys(page: Page): Promise<void> {
   await press(['Escape'], `${row(2)} a:focus`)
 }
 
-export async function sendBack(page: Page): Promise<void> {
+export async function redrive(page: Page): Promise<void> {
   await writeTo(page, 'demo-payments-dlq', { Key: 'sent-back', Value: '{"from":"the browser"}' })
   await page.getByRole('button', { name: 'Add a header' }).click()
   await page.getByRole('button', { name: 'Add a header' }).click()
@@ -154,12 +154,10 @@ export async function sendBack(page: Page): Promise<void> {
     .getByRole('row', { name: /the printer is on fire/ })
     .getByRole('button')
     .click()
-  await page.getByRole('dialog').getByRole('button', { name: 'Send back' }).click()
+  await page.getByRole('dialog').getByRole('button', { name: 'Redrive' }).click()
   await page.getByRole('dialog').waitFor({ state: 'detached' })
-  await page
-    .getByText('sent 1 record back for another try. The reason of the failure was “the printer is on fire”')
-    .waitFor()
-  await page.locator('button:focus').getByText('Send again').waitFor()
+  await page.getByText('redrove 1 record. The reason of the failure was “the printer is on fire”').waitFor()
+  await page.locator('button:focus').getByText('Redrive again').waitFor()
   await page.goto(`/topics/demo-orders?filter=${encodeURIComponent('key == "sent-back"')}`)
   await page.getByText('1 match').waitFor()
 }

@@ -1,4 +1,4 @@
-// The console shows the steps of a real streams program.
+// The console shows the steps of a real streams application.
 import { Kafka, string, topic } from '@ottla/client'
 import { KafkaStreams, StreamsBuilder } from '@ottla/streams'
 import { accessProblems, type Page } from '../browser.ts'
@@ -31,7 +31,7 @@ export async function readTopology(page: Page, bootstrap: string): Promise<void>
     await streams.close()
     await running
   }
-  await page.getByText('The program does not run').waitFor()
+  await page.getByText('The application does not run').waitFor()
   await page.getByRole('link', { name: 'Rebalances' }).click()
   await page.getByRole('row', { name: / left 0 1 / }).waitFor()
 }

@@ -59,8 +59,8 @@ export async function shareFilter(page: Page, colleague: Page): Promise<void> {
 /** The colleague has opened the page before the records go back. */
 export async function warnColleague(page: Page, colleague: Page): Promise<void> {
   const send = async (of: Page): Promise<void> => {
-    await of.getByRole('button', { name: 'Send back' }).click()
-    await of.getByRole('dialog').getByRole('button', { name: 'Send back' }).click()
+    await of.getByRole('button', { name: 'Redrive' }).click()
+    await of.getByRole('dialog').getByRole('button', { name: 'Redrive' }).click()
   }
   await withTopics(page, ['invoices', 'invoices-dlq'], async () => {
     const headers = [
@@ -73,7 +73,7 @@ export async function warnColleague(page: Page, colleague: Page): Promise<void> 
       await one.getByText('1 record failed').waitFor()
     }
     await send(page)
-    await page.getByText('sent 1 record back for another try. The reason of the failure was “no paper”').waitFor()
+    await page.getByText('redrove 1 record. The reason of the failure was “no paper”').waitFor()
     await send(colleague)
     await colleague.getByRole('alert').getByText('Nothing was sent').waitFor()
     const onlyNew = colleague.getByLabel('Only the records that have failed since then')
@@ -82,7 +82,7 @@ export async function warnColleague(page: Page, colleague: Page): Promise<void> 
     await checkAccess(colleague, 'the warning about a sending')
     await onlyNew.click()
     await callApi(page, 'POST', 'topics/invoices-dlq/records', { value: 'new', headers })
-    await colleague.getByRole('dialog').getByRole('button', { name: 'Send again' }).click()
+    await colleague.getByRole('dialog').getByRole('button', { name: 'Redrive again' }).click()
     await colleague.getByRole('dialog').waitFor({ state: 'detached' })
     // A click on the value opens a record, and its copy goes to the topic that it came from.
     await colleague.goto('/topics/invoices-dlq')
@@ -96,11 +96,11 @@ export async function warnColleague(page: Page, colleague: Page): Promise<void> 
     await colleague.getByText('No record fits').waitFor()
     await colleague.goto('/topics/invoices-dlq/failures')
     await colleague
-      .getByRole('region', { name: 'Sent back' })
+      .getByRole('region', { name: 'Redriven' })
       .getByText(/record \d+:\d+/)
       .waitFor()
-    await colleague.getByRole('button', { name: 'Send all back' }).click()
-    await colleague.getByText('Single records of this topic were already sent back').waitFor()
+    await colleague.getByRole('button', { name: 'Redrive all' }).click()
+    await colleague.getByText('Single records of this topic were already redriven').waitFor()
     if (await colleague.getByLabel('Then delete them here').isChecked()) throw new Error('deleting is the default')
     await colleague.goto('about:blank')
     await page.goto(`/topics/invoices?filter=${encodeURIComponent('value == "a"')}`)
@@ -110,7 +110,7 @@ export async function warnColleague(page: Page, colleague: Page): Promise<void> 
     await callApi(page, 'POST', 'topics', { name: '_ottla-console' })
     await page.goto('/topics/invoices-dlq/failures')
     await send(page)
-    await page.getByText('You sent 2 records back, but the cluster could not store that').waitFor()
+    await page.getByText('You redrove 2 records, but the cluster could not store that').waitFor()
     await callApi(page, 'DELETE', 'topics/_ottla-console')
   })
 }

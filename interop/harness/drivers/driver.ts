@@ -146,7 +146,7 @@ const DEFAULT_LIMIT_MS = 60_000
 /** A driver in its own process. It reads JSON lines `{id, call, params}` and writes `{id, result}` or `{id, error}`. */
 export class ProcessDriver implements Driver {
   readonly #child: Child
-  readonly #calls = new Map<number, { readonly call: string; readonly done: (answer: Answer | Error) => void }>()
+  readonly #calls = new Map<number, { readonly call: string; readonly done: (response: Answer | Error) => void }>()
   #next = 1
   #rest = ''
 
@@ -168,10 +168,10 @@ export class ProcessDriver implements Driver {
   ): Promise<Calls[C][1]> {
     const id = this.#next++
     if (this.#child.ended()) throw new Error(`the driver ended before ${name}: ${this.#child.output().slice(-4000)}`)
-    const answer = await new Promise<Answer>((resolve, reject) => {
+    const response = await new Promise<Answer>((resolve, reject) => {
       const timer = setTimeout(() => {
         this.#calls.delete(id)
-        reject(new Error(`${name}: no answer of the driver in ${limitMs} ms: ${this.#child.output().slice(-2000)}`))
+        reject(new Error(`${name}: no response of the driver in ${limitMs} ms: ${this.#child.output().slice(-2000)}`))
       }, limitMs)
       this.#calls.set(id, {
         call: name,
@@ -183,10 +183,10 @@ export class ProcessDriver implements Driver {
       })
       this.#child.process.stdin.write(`${JSON.stringify({ id, call: name, params })}\n`)
     })
-    if (answer.error !== undefined) {
-      throw new CallError(name, answer.error.code, answer.error.name, answer.error.message)
+    if (response.error !== undefined) {
+      throw new CallError(name, response.error.code, response.error.name, response.error.message)
     }
-    return answer.result as Calls[C][1]
+    return response.result as Calls[C][1]
   }
 
   async close(): Promise<void> {
@@ -205,9 +205,9 @@ export class ProcessDriver implements Driver {
     for (const line of lines) {
       // A client library may also write to standard output. Only the driver's own lines begin like this.
       if (!line.startsWith('{"id":')) continue
-      const answer = JSON.parse(line) as Answer
-      this.#calls.get(answer.id)?.done(answer)
-      this.#calls.delete(answer.id)
+      const response = JSON.parse(line) as Answer
+      this.#calls.get(response.id)?.done(response)
+      this.#calls.delete(response.id)
     }
   }
 }

@@ -23,14 +23,14 @@ export async function produce(
   transactionalId: string | null = null,
 ): Promise<Answer> {
   const body = new Out().text(transactionalId).i16(acks).i32(10_000).i32(1).text(topic).i32(1).i32(0)
-  const answer = new In(await wire.request(PRODUCE, 3, false, body.i32(records.length).bytes(records).done()))
-  const [found] = answer.array(() => {
-    answer.text()
-    return answer.array(() => {
-      answer.i32()
-      const error = answer.i16()
-      const offset = answer.i64()
-      answer.i64()
+  const response = new In(await wire.request(PRODUCE, 3, false, body.i32(records.length).bytes(records).done()))
+  const [found] = response.array(() => {
+    response.text()
+    return response.array(() => {
+      response.i32()
+      const error = response.i16()
+      const offset = response.i64()
+      response.i64()
       return { error, offset }
     })[0]
   })
@@ -56,22 +56,22 @@ export async function fetch(wire: Wire, topic: string, offset: number, epoch: nu
     .i64(offset)
     .i64(-1)
     .i32(1 << 20)
-  const answer = new In(await wire.request(FETCH, 11, false, body.i32(0).text('').done()))
-  answer.i32()
-  const whole = answer.i16()
-  answer.i32()
+  const response = new In(await wire.request(FETCH, 11, false, body.i32(0).text('').done()))
+  response.i32()
+  const whole = response.i16()
+  response.i32()
   if (whole !== 0) return { error: whole, offset: -1 }
-  const [found] = answer.array(() => {
-    answer.text()
-    return answer.array(() => {
-      answer.i32()
-      const error = answer.i16()
-      const high = answer.i64()
-      answer.i64()
-      answer.i64()
-      answer.array(() => [answer.i64(), answer.i64()])
-      answer.i32()
-      answer.bytes()
+  const [found] = response.array(() => {
+    response.text()
+    return response.array(() => {
+      response.i32()
+      const error = response.i16()
+      const high = response.i64()
+      response.i64()
+      response.i64()
+      response.array(() => [response.i64(), response.i64()])
+      response.i32()
+      response.bytes()
       return { error, offset: high }
     })[0]
   })
@@ -81,16 +81,16 @@ export async function fetch(wire: Wire, topic: string, offset: number, epoch: nu
 /** Sends ListOffsets v4 for one partition. */
 export async function listOffsets(wire: Wire, topic: string, timestamp: number, epoch: number): Promise<Answer> {
   const body = new Out().i32(-1).i8(0).i32(1).text(topic).i32(1).i32(0).i32(epoch).i64(timestamp)
-  const answer = new In(await wire.request(LIST_OFFSETS, 4, false, body.done()))
-  answer.i32()
-  const [found] = answer.array(() => {
-    answer.text()
-    return answer.array(() => {
-      answer.i32()
-      const error = answer.i16()
-      answer.i64()
-      const offset = answer.i64()
-      answer.i32()
+  const response = new In(await wire.request(LIST_OFFSETS, 4, false, body.done()))
+  response.i32()
+  const [found] = response.array(() => {
+    response.text()
+    return response.array(() => {
+      response.i32()
+      const error = response.i16()
+      response.i64()
+      const offset = response.i64()
+      response.i32()
       return { error, offset }
     })[0]
   })
@@ -100,15 +100,15 @@ export async function listOffsets(wire: Wire, topic: string, timestamp: number, 
 /** Sends OffsetForLeaderEpoch v3 for the end of epoch `wanted`. `current` is the current leader epoch in the request. */
 export async function offsetForEpoch(wire: Wire, topic: string, current: number, wanted: number): Promise<Answer> {
   const body = new Out().i32(-1).i32(1).text(topic).i32(1).i32(0).i32(current).i32(wanted)
-  const answer = new In(await wire.request(OFFSET_FOR_LEADER_EPOCH, 3, false, body.done()))
-  answer.i32()
-  const [found] = answer.array(() => {
-    answer.text()
-    return answer.array(() => {
-      const error = answer.i16()
-      answer.i32()
-      answer.i32()
-      return { error, offset: answer.i64() }
+  const response = new In(await wire.request(OFFSET_FOR_LEADER_EPOCH, 3, false, body.done()))
+  response.i32()
+  const [found] = response.array(() => {
+    response.text()
+    return response.array(() => {
+      const error = response.i16()
+      response.i32()
+      response.i32()
+      return { error, offset: response.i64() }
     })[0]
   })
   return found ?? { error: -1, offset: -1 }
@@ -116,23 +116,23 @@ export async function offsetForEpoch(wire: Wire, topic: string, current: number,
 
 /** The leader epoch of partition 0 from Metadata v7. -1 if there is no leader. */
 export async function leaderEpoch(wire: Wire, topic: string): Promise<number> {
-  const answer = new In(await wire.request(METADATA, 7, false, new Out().i32(1).text(topic).i8(1).done()))
-  answer.i32()
-  answer.array(() => [answer.i32(), answer.text(), answer.i32(), answer.text()])
-  answer.text()
-  answer.i32()
-  const [found] = answer.array(() => {
-    answer.i16()
-    answer.text()
-    answer.i8()
-    return answer.array(() => {
-      const error = answer.i16()
-      answer.i32()
-      const leader = answer.i32()
-      const epoch = answer.i32()
-      answer.array(() => answer.i32())
-      answer.array(() => answer.i32())
-      answer.array(() => answer.i32())
+  const response = new In(await wire.request(METADATA, 7, false, new Out().i32(1).text(topic).i8(1).done()))
+  response.i32()
+  response.array(() => [response.i32(), response.text(), response.i32(), response.text()])
+  response.text()
+  response.i32()
+  const [found] = response.array(() => {
+    response.i16()
+    response.text()
+    response.i8()
+    return response.array(() => {
+      const error = response.i16()
+      response.i32()
+      const leader = response.i32()
+      const epoch = response.i32()
+      response.array(() => response.i32())
+      response.array(() => response.i32())
+      response.array(() => response.i32())
       return error === 0 && leader >= 0 ? epoch : -1
     })[0]
   })

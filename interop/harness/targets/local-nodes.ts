@@ -37,7 +37,7 @@ const CLUSTER_ID = 'MkU3OEVBNTcwNTJENDM2Qg'
 /** A limit for a node that hangs, many times longer than a start or a stop takes. */
 const LIMIT_MS = 120_000
 
-/** Three copies of everything, and no waiting for what these tests do not test. */
+/** Three replicas of everything, and no waiting for what these tests do not test. */
 const COMMON = {
   'listener.security.protocol.map': 'CONTROLLER:PLAINTEXT,PLAINTEXT:PLAINTEXT',
   'controller.listener.names': 'CONTROLLER',

@@ -107,7 +107,7 @@ export class Member {
     this.child = null
   }
 
-  /** One connection that stays open. Rejects if the node does not answer. */
+  /** One connection that stays open. Rejects if the node does not respond. */
   async peer(): Promise<PeerConnection> {
     if (this.#peer === null || this.#peer.closed) {
       const address = { host: '127.0.0.1', port: this.port }
@@ -117,7 +117,7 @@ export class Member {
     return this.#peer
   }
 
-  /** What the node says about the quorum if it is the leader. null if it is not, or does not answer. */
+  /** What the node says about the quorum if it is the leader. null if it is not, or does not respond. */
   async asLeader(): Promise<DescribeQuorumResponsePartitionData | null> {
     const partition = createDescribeQuorumRequestPartitionData({ partitionIndex: 0 })
     const topic = createDescribeQuorumRequestTopicData({ topicName: '__cluster_metadata', partitions: [partition] })

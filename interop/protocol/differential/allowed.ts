@@ -1,4 +1,4 @@
-// Differences between the answers of Ottla and Apache Kafka that are intended. Any other difference fails the run.
+// Differences between the responses of Ottla and Apache Kafka that are intended. Any other difference fails the run.
 // docs/compatibility.md prints `request` and `reason`, for readers who do not know this program.
 
 import type { Plain } from './message.ts'
@@ -29,7 +29,7 @@ export const allowed: readonly Allowed[] = [
     request: 'Metadata for a topic that the request creates',
     label: /^Metadata v\d+ made by the request$/,
     reason:
-      'The answer waits until the new topic has leaders. Apache Kafka answers UNKNOWN_TOPIC_OR_PARTITION, and KafkaJS programs crash on it.',
+      'The response waits until the new topic has leaders. Apache Kafka answers UNKNOWN_TOPIC_OR_PARTITION, and KafkaJS programs crash on it.',
   },
   {
     request: 'DescribeConfigs',
@@ -52,7 +52,7 @@ export const allowed: readonly Allowed[] = [
   {
     request: 'DescribeAcls with a filter of the type UNKNOWN',
     label: /^DescribeAcls v\d defaults$/,
-    reason: 'Apache Kafka closes the connection. Ottla answers with an error.',
+    reason: 'Apache Kafka closes the connection. Ottla responds with an error.',
   },
   {
     request: 'DescribeLogDirs',
@@ -80,7 +80,7 @@ export const allowed: readonly Allowed[] = [
   {
     request: 'GetTelemetrySubscriptions and PushTelemetry',
     label: /^API 7[12] v0$/,
-    reason: 'Apache Kafka announces them only with a plugin. The answers have random ids.',
+    reason: 'Apache Kafka announces them only with a plugin. The responses have random ids.',
   },
   {
     request: 'Fetch with the topic id zero',
@@ -94,6 +94,6 @@ export const allowed: readonly Allowed[] = [
     path: /\.records$/,
     when: isCutAtBatch,
     reason:
-      'An answer ends after a complete batch. Apache Kafka adds the beginning of the next batch, which some clients cannot skip.',
+      'A response ends after a complete batch. Apache Kafka adds the beginning of the next batch, which some clients cannot skip.',
   },
 ]

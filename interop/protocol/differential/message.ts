@@ -104,7 +104,7 @@ export function requestBytes(
 }
 
 /** The body of a response. `unread` is set if there were extra bytes. */
-export function answerOf(api: number, version: number, frame: Buffer): { [name: string]: Plain } {
+export function responseOf(api: number, version: number, frame: Buffer): { [name: string]: Plain } {
   const body = frame.subarray(4 + (responseHeaderVersion(api, version) === 1 ? 1 : 0))
   const { json, rest, unknownTags } = interpret(schemaOf(api, 'response'), body, version)
   const plain = toPlain(json) as { [name: string]: Plain }

@@ -4,7 +4,7 @@ import { batch } from '../../harness/bytes.ts'
 import { sleep } from '../../harness/process.ts'
 import { Wire } from '../../harness/wire.ts'
 import type { Coverage } from './coverage.ts'
-import { answerOf, type Plain, requestBytes, textOf } from './message.ts'
+import { type Plain, requestBytes, responseOf, textOf } from './message.ts'
 import { type Names, normalise } from './normalise.ts'
 
 /** An API by name, with its key and the versions that Apache Kafka announces. */
@@ -93,9 +93,12 @@ export class Talk {
       return null
     }
     this.#how.coverage?.note(api, body)
-    const answer = await this.quietly(api, version, body)
-    this.transcript.set(label, typeof answer === 'string' ? answer : normalise(answer, this.names, this.#how.ordered))
-    return typeof answer === 'string' ? null : answer
+    const response = await this.quietly(api, version, body)
+    this.transcript.set(
+      label,
+      typeof response === 'string' ? response : normalise(response, this.names, this.#how.ordered),
+    )
+    return typeof response === 'string' ? null : response
   }
 
   /** Sends a request without recording the response. Returns a text with the reason if there was none. */
@@ -105,9 +108,9 @@ export class Talk {
     const frame = await this.exchange(request)
     if (typeof frame === 'string') return frame
     try {
-      return answerOf(key, version, frame)
+      return responseOf(key, version, frame)
     } catch (error) {
-      return `an answer that cannot be read: ${String(error)}`
+      return `a response that cannot be read: ${String(error)}`
     }
   }
 
@@ -139,7 +142,7 @@ export class Talk {
     } catch (error) {
       this.#wire.close()
       this.#wire = null
-      return /no answer/.test(String(error)) ? 'no answer' : 'closed'
+      return /no response/.test(String(error)) ? 'no response' : 'closed'
     }
   }
 
@@ -186,9 +189,9 @@ export class Talk {
 
   /** Writes one batch with these values and fixed timestamps. */
   async append(topic: string, values: readonly string[], partition: number = 0): Promise<void> {
-    const answer = await this.quietly('Produce', 7, produceBody(topic, batch(values, { timestamp: TIME }), partition))
-    if (typeof answer === 'string' || JSON.stringify(answer).includes('"errorCode":0') === false) {
-      throw new Error(`append to ${topic}: ${JSON.stringify(answer)}`)
+    const response = await this.quietly('Produce', 7, produceBody(topic, batch(values, { timestamp: TIME }), partition))
+    if (typeof response === 'string' || JSON.stringify(response).includes('"errorCode":0') === false) {
+      throw new Error(`append to ${topic}: ${JSON.stringify(response)}`)
     }
   }
 

@@ -1,4 +1,4 @@
-// Tests how clients react when the server does not answer, or stops and starts again. These scenarios run alone.
+// Tests how clients react when the server does not respond, or stops and starts again. These scenarios run alone.
 import assert from 'node:assert/strict'
 import { sleep } from '../../harness/process.ts'
 import { fails, generatedValues, makeTopic, type Scenario, settles, values } from './scenario.ts'

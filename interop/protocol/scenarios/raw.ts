@@ -23,7 +23,7 @@ const FENCED_LEADER_EPOCH = 74
 const UNKNOWN_LEADER_EPOCH = 75
 const INVALID_RECORD = 87
 
-const error = (answer: Answer): number => answer.error
+const error = (response: Answer): number => response.error
 
 export const badBatches: Scenario = {
   name: 'bad-batches',

@@ -1,4 +1,4 @@
-// The requests of `permissions.ts`. None of them changes anything that a later answer shows.
+// The requests of `permissions.ts`. None of them changes anything that a later response shows.
 import * as protocol from '@ottla/protocol'
 
 export interface Asked {
@@ -24,7 +24,7 @@ const resources = [
   { resourceType: 32, resourceName: 'readers', configs: [], configurationKeys: null, unknownTags: null },
 ]
 
-/** All errors in their answers must be equal. */
+/** All errors in their responses must be equal. */
 const EXACT: readonly Asked[] = [
   ask(protocol.MetadataRequestType, 12, { topics: null, includeTopicAuthorizedOperations: true }),
   ask(protocol.MetadataRequestType, 12, {

@@ -32,7 +32,7 @@ export interface LoginClient {
   run(attempts: readonly Attempt[]): Promise<string[]>
 }
 
-/** Each client has its own words for a login that the server has refused. A connection that just ends does not count. */
+/** Each client has its own words for a failed authentication that the server has refused. A connection that just ends does not count. */
 const LOGIN_REFUSED =
   /SaslAuthenticationException|SslAuthenticationException|SASL.AUTHENTICATION.(FAILED|error)|KafkaJSSASLAuthenticationError|invalid_token|unexpected data in oauth response|bad.certificate|certificate.required/i
 

@@ -102,19 +102,19 @@ async function fetch(wire: Wire, offset: number, maxBytes: number, committed: bo
     .i32(0)
     .i32(-1)
   body.i32(1).text(TOPIC).i32(1).i32(0).i32(-1).i64(offset).i64(-1).i32(maxBytes)
-  const answer = new In(await wire.request(FETCH, 11, false, body.i32(0).text('').done()))
-  answer.i32()
-  assert.equal(answer.i16(), 0)
-  answer.i32()
-  const [found] = answer.array(() => {
-    answer.text()
-    return answer.array(() => {
-      answer.i32()
-      const error = answer.i16()
-      for (let field = 0; field < 3; field++) answer.i64()
-      answer.array(() => [answer.i64(), answer.i64()])
-      answer.i32()
-      const records = answer.bytes() ?? Buffer.alloc(0)
+  const response = new In(await wire.request(FETCH, 11, false, body.i32(0).text('').done()))
+  response.i32()
+  assert.equal(response.i16(), 0)
+  response.i32()
+  const [found] = response.array(() => {
+    response.text()
+    return response.array(() => {
+      response.i32()
+      const error = response.i16()
+      for (let field = 0; field < 3; field++) response.i64()
+      response.array(() => [response.i64(), response.i64()])
+      response.i32()
+      const records = response.bytes() ?? Buffer.alloc(0)
       return { error, records: `${records.length} ${createHash('sha256').update(records).digest('hex').slice(0, 16)}` }
     })[0]
   })
@@ -131,22 +131,22 @@ async function listOffsets(wire: Wire, timestamp: number): Promise<string> {
     .i8(TOPIC.length + 1)
     .bytes(Buffer.from(TOPIC))
   body.i8(2).i32(0).i32(-1).i64(timestamp).i8(0).i8(0).i8(0)
-  const answer = await wire.request(LIST_OFFSETS, 7, true, body.done())
+  const response = await wire.request(LIST_OFFSETS, 7, true, body.done())
   const at = 4 + 1 + 1 + TOPIC.length + 1 + 4
   return [
-    answer.readInt16BE(at),
-    answer.readBigInt64BE(at + 2),
-    answer.readBigInt64BE(at + 10),
-    answer.readInt32BE(at + 18),
+    response.readInt16BE(at),
+    response.readBigInt64BE(at + 2),
+    response.readBigInt64BE(at + 10),
+    response.readInt32BE(at + 18),
   ].join(' ')
 }
 
 /** Sends DeleteRecords v1. Returns error and low watermark. */
 async function deleteRecords(wire: Wire, offset: number): Promise<string> {
   const body = new Out().i32(1).text(TOPIC).i32(1).i32(0).i64(offset).i32(10_000)
-  const answer = await wire.request(DELETE_RECORDS, 1, false, body.done())
+  const response = await wire.request(DELETE_RECORDS, 1, false, body.done())
   const at = 4 + 4 + 2 + TOPIC.length + 4 + 4
-  return `${answer.readInt16BE(at + 8)} ${answer.readBigInt64BE(at)}`
+  return `${response.readInt16BE(at + 8)} ${response.readBigInt64BE(at)}`
 }
 
 /** Sends all requests to a server. Returns the responses by description. */

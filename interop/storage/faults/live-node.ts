@@ -106,6 +106,6 @@ export async function createTopic(
     configs: all.map(([key, value]) => createCreateTopicsRequestCreatableTopicConfig({ name: key, value })),
   })
   const request = createCreateTopicsRequest({ topics: [topic], timeoutMs: 10_000 })
-  const answer = await peer.request(CreateTopicsRequestType, CreateTopicsResponseType, 7, request)
-  return answer.topics[0]?.errorCode ?? 0
+  const response = await peer.request(CreateTopicsRequestType, CreateTopicsResponseType, 7, request)
+  return response.topics[0]?.errorCode ?? 0
 }

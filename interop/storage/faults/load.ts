@@ -102,9 +102,9 @@ export class LoadProducer {
     try {
       if (this.#kind.isIdempotent && this.#id === null) {
         const request = createInitProducerIdRequest({ transactionalId: null, transactionTimeoutMs: 60_000 })
-        const answer = await peer.request(InitProducerIdRequestType, InitProducerIdResponseType, 4, request)
-        if (answer.errorCode !== 0) return
-        this.#id = { producerId: answer.producerId, producerEpoch: answer.producerEpoch }
+        const response = await peer.request(InitProducerIdRequestType, InitProducerIdResponseType, 4, request)
+        if (response.errorCode !== 0) return
+        this.#id = { producerId: response.producerId, producerEpoch: response.producerEpoch }
       }
       // Only an idempotent producer may repeat a batch that might already be in the log.
       const repeats = this.#kind.isIdempotent ? this.#open.splice(0) : []
@@ -172,8 +172,8 @@ export class LoadProducer {
       timeoutMs: 10_000,
       topicData: [createProduceRequestTopicProduceData({ name: TOPIC, partitionData: [partition] })],
     })
-    const answer = await peer.request(ProduceRequestType, ProduceResponseType, 9, request)
-    const result = answer.responses[0]?.partitionResponses[0]
+    const response = await peer.request(ProduceRequestType, ProduceResponseType, 9, request)
+    const result = response.responses[0]?.partitionResponses[0]
     if (result === undefined) throw new Error('the response does not contain the partition')
     if (result.errorCode === 45 || result.errorCode === 59) {
       this.#truth.wrong.push(
@@ -213,8 +213,8 @@ export async function commit(peer: PeerConnection, truth: Truth, isOver: () => b
         groupId: GROUP,
         topics: [createOffsetCommitRequestTopic({ name: TOPIC, partitions: [partition] })],
       })
-      const answer = await peer.request(OffsetCommitRequestType, OffsetCommitResponseType, 7, request)
-      if (answer.topics[0]?.partitions[0]?.errorCode === 0) committed.acknowledged = offset
+      const response = await peer.request(OffsetCommitRequestType, OffsetCommitResponseType, 7, request)
+      if (response.topics[0]?.partitions[0]?.errorCode === 0) committed.acknowledged = offset
       else await new Promise((resolve) => setTimeout(resolve, 20))
     }
   } catch {

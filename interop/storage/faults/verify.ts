@@ -45,8 +45,8 @@ async function readAll(peer: PeerConnection, partition: number, truth: Truth): P
       maxBytes: 4 << 20,
       topics: [createFetchRequestFetchTopic({ topic: TOPIC, partitions: [wanted] })],
     })
-    const answer = await peer.request(FetchRequestType, FetchResponseType, 12, request)
-    const found = answer.responses[0]?.partitions[0]
+    const response = await peer.request(FetchRequestType, FetchResponseType, 12, request)
+    const found = response.responses[0]?.partitions[0]
     if (found === undefined || found.errorCode !== 0) {
       throw new Error(`Fetch of ${TOPIC}-${partition} at ${values.length}: error ${found?.errorCode}`)
     }
@@ -101,9 +101,9 @@ export async function findCoordinator(peer: PeerConnection): Promise<void> {
   const request = createFindCoordinatorRequest({ key: GROUP, keyType: 0 })
   const end = Date.now() + LIMIT_MS
   for (;;) {
-    const answer = await peer.request(FindCoordinatorRequestType, FindCoordinatorResponseType, 3, request)
-    if (answer.errorCode === 0) return
-    if (Date.now() > end) throw new Error(`FindCoordinator: error ${answer.errorCode}`)
+    const response = await peer.request(FindCoordinatorRequestType, FindCoordinatorResponseType, 3, request)
+    if (response.errorCode === 0) return
+    if (Date.now() > end) throw new Error(`FindCoordinator: error ${response.errorCode}`)
     await new Promise((resolve) => setTimeout(resolve, 20))
   }
 }
@@ -118,13 +118,13 @@ async function verifyCommits(peer: PeerConnection, truth: Truth): Promise<void> 
   // While the coordinator is still loading, it returns an error (14, 15 or 16).
   const end = Date.now() + LIMIT_MS
   for (;;) {
-    const answer = await peer.request(OffsetFetchRequestType, OffsetFetchResponseType, 7, request)
-    if ([14, 15, 16].includes(answer.errorCode) && Date.now() < end) {
+    const response = await peer.request(OffsetFetchRequestType, OffsetFetchResponseType, 7, request)
+    if ([14, 15, 16].includes(response.errorCode) && Date.now() < end) {
       await new Promise((resolve) => setTimeout(resolve, 20))
       continue
     }
-    if (answer.errorCode !== 0) throw new Error(`OffsetFetch: error ${answer.errorCode}`)
-    for (const found of answer.topics[0]?.partitions ?? []) {
+    if (response.errorCode !== 0) throw new Error(`OffsetFetch: error ${response.errorCode}`)
+    for (const found of response.topics[0]?.partitions ?? []) {
       const committed = truth.committed[found.partitionIndex]
       if (committed === undefined) continue
       const offset = Number(found.committedOffset)

@@ -27,7 +27,7 @@ export interface Base {
   /** Runs before each request, and creates the things that the request deletes. */
   readonly before?: (talk: Talk, turn: string) => Promise<void>
   /** Runs after each request, and removes everything that would make the next request wait. */
-  readonly after?: (talk: Talk, body: Body, answer: Body | null) => Promise<void>
+  readonly after?: (talk: Talk, body: Body, response: Body | null) => Promise<void>
 }
 
 const RECORDS = batch(['r'], { timestamp: TIME }).toString('base64')
@@ -113,8 +113,8 @@ function data({ topic, topicId }: Known): Base[] {
 function groups(known: Known, { memberId, generationId }: { memberId: string; generationId: number }): Base[] {
   const { topic, topicId, group } = known
   const groupId = `${group}-member`
-  const leave = async (talk: Talk, body: Body, answer: Body | null): Promise<void> => {
-    const joined = textOf(answer?.['memberId'])
+  const leave = async (talk: Talk, body: Body, response: Body | null): Promise<void> => {
+    const joined = textOf(response?.['memberId'])
     const members = [{ memberId: joined, groupInstanceId: body['groupInstanceId'] ?? null }]
     if (joined !== '') await talk.quietly('LeaveGroup', 4, { groupId: body['groupId'] ?? '', members })
   }

@@ -62,9 +62,9 @@ const BROKER_VALUES: readonly string[] = ['', '-1', '0', '1', '2.5', 'x', 'true'
 /** The names of all configs of a resource, from DescribeConfigs. */
 async function keysOf(talk: Talk, resourceType: number, resourceName: string): Promise<string[]> {
   const body = { resources: [{ resourceType, resourceName, configurationKeys: null }] }
-  const answer = await talk.quietly('DescribeConfigs', 4, body)
-  if (typeof answer === 'string') throw new Error(`DescribeConfigs: ${answer}`)
-  const [result] = answer['results'] as [Body]
+  const response = await talk.quietly('DescribeConfigs', 4, body)
+  if (typeof response === 'string') throw new Error(`DescribeConfigs: ${response}`)
+  const [result] = response['results'] as [Body]
   return (result['configs'] as Body[]).map(({ name }) => textOf(name)).sort()
 }
 
@@ -185,9 +185,9 @@ export const brokerConfigValues: Conversation = {
 /** How broker 1 describes one of its configs. undefined if it does not know the config. */
 async function described(talk: Talk, key: string): Promise<Body | undefined> {
   const body = { resources: [{ resourceType: BROKER, resourceName: '1', configurationKeys: [key] }] }
-  const answer = await talk.quietly('DescribeConfigs', 4, { ...body, includeSynonyms: true })
-  if (typeof answer === 'string') throw new Error(`DescribeConfigs: ${answer}`)
-  const [result] = answer['results'] as [Body]
+  const response = await talk.quietly('DescribeConfigs', 4, { ...body, includeSynonyms: true })
+  if (typeof response === 'string') throw new Error(`DescribeConfigs: ${response}`)
+  const [result] = response['results'] as [Body]
   return (result['configs'] as Body[])[0]
 }
 

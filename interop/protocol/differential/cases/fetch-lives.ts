@@ -111,9 +111,9 @@ class Session {
       topics: topicsOf(asked),
       ...more,
     }
-    const answer = await this.#talk.ask('Fetch', this.#version, `in a session: ${what}`, body)
-    if (answer !== null && answer['errorCode'] === 0) this.epoch++
-    return answer
+    const response = await this.#talk.ask('Fetch', this.#version, `in a session: ${what}`, body)
+    if (response !== null && response['errorCode'] === 0) this.epoch++
+    return response
   }
 }
 

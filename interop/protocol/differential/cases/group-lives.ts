@@ -24,23 +24,23 @@ class Member {
   async join(what: string, more: Body = {}): Promise<Body | null> {
     const { join } = this.#version
     const asked = `${this.group} ${this.name}: ${what}`
-    let answer = await this.talk.ask('JoinGroup', join, asked, joinBody(this.group, this.id, more))
-    if (answer?.['errorCode'] === 79) {
-      this.learn(answer)
-      answer = await this.talk.ask('JoinGroup', join, `${asked}, with the id`, joinBody(this.group, this.id, more))
+    let response = await this.talk.ask('JoinGroup', join, asked, joinBody(this.group, this.id, more))
+    if (response?.['errorCode'] === 79) {
+      this.learn(response)
+      response = await this.talk.ask('JoinGroup', join, `${asked}, with the id`, joinBody(this.group, this.id, more))
     }
-    this.learn(answer)
-    return answer
+    this.learn(response)
+    return response
   }
 
   /** Takes the member id from the response. Later transcripts show the member's name instead of its id. */
-  learn(answer: Body | null): void {
-    const id = textOf(answer?.['memberId'])
+  learn(response: Body | null): void {
+    const id = textOf(response?.['memberId'])
     if (id === '') return
     this.id = id
     // Before version 4, other members may see an id before the member itself does.
     if (this.#version.join >= 4) this.talk.names.learn(id, `member ${this.name} of ${this.group}`)
-    if (answer?.['errorCode'] === 0) this.generationId = Number(answer['generationId'])
+    if (response?.['errorCode'] === 0) this.generationId = Number(response['generationId'])
   }
 
   async sync(what: string, assignments: Body[], more: Body = {}): Promise<Body | null> {

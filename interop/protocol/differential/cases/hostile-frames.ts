@@ -74,11 +74,11 @@ export const hostileFrames: Conversation = {
 
 /** The error code of the first topic in a Metadata v4 response. */
 function firstTopicError(frame: Buffer): number {
-  const answer = new In(frame.subarray(4))
-  answer.i32()
-  answer.array(() => [answer.i32(), answer.text(), answer.i32(), answer.text()])
-  answer.text()
-  answer.i32()
-  answer.i32()
-  return answer.i16()
+  const response = new In(frame.subarray(4))
+  response.i32()
+  response.array(() => [response.i32(), response.text(), response.i32(), response.text()])
+  response.text()
+  response.i32()
+  response.i32()
+  return response.i16()
 }

@@ -154,8 +154,8 @@ async function mutate(talk: Talk, base: Base, known: Known): Promise<void> {
       const turn = `${base.api.toLowerCase()}${version}-${turns++}`
       await base.before?.(talk, turn)
       const body = JSON.parse(JSON.stringify(changed).replaceAll('TURN', turn)) as Body
-      const answer = await talk.ask(base.api, version, named(`field ${what}`, talk.names), body)
-      await base.after?.(talk, body, answer)
+      const response = await talk.ask(base.api, version, named(`field ${what}`, talk.names), body)
+      await base.after?.(talk, body, response)
     }
   }
 }

@@ -274,8 +274,8 @@ export const listOffsets: Conversation = {
 export async function producerIdsReady(talk: Talk): Promise<void> {
   for (let turn = 0; turn < 100; turn++) {
     const body = { transactionTimeoutMs: 60_000, transactionalId: null }
-    const answer = await talk.quietly('InitProducerId', 1, body)
-    if (JSON.stringify(answer).includes('"errorCode":0')) return
+    const response = await talk.quietly('InitProducerId', 1, body)
+    if (JSON.stringify(response).includes('"errorCode":0')) return
     await sleep(50)
   }
   throw new Error('no producer ids')

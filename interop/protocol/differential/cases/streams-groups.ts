@@ -114,9 +114,9 @@ async function topologies(talk: Talk): Promise<void> {
       const groupId = `sg-topology-${count++}`
       await quick(talk, groupId)
       const body = joinBody(groupId, 'm', { topology: topology(subtopologies) })
-      const answer = await talk.ask('StreamsGroupHeartbeat', version, what, body)
+      const response = await talk.ask('StreamsGroupHeartbeat', version, what, body)
       await talk.ask('StreamsGroupDescribe', version, what, { groupIds: [groupId], includeAuthorizedOperations: true })
-      if (answer?.['errorCode'] === 0)
+      if (response?.['errorCode'] === 0)
         await talk.quietly('StreamsGroupHeartbeat', version, { groupId, memberId: 'm', memberEpoch: -1 })
     }
   }
@@ -202,8 +202,8 @@ async function lives(talk: Talk): Promise<void> {
   const epochs: Record<string, number> = {}
   const beat = async (memberId: string, what: string, more: Body = {}): Promise<void> => {
     const body = { groupId, memberId, memberEpoch: epochs[memberId] ?? 0, ...more }
-    const answer = await talk.ask('StreamsGroupHeartbeat', 1, `${memberId} ${what}`, body)
-    epochs[memberId] = Number(answer?.['memberEpoch'])
+    const response = await talk.ask('StreamsGroupHeartbeat', 1, `${memberId} ${what}`, body)
+    epochs[memberId] = Number(response?.['memberEpoch'])
   }
   const shown = async (what: string): Promise<void> => {
     await talk.ask('StreamsGroupDescribe', 1, what, { groupIds: [groupId], includeTopologyDescription: true })

@@ -14,11 +14,11 @@ export const telemetry: Conversation = {
       await new Promise((resolve) => setTimeout(resolve, 500))
     }
     const subscribe = async (what: string, id: string): Promise<Body> => {
-      const answer = await talk.quietly('GetTelemetrySubscriptions', 0, { clientInstanceId: id })
-      if (typeof answer === 'string') throw new Error(`GetTelemetrySubscriptions ${what}: ${answer}`)
+      const response = await talk.quietly('GetTelemetrySubscriptions', 0, { clientInstanceId: id })
+      if (typeof response === 'string') throw new Error(`GetTelemetrySubscriptions ${what}: ${response}`)
       // The servers compute the id of a subscription in different ways.
-      talk.note(`GetTelemetrySubscriptions v0 ${what}`, { ...answer, subscriptionId: 0 })
-      return answer
+      talk.note(`GetTelemetrySubscriptions v0 ${what}`, { ...response, subscriptionId: 0 })
+      return response
     }
     const push = async (what: string, id: string, of: Body, more: Body = {}): Promise<void> => {
       const { subscriptionId = 0 } = of

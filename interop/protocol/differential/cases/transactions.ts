@@ -29,10 +29,10 @@ export async function transactionsReady(talk: Talk): Promise<void> {
 /** Asks again until the producer's last transaction is complete. Apache Kafka refuses requests before that. */
 async function settled(talk: Talk, api: string, version: number, what: string, body: Body): Promise<Body> {
   for (let turn = 0; turn < 200; turn++) {
-    const answer = await talk.quietly(api, version, body)
-    if (!CONCURRENT_TRANSACTIONS.test(JSON.stringify(answer))) {
-      talk.note(`${api} v${version} ${what}`, answer)
-      return typeof answer === 'string' ? {} : answer
+    const response = await talk.quietly(api, version, body)
+    if (!CONCURRENT_TRANSACTIONS.test(JSON.stringify(response))) {
+      talk.note(`${api} v${version} ${what}`, response)
+      return typeof response === 'string' ? {} : response
     }
     await sleep(10)
   }
@@ -53,8 +53,8 @@ class Client {
 
   async init(version: number, what: string, more: Body = {}): Promise<void> {
     const body = { transactionalId: this.id, transactionTimeoutMs: 60_000, ...more }
-    const answer = await settled(this.#talk, 'InitProducerId', version, `${this.id} ${what}`, body)
-    if (answer['errorCode'] === 0) this.#learn(answer)
+    const response = await settled(this.#talk, 'InitProducerId', version, `${this.id} ${what}`, body)
+    if (response['errorCode'] === 0) this.#learn(response)
   }
 
   async add(version: number, what: string, more: Partial<Producer> & { topics?: Body[] } = {}): Promise<void> {
@@ -102,16 +102,16 @@ class Client {
 
   async end(version: number, what: string, committed: boolean, more: Partial<Producer> = {}): Promise<void> {
     const body = { transactionalId: this.id, ...this.producer, committed, ...more }
-    const answer = await settled(this.#talk, 'EndTxn', version, `${this.id} ${what}`, body)
-    if (version >= 5 && answer['errorCode'] === 0) this.#learn(answer)
+    const response = await settled(this.#talk, 'EndTxn', version, `${this.id} ${what}`, body)
+    if (version >= 5 && response['errorCode'] === 0) this.#learn(response)
   }
 
   /** The state of the id, when no markers are under way. */
   async describe(what: string): Promise<void> {
     for (let turn = 0; turn < 200; turn++) {
-      const answer = await this.#talk.quietly('DescribeTransactions', 0, { transactionalIds: [this.id] })
-      if (!JSON.stringify(answer).includes('"Prepare')) {
-        this.#talk.note(`DescribeTransactions v0 ${this.id} ${what}`, answer)
+      const response = await this.#talk.quietly('DescribeTransactions', 0, { transactionalIds: [this.id] })
+      if (!JSON.stringify(response).includes('"Prepare')) {
+        this.#talk.note(`DescribeTransactions v0 ${this.id} ${what}`, response)
         return
       }
       await sleep(10)

@@ -95,7 +95,7 @@ export async function failureOf(args: readonly string[]): Promise<string> {
   throw new Error(`ottla ${args.join(' ')} did not fail`)
 }
 
-/** Connects as a client with this id, and gets an answer. */
+/** Connects as a client with this id, and gets a response. */
 export async function clientOnce(kafka: string, clientId: string): Promise<void> {
   const peer = await PeerConnection.connect({
     network: new NodeNetwork(),

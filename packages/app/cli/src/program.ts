@@ -63,7 +63,7 @@ function addDev(root: Command): void {
   root
     .command('dev')
     .description('starts a broker for development on this machine')
-    .option('--brokers <count>', 'a cluster of so many processes, with three copies of each topic', brokerCount, 1)
+    .option('--brokers <count>', 'a cluster of so many processes, with a replication factor of 3', brokerCount, 1)
     .option('--kafka-port <port>', 'port of the Kafka listener; 0 takes a free one', port, 9092)
     .option('--http-port <port>', 'port of the console and of /metrics; 0 takes a free one', port, 8080)
     .option('--registry-port <port>', 'port of the schema registry (default: 8081); 0 takes a free one', port)

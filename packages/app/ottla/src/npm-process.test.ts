@@ -5,13 +5,13 @@ import { expect, it } from 'vitest'
 const FILE = join(import.meta.dirname, '..', 'npm-process.mjs')
 const PROGRAM = `import(${JSON.stringify(FILE)}).then(({ npmProcess }) => console.log(npmProcess()))`
 
-/** Runs `npmProcess` in a program that this process starts in a shell, as npm does. */
+/** Runs `npmProcess` in an application that this process starts in a shell, as npm does. */
 function startedWith(script: string, env: Record<string, string>): string {
   const all = { ...process.env, npm_lifecycle_event: undefined, ...env, NODE: process.execPath, PROGRAM }
   return execFileSync('bash', ['-c', script], { env: all, encoding: 'utf8' }).trim()
 }
 
-it.skipIf(process.platform === 'win32')('finds npm, also if its shell is replaced by the program', () => {
+it.skipIf(process.platform === 'win32')('finds npm, also if its shell is replaced by the application', () => {
   const npm = { npm_lifecycle_event: 'start' }
   expect(startedWith('exec "$NODE" -e "$PROGRAM"', npm)).toBe(String(process.pid))
   expect(startedWith('"$NODE" -e "$PROGRAM"; true', npm)).toBe(String(process.pid))

@@ -89,14 +89,14 @@ async function runElsewhere(
     worker ??= fork(fileURLToPath(new URL('./main.ts', import.meta.url)), [WORKER_FLAG, ...args], {
       execArgv: [...WORKER_V8_FLAGS, ...process.execArgv],
     })
-    const outcome = await answerOf(worker, seed)
+    const outcome = await responseOf(worker, seed)
     if (outcome === null) worker = null
     onOutcome(outcome ?? died(seed, command))
   }
   worker?.disconnect()
 }
 
-function answerOf(worker: ChildProcess, seed: number): Promise<SeedOutcome | null> {
+function responseOf(worker: ChildProcess, seed: number): Promise<SeedOutcome | null> {
   return new Promise((resolve) => {
     const done = (outcome: SeedOutcome | null): void => {
       worker.removeAllListeners()

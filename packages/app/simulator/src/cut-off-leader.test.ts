@@ -5,7 +5,7 @@ import { Cluster } from './cluster.ts'
 import { hostOf } from './shapes.ts'
 import { makeWorld } from './world.ts'
 
-/** The client waits this long for an answer, and the leader waits as long for its followers. Either of them can give up first. */
+/** The client waits this long for a response, and the leader waits as long for its followers. Either of them can give up first. */
 const TIMEOUT_MS = 30_000
 
 it.each([
@@ -26,7 +26,7 @@ it.each([
     const from = world.clock.monotonic()
     const sent = producer.send('orders', { value: 'after' })
     await sleep(world.clock, TIMEOUT_MS - 100)
-    // After a pause, the client reads the answer of the leader before its own timer runs.
+    // After a pause, the client reads the response of the leader before its own timer runs.
     await client.pause(pauseMs)
     await sent
     const ms = world.clock.monotonic() - from

@@ -51,7 +51,7 @@ export interface SettledOp {
 export type GroupOp = JoinOp | SyncOp | HeartbeatOp | LeaveOp | SettledOp
 
 /** The data of the response, for the trace. */
-export function groupAnswerOf(op: GroupOp): string {
+export function groupResponseOf(op: GroupOp): string {
   switch (op.kind) {
     case 'join':
       return `${op.group} ${op.memberId} ${op.generation} ${op.toldId} ${op.leader} ${op.members.length}`

@@ -1,15 +1,15 @@
 /**
- * All requests of the clients and their answers, in order. Checkers know nothing else. An operation gets two places in this
+ * All requests of the clients and their responses, in order. Checkers know nothing else. An operation gets two places in this
  * order: when it is sent and when it is answered. Two operations overlap unless one was answered before the other was sent.
  */
 
 import type { Trace } from '@ottla/io-sim'
 import type { RecordHeader } from '@ottla/protocol'
 import type { CompactedOp } from './compaction-op.ts'
-import { type ConsumerOp, consumerAnswerOf } from './consumer-ops.ts'
-import { type GroupOp, groupAnswerOf } from './group-ops.ts'
+import { type ConsumerOp, consumerResponseOf } from './consumer-ops.ts'
+import { type GroupOp, groupResponseOf } from './group-ops.ts'
 import type { ProbeOp } from './probe-op.ts'
-import { type ShareOp, shareAnswerOf } from './share-ops.ts'
+import { type ShareOp, shareResponseOf } from './share-ops.ts'
 import type { Fault } from './swarm.ts'
 import type { LedgerOp, MovesOp, TransactionOp } from './transaction-ops.ts'
 
@@ -207,7 +207,7 @@ export interface OpTimes {
   readonly client: string
   /** The place in the order of the history. */
   readonly invoked: number
-  /** Infinity if there was no answer. */
+  /** Infinity if there was no response. */
   completed: number
   /** Virtual ms. */
   readonly invokedMs: number
@@ -271,7 +271,7 @@ export class History {
     op.completedMs = this.#nowMs()
     op.outcome = outcome
     op.error = error
-    this.#trace?.event('complete', op.client, op.kind, op.invoked, outcome, error ?? '', answerOf(op))
+    this.#trace?.event('complete', op.client, op.kind, op.invoked, outcome, error ?? '', responseOf(op))
     if (op.kind !== 'read' || this.#trace === null) return
     for (const { offset, key, value, timestamp } of op.records) {
       this.#trace.event('record', offset, timestamp, key ?? '-', value ?? '-')
@@ -284,7 +284,7 @@ export class History {
 }
 
 /** The numbers in the response, for the trace. */
-function answerOf(op: Op): string {
+function responseOf(op: Op): string {
   switch (op.kind) {
     case 'produce':
       return `${nameOf(op.at)} ${op.baseOffset} ${op.attempts}`
@@ -328,14 +328,14 @@ function answerOf(op: Op): string {
     case 'heartbeat':
     case 'leave':
     case 'settled':
-      return groupAnswerOf(op)
+      return groupResponseOf(op)
     case 'consumer-heartbeat':
     case 'hold':
-      return consumerAnswerOf(op)
+      return consumerResponseOf(op)
     case 'deliver':
     case 'acknowledge':
     case 'work':
-      return shareAnswerOf(op)
+      return shareResponseOf(op)
   }
 }
 

@@ -18,7 +18,7 @@ interface Lifetime {
 export function topicsOf(history: History, op: Op<Placed>): ReadonlySet<string> {
   const own = op.at.topicId
   if (!op.byName) return new Set([own])
-  // An operation without an answer may take effect at any later time.
+  // An operation without a response may take effect at any later time.
   const end = op.outcome === 'unknown' ? Infinity : op.completed
   const lives = (lifetimes(history).get(op.at.topic) ?? []).filter(({ from, to }) => from < end && to > op.invoked)
   return new Set(lives.length === 0 ? [own] : lives.map(({ topicId }) => topicId))
@@ -56,7 +56,7 @@ function lifetimes(history: History): ReadonlyMap<string, Lifetime[]> {
 }
 
 /**
- * Begins when the previous topic with this name may have been deleted, because a creation without an answer may take effect
+ * Begins when the previous topic with this name may have been deleted, because a creation without a response may take effect
  * twice.
  */
 function lifetime(history: History, topicId: string, sameName: readonly CreateTopicOp[]): Lifetime {

@@ -12,10 +12,10 @@ export function ignoresOwners({ broker }: KafkaNode): void {
   const heartbeat = groups.consumerGroupHeartbeat.bind(groups)
   let first: ConsumerGroupHeartbeatResponse['assignment'] = null
   groups.consumerGroupHeartbeat = async (call) => {
-    const answer = await heartbeat(call)
-    if (answer.assignment === null) return answer
-    if (first === null && answer.assignment.topicPartitions.length > 0) first = answer.assignment
-    return { ...answer, assignment: first ?? answer.assignment }
+    const response = await heartbeat(call)
+    if (response.assignment === null) return response
+    if (first === null && response.assignment.topicPartitions.length > 0) first = response.assignment
+    return { ...response, assignment: first ?? response.assignment }
   }
 }
 
@@ -24,8 +24,8 @@ export function sendsConsumersAway({ broker }: KafkaNode): void {
   const heartbeat = groups.consumerGroupHeartbeat.bind(groups)
   let heard = 0
   groups.consumerGroupHeartbeat = async (call) => {
-    const answer = await heartbeat(call)
-    return ++heard % HEARTBEATS_HEARD === 0 ? { ...answer, errorCode: ErrorCode.FENCED_MEMBER_EPOCH } : answer
+    const response = await heartbeat(call)
+    return ++heard % HEARTBEATS_HEARD === 0 ? { ...response, errorCode: ErrorCode.FENCED_MEMBER_EPOCH } : response
   }
 }
 
@@ -37,13 +37,13 @@ export function acceptsFormerOwners({ broker }: KafkaNode): void {
   const { groups } = broker.coordinators
   const commit = groups.offsetCommit.bind(groups)
   groups.offsetCommit = async (request, context) => {
-    const answer = await commit(request, context)
-    const topics = answer.topics.map((topic) => ({
+    const response = await commit(request, context)
+    const topics = response.topics.map((topic) => ({
       ...topic,
       partitions: topic.partitions.map((one) =>
         one.errorCode === ErrorCode.UNKNOWN_MEMBER_ID ? { ...one, errorCode: ErrorCode.NONE } : one,
       ),
     }))
-    return { ...answer, topics }
+    return { ...response, topics }
   }
 }

@@ -12,12 +12,12 @@ export function givesEverybodyTheSame({ broker }: KafkaNode): void {
   const sync = groups.syncGroup.bind(groups)
   const first = new Map<string, SyncGroupResponse>()
   groups.syncGroup = async (request, context) => {
-    const answer = await sync(request, context)
-    if (answer.errorCode !== ErrorCode.NONE) return answer
+    const response = await sync(request, context)
+    if (response.errorCode !== ErrorCode.NONE) return response
     const key = `${request.groupId} ${request.generationId}`
-    const { assignment } = first.get(key) ?? answer
-    if (!first.has(key)) first.set(key, answer)
-    return { ...answer, assignment }
+    const { assignment } = first.get(key) ?? response
+    if (!first.has(key)) first.set(key, response)
+    return { ...response, assignment }
   }
 }
 
@@ -25,9 +25,10 @@ export function answersOldGenerations({ broker }: KafkaNode): void {
   const { groups } = broker.coordinators
   const heartbeat = groups.heartbeat.bind(groups)
   groups.heartbeat = async (request) => {
-    const answer = await heartbeat(request)
-    const isOld = answer.errorCode === ErrorCode.ILLEGAL_GENERATION || answer.errorCode === ErrorCode.UNKNOWN_MEMBER_ID
-    return isOld ? { ...answer, errorCode: ErrorCode.NONE } : answer
+    const response = await heartbeat(request)
+    const isOld =
+      response.errorCode === ErrorCode.ILLEGAL_GENERATION || response.errorCode === ErrorCode.UNKNOWN_MEMBER_ID
+    return isOld ? { ...response, errorCode: ErrorCode.NONE } : response
   }
 }
 
@@ -36,8 +37,8 @@ export function sendsMembersAway({ broker }: KafkaNode): void {
   const heartbeat = groups.heartbeat.bind(groups)
   let heard = 0
   groups.heartbeat = async (request) => {
-    const answer = await heartbeat(request)
-    return ++heard % HEARTBEATS_HEARD === 0 ? { ...answer, errorCode: ErrorCode.UNKNOWN_MEMBER_ID } : answer
+    const response = await heartbeat(request)
+    return ++heard % HEARTBEATS_HEARD === 0 ? { ...response, errorCode: ErrorCode.UNKNOWN_MEMBER_ID } : response
   }
 }
 
@@ -46,8 +47,8 @@ export function takesNobodyIn({ broker }: KafkaNode): void {
   const join = groups.joinGroup.bind(groups)
   let joins = 0
   groups.joinGroup = async (request, context) => {
-    const answer = await join(request, context)
-    return ++joins > JOINS_TAKEN ? { ...answer, errorCode: ErrorCode.REBALANCE_IN_PROGRESS } : answer
+    const response = await join(request, context)
+    return ++joins > JOINS_TAKEN ? { ...response, errorCode: ErrorCode.REBALANCE_IN_PROGRESS } : response
   }
 }
 
@@ -99,14 +100,15 @@ export function trustsOtherLeaders({ broker }: KafkaNode): void {
   groups.offsetCommit = async (request, context) => {
     const partition = broker.replicas.findByName('__consumer_offsets', groups.partitionFor(request.groupId))
     const end = typeof partition === 'number' || !partition.isLeader ? Infinity : partition.log!.endOffset
-    const answer = await commit(request, context)
-    const errors = answer.topics.flatMap(({ partitions }) => partitions.map(({ errorCode }) => errorCode))
-    if (typeof partition === 'number' || end === Infinity || !errors.includes(ErrorCode.NOT_COORDINATOR)) return answer
+    const response = await commit(request, context)
+    const errors = response.topics.flatMap(({ partitions }) => partitions.map(({ errorCode }) => errorCode))
+    if (typeof partition === 'number' || end === Infinity || !errors.includes(ErrorCode.NOT_COORDINATOR))
+      return response
     while (partition.highWatermark <= end) await sleep(broker.clock, 50)
-    const topics = answer.topics.map((topic) => ({
+    const topics = response.topics.map((topic) => ({
       ...topic,
       partitions: topic.partitions.map((one) => ({ ...one, errorCode: ErrorCode.NONE })),
     }))
-    return { ...answer, topics }
+    return { ...response, topics }
   }
 }

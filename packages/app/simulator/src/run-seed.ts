@@ -52,9 +52,9 @@ export async function runSeed(options: RunOptions): Promise<SeedResult> {
   const { seed, operations = DEFAULT_OPERATIONS, plant = {}, keepLines = 0, onLine } = options
   const swarm: Swarm = { ...swarmOf(seed), ...plant.swarm, ...options.swarm }
   const { shape, networkMs, diskMs } = swarm
-  // A planted bug or the command line may have changed the shape, so there may be fewer brokers than copies.
+  // A planted bug or the command line may have changed the shape, so there may be fewer brokers than replicas.
   const copies = Math.min(swarm.copies, hostsOf(shape, 'broker').length)
-  // With two copies, one broker must be enough, because the other one may be down for long.
+  // With two replicas, one broker must be enough, because the other one may be down for long.
   const minIsr = copies > 2 ? swarm.minIsr : 1
   const world = makeWorld({ seed, shape, copies, minIsr, networkMs, diskMs, keepLines })
   const history = new History(() => world.clock.monotonic(), world.trace, {

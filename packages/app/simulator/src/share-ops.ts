@@ -39,7 +39,7 @@ export interface WorkOp {
 export type ShareOp = DeliverOp | AcknowledgeOp | WorkOp
 
 /** The data of the response, for the trace. */
-export function shareAnswerOf(op: ShareOp): string {
+export function shareResponseOf(op: ShareOp): string {
   if (op.kind === 'work') return `${op.sent.size} ${op.unsure.size}`
   if (op.kind === 'acknowledge') return `${op.at.partition} ${[...op.verdicts].join(' ')}`
   return `${op.at.partition} ${op.deliveries.map(({ offset, count }) => `${offset}x${count}`).join(' ')}`

@@ -19,7 +19,7 @@ function clientOf(server: RunningKafka): Kafka {
 }
 
 describe('startKafka with several brokers', () => {
-  it('gives each partition three copies, also those of internal topics', async () => {
+  it('gives each partition three replicas, also those of internal topics', async () => {
     await using server = await startKafka({ brokers: 3, topics: ['orders'] })
     await using kafka = clientOf(server)
     await kafka.consumer({ groupId: 'billing', topics: ['orders'] }).close()

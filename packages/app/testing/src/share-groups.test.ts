@@ -1,4 +1,4 @@
-/** Runs the program in docs/share-groups.md, and compares what it prints. */
+/** Runs the application in docs/share-groups.md, and compares what it prints. */
 import { execFile } from 'node:child_process'
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
@@ -8,7 +8,7 @@ import { startKafka } from './index.ts'
 
 const page = readFileSync(join(import.meta.dirname, '../../../../docs/share-groups.md'), 'utf8')
 
-it('the program in docs/share-groups.md prints what the page says', async () => {
+it('the application in docs/share-groups.md prints what the page says', async () => {
   await using server = await startKafka()
   const [, program] = /```ts\n(.*?)```/s.exec(page)!
   const [, printed] = /```\n(cat\.png.*?)```/s.exec(page)!

@@ -53,15 +53,15 @@ describe('startKafka', () => {
     expect(kafka.bootstrapServers).toMatch(/^127\.0\.0\.1:\d+$/)
     expect(kafka.brokers).toEqual([kafka.bootstrapServers])
     const peer = await connect(kafka)
-    const answer = await peer.request(
+    const response = await peer.request(
       MetadataRequestType,
       MetadataResponseType,
       12,
       createMetadataRequest({ topics: null }),
     )
-    expect(answer.clusterId).toBe(kafka.clusterId)
-    expect(answer.brokers.map(({ host, port }) => `${host}:${port}`)).toEqual(kafka.brokers)
-    expect(answer.topics.map(({ name, partitions }) => [name, partitions.length])).toEqual([
+    expect(response.clusterId).toBe(kafka.clusterId)
+    expect(response.brokers.map(({ host, port }) => `${host}:${port}`)).toEqual(kafka.brokers)
+    expect(response.topics.map(({ name, partitions }) => [name, partitions.length])).toEqual([
       ['orders', 6],
       ['plain', 1],
     ])
@@ -137,13 +137,13 @@ describe('startKafka', () => {
     expect(new Set(nodes.map(({ clusterId }) => clusterId)).size).toBe(20)
     for (const [n, kafka] of nodes.entries()) {
       const peer = await connect(kafka)
-      const answer = await peer.request(
+      const response = await peer.request(
         MetadataRequestType,
         MetadataResponseType,
         12,
         createMetadataRequest({ topics: null }),
       )
-      expect(answer.topics.map(({ name }) => name)).toEqual([`t${n}`])
+      expect(response.topics.map(({ name }) => name)).toEqual([`t${n}`])
       peer.close()
     }
     await Promise.all(nodes.map((kafka) => kafka.stop()))

@@ -12,7 +12,7 @@ export interface TopicSpec {
 }
 
 export interface StartKafkaOptions {
-  /** How many brokers. With three or more, each partition has three copies. Default: 1. */
+  /** How many brokers. With three or more, each partition has three replicas. Default: 1. */
   readonly brokers?: number
   /** Topics to create at the start. If only a name is given, the topic has `num.partitions` partitions. Default: none. */
   readonly topics?: readonly (string | TopicSpec)[]
@@ -52,7 +52,7 @@ export interface RunningKafka extends AsyncDisposable {
  */
 export async function startKafka(options: StartKafkaOptions = {}): Promise<RunningKafka> {
   const { brokers: count = 1, topics = [], config = {}, port = 0, log } = options
-  if (!Number.isInteger(count) || count < 1) throw new Error(`brokers: ${count}. Use a whole number from 1 on`)
+  if (!Number.isInteger(count) || count < 1) throw new Error(`brokers: ${count}. Use an integer from 1 on`)
   const loggerOf = (clock: NodeClock): Logger => (log === undefined ? silentLogger : lineLogger(clock, 'warn', log))
   const { brokers, stop: stopAll } =
     count === 1

@@ -1,4 +1,4 @@
-/** Runs the code of each page in docs/client as one program. */
+/** Runs the code of each page in docs/client as one application. */
 import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'

@@ -27,7 +27,7 @@ export interface KafkaErrorDetails {
 /**
  * All errors of this client have this class. The message describes the request, the problem, and a solution.
  *
- * Programs can check `code`. It is Kafka's name of the error, for example `MESSAGE_TOO_LARGE`, or a `ClientErrorName`.
+ * Applications can check `code`. It is Kafka's name of the error, for example `MESSAGE_TOO_LARGE`, or a `ClientErrorName`.
  */
 export class KafkaError extends Error {
   override readonly name = 'KafkaError'
@@ -53,7 +53,7 @@ export class KafkaError extends Error {
   }
 }
 
-/** Creates the error for an error code from a broker. `serverMessage` is the message in the answer, if there is one. */
+/** Creates the error for an error code from a broker. `serverMessage` is the message in the response, if there is one. */
 export function brokerError(
   errorCode: number,
   serverMessage: string | null,
@@ -88,7 +88,7 @@ export function toKafkaError(error: unknown, details: KafkaErrorDetails = {}): E
     })
   }
   if (error instanceof ProtocolError) {
-    const message = `${request}${at} got an answer that cannot be read: ${error.message}`
+    const message = `${request}${at} got a response that cannot be read: ${error.message}`
     return new KafkaError('UNKNOWN_SERVER_ERROR', message, { ...details, cause: error })
   }
   return error instanceof Error ? error : new Error(String(error))

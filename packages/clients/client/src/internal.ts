@@ -1,5 +1,5 @@
 /** The parts of the client that other packages of Ottla build on. They are not published, and may change at any time. */
-export { ClassicRounds, type RoundWork } from './consumer/group/classic-rounds.ts'
+export { ClassicRounds, type RebalanceHandler } from './consumer/group/classic-rounds.ts'
 export type { StreamsGroupOptions, StreamsSubtopology } from './consumer/group/streams-heartbeats.ts'
 export { type PartitionRange, type ReadOptions, readRanges } from './consumer/read-ranges.ts'
 export { checkCompacted, prepareCompacted, TopicLog, type TopicLogOptions } from './consumer/topic-log.ts'

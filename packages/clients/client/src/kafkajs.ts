@@ -1,5 +1,5 @@
 /**
- * Import this instead of KafkaJS 2.2.4. The rest of the program stays the same. It uses the client of this package.
+ * Import this instead of KafkaJS 2.2.4. The rest of the application stays the same. It uses the client of this package.
  * docs/client/kafkajs.md lists the differences.
  */
 export { AssignerProtocol } from './kafkajs/assigner-protocol.ts'

@@ -20,7 +20,7 @@ export function numberOf(value: unknown): number | null {
   return text === null ? null : Number(text)
 }
 
-/** Returns a whole number with all its digits, as a bigint if a number would lose some. Returns null for everything else. */
+/** Returns an integer with all its digits, as a bigint if a number would lose some. Returns null for everything else. */
 export function wholeOf(value: unknown): number | bigint | null {
   const number = numberOf(value)
   if (number === null || !Number.isInteger(number)) return null

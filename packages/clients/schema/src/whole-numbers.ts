@@ -1,4 +1,4 @@
-/** The limits of whole numbers in binary formats. */
+/** The limits of integers in binary formats. */
 
 /** False also for a number above 2^53, because it may have lost digits. */
 export function isWhole(value: unknown, bits: number, isSigned = true): value is number | bigint {
@@ -10,6 +10,6 @@ export function isWhole(value: unknown, bits: number, isSigned = true): value is
 /** Says what `isWhole` accepts. */
 export function wholeRule(bits: number, isSigned = true): string {
   const size = 2n ** BigInt(isSigned ? bits - 1 : bits)
-  const range = `a whole number from ${isSigned ? -size : 0} to ${size - 1n}`
+  const range = `an integer from ${isSigned ? -size : 0} to ${size - 1n}`
   return bits === 64 ? `${range}, above 2^53 as a bigint` : range
 }

@@ -4,7 +4,7 @@ import { isOvertaken, isSame, NO_TOPIC, type TableMark } from './marks.ts'
 import type { SortedRuns } from './sorted-runs.ts'
 import type { Mark } from './state-table.ts'
 
-/** One transaction writes about this number of bytes. The program can do other work between them. */
+/** One transaction writes about this number of bytes. The application can do other work between them. */
 const STEP_BYTES = 32 * 1024 * 1024
 const APPEND = { append: true }
 

@@ -68,7 +68,7 @@ test('a range has the rows from the disk and the changes in one order, also with
   expect(contents(dir.table('windows/0'), '', 'c')).toEqual([['b', '', 5]])
 })
 
-test('a program gets the id of one that has ended', async () => {
+test('an application gets the id of one that has ended', async () => {
   expect(dir.processId('first')).toBe('first')
   expect(dir.processId('second')).toBe('second')
   await dir.close()

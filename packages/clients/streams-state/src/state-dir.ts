@@ -9,7 +9,7 @@ import { type Mark, StateTable } from './state-table.ts'
 const MAX_TABLES = 2000
 const BYTES = { encoding: 'binary', keyEncoding: 'binary' } as const
 
-/** The ids of the programs inside this thread. */
+/** The ids of the applications inside this thread. */
 const taken = new Set<string>()
 
 /** The thread that uses an id. */
@@ -29,7 +29,7 @@ function isAlive({ pid, threadId: thread }: Owner): boolean {
   }
 }
 
-/** The tables of one program. */
+/** The tables of one application. */
 export class StateDir {
   readonly #root: RootDatabase<Buffer, Buffer>
   readonly #marks: Database<Mark, string>
@@ -123,8 +123,8 @@ export class StateDir {
   }
 
   /**
-   * Returns the id of a program that has used this directory and has ended. If there is none, `newId` becomes the id. With the id of the program before it, a
-   * program can end the transactions that were left open.
+   * Returns the id of an application that has used this directory and has ended. If there is none, `newId` becomes the id. With the id of the application before it, an
+   * application can end the transactions that were left open.
    */
   processId(newId: string): string {
     return this.#root.transactionSync(() => {

@@ -1,7 +1,7 @@
 // The rows of a table as LMDB has them.
 import { createHash } from 'node:crypto'
 
-/** The part of an LMDB database that a table uses. Programs without that package also read these types. */
+/** The part of an LMDB database that a table uses. Applications without that package also read these types. */
 export interface Database {
   get(key: Buffer): Buffer | undefined
   getRange(range: { start: Buffer; end: Buffer }): Iterable<{ readonly key: Buffer; readonly value: Buffer }>

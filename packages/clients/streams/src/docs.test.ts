@@ -1,4 +1,4 @@
-/** Runs the code of docs/streams.md as one program. */
+/** Runs the code of docs/streams.md as one application. */
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'

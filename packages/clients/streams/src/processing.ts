@@ -1,4 +1,4 @@
-// The Processor API: steps that the program writes itself, with their own state and timers.
+// The Processor API: steps that the application writes itself, with their own state and timers.
 import type { RecordHeaders } from '@ottla/client'
 import type { Awaitable } from './dsl/stream-steps.ts'
 import { StreamsError } from './errors.ts'

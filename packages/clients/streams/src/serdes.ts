@@ -9,7 +9,7 @@ export interface KeyValueSerdes<K, V> {
   readonly value: Serde<V>
 }
 
-/** A whole number of 8 bytes, as Java's `Serdes.Long()` writes it. `count` uses it. A number above 2^53 arrives as a bigint. */
+/** An integer of 8 bytes, as Java's `Serdes.Long()` writes it. `count` uses it. A number above 2^53 arrives as a bigint. */
 export function long(): Serde<number> {
   return {
     serialize: (value) => {
@@ -38,7 +38,7 @@ export function writeLong(bytes: Buffer, at: number, value: number): void {
   } else bytes.writeBigInt64BE(BigInt(value), at)
 }
 
-/** The serde of keys if the program does not choose one: strings. */
+/** The serde of keys if the application does not choose one: strings. */
 export const defaultKey: Serde<unknown> = {
   serialize: (value) => {
     if (typeof value === 'string') return value
@@ -50,7 +50,7 @@ export const defaultKey: Serde<unknown> = {
   deserialize: (bytes) => bytes.toString('utf8'),
 }
 
-/** The serde of values if the program does not choose one. */
+/** The serde of values if the application does not choose one. */
 export const defaultValue: Serde<unknown> = json<unknown>()
 
 /** The serde of windowed keys in topics. Java's consumers can read them with `TimeWindowedDeserializer`. */

@@ -22,13 +22,13 @@ export interface SuppressedOptions extends SuppressedLimits {
 }
 
 export interface TimeLimitOptions extends SuppressedOptions {
-  /** `emit` passes on the oldest results early if there are too many. `fail` stops the program. Default `emit`. */
+  /** `emit` passes on the oldest results early if there are too many. `fail` stops the application. Default `emit`. */
   readonly whenFull?: 'emit' | 'fail'
 }
 
 /**
  * One final result for each window, after its grace has ended. The time is that of the records: without new records, no window closes. If more results wait
- * than `maxRecords` or `maxBytes` allow, the program stops.
+ * than `maxRecords` or `maxBytes` allow, the application stops.
  */
 export function untilWindowCloses({ name, ...limits }: SuppressedOptions = {}): Suppressed<Windowed<unknown>> {
   return { ...limits, name, timeOf: ({ window }) => window.end, waitMs: null, whenFull: 'fail' }

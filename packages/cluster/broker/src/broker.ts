@@ -191,7 +191,7 @@ export class Broker implements MetadataPublisher {
   }
 
   /**
-   * Call this when the node stops and accepts no more requests. Waiting fetches and group members get an answer now. Producers do
+   * Call this when the node stops and accepts no more requests. Waiting fetches and group members get a response now. Producers do
    * not, because their records will be acknowledged in a moment. If they got an error, they would send the records again. After
    * its next start the node remembers only the last batch of each producer, so it might not recognize them.
    */

@@ -50,7 +50,7 @@ class Machine {
   readonly disk: SimDisk
   readonly host: SimHost
   process: Process | null = null
-  /** The broker gets no new metadata, and no answer from the controller. */
+  /** The broker gets no new metadata, and no response from the controller. */
   isCutOff = false
   /** The broker gets no new metadata, but everything else works. */
   isOutdated = false
@@ -219,8 +219,8 @@ export class TestCluster {
         }),
       ],
     })
-    const answer = await this.clock.drive(this.#localController().send(CreateTopicsRequestType, request))
-    if (answer.topics[0]!.errorCode !== 0) throw new Error(`topic ${name}: ${answer.topics[0]!.errorMessage}`)
+    const response = await this.clock.drive(this.#localController().send(CreateTopicsRequestType, request))
+    if (response.topics[0]!.errorCode !== 0) throw new Error(`topic ${name}: ${response.topics[0]!.errorMessage}`)
     await this.clock.settle()
   }
 
@@ -228,7 +228,7 @@ export class TestCluster {
   async produce(id: number, topic: string, value: string, options: ProduceOptions = {}): Promise<number> {
     const { acks = -1, timeoutMs = 1000, copies = 1 } = options
     const records = batch(Array.from({ length: copies }, () => value))
-    const answer = await this.#channel(id).request(
+    const response = await this.#channel(id).request(
       ProduceRequestType,
       createProduceRequest({
         acks,
@@ -241,10 +241,10 @@ export class TestCluster {
         ],
       }),
     )
-    return answer.responses[0]!.partitionResponses[0]!.errorCode
+    return response.responses[0]!.partitionResponses[0]!.errorCode
   }
 
-  /** Like `produce`, but moves the time until the answer comes. */
+  /** Like `produce`, but moves the time until the response comes. */
   async produced(id: number, topic: string, value: string, options: ProduceOptions = {}): Promise<number> {
     return await this.clock.drive(this.produce(id, topic, value, options))
   }
@@ -419,7 +419,7 @@ export class TestCluster {
     const reach = async (): Promise<void> => {
       if (!machine.isCutOff) return
       await sleep(clock, 500)
-      throw new NetworkError('the controller does not answer', 'ETIMEDOUT')
+      throw new NetworkError('the controller does not respond', 'ETIMEDOUT')
     }
     return {
       send: async (type, request) => {

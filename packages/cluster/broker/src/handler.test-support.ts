@@ -237,7 +237,7 @@ export class TestNode {
     const decoded = decodeMessage(handler.request, encodeMessage(handler.request, request, apiVersion), apiVersion)
     const call = this.call(apiVersion, connection, clientId)
     const response = await this.clock.drive(Promise.resolve(handler.handle(decoded, call)))
-    if (response === null) throw new Error('no answer')
+    if (response === null) throw new Error('no response')
     return decodeMessage(handler.response, encodeMessage(handler.response, response, apiVersion), apiVersion)
   }
 

@@ -57,8 +57,8 @@ export class ClusterController implements ActiveController {
       const { leaderId } = services.quorum.leader
       const isLate = this.#closed || clock.monotonic() >= deadline
       if (services.activeController() !== null || isLate) {
-        const answer = await request(this.#local)
-        if (isLate || !isNotController(answer)) return answer
+        const response = await request(this.#local)
+        if (isLate || !isNotController(response)) return response
       } else if (leaderId >= 0 && leaderId !== services.nodeId) {
         try {
           return await request(remote)

@@ -100,7 +100,7 @@ describe('CreateTopics', () => {
     expect(response.topics[0]).toMatchObject({ errorCode: 0, topicConfigErrorCode: 29, numPartitions: -1 })
   })
 
-  it('with validateOnly gives the same answer, but creates nothing', async () => {
+  it('with validateOnly gives the same response, but creates nothing', async () => {
     const host = await broker()
     const before = host.log.length
     const results = await createWith(host, { validateOnly: true }, { name: 'new' }, { name: 'bad name' })

@@ -2,7 +2,7 @@
  * DescribeConfigs, versions 1-4 (KIP-133, KIP-226, KIP-569, KIP-714, KIP-848).
  *
  * - The client needs DESCRIBE_CONFIGS on each topic and group, and on the cluster for the other resources.
- * - If the list of keys is null or empty, the answer has all configs. It leaves out keys that do not exist.
+ * - If the list of keys is null or empty, the response has all configs. It leaves out keys that do not exist.
  * - v1: the source of each value, and its synonyms if the client asks for them. v3: types, and documentation if the client
  *   asks for it. Then every config needs a text, because Java programs that print the documentation crash if it is null.
  * - A broker describes its own configs and, under the empty name, those for all brokers. For another broker the error is
@@ -51,7 +51,7 @@ interface Refusal {
 
 const RESOURCE_TYPES: ReadonlySet<number> = new Set(Object.values(ConfigResourceType))
 
-/** The answer to DescribeConfigs, for clients of brokers and of controllers. */
+/** The response to DescribeConfigs, for clients of brokers and of controllers. */
 export async function describeConfigs(
   request: DescribeConfigsRequest,
   access: Access,

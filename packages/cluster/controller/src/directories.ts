@@ -34,11 +34,11 @@ export class DirectoryControl {
     const records: MetadataRecord[] = []
     const directories = request.directories.map(({ id, topics }) => {
       const results = topics.map(({ topicId, partitions }) => {
-        const answers = partitions.map(({ partitionIndex }) => {
+        const responses = partitions.map(({ partitionIndex }) => {
           const errorCode = this.#assign(request.brokerId, id, topicId, partitionIndex, records)
           return createAssignReplicasToDirsResponsePartitionData({ partitionIndex, errorCode })
         })
-        return createAssignReplicasToDirsResponseTopicData({ topicId, partitions: answers })
+        return createAssignReplicasToDirsResponseTopicData({ topicId, partitions: responses })
       })
       return createAssignReplicasToDirsResponseDirectoryData({ id, topics: results })
     })

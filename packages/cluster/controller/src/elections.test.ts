@@ -130,7 +130,7 @@ describe('ElectLeaders', () => {
     expect(await elect(host, 0, [0], 'none')).toEqual([ErrorCode.UNKNOWN_TOPIC_OR_PARTITION])
   })
 
-  it('names every topic in the answer, and refuses each partition if the type of election is unknown', async () => {
+  it('names every topic in the response, and refuses each partition if the type of election is unknown', async () => {
     const host = await cluster()
     const all = createElectLeadersRequest({ electionType: 0, topicPartitions: null })
     expect((await host.controller.forward(ElectLeadersRequestType, all, CONTEXT)).replicaElectionResults).toMatchObject(

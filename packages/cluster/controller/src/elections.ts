@@ -48,7 +48,7 @@ export class ElectionControl {
     if (electionType !== PREFERRED && electionType !== UNCLEAN) {
       return { records, response: unknownElection(request) }
     }
-    // If the request is for all partitions, the answer leaves out those that need no election.
+    // If the request is for all partitions, the response leaves out those that need no election.
     const all = request.topicPartitions === null
     const wanted = request.topicPartitions ?? [...this.#state.topics.values()].map(allPartitionsOf)
     const replicaElectionResults = wanted.map(({ topic, partitions }) => {
@@ -177,7 +177,7 @@ export class ElectionControl {
   }
 }
 
-/** The answer for an unknown type of election. It has the error once for the request and once for every partition. */
+/** The response for an unknown type of election. It has the error once for the request and once for every partition. */
 function unknownElection({ electionType, topicPartitions }: ElectLeadersRequest): ElectLeadersResponse {
   const refused = { errorCode: ErrorCode.INVALID_REQUEST, errorMessage: `Unknown election type ${electionType}` }
   const replicaElectionResults = (topicPartitions ?? []).map(({ topic, partitions }) =>

@@ -85,7 +85,7 @@ export function unpackAddress(bytes: Buffer): string | null {
 }
 
 /**
- * True if the answer says that the node is not the active controller. The error is NOT_CONTROLLER, or NOT_LEADER_OR_FOLLOWER for the
+ * True if the response says that the node is not the active controller. The error is NOT_CONTROLLER, or NOT_LEADER_OR_FOLLOWER for the
  * APIs of the quorum.
  */
 export function isNotController(response: object): boolean {

@@ -50,7 +50,7 @@ export interface ControllerOperation<Q, S> {
    */
   readonly clusterOperation?: Operation
   decide(shard: ControllerShard, request: Q, call: ControllerCall, nowMs: number): Decision<MetadataRecord, S>
-  /** The answer if the whole request fails. */
+  /** The response if the whole request fails. */
   refused(request: Q, errorCode: number, errorMessage: string, apiVersion: number): S
 }
 

@@ -85,8 +85,8 @@ describe('ControllerTerms', () => {
     const waiting = register(1)
     log.end(ErrorCode.NOT_CONTROLLER)
     expect((await waiting).errorCode).toBe(ErrorCode.NOT_CONTROLLER)
-    const answers = [register(2), requests.send(ElectLeadersRequestType, createElectLeadersRequest())]
-    for (const answer of answers) expect((await answer).errorCode).toBe(ErrorCode.NOT_CONTROLLER)
+    const responses = [register(2), requests.send(ElectLeadersRequestType, createElectLeadersRequest())]
+    for (const response of responses) expect((await response).errorCode).toBe(ErrorCode.NOT_CONTROLLER)
     // The registration was in the old leader's log, so the next term knows the broker.
     await lead(host, log.nextTerm())
     expect(local.active!.shard.state.brokers.has(1)).toBe(true)
@@ -94,15 +94,15 @@ describe('ControllerTerms', () => {
     expect(failures).toEqual([])
   })
 
-  it('undoes changes if the log loses their records, and answers with the error of the log', async () => {
+  it('undoes changes if the log loses their records, and responds with the error of the log', async () => {
     const host = setUp()
     const { log, local, register } = host
     await lead(host, log)
     log.stalled = true
-    const answer = register(1)
+    const response = register(1)
     expect(local.active!.shard.state.brokers.has(1)).toBe(true)
     log.lose(ErrorCode.KAFKA_STORAGE_ERROR)
-    expect((await answer).errorCode).toBe(ErrorCode.KAFKA_STORAGE_ERROR)
+    expect((await response).errorCode).toBe(ErrorCode.KAFKA_STORAGE_ERROR)
     expect(local.active!.shard.state.brokers.has(1)).toBe(false)
   })
 

@@ -58,6 +58,6 @@ export async function reportIsr(host: TestHost, isr: readonly number[]): Promise
     brokerEpoch: epochOf(host, leader),
     topics: [createAlterPartitionRequestTopicData({ topicId, partitions: [partition] })],
   })
-  const answer = await host.controller.forward(AlterPartitionRequestType, request, CONTEXT)
-  return answer.topics[0]!.partitions[0]!.errorCode
+  const response = await host.controller.forward(AlterPartitionRequestType, request, CONTEXT)
+  return response.topics[0]!.partitions[0]!.errorCode
 }

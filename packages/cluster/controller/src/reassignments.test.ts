@@ -17,11 +17,11 @@ async function reassign(
   const partitions = [{ partitionIndex: partition, replicas, unknownTags: null }]
   const topics = [{ name: topic, partitions, unknownTags: null }]
   const request = createAlterPartitionReassignmentsRequest({ topics, allowReplicationFactorChange })
-  const answer = await host.controller.forward(AlterPartitionReassignmentsRequestType, request, {
+  const response = await host.controller.forward(AlterPartitionReassignmentsRequestType, request, {
     ...CONTEXT,
     apiVersion: 1,
   })
-  return answer.responses[0]!.partitions[0]!.errorCode
+  return response.responses[0]!.partitions[0]!.errorCode
 }
 
 async function moves(host: TestHost): Promise<unknown[]> {

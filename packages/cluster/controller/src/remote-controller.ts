@@ -21,7 +21,7 @@ export interface RemoteControllerOptions {
   readonly controllers: () => ReadonlyMap<number, Address>
   /** The leader of the quorum, or null if this node does not know it. */
   readonly leader: () => number | null
-  /** If a controller does not answer within this time in ms, the request is sent again. */
+  /** If a controller does not respond within this time in ms, the request is sent again. */
   readonly requestTimeoutMs: number
   /** The maximum time for a request with all its attempts, in ms. */
   readonly timeoutMs: number

@@ -91,7 +91,7 @@ export interface ControllerHost {
 }
 
 /**
- * The controller as a state machine on the metadata log. Every operation returns records and an answer. Only the records change the
+ * The controller as a state machine on the metadata log. Every operation returns records and a response. Only the records change the
  * state. All operations are synchronous. An operation throws ControllerError if it refuses the whole request.
  */
 export class ControllerShard implements Shard<MetadataRecord> {

@@ -119,13 +119,13 @@ class Player {
 
   #heartbeat({ words, options }: Arguments, request: Partial<ConsumerGroupHeartbeatRequest>): string[] {
     const memberId = words[0]!
-    const answer = beat(this.#world, { memberId, instanceId: options.get('instance') ?? null, ...request })
-    if (answer.errorCode !== ErrorCode.NONE) return [`${memberId}: ${errorName(answer.errorCode)}`]
-    if (this.#world.autoCommit) this.#epochs.set(memberId, answer.memberEpoch)
-    const names = answer.assignment?.topicPartitions.flatMap(({ topicId, partitions }) =>
+    const response = beat(this.#world, { memberId, instanceId: options.get('instance') ?? null, ...request })
+    if (response.errorCode !== ErrorCode.NONE) return [`${memberId}: ${errorName(response.errorCode)}`]
+    if (this.#world.autoCommit) this.#epochs.set(memberId, response.memberEpoch)
+    const names = response.assignment?.topicPartitions.flatMap(({ topicId, partitions }) =>
       partitions.map((partition) => `${this.#world.topics.nameOf(topicId)}-${partition}`),
     )
-    return [`${memberId}: epoch=${answer.memberEpoch}${names === undefined ? '' : ` gets=${names.sort().join()}`}`]
+    return [`${memberId}: epoch=${response.memberEpoch}${names === undefined ? '' : ` gets=${names.sort().join()}`}`]
   }
 
   #commit(args: Arguments): number {

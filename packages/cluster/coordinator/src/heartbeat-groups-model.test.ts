@@ -1,6 +1,6 @@
 /**
  * Random heartbeats go to a consumer group, a streams group or a share group, and to a slow and obvious model of their common rules. The model knows the error
- * of each answer, the members of the group, and the work that a member may get. Members stop, keep their work for too long, and send wrong epochs. The log
+ * of each response, the members of the group, and the work that a member may get. Members stop, keep their work for too long, and send wrong epochs. The log
  * loses records, and the coordinator moves.
  */
 
@@ -84,7 +84,7 @@ const KINDS: readonly Kind[] = [
 
 interface Member {
   epoch: number
-  /** The work in its last answer. */
+  /** The work in its last response. */
   told: ReadonlySet<string>
   /** The work that it does. */
   has: ReadonlySet<string>

@@ -10,18 +10,18 @@ export { GroupCoordinator, type GroupCoordinatorOptions } from './group-coordina
 export { javaHashCode, partitionFor } from './partition-for.ts'
 export { ShareCoordinator, type ShareCoordinatorOptions } from './share-coordinator.ts'
 export type { ShareStateStore, ShareSummary } from './share-groups.ts'
-export {
-  deleteAnswer,
-  type FailedPartition,
-  initializeAnswer,
-  type Results,
-  readAnswer,
-  type ShareStateAnswer,
-  type ShareStateRequest,
-  summaryAnswer,
-  writeAnswer,
-} from './share-state/answers.ts'
 export type { ShareStateConfig } from './share-state/config.ts'
+export {
+  deleteResponse,
+  type FailedPartition,
+  initializeResponse,
+  type Results,
+  readResponse,
+  type ShareStateRequest,
+  type ShareStateResponse,
+  summaryResponse,
+  writeResponse,
+} from './share-state/responses.ts'
 export type { Outcome as ShareOutcome } from './share-state/shard.ts'
 export { isShareCoordinatorKey, type SharePartitionKey, shareCoordinatorKey } from './share-state/share-partition.ts'
 export { defaultTransactionConfig, type TransactionConfig } from './transaction/config.ts'

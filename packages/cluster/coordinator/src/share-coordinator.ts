@@ -24,16 +24,16 @@ import type { Decision, ReplicatedLog } from '@ottla/state-machine'
 import type { Coordinator, RecordCodec } from './coordinator.ts'
 import { partitionFor } from './partition-for.ts'
 import { ShardHosts } from './shard-hosts.ts'
-import {
-  deleteAnswer,
-  initializeAnswer,
-  type Results,
-  readAnswer,
-  type ShareStateRequest,
-  summaryAnswer,
-  writeAnswer,
-} from './share-state/answers.ts'
 import type { ShareStateConfig } from './share-state/config.ts'
+import {
+  deleteResponse,
+  initializeResponse,
+  type Results,
+  readResponse,
+  type ShareStateRequest,
+  summaryResponse,
+  writeResponse,
+} from './share-state/responses.ts'
 import { failure, type Outcome, ShareStateShard } from './share-state/shard.ts'
 import { type SharePartitionKey, shareCoordinatorKey } from './share-state/share-partition.ts'
 
@@ -118,7 +118,7 @@ export class ShareCoordinator implements Coordinator<ShareRecord> {
   }
 
   async initialize(request: InitializeShareGroupStateRequest): Promise<InitializeShareGroupStateResponse> {
-    return initializeAnswer(await this.#each(request, (shard, key, asked, now) => shard.initialize(key, asked, now)))
+    return initializeResponse(await this.#each(request, (shard, key, asked, now) => shard.initialize(key, asked, now)))
   }
 
   async read(request: ReadShareGroupStateRequest): Promise<ReadShareGroupStateResponse> {
@@ -129,15 +129,15 @@ export class ShareCoordinator implements Coordinator<ShareRecord> {
       const stateBatches = reply.stateBatches.map(createReadShareGroupStateResponseStateBatch)
       return { records, reply: { stateEpoch, startOffset, stateBatches } }
     })
-    return readAnswer(topics)
+    return readResponse(topics)
   }
 
   async write(request: WriteShareGroupStateRequest): Promise<WriteShareGroupStateResponse> {
-    return writeAnswer(await this.#each(request, (shard, key, asked, now) => shard.write(key, asked, now)))
+    return writeResponse(await this.#each(request, (shard, key, asked, now) => shard.write(key, asked, now)))
   }
 
   async delete(request: DeleteShareGroupStateRequest): Promise<DeleteShareGroupStateResponse> {
-    return deleteAnswer(await this.#each(request, (shard, key) => shard.delete(key)))
+    return deleteResponse(await this.#each(request, (shard, key) => shard.delete(key)))
   }
 
   async summary(request: ReadShareGroupStateSummaryRequest): Promise<ReadShareGroupStateSummaryResponse> {
@@ -147,7 +147,7 @@ export class ShareCoordinator implements Coordinator<ShareRecord> {
       const { stateEpoch, leaderEpoch, startOffset, deliveryCompleteCount } = state
       return { records: [], reply: { stateEpoch, leaderEpoch, startOffset, deliveryCompleteCount } }
     })
-    return summaryAnswer(topics)
+    return summaryResponse(topics)
   }
 
   /** Runs the operation for each partition. They may belong to different shards. */

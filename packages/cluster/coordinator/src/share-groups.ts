@@ -112,7 +112,7 @@ export class ShareGroups {
     )
   }
 
-  /** If the request has no topics, the answer has all partitions that the group reads. */
+  /** If the request has no topics, the response has all partitions that the group reads. */
   async describeOffsets({
     groupId,
     topics,

@@ -2,7 +2,7 @@
  * The transaction coordinator of a broker (KIP-98, KIP-890). It has one shard for each partition of `__transaction_state` that this broker
  * leads.
  *
- * A transaction ends in three steps: the shard stores the decision and the producer gets its answer, the partitions get markers, and the
+ * A transaction ends in three steps: the shard stores the decision and the producer gets its response, the partitions get markers, and the
  * shard stores that the transaction is complete. After a restart, the next coordinator continues with the second step.
  */
 import { type Clock, type Logger, settledWithin } from '@ottla/base'
@@ -108,7 +108,7 @@ export class TransactionCoordinator implements Coordinator<TransactionStateRecor
 
   /**
    * The producer will write to these partitions. Resolves to NONE or an error code. `clientVersion` is 2 if the broker of a partition
-   * asks for the producer (KIP-890). Without `mayWait`, the answer is CONCURRENT_TRANSACTIONS until the last transaction is complete.
+   * asks for the producer (KIP-890). Without `mayWait`, the response is CONCURRENT_TRANSACTIONS until the last transaction is complete.
    */
   async addPartitions(
     transactionalId: string,
@@ -219,7 +219,7 @@ export class TransactionCoordinator implements Coordinator<TransactionStateRecor
   }
 
   /**
-   * While the last transaction of the id is being completed, the answer is CONCURRENT_TRANSACTIONS, and the client tries again after a
+   * While the last transaction of the id is being completed, the response is CONCURRENT_TRANSACTIONS, and the client tries again after a
    * pause. This usually takes a few milliseconds, so it is faster to wait here.
    */
   async #afterLastTransaction<T>(

@@ -38,7 +38,7 @@ export class ActiveCall implements BaseCall {
   #refused = false
   #denials: Denial[] = NONE
 
-  /** `close` closes the connection without an answer and gets the reason. */
+  /** `close` closes the connection without a response and gets the reason. */
   constructor(
     surroundings: CallSurroundings,
     frame: RequestFrame<ConnectionContext>,

@@ -13,7 +13,7 @@ export interface AuditEvent {
   /** The address of the client. */
   readonly host: string
   readonly api: string
-  /** The names of all errors in the answer. */
+  /** The names of all errors in the response. */
   readonly errors: readonly string[]
   /** For `change`: the request without secrets and values. For `refused`: the missing permissions. For `login failed`: the reason. */
   readonly details: unknown
@@ -92,7 +92,7 @@ export class AuditLog {
     this.#publish = publish
   }
 
-  /** Call it for the answers of `AUDITED_APIS`, and if the client did not have a permission. */
+  /** Call it for the responses of `AUDITED_APIS`, and if the client did not have a permission. */
   answered({ apiKey, api, request, response, principal, host, denials }: AuditedRequest): void {
     const codes = errorCodesOf(response)
     const common = {

@@ -7,7 +7,7 @@ export const ANONYMOUS = 'User:ANONYMOUS'
 export interface Authentication {
   /** Returns the principal of a new connection. null refuses the connection. With SASL, the login gives the principal. */
   readonly principalOf: (transport: Transport) => string | null
-  /** If set, clients must log in. */
+  /** If set, clients must authenticate. */
   readonly sasl: SaslServer | null
 }
 

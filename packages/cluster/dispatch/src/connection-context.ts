@@ -16,7 +16,7 @@ export interface ConnectionContext {
   /** Address of the client, without the port. */
   readonly clientHost: string
   readonly clientPort: number
-  /** The address that the client connected to. Metadata answers with it if `advertised.listeners` is not set. */
+  /** The address that the client connected to. Metadata responds with it if `advertised.listeners` is not set. */
   readonly localHost: string
   readonly localPort: number
   clientSoftwareName: string
@@ -36,14 +36,14 @@ export function clientOf(connection: ConnectionContext, clientId: string): Clien
   }
 }
 
-/** Calls `cancel` if the connection closes before the answer is there. */
-export function whileConnected<T>(connection: ConnectionContext, answer: Promise<T>, cancel: () => void): Promise<T> {
+/** Calls `cancel` if the connection closes before the response is there. */
+export function whileConnected<T>(connection: ConnectionContext, response: Promise<T>, cancel: () => void): Promise<T> {
   const before = connection.onClosed
   connection.onClosed = () => {
     cancel()
     before?.()
   }
-  return answer.finally(() => {
+  return response.finally(() => {
     connection.onClosed = before
   })
 }

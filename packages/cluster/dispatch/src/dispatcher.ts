@@ -1,6 +1,6 @@
 /**
- * Reads a request from its frame, runs the handler of its API, and writes the answer. If a handler throws an error, the dispatcher logs it, counts it as
- * UNKNOWN_SERVER_ERROR, and closes the connection. It sends no answer, because the request may be partly executed.
+ * Reads a request from its frame, runs the handler of its API, and writes the response. If a handler throws an error, the dispatcher logs it, counts it as
+ * UNKNOWN_SERVER_ERROR, and closes the connection. It sends no response, because the request may be partly executed.
  */
 import type { Clock, Histogram, Logger, Meter, Metrics } from '@ottla/base'
 import {
@@ -108,7 +108,7 @@ export class Dispatcher<Services extends object> implements ConnectionHandler<Co
       this.#notServed(apiKey, connection.context)
       return null
     }
-    // The server answers every version of ApiVersions. A client learns from the answer which versions there are.
+    // The server answers every version of ApiVersions. A client learns from the response which versions there are.
     const served = (apiVersion >= row.min && apiVersion <= row.max) || apiKey === ApiKey.ApiVersions
     if (!served) return null
     return principal === ''
@@ -174,7 +174,7 @@ export class Dispatcher<Services extends object> implements ConnectionHandler<Co
     }
   }
 
-  /** The answer says how long the client has to wait. The connection waits too, because not every client does. */
+  /** The response says how long the client has to wait. The connection waits too, because not every client does. */
   #holdBack(call: ActiveCall, request: object, busyMs: number, response: object | null, connection: Connection): void {
     const { apiKey, size: bytes } = call.frame
     const isLoggedIn = call.principal !== ''

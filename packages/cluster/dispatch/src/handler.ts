@@ -26,13 +26,13 @@ export interface BaseCall extends RequestContext {
   readonly apis: readonly ApiVersionsResponseApiVersion[]
   /** The frame that the request came in: its memory, and permission to read the next request early (Produce). */
   readonly frame: RequestFrame<ConnectionContext>
-  /** Calls `release` when the kernel has the answer, or when the connection is closed. Until then, the answer may refer to memory that `release` frees. */
+  /** Calls `release` when the kernel has the response, or when the connection is closed. Until then, the response may refer to memory that `release` frees. */
   onSent(release: () => void): void
-  /** Reports in the log that the client has requested a feature that this server does not have yet. The request still needs an answer. */
+  /** Reports in the log that the client has requested a feature that this server does not have yet. The request still needs a response. */
   notServed(what: NotServed): void
-  /** Tells the audit log that the broker has created a topic because this request named it. The call may come after the answer. */
+  /** Tells the audit log that the broker has created a topic because this request named it. The call may come after the response. */
   createdTopic(name: string): void
-  /** Closes the connection without an answer. This is the only way to report an error to a producer with acks=0. */
+  /** Closes the connection without a response. This is the only way to report an error to a producer with acks=0. */
   refuse(detail: string): void
 }
 
@@ -41,7 +41,7 @@ export interface BaseCall extends RequestContext {
  */
 export type Call<Services = unknown> = BaseCall & Services
 
-/** An answer, or null if the request gets none (acks=0). */
+/** A response, or null if the request gets none (acks=0). */
 export type Answered<S> = S | null | Promise<S | null>
 
 export interface Handler<Q, S, Services = unknown> {

@@ -1,4 +1,4 @@
-/** Which batches a log takes from a producer, and its answers. */
+/** Which batches a log takes from a producer, and its responses. */
 import {
   BatchBuilder,
   batchBaseOffset,

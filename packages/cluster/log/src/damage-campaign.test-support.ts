@@ -1,6 +1,6 @@
 /**
  * Flips every bit of every small file in a log directory, and truncates each file at every byte. Then it compares the broker's
- * answers with those before the damage. `crash-campaign.test-support.ts` does the same for segments.
+ * responses with those before the damage. `crash-campaign.test-support.ts` does the same for segments.
  */
 import { DiskError, MetricRegistry, silentLogger } from '@ottla/base'
 import { MemoryDisk, SimClock, SimRandom } from '@ottla/io-sim'
@@ -160,14 +160,14 @@ export interface DamageTally {
   other: number
 }
 
-/** The number of wrong answers that damage to a file may cause, and the requests that may get them. */
+/** The number of wrong responses that damage to a file may cause, and the requests that may get them. */
 export interface Allowed {
   readonly file: RegExp
   readonly questions: RegExp
 }
 
 /**
- * Flips every `step`th bit of the file and truncates it at every byte. Throws at the first wrong answer that `allowed` does not
+ * Flips every `step`th bit of the file and truncates it at every byte. Throws at the first wrong response that `allowed` does not
  * list, and on unexpected errors.
  */
 export async function damageFile(

@@ -12,7 +12,7 @@ import {
   uncleanly,
 } from './damage-campaign.test-support.ts'
 
-/** The files with damage that can go unnoticed (see README.md), and the answers that it may change. */
+/** The files with damage that can go unnoticed (see README.md), and the responses that it may change. */
 const UNDETECTABLE: readonly Allowed[] = [
   { file: /leader-epoch-checkpoint$/, questions: /^(epoch of|end of epoch)/ },
   { file: /\.txnindex$/, questions: /^aborted/ },
@@ -42,13 +42,13 @@ describe.each(['clean', 'unclean'])('after a %s stop', (stop) => {
   /** After a clean stop the files are trusted, so test all bits. After an unclean stop many files are rebuilt. */
   const step = stop === 'clean' ? 1 : 5
 
-  it('damaged indexes change no answer', { timeout: GUARD_MS }, async () => {
+  it('damaged indexes change no response', { timeout: GUARD_MS }, async () => {
     const tally = await damage(files(), /\.(index|timeindex)$/, () => step)
     expect(tally.cases).toBeGreaterThan(600)
     expect(tally).toMatchObject({ same: tally.cases })
   })
 
-  it('damaged producer snapshots change no answer', { timeout: GUARD_MS }, async () => {
+  it('damaged producer snapshots change no response', { timeout: GUARD_MS }, async () => {
     const newest = [...clean.keys()]
       .filter((path) => path.endsWith('.snapshot'))
       .sort()
@@ -58,7 +58,7 @@ describe.each(['clean', 'unclean'])('after a %s stop', (stop) => {
     expect(tally).toMatchObject({ same: tally.cases })
   })
 
-  it('damaged checkpoints change no answer, and a recovery point beyond the end is refused', {
+  it('damaged checkpoints change no response, and a recovery point beyond the end is refused', {
     timeout: GUARD_MS,
   }, async () => {
     const tally = await damage(files(), /(recovery-point|replication)-offset-checkpoint$|cleanshutdown$/, () => 1)
@@ -72,7 +72,7 @@ describe.each(['clean', 'unclean'])('after a %s stop', (stop) => {
     expect(tally.refused).toBeGreaterThan(tally.cases / 5)
   })
 
-  it('damage that nobody can see changes only the answers that come from that file', {
+  it('damage that nobody can see changes only the responses that come from that file', {
     timeout: GUARD_MS,
   }, async () => {
     const epochs = await damage(files(), /leader-epoch-checkpoint$/, () => 1)

@@ -70,7 +70,7 @@ export class LeaderEpochs {
   }
 
   /**
-   * The answer for OffsetForLeaderEpoch. `logEndOffset` is the end of the log for followers. The end of an epoch is never above
+   * The response for OffsetForLeaderEpoch. `logEndOffset` is the end of the log for followers. The end of an epoch is never above
    * it.
    */
   endOffsetFor(epoch: number, logEndOffset: number): EpochEnd {

@@ -257,9 +257,9 @@ describe('log manager', () => {
     log.append(batch(['c']), CLIENT)
     await world.clock.settle()
     expect([log.state, log.endOffset, manager.dirs[0]!.online]).toEqual(['full', 2, true])
-    const answer = log.deleteRecordsTo(1)
+    const response = log.deleteRecordsTo(1)
     await world.clock.settle()
-    expect(await answer).toBe(ErrorCode.KAFKA_STORAGE_ERROR)
+    expect(await response).toBe(ErrorCode.KAFKA_STORAGE_ERROR)
     // The start has moved only in memory, so a repeated request must not succeed either.
     expect(await world.clock.drive(log.deleteRecordsTo(1))).toBe(ErrorCode.KAFKA_STORAGE_ERROR)
     expect(await readValues(log)).toEqual(['a', 'b'])

@@ -402,7 +402,7 @@ export class PartitionLog {
   }
 
   /**
-   * The answer for OffsetForLeaderEpoch. `epoch` and `endOffset` are -1 if the epoch is unknown. The end is never above
+   * The response for OffsetForLeaderEpoch. `epoch` and `endOffset` are -1 if the epoch is unknown. The end is never above
    * `writtenOffset`.
    */
   endOffsetForEpoch(epoch: number): EpochEnd {

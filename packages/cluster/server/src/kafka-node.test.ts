@@ -25,7 +25,7 @@ describe('KafkaNode', () => {
   it('is fenced after its registration, and clients see it when it has read this registration', async () => {
     const machine = new SimMachine(1)
     const starting = machine.start()
-    // A client that connects too early waits. It gets no error and no answer without brokers.
+    // A client that connects too early waits. It gets no error and no response without brokers.
     const early = machine.connect()
     const node = await machine.clock.drive(starting)
     const peer = await machine.clock.drive(early)
@@ -48,12 +48,12 @@ describe('KafkaNode', () => {
     ])
     expect(node.notReady()).toBe(null)
     const all = createMetadataRequest({ topics: null })
-    const answer = await machine.clock.drive(peer.request(MetadataRequestType, MetadataResponseType, 12, all))
-    expect(answer.brokers.map(({ nodeId }) => nodeId)).toEqual([1])
+    const response = await machine.clock.drive(peer.request(MetadataRequestType, MetadataResponseType, 12, all))
+    expect(response.brokers.map(({ nodeId }) => nodeId)).toEqual([1])
     await machine.clock.drive(node.stop())
   })
 
-  it('each listener answers with its own address', async () => {
+  it('each listener responds with its own address', async () => {
     const machine = new SimMachine(15)
     const node = await machine.clock.drive(
       machine.start({
@@ -68,8 +68,8 @@ describe('KafkaNode', () => {
     for (const port of [9092, 9094]) {
       const peer = await machine.clock.drive(machine.connect(port))
       const all = createMetadataRequest({ topics: null })
-      const answer = await machine.clock.drive(peer.request(MetadataRequestType, MetadataResponseType, 12, all))
-      seen.push(...answer.brokers.map((broker) => `${broker.host}:${broker.port}`))
+      const response = await machine.clock.drive(peer.request(MetadataRequestType, MetadataResponseType, 12, all))
+      seen.push(...response.brokers.map((broker) => `${broker.host}:${broker.port}`))
     }
     expect(seen).toEqual(['inside:9092', 'outside:443'])
     await machine.clock.drive(node.stop())
@@ -84,8 +84,8 @@ describe('KafkaNode', () => {
     await machine.clock.runFor(5000)
     expect(node.broker.metadata.image.cluster.broker(1)).toBe(undefined)
     const heartbeat = createBrokerHeartbeatRequest({ brokerId: 1, brokerEpoch })
-    const answer = await machine.clock.drive(controller.send(BrokerHeartbeatRequestType, heartbeat))
-    expect(answer.errorCode).toBe(ErrorCode.BROKER_ID_NOT_REGISTERED)
+    const response = await machine.clock.drive(controller.send(BrokerHeartbeatRequestType, heartbeat))
+    expect(response.errorCode).toBe(ErrorCode.BROKER_ID_NOT_REGISTERED)
     await machine.clock.drive(node.stop())
   })
 

@@ -137,8 +137,8 @@ export async function produce(
     timeoutMs: 10_000,
     topicData: [createProduceRequestTopicProduceData({ name: topic, partitionData: [partition] })],
   })
-  const answer = await peer.request(ProduceRequestType, ProduceResponseType, 9, request)
-  const { errorCode, baseOffset } = answer.responses[0]!.partitionResponses[0]!
+  const response = await peer.request(ProduceRequestType, ProduceResponseType, 9, request)
+  const { errorCode, baseOffset } = response.responses[0]!.partitionResponses[0]!
   if (errorCode !== 0) throw new Error(`produce: error ${errorCode}`)
   return baseOffset
 }
@@ -152,8 +152,8 @@ export async function fetchValues(peer: PeerConnection, topic: string, fetchOffs
     maxBytes: 1 << 24,
     topics: [createFetchRequestFetchTopic({ topic, partitions: [partition] })],
   })
-  const answer = await peer.request(FetchRequestType, FetchResponseType, 12, request)
-  const { errorCode, records } = answer.responses[0]!.partitions[0]!
+  const response = await peer.request(FetchRequestType, FetchResponseType, 12, request)
+  const { errorCode, records } = response.responses[0]!.partitions[0]!
   if (errorCode !== 0) throw new Error(`fetch: error ${errorCode}`)
   if (records === null) return []
   const chunks = Array.isArray(records) ? (records as Buffer[]) : [records as Buffer]
@@ -179,8 +179,8 @@ export async function offsetOf(
   const request = createListOffsetsRequest({
     topics: [createListOffsetsRequestListOffsetsTopic({ name: topic, partitions: [wanted] })],
   })
-  const answer = await peer.request(ListOffsetsRequestType, ListOffsetsResponseType, 6, request)
-  const { errorCode, offset } = answer.topics[0]!.partitions[0]!
+  const response = await peer.request(ListOffsetsRequestType, ListOffsetsResponseType, 6, request)
+  const { errorCode, offset } = response.topics[0]!.partitions[0]!
   if (errorCode !== 0) throw new Error(`ListOffsets of ${topic}-${partition}: error ${errorCode}`)
   return offset
 }

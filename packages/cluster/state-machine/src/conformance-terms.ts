@@ -93,13 +93,13 @@ export async function termEndsForShard<R>(open: () => Promise<LogUnderTest<R>>):
 
 export async function termEndsForListeners<R>(open: () => Promise<LogUnderTest<R>>): Promise<void> {
   const under = await settled(open)
-  const answers: Promise<number | string>[] = []
+  const responses: Promise<number | string>[] = []
   // This listener hears of the end before the runtime does. The runtime could answer at once, because nothing waits for the log.
-  under.log.subscribe({ committed: () => {}, failed: fail, ended: () => answers.push(outcome(runtime.read(count))) })
+  under.log.subscribe({ committed: () => {}, failed: fail, ended: () => responses.push(outcome(runtime.read(count))) })
   const runtime = host(under)
   await Promise.all([runtime.load(), under.settle()])
   under.endTerm()
-  same(await Promise.all(answers), [`error ${CLOSED}`], 'a read before the runtime was told')
+  same(await Promise.all(responses), [`error ${CLOSED}`], 'a read before the runtime was told')
 }
 
 export async function termEndsWhileLoading<R>(open: () => Promise<LogUnderTest<R>>): Promise<void> {

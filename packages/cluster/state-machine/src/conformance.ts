@@ -36,7 +36,7 @@ export const REPLICATED_LOG_CONFORMANCE: readonly LogConformanceCase[] = [
   { name: 'what was committed is there when the log is opened again', needs: null, run: reopened },
   { name: 'the end of the term is told once, and the log takes nothing more', needs: null, run: termEnds },
   { name: 'a state machine whose term ended answers nothing', needs: null, run: termEndsForShard },
-  { name: 'no listener of the end gets an answer of the old term', needs: null, run: termEndsForListeners },
+  { name: 'no listener of the end gets a response of the old term', needs: null, run: termEndsForListeners },
   { name: 'a state machine whose term ends while it loads never serves', needs: null, run: termEndsWhileLoading },
   { name: 'a write that fails is reported once, and its records are gone', needs: 'failNextWrite', run: failedWrite },
   { name: 'a crash leaves what was committed, and whole appends behind it', needs: 'crash', run: crashed },

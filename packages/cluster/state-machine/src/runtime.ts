@@ -242,13 +242,13 @@ export class Runtime<R, S extends Shard<R>> {
       settle(decision, null, resolve, reject)
       return
     }
-    let answer = resolve
+    let response = resolve
     if (decision.immediate === true) {
       resolve(decision.reply)
       if (decision.onCommitted === undefined && decision.onFailed === undefined) return
-      answer = () => {}
+      response = () => {}
     }
-    this.#deferred.add(this.#end, (error) => settle(decision, error, answer, reject))
+    this.#deferred.add(this.#end, (error) => settle(decision, error, response, reject))
   }
 
   #committed(offset: number): void {

@@ -20,7 +20,7 @@ export function parseJsonNumbers(text: string, numberOf: (value: number, source:
   return json.parse(text, (_key, value, { source }) => (typeof value === 'number' ? numberOf(value, source!) : value))
 }
 
-/** Whole numbers beyond 2^53 become bigints. Throws SyntaxError. */
+/** Integers beyond 2^53 become bigints. Throws SyntaxError. */
 export function parseJson(text: string): unknown {
   if (!MAY_LOSE_DIGITS.test(text)) return JSON.parse(text) as unknown
   return parseJsonNumbers(text, (value, source) =>

@@ -38,6 +38,6 @@ export interface CustomSasl {
   readonly mechanism: 'custom'
   /** The name of the mechanism on the broker. */
   readonly name: string
-  /** Authenticates. `send` sends bytes to the broker and resolves to its answer. Throw an error if you do not trust the broker. */
+  /** Authenticates. `send` sends bytes to the broker and resolves to its response. Throw an error if you do not trust the broker. */
   readonly exchange: (send: (bytes: Buffer) => Promise<Buffer>, broker: Address) => Promise<void>
 }

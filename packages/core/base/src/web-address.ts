@@ -1,10 +1,10 @@
 /** An address for `fetch`, which refuses one with a name and a password. */
 export interface WebAddress {
-  /** Without the login. */
+  /** Without authentication. */
   readonly url: string
   /** For messages. The rest of an address can have secrets. */
   readonly host: string
-  /** The header with the login of `https://name:password@host`. null if the address has none. */
+  /** The header for the credentials in `https://name:password@host`. null if the address has none. */
   readonly authorization: string | null
 }
 

@@ -4,7 +4,7 @@ import { Hono, type Context as HonoContext, type MiddlewareHandler } from 'hono'
 import { methodNotAllowed } from 'hono/method-not-allowed'
 import { HttpError } from './http-error.ts'
 
-/** `B` is what the caller of `fetch` passes in besides Node's request and response, such as the rights of the user. */
+/** `B` is what the caller of `fetch` passes in besides Node's request and response, such as the permissions of the user. */
 type Env<B> = { Bindings: HttpBindings & B }
 export type App<B = object> = Hono<Env<B>>
 export type Context<B = object> = HonoContext<Env<B>>

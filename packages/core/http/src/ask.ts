@@ -1,10 +1,10 @@
 const TIMEOUT_MS = 10_000
 
-/** Asks another server. Resolves to null if it does not answer. */
+/** Asks another server. Resolves to null if it does not respond. */
 export async function ask(url: string): Promise<{ readonly status: number; readonly text: string } | null> {
   try {
-    const answer = await fetch(url, { signal: AbortSignal.timeout(TIMEOUT_MS) })
-    return { status: answer.status, text: await answer.text() }
+    const response = await fetch(url, { signal: AbortSignal.timeout(TIMEOUT_MS) })
+    return { status: response.status, text: await response.text() }
   } catch {
     return null
   }

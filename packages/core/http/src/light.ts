@@ -1,4 +1,6 @@
 /** The parts that load neither Hono nor valibot. */
+
+export type { ServerResponse } from 'node:http'
 export { ask } from './ask.ts'
 export { HttpError } from './http-error.ts'
 export { respond, send } from './respond.ts'

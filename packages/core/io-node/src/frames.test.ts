@@ -56,14 +56,14 @@ class CheckingHandler implements ConnectionHandler<null> {
   }
 
   #answer(request: RequestFrame<null>): void {
-    const answer = Buffer.alloc(8)
-    answer.writeInt32BE(4, 0)
-    answer.writeInt32BE(request.correlationId, 4)
-    request.respond([answer])
+    const response = Buffer.alloc(8)
+    response.writeInt32BE(4, 0)
+    response.writeInt32BE(request.correlationId, 4)
+    request.respond([response])
   }
 }
 
-/** Sends `count` requests in pieces of random size. Resolves to the ids of the answers. */
+/** Sends `count` requests in pieces of random size. Resolves to the ids of the responses. */
 async function talk(
   network: Network,
   port: number,
@@ -138,8 +138,9 @@ describe('frames over TCP', () => {
       const talks = Array.from({ length: 8 }, (_, i) =>
         talk(network, listener.address.port, 1000 * i, 40, new SimRandom(100 + i)),
       )
-      const answers = await Promise.all(talks)
-      for (const [i, ids] of answers.entries()) expect(ids).toEqual(Array.from({ length: 40 }, (_, j) => 1000 * i + j))
+      const responses = await Promise.all(talks)
+      for (const [i, ids] of responses.entries())
+        expect(ids).toEqual(Array.from({ length: 40 }, (_, j) => 1000 * i + j))
       await listener.drain(10_000)
       expect(handler.broken).toBe(0)
       expect(handler.direct).toEqual(new Set([direct]))

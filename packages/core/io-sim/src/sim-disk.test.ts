@@ -308,7 +308,7 @@ describe('faults', () => {
 })
 
 describe('processes', () => {
-  it('a dead process gets no answers and cannot change the disk', async () => {
+  it('a dead process gets no responses and cannot change the disk', async () => {
     const { disk, file } = await withFile()
     const dead: Disk = disk.mount()
     disk.kill()

@@ -58,14 +58,14 @@ export class SimHost implements Network {
       const timer = this.#network.clock.schedule(this.#network.connectTimeoutMs, () =>
         settle(() => reject(new NetworkError(`connect ${name}:${address.port}: ETIMEDOUT`, 'ETIMEDOUT'))),
       )
-      // One trip for the request to connect, one for the answer.
+      // One trip for the request to connect, one for the response.
       this.#network.carry(this.name, name, 0, 0, () => {
-        const answer = this.#network.find(name)?.accept(local, address.port, this) ?? null
-        if (answer === 'silence') return
+        const response = this.#network.find(name)?.accept(local, address.port, this) ?? null
+        if (response === 'silence') return
         this.#network.carry(name, this.name, 0, 0, () => {
           timer.cancel()
           settle(() => {
-            if (answer !== null) resolve(answer)
+            if (response !== null) resolve(response)
             else reject(new NetworkError(`connect ${name}:${address.port}: ECONNREFUSED`, 'ECONNREFUSED'))
           })
         })
@@ -115,7 +115,7 @@ export class SimHost implements Network {
   }
 
   /**
-   * The machine is back after a silent kill. It answers with a reset when the other side of an old connection sends something.
+   * The machine is back after a silent kill. It responds with a reset when the other side of an old connection sends something.
    */
   boot(): void {
     this.#reachable = true

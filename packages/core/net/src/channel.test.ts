@@ -56,16 +56,16 @@ const keysOf = (server: TestServer): number[] =>
 describe('a channel', () => {
   it('connects for the first request, and uses the highest version that both sides support', async () => {
     const { server, channel } = await world()
-    const answers = await server.clock.drive(
+    const responses = await server.clock.drive(
       Promise.all([channel.request(MetadataRequestType, METADATA), channel.request(MetadataRequestType, METADATA)]),
     )
-    expect(answers.map((answer) => answer.clusterId)).toEqual(['v5', 'v5'])
+    expect(responses.map((response) => response.clusterId)).toEqual(['v5', 'v5'])
     expect(keysOf(server)).toEqual([API_VERSIONS, 3, 3])
     const unknown = channel.request(FetchRequestType, FetchRequestType.create())
     await expect(server.clock.drive(unknown)).rejects.toMatchObject({ name: 'UnsupportedRequestError' })
   })
 
-  it('knows a damaged answer of a Kafka node from an answer of another program', async () => {
+  it('knows a damaged response of a Kafka node from a response of another program', async () => {
     const codes = [true, false].map(async (isKnown) => {
       const { server, channel } = await world()
       const ask = (): Promise<unknown> =>

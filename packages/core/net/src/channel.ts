@@ -56,15 +56,15 @@ export interface ChannelOptions {
 
 export interface ChannelRequestOptions {
   /**
-   * The maximum time for the answer, in ms. After this time, the connection is closed, because the answers to later requests would be late,
+   * The maximum time for the response, in ms. After this time, the connection is closed, because the responses to later requests would be late,
    * too.
    */
   readonly timeoutMs?: number
   /** When this signal aborts, the call rejects. The broker may still execute the request. */
   readonly signal?: AbortSignal
   /**
-   * Lets a large answer stay in a pooled buffer. The channel calls this function with the buffer before the promise resolves, even if the call was
-   * aborted. Release the buffer when the bytes of the answer are no longer needed.
+   * Lets a large response stay in a pooled buffer. The channel calls this function with the buffer before the promise resolves, even if the call was
+   * aborted. Release the buffer when the bytes of the response are no longer needed.
    */
   readonly borrow?: (buffer: FrameBuffer) => void
   /** The highest version to use, for callers that do not support later ones. */
@@ -136,7 +136,7 @@ export class Channel {
   /**
    * Sends a request in the highest version that both sides support. `body` can be a function, which gets this version.
    *
-   * Rejects with a NetworkError, an UnsupportedRequestError, a ProtocolError if the answer is unreadable, the reason of the signal, or the error of
+   * Rejects with a NetworkError, an UnsupportedRequestError, a ProtocolError if the response is unreadable, the reason of the signal, or the error of
    * `authenticate`. After a NetworkError with the code ETIMEDOUT, ECONNRESET or EPIPE, the broker may have executed the request.
    */
   request<Q, R>(
@@ -220,16 +220,16 @@ export class Channel {
   ): Promise<R> {
     const [version, message] = this.#versioned(connection, type, body, options.maxVersion)
     const timeoutMs = options.timeoutMs ?? this.#options.requestTimeoutMs
-    let answer: R
+    let response: R
     try {
-      answer = await connection.request(type, type.response, version, message, timeoutMs, options.borrow)
+      response = await connection.request(type, type.response, version, message, timeoutMs, options.borrow)
     } catch (error) {
       this.#noteTimeout(error)
       throw error
     }
-    const { throttleTimeMs } = answer as { readonly throttleTimeMs?: number }
+    const { throttleTimeMs } = response as { readonly throttleTimeMs?: number }
     if (throttleTimeMs !== undefined && throttleTimeMs > 0) this.#pause(throttleTimeMs)
-    return answer
+    return response
   }
 
   #versioned<Q>(

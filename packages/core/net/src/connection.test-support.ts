@@ -133,7 +133,7 @@ export class TestClient implements TransportOwner {
     return this.#received.length
   }
 
-  /** Returns the correlation ids of all answers so far. */
+  /** Returns the correlation ids of all responses so far. */
   answers(): number[] {
     const ids: number[] = []
     let position = 0

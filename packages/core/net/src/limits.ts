@@ -8,7 +8,7 @@ export interface ConnectionLimits {
   readonly frameMs: number
   /** The maximum time from the start of a connection to the first byte of its first request. */
   readonly firstRequestMs: number
-  /** If a client does not read its answers for this time, its connection is closed. */
+  /** If a client does not read its responses for this time, its connection is closed. */
   readonly drainMs: number
   /** The maximum number of open requests of a connection, if their API allows more than one (Produce). */
   readonly maxPipelinedRequests: number

@@ -52,7 +52,7 @@ function answerMetadata(request: RequestFrame<Context>, clusterId: string): void
 const METADATA = MetadataRequestType.create({ topics: [] })
 
 describe('peer connection', () => {
-  it('returns the right answer for each of several open requests', async () => {
+  it('returns the right response for each of several open requests', async () => {
     const { server, peer } = await connected()
     server.handler.onRequest = (request) => {
       request.allowNext()
@@ -61,11 +61,11 @@ describe('peer connection', () => {
       server.clock.schedule(10, () => answerMetadata(request, `v${request.apiVersion}`))
     }
     const versions = [9, 12, 2, 13]
-    const answers = versions.map((version) =>
+    const responses = versions.map((version) =>
       peer.request(MetadataRequestType, MetadataResponseType, version, METADATA),
     )
     expect(peer.inFlight).toBe(4)
-    const found = (await server.clock.drive(Promise.all(answers))).map((answer) => answer.clusterId)
+    const found = (await server.clock.drive(Promise.all(responses))).map((response) => response.clusterId)
     expect(found).toEqual(['v9', 'v12', 'v2', 'v13'])
     expect(peer.inFlight).toBe(0)
   })
@@ -79,12 +79,12 @@ describe('peer connection', () => {
       answerMetadata(request, MetadataRequestType.read(reader, request.apiVersion).topics![0]!.name!)
     }
     const names = Array.from({ length: 400 }, (_, i) => `${i}`.padEnd(1000, 'x'))
-    const answers = names.map((name) => {
+    const responses = names.map((name) => {
       const body = MetadataRequestType.create({ topics: [{ topicId: ZERO_UUID, name, unknownTags: null }] })
       return peer.request(MetadataRequestType, MetadataResponseType, 9, body)
     })
     expect(peer.transport.queuedBytes).toBeGreaterThan(0)
-    expect((await server.clock.drive(Promise.all(answers))).map((answer) => answer.clusterId)).toEqual(names)
+    expect((await server.clock.drive(Promise.all(responses))).map((response) => response.clusterId)).toEqual(names)
   })
 
   it('repeats ApiVersions in another version if the server does not support the first one', async () => {
@@ -102,9 +102,9 @@ describe('peer connection', () => {
         apiKeys,
       })
     }
-    const answer = await server.clock.drive(peer.apiVersions('ottla-test', '1.0'))
+    const response = await server.clock.drive(peer.apiVersions('ottla-test', '1.0'))
     expect(asked).toEqual([ApiVersionsRequestType.maxVersion, 2])
-    expect(answer.errorCode).toBe(0)
+    expect(response.errorCode).toBe(0)
     expect(peer.versionFor(MetadataRequestType)).toBe(7)
     expect(peer.versionFor({ ...MetadataRequestType, minVersion: 8 })).toBe(null)
     expect(peer.versionFor({ ...MetadataRequestType, key: 77 })).toBe(null)
@@ -129,7 +129,7 @@ describe('peer connection', () => {
     expect(server.clock.pendingTimers).toBe(0)
   })
 
-  it('leaves a large answer in a pooled buffer if the caller uses `borrow`', async () => {
+  it('leaves a large response in a pooled buffer if the caller uses `borrow`', async () => {
     const server = await TestServer.start()
     const pool = new BufferPool()
     const network = server.network.host('client')
@@ -167,7 +167,7 @@ describe('peer connection', () => {
     await expect(server.clock.drive(request)).rejects.toMatchObject({ code: 'ECONNRESET' })
   })
 
-  it('rejects with an error if an answer is unreadable or unexpected', async () => {
+  it('rejects with an error if a response is unreadable or unexpected', async () => {
     const { server, peer } = await connected()
     server.handler.onRequest = (request) => request.respond([Buffer.from([0, 0, 0, 5, 0, 0, 0, 0, 0])])
     const unreadable = peer.request(MetadataRequestType, MetadataResponseType, 9, METADATA)

@@ -51,7 +51,7 @@ export interface Exchange {
   readonly sentAtMs: number
   readonly durationMs: number
   /** The size of the response in bytes. null if it timed out. */
-  readonly answerBytes: number | null
+  readonly responseBytes: number | null
 }
 
 /**
@@ -132,8 +132,8 @@ export class PeerConnection implements TransportOwner, FrameSink {
     timeoutMs: number = this.#options.requestTimeoutMs ?? DEFAULT_REQUEST_TIMEOUT_MS,
     borrow: ((buffer: FrameBuffer) => void) | null = null,
   ): Promise<R> {
-    const decode = (answer: Buffer): R => {
-      const reader = new Reader(answer)
+    const decode = (response: Buffer): R => {
+      const reader = new Reader(response)
       readResponseHeader(reader, requestType.key, version)
       return responseType.read(reader, version)
     }
@@ -156,15 +156,15 @@ export class PeerConnection implements TransportOwner, FrameSink {
       clientSoftwareVersion: softwareVersion,
     })
     let version = ApiVersionsRequestType.maxVersion
-    let answer = await this.#askVersions(version, body)
-    if (answer.errorCode === ErrorCode.UNSUPPORTED_VERSION) {
-      const theirs = answer.apiKeys.find((range) => range.apiKey === ApiKey.ApiVersions)
+    let response = await this.#askVersions(version, body)
+    if (response.errorCode === ErrorCode.UNSUPPORTED_VERSION) {
+      const theirs = response.apiKeys.find((range) => range.apiKey === ApiKey.ApiVersions)
       version = Math.min(version, theirs?.maxVersion ?? 0)
-      answer = await this.#askVersions(version, body)
+      response = await this.#askVersions(version, body)
     }
-    this.#ranges = new Map(answer.apiKeys.map((api) => [api.apiKey, { min: api.minVersion, max: api.maxVersion }]))
-    this.#features = new Map(answer.finalizedFeatures.map((feature) => [feature.name, feature.maxVersionLevel]))
-    return answer
+    this.#ranges = new Map(response.apiKeys.map((api) => [api.apiKey, { min: api.minVersion, max: api.maxVersion }]))
+    this.#features = new Map(response.finalizedFeatures.map((feature) => [feature.name, feature.maxVersionLevel]))
+    return response
   }
 
   /** The finalized level of a feature, for example `transaction.version`. 0 if there is none. */
@@ -253,9 +253,9 @@ export class PeerConnection implements TransportOwner, FrameSink {
     body: Parameters<typeof ApiVersionsRequestType.write>[1],
   ): Promise<ApiVersionsResponse> {
     const timeoutMs = this.#options.requestTimeoutMs ?? DEFAULT_REQUEST_TIMEOUT_MS
-    return await this.#exchange(ApiVersionsRequestType, version, body, timeoutMs, (answer) => {
-      const unsupported = answer.length >= 6 && answer.readInt16BE(4) === ErrorCode.UNSUPPORTED_VERSION
-      const reader = new Reader(answer)
+    return await this.#exchange(ApiVersionsRequestType, version, body, timeoutMs, (response) => {
+      const unsupported = response.length >= 6 && response.readInt16BE(4) === ErrorCode.UNSUPPORTED_VERSION
+      const reader = new Reader(response)
       readResponseHeader(reader, ApiKey.ApiVersions, version)
       return ApiVersionsResponseType.read(reader, unsupported ? 0 : version)
     })
@@ -266,7 +266,7 @@ export class PeerConnection implements TransportOwner, FrameSink {
     version: number,
     body: Q,
     timeoutMs: number,
-    decode: (answer: Buffer) => R,
+    decode: (response: Buffer) => R,
     borrow: ((buffer: FrameBuffer) => void) | null = null,
   ): Promise<R> {
     return new Promise((resolve, reject) => {
@@ -300,14 +300,14 @@ export class PeerConnection implements TransportOwner, FrameSink {
     apiKey: number,
     apiVersion: number,
     correlationId: number,
-  ): ((answerBytes: number | null) => void) | undefined {
+  ): ((responseBytes: number | null) => void) | undefined {
     const { onExchange, clock, address } = this.#options
     if (onExchange === undefined) return undefined
     const sentAtMs = clock.now()
     const begin = clock.monotonic()
-    return (answerBytes) => {
+    return (responseBytes) => {
       const durationMs = clock.monotonic() - begin
-      onExchange({ address, apiKey, apiVersion, correlationId, sentAtMs, durationMs, answerBytes })
+      onExchange({ address, apiKey, apiVersion, correlationId, sentAtMs, durationMs, responseBytes })
     }
   }
 
@@ -330,7 +330,7 @@ export class PeerConnection implements TransportOwner, FrameSink {
   }
 
   /**
-   * Sets one timer for the earliest deadline. When it fires, it checks all deadlines again. An answer does not cancel it, because that would cost more
+   * Sets one timer for the earliest deadline. When it fires, it checks all deadlines again. A response does not cancel it, because that would cost more
    * for each request than a useless check once in a while.
    */
   #arm(deadline: number): void {

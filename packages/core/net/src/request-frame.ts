@@ -3,7 +3,7 @@ import type { BufferPool, FrameBuffer } from './buffer-pool.ts'
 import type { ServerConnection } from './server-connection.ts'
 
 /**
- * One request of a connection, from its frame to its answer. The handler must call `respond` exactly once, even if the connection is closed, because
+ * One request of a connection, from its frame to its response. The handler must call `respond` exactly once, even if the connection is closed, because
  * this call releases the memory of the frame.
  */
 export class RequestFrame<C> {
@@ -19,7 +19,7 @@ export class RequestFrame<C> {
   #buffer: FrameBuffer | null
   #borrowed: boolean
   readonly #pool: BufferPool
-  /** The answer from `respond`. null if there is none. */
+  /** The response from `respond`. null if there is none. */
   answer: Answer | null = null
   nextAllowed = false
 
@@ -54,13 +54,13 @@ export class RequestFrame<C> {
     return this.#bytes
   }
 
-  /** Retain this buffer to keep a slice of `bytes` after the answer. If it is null, see `own`. */
+  /** Retain this buffer to keep a slice of `bytes` after the response. If it is null, see `own`. */
   get buffer(): FrameBuffer | null {
     return this.#buffer
   }
 
   /**
-   * Copies a borrowed frame from the shared read buffer to its own buffer, which is valid until the answer. Call it inside `handle`, and before you
+   * Copies a borrowed frame from the shared read buffer to its own buffer, which is valid until the response. Call it inside `handle`, and before you
    * decode anything, because decoded values would still refer to the shared buffer.
    */
   own(): void {
@@ -82,7 +82,7 @@ export class RequestFrame<C> {
   }
 
   /**
-   * Sends the answer, a whole frame with length, header and body. null is for a request without an answer (`acks=0`). Do not change the chunks
+   * Sends the response, a whole frame with length, header and body. null is for a request without a response (`acks=0`). Do not change the chunks
    * before `onSent` is called. It is called once, when the kernel has them or when the connection is gone.
    */
   respond(chunks: readonly Uint8Array[] | null, onSent?: () => void): void {

@@ -87,7 +87,7 @@ describe('order', () => {
     expect(byBytes.handler.handled).toHaveLength(3)
   })
 
-  it('acks=0 gets no answer, and the next request is handled', async () => {
+  it('acks=0 gets no response, and the next request is handled', async () => {
     const server = await TestServer.start()
     const client = await server.connect()
     server.handler.onRequest = (each) => each.respond(each.apiKey === PRODUCE ? null : [answerTo(each)])
@@ -116,7 +116,7 @@ describe('memory of frames', () => {
       const expected: number[] = []
       const seen: boolean[] = []
       server.handler.onRequest = (each) => {
-        // Every byte of the body is the low byte of the id. This is checked now, and again at the answer if the frame is kept.
+        // Every byte of the body is the low byte of the id. This is checked now, and again at the response if the frame is kept.
         const intact = (): boolean => each.bytes.subarray(8).every((byte) => byte === (each.correlationId & 0xff))
         seen.push(intact())
         if (random.chance(0.3)) {
@@ -375,7 +375,7 @@ describe('bad input', () => {
     expect(server.listener.connections.size).toBe(0)
   })
 
-  it('if a client never reads its answers, its requests wait, and then its connection is closed', async () => {
+  it('if a client never reads its responses, its requests wait, and then its connection is closed', async () => {
     const server = await TestServer.start()
     server.handler.onRequest = (each) => each.respond([answerTo(each, 100_000)])
     const client = await server.connect()
@@ -389,11 +389,11 @@ describe('bad input', () => {
     expect(server.listener.connections.size).toBe(1)
     await server.clock.runFor(120_000)
     expect(server.listener.connections.size).toBe(0)
-    expect(server.lastDetail()).toBe('answers are not read')
+    expect(server.lastDetail()).toBe('responses are not read')
     expect(server.pool.lentBytes).toBe(0)
   })
 
-  it('a client that reads slowly gets all its answers', async () => {
+  it('a client that reads slowly gets all its responses', async () => {
     const server = await TestServer.start()
     server.handler.onRequest = (each) => each.respond([answerTo(each, 100_000)])
     const client = await server.connect()
@@ -470,7 +470,7 @@ describe('life of a connection', () => {
     expect(client.answers()).toEqual([1, 2])
   })
 
-  it('sends the last answer before it closes', async () => {
+  it('sends the last response before it closes', async () => {
     const server = await TestServer.start()
     const client = await server.connect()
     server.handler.onRequest = (each) => {
@@ -483,7 +483,7 @@ describe('life of a connection', () => {
     expect(client.closed).toBe(true)
   })
 
-  it('does not wait for ever for a client that does not read its last answer', async () => {
+  it('does not wait for ever for a client that does not read its last response', async () => {
     const server = await TestServer.start()
     const client = await server.connect()
     client.transport.pause()

@@ -13,7 +13,7 @@ export interface ConnectionHandler<C> {
    * connection is closed. `connection.context` has information about the client.
    */
   policy(apiKey: number, apiVersion: number, connection: ServerConnection<C>): RequestPolicy | null
-  /** Handles a request. It answers with `request.respond`, at once or later. */
+  /** Handles a request. It responds with `request.respond`, at once or later. */
   handle(request: RequestFrame<C>, connection: ServerConnection<C>): void
   /** The connection has closed. Every open request still needs its call of `respond`. */
   closed(connection: ServerConnection<C>): void
@@ -66,7 +66,7 @@ export class ServerConnection<C> implements TransportOwner, FrameSink {
   readonly context: C
   readonly #host: ConnectionHost<C>
   readonly #reader: FrameReader
-  /** Requests whose answers are not sent yet, oldest first. An answer waits for those of earlier requests. */
+  /** Requests whose responses are not sent yet, oldest first. A response waits for those of earlier requests. */
   readonly #requests: RequestFrame<C>[] = []
   #requestBytes = 0
   #paused = false
@@ -137,13 +137,13 @@ export class ServerConnection<C> implements TransportOwner, FrameSink {
     this.transport.destroy()
   }
 
-  /** Sends what has been answered so far, then closes: the last answer tells the client why. */
+  /** Sends what has been answered so far, then closes: the last response tells the client why. */
   closeAfterSending(reason: CloseReason): void {
     if (this.#closeReason !== null) return
-    this.#sendAnswers()
+    this.#sendResponses()
     this.#finish(reason)
     this.transport.end()
-    // A client that does not read its last answer must not keep the connection open for ever.
+    // A client that does not read its last response must not keep the connection open for ever.
     this.#timer = this.#host.clock.schedule(this.#host.limits.drainMs, () => this.transport.destroy())
   }
 
@@ -166,7 +166,7 @@ export class ServerConnection<C> implements TransportOwner, FrameSink {
     this.#goOn()
   }
 
-  /** Accepts no request for this time. The answer asks a client above its quota to wait, but not every client does. */
+  /** Accepts no request for this time. The response asks a client above its quota to wait, but not every client does. */
   mute(durationMs: number): void {
     this.#mutedUntil = Math.max(this.#mutedUntil, this.#host.clock.monotonic() + durationMs)
     this.#arm(this.#mutedUntil)
@@ -273,7 +273,7 @@ export class ServerConnection<C> implements TransportOwner, FrameSink {
 
   /** Sends finished answers, handles requests if possible, and then starts or stops reading. You can call it at any time. */
   #goOn(): void {
-    this.#sendAnswers()
+    this.#sendResponses()
     if (this.#reading) return
     while (!this.closed && this.#reader.holds) {
       const seen = this.#requestsSeen
@@ -281,7 +281,7 @@ export class ServerConnection<C> implements TransportOwner, FrameSink {
       this.#reader.proceed()
       this.#reading = false
       if (this.#reader.midFrame) this.#frameBegan()
-      this.#sendAnswers()
+      this.#sendResponses()
       if (this.#requestsSeen === seen) break
     }
     if (this.closed) return
@@ -307,7 +307,7 @@ export class ServerConnection<C> implements TransportOwner, FrameSink {
     else this.transport.resume()
   }
 
-  #sendAnswers(): void {
+  #sendResponses(): void {
     if (this.closed) return
     let answered = 0
     for (; answered < this.#requests.length; answered++) {
@@ -396,7 +396,7 @@ export class ServerConnection<C> implements TransportOwner, FrameSink {
       consider(this.#openedAt + limits.firstRequestMs, 'no request came')
     if (this.#reader.midFrame) consider(this.#frameStartedAt + limits.frameMs, 'a frame was not completed')
     if (this.#mutedUntil > 0) consider(this.#mutedUntil, 'muted')
-    consider(this.#sendBlockedAt + limits.drainMs, 'answers are not read')
+    consider(this.#sendBlockedAt + limits.drainMs, 'responses are not read')
     // A connection with an open request is not idle.
     return next.at === Infinity ? { at: this.#host.clock.monotonic() + limits.idleMs, detail: '' } : next
   }

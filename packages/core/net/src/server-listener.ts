@@ -110,7 +110,7 @@ export class ServerListener<C> implements ConnectionHost<C> {
   }
 
   /**
-   * Accepts no more connections, waits at most `timeoutMs` for the answers of open requests, and closes all connections. Resolves when all
+   * Accepts no more connections, waits at most `timeoutMs` for the responses of open requests, and closes all connections. Resolves when all
    * are closed.
    */
   async drain(timeoutMs: number): Promise<void> {

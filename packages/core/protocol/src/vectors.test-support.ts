@@ -73,7 +73,7 @@ export function asBytes(value: JsonValue | undefined): Buffer {
   return Buffer.from(asString(value), 'hex')
 }
 
-/** Random whole numbers below a bound. The same seed gives the same numbers. */
+/** Random integers below a bound. The same seed gives the same numbers. */
 export class SeededNumbers {
   #state: number
 

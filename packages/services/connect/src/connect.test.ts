@@ -19,7 +19,7 @@ const SETTINGS = {
 
 interface Connect {
   readonly kafka: Kafka
-  /** Returns the status and the JSON of the answer. */
+  /** Returns the status and the JSON of the response. */
   readonly ask: (method: string, path: string, body?: object) => Promise<[number, unknown]>
   readonly dir: string
   /** Stops the worker and starts a new one. */

@@ -4,7 +4,7 @@ import type { Config, ConfigDef, Props } from './config/read.ts'
 import type { Schema } from './data/schema.ts'
 import type { Fields } from './data/values.ts'
 
-/** A record that a source has read. Values without a schema are JSON: objects, arrays, texts, numbers, booleans and null. */
+/** A record that a source has read. Values without a schema are JSON: objects, arrays, strings, numbers, booleans and null. */
 export interface SourceRecord {
   readonly topic: string
   /** The partition of the topic. By default, it depends on the key. */

@@ -17,7 +17,7 @@ export interface Overview {
   readonly topics: number
   readonly partitions: number
   readonly groups: number
-  /** False if groups may be missing, because a broker does not answer. */
+  /** False if groups may be missing, because a broker does not respond. */
   readonly hasAllGroups: boolean
   /** What a person should look at, the worst first. */
   readonly problems: readonly Problem[]
@@ -26,7 +26,7 @@ export interface Overview {
   /** The newest event is the first. */
   readonly events: readonly ClusterEvent[]
   readonly load: Load
-  /** Ids of brokers that do not answer, although the controller has not fenced them. The numbers leave out what only they know. */
+  /** Ids of brokers that do not respond, although the controller has not fenced them. The numbers leave out what only they know. */
   readonly silent: readonly number[]
   /** null if the brokers answer. Otherwise everything else is as old as `since`. */
   readonly outage: Outage | null
@@ -70,7 +70,7 @@ export interface Load {
   /** How full the fullest disk is, from 0 to 1. */
   readonly disk: Recent
   /** How long a broker needs to answer a small request, in ms. */
-  readonly answerMs: Recent
+  readonly latencyMs: Recent
 }
 
 export interface TopicRow {
@@ -92,10 +92,10 @@ export interface TopicRow {
   readonly cleanup: string | null
   readonly retentionMs: Int64 | null
   readonly retentionBytes: Int64 | null
-  /** null if the console does not know all groups, because a broker does not answer. */
+  /** null if the console does not know all groups, because a broker does not respond. */
   readonly groups: number | null
   /** The time of the slowest group that has members. */
-  readonly behindMs: number | null
+  readonly lagMs: number | null
   readonly health: 'ok' | 'missing replicas' | 'offline'
 }
 
@@ -116,12 +116,12 @@ export interface GroupRow {
   readonly topics: readonly string[]
   readonly unread: Int64 | null
   /** The age of the oldest unread record. null if unknown. */
-  readonly behindMs: number | null
+  readonly lagMs: number | null
   /** The group counts as behind from this age of its oldest unread record on. Groups that commit seldom get more time. */
   readonly lateMs: number
   /** How the number of unread records changes. null while the console has too few values. */
   readonly trend: 'grows' | 'shrinks' | 'steady' | null
-  /** Seconds behind. */
+  /** Time lag in seconds. */
   readonly recent: Recent
 }
 
@@ -148,7 +148,7 @@ export interface TopicLoad {
   /** Records per second, for the last ten minutes in 120 parts. `read` adds up the commits of all groups. */
   readonly written: Recent
   readonly read: Recent
-  /** The records that each partition has got since `since`. null if its leader did not answer. */
+  /** The records that each partition has got since `since`. null if its leader did not respond. */
   readonly byPartition: readonly (number | null)[]
   readonly since: number
 }
@@ -160,7 +160,7 @@ export interface PartitionRow {
   readonly replicas: readonly number[]
   /** The replicas that have all acknowledged records. */
   readonly inSync: readonly number[]
-  /** The first offset, and the offset of the next record. null if the leader does not answer. */
+  /** The first offset, and the offset of the next record. null if the leader does not respond. */
   readonly start: Int64 | null
   readonly end: Int64 | null
   readonly bytes: Int64 | null
@@ -195,7 +195,7 @@ export interface GroupPage {
   readonly deadLetters: string | null
   /** For a share group, the lowest count first. null if unknown: only the leaders of the partitions know it. */
   readonly deliveries: readonly Deliveries[] | null
-  /** True if the group is a program of `ottla/streams` that reports its steps. */
+  /** True if the group is an application of `ottla/streams` that reports its steps. */
   readonly hasTopology: boolean
   /** In how many ms the group has read everything, at its current speed. null if it does not get nearer. */
   readonly caughtUpInMs: number | null
@@ -207,9 +207,9 @@ export interface GroupPage {
   readonly read: Recent
 }
 
-/** The steps of a streams program, with the numbers of all its threads. */
+/** The steps of a streams application, with the numbers of all its threads. */
 export interface Topology {
-  /** 0 if the program does not run. Then the steps are those of its last report. */
+  /** 0 if the application does not run. Then the steps are those of its last report. */
   readonly threads: number
   readonly tasks: number
   /** Parents come before their children. */
@@ -286,7 +286,7 @@ export interface GroupPart {
   readonly committed: Int64 | null
   readonly end: Int64
   readonly unread: Int64
-  readonly behindMs: number | null
+  readonly lagMs: number | null
   /** Records that members of a share group have and did not finish. null if unknown. */
   readonly inFlight: number | null
   /** The member that reads the partition. */
@@ -311,9 +311,9 @@ export interface ClusterPage {
   readonly brokers: readonly BrokerRow[]
   /** The log directories of the brokers that answer. Empty without the permission. */
   readonly directories: readonly DirectoryRow[]
-  /** null for clusters with ZooKeeper, without the permission, or if the controllers do not answer. */
+  /** null for clusters with ZooKeeper, without the permission, or if the controllers do not respond. */
   readonly quorum: QuorumState | null
-  /** Why the controllers did not answer. null if they did. */
+  /** Why the controllers did not respond. null if they did. */
   readonly quorumFailure: string | null
   readonly features: readonly FeatureRow[]
 }
@@ -324,7 +324,7 @@ export interface BrokerRow {
   readonly rack: string | null
   /** False if the controller has fenced it. */
   readonly isAlive: boolean
-  /** True if it does not answer, although the controller has not fenced it. */
+  /** True if it does not respond, although the controller has not fenced it. */
   readonly isSilent: boolean
   readonly leads: number
   readonly replicas: number
@@ -442,7 +442,7 @@ export interface ConnectorRow {
   /** Records that a sink has not read yet. */
   readonly unread: Int64 | null
   /** The age of the oldest record that a sink has not read. */
-  readonly behindMs: number | null
+  readonly lagMs: number | null
 }
 
 export interface ConnectorPage {
@@ -542,7 +542,7 @@ export interface FlowTopic {
 export interface FlowGroup {
   readonly id: string
   readonly status: GroupStatus
-  readonly behindMs: number | null
+  readonly lagMs: number | null
   readonly reads: readonly string[]
   /** The topics that its members write. */
   readonly writes: readonly string[]
@@ -574,7 +574,7 @@ export interface AclRow {
   readonly name: string
 }
 
-export interface AccessAnswer {
+export interface AccessResponse {
   readonly isAllowed: boolean
   readonly reason: 'rule' | 'no rule' | 'no rule about it' | 'super user' | 'no authorizer'
   /** The rule that decides. */

@@ -23,7 +23,7 @@ it('shows topics, groups and how far they are behind', async () => {
   expect(topics.find(({ name }) => name === 'payments')).toMatchObject({ records: '0', groups: 0, health: 'ok' })
   const { groups } = await get<GroupList>(`${base}/api/groups`)
   expect(groups).toMatchObject([{ id: 'billing', status: 'no members', unread: '2', topics: ['orders'] }])
-  expect(groups[0]!.behindMs).toBeGreaterThanOrEqual(60_000)
+  expect(groups[0]!.lagMs).toBeGreaterThanOrEqual(60_000)
   const overview = await get<Overview>(`${base}/api/overview`)
   expect(overview).toMatchObject({ brokers: 1, topics: 2, partitions: 3, groups: 1, problems: [], outage: null })
 })

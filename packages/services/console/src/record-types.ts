@@ -33,7 +33,7 @@ export interface DecidedRecord {
   readonly transaction: TransactionState
 }
 
-/** A search answers with many of these, one in each line. The numbers are totals since the search began. */
+/** A search responds with many of these, one in each line. The numbers are totals since the search began. */
 export interface FoundRecords {
   /** Only the new ones. */
   readonly records: readonly RecordRow[]
@@ -56,7 +56,7 @@ export interface FoundRecords {
 
 export interface LeftOut {
   readonly partition: number
-  /** For example `broker 3 does not answer`. */
+  /** For example `broker 3 does not respond`. */
   readonly reason: string
 }
 
@@ -127,7 +127,7 @@ export interface WrittenRecords {
   readonly offset: Int64 | null
   readonly records: number
   readonly ms: number
-  /** Why the cluster does not remember that a failed record was sent back. */
+  /** Why the cluster does not remember that a failed record was redriven. */
   readonly notStored?: string
 }
 
@@ -146,7 +146,7 @@ export interface FailureReason {
   readonly newest: number
 }
 
-export interface SentBack {
+export interface RedriveProgress {
   readonly sent: number
   /** Records whose origin is unknown or does not exist, and those with too many headers. They stay. */
   readonly skipped: number

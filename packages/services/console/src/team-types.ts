@@ -1,4 +1,4 @@
-/** The answers of the API about shared filters and sendings. This file must not import anything except other types of the API. */
+/** The responses of the API about shared filters and redrives. This file must not import anything except other types of the API. */
 
 export interface NamedFilter {
   readonly name: string
@@ -13,7 +13,7 @@ export interface SharedFilters {
 }
 
 /** Somebody has sent records of a dead letter topic back. */
-export interface Sending {
+export interface Redrive {
   readonly id: string
   /** When it began, in ms since 1970. */
   readonly time: number
@@ -31,9 +31,9 @@ export interface Sending {
   readonly isStillHere: boolean
 }
 
-export interface Sendings {
+export interface Redrives {
   /** The newest is the first. */
-  readonly sendings: readonly Sending[]
+  readonly redrives: readonly Redrive[]
   /** Why they cannot be read. Then the list is empty. */
   readonly problem: string | null
 }

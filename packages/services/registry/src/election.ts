@@ -3,7 +3,7 @@
  * both can be in the same group.
  */
 import type { Kafka } from '@ottla/client'
-import { ClassicRounds, type RoundWork } from '@ottla/client/internal'
+import { ClassicRounds, type RebalanceHandler } from '@ottla/client/internal'
 import { RegistryError } from './errors.ts'
 
 /** Where other registries reach this one. */
@@ -36,9 +36,9 @@ const MEMBER = {
 const RETRY_MS = 1000
 const WAIT_MS = 20_000
 
-type JoinGroupResponse = Parameters<RoundWork['assign']>[0]
+type JoinGroupResponse = Parameters<RebalanceHandler['assign']>[0]
 
-export class Election implements RoundWork {
+export class Election implements RebalanceHandler {
   readonly protocolType: string = 'sr'
   readonly #kafka: Kafka
   readonly #groupId: string
@@ -95,11 +95,11 @@ export class Election implements RoundWork {
     this.#choose(null)
   }
 
-  protocols(): ReturnType<RoundWork['protocols']> {
+  protocols(): ReturnType<RebalanceHandler['protocols']> {
     return [{ name: PROTOCOL, metadata: Buffer.from(JSON.stringify(this.#self)), unknownTags: null }]
   }
 
-  async assign(joined: JoinGroupResponse): ReturnType<RoundWork['assign']> {
+  async assign(joined: JoinGroupResponse): ReturnType<RebalanceHandler['assign']> {
     return assignmentsOf(joined)
   }
 
@@ -139,14 +139,14 @@ export class Election implements RoundWork {
   }
 }
 
-/** Every member gets the same answer. The first address wins, so a new member changes as little as possible. */
+/** Every member gets the same response. The first address wins, so a new member changes as little as possible. */
 function assignmentsOf({ members }: JoinGroupResponse): { memberId: string; assignment: Buffer; unknownTags: null }[] {
   const candidates = members
     .map(({ memberId, metadata }) => ({ memberId, data: JSON.parse(metadata.toString()) as MemberData }))
     .filter(({ data }) => data.master_eligibility)
     .sort((a, b) => (`${a.data.host}:${a.data.port}` < `${b.data.host}:${b.data.port}` ? -1 : 1))
   const [first] = candidates
-  const answer = { version: 1, error: 0, master: first?.memberId ?? null, master_identity: first?.data ?? null }
-  const assignment = Buffer.from(JSON.stringify(answer))
+  const response = { version: 1, error: 0, master: first?.memberId ?? null, master_identity: first?.data ?? null }
+  const assignment = Buffer.from(JSON.stringify(response))
   return members.map(({ memberId }) => ({ memberId, assignment, unknownTags: null }))
 }

@@ -7,7 +7,7 @@
  *
  * The newest version of a subject decides. A record without a value or a key is accepted, because there is nothing that a schema could describe.
  */
-import { framed, headerName, misfit, namedSchema } from '@ottla/schema'
+import { framed, headerName, mismatch, namedSchema } from '@ottla/schema'
 import type { Metadata, Version } from './entities.ts'
 import { Schemas } from './schemas.ts'
 import { State } from './state.ts'
@@ -71,17 +71,17 @@ export class SchemaRules {
         const shown = 'id' in name ? `id ${name.id}` : `GUID ${name.guid}`
         return `${refused}, because its schema with the ${shown} is not registered for ${subject}`
       }
-      const wrong = level === 'id' ? null : this.#misfit(named, version)
+      const wrong = level === 'id' ? null : this.#mismatch(named, version)
       return wrong === null
         ? null
         : `${refused}, because it does not fit version ${version.version} of ${subject}: ${wrong}`
     }
   }
 
-  #misfit(named: NonNullable<ReturnType<typeof namedSchema>>, version: Version): string | null {
+  #mismatch(named: NonNullable<ReturnType<typeof namedSchema>>, version: Version): string | null {
     const { schemaType } = version
     try {
-      return misfit(framed(named, { schemaType, schema: this.#schemas.stored(version) }))
+      return mismatch(framed(named, { schemaType, schema: this.#schemas.stored(version) }))
     } catch (error) {
       return (error as Error).message
     }

@@ -109,13 +109,13 @@ describe('the registry', () => {
 
   it('gives each schema its own id if two registries get them at the same time', async () => {
     const registries = [await serve('pair'), await serve('pair')]
-    const answers = await Promise.all(
+    const responses = await Promise.all(
       Array.from({ length: 20 }, async (_, n) => {
         const schema = JSON.stringify({ type: 'fixed', name: 'F', size: n })
         return await registries[n % 2]!('POST', `/subjects/s${n}/versions`, { schema })
       }),
     )
-    const ids = answers.map(({ body }) => (body as { id: number }).id)
+    const ids = responses.map(({ body }) => (body as { id: number }).id)
     expect(ids.toSorted((a, b) => a - b)).toEqual(Array.from({ length: 20 }, (_, n) => n + 1))
     for (const call of registries) expect((await call('GET', '/schemas')).body).toHaveLength(20)
   })

@@ -55,7 +55,7 @@ export async function clusterOf(options: ClusterOptions): Promise<{ options: Kaf
   return {
     options: {
       clientId: 'ottla-cli',
-      // The user waits for the answer, so do not try for longer.
+      // The user waits for the response, so do not try for longer.
       callTimeoutMs: 15_000,
       missingTopicTimeoutMs: 0,
       logger: 'error',
@@ -113,5 +113,5 @@ function withoutNode(error: unknown): unknown {
   const { cause, name } = error as KafkaError
   if (name !== 'KafkaError' || (cause as NodeJS.ErrnoException | undefined)?.code !== 'ECONNREFUSED') return error
   const advice = 'Start a node with `ottla dev`, or name your cluster with -b host:port.'
-  return new CliError(`no broker answers at ${DEFAULT_CLUSTER}. ${advice}`, { cause: error, exitCode: 7 })
+  return new CliError(`no broker responds at ${DEFAULT_CLUSTER}. ${advice}`, { cause: error, exitCode: 7 })
 }

@@ -10,8 +10,8 @@ export async function confirm(what: string, yes: boolean | undefined): Promise<v
   }
   const terminal = createInterface({ input: process.stdin, output: process.stderr })
   try {
-    const answer = await terminal.question(`${what}. Go on? [y/N] `)
-    if (!/^y(es)?$/i.test(answer.trim())) throw new CliError('nothing was changed')
+    const response = await terminal.question(`${what}. Go on? [y/N] `)
+    if (!/^y(es)?$/i.test(response.trim())) throw new CliError('nothing was changed')
   } finally {
     terminal.close()
   }

@@ -49,7 +49,7 @@ export async function ask(
   const response = await fetch(url + path, { method, headers, ...sent }).catch((error: unknown) => {
     const reason = ((error as Error).cause as Error | undefined)?.message ?? (error as Error).message
     throw new CliError(
-      `no worker answers at ${url}: ${reason}. Start \`ottla dev\` or \`ottla connect start\`, or name yours with -u`,
+      `no worker responds at ${url}: ${reason}. Start \`ottla dev\` or \`ottla connect start\`, or name yours with -u`,
       {
         exitCode: 7,
       },
@@ -63,6 +63,6 @@ export async function ask(
       exitCode,
     })
   }
-  if (!response.ok) throw new CliError(answer?.message ?? `the worker answered with ${response.status}`, { exitCode })
+  if (!response.ok) throw new CliError(answer?.message ?? `the worker responded with ${response.status}`, { exitCode })
   return answer
 }

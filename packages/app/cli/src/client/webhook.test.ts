@@ -3,9 +3,9 @@ import { Webhook } from './webhook.ts'
 
 afterEach(() => vi.unstubAllGlobals())
 
-/** A chat that answers with these states, and then always with the last one. */
-function chat(...answers: readonly number[]) {
-  const left = [...answers]
+/** A chat that responds with these states, and then always with the last one. */
+function chat(...responses: readonly number[]) {
+  const left = [...responses]
   const requests: { readonly url: string; readonly headers: object; readonly body: string }[] = []
   vi.stubGlobal('fetch', (url: string, options: { headers: object; body: string }) => {
     requests.push({ url, ...options })

@@ -59,7 +59,7 @@ function withMoves(command: Command): Command {
   return withOutput(withCluster(command))
     .option(
       '--throttle <MB/s>',
-      'limit for the copies of each broker, so that clients stay fast; 0: no limit',
+      'replication throttle for each broker, so that clients stay fast; 0: no limit',
       String(DEFAULT_MB_PER_SECOND),
     )
     .option('--dry-run', 'only show the plan')

@@ -23,9 +23,9 @@ Examples:
       .action(async (options: Options) => await withKafka(options, async (kafka) => await run(kafka, options)))
   }
   add('info', 'the brokers and what they store', info)
-  add('health', 'partitions without a leader or with too few copies; exit code 10 if there are any', health)
+  add('health', 'offline and under-replicated partitions; exit code 10 if there are any', health)
   add('features', 'the levels of features, for example metadata.version', features)
-  add('quorum', 'the controllers, and how far each one is behind', quorum)
+  add('quorum', 'the controllers, and the lag of each one', quorum)
   addRebalance(command)
   addDrain(command)
 }
@@ -69,7 +69,7 @@ const UNHEALTHY = 10
 
 async function health(kafka: Kafka, { output }: Options): Promise<void> {
   const sick = problemsOf(await kafka.admin().topics.list({ internal: true }))
-  if (output === 'table' && sick.length === 0) print('healthy: every partition has a leader and all its copies\n')
+  if (output === 'table' && sick.length === 0) print('healthy: every partition has a leader and all its replicas\n')
   else {
     printRows(sick, output, {
       TOPIC: (row) => row.topic,
@@ -89,7 +89,7 @@ function problemsOf(topics: readonly TopicInfo[]) {
       .map(({ index, leader, isr, replicas }) => ({
         topic: name,
         partition: index,
-        problem: leader < 0 ? 'no leader' : 'copies missing',
+        problem: leader < 0 ? 'no leader' : 'under-replicated',
         replicas,
         isr,
       })),

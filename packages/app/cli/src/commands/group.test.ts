@@ -27,18 +27,18 @@ billing  Empty  classic  -                   1
     // The records are from 1970. Only their age changes from run to run.
     const ageless = (text: string): string => text.replace(/\d+d( \d+h)?/, 'AGE').replaceAll(/ +/g, ' ')
     expect(ageless(await output('group', 'lag', 'billing'))).toBe(
-      `GROUP STATE TOPICS LAG BEHIND
+      `GROUP STATE TOPICS LAG TIME_LAG
 billing Empty orders 6 AGE
 `,
     )
     expect(ageless(await output('group', 'describe', 'billing'))).toBe(
       `billing Empty classic, 0 members
 
-TOPIC PARTITION COMMITTED END LAG BEHIND CLIENT HOST
+TOPIC PARTITION COMMITTED END LAG TIME_LAG CLIENT HOST
 orders 0 4 10 6 AGE - -
 `,
     )
-    expect(await run('group', 'lag', '--max-behind', '1h')).toMatchObject({
+    expect(await run('group', 'lag', '--max-time-lag', '1h')).toMatchObject({
       code: 10,
       err: 'ottla: more than 1h behind: billing\n',
     })
@@ -75,7 +75,7 @@ orders          1    -    0       -
     await expect.poll(describeGroup, { timeout: 20_000 }).toBe(
       `workers Stable share, 1 member, assigned by simple
 
-TOPIC PARTITION START END LAG BEHIND
+TOPIC PARTITION START END LAG TIME_LAG
 orders 0 10 10 0 0ms
 orders 1 0 0 0 0ms
 

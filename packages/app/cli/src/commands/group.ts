@@ -88,7 +88,7 @@ const PARTITION_COLUMNS = {
   COMMITTED: (row: PartitionRow) => row.committed,
   END: (row: PartitionRow) => row.end,
   LAG: (row: PartitionRow) => row.lag,
-  BEHIND: (row: PartitionRow) => duration(row.lagMs),
+  TIME_LAG: (row: PartitionRow) => duration(row.lagMs),
   CLIENT: (row: PartitionRow) => row.clientId,
   HOST: (row: PartitionRow) => row.host,
 }
@@ -100,7 +100,7 @@ const SHARE_COLUMNS = {
   START: (row: PartitionRow) => row.committed,
   END: (row: PartitionRow) => row.end,
   LAG: (row: PartitionRow) => row.lag,
-  BEHIND: (row: PartitionRow) => duration(row.lagMs),
+  TIME_LAG: (row: PartitionRow) => duration(row.lagMs),
 }
 
 const MEMBER_COLUMNS = {
@@ -110,7 +110,7 @@ const MEMBER_COLUMNS = {
 }
 
 interface LagOptions extends ClusterOptions, OutputOptions {
-  readonly maxBehind?: string
+  readonly maxTimeLag?: string
 }
 
 interface GroupLag {
@@ -126,12 +126,12 @@ const UNHEALTHY = 10
 
 /** Defines `ottla group lag` and its short form `ottla lag`. */
 export function addLag(command: Command): void {
-  withOutput(withCluster(command.description('how far groups are behind, in records and in time')))
+  withOutput(withCluster(command.description('the consumer lag of groups, in records and in time')))
     .argument('[group...]', 'default: all')
-    .option('--max-behind <duration>', `exit code ${UNHEALTHY} if a group is further behind, for example 60s`)
-    .addHelpText('after', '\nExample:\n  ottla group lag billing --max-behind 5m || echo "billing is late"')
+    .option('--max-time-lag <duration>', `exit code ${UNHEALTHY} if the time lag of a group is larger, for example 60s`)
+    .addHelpText('after', '\nExample:\n  ottla group lag billing --max-time-lag 5m || echo "billing is late"')
     .action(async (groupIds: string[], options: LagOptions) => {
-      const maxMs = options.maxBehind === undefined ? null : durationOf(options.maxBehind)
+      const maxMs = options.maxTimeLag === undefined ? null : durationOf(options.maxTimeLag)
       await withKafka(options, async (kafka) => {
         const rows = await lagOfGroups(kafka, groupIds)
         printRows(rows, options.output, {
@@ -139,12 +139,12 @@ export function addLag(command: Command): void {
           STATE: (row) => row.state,
           TOPICS: (row) => row.topics,
           LAG: (row) => row.lag,
-          BEHIND: (row) => duration(row.lagMs),
+          TIME_LAG: (row) => duration(row.lagMs),
         })
         const late = rows.filter(({ lagMs }) => maxMs !== null && lagMs !== null && lagMs > maxMs)
         if (late.length === 0) return
         const names = late.map((row) => row.group).join(', ')
-        throw new CliError(`more than ${options.maxBehind} behind: ${names}`, { exitCode: UNHEALTHY })
+        throw new CliError(`a time lag of more than ${options.maxTimeLag}: ${names}`, { exitCode: UNHEALTHY })
       })
     })
 }

@@ -63,7 +63,7 @@ Examples:
 
 function forEntity(command: Command): Command {
   return withCluster(command)
-    .option('--user <name>', 'the user. Clients without a login are ANONYMOUS')
+    .option('--user <name>', 'the user. Clients without authentication are ANONYMOUS')
     .option('--client <id>', 'the client.id; together with --user, only for this client of the user')
     .addOption(new Option('--ip <address>', 'the address of clients').conflicts(['user', 'client']))
 }

@@ -92,13 +92,13 @@ function addWriting(command: Command): void {
     .argument('<file>', FILE_HELP)
     .action(async (subject: string, file: string, options: RegistryOption) => {
       const path = `/compatibility/subjects/${encodeURIComponent(subject)}/versions?verbose=true`
-      const answer = await registryOf(options).call<{ is_compatible: boolean; messages?: string[] }>(
+      const response = await registryOf(options).call<{ is_compatible: boolean; messages?: string[] }>(
         'POST',
         path,
         await schemaIn(file),
       )
-      if (!answer.is_compatible) {
-        throw new CliError(`${file} is not compatible with ${subject}: ${(answer.messages ?? []).join('; ')}`)
+      if (!response.is_compatible) {
+        throw new CliError(`${file} is not compatible with ${subject}: ${(response.messages ?? []).join('; ')}`)
       }
       print(`${file} is compatible with ${subject}\n`)
     })

@@ -65,7 +65,7 @@ interface CreateOptions extends ClusterOptions {
 function addCreate(command: Command): void {
   withCluster(command.command('create').description('creates topics').argument('<name...>'))
     .option('-p, --partitions <count>', 'default: num.partitions of the broker')
-    .option('-r, --replicas <count>', 'copies of each partition (default: default.replication.factor of the broker)')
+    .option('-r, --replicas <count>', 'replication factor (default: default.replication.factor of the broker)')
     .option('-c, --topic-config <key=value>', 'a config of the topics; may be repeated', collect, [])
     .option('--if-not-exists', 'do not fail if a topic exists')
     .option('--dry-run', 'only check whether it would work')

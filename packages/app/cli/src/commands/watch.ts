@@ -27,8 +27,8 @@ export function watch(command: Command): void {
     .addHelpText(
       'after',
       `
-It tells when consumers stop or fall behind, partitions have no leader or miss copies, a broker or the whole cluster does not
-answer, records fail, and a disk is nearly full. It runs until Ctrl-C.
+It tells when consumers stop or fall behind, partitions are offline or under-replicated, a broker or the whole cluster does not
+respond, records fail, and a disk is nearly full. It runs until Ctrl-C.
 
 Example:
   ottla watch -b kafka-1:9092 --webhook https://hooks.slack.com/services/...`,

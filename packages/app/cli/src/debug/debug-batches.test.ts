@@ -45,11 +45,11 @@ describe('ottla debug batches', () => {
   it.each(
     badVectors.map((line) => JSON.parse(line) as { name: string; failsAt: string | null; batchesFound?: number }),
   )('answers to $name: $failsAt', (vector) => {
-    const answer = answerTo(JSON.stringify(vector))
-    expect(answer['name']).toBe(vector.name)
-    if (vector.failsAt === null) expect(answer['batches']).toHaveLength(vector.batchesFound ?? -1)
-    else expect(typeof answer['error']).toBe('string')
-    expect('batches' in answer).toBe(vector.failsAt === null)
+    const response = answerTo(JSON.stringify(vector))
+    expect(response['name']).toBe(vector.name)
+    if (vector.failsAt === null) expect(response['batches']).toHaveLength(vector.batchesFound ?? -1)
+    else expect(typeof response['error']).toBe('string')
+    expect('batches' in response).toBe(vector.failsAt === null)
   })
 
   it.each([
@@ -65,9 +65,9 @@ describe('ottla debug batches', () => {
     ['a key twice', '{"hex":"","hex":""}'],
     ['other keys that are too long', `{"x":"${'x'.repeat(17 * 1024 * 1024)}","hex":""}`],
   ])('prints an error for %s', (_, line) => {
-    const answer = answerTo(line)
-    expect(typeof answer['error']).toBe('string')
-    expect(answer).not.toHaveProperty('batches')
+    const response = answerTo(line)
+    expect(typeof response['error']).toBe('string')
+    expect(response).not.toHaveProperty('batches')
   })
 
   it('copies the other keys of the line, and prints them first', () => {
@@ -85,8 +85,8 @@ describe('ottla debug batches', () => {
     builder.append(1, Buffer.from('00000001', 'hex'), Buffer.from('00'))
     builder.append(1, Buffer.from('00000002', 'hex'), Buffer.from('00010000', 'hex'))
     builder.append(1, null, null)
-    const answer = answerTo(lineOf(builder.build())) as { batches: { records: { control?: unknown }[] }[] }
-    expect(answer.batches[0]?.records.map((record) => record.control)).toEqual([
+    const response = answerTo(lineOf(builder.build())) as { batches: { records: { control?: unknown }[] }[] }
+    expect(response.batches[0]?.records.map((record) => record.control)).toEqual([
       { type: 'UNKNOWN', typeId: 99 },
       { type: 'COMMIT', typeId: 1 },
       { type: 'LEADER_CHANGE', typeId: 2 },
@@ -116,9 +116,9 @@ describe('ottla debug batches', () => {
       const line = lines[below(lines.length)] as string
       const at = below(line.length)
       const put = ['', '"', '0', 'f', '{', ']', ',', '\\', '-', '\u0000', 'null', 'ff'][below(12)] as string
-      const answer = answerTo(line.slice(0, at) + put + line.slice(at + below(3)))
-      const isError = 'error' in answer
-      expect(isError !== 'batches' in answer, `line ${i}: ${line.slice(0, 200)} at ${at}: ${put}`).toBe(true)
+      const response = answerTo(line.slice(0, at) + put + line.slice(at + below(3)))
+      const isError = 'error' in response
+      expect(isError !== 'batches' in response, `line ${i}: ${line.slice(0, 200)} at ${at}: ${put}`).toBe(true)
       if (isError) errors++
     }
     expect(errors).toBeGreaterThan(1000)
@@ -139,9 +139,9 @@ describe('ottla debug batches', () => {
       for (let n = below(3); n >= 0; n--) bytes[below(bytes.length - 21) + 21] = below(256)
       const size = bytes.readInt32BE(8) + 12
       if (size <= bytes.length) bytes.writeUInt32BE(computeCrc(bytes, 0), 17)
-      const answer = answerTo(lineOf(bytes))
-      const isError = 'error' in answer
-      expect(isError !== 'batches' in answer, bytes.toString('hex')).toBe(true)
+      const response = answerTo(lineOf(bytes))
+      const isError = 'error' in response
+      expect(isError !== 'batches' in response, bytes.toString('hex')).toBe(true)
       if (isError) errors++
     }
     expect(errors).toBeGreaterThan(1000)

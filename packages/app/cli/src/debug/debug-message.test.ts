@@ -46,9 +46,9 @@ describe('ottla debug message', () => {
     ['bytes behind', '{"type":"TopicRecord","version":0,"hex":"01000000000000000000000000000000000000"}'],
     ['an array without its entries', '{"type":"MetadataRequest","version":9,"hex":"ffffffff0f"}'],
   ])('prints an error for %s', (_, line) => {
-    const answer = JSON.parse(debugLine(line)) as Record<string, unknown>
-    expect(typeof answer['error']).toBe('string')
-    expect(answer).not.toHaveProperty('json')
+    const response = JSON.parse(debugLine(line)) as Record<string, unknown>
+    expect(typeof response['error']).toBe('string')
+    expect(response).not.toHaveProperty('json')
   })
 
   it('skips blank lines and goes on after an error', async () => {
@@ -70,9 +70,9 @@ describe('ottla debug message', () => {
       const line = lines[below(lines.length)]!
       const at = below(line.length)
       const put = ['', '"', '0', 'f', '{', ']', ',', '\\', '-', '\u0000', 'null', '99999999999'][below(12)]!
-      const answer = JSON.parse(debugLine(line.slice(0, at) + put + line.slice(at + below(3)))) as object
-      const isError = 'error' in answer
-      expect(isError !== 'json' in answer, `line ${i}: ${line.slice(0, 200)} at ${at}: ${put}`).toBe(true)
+      const response = JSON.parse(debugLine(line.slice(0, at) + put + line.slice(at + below(3)))) as object
+      const isError = 'error' in response
+      expect(isError !== 'json' in response, `line ${i}: ${line.slice(0, 200)} at ${at}: ${put}`).toBe(true)
       if (isError) errors++
     }
     expect(errors).toBeGreaterThan(1000)

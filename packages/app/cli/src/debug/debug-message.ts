@@ -27,14 +27,14 @@ export async function debugMessage(lines: AsyncIterable<string>, write: (line: s
 }
 
 export function debugLine(line: string): string {
-  const answer: JsonObject = new Map()
+  const response: JsonObject = new Map()
   try {
-    explain(line, answer)
+    explain(line, response)
   } catch (error) {
     if (!(error instanceof JsonError || error instanceof ProtocolError || error instanceof InputError)) throw error
-    answer.set('error', error.message)
+    response.set('error', error.message)
   }
-  return printJson(answer)
+  return printJson(response)
 }
 
 /** A line with missing or invalid fields. */
@@ -42,7 +42,7 @@ class InputError extends Error {
   override name = 'InputError'
 }
 
-function explain(line: string, answer: JsonObject): void {
+function explain(line: string, response: JsonObject): void {
   if (line.length > MAX_LINE) throw new InputError('line too long')
   const input = parseJson(line)
   if (!(input instanceof Map)) throw new InputError('not an object')
@@ -50,9 +50,9 @@ function explain(line: string, answer: JsonObject): void {
   const version = input.get('version')
   const hex = input.get('hex')
   if (typeof type !== 'string') throw new InputError('"type" must be a string')
-  answer.set('type', type)
+  response.set('type', type)
   if (typeof version !== 'bigint') throw new InputError('"version" must be an integer')
-  answer.set('version', version)
+  response.set('version', version)
   if (typeof hex !== 'string') throw new InputError('"hex" must be a string')
   if (hex.length % 2 !== 0 || !/^[0-9a-fA-F]*$/.test(hex)) throw new InputError('"hex" must be pairs of hex digits')
   const schema = messageSchema(type)
@@ -60,9 +60,9 @@ function explain(line: string, answer: JsonObject): void {
   const message = interpret(schema, Buffer.from(hex, 'hex'), Number(version))
   if (message.rest > 0) throw new InputError(`${message.rest} extra bytes after the message`)
   const bytes = encodeJson(schema, message.json, Number(version), message.unknownTags)
-  answer.set('json', message.json)
-  if (message.unknownTags.length > 0) answer.set('unknownTags', message.unknownTags.map(tagsJson))
-  answer.set('hex', bytes.toString('hex'))
+  response.set('json', message.json)
+  if (message.unknownTags.length > 0) response.set('unknownTags', message.unknownTags.map(tagsJson))
+  response.set('hex', bytes.toString('hex'))
 }
 
 function tagsJson(at: TagsAtPath): JsonValue {

@@ -45,8 +45,8 @@ it('three processes: one is killed, clients go on, and Ctrl-C ends all', async (
   await kafka.admin().cluster.logDirectories([1, 2, 3])
   await expect.poll(connectedTo, { timeout: 50_000 }).toEqual(new Set([1, 2, 3]))
   for (const path of ['/api/charts', '/api/audit']) {
-    const answer = async (): Promise<unknown> => await (await fetch(brokers[0]!.http + path)).json()
-    await expect.poll(answer, { timeout: 50_000 }).toMatchObject({ silent: [] })
+    const response = async (): Promise<unknown> => await (await fetch(brokers[0]!.http + path)).json()
+    await expect.poll(response, { timeout: 50_000 }).toMatchObject({ silent: [] })
   }
   await stopDemoOfOther(brokers[0]!.http, brokers[1]!.http)
   const producer = kafka.producer()

@@ -45,7 +45,7 @@ async function start(props: Record<string, string> = {}) {
 const SOURCE = { 'connector.class': 'HttpSource', topic: 'web', 'poll.interval.ms': '50' }
 const VALIDATE = '/connector-plugins/HttpSource/config/validate'
 
-it('S55: no answer of Kafka Connect has a password, and a tool can send a hidden one back', async () => {
+it('S55: no response of Kafka Connect has a password, and a tool can send a hidden one back', async () => {
   const { url, ask, untilAsked } = await start()
   const config = {
     ...SOURCE,
@@ -59,14 +59,14 @@ it('S55: no answer of Kafka Connect has a password, and a tool can send a hidden
   const shown = (await ask('GET', '/connectors/web/config')) as Record<string, string>
   expect(shown).toMatchObject({ 'http.url': `${url}/?page=1&token=[hidden]`, 'http.headers.authorization': '[hidden]' })
   const paths = ['?expand=info&expand=status', '/web', '/web/config', '/web/tasks']
-  const answers = [
+  const responses = [
     created,
     ...(await Promise.all(paths.map((path) => ask('GET', `/connectors${path}`)))),
     await ask('PUT', VALIDATE, shown),
     await ask('PUT', '/connectors/web/config', { ...shown, 'http.url': `${url}/second` }),
     await ask('PATCH', '/connectors/web/config', { topic: 'other' }),
   ]
-  for (const answer of answers) expect(JSON.stringify(answer)).not.toContain('canary')
+  for (const answer of responses) expect(JSON.stringify(answer)).not.toContain('canary')
   await untilAsked('/second Bearer canary')
 
   await expect(ask('PUT', '/connectors/copy/config', { ...shown, name: 'copy' })).rejects.toThrow('Write the real')

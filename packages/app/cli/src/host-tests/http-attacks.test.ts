@@ -16,8 +16,8 @@ it('S58 S60 S62: the console runs no foreign scripts, shows no other files, and 
   const page = async (path: string): Promise<IncomingMessage> =>
     ((await once(get(url, { path, headers: ADMIN }), 'response')) as [IncomingMessage])[0]
   for (const up of ['../', '%2e%2e%2f', '%252e%252e%252f', '..\\']) {
-    const answer = await page(`/assets/${up.repeat(12)}etc/passwd`)
-    expect(await text(answer), up).not.toContain('root:')
+    const response = await page(`/assets/${up.repeat(12)}etc/passwd`)
+    expect(await text(response), up).not.toContain('root:')
   }
   const { headers } = (await page('/')).resume()
   expect(headers['content-security-policy']).toMatch(/^default-src 'none'; script-src 'self';/)

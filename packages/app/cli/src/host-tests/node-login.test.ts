@@ -58,7 +58,7 @@ it('S57 S59 S61: shows each user what this user may see', async () => {
   expect((await send('/api/topics', { headers: { cookie } })).status).toBe(401)
 })
 
-it('gives all sessions of a user one console, and ends only the answers of the session that ends', async () => {
+it('gives all sessions of a user one console, and ends only the responses of the session that ends', async () => {
   const url = await serve()
   const json = { 'content-type': 'application/json' }
   // Each console makes one producer.

@@ -68,8 +68,8 @@ it('the users of the cluster log in to its registries, and ACLs say what they ma
     const method = schema === undefined ? 'GET' : 'POST'
     const sent = request(`${registries[at]!.url}${path}`, { method, headers, ca })
     sent.end(schema === undefined ? undefined : JSON.stringify({ schema }))
-    const [answer] = (await once(sent, 'response')) as [IncomingMessage]
-    return [answer.statusCode!, JSON.parse(await text(answer))]
+    const [response] = (await once(sent, 'response')) as [IncomingMessage]
+    return [response.statusCode!, JSON.parse(await text(response))]
   }
   expect(await send(0, {})).toMatchObject([401, { error_code: 401, message: expect.any(String) as string }])
   expect((await send(0, basic('admin:wrong')))[0]).toBe(401)

@@ -164,11 +164,11 @@ async function entryLines(kafka: Kafka, type: Resources, name: string, all: bool
     includeSynonyms: true,
   })
   const to = type.startsWith('broker') && name !== '' ? broker(Number(name)) : anyBroker
-  const answer = await kafka.engine.call(DescribeConfigsRequestType, request, to, {
+  const response = await kafka.engine.call(DescribeConfigsRequestType, request, to, {
     errorOf: ({ results }) => results[0]?.errorCode ?? 0,
   })
   const own = type === 'brokers' && name === '' ? 'DYNAMIC_DEFAULT_BROKER_CONFIG' : OWN_SOURCE[type]
-  return answer.results[0]!.configs.filter(({ configSource }) => all || SOURCES[configSource] === own)
+  return response.results[0]!.configs.filter(({ configSource }) => all || SOURCES[configSource] === own)
     .sort((a, b) => (a.name < b.name ? -1 : 1))
     .map((entry) => {
       const synonyms = entry.synonyms.map((one) => `${SOURCES[one.source]}:${one.name}=${one.value}`).join(', ')

@@ -49,7 +49,7 @@ export class ToolOptions {
     return value
   }
 
-  /** Throws CliError if the value is not a whole number. */
+  /** Throws CliError if the value is not an integer. */
   number(name: string): number | undefined {
     const value = this.value(name)
     if (value === undefined || /^-?\d{1,15}$/.test(value)) return value === undefined ? undefined : Number(value)

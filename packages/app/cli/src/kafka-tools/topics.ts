@@ -176,19 +176,19 @@ async function eligibleLeaders(
   try {
     do {
       const topics = left.map((name) => ({ name, unknownTags: null }))
-      const answer: DescribeTopicPartitionsResponse = await kafka.engine.call(
+      const response: DescribeTopicPartitionsResponse = await kafka.engine.call(
         type,
         type.create({ topics, cursor }),
         anyBroker,
         { errorOf: () => 0 },
       )
-      for (const { name, partitions } of answer.topics) {
+      for (const { name, partitions } of response.topics) {
         for (const { partitionIndex, eligibleLeaderReplicas, lastKnownElr } of partitions) {
           const one = { eligible: (eligibleLeaderReplicas ?? []).join(','), lastKnown: (lastKnownElr ?? []).join(',') }
           found.set(`${name}/${partitionIndex}`, one)
         }
       }
-      cursor = answer.nextCursor
+      cursor = response.nextCursor
       left = left.filter((name) => cursor !== null && name >= cursor.topicName)
     } while (cursor !== null)
     return found

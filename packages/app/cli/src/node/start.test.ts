@@ -293,8 +293,8 @@ async function autoCreate(peer: PeerConnection, topic: string): Promise<void> {
   for (;;) {
     const topics = [createMetadataRequestTopic({ name: topic })]
     const request = createMetadataRequest({ topics, allowAutoTopicCreation: true })
-    const answer = await peer.request(MetadataRequestType, MetadataResponseType, 9, request)
-    if (answer.topics[0]!.errorCode === 0) return
+    const response = await peer.request(MetadataRequestType, MetadataResponseType, 9, request)
+    if (response.topics[0]!.errorCode === 0) return
     await new Promise((resolve) => setTimeout(resolve, 10))
   }
 }
@@ -305,8 +305,8 @@ async function produceOne(peer: PeerConnection, topic: string, value: string): P
   const partition = createProduceRequestPartitionProduceData({ index: 0, records: builder.build() })
   const topicData = [createProduceRequestTopicProduceData({ name: topic, partitionData: [partition] })]
   const request = createProduceRequest({ acks: -1, timeoutMs: 5000, topicData })
-  const answer = await peer.request(ProduceRequestType, ProduceResponseType, 9, request)
-  const { errorCode } = answer.responses[0]!.partitionResponses[0]!
+  const response = await peer.request(ProduceRequestType, ProduceResponseType, 9, request)
+  const { errorCode } = response.responses[0]!.partitionResponses[0]!
   if (errorCode !== 0) throw new Error(`error ${errorCode}`)
 }
 

@@ -37,7 +37,7 @@ export interface LazyConsoleOptions {
 
 interface UsersConsole {
   readonly opened: Promise<Console>
-  /** The answers that are not complete yet. Each session has its own user object. */
+  /** The responses that are not complete yet. Each session has its own user object. */
   readonly sessions: Map<KnownUser | null, Set<ServerResponse>>
 }
 
@@ -123,9 +123,9 @@ export class LazyConsole {
     const key = keyOf(user)
     const shared: UsersConsole = this.#consoles.get(key) ?? { opened: this.#open(user, node), sessions: new Map() }
     this.#consoles.set(key, shared)
-    const answers = shared.sessions.get(user) ?? new Set()
-    shared.sessions.set(user, answers.add(response))
-    response.on('close', () => answers.delete(response))
+    const responses = shared.sessions.get(user) ?? new Set()
+    shared.sessions.set(user, responses.add(response))
+    response.on('close', () => responses.delete(response))
     return await shared.opened
   }
 

@@ -19,7 +19,7 @@ it.each([
   const http = await startHttp({ host: '127.0.0.1', port: 0, metrics: new MetricRegistry(), notReady: () => null })
   onTestFinished(() => http.close())
   const answered = await new Promise((resolve, reject) => {
-    get({ ...http.address, path, headers: { host } }, (answer) => resolve(answer.resume().statusCode)).on(
+    get({ ...http.address, path, headers: { host } }, (response) => resolve(response.resume().statusCode)).on(
       'error',
       reject,
     )

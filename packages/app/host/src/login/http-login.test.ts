@@ -116,7 +116,7 @@ it('S59: a session of a program does not tell others whether they have guessed i
   expect(await isKnown()).toBe(true)
 })
 
-it('S59: ends the session of a removed user who only reads a long answer, and sends no request', async () => {
+it('S59: ends the session of a removed user who only reads a long response, and sends no request', async () => {
   const { clock, passwords, ended, isKnown } = setUp()
   expect(await isKnown()).toBe(true)
   await clock.runFor(6 * MINUTE)

@@ -60,7 +60,7 @@ const TEXT = 'text/plain; charset=utf-8'
 
 const NO_PASSWORDS = `The users of this broker have no passwords, so nobody can log in here.
 
-To open the console with your own rights, write the settings of your client to client.properties, and run:
+To open the console with your own permissions, write the settings of your client to client.properties, and run:
 
   npx ottla console --config client.properties
 `

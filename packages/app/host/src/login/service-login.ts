@@ -28,7 +28,7 @@ export class ServiceLogin {
     const { sasl } = options
     if (sasl === undefined || !('password' in sasl)) {
       throw new CliError(
-        'the cluster knows this service by its certificate, and everybody who reaches its port would have its rights: write a line NAME=PASSWORD for each user into a file, and name it with --users',
+        'the cluster knows this service by its certificate, and everybody who reaches its port would have its permissions: write a line NAME=PASSWORD for each user into a file, and name it with --users',
         { exitCode: 2 },
       )
     }

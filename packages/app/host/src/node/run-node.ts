@@ -178,7 +178,7 @@ export class RunningNode {
 }
 
 /**
- * If many fetches wait, V8 begins to create their objects in its old generation. There they keep their whole request alive long after the answer, and
+ * If many fetches wait, V8 begins to create their objects in its old generation. There they keep their whole request alive long after the response, and
  * each collection of young objects must copy it. With 1,000 waiting fetches, its pauses were four times as long.
  * Call this after the start, because V8 does not use cached code that was compiled with other flags.
  */

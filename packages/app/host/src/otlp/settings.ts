@@ -1,4 +1,4 @@
-/** OpenTelemetry's variables that say whether a node sends its metrics. The library reads all others, and it is loaded only if the answer is yes. */
+/** OpenTelemetry's variables that say whether a node sends its metrics. The library reads all others, and it is loaded only if the response is yes. */
 
 export interface OtlpSettings {
   readonly protocol: 'http/protobuf' | 'http/json'

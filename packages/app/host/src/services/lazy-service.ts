@@ -13,7 +13,7 @@ export interface LazyServiceOptions {
   readonly host: string
   /** If it is in use, the service takes another one. 0 takes any free port. */
   readonly port: number
-  /** The `error_code` of the answer if the service cannot be opened. */
+  /** The `error_code` of the response if the service cannot be opened. */
   readonly errorCode: number
   /** The certificate and its private key as PEM. Missing: HTTP without TLS. */
   readonly tls?: HttpOptions['tls']

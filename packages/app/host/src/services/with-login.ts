@@ -3,7 +3,7 @@ import { type App, createApp, respond } from '@ottla/http'
 import type { Served } from '../http/server.ts'
 import type { ServiceLogin } from '../login/service-login.ts'
 
-/** The registry decides by the rights of the user, because only it knows which requests change something. */
+/** The registry decides by the permissions of the user, because only it knows which requests change something. */
 export function registryWithLogin(registry: Served, login: ServiceLogin, errorCode: number): App {
   return appOf(errorCode).all('*', async ({ req, env }) => {
     const user = await login.userOf(env.incoming)

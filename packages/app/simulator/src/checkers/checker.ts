@@ -55,7 +55,7 @@ export function deletableBelow(
 }
 
 /**
- * True if the answer may lack the newest changes. A leader or coordinator that is cut off does not know that another one has taken
+ * True if the response may lack the newest changes. A leader or coordinator that is cut off does not know that another one has taken
  * over, and answers reads until it does. At the end of a run, everybody knows the leader.
  */
 export function mayBeStale(history: History, { client }: Op): boolean {

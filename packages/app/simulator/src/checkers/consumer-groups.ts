@@ -64,7 +64,7 @@ const removalIsDeserved: Checker = {
     ),
 }
 
-/** False if an answer was lost, because then the member may have an old epoch. */
+/** False if a response was lost, because then the member may have an old epoch. */
 function wasThere(before: readonly Op<ConsumerHeartbeatOp>[], { completedMs }: Op<ConsumerHeartbeatOp>): boolean {
   const last = before.at(-1)
   return (

@@ -49,7 +49,7 @@ function* notAsGiven(history: History, [name, syncs]: Generation): Generator<str
   }
 }
 
-/** All member ids that this member had. If the answer to its JoinGroup was lost, only the leader of the group knows the id. */
+/** All member ids that this member had. If the response to its JoinGroup was lost, only the leader of the group knows the id. */
 function idsOf(history: History, { group, memberId, instanceId }: SyncOp): string[] {
   if (instanceId === null) return [memberId]
   const joins = history.of('join').filter((op) => op.group === group)

@@ -1,6 +1,6 @@
 /**
- * Rules about single requests to the coordinators. A coordinator that is cut off answers with old state. So these checkers compare an answer only with
- * earlier answers of the same broker.
+ * Rules about single requests to the coordinators. A coordinator that is cut off responds with old state. So these checkers compare a response only with
+ * earlier responses of the same broker.
  */
 import type { Op } from '../history.ts'
 import type { ProbeOp, ProbeStep } from '../probe-op.ts'
@@ -50,7 +50,7 @@ const offsetsWaitForCommit = checker('G10', (op, all) => {
 const deletedGroupsStayDeleted = checker('G11', (op, all) => {
   const deletion = isFetched(op) ? before(op, all, 'delete-group').at(-1) : undefined
   if (deletion === undefined) return null
-  // A commit without an answer may arrive after the deletion.
+  // A commit without a response may arrive after the deletion.
   const commits = all.filter(({ step, number }) => step === 'commit-offset' && number === op.number)
   const isOld =
     commits.length > 0 && commits.every(({ outcome, completed }) => outcome === 'ok' && completed < deletion.invoked)

@@ -56,10 +56,10 @@ function errorOf(
   records: ReadonlyMap<number, Known>,
   below: number,
 ): string | null {
-  const answer = records.get(offset)
-  if (offset >= 0 && answer !== undefined) {
-    if (answer.timestamp !== timestamp)
-      return `offset ${offset} has the timestamp ${answer.timestamp} in the answer, but ${timestamp} in the record`
+  const response = records.get(offset)
+  if (offset >= 0 && response !== undefined) {
+    if (response.timestamp !== timestamp)
+      return `offset ${offset} has the timestamp ${response.timestamp} in the response, but ${timestamp} in the record`
     if (timestamp < asked) return `offset ${offset} has the older timestamp ${timestamp}`
   }
   if (offset < 0 && mayHide(records, below, asked)) return null

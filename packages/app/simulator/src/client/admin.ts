@@ -70,7 +70,7 @@ export class Admin {
       op.broker = broker
       const [made] = answer.topics
       if (made!.errorCode === ErrorCode.NONE && version >= 7) op.topicId = made!.topicId
-      // An earlier attempt without an answer may have created the topic.
+      // An earlier attempt without a response may have created the topic.
       const there = made!.errorCode === ErrorCode.NONE || made!.errorCode === ErrorCode.TOPIC_ALREADY_EXISTS
       return there ? ErrorCode.NONE : made!.errorCode
     })
@@ -124,7 +124,7 @@ export class Admin {
       )
       op.broker = broker
       const { errorCode } = answer.results[0]!
-      // An earlier attempt has already added the partitions. Brokers also repeat a request that the controller did not answer.
+      // An earlier attempt has already added the partitions. Brokers also repeat a request that the controller did not respond.
       const isRepeated = attempts > 1 || this.#history.hasSeveralBrokers
       return errorCode === ErrorCode.INVALID_PARTITIONS && isRepeated ? ErrorCode.NONE : errorCode
     })

@@ -158,7 +158,7 @@ export class Client {
     return await this.anyone()
   }
 
-  /** null if the broker does not answer. */
+  /** null if the broker does not respond. */
   async #reach(host: string): Promise<PeerConnection | null> {
     const { clock, network } = this.world
     const known = this.#peers.get(host)

@@ -62,7 +62,7 @@ export class ConsumerMember {
   #epoch = 0
   /** True if the coordinator may not know which partitions the member has. */
   #mustReport = false
-  /** True after a request without an answer. The next request has all fields, so that the answer has the partitions. */
+  /** True after a request without a response. The next request has all fields, so that the response has the partitions. */
   #isUnsure = false
   #former: { readonly at: PartitionRef; readonly committer: Committer } | null = null
 
@@ -166,7 +166,7 @@ export class ConsumerMember {
     this.#epoch = answer.memberEpoch
     if (answer.assignment !== null) this.#hold(this.#partitionsOf(answer.assignment))
     this.#mustReport ||= this.owned.join() !== before
-    // A coordinator that is cut off does not know that another one has taken over. So with several replicas, only an answer with a change counts.
+    // A coordinator that is cut off does not know that another one has taken over. So with several replicas, only a response with a change counts.
     const counts = !this.#history.isReplicated || (!wasUnsure && (isNew || this.owned.join() !== before))
     if (counts) for (const { op } of this.#held.values()) op.untilMs = invokedMs + CONSUMER_SESSION_MS
   }

@@ -112,10 +112,10 @@ export class Consumer {
     }
     try {
       const request = requestOf(session, led, settings)
-      const answer = await peer.request(FetchRequestType, FetchResponseType, session.version, request)
-      this.#client.heard(answer.errorCode)
-      this.#onAnswer(answer, session, pending)
-      if (answer.errorCode !== ErrorCode.NONE || answer.sessionId === 0) this.#sessions.delete(broker)
+      const response = await peer.request(FetchRequestType, FetchResponseType, session.version, request)
+      this.#client.heard(response.errorCode)
+      this.#onResponse(response, session, pending)
+      if (response.errorCode !== ErrorCode.NONE || response.sessionId === 0) this.#sessions.delete(broker)
     } catch (error) {
       const name = networkErrorName(error)
       for (const op of pending.values()) this.#history.end(op, 'unknown', name)
@@ -159,15 +159,15 @@ export class Consumer {
     })
   }
 
-  #onAnswer(answer: FetchResponse, session: Session, pending: Pending): void {
+  #onResponse(response: FetchResponse, session: Session, pending: Pending): void {
     const { version } = session
-    if (answer.errorCode !== ErrorCode.NONE) {
-      const { name } = errorInfo(answer.errorCode)
+    if (response.errorCode !== ErrorCode.NONE) {
+      const { name } = errorInfo(response.errorCode)
       for (const op of pending.values()) this.#history.end(op, 'refused', name)
       return
     }
     const named = new Map<string, FetchResponsePartitionData>()
-    for (const topic of answer.responses) {
+    for (const topic of response.responses) {
       for (const data of topic.partitions) {
         named.set(`${version >= FIRST_VERSION_WITH_IDS ? topic.topicId : topic.topic}/${data.partitionIndex}`, data)
       }
@@ -179,7 +179,7 @@ export class Consumer {
       if (data === undefined) this.#history.end(op, 'ok')
       else this.#onPartition(op, data)
     }
-    session.id = answer.sessionId
+    session.id = response.sessionId
     session.epoch++
   }
 

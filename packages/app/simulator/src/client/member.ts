@@ -304,7 +304,7 @@ export class Member {
   }
 }
 
-/** A leader's assignment may be stored even if the answer says that a rebalance came first or the coordinator stopped. */
+/** A leader's assignment may be stored even if the response says that a rebalance came first or the coordinator stopped. */
 function isRefusal(kind: string, code: number): boolean {
   return REFUSALS.has(code) && !(kind === 'sync' && code === ErrorCode.REBALANCE_IN_PROGRESS)
 }

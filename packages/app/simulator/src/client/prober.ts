@@ -27,9 +27,9 @@ export interface Probe<Q, R> {
   readonly request: Q
   /** The broker. The coordinator of the group by default. */
   readonly to?: () => Promise<PeerConnection>
-  readonly errorOf: (answer: R) => number
+  readonly errorOf: (response: R) => number
   /** Replaces `number` in the history. */
-  readonly numberOf?: (answer: R) => number
+  readonly numberOf?: (response: R) => number
 }
 
 export class Prober {
@@ -44,15 +44,15 @@ export class Prober {
   }
 
   /**
-   * Resolves to the answer, or to null if the request has failed. Repeats the request a few times after an error that allows this. It never
-   * repeats a request without an answer, because that request may still arrive.
+   * Resolves to the response, or to null if the request has failed. Repeats the request a few times after an error that allows this. It never
+   * repeats a request without a response, because that request may still arrive.
    */
   async send<Q, R>(probe: Probe<Q, R>): Promise<R | null> {
     for (let attempt = 0; attempt < MOST_ATTEMPTS; attempt++) {
-      const answer = await this.#once(probe)
-      if (answer === null) return null
-      const errorCode = probe.errorOf(answer)
-      if (errorCode === ErrorCode.NONE) return answer
+      const response = await this.#once(probe)
+      if (response === null) return null
+      const errorCode = probe.errorOf(response)
+      if (errorCode === ErrorCode.NONE) return response
       if (!errorInfo(errorCode).retriable || errorCode === ErrorCode.UNSTABLE_OFFSET_COMMIT) return null
       await this.client.pause(200)
     }
@@ -85,14 +85,14 @@ export class Prober {
         client.versionFor(peer, types.request as MessageType<unknown>, versions[0]),
         versions[1] ?? Infinity,
       )
-      const answer = await peer.request(types.request, types.response, version, request)
-      const errorCode = probe.errorOf(answer)
+      const response = await peer.request(types.request, types.response, version, request)
+      const errorCode = probe.errorOf(response)
       client.heard(errorCode)
-      op.number = probe.numberOf?.(answer) ?? number
+      op.number = probe.numberOf?.(response) ?? number
       const { name, retriable } = errorInfo(errorCode)
       if (errorCode === ErrorCode.NONE) this.#history.end(op, 'ok')
       else this.#history.end(op, retriable ? 'unknown' : 'refused', name)
-      return answer
+      return response
     } catch (error) {
       this.#history.end(op, 'unknown', networkErrorName(error))
       return null

@@ -195,7 +195,7 @@ export class Producer {
           }),
         ],
       })
-    const answers = await Promise.all(
+    const responses = await Promise.all(
       batches.map(async ({ op, bytes }) => {
         op.attempts++
         op.broker = peer.address.host
@@ -221,14 +221,14 @@ export class Producer {
         }
       }),
     )
-    return this.#settle(batches, answers, gone)
+    return this.#settle(batches, responses, gone)
   }
 
   /** Ends the batches that failed for good. Returns the batches to send again. */
-  #settle(batches: readonly Batch[], answers: readonly (number | string)[], gone: () => boolean): Batch[] {
+  #settle(batches: readonly Batch[], responses: readonly (number | string)[], gone: () => boolean): Batch[] {
     const again: Batch[] = []
     for (const [index, batch] of batches.entries()) {
-      const answer = answers[index]!
+      const answer = responses[index]!
       if (answer === ErrorCode.NONE) continue
       const { op } = batch
       if (this.#options.idempotent && this.#repeats(answer, again.length > 0) && !gone()) {

@@ -36,7 +36,7 @@ const MAX_BYTES = 1_000_000
 
 /**
  * Errors after which the verdicts certainly have no effect. NOT_LEADER_OR_FOLLOWER is not one of them: if the leader and the coordinator move
- * at the same time, the verdicts may be stored although the old leader gets no answer.
+ * at the same time, the verdicts may be stored although the old leader gets no response.
  */
 const REFUSALS: ReadonlySet<number> = new Set([
   ErrorCode.INVALID_RECORD_STATE,

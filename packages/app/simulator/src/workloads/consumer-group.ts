@@ -22,7 +22,7 @@ const LAST_MEMBERS = 2
 const MOST_PARTITIONS = 6
 /** Virtual ms in which the last members must have all partitions. Longer than the session of any other member. */
 const SETTLE_LIMIT_MS = 60_000
-/** Longer than any answer, so that the last members do not give up waiting. */
+/** Longer than any response, so that the last members do not give up waiting. */
 const PATIENT_MS = 30_000
 
 interface GrowingTopic {

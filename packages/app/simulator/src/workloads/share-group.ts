@@ -19,7 +19,7 @@ const PARTITIONS = 2
 const WORKERS = 4
 /** Virtual ms in which new workers must finish all records after the last fault. */
 const WORK_LIMIT_MS = 180_000
-/** Longer than any answer, so that the last workers do not give up waiting. */
+/** Longer than any response, so that the last workers do not give up waiting. */
 const PATIENT_MS = 30_000
 
 export class ShareGroup implements ExtraLoad {

@@ -85,7 +85,7 @@ export class ShortLivedGroups {
       types: { request: OffsetCommitRequestType, response: OffsetCommitResponseType },
       versions: WITH_RETENTION,
       request: createOffsetCommitRequest({ groupId: this.#prober.subject, retentionTimeMs, topics }),
-      errorOf: (answer) => answer.topics[0]!.partitions[0]!.errorCode,
+      errorOf: (response) => response.topics[0]!.partitions[0]!.errorCode,
     })
   }
 

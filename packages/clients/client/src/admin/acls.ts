@@ -62,8 +62,8 @@ export class Acls {
    */
   async list(filter: Partial<Acl> = {}, options: AdminCallOptions = {}): Promise<Acl[]> {
     const type = DescribeAclsRequestType
-    const answer = await this.#engine.call(type, type.create(filterOf(filter)), anyBroker, options)
-    return answer.resources.flatMap((resource) => resource.acls.map((acl) => aclOf({ ...resource, ...acl })))
+    const response = await this.#engine.call(type, type.create(filterOf(filter)), anyBroker, options)
+    return response.resources.flatMap((resource) => resource.acls.map((acl) => aclOf({ ...resource, ...acl })))
   }
 
   /**
@@ -100,12 +100,12 @@ export class Acls {
   async delete(filter: Partial<Acl>, options: AdminCallOptions = {}): Promise<Acl[]> {
     const type = DeleteAclsRequestType
     const body = type.create({ filters: [filterOf(filter)] })
-    const answer = await this.#engine.call(type, body, controller, {
+    const response = await this.#engine.call(type, body, controller, {
       ...options,
       errorOf: (found) => found.filterResults[0]?.errorCode ?? 0,
     })
     const outcomes = new Outcomes<Acl>()
-    for (const match of answer.filterResults[0]!.matchingAcls) {
+    for (const match of response.filterResults[0]!.matchingAcls) {
       const acl = aclOf(match)
       outcomes.take(aclName(acl), match, { request: 'DeleteAcls' }, () => acl)
     }

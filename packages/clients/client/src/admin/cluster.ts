@@ -84,15 +84,15 @@ export class Cluster {
   async describe(options: AdminCallOptions = {}): Promise<ClusterDescription> {
     const type = DescribeClusterRequestType
     const body = (version: number): DescribeClusterRequest => type.create({ includeFencedBrokers: version >= 2 })
-    let answer: Pick<DescribeClusterResponse, 'clusterId' | 'controllerId' | 'brokers'>
+    let response: Pick<DescribeClusterResponse, 'clusterId' | 'controllerId' | 'brokers'>
     try {
-      answer = await this.#engine.call(type, body, anyBroker, options)
+      response = await this.#engine.call(type, body, anyBroker, options)
     } catch (error) {
       if (!(error instanceof KafkaError) || error.code !== 'UNSUPPORTED_VERSION') throw error
-      answer = await this.#describeOlder(options)
+      response = await this.#describeOlder(options)
     }
-    const { clusterId, controllerId } = answer
-    const brokers = answer.brokers
+    const { clusterId, controllerId } = response
+    const brokers = response.brokers
       .map(({ brokerId: id, host, port, rack, isFenced }) => ({ id, host, port, rack, isFenced }))
       .sort((a, b) => a.id - b.id)
     return { clusterId, controllerId, brokers }
@@ -148,8 +148,8 @@ export class Cluster {
       })),
       validateOnly: validateOnly === true,
     })
-    const answer = await this.#engine.call(type, body, controller, call)
-    const failed = answer.results.find(({ errorCode }) => errorCode !== ErrorCode.NONE)
+    const response = await this.#engine.call(type, body, controller, call)
+    const failed = response.results.find(({ errorCode }) => errorCode !== ErrorCode.NONE)
     if (failed !== undefined) throw brokerError(failed.errorCode, failed.errorMessage, { request: 'UpdateFeatures' })
   }
 
@@ -161,11 +161,11 @@ export class Cluster {
     const type = DescribeQuorumRequestType
     const partitions = [{ partitionIndex: 0, unknownTags: null }]
     const body = type.create({ topics: [{ topicName: '__cluster_metadata', partitions, unknownTags: null }] })
-    const answer = await this.#engine.call(type, body, anyBroker, {
+    const response = await this.#engine.call(type, body, anyBroker, {
       ...options,
       errorOf: (found) => found.errorCode || (found.topics[0]?.partitions[0]?.errorCode ?? ErrorCode.NONE),
     })
-    const { leaderId, leaderEpoch, highWatermark, currentVoters, observers } = answer.topics[0]!.partitions[0]!
+    const { leaderId, leaderEpoch, highWatermark, currentVoters, observers } = response.topics[0]!.partitions[0]!
     const replica = (one: (typeof observers)[number]): QuorumReplica => ({
       nodeId: one.replicaId,
       directoryId: one.replicaDirectoryId,

@@ -20,7 +20,7 @@ const BY_NAME = { maxVersion: 9 }
 export interface CommittedOffset extends TopicPartition {
   /** The offset of the next record for the group. */
   readonly offset: number
-  /** A text that the consumer has stored with the offset. It is often empty. */
+  /** A string that the consumer has stored with the offset. It is often empty. */
   readonly metadata: string
 }
 
@@ -31,14 +31,14 @@ export async function committedOffsets(
   options: AdminCallOptions,
 ): Promise<CommittedOffset[]> {
   const groups = [{ groupId, memberId: null, memberEpoch: -1, topics: null, unknownTags: null }]
-  const answer = await engine.call(
+  const response = await engine.call(
     OffsetFetchRequestType,
     (version) => OffsetFetchRequestType.create(version < 8 ? { groupId, topics: null } : { groups }),
     groupCoordinator(groupId),
     { ...options, ...BY_NAME, errorOf: (found) => groupOf(found).errorCode },
   )
   const outcomes = new Outcomes<CommittedOffset>()
-  for (const { name: topic, partitions } of groupOf(answer).topics) {
+  for (const { name: topic, partitions } of groupOf(response).topics) {
     for (const { partitionIndex: partition, errorCode, committedOffset, metadata } of partitions) {
       const item = partitionName({ topic, partition })
       const details = { request: 'OffsetFetch', topic, partition }
@@ -52,8 +52,8 @@ export async function committedOffsets(
   return outcomes.settle()
 }
 
-function groupOf(answer: OffsetFetchResponse): Pick<OffsetFetchResponse, 'topics' | 'errorCode'> {
-  return answer.groups[0] ?? answer
+function groupOf(response: OffsetFetchResponse): Pick<OffsetFetchResponse, 'topics' | 'errorCode'> {
+  return response.groups[0] ?? response
 }
 
 /** The error for an offset that is too large for a number. Brokers store any offset, so a client must have committed it by mistake. */
@@ -86,12 +86,12 @@ export async function commitOffsets(
     unknownTags: null,
   }))
   const body = OffsetCommitRequestType.create({ groupId, topics })
-  const answer = await engine.call(OffsetCommitRequestType, body, groupCoordinator(groupId), {
+  const response = await engine.call(OffsetCommitRequestType, body, groupCoordinator(groupId), {
     ...options,
     ...BY_NAME,
     errorOf: (found) => coordinatorError(found.topics),
   })
-  return settlePartitions('OffsetCommit', groupId, answer.topics)
+  return settlePartitions('OffsetCommit', groupId, response.topics)
 }
 
 /** Throws PartialError. The error is GROUP_SUBSCRIBED_TO_TOPIC if a member of the group reads the topic. */
@@ -106,8 +106,8 @@ export async function deleteOffsets(
     partitions: list.map(({ partition }) => ({ partitionIndex: partition })),
   }))
   const body = OffsetDeleteRequestType.create({ groupId, topics })
-  const answer = await engine.call(OffsetDeleteRequestType, body, groupCoordinator(groupId), options)
-  return settlePartitions('OffsetDelete', groupId, answer.topics)
+  const response = await engine.call(OffsetDeleteRequestType, body, groupCoordinator(groupId), options)
+  return settlePartitions('OffsetDelete', groupId, response.topics)
 }
 
 interface AnsweredTopic {

@@ -98,8 +98,8 @@ export class Configs {
           })),
           includeDocumentation: documentation === true,
         })
-        const answer = await this.#engine.call(DescribeConfigsRequestType, body, to, { ...call, errorOf: () => 0 })
-        for (const result of answer.results) {
+        const response = await this.#engine.call(DescribeConfigsRequestType, body, to, { ...call, errorOf: () => 0 })
+        for (const result of response.results) {
           const resource = resourceOf(result)
           const details = { request: 'DescribeConfigs', ...topicOf(resource) }
           outcomes.take(resource.name, result, details, () => ({ ...resource, entries: entriesOf(result) }))
@@ -135,11 +135,11 @@ export class Configs {
     })
     const [[to]] = byDestination([resource], controller) as [[Destination, ConfigResource[]]]
     const type = IncrementalAlterConfigsRequestType
-    const answer = await this.#engine.call(type, body, to, {
+    const response = await this.#engine.call(type, body, to, {
       ...call,
       errorOf: () => 0,
     })
-    for (const { errorCode, errorMessage } of answer.responses) {
+    for (const { errorCode, errorMessage } of response.responses) {
       if (errorCode === 0) continue
       throw brokerError(errorCode, errorMessage, { request: 'IncrementalAlterConfigs', ...topicOf(resource) })
     }
@@ -151,8 +151,8 @@ export class Configs {
    */
   async resources(options: AdminCallOptions = {}): Promise<ConfigResource[]> {
     const type = ListConfigResourcesRequestType
-    const answer = await this.#engine.call(type, type.create(), anyBroker, options)
-    return answer.configResources.map(resourceOf)
+    const response = await this.#engine.call(type, type.create(), anyBroker, options)
+    return response.configResources.map(resourceOf)
   }
 }
 

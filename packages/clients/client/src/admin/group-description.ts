@@ -81,11 +81,11 @@ async function describeConsumerGroup(
 ): Promise<GroupDescription | null> {
   const type = ConsumerGroupDescribeRequestType
   try {
-    const answer = await engine.call(type, type.create({ groupIds: [groupId] }), groupCoordinator(groupId), {
+    const response = await engine.call(type, type.create({ groupIds: [groupId] }), groupCoordinator(groupId), {
       ...options,
       errorOf: ({ groups }) => groups[0]?.errorCode ?? ErrorCode.NONE,
     })
-    const group = answer.groups[0]
+    const group = response.groups[0]
     return group === undefined ? null : consumerGroup(group)
   } catch (error) {
     if (error instanceof KafkaError && NOT_THIS_TYPE.has(error.errorCode)) return null
@@ -101,11 +101,11 @@ async function describeStreamsGroup(
 ): Promise<GroupDescription | null> {
   const type = StreamsGroupDescribeRequestType
   try {
-    const answer = await engine.call(type, type.create({ groupIds: [groupId] }), groupCoordinator(groupId), {
+    const response = await engine.call(type, type.create({ groupIds: [groupId] }), groupCoordinator(groupId), {
       ...options,
       errorOf: ({ groups }) => groups[0]?.errorCode ?? ErrorCode.NONE,
     })
-    const group = answer.groups[0]
+    const group = response.groups[0]
     return group === undefined ? null : streamsGroup(group, await partitionCounts(engine, group, options))
   } catch (error) {
     if (error instanceof KafkaError && NOT_THIS_TYPE.has(error.errorCode)) return null
@@ -121,11 +121,11 @@ export async function describeShareGroup(
 ): Promise<GroupDescription | null> {
   const type = ShareGroupDescribeRequestType
   try {
-    const answer = await engine.call(type, type.create({ groupIds: [groupId] }), groupCoordinator(groupId), {
+    const response = await engine.call(type, type.create({ groupIds: [groupId] }), groupCoordinator(groupId), {
       ...options,
       errorOf: ({ groups }) => groups[0]?.errorCode ?? ErrorCode.NONE,
     })
-    const group = answer.groups[0]
+    const group = response.groups[0]
     return group === undefined ? null : shareGroup(group)
   } catch (error) {
     if (error instanceof KafkaError && NOT_THIS_TYPE.has(error.errorCode)) return null
@@ -216,11 +216,11 @@ async function describeClassic(
   withUserData: boolean,
 ): Promise<GroupDescription> {
   const type = DescribeGroupsRequestType
-  const answer = await engine.call(type, type.create({ groups: [groupId] }), groupCoordinator(groupId), {
+  const response = await engine.call(type, type.create({ groups: [groupId] }), groupCoordinator(groupId), {
     ...options,
     errorOf: ({ groups }) => groups[0]?.errorCode ?? ErrorCode.NONE,
   })
-  const group = answer.groups[0]
+  const group = response.groups[0]
   // Brokers before 4.0 return the state Dead for a group that does not exist.
   if (group === undefined || group.groupState === 'Dead') {
     throw brokerError(ErrorCode.GROUP_ID_NOT_FOUND, `there is no group "${groupId}"`, { request: 'DescribeGroups' })

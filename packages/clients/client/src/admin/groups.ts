@@ -152,8 +152,8 @@ export class Groups {
       const body = DeleteGroupsRequestType.create({ groupsNames: [groupId] })
       const { results } = await this.#engine.call(DeleteGroupsRequestType, body, groupCoordinator(groupId), {
         ...options,
-        errorOf: (answer) => {
-          const errorCode = answer.results[0]?.errorCode ?? ErrorCode.NONE
+        errorOf: (response) => {
+          const errorCode = response.results[0]?.errorCode ?? ErrorCode.NONE
           return errorCode === ErrorCode.NON_EMPTY_GROUP ? ErrorCode.NONE : errorCode
         },
       })
@@ -195,9 +195,9 @@ export class Groups {
       unknownTags: null,
     }))
     const body = LeaveGroupRequestType.create({ groupId, members })
-    const answer = await this.#engine.call(LeaveGroupRequestType, body, groupCoordinator(groupId), options)
+    const response = await this.#engine.call(LeaveGroupRequestType, body, groupCoordinator(groupId), options)
     const outcomes = new Outcomes<string>()
-    for (const member of answer.members) {
+    for (const member of response.members) {
       const id = member.groupInstanceId ?? member.memberId
       outcomes.take(id, member, { request: 'LeaveGroup' }, () => id)
     }

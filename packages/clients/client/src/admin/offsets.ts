@@ -97,8 +97,8 @@ export class Offsets {
           timeoutMs: 30_000,
         })
       },
-      answers: (answer: { topics: readonly { name: string; partitions: readonly FoundOffset[] }[] }) =>
-        answer.topics.flatMap(({ name, partitions: list }) =>
+      answers: (response: { topics: readonly { name: string; partitions: readonly FoundOffset[] }[] }) =>
+        response.topics.flatMap(({ name, partitions: list }) =>
           list.map((one) => ({ topic: name, partition: one.partitionIndex, answer: one })),
         ),
     }

@@ -78,15 +78,15 @@ export class Outcomes<T> {
     this.#failed.set(item, error)
   }
 
-  /** Adds the answer for one item. Calls `value` only if the answer has no error. */
+  /** Adds the response for one item. Calls `value` only if the response has no error. */
   take(
     item: string,
-    answer: { readonly errorCode: number; readonly errorMessage?: string | null },
+    response: { readonly errorCode: number; readonly errorMessage?: string | null },
     details: Omit<KafkaErrorDetails, 'errorCode' | 'retriable'>,
     value: () => T,
   ): void {
-    if (answer.errorCode === ErrorCode.NONE) this.add(value())
-    else this.fail(item, brokerError(answer.errorCode, answer.errorMessage ?? null, details))
+    if (response.errorCode === ErrorCode.NONE) this.add(value())
+    else this.fail(item, brokerError(response.errorCode, response.errorMessage ?? null, details))
   }
 
   /** Returns all values. Throws PartialError if an item has failed. */

@@ -71,9 +71,9 @@ export class Quotas {
       entries: [{ entity: parts, ops, unknownTags: null }],
       validateOnly: validateOnly === true,
     })
-    const answer = await this.#engine.call(type, body, controller, call)
+    const response = await this.#engine.call(type, body, controller, call)
     const outcomes = new Outcomes<null>()
-    for (const entry of answer.entries) {
+    for (const entry of response.entries) {
       outcomes.take(JSON.stringify(entity), entry, { request: 'AlterClientQuotas' }, () => null)
     }
     outcomes.settle()

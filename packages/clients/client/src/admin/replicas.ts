@@ -52,9 +52,9 @@ export class Replicas {
       topicPartitions: topics,
       timeoutMs: SERVER_TIMEOUT_MS,
     })
-    const answer = await this.#engine.call(type, body, controller, options)
+    const response = await this.#engine.call(type, body, controller, options)
     const outcomes = new Outcomes<TopicPartition>()
-    for (const { topic, partitionResult } of answer.replicaElectionResults) {
+    for (const { topic, partitionResult } of response.replicaElectionResults) {
       for (const result of partitionResult) {
         // The requested replica is already the leader.
         if (result.errorCode === ErrorCode.ELECTION_NOT_NEEDED) continue
@@ -82,14 +82,14 @@ export class Replicas {
       })),
       unknownTags: null,
     }))
-    const answer = await this.#engine.call(
+    const response = await this.#engine.call(
       type,
       type.create({ topics, timeoutMs: SERVER_TIMEOUT_MS }),
       controller,
       options,
     )
     const outcomes = new Outcomes<TopicPartition>()
-    for (const { name: topic, partitions } of answer.responses) {
+    for (const { name: topic, partitions } of response.responses) {
       for (const result of partitions) {
         takePartition(outcomes, 'AlterPartitionReassignments', { topic, partition: result.partitionIndex }, result)
       }
@@ -130,9 +130,9 @@ export class Replicas {
       unknownTags: null,
     }))
     const body = type.create({ dirs: [{ path, topics, unknownTags: null }] })
-    const answer = await this.#engine.call(type, body, broker(brokerId), options)
+    const response = await this.#engine.call(type, body, broker(brokerId), options)
     const outcomes = new Outcomes<TopicPartition>()
-    for (const { topicName: topic, partitions: list } of answer.results) {
+    for (const { topicName: topic, partitions: list } of response.results) {
       for (const result of list) {
         takePartition(outcomes, 'AlterReplicaLogDirs', { topic, partition: result.partitionIndex }, result)
       }

@@ -45,15 +45,15 @@ export async function shareOffsets(engine: Engine, groupId: string, options: Adm
   const body = type.create({ groups: [{ groupId, topics: null, unknownTags: null }] })
   const { groups } = await engine.call(type, body, groupCoordinator(groupId), {
     ...options,
-    errorOf: (answer) => answer.groups[0]?.errorCode ?? ErrorCode.NONE,
+    errorOf: (response) => response.groups[0]?.errorCode ?? ErrorCode.NONE,
   })
   const outcomes = new Outcomes<ShareOffset>()
   for (const { topicName: topic, partitions } of groups[0]?.topics ?? []) {
-    for (const { partitionIndex: partition, startOffset: offset, lag, ...answer } of partitions) {
-      if (offset < 0 && answer.errorCode === ErrorCode.NONE) continue
+    for (const { partitionIndex: partition, startOffset: offset, lag, ...response } of partitions) {
+      if (offset < 0 && response.errorCode === ErrorCode.NONE) continue
       const details = { request: 'DescribeShareGroupOffsets', topic, partition }
       const value = { topic, partition, offset, metadata: '', unfinished: lag < 0 ? null : lag }
-      outcomes.take(partitionName({ topic, partition }), answer, details, () => value)
+      outcomes.take(partitionName({ topic, partition }), response, details, () => value)
     }
   }
   return outcomes.settle()
@@ -81,9 +81,9 @@ export async function setShareOffsets(
   if (errorCode === ErrorCode.NON_EMPTY_GROUP) throw hasWorkers(groupId, 'AlterShareGroupOffsets')
   const outcomes = new Outcomes<TopicPartition>()
   for (const { topicName: topic, partitions } of responses) {
-    for (const { partitionIndex: partition, ...answer } of partitions) {
+    for (const { partitionIndex: partition, ...response } of partitions) {
       const details = { request: 'AlterShareGroupOffsets', topic, partition }
-      outcomes.take(partitionName({ topic, partition }), answer, details, () => ({ topic, partition }))
+      outcomes.take(partitionName({ topic, partition }), response, details, () => ({ topic, partition }))
     }
   }
   return outcomes.settle()
@@ -106,8 +106,8 @@ export async function deleteShareOffsets(
   const { errorCode, responses } = await engine.call(type, body, groupCoordinator(groupId), { ...options, errorOf })
   if (errorCode === ErrorCode.NON_EMPTY_GROUP) throw hasWorkers(groupId, 'DeleteShareGroupOffsets')
   const outcomes = new Outcomes<string>()
-  for (const { topicName: topic, ...answer } of responses) {
-    outcomes.take(topic, answer, { request: 'DeleteShareGroupOffsets', topic }, () => topic)
+  for (const { topicName: topic, ...response } of responses) {
+    outcomes.take(topic, response, { request: 'DeleteShareGroupOffsets', topic }, () => topic)
   }
   return await partitionsOf(engine, outcomes.settle(), options)
 }

@@ -21,7 +21,7 @@ export interface DelegationToken {
   readonly maxExpiresAt: number
 }
 
-/** Delegation tokens (KIP-48). An authenticated user creates a token for other programs, which connect with it. */
+/** Delegation tokens (KIP-48). An authenticated user creates a token for other applications, which connect with it. */
 export class Tokens {
   readonly #engine: Engine
 

@@ -39,7 +39,7 @@ export interface CreatedTopic {
 }
 
 export interface ChangeOptions extends AdminCallOptions {
-  /** Only checks whether the change is possible. The answer is the same, but nothing changes. */
+  /** Only checks whether the change is possible. The response is the same, but nothing changes. */
   readonly validateOnly?: boolean
 }
 
@@ -71,9 +71,9 @@ export class Topics {
     const topics = many(names).map((name) => ({ topicId: ZERO_UUID, name, unknownTags: null }))
     if (topics.length === 0) return []
     const body = MetadataRequestType.create({ topics, allowAutoTopicCreation: false })
-    const answer = await this.#engine.call(MetadataRequestType, body, anyBroker, options)
+    const response = await this.#engine.call(MetadataRequestType, body, anyBroker, options)
     const outcomes = new Outcomes<TopicInfo>()
-    for (const topic of answer.topics) {
+    for (const topic of response.topics) {
       const name = topic.name ?? ''
       outcomes.take(name, topic, { request: 'Metadata', topic: name }, () => topicInfo(topic))
     }
@@ -99,10 +99,10 @@ export class Topics {
       const errorOf = (found: CreateTopicsResponse): number => notController(found.topics)
       return this.#engine.call(CreateTopicsRequestType, body, controller, { ...options, errorOf })
     }
-    let answer = await request(wanted)
-    if (lacksDefaults) answer = await request(await this.#withDefaults(wanted, options))
+    let response = await request(wanted)
+    if (lacksDefaults) response = await request(await this.#withDefaults(wanted, options))
     const outcomes = new Outcomes<CreatedTopic>()
-    for (const topic of answer.topics) {
+    for (const topic of response.topics) {
       const { name, topicId: id, numPartitions: partitions, replicationFactor } = topic
       const value = (): CreatedTopic => ({ name, id, partitions, replicationFactor })
       outcomes.take(name, topic, { request: 'CreateTopics', topic: name }, value)
@@ -135,7 +135,7 @@ export class Topics {
   async delete(names: OneOrMany<string>, options: AdminCallOptions = {}): Promise<string[]> {
     const topicNames = [...many(names)]
     const topics = topicNames.map((name) => ({ name, topicId: ZERO_UUID, unknownTags: null }))
-    const answer = await this.#engine.call(
+    const response = await this.#engine.call(
       DeleteTopicsRequestType,
       (version) =>
         DeleteTopicsRequestType.create({
@@ -146,7 +146,7 @@ export class Topics {
       { ...options, errorOf: (found) => notController(found.responses) },
     )
     const outcomes = new Outcomes<string>()
-    for (const one of answer.responses) {
+    for (const one of response.responses) {
       const name = one.name ?? ''
       outcomes.take(name, one, { request: 'DeleteTopics', topic: name }, () => name)
     }
@@ -164,12 +164,12 @@ export class Topics {
       timeoutMs: SERVER_TIMEOUT_MS,
       validateOnly: options.validateOnly === true,
     })
-    const answer = await this.#engine.call(CreatePartitionsRequestType, body, controller, {
+    const response = await this.#engine.call(CreatePartitionsRequestType, body, controller, {
       ...options,
       errorOf: (found) => notController(found.results),
     })
     const outcomes = new Outcomes<string>()
-    for (const one of answer.results) {
+    for (const one of response.results) {
       outcomes.take(one.name, one, { request: 'CreatePartitions', topic: one.name }, () => one.name)
     }
     outcomes.settle()
@@ -202,8 +202,8 @@ export class Topics {
             })),
             timeoutMs: SERVER_TIMEOUT_MS,
           }),
-        answers: (answer) =>
-          answer.topics.flatMap(({ name, partitions: list }) =>
+        answers: (response) =>
+          response.topics.flatMap(({ name, partitions: list }) =>
             list.map((one) => ({ topic: name, partition: one.partitionIndex, answer: one })),
           ),
       },

@@ -72,11 +72,11 @@ export class Transactions {
   async describe(transactionalId: string, options: AdminCallOptions = {}): Promise<TransactionDescription> {
     const type = DescribeTransactionsRequestType
     const to = transactionCoordinator(transactionalId)
-    const answer = await this.#engine.call(type, type.create({ transactionalIds: [transactionalId] }), to, {
+    const response = await this.#engine.call(type, type.create({ transactionalIds: [transactionalId] }), to, {
       ...options,
       errorOf: ({ transactionStates }) => transactionStates[0]?.errorCode ?? ErrorCode.NONE,
     })
-    const one = answer.transactionStates[0]!
+    const one = response.transactionStates[0]!
     return {
       transactionalId,
       producerId: one.producerId,
@@ -140,13 +140,13 @@ export class Transactions {
       transactionVersion: 0,
       unknownTags: null,
     }
-    const answer = await this.#engine.call(
+    const response = await this.#engine.call(
       type,
       type.create({ markers: [marker] }),
       leaderOf(topic, partition),
       options,
     )
-    const errorCode = answer.markers[0]?.topics[0]?.partitions[0]?.errorCode ?? ErrorCode.NONE
+    const errorCode = response.markers[0]?.topics[0]?.partitions[0]?.errorCode ?? ErrorCode.NONE
     if (errorCode !== ErrorCode.NONE)
       throw brokerError(errorCode, null, { request: 'WriteTxnMarkers', topic, partition })
   }

@@ -83,8 +83,8 @@ export class Users {
     const type = AlterUserScramCredentialsRequestType
     const { results } = await this.#engine.call(type, type.create(change), controller, {
       ...options,
-      errorOf: (answer) =>
-        answer.results.some(({ errorCode }) => errorCode === ErrorCode.NOT_CONTROLLER) ? ErrorCode.NOT_CONTROLLER : 0,
+      errorOf: (response) =>
+        response.results.some(({ errorCode }) => errorCode === ErrorCode.NOT_CONTROLLER) ? ErrorCode.NOT_CONTROLLER : 0,
     })
     const outcomes = new Outcomes<string>()
     for (const one of results) outcomes.take(one.user, one, { request: 'AlterUserScramCredentials' }, () => one.user)

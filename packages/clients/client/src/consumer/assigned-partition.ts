@@ -37,7 +37,7 @@ export class AssignedPartition {
   notBefore = 0
   /** The number of errors since the last successful request. */
   failures = 0
-  /** The last answer was empty, so the next request may wait. */
+  /** The last response was empty, so the next request may wait. */
   caughtUp = false
   /** The leader has asked this consumer to read from this follower (KIP-392), until `preferredUntil`. */
   preferredReplica = -1
@@ -131,7 +131,7 @@ export class AssignedPartition {
     this.#reader.error = null
   }
 
-  /** Adds the records from an answer. */
+  /** Adds the records from a response. */
   add(chunk: Chunk): void {
     const { bytes } = chunk
     let last = -1
@@ -140,7 +140,7 @@ export class AssignedPartition {
       last = at
       at += size
     }
-    if (last < 0) throw this.#corrupt('the answer has no whole batch')
+    if (last < 0) throw this.#corrupt('the response has no whole batch')
     const old = batchMagic(bytes, last) < 2
     this.fetchOffset = Math.max(this.fetchOffset, (old ? lastOffsetOf(bytes, last) : batchLastOffset(bytes, last)) + 1)
     this.fetchedEpoch = old ? -1 : batchLeaderEpoch(bytes, last)
@@ -197,7 +197,7 @@ export class AssignedPartition {
     const { topic, partition } = this
     const at = this.#reader.position
     const message =
-      `topic "${topic}" partition ${partition} cannot be read at offset ${at}: ${what}. The copy of this broker may be damaged. ` +
+      `topic "${topic}" partition ${partition} cannot be read at offset ${at}: ${what}. The replica on this broker may be damaged. ` +
       `To skip these records, seek to an offset after them.`
     return new KafkaError('CORRUPT_MESSAGE', message, { errorCode: ErrorCode.CORRUPT_MESSAGE, topic, partition })
   }

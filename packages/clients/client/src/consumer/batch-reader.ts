@@ -21,7 +21,7 @@ export interface Chunk {
   readonly aborted: readonly AbortedTransaction[] | null
 }
 
-/** Decodes the records of Fetch answers, a few at a time. It decompresses only one batch at a time to save memory. */
+/** Decodes the records of Fetch responses, a few at a time. It decompresses only one batch at a time to save memory. */
 export class BatchReader {
   readonly #topic: string
   readonly #partition: number
@@ -108,7 +108,7 @@ export class BatchReader {
       const at = this.#at
       const size = nextBatch(bytes, at)
       if (size <= 0) {
-        if (size < 0) this.error = 'the answer has bytes that are not a batch'
+        if (size < 0) this.error = 'the response has bytes that are not a batch'
         return false
       }
       if (this.#checkCrcs) this.error = batchError(bytes, at, at + size)

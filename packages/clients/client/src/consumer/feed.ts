@@ -53,7 +53,7 @@ export class Feed<R extends ConsumerRecord<unknown, unknown>> {
 
   /** Waits for the next records. Returns null after `stop`, or if `isOver` is true. Throws errors that a retry cannot repair. */
   async take(limit: number, isOver: () => boolean = never): Promise<Batch<R> | null> {
-    // Let the event loop run once. Otherwise a program that never waits would stop this process from reading its connections.
+    // Let the event loop run once. Otherwise an application that never waits would stop this process from reading its connections.
     await new Promise<void>((resolve) => this.#clock.defer(resolve))
     for (;;) {
       if (this.#stopped || isOver()) return null

@@ -30,7 +30,7 @@ const FINAL_EPOCH = -1
 const LARGEST_EPOCH = 2 ** 31 - 1
 
 /**
- * A fetch session with one broker (KIP-227). The broker stores the list of partitions. So a request contains only changes, and an answer only
+ * A fetch session with one broker (KIP-227). The broker stores the list of partitions. So a request contains only changes, and a response only
  * partitions with news.
  */
 export class FetchSession {
@@ -76,15 +76,15 @@ export class FetchSession {
       })
   }
 
-  /** Call it with each answer. Returns false if the broker does not know the session. Then the next request begins a new one. */
-  accept(answer: FetchResponse): boolean {
-    if (answer.errorCode !== ErrorCode.NONE) {
+  /** Call it with each response. Returns false if the broker does not know the session. Then the next request begins a new one. */
+  accept(response: FetchResponse): boolean {
+    if (response.errorCode !== ErrorCode.NONE) {
       this.reset()
       return false
     }
     // The id is 0 if the broker has no room for another session.
-    this.#id = answer.sessionId
-    this.#epoch = answer.sessionId === 0 ? 0 : this.#epoch === LARGEST_EPOCH ? 1 : this.#epoch + 1
+    this.#id = response.sessionId
+    this.#epoch = response.sessionId === 0 ? 0 : this.#epoch === LARGEST_EPOCH ? 1 : this.#epoch + 1
     return true
   }
 

@@ -44,9 +44,9 @@ function script(
   const attempt = async (type: unknown, body: (version: number) => FetchRequest, to: Destination) => {
     expect(type).toBe(FetchRequestType)
     asked.push({ broker: to.kind === 'broker' ? to.id : -1, request: body(18) })
-    const answer = answers[asked.length - 1]
-    if (answer === undefined) return await new Promise<never>(() => {})
-    const { data = [], meanwhile, ...rest } = answer
+    const response = answers[asked.length - 1]
+    if (response === undefined) return await new Promise<never>(() => {})
+    const { data = [], meanwhile, ...rest } = response
     meanwhile?.()
     const partitions = data.map((one) => createFetchResponsePartitionData(one))
     const responses =

@@ -28,7 +28,7 @@ interface Source {
  *
  * Each broker gets one request at a time, for all of its partitions whose buffer has room. The broker may hold this request for
  * `fetchMaxWaitMs`. Meanwhile another partition may need records: after a seek, after `resume`, or because its buffer has room again. This
- * partition does not wait. A second request fetches it on another connection, and the broker answers at once.
+ * partition does not wait. A second request fetches it on another connection, and the broker responds at once.
  */
 export class Fetcher {
   readonly #engine: Engine
@@ -200,13 +200,13 @@ export class Fetcher {
     const { lane, fetchMaxWaitMs } = this.#settings
     const { requestTimeoutMs = 30_000 } = this.#engine.options
     try {
-      const answer = await this.#engine.attempt(FetchRequestType, body, broker(id), {
+      const response = await this.#engine.attempt(FetchRequestType, body, broker(id), {
         ...highestVersion(targets),
         lane: alone ? this.#hurryLane : lane,
         timeoutMs: requestTimeoutMs + fetchMaxWaitMs,
         errorOf: () => ErrorCode.NONE,
       })
-      if (alone || source.session.accept(answer)) this.#accept(answer, names, request)
+      if (alone || source.session.accept(response)) this.#accept(response, names, request)
     } catch (error) {
       if (this.#closed) return
       source.session.reset()
@@ -243,19 +243,19 @@ export class Fetcher {
     this.#engine.refresh([partition.topic]).catch(() => {})
   }
 
-  #accept(answer: FetchResponse, names: ReadonlyMap<string, string>, request: object): void {
+  #accept(response: FetchResponse, names: ReadonlyMap<string, string>, request: object): void {
     let total = 0
-    for (const topic of answer.responses) {
+    for (const topic of response.responses) {
       for (const { records } of topic.partitions) total += records?.length ?? 0
     }
     let news = false
-    for (const topic of answer.responses) {
+    for (const topic of response.responses) {
       const name = topic.topic === '' ? names.get(topic.topicId) : topic.topic
       for (const data of topic.partitions) {
         const partition = name === undefined ? undefined : this.#partitions.get(keyOf(name, data.partitionIndex))
-        // Ignore the answer if there was a seek, or if the partition was removed.
+        // Ignore the response if there was a seek, or if the partition was removed.
         if (partition === undefined || partition.request !== request) continue
-        if (data.errorCode !== ErrorCode.NONE) this.#refused(partition, data, answer)
+        if (data.errorCode !== ErrorCode.NONE) this.#refused(partition, data, response)
         else news = this.#take(partition, data, total) || news
       }
     }
@@ -290,13 +290,13 @@ export class Fetcher {
     partition.caughtUp = bytes.length === 0
     if (bytes.length === 0) return false
     const aborted = this.#settings.isolationLevel === 'read_committed' ? (data.abortedTransactions ?? []) : null
-    // Copy small parts, because otherwise they would keep the memory of the whole answer.
+    // Copy small parts, because otherwise they would keep the memory of the whole response.
     const own = bytes.length * SMALL_PART < total ? Buffer.from(bytes) : bytes
     partition.add({ bytes: own, aborted })
     return true
   }
 
-  #refused(partition: AssignedPartition, data: FetchResponsePartitionData, answer: FetchResponse): void {
+  #refused(partition: AssignedPartition, data: FetchResponsePartitionData, response: FetchResponse): void {
     const { errorCode, currentLeader } = data
     const { topic, partition: index } = partition
     const fromFollower = partition.preferredReplica >= 0
@@ -307,7 +307,7 @@ export class Fetcher {
       return
     }
     const { metadata } = this.#engine
-    if (metadata.learnLeader(topic, index, currentLeader, answer.nodeEndpoints)) return
+    if (metadata.learnLeader(topic, index, currentLeader, response.nodeEndpoints)) return
     if (errorInfo(errorCode).retriable || errorCode === ErrorCode.FENCED_LEADER_EPOCH) this.#retryLater(partition)
     else this.fail(brokerError(errorCode, null, { request: 'Fetch', topic, partition: index }))
   }

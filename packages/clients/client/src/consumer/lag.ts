@@ -4,7 +4,7 @@ import type { FetchSettings } from './options.ts'
 
 /** How far a consumer is behind in one partition. */
 export interface ConsumerLag extends TopicPartition {
-  /** The number of records that are not processed yet. null before the first answer of a broker. */
+  /** The number of records that are not processed yet. null before the first response of a broker. */
   readonly records: number | null
   /** The age of the last processed record, in ms. 0 if all records are processed. null before the first record. */
   readonly ageMs: number | null

@@ -21,9 +21,9 @@ export interface FetchOptions {
   readonly fetchMinBytes?: number
   /** The maximum time that the broker waits for `fetchMinBytes`, in ms. Default 500. */
   readonly fetchMaxWaitMs?: number
-  /** The approximate maximum size of an answer. Default 16 MiB. */
+  /** The approximate maximum size of a response. Default 16 MiB. */
   readonly fetchMaxBytes?: number
-  /** The approximate maximum size of one partition's part of an answer. Default 1 MiB. */
+  /** The approximate maximum size of one partition's part of a response. Default 1 MiB. */
   readonly maxPartitionFetchBytes?: number
   /** The memory for fetched records that are not processed yet. When it is full, the consumer stops fetching. Default 64 MiB. */
   readonly bufferBytes?: number

@@ -57,8 +57,8 @@ export function listOffsets(
           unknownTags: null,
         })),
       }),
-    *answers(answer) {
-      for (const { name, partitions } of answer.topics) {
+    *answers(response) {
+      for (const { name, partitions } of response.topics) {
         for (const one of partitions) yield { topic: name, partition: one.partitionIndex, answer: one }
       }
     },

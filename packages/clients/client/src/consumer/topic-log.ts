@@ -27,7 +27,7 @@ const NEW_TOPIC_PAUSE_MS = 100
 const MAX_REPLICAS = 3
 
 /**
- * Keeps the state of a program in a compacted topic: follows the topic from its start, and writes to it. Several programs can share one topic, as the workers
+ * Keeps the state of an application in a compacted topic: follows the topic from its start, and writes to it. Several programs can share one topic, as the workers
  * of Kafka Connect do.
  */
 export class TopicLog {
@@ -56,10 +56,10 @@ export class TopicLog {
     const partitions = described!.partitions.map(({ index }) => index)
     log.#consumer.assign(partitions.map((partition) => ({ topic, partition, offset: 'earliest' })))
     log.#consumer.run({ eachBatch: ({ records }) => log.#applyAll(records) }).then(
-      () => log.#fail(new Error('this program stops')),
+      () => log.#fail(new Error('this application stops')),
       (error: unknown) => log.#fail(error as Error),
     )
-    // Another program may have an open transaction. Its records are not valid yet, and it may stay open for a minute.
+    // Another application may have an open transaction. Its records are not valid yet, and it may stay open for a minute.
     await log.#catchUpWith('committed')
     return log
   }

@@ -10,11 +10,11 @@ export interface TopicPartition {
   readonly partition: number
 }
 
-/** Builds a request for many partitions, and finds the results of the partitions in its answer. */
+/** Builds a request for many partitions, and finds the results of the partitions in its response. */
 export interface PartitionRequest<Q, R, P extends TopicPartition, A extends { readonly errorCode: number }> {
   /** Builds the request for one leader. `topics` has its partitions by topic. */
   readonly body: (topics: ReadonlyMap<string, readonly P[]>, version: number) => Q
-  readonly answers: (answer: R) => Iterable<TopicPartition & { readonly answer: A }>
+  readonly answers: (response: R) => Iterable<TopicPartition & { readonly answer: A }>
 }
 
 /**
@@ -99,15 +99,16 @@ async function ask<Q, R, P extends TopicPartition, A extends { readonly errorCod
   for (const partition of partitions) topics.set(partition.topic, [...(topics.get(partition.topic) ?? []), partition])
   const details = { request: type.name.replace(/Request$/, '') }
   try {
-    const answer = await engine.attempt(type, (version) => request.body(topics, version), broker(brokerId), {
+    const response = await engine.attempt(type, (version) => request.body(topics, version), broker(brokerId), {
       errorOf: () => ErrorCode.NONE,
       ...options,
     })
-    const answers = new Map<string, A>()
-    for (const { topic, partition, answer: one } of request.answers(answer)) answers.set(`${topic}/${partition}`, one)
+    const responses = new Map<string, A>()
+    for (const { topic, partition, answer: one } of request.answers(response))
+      responses.set(`${topic}/${partition}`, one)
     for (const asked of partitions) {
       const { topic, partition } = asked
-      const one = answers.get(`${topic}/${partition}`)
+      const one = responses.get(`${topic}/${partition}`)
       const errorCode = one?.errorCode ?? ErrorCode.UNKNOWN_SERVER_ERROR
       const failed = one === undefined || errorCode !== ErrorCode.NONE
       results.set(asked, failed ? brokerError(errorCode, null, { ...details, topic, partition }) : one)

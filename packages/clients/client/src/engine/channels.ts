@@ -52,7 +52,7 @@ export class Channels {
     return channel
   }
 
-  /** Call it when the broker gave no answer in time, or answered with REQUEST_TIMED_OUT. See `best`. */
+  /** Call it when the broker gave no response in time, or responded with REQUEST_TIMED_OUT. See `best`. */
   noteTimeout(address: Address): void {
     this.#timedOutAt.set(formatAddress(address), this.#options.clock.monotonic())
   }

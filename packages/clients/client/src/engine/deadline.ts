@@ -63,7 +63,7 @@ const BACKOFF_MS = 100
 const MAX_BACKOFF_MS = 1000
 
 function timedOut(): KafkaError {
-  return new KafkaError('REQUEST_TIMED_OUT', 'the brokers did not answer in the time for this call', {
+  return new KafkaError('REQUEST_TIMED_OUT', 'the brokers did not respond in the time for this call', {
     errorCode: ErrorCode.REQUEST_TIMED_OUT,
     retriable: true,
   })

@@ -79,8 +79,8 @@ describe('the engine with a real node', () => {
               unknownTags: null,
             })),
           }),
-        *answers(answer) {
-          for (const { name, partitions } of answer.topics) {
+        *answers(response) {
+          for (const { name, partitions } of response.topics) {
             for (const one of partitions) yield { topic: name, partition: one.partitionIndex, answer: one }
           }
         },
@@ -118,7 +118,7 @@ describe('the engine with a real node', () => {
     expect(engine.channel(parseAddress('127.0.0.1:1')).failures).toBe(1)
   })
 
-  it('asks another broker after one gave no answer in time', async () => {
+  it('asks another broker after one gave no response in time', async () => {
     let connections = 0
     await using silent = createServer((socket) => {
       connections++

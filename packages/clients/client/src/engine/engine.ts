@@ -25,10 +25,10 @@ export interface CallOptions<R> extends ChannelRequestOptions {
   /** The maximum time for the call with all its retries, in ms. Default: `callTimeoutMs` of the engine. */
   readonly totalTimeoutMs?: number
   /**
-   * Returns the error code of an answer. If it is not 0, the engine tries again or throws. Default: the field `errorCode` of the answer. With
-   * `() => 0`, the engine returns every answer.
+   * Returns the error code of a response. If it is not 0, the engine tries again or throws. Default: the field `errorCode` of the response. With
+   * `() => 0`, the engine returns every response.
    */
-  readonly errorOf?: (answer: R) => number
+  readonly errorOf?: (response: R) => number
   /** A lane for requests that the broker may answer late. See `Channel`. */
   readonly lane?: string
 }
@@ -69,7 +69,7 @@ export class Engine {
   }
 
   /**
-   * Sends a request to the destination `to`, and resolves to the answer. `body` can be a function. It gets the version that the broker supports.
+   * Sends a request to the destination `to`, and resolves to the response. `body` can be a function. It gets the version that the broker supports.
    * After temporary errors, refreshes the metadata or the coordinator, and tries again.
    *
    * Throws a KafkaError.
@@ -120,20 +120,20 @@ export class Engine {
     options: CallOptions<R> = {},
   ): Promise<R> {
     const request = nameOf(type)
-    const errorOf = options.errorOf ?? (answerError as (answer: R) => number)
+    const errorOf = options.errorOf ?? (answerError as (response: R) => number)
     let channel: Channel | null = null
-    let answer: R
+    let response: R
     try {
       channel = await this.channelTo(to, options.lane)
-      answer = await channel.request(type, body, options)
+      response = await channel.request(type, body, options)
     } catch (error) {
       throwIfAborted(options.signal)
       throw this.#explain(error, to, request, channel)
     }
-    const errorCode = errorOf(answer)
-    if (errorCode === ErrorCode.NONE) return answer
+    const errorCode = errorOf(response)
+    if (errorCode === ErrorCode.NONE) return response
     if (errorCode === ErrorCode.REQUEST_TIMED_OUT) this.noteTimeout(channel.address)
-    const { errorMessage = null } = answer as { readonly errorMessage?: string | null }
+    const { errorMessage = null } = response as { readonly errorMessage?: string | null }
     throw brokerError(errorCode, errorMessage, { request, address: formatAddress(channel.address), ...topicOf(to) })
   }
 
@@ -178,7 +178,7 @@ export class Engine {
     return this.#channels.to(broker, lane)
   }
 
-  /** Call it when a broker answers with REQUEST_TIMED_OUT. It may be cut off from the others, so the engine then asks another broker for metadata. */
+  /** Call it when a broker responds with REQUEST_TIMED_OUT. It may be cut off from the others, so the engine then asks another broker for metadata. */
   noteTimeout(address: Address): void {
     this.#channels.noteTimeout(address)
   }
@@ -230,8 +230,8 @@ export class Engine {
   /** Returns all topics that this user has permission to see. Does not store their metadata. */
   async allTopics(options: { readonly signal?: AbortSignal } = {}): Promise<TopicInfo[]> {
     const body = MetadataRequestType.create({ topics: null })
-    const answer = await this.call(MetadataRequestType, body, anyBroker, options)
-    return answer.topics.filter((topic) => topic.errorCode === ErrorCode.NONE).map((topic) => topicInfo(topic))
+    const response = await this.call(MetadataRequestType, body, anyBroker, options)
+    return response.topics.filter((topic) => topic.errorCode === ErrorCode.NONE).map((topic) => topicInfo(topic))
   }
 
   /**
@@ -262,8 +262,8 @@ export class Engine {
     this.#wanted = null
     const topics = Array.from(names, (name) => ({ topicId: ZERO_UUID, name, unknownTags: null }))
     const body = MetadataRequestType.create({ topics, allowAutoTopicCreation: create })
-    const answer = await this.call(MetadataRequestType, body, anyBroker)
-    this.metadata.learn(answer)
+    const response = await this.call(MetadataRequestType, body, anyBroker)
+    this.metadata.learn(response)
     this.#ageTimer?.cancel()
     if (this.#closed) return
     const { metadataMaxAgeMs = DEFAULT_METADATA_MAX_AGE_MS } = this.options
@@ -306,7 +306,7 @@ export class Engine {
   }
 
   async #findCoordinator(type: CoordinatorType, key: string): Promise<number> {
-    const answer = await this.call(
+    const response = await this.call(
       FindCoordinatorRequestType,
       (version) =>
         FindCoordinatorRequestType.create(
@@ -315,7 +315,7 @@ export class Engine {
       anyBroker,
       { errorOf: (found) => coordinatorOf(found).errorCode },
     )
-    const { nodeId } = coordinatorOf(answer)
+    const { nodeId } = coordinatorOf(response)
     // The metadata may not have this broker yet.
     if (!this.metadata.brokers.has(nodeId)) await this.refresh()
     return nodeId
@@ -350,12 +350,12 @@ function details(failure: KafkaError): { errorCode: number; retriable: boolean; 
   return { errorCode, retriable, ...(request === null ? {} : { request }), ...(address === null ? {} : { address }) }
 }
 
-function answerError(answer: { readonly errorCode?: number }): number {
-  return answer.errorCode ?? ErrorCode.NONE
+function answerError(response: { readonly errorCode?: number }): number {
+  return response.errorCode ?? ErrorCode.NONE
 }
 
-function coordinatorOf(answer: FindCoordinatorResponse): { readonly nodeId: number; readonly errorCode: number } {
-  return answer.coordinators[0] ?? answer
+function coordinatorOf(response: FindCoordinatorResponse): { readonly nodeId: number; readonly errorCode: number } {
+  return response.coordinators[0] ?? response
 }
 
 function topicOf(to: Destination): { topic?: string; partition?: number } {

@@ -59,18 +59,18 @@ export async function fetchBatches(
     ],
   })
   // Up to version 12, requests contain topic names.
-  const answer = await engine.call(FetchRequestType, body, leaderOf(topic, partition), {
+  const response = await engine.call(FetchRequestType, body, leaderOf(topic, partition), {
     ...options,
     maxVersion: 12,
     errorOf: ({ errorCode, responses, throttleTimeMs }) => {
-      // Above its quota, a client gets an empty answer without an error. That must not look like the end of the partition.
+      // Above its quota, a client gets an empty response without an error. That must not look like the end of the partition.
       const isHeldBack = responses.length === 0 && throttleTimeMs > 0 && !givesUpAtQuota
       return (
         errorCode || (isHeldBack ? ErrorCode.THROTTLING_QUOTA_EXCEEDED : (responses[0]?.partitions[0]?.errorCode ?? 0))
       )
     },
   })
-  const found = answer.responses[0]?.partitions[0]
+  const found = response.responses[0]?.partitions[0]
   return {
     bytes: inOnePiece(found?.records ?? []),
     start: Number(found?.logStartOffset ?? 0),

@@ -33,7 +33,7 @@ it('does not go back to an older leader, unless the topic was created again', ()
   expect([metadata.topicById(ID), metadata.topicById('AAAAAAAAAAAAAAAAAAAAAg')?.name]).toEqual([null, 't'])
 })
 
-it('uses the new leader from the answer of a broker that is no longer the leader (KIP-951)', () => {
+it('uses the new leader from the response of a broker that is no longer the leader (KIP-951)', () => {
   const metadata = new Metadata()
   metadata.learn(answer(1, 5))
   let changes = 0

@@ -39,7 +39,7 @@ export interface NamedLeader {
  * object again, the topic has not changed. The engine requests the metadata from the brokers.
  */
 export class Metadata {
-  /** null before the first answer. */
+  /** null before the first response. */
   clusterId: string | null = null
   /** -1 while it is unknown. */
   controllerId = -1
@@ -66,7 +66,7 @@ export class Metadata {
     return name === undefined ? null : this.topic(name)
   }
 
-  /** Returns the error of the last answer about a topic. 0 if there was none. */
+  /** Returns the error of the last response about a topic. 0 if there was none. */
   topicError(name: string): number {
     return this.#topics.get(name)?.errorCode ?? ErrorCode.NONE
   }
@@ -97,19 +97,19 @@ export class Metadata {
     this.#round++
   }
 
-  /** Adds the content of an answer. */
-  learn(answer: MetadataResponse): void {
-    this.clusterId = answer.clusterId
-    this.controllerId = answer.controllerId
+  /** Adds the content of a response. */
+  learn(response: MetadataResponse): void {
+    this.clusterId = response.clusterId
+    this.controllerId = response.controllerId
     this.#brokers.clear()
-    for (const { nodeId, host, port, rack } of answer.brokers)
+    for (const { nodeId, host, port, rack } of response.brokers)
       this.#brokers.set(nodeId, { id: nodeId, host, port, rack })
-    for (const topic of answer.topics) this.#learnTopic(topic)
+    for (const topic of response.topics) this.#learnTopic(topic)
     this.#changed()
   }
 
   /**
-   * Adds the new leader from the answer of a broker that has refused a request (KIP-951). Returns false if this leader is not new. Then the caller
+   * Adds the new leader from the response of a broker that has refused a request (KIP-951). Returns false if this leader is not new. Then the caller
    * must request the metadata.
    */
   learnLeader(

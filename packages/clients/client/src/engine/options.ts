@@ -21,7 +21,7 @@ export interface ConnectionOptions {
 export interface EngineOptions extends ConnectionOptions {
   /** See `ChannelOptions.authenticate` of `@ottla/net`. */
   readonly authenticate?: (connection: PeerConnection) => Promise<number>
-  /** Called after each answer of a broker, and after each request that has timed out. */
+  /** Called after each response of a broker, and after each request that has timed out. */
   readonly onExchange?: (exchange: Exchange) => void
 }
 

@@ -70,7 +70,7 @@ export class Client<Names extends CommonEvents> {
     return this.#engine
   }
 
-  /** Resolves when a broker has answered. Throws KafkaJSNumberOfRetriesExceeded if no broker can be reached. */
+  /** Resolves when a broker has responded. Throws KafkaJSNumberOfRetriesExceeded if no broker can be reached. */
   async connect(): Promise<void> {
     this.#disconnected = false
     const request = MetadataRequestType.create({ topics: [] })
@@ -130,7 +130,7 @@ export class Client<Names extends CommonEvents> {
 
   #report(exchange: Exchange, clientId: string): void {
     const { REQUEST, REQUEST_TIMEOUT } = this.events.names
-    const { address, apiKey, apiVersion, correlationId, sentAtMs, durationMs, answerBytes } = exchange
+    const { address, apiKey, apiVersion, correlationId, sentAtMs, durationMs, responseBytes } = exchange
     const request = {
       broker: `${address.host}:${address.port}`,
       clientId,
@@ -142,9 +142,9 @@ export class Client<Names extends CommonEvents> {
       apiKey,
       apiVersion,
     }
-    if (answerBytes !== null) this.#options.onExchange?.(exchange)
-    if (answerBytes === null) this.events.emit(REQUEST_TIMEOUT, request)
-    else this.events.emit(REQUEST, { ...request, size: answerBytes, duration: Math.round(durationMs) })
+    if (responseBytes !== null) this.#options.onExchange?.(exchange)
+    if (responseBytes === null) this.events.emit(REQUEST_TIMEOUT, request)
+    else this.events.emit(REQUEST, { ...request, size: responseBytes, duration: Math.round(durationMs) })
   }
 }
 

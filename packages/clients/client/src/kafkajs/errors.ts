@@ -1,5 +1,5 @@
 /**
- * The error classes of KafkaJS, with the same names, properties and constructors. Programs may check `instanceof`, `name`, `type`, `code` and
+ * The error classes of KafkaJS, with the same names, properties and constructors. Applications may check `instanceof`, `name`, `type`, `code` and
  * `retriable`. `convert-error.ts` creates them from the errors of this client.
  */
 import type { DeleteGroupsResult } from './types/admin.ts'

@@ -39,7 +39,7 @@ function fromEnvironment(): logLevel | undefined {
 /** Creates a logger for the engine, which writes to the same log. */
 export function engineLogger(logger: Logger): EngineLogger {
   return {
-    // The program's logger decides which levels it writes.
+    // The application's logger decides which levels it writes.
     enabled: () => true,
     log: (level: LogLevel, message, fields) => logger[level](message, fields),
     child: (name) => engineLogger(logger.namespace(name)),

@@ -46,7 +46,7 @@ describe('the producer of KafkaJS with a real node', () => {
     await producer.disconnect()
   })
 
-  it('connects with the socket factory of the program, without TLS if `ssl` is not set', async () => {
+  it('connects with the socket factory of the application, without TLS if `ssl` is not set', async () => {
     const seen: unknown[] = []
     const socketFactory: KafkaConfig['socketFactory'] = ({ host, port, ssl, onConnect }) => {
       seen.push(ssl)
@@ -69,7 +69,7 @@ describe('the producer of KafkaJS with a real node', () => {
     expect(new Set(await values('codecs'))).toEqual(new Set(['0', '1', '2', '3']))
   })
 
-  it('calls the partitioner of the program with the metadata and the message', async () => {
+  it('calls the partitioner of the application with the metadata and the message', async () => {
     const seen: number[] = []
     const createPartitioner: ProducerConfig['createPartitioner'] = () => {
       return ({ topic, partitionMetadata, message }) => {

@@ -167,7 +167,7 @@ class Sending {
     this.#producers = new Map()
     this.#closing = true
     try {
-      // If another producer has taken over a transaction, it cannot be aborted here. That is no error for the program.
+      // If another producer has taken over a transaction, it cannot be aborted here. That is no error for the application.
       const closed = await Promise.allSettled(producers.map((producer) => producer.close()))
       for (const one of closed) {
         if (one.status === 'rejected') this.#client.logger.warn(`Error while disconnecting: ${String(one.reason)}`)

@@ -3,7 +3,7 @@ import type { CompressionCodec } from '@ottla/protocol'
 export interface ProducerOptions {
   /**
    * The replicas that must store a record before `send` resolves: `all` in-sync replicas (the default), or only the leader (1). With 0, the producer
-   * does not wait for an answer. Then there are no errors, no offsets and no retries.
+   * does not wait for a response. Then there are no errors, no offsets and no retries.
    */
   readonly acks?: 'all' | 1 | 0
   /**

@@ -2,7 +2,7 @@ import { ErrorCode, errorInfo, incrementSequence } from '@ottla/protocol'
 import { brokerError } from '../errors.ts'
 import { type Batch, type BatchIdentity, NO_IDENTITY } from './batch.ts'
 
-/** The broker's answer about one batch. */
+/** The broker's response about one batch. */
 export interface BatchOutcome {
   readonly errorCode: number
   readonly errorMessage: string | null
@@ -16,7 +16,7 @@ export interface BatchOutcome {
  *
  * - Each batch has a sequence number, and the producer's id and epoch. The broker recognises a repeated batch, and refuses a batch if one before it is
  *   missing.
- * - After a failure, the producer waits for all answers of this partition. Then it sends the batches again, in the same order, and one at a time until
+ * - After a failure, the producer waits for all responses of this partition. Then it sends the batches again, in the same order, and one at a time until
  *   one succeeds. The first batch of an epoch is also sent alone, because a broker that does not know the producer accepts any sequence number.
  * - If the broker refuses the oldest batch as out of order, it has never stored the batch before it. Then it has not stored the following ones
  *   either. So the producer begins a new epoch with new sequence numbers (KIP-360).
@@ -31,7 +31,7 @@ export class PartitionQueue {
   #inFlight = 0
   #window = 1
   #sentTo = -1
-  /** True after a failure, until all answers have arrived. */
+  /** True after a failure, until all responses have arrived. */
   #recovering = false
   #renumber = false
   #producerId = -1
@@ -102,7 +102,7 @@ export class PartitionQueue {
     return batch
   }
 
-  /** Handles the answer about a batch. Returns an error if the batch must be sent again, and null otherwise. */
+  /** Handles the response about a batch. Returns an error if the batch must be sent again, and null otherwise. */
   answered(batch: Batch, outcome: BatchOutcome): Error | null {
     this.#inFlight--
     batch.inFlight = false
@@ -123,7 +123,7 @@ export class PartitionQueue {
     return retry
   }
 
-  /** Call it if there was no answer. The broker may have stored the batch or not. */
+  /** Call it if there was no response. The broker may have stored the batch or not. */
   unanswered(batch: Batch, error: Error): void {
     this.#inFlight--
     batch.inFlight = false

@@ -40,8 +40,8 @@ export async function readPartition(engine: Engine, topic: string, partition: nu
         },
       ],
     })
-    const answer = await engine.call(FetchRequestType, request, leaderOf(topic, partition))
-    const bytes = inOnePiece(answer.responses[0]?.partitions[0]?.records ?? [])
+    const response = await engine.call(FetchRequestType, request, leaderOf(topic, partition))
+    const bytes = inOnePiece(response.responses[0]?.partitions[0]?.records ?? [])
     const before = offset
     for (let at = 0, size = nextBatch(bytes, 0); size > 0; at += size, size = nextBatch(bytes, at)) {
       const read = readRecords(bytes, at)

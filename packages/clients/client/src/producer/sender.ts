@@ -236,9 +236,9 @@ export class Sender {
     return [{ transactionalId, acks, timeoutMs, topicData, unknownTags: null }, maxVersion]
   }
 
-  #answered(batches: readonly Sent[], answer: ProduceResponse, from: Address): void {
+  #answered(batches: readonly Sent[], response: ProduceResponse, from: Address): void {
     const left = [...batches]
-    for (const { name, topicId, partitionResponses } of answer.responses) {
+    for (const { name, topicId, partitionResponses } of response.responses) {
       const topic = name === '' ? (this.#engine.metadata.topicById(topicId)?.name ?? null) : name
       for (const result of partitionResponses) {
         // The results usually have the order of the batches, so this finds the first one.
@@ -249,15 +249,15 @@ export class Sender {
           this.#engine.noteTimeout(from)
           this.#refresh(topic!)
         }
-        this.#settle(left.splice(at, 1)[0]!, result, answer)
+        this.#settle(left.splice(at, 1)[0]!, result, response)
       }
     }
-    // If a topic was created again in the meantime, its old id in the answer is unknown. So there is no result for its batches.
+    // If a topic was created again in the meantime, its old id in the response is unknown. So there is no result for its batches.
     for (const { queue, batch } of left)
-      queue.unanswered(batch, new KafkaError('UNKNOWN_SERVER_ERROR', 'the answer left a batch out'))
+      queue.unanswered(batch, new KafkaError('UNKNOWN_SERVER_ERROR', 'the response left a batch out'))
   }
 
-  #settle({ queue, batch }: Sent, result: ProduceResponsePartitionProduceResponse, answer: ProduceResponse): void {
+  #settle({ queue, batch }: Sent, result: ProduceResponsePartitionProduceResponse, response: ProduceResponse): void {
     const { errorCode, baseOffset, logAppendTimeMs: appendTimeMs, logStartOffset } = result
     const errorMessage = result.recordErrors[0]?.batchIndexErrorMessage ?? result.errorMessage
     const outcome = { errorCode, errorMessage, baseOffset, appendTimeMs, logStartOffset }
@@ -269,7 +269,7 @@ export class Sender {
       queue.topic,
       queue.index,
       result.currentLeader,
-      answer.nodeEndpoints,
+      response.nodeEndpoints,
     )
     if (known) queue.notBefore = 0
     else this.#refresh(queue.topic)

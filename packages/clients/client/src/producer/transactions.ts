@@ -150,10 +150,10 @@ export class Transactions {
     if (this.#joined.size === 0 && !this.#hasOffsets) return
     const { transactionalId } = this
     const request = EndTxnRequestType.create({ transactionalId, ...this.#id!, committed })
-    const answer = await this.#engine.call(EndTxnRequestType, request, transactionCoordinator(transactionalId), {
+    const response = await this.#engine.call(EndTxnRequestType, request, transactionCoordinator(transactionalId), {
       maxVersion: this.#announcedByBrokers ? EndTxnRequestType.maxVersion : LAST_END_THAT_KEEPS_THE_EPOCH,
     })
-    const { producerId, producerEpoch } = answer
+    const { producerId, producerEpoch } = response
     if (producerId >= 0) this.#id = { producerId, producerEpoch }
   }
 

@@ -5,7 +5,7 @@ import { groupCoordinator } from '../engine/destination.ts'
 import type { Engine } from '../engine/engine.ts'
 import { brokerError, KafkaError } from '../errors.ts'
 
-/** A member of a share group (KIP-932). It sends heartbeats, and their answers contain the partitions to read. */
+/** A member of a share group (KIP-932). It sends heartbeats, and their responses contain the partitions to read. */
 export class ShareMember {
   readonly memberId: Uuid
   readonly #engine: Engine
@@ -42,15 +42,15 @@ export class ShareMember {
       const topics = this.#epoch === 0 ? [...this.#topics] : null
       let errorCode: number
       try {
-        const answer = await this.#engine.attempt(
+        const response = await this.#engine.attempt(
           ShareGroupHeartbeatRequestType,
           this.#request(this.#epoch, topics),
           to,
         )
-        this.#epoch = answer.memberEpoch
-        const { topicPartitions } = answer.assignment ?? { topicPartitions: null }
+        this.#epoch = response.memberEpoch
+        const { topicPartitions } = response.assignment ?? { topicPartitions: null }
         if (topicPartitions !== null) this.#onAssigned(await this.#named(topicPartitions))
-        await this.#pause(answer.heartbeatIntervalMs)
+        await this.#pause(response.heartbeatIntervalMs)
         continue
       } catch (error) {
         if (!(error instanceof KafkaError)) throw error

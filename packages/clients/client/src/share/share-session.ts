@@ -142,11 +142,11 @@ export class ShareSession {
       canRenew = version >= FIRST_VERSION_WITH_RENEWAL
       return request
     }
-    const answer = await this.#engine.attempt(ShareFetchRequestType, body, broker(this.#brokerId), { lane })
-    this.#locks.durationMs = canRenew ? answer.acquisitionLockTimeoutMs : 0
+    const response = await this.#engine.attempt(ShareFetchRequestType, body, broker(this.#brokerId), { lane })
+    this.#locks.durationMs = canRenew ? response.acquisitionLockTimeoutMs : 0
     this.#known = wanted
     this.#epoch = this.#epoch === LARGEST_EPOCH ? 1 : this.#epoch + 1
-    for (const { topicId, partitions } of answer.responses) {
+    for (const { topicId, partitions } of response.responses) {
       for (const data of partitions) {
         const partition = wanted.get(`${topicId}/${data.partitionIndex}`)
         if (partition === undefined) continue
@@ -233,9 +233,9 @@ export class ShareSession {
       isRenewAck,
       topics: topicsOf([...acknowledged.keys()], acknowledged),
     })
-    const answer = await this.#engine.attempt(ShareAcknowledgeRequestType, request, broker(this.#brokerId), { lane })
+    const response = await this.#engine.attempt(ShareAcknowledgeRequestType, request, broker(this.#brokerId), { lane })
     this.#epoch = this.#epoch === LARGEST_EPOCH ? 1 : this.#epoch + 1
-    return answer
+    return response
   }
 }
 

@@ -1,4 +1,4 @@
-/** Reads values in Avro's binary format. The schema of the writer says what the bytes are, and the one of the reader says what the program wants. */
+/** Reads values in Avro's binary format. The schema of the writer says what the bytes are, and the one of the reader says what the application wants. */
 import { ByteReader } from '../bytes.ts'
 import { avroProblems } from './compatibility.ts'
 import { fromDefault } from './defaults.ts'

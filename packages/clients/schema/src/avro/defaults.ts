@@ -1,4 +1,4 @@
-/** The defaults of fields. They are JSON, so bytes are texts there. */
+/** The defaults of fields. They are JSON, so bytes are strings there. */
 import { isObject, numberOf, wholeOf } from '../json-text.ts'
 import { isWhole } from '../whole-numbers.ts'
 import type { Avro, RecordType } from './types.ts'

@@ -106,14 +106,14 @@ export class AvroParser {
   #fixed(json: JsonObject, common: Named): Avro {
     const size = numberOf(json['size'])
     if (size === null || !Number.isInteger(size) || size < 0) {
-      throw new SchemaError(`the size of "${common.name}" must be a whole number`)
+      throw new SchemaError(`the size of "${common.name}" must be an integer`)
     }
     return this.#define({ ...common, kind: 'fixed', size })
   }
 
   #enum(json: JsonObject, common: Named): Avro {
     const { symbols, default: fallback = null } = json
-    if (!isTexts(symbols)) throw new SchemaError(`the symbols of "${common.name}" must be a list of texts`)
+    if (!isTexts(symbols)) throw new SchemaError(`the symbols of "${common.name}" must be a list of strings`)
     for (const [at, symbol] of symbols.entries()) {
       checkName(symbol)
       if (symbols.indexOf(symbol) !== at) throw new SchemaError(`"${common.name}" has the symbol "${symbol}" twice`)
@@ -181,7 +181,7 @@ function checkName(name: string): void {
 }
 
 function aliasesOf({ aliases = [] }: JsonObject): readonly string[] {
-  if (!isTexts(aliases)) throw new SchemaError('aliases must be a list of texts')
+  if (!isTexts(aliases)) throw new SchemaError('aliases must be a list of strings')
   return aliases
 }
 

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { misfit } from '../serde/decode.ts'
+import { mismatch } from '../serde/decode.ts'
 import { jsonFormat } from './json.ts'
 import { violation } from './validate.ts'
 
@@ -75,7 +75,7 @@ describe('JSON Schema', () => {
     }
     const schema = jsonFormat.parse(JSON.stringify(object({ a: { $ref: '#/$defs/0' } }, { $defs })), [])
     const known = { schemaType: 'JSON', schema } as const
-    expect(misfit({ known, message: null, data: Buffer.from('{"a":1}') })).toContain('the check takes too long')
+    expect(mismatch({ known, message: null, data: Buffer.from('{"a":1}') })).toContain('the check takes too long')
     const writer = jsonFormat.parse('{"enum":[{"a":1}]}', [])
     expect(schema.problemsReading(writer)[0]!.message).toContain('the check takes too long')
   })

@@ -3,7 +3,7 @@ import { describe, expect, it } from 'vitest'
 import { PRIMITIVES } from '../avro/types.ts'
 import type { NamedSchema } from '../format.ts'
 import { formats } from '../formats.ts'
-import { decoded, framed, misfit, namedSchema } from '../serde/decode.ts'
+import { decoded, framed, mismatch, namedSchema } from '../serde/decode.ts'
 import { encodedText } from '../serde/encode.ts'
 import { valueMaker } from './made-up.ts'
 
@@ -22,7 +22,7 @@ function valuesOf(schemaType: Type, schema: unknown, references: NamedSchema[] =
     const { text } = make({ random, now: NOW, isComplete: at === 0 })
     expect(text.length).toBeLessThan(300_000)
     const record = framed(namedSchema(encodedText(text, 7, known), undefined)!, known)
-    expect(misfit(record)).toBeNull()
+    expect(mismatch(record)).toBeNull()
     return decoded(record) as Fields
   })
 }

@@ -93,7 +93,7 @@ export class Maker {
     return this.isFull(place) ? 0 : this.between(1, this.#isComplete ? 2 : 3)
   }
 
-  /** A whole number. Both limits are possible. */
+  /** An integer. Both limits are possible. */
   between(low: number, high: number): number {
     return low + Math.floor(this.random() * (high - low + 1))
   }

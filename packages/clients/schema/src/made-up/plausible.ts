@@ -122,20 +122,20 @@ const NUMBERS: readonly (readonly [RegExp, low: number, high: number])[] = [
   [/\b(zip|zip ?code|post(al)? ?code)$/, 10_000, 99_999],
 ]
 
-/** The number fits into 32 bits. Others than whole numbers have two decimal places. */
+/** The number fits into 32 bits. Others than integers have two decimal places. */
 export function plausibleNumber(maker: Maker, place: Place, isWhole: boolean): number {
   if (isWhole && TIME.test(place.words)) return Math.floor(plausibleTime(maker, place) / 1000)
   const [, low = 1, high = 1000] = NUMBERS.find(([pattern]) => pattern.test(place.words)) ?? []
   return isWhole ? maker.between(low, high) : maker.between(low * 100, high * 100) / 100
 }
 
-/** A whole number for 64 bits. A time is in ms. */
+/** An integer for 64 bits. A time is in ms. */
 export function plausibleLong(maker: Maker, place: Place): number {
   const isTime = TIME.test(place.words.replace(/ (ms|millis)$/, ''))
   return isTime ? plausibleTime(maker, place) : plausibleNumber(maker, place, true)
 }
 
-/** In ms since 1970. Most times are in the last minute, so that programs with windows of time accept the records. */
+/** In ms since 1970. Most times are in the last minute, so that applications with windows of time accept the records. */
 export function plausibleTime(maker: Maker, { words }: Place): number {
   if (BIRTH.test(words)) return maker.now - maker.between(18 * 365, 50 * 365) * DAY_MS
   const isLater = /\b(expires|expiry|expiration|due|until|end)\b/.test(words)

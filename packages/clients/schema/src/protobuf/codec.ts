@@ -65,7 +65,7 @@ function writeMessage(
   }
 }
 
-/** The keys of an object are texts, but those of a map may be numbers. */
+/** The keys of an object are strings, but those of a map may be numbers. */
 function keyOf(entry: ProtoMessage, key: string): unknown {
   const type = TYPES[entry.field[0]!.type]
   if (type === 'bool' && (key === 'true' || key === 'false')) return key === 'true'
@@ -94,7 +94,7 @@ function writeField(
     if (wanted !== null) throw new TypeError(`${path} is ${shown(value)}, but the schema wants ${wanted}`)
     writer.uint32(field.number * 8 + (WIRE_TYPES[type] ?? 0))
     const simple = writer as unknown as Simple
-    // protobufjs takes large numbers as texts.
+    // protobufjs takes large numbers as strings.
     const isLarge = typeof value === 'bigint' && !Number.isSafeInteger(Number(value))
     simple[type]!.call(writer, isLarge ? String(value) : typeof value === 'bigint' ? Number(value) : value)
   }

@@ -17,7 +17,7 @@ const cases: readonly [string, string, string, readonly string[]][] = [
     order('int32 a = 1;'),
     ['FIELD_NUMERIC_LABEL_CHANGED #/Order/1'],
   ],
-  ['a list of texts', order('repeated string a = 1;'), order('string a = 1;'), []],
+  ['a list of strings', order('repeated string a = 1;'), order('string a = 1;'), []],
   ['another package', 'syntax = "proto3"; message Order {}', order(), ['PACKAGE_CHANGED #/']],
   ['a missing message', file('message Bill {}'), order(), ['MESSAGE_REMOVED #/Order']],
   [

@@ -113,7 +113,7 @@ export function serviceOf({ name, methodsArray }: protobuf.Service): ProtoServic
   }
 }
 
-/** Keeps simple options. Only the program that defined the others knows their meaning. */
+/** Keeps simple options. Only the application that defined the others knows their meaning. */
 export function optionsOf(options: Readonly<Record<string, unknown>> | undefined): Options {
   const kept = Object.entries(options ?? {}).flatMap(([name, value]): [string, unknown][] => {
     if (name === 'optimize_for') return [['optimizeFor', OPTIMIZE_MODES.indexOf(String(value))]]

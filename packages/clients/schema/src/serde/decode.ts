@@ -72,7 +72,7 @@ const MIN_CONDITIONS = 10_000
 const CONDITIONS_PER_BYTE = 100
 
 /** Returns the reason why the data do not fit their schema, or null. */
-export function misfit(value: Framed): string | null {
+export function mismatch(value: Framed): string | null {
   const { schema } = value.known
   if (isAvro(schema)) return avroMisfit(value.data, schema.type)
   try {
@@ -84,7 +84,7 @@ export function misfit(value: Framed): string | null {
   }
 }
 
-/** The decoded value as text for people. It is JSON, except for a single text. `large` writes whole numbers beyond 2^53, by default as numbers with all digits. */
+/** The decoded value as text for people. It is JSON, except for a single text. `large` writes integers beyond 2^53, by default as numbers with all digits. */
 export function readableText(
   value: unknown,
   large: (number: bigint) => unknown = (number) => jsonNumber(String(number)),

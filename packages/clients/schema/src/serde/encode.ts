@@ -5,7 +5,7 @@ import { encodeAvro } from '../avro/encode.ts'
 import { isPlainObject } from '../plain-object.ts'
 import { encodeProto } from '../protobuf/codec.ts'
 import { isProtobuf } from '../protobuf/protobuf.ts'
-import { misfit } from './decode.ts'
+import { mismatch } from './decode.ts'
 import { prefix } from './frame.ts'
 import type { KnownSchema } from './registry-client.ts'
 
@@ -24,7 +24,7 @@ export function encodedText(text: string, id: number, known: KnownSchema): Buffe
     return Buffer.concat([before, encodeProto(schema.parsed, message, value)])
   }
   const data = Buffer.from(text)
-  const wrong = misfit({ known, data, message: null })
+  const wrong = mismatch({ known, data, message: null })
   if (wrong !== null) throw new TypeError(wrong)
   return Buffer.concat([before, data])
 }

@@ -13,7 +13,7 @@ interface Reference {
   readonly version: number
 }
 
-/** A version of a subject, as a registry answers. */
+/** A version of a subject, as a registry responds. */
 export interface StoredVersion {
   readonly subject: string
   readonly version: number
@@ -78,35 +78,35 @@ export class RegistryClient {
 
   /** Throws SchemaError if the registry does not answer or refuses. */
   async call<T>(method: string, path: string, body?: unknown): Promise<T> {
-    let answer: Response
+    let response: Response
     let text: string
     try {
-      answer = await fetch(`${this.#url}${path}`, {
+      response = await fetch(`${this.#url}${path}`, {
         method,
         headers: this.#headers,
         signal: this.#timeoutMs === null ? null : AbortSignal.timeout(this.#timeoutMs),
         ...(body === undefined ? {} : { body: JSON.stringify(body) }),
       })
-      text = await answer.text()
+      text = await response.text()
     } catch (error) {
       const { cause } = error as { readonly cause?: { readonly code?: string } }
       throw new SchemaError(
-        `the schema registry at ${this.#url} does not answer (${cause?.code ?? String(error)})`,
+        `the schema registry at ${this.#url} does not respond (${cause?.code ?? String(error)})`,
         null,
         true,
       )
     }
-    if (answer.ok) return JSON.parse(text) as T
+    if (response.ok) return JSON.parse(text) as T
     throw new SchemaError(
-      `the schema registry at ${this.#url} refuses: ${reasonOf(text)} (${answer.status})`,
-      answer.status,
-      answer.status >= 500 || answer.status === 408 || answer.status === 429,
+      `the schema registry at ${this.#url} refuses: ${reasonOf(text)} (${response.status})`,
+      response.status,
+      response.status >= 500 || response.status === 408 || response.status === 429,
       reasonOf(text),
     )
   }
 
   async #schema(path: string): Promise<KnownSchema> {
-    // Other functions keep the answer for the same path as it is.
+    // Other functions keep the response for the same path as it is.
     return await this.#once(`parsed ${path}`, async () => {
       const { schema, schemaType = 'AVRO', references = [] } = await this.call<Stored>('GET', path)
       const format = formats[schemaType]
@@ -131,10 +131,10 @@ export class RegistryClient {
   #once<T>(key: string, ask: () => Promise<T>): Promise<T> {
     const known = this.#answers.get(key) as Promise<T> | undefined
     if (known !== undefined) return known
-    const answer = ask()
-    this.#answers.set(key, answer)
-    answer.catch(() => this.#answers.delete(key))
-    return answer
+    const response = ask()
+    this.#answers.set(key, response)
+    response.catch(() => this.#answers.delete(key))
+    return response
   }
 }
 

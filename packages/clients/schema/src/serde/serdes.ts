@@ -20,7 +20,7 @@ export interface SerdeOptions {
   readonly subject?: string
   /** If false, the subject must already have the schema. Default true. */
   readonly register?: boolean
-  /** The place of the schema's name in a record. All clients understand `payload`, the default. Programs without a registry can read the data with `header`. */
+  /** The place of the schema's name in a record. All clients understand `payload`, the default. Applications without a registry can read the data with `header`. */
   readonly schemaIdLocation?: 'payload' | 'header'
 }
 
@@ -144,7 +144,7 @@ function serde<T>(options: SerdeOptions, kind: Kind): SchemaSerde<T> {
     async deserialize(bytes, { part, headers = {} }) {
       const framed = await unframe(client, bytes, part, headers)
       if (framed === null)
-        throw new SchemaError(`the ${part} names no schema, so another program has written it without one`)
+        throw new SchemaError(`the ${part} names no schema, so another application has written it without one`)
       return kind.decode(framed) as T
     },
   }

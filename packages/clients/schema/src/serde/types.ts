@@ -21,7 +21,7 @@ type Fields<F extends readonly FieldOf[]> = {
   -readonly [One in F[number] as One['name']]: AvroValue<One['type']>
 }
 
-/** `unknown` if the schema is a text or uses a type by its name. */
+/** `unknown` if the schema is a string or uses a type by its name. */
 export type AvroValue<S> = S extends keyof Primitives
   ? Primitives[S]
   : S extends readonly (infer Branch)[]

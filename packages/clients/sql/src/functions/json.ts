@@ -2,7 +2,7 @@ import { jsonNumber, parseJson } from '@ottla/base'
 import type { Serde } from '@ottla/client'
 import type { Value } from '../language/syntax.ts'
 
-/** JSON with all digits of large whole numbers. `JSON.stringify` refuses them. */
+/** JSON with all digits of large integers. `JSON.stringify` refuses them. */
 export function jsonText(value: unknown): string {
   try {
     return JSON.stringify(value)
@@ -17,7 +17,7 @@ export function valueOf(text: string): Value {
   return parseJson(text) as Value
 }
 
-/** Topics and state of a query keep large whole numbers, too. */
+/** Topics and state of a query keep large integers, too. */
 export const exactJson: Serde<unknown> = {
   serialize: jsonText,
   deserialize: (bytes) => parseJson(bytes.toString()),

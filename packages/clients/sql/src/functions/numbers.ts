@@ -35,7 +35,7 @@ export const numberFunctions: Readonly<Record<string, SqlFunction>> = {
   least: defineOpen('any', (...values) => values.reduce((one, other) => (other! < one! ? other : one))),
 }
 
-/** Whole numbers beyond 2^53 need `large`. Otherwise the result would lose digits. */
+/** Integers beyond 2^53 need `large`. Otherwise the result would lose digits. */
 function exact(
   small: (left: number, right: number) => number,
   large: (left: bigint, right: bigint) => bigint | null,

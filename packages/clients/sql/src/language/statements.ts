@@ -193,6 +193,6 @@ function startOf(cursor: Cursor): Start {
 function limit(cursor: Cursor): number {
   const { at } = cursor.next
   const count = cursor.number('a number', 'limit 10')
-  if (!Number.isInteger(count) || count < 1) throw new SqlError('`limit` needs a whole number from 1 on', at)
+  if (!Number.isInteger(count) || count < 1) throw new SqlError('`limit` needs an integer from 1 on', at)
   return count
 }

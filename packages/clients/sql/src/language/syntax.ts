@@ -1,6 +1,6 @@
 /** The parts of a parsed query. */
 
-/** A whole number beyond 2^53 is a bigint, because a number would lose digits. */
+/** An integer beyond 2^53 is a bigint, because a number would lose digits. */
 export type Value = string | number | bigint | boolean | null | readonly Value[] | { readonly [name: string]: Value }
 
 interface Place {

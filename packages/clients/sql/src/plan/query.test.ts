@@ -104,7 +104,7 @@ it.each([
   ],
   [
     'select * from orders where region = "EU"',
-    'unknown column "EU". If it is a text, write it in single quotes: \'EU\' (character 37)',
+    'unknown column "EU". If it is a string, write it in single quotes: \'EU\' (character 37)',
   ],
   [
     'selct * from orders',
@@ -125,7 +125,7 @@ it.each([
   ],
   ['select uper(region) from orders', /^there is no function uper\. There are abs, /],
   ['select round() from orders', 'round needs other arguments: round(number, [number]) (character 8)'],
-  ['select * from orders limit 0', '`limit` needs a whole number from 1 on (character 28)'],
+  ['select * from orders limit 0', '`limit` needs an integer from 1 on (character 28)'],
   ['select * from orders where total > 1 where total < 2', 'the query has "where" twice (character 38)'],
   [
     'select region * 2 from orders',

@@ -109,7 +109,10 @@ export class Scope {
     const name = path.join('.')
     const parent = path.length > 1 ? `${topic}.${path.slice(0, -1).join('.')}` : topic
     if (column.isQuoted && path.length === 1) {
-      return new SqlError(`unknown column "${name}". If it is a text, write it in single quotes: '${name}'`, column.at)
+      return new SqlError(
+        `unknown column "${name}". If it is a string, write it in single quotes: '${name}'`,
+        column.at,
+      )
     }
     const fields = shape.names.length > 0 ? shape.names.join(', ') : 'values that are not JSON: write _value'
     const rare = `If only some records have it, write _value.${name}`

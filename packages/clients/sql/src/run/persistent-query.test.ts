@@ -66,7 +66,7 @@ it('writes records that fit to a stream', async () => {
   })
 }, 60_000)
 
-it('keeps all digits of whole numbers', async () => {
+it('keeps all digits of integers', async () => {
   const text: Serde<string> = { serialize: (one) => one, deserialize: (bytes) => bytes.toString() }
   await kafka
     .producer()

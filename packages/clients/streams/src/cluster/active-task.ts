@@ -39,7 +39,7 @@ export class ActiveTask {
     return count
   }
 
-  /** Returns the offsets that have changed since the last commit. Throws if the group has just taken the task away. The program then continues at this commit. */
+  /** Returns the offsets that have changed since the last commit. Throws if the group has just taken the task away. The application then continues at this commit. */
   uncommitted(consumer: Consumer): OffsetAndMetadata[] {
     const { assignment } = consumer
     const changed: OffsetAndMetadata[] = []

@@ -46,7 +46,7 @@ test('each window has one final result, also after a restart and after a long pa
   expect(found).toEqual(['a@0', 'a@10', 'a@20', 'a@30', 'a@40', `a@${WEEKEND_MS}`])
 })
 
-test.each(['a restart', 'a standby copy'])(
+test.each(['a restart', 'a standby replica'])(
   'with at_least_once, %s finds the windows that were closed just before a crash',
   async (how) => {
     const config = { 'group.streams.num.standby.replicas': '1' }
@@ -83,7 +83,7 @@ test.each(['a restart', 'a standby copy'])(
       patience,
     )
 
-    // The program has read a click after a weekend. It crashes when its changelog record is stored, but not the result of the old window.
+    // The application has read a click after a weekend. It crashes when its changelog record is stored, but not the result of the old window.
     const key = windowKey(Buffer.from('a'), WEEKEND_MS, 0)
     await producer.send(changelog.topic, { key, value: Buffer.from('0000000000000001', 'hex'), timestamp: WEEKEND_MS })
     await untilCopied(4)

@@ -9,7 +9,7 @@ import { REPORT_CONFIGS, reportTopic, topicsOf } from './reports.ts'
 
 export const REPARTITION_CONFIGS: Readonly<Record<string, string>> = {
   'cleanup.policy': 'delete',
-  // The program deletes records after it has processed them.
+  // The application deletes records after it has processed them.
   'retention.ms': '-1',
   'segment.bytes': '52428800',
   'message.timestamp.type': 'CreateTime',
@@ -100,7 +100,7 @@ function countRepartitions(topology: Topology, parts: readonly SubTopology[], co
 function differentCounts(topics: readonly [string, string], counts: ReadonlyMap<string, number>): StreamsError {
   const [one, other] = topics.map((topic) => `"${topic}" has ${counts.get(topic)} partitions`)
   return new StreamsError(
-    `the program joins two topics, but ${one}, and ${other}. Then records with the same key do not meet. Create one of them again with the same number, or use \`repartition({ numberOfPartitions })\``,
+    `the application joins two topics, but ${one}, and ${other}. Then records with the same key do not meet. Create one of them again with the same number, or use \`repartition({ numberOfPartitions })\``,
   )
 }
 
@@ -118,7 +118,7 @@ async function create(kafka: Kafka, wanted: readonly NewTopic[]): Promise<void> 
     const found = infos[at]!.partitions.length
     if (found === partitions) continue
     throw new StreamsError(
-      `the topic "${name}" has ${found} partitions, but the program needs ${partitions}. Probably the input topics or the program have changed. ` +
+      `the topic "${name}" has ${found} partitions, but the application needs ${partitions}. Probably the input topics or the application have changed. ` +
         'Use another `applicationId` to start again, or delete this topic if you can lose its records',
     )
   }

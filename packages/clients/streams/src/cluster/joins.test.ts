@@ -71,6 +71,6 @@ test('says which topics cannot be joined', async () => {
     .to(named)
   const running = new KafkaStreams(builder.build(), { kafka, applicationId: 'joins' }).run()
   await expect(running).rejects.toThrow(
-    /^the program joins two topics, but "orders" has 2 partitions, and "customers" has 5 partitions/,
+    /^the application joins two topics, but "orders" has 2 partitions, and "customers" has 5 partitions/,
   )
 })

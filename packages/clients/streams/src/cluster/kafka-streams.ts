@@ -34,7 +34,7 @@ export interface WindowResult<V> {
  *     await streams.run()
  */
 export class KafkaStreams {
-  /** While the program runs, its patterns have the topics that match. */
+  /** While the application runs, its patterns have the topics that match. */
   #topology: Topology
   readonly #options: KafkaStreamsOptions
   readonly #queries: Queries
@@ -102,7 +102,7 @@ export class KafkaStreams {
   store<K, V>(name: string): ReadOnlyStore<K, V> {
     if (!this.#topology.stores.has(name)) {
       const names = [...this.#topology.stores.keys()].join(', ')
-      throw new StreamsError(`there is no store "${name}": the program has ${names === '' ? 'none' : names}`)
+      throw new StreamsError(`there is no store "${name}": the application has ${names === '' ? 'none' : names}`)
     }
     this.#refuseWindows(name)
     const isGlobal = [...this.#topology.globalStores.values()].includes(name)
@@ -168,7 +168,7 @@ export class KafkaStreams {
     const stop = (): void => void this.#stop()
     const role = joinFirstThread({ applicationId, answer: (one) => this.#queries.answerInThread(one), close: stop })
     if (stateDir !== undefined) {
-      // Only programs with a `stateDir` load the native database.
+      // Only applications with a `stateDir` load the native database.
       const state = await import('@ottla/streams-state').catch(withAdvice)
       this.#stateDir = new state.StateDir(`${stateDir}/${applicationId}`)
     }
@@ -248,14 +248,14 @@ export class KafkaStreams {
           continue
         }
         if (!canStartAgain(error)) throw error
-        logger.log('warn', 'the program continues at its last commit', { applicationId, reason: error.message })
+        logger.log('warn', 'the application continues at its last commit', { applicationId, reason: error.message })
         await sleep(clock, PAUSE_MS)
       }
     }
   }
 }
 
-/** The published package does not install the database, because most programs do not need it. */
+/** The published package does not install the database, because most applications do not need it. */
 function withAdvice(cause: NodeJS.ErrnoException): never {
   if (cause.code !== 'ERR_MODULE_NOT_FOUND') throw cause
   throw new Error('`stateDir` needs a package that is not installed. Run: npm install lmdb@3', { cause })

@@ -4,14 +4,14 @@ import type { TopicPartition } from '@ottla/client'
 import { Reader, Writer } from '@ottla/protocol'
 import { StreamsError } from '../errors.ts'
 
-/** Kafka Streams has this version since 3.2. A member with a later one gets an answer in this version, and then uses it too. */
+/** Kafka Streams has this version since 3.2. A member with a later one gets a response in this version, and then uses it too. */
 const VERSION = 11
 /** Java's largest number. As a time, it means never. */
 const NEVER = 2n ** 63n - 1n
 
 /** The offset sum of a task that the member runs now. */
 export const RUNNING = -2
-/** The error code with which a Java program asks all members to stop. */
+/** The error code with which a Java application asks all members to stop. */
 export const SHUTDOWN_REQUESTED = 4
 
 /** Returns the id of a task, for example `0_2`. It is the same in all processes. */
@@ -138,7 +138,7 @@ export function decodeAssignmentInfo(bytes: Buffer): Assigned {
   return { standbyTasks, errorCode, nextRebalance: next === NEVER ? null : Number(next) }
 }
 
-/** Each topic gets a number first. Then come the active partitions of all hosts, and then those of their standby copies. */
+/** Each topic gets a number first. Then come the active partitions of all hosts, and then those of their standby replicas. */
 function writeHosts(writer: Writer, hosts: readonly HostTasks[]): void {
   const partitionsOf = (tasks: readonly TaskPartitions[]): TopicPartition[] => tasks.flatMap((one) => one.partitions)
   const all = hosts.flatMap(({ active, standby }) => partitionsOf([...active, ...standby]))

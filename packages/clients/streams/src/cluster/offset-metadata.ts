@@ -1,4 +1,4 @@
-// Java's programs store times of processors together with the committed offsets.
+// Java's applications store times of processors together with the committed offsets.
 import type { OffsetAndMetadata } from '@ottla/client'
 import { readLong } from '../serdes.ts'
 
@@ -22,7 +22,7 @@ export function encodeMetadata(times: ReadonlyMap<string, number>): string {
   return Buffer.concat(parts).toString('base64')
 }
 
-/** Returns the newest time of each processor. Offsets without times, and those of other programs, have none. */
+/** Returns the newest time of each processor. Offsets without times, and those of other applications, have none. */
 export function decodeMetadata(committed: readonly (OffsetAndMetadata | null)[]): Map<string, number> {
   const times = new Map<string, number>()
   for (const one of committed) {

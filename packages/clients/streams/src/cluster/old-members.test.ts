@@ -6,7 +6,7 @@ import { KafkaStreams, StreamsBuilder } from '../index.ts'
 
 const input = topic('input', { key: string(), value: json<number>() })
 
-test('a program waits for members with another assignor, and says so once', async () => {
+test('an application waits for members with another assignor, and says so once', async () => {
   await using server = await startKafka({ topics: ['input'] })
   const messages: string[] = []
   const logger: Logger = {

@@ -2,7 +2,7 @@ import { type Clock, type Logger, sleep } from '@ottla/base'
 import { KafkaError } from '@ottla/client'
 import { StreamsError } from '../errors.ts'
 
-/** A member stays for 45 s after its process has died, if the program does not change the session timeout. */
+/** A member stays for 45 s after its process has died, if the application does not change the session timeout. */
 const LIMIT_MS = 60_000
 const PAUSE_MS = 1000
 
@@ -24,20 +24,20 @@ export class OldMembers {
     return error instanceof KafkaError && error.code === 'INCONSISTENT_GROUP_PROTOCOL'
   }
 
-  /** Call it after each refusal. Throws if the group has refused this program for too long. */
+  /** Call it after each refusal. Throws if the group has refused this application for too long. */
   async wait(cause: unknown): Promise<void> {
     const applicationId = this.#applicationId
     const now = this.#clock.monotonic()
     if (now - this.#last > LIMIT_MS) {
       this.#since = now
-      this.#logger.log('warn', 'the program waits for the old members of its group', {
+      this.#logger.log('warn', 'the application waits for the old members of its group', {
         applicationId,
         reason: 'they have another topology or another group protocol, so they must leave first',
         limitMs: LIMIT_MS,
       })
     } else if (now - this.#since > LIMIT_MS) {
       throw new StreamsError(
-        `the group "${applicationId}" has members of another kind: plain consumers, or a program with another topology or \`groupProtocol\`. Stop them, or choose another applicationId`,
+        `the group "${applicationId}" has members of another kind: plain consumers, or an application with another topology or \`groupProtocol\`. Stop them, or choose another applicationId`,
         { cause },
       )
     }

@@ -5,7 +5,7 @@ import type { Topology } from '../topology/topology.ts'
 
 export interface KafkaStreamsOptions extends ExceptionHandlers {
   readonly kafka: Kafka
-  /** The name of the program. All processes with the same id share the work. The names of internal topics begin with it. */
+  /** The name of the application. All processes with the same id share the work. The names of internal topics begin with it. */
   readonly applicationId: string
   /**
    * With `exactly_once_v2`, results, state and progress are stored together: after a failure, no record is missing or counted twice. Read the results
@@ -15,17 +15,17 @@ export interface KafkaStreamsOptions extends ExceptionHandlers {
   /** The time between commits, in ms. Default 30 s, and 100 ms with `exactly_once_v2`. */
   readonly commitIntervalMs?: number
   /**
-   * A directory for the state. After a restart, the program reads only the changes that it does not have. Without a directory, the state is in memory, and the
-   * program reads all of it from the changelog topics.
+   * A directory for the state. After a restart, the application reads only the changes that it does not have. Without a directory, the state is in memory, and the
+   * application reads all of it from the changelog topics.
    */
   readonly stateDir?: string
   /**
-   * `host:port` where the other processes of the program reach the `queryHandler` of this one. They need it to answer queries about the keys of this process.
+   * `host:port` where the other processes of the application reach the `queryHandler` of this one. They need it to answer queries about the keys of this process.
    */
   readonly applicationServer?: string
   /**
    * In a `streams` group (KIP-1071), the broker assigns the tasks. In a `classic` group, one of the processes does. The default `auto` uses a streams group if the
-   * broker offers them, and if the program has no pattern and sets neither `numStandbyReplicas` nor `sessionTimeoutMs`. In a streams group, these two are
+   * broker offers them, and if the application has no pattern and sets neither `numStandbyReplicas` nor `sessionTimeoutMs`. In a streams group, these two are
    * settings of the group: `streams.num.standby.replicas` and `streams.session.timeout.ms`.
    */
   readonly groupProtocol?: 'auto' | 'streams' | 'classic'
@@ -50,7 +50,7 @@ export interface KafkaStreamsOptions extends ExceptionHandlers {
 }
 
 const HANDLER = ['fail', 'continue']
-/** All options. A list has the only texts that an option may have. */
+/** All options. A list has the only strings that an option may have. */
 const OPTIONS: Readonly<Record<keyof KafkaStreamsOptions, readonly string[] | null>> = {
   kafka: null,
   applicationId: null,
@@ -89,14 +89,14 @@ export function checkOptions(options: KafkaStreamsOptions): void {
   checkNames(options)
   const { kafka, applicationId, numStreamThreads = 1, threadModule } = options as Partial<KafkaStreamsOptions>
   if (kafka?.engine === undefined) throw new StreamsError('set `kafka` to a `new Kafka({ brokers })` of ottla/client')
-  if (applicationId === undefined) throw new StreamsError('set `applicationId` to a name for the program')
+  if (applicationId === undefined) throw new StreamsError('set `applicationId` to a name for the application')
   if (!/^[\w.-]+$/.test(applicationId)) {
     throw new StreamsError(
       `"${applicationId}" cannot be an applicationId: use letters, digits, and the characters . _ -`,
     )
   }
   if (!Number.isInteger(numStreamThreads) || numStreamThreads < 1) {
-    throw new StreamsError(`\`numStreamThreads\` is ${numStreamThreads}: it must be a whole number, and at least 1`)
+    throw new StreamsError(`\`numStreamThreads\` is ${numStreamThreads}: it must be an integer, and at least 1`)
   }
   if (numStreamThreads > 1 && threadModule === undefined) {
     throw new StreamsError(

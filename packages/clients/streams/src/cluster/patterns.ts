@@ -27,7 +27,9 @@ export class Patterns {
     const topology = await this.#current()
     const empty = [...topology.nodes.values()].find((node) => node.type === 'source' && node.topics.length === 0)
     if (empty?.type === 'source') {
-      throw new StreamsError(`no topic matches the pattern ${empty.pattern}: create one before you start the program`)
+      throw new StreamsError(
+        `no topic matches the pattern ${empty.pattern}: create one before you start the application`,
+      )
     }
     this.#found = topicsIn(topology)
     return topology

@@ -1,4 +1,4 @@
-// Each thread writes the topology with its numbers to a topic. The console reads them there, so it needs no connection to the program.
+// Each thread writes the topology with its numbers to a topic. The console reads them there, so it needs no connection to the application.
 import type { Timer } from '@ottla/base'
 import type { ConsumerLag, Kafka, Producer } from '@ottla/client'
 import type { StepCounts } from '../runtime/task.ts'
@@ -108,7 +108,7 @@ export class Reports {
     this.#producer.send(reportTopic(applicationId), { key: threadId, value }).catch((error: unknown) => {
       if (this.#hasFailed) return
       this.#hasFailed = true
-      const message = 'the console cannot show this program, because its report is not stored'
+      const message = 'the console cannot show this application, because its report is not stored'
       kafka.engine.world.logger.log('warn', message, { applicationId, reason: String(error) })
     })
   }

@@ -43,7 +43,7 @@ test('waits for the end of a transaction that has written to the changelog', asy
   expect(marks).toEqual([0, 1, 0, 1])
 })
 
-test('says what to change if the program no longer fits its changelogs', async () => {
+test('says what to change if the application no longer fits its changelogs', async () => {
   await using server = await startKafka({
     topics: [
       'clicks',
@@ -70,5 +70,5 @@ test('says what to change if the program no longer fits its changelogs', async (
   await kafka.producer().send('format-counts-changelog', { key: windowKey(Buffer.from('EU'), 0, 0), value: '7' })
   await kafka.producer().send('clicks', { key: 'EU', value: '1', timestamp: 5 })
   await expect(run('format')).rejects.toThrow('If you have changed the format of the store, give it a new name')
-  await expect(run('wide')).rejects.toThrow(/has 2 partitions, but the program needs 1/)
+  await expect(run('wide')).rejects.toThrow(/has 2 partitions, but the application needs 1/)
 })

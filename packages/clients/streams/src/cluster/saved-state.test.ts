@@ -12,7 +12,7 @@ const form = { key: string(), value: json<number>() }
 const changelog = 'adder-sums-changelog'
 const patience = { timeout: 30_000 }
 
-/** Loads the program. It begins with `start`. */
+/** Loads the application. It begins with `start`. */
 function load(broker: string, stateDir: string) {
   const child = spawn(process.execPath, [join(import.meta.dirname, 'sums.test-support.ts'), broker, stateDir], {
     stdio: ['pipe', 'pipe', 'inherit'],

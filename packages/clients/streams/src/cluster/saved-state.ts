@@ -76,7 +76,7 @@ export class SavedState {
     this.#offsets.set(`${topic}/${partition}`, offset)
   }
 
-  /** Call it with each answer of the producer. */
+  /** Call it with each response of the producer. */
   stored(results: readonly RecordMetadata[]): void {
     // The records of one call for a changelog can belong to several tasks. Only the last one of each counts.
     for (const [at, { topic, partition, offset }] of results.entries()) {
@@ -116,7 +116,9 @@ export class SavedState {
     // If another process on this machine has a standby's task, it may be further.
     const refused = await this.#write([...active, ...standby])
     if (active.some(({ tables }) => [...tables.values()].some((table) => refused.includes(table)))) {
-      throw new StreamsError('another program has written the same state: choose another `stateDir` or `applicationId`')
+      throw new StreamsError(
+        'another application has written the same state: choose another `stateDir` or `applicationId`',
+      )
     }
   }
 

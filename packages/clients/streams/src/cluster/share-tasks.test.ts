@@ -64,7 +64,7 @@ test('only other processes get the copy of a task', () => {
   expect(copies(shares)).toEqual([[], [], ['1_0', '1_1']])
 })
 
-test('a member with a later version gets an answer, and one with an earlier version is an error', () => {
+test('a member with a later version gets a response, and one with an earlier version is an error', () => {
   const withVersion = (version: number) => ({
     ...member('b'),
     userData: Buffer.from([0, 0, 0, version, 0, 0, 0, version]),

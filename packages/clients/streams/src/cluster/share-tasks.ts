@@ -35,7 +35,7 @@ interface Member extends GroupMemberInfo {
 }
 
 /**
- * Gives each task to one member, and its `replicas` standby copies to members in other processes. Tasks stay at their member if possible, because it has their
+ * Gives each task to one member, and its `replicas` standby replicas to members in other processes. Tasks stay at their member if possible, because it has their
  * state. If its member is gone, a task goes to the member with the newest copy. `counts` has the number of partitions of each topic.
  */
 export function shareTasks(

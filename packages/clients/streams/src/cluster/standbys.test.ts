@@ -23,7 +23,7 @@ function start(kafka: Kafka, type: string) {
 }
 
 test.each(['classic', 'streams'])(
-  'a process of a %s group continues the tasks of another from its copies',
+  'a process of a %s group continues the tasks of another from its replicas',
   async (type) => {
     const config = { 'group.streams.num.standby.replicas': '1' }
     await using cluster = await startKafka({ topics: [{ name: 'numbers', partitions: 2 }], config })

@@ -2,14 +2,14 @@ import type { Timer } from '@ottla/base'
 import type { Task } from '../runtime/task.ts'
 import { follow, type RestoreOptions, restore } from './restore.ts'
 
-/** The time between looks at the assigned copies, in ms. */
+/** The time between looks at the assigned replicas, in ms. */
 const INTERVAL_MS = 1000
 
 /** A group takes a copy away shortly before it gives its task to the member. So the member keeps the copy for this time, in ms. */
 const KEEP_MS = 15_000
 
 interface StandbyOptions extends RestoreOptions {
-  /** Makes the task with an id. Returns null if the program has no such task. */
+  /** Makes the task with an id. Returns null if the application has no such task. */
   readonly open: (id: string) => Task | null
   /** Tells a task which final results its owner has committed, so that it can forget their windows. */
   readonly readCommittedTimes: (task: Task) => Promise<void>
@@ -30,7 +30,7 @@ class Copy {
       this.hasFailed = !this.#stop.signal.aborted
       if (!this.hasFailed) return
       const reason = String(error)
-      options.kafka.engine.world.logger.log('warn', 'a standby copy begins again, because it cannot be read', {
+      options.kafka.engine.world.logger.log('warn', 'a standby replica begins again, because it cannot be read', {
         reason,
       })
     })
@@ -73,7 +73,7 @@ export class Standbys {
     this.#options = options
   }
 
-  /** The tasks of the complete copies. */
+  /** The tasks of the complete replicas. */
   get tasks(): Task[] {
     return [...this.#copies.values()].flatMap(({ task, offsets }) => (offsets === null ? [] : task))
   }
@@ -91,7 +91,7 @@ export class Standbys {
     this.#timer = this.#options.kafka.engine.world.clock.schedule(INTERVAL_MS, () => this.start())
   }
 
-  /** Call it when the group has assigned other copies. */
+  /** Call it when the group has assigned other replicas. */
   assign(ids: readonly string[]): void {
     const end = this.#options.kafka.engine.world.clock.monotonic() + KEEP_MS
     for (const [id, until] of this.#assigned) this.#assigned.set(id, Math.min(until, end))

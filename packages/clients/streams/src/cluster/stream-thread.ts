@@ -308,7 +308,7 @@ export class StreamThread {
 
   #newStandby(id: string): Task | null {
     const [subTopology, partition] = id.split('_').map(Number)
-    // During an update of the program, the leader of a classic group may have another topology.
+    // During an update of the application, the leader of a classic group may have another topology.
     const part = this.#parts.find((one) => one.id === subTopology)
     return part === undefined ? null : this.#newTask(part, partition!)
   }

@@ -1,4 +1,4 @@
-/** A program with two threads. Its store has the id of the thread that has processed each key. */
+/** An application with two threads. Its store has the id of the thread that has processed each key. */
 import { threadId } from 'node:worker_threads'
 import { Kafka } from '@ottla/client'
 import { KafkaStreams, StreamsBuilder } from '../index.ts'

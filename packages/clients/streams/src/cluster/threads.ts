@@ -1,8 +1,8 @@
-// The other threads of a process. Functions cannot move between threads, so each thread loads the module of the program and builds its own topology.
+// The other threads of a process. Functions cannot move between threads, so each thread loads the module of the application and builds its own topology.
 import { pathToFileURL } from 'node:url'
 import { parentPort, Worker, workerData } from 'node:worker_threads'
 import { StreamsError } from '../errors.ts'
-import type { Question, SentAnswer } from '../queries/sent.ts'
+import type { Question, SentResponse } from '../queries/sent.ts'
 import type { StreamsMetrics } from '../runtime/task.ts'
 
 /** What a thread gets from the first one. */
@@ -22,7 +22,7 @@ type Request = 'close' | { readonly id: number; readonly question: Question }
 
 interface Reply {
   readonly id: number
-  readonly answer: SentAnswer | undefined
+  readonly answer: SentResponse | undefined
 }
 
 /** This is text, so that it also works after a bundler has moved this file. `process.exit` ends only the thread. */
@@ -42,7 +42,7 @@ export class OtherThread {
   /** Resolves to the error of the thread, or to null after `close`. */
   readonly ended: Promise<Error | null>
   readonly #worker: Worker
-  readonly #waiting = new Map<number, (answer: SentAnswer | undefined) => void>()
+  readonly #waiting = new Map<number, (answer: SentResponse | undefined) => void>()
   #nextId = 0
   /** False while the thread loads its module, and after its end. */
   #isListening = false
@@ -74,7 +74,7 @@ export class OtherThread {
   }
 
   /** Resolves to undefined if the thread does not have the partition. */
-  async ask(question: Question): Promise<SentAnswer | undefined> {
+  async ask(question: Question): Promise<SentResponse | undefined> {
     if (!this.#isListening) return undefined
     const id = this.#nextId++
     this.#send({ id, question })
@@ -99,7 +99,7 @@ export class OtherThread {
 
 interface Program {
   readonly applicationId: string
-  readonly answer: (question: Question) => SentAnswer | undefined
+  readonly answer: (question: Question) => SentResponse | undefined
   readonly close: () => void
 }
 
@@ -107,13 +107,13 @@ export interface ThreadRole extends Pick<Setup, 'processId' | 'number'> {
   readonly metrics: StreamsMetrics
 }
 
-/** If an `OtherThread` has started this thread, the program takes its requests from now on. Otherwise the result is null. */
+/** If an `OtherThread` has started this thread, the application takes its requests from now on. Otherwise the result is null. */
 export function joinFirstThread({ applicationId, answer, close }: Program): ThreadRole | null {
   const setup = (workerData as { readonly streamsThread?: Setup } | null)?.streamsThread
   if (setup === undefined) return null
   if (!setup.isLoaded) throw new StreamsError('it must not call `run`: move this call to another file')
   if (applicationId !== setup.applicationId) {
-    throw new StreamsError(`it returns the program "${applicationId}", but it must return "${setup.applicationId}"`)
+    throw new StreamsError(`it returns the application "${applicationId}", but it must return "${setup.applicationId}"`)
   }
   const port = parentPort!
   port.on('message', (request: Request) => {

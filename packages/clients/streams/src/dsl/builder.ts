@@ -16,7 +16,7 @@ import { tableSource } from './table-steps.ts'
 type Source<K, V> = string | Topic<K, V>
 
 /**
- * Describes a program that reads topics and writes its results to topics.
+ * Describes an application that reads topics and writes its results to topics.
  *
  *     const builder = new StreamsBuilder()
  *     builder.stream(orders).groupBy((id, order) => order.region).count().toStream().to(ordersByRegion)

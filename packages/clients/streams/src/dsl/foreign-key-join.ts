@@ -8,7 +8,7 @@ import type { Graph, GraphNode } from './graph.ts'
 import type { StoreOptions } from './options.ts'
 import { sourceTable, type TableParts } from './source-table.ts'
 import type { Awaitable } from './stream-steps.ts'
-import { type Answer, answerSerde, subscriptionSerde } from './subscription.ts'
+import { type Answer, responseSerde, subscriptionSerde } from './subscription.ts'
 import type { TableView } from './table-view.ts'
 
 interface Side<K, V> {
@@ -20,7 +20,7 @@ interface Side<K, V> {
 const PREFIX = 'KTABLE-FK-JOIN-'
 
 /**
- * Joins the rows of one table with those of another by a foreign key. Rows subscribe to their foreign key through one internal topic, and get the answers
+ * Joins the rows of one table with those of another by a foreign key. Rows subscribe to their foreign key through one internal topic, and get the responses
  * through another one. Names, order and bytes are those of Java.
  */
 export function joinForeignKey<K, V, F, O, R>(
@@ -34,7 +34,7 @@ export function joinForeignKey<K, V, F, O, R>(
 ): TableParts<K, R> {
   const named = (suffix: string, prefix: string): string => graph.name(prefix, options.name && options.name + suffix)
   const subscriptions = subscriptionSerde(left.form.key)
-  const answers = answerSerde(right.form.value)
+  const responses = responseSerde(right.form.value)
 
   const requests = `${named('-subscription-registration', `${PREFIX}SUBSCRIPTION-REGISTRATION-`)}-topic`
   const hash = steps.hashWith(left.form.value, `${requests}-vh`)
@@ -60,14 +60,14 @@ export function joinForeignKey<K, V, F, O, R>(
 
   const answered = throughTopic(graph, {
     topic: `${named('-subscription-response', `${PREFIX}SUBSCRIPTION-RESPONSE-`)}-topic`,
-    form: { key: left.form.key, value: answers } as KeyValueSerdes<unknown, unknown>,
+    form: { key: left.form.key, value: responses } as KeyValueSerdes<unknown, unknown>,
     sink: named('-subscription-response-sink', 'KTABLE-SINK-'),
     source: named('-subscription-response-source', 'KTABLE-SOURCE-'),
     parents: [answering, changing],
     partitioner: (_key, value) => (value as Answer<O>).partition,
   })
   const resolve = named('-subscription-response-resolver', `${PREFIX}SUBSCRIPTION-RESPONSE-RESOLVER-PROCESSOR-`)
-  const join = steps.joinAnswer(left.view, hash, joiner, isLeft)
+  const join = steps.joinResponse(left.view, hash, joiner, isLeft)
   const parent = graph.add(joinStep(resolve, join, answered, left.view))
 
   const name = named('-result', `${PREFIX}OUTPUT-`)

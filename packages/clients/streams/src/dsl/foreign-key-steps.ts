@@ -99,9 +99,9 @@ export function answerSubscription<F, K, O>(view: TableView<F, O>): ProcessorSup
           if (stored === null && instruction === INSTRUCTIONS.answerIfPresent) return
           const isEnd = instruction === INSTRUCTIONS.unsubscribeAndAnswer
           const foreignValue = isEnd ? null : (stored?.value ?? null)
-          const answer = { hash, foreignValue, partition }
+          const response = { hash, foreignValue, partition }
           const time = Math.max(timestamp, stored?.timestamp ?? timestamp)
-          context.forward({ ...record, key: primaryKey, value: answer, timestamp: time })
+          context.forward({ ...record, key: primaryKey, value: response, timestamp: time })
         },
       )
     }
@@ -122,8 +122,8 @@ export function answerAll<F, K, O>(storeName: string): ProcessorSupplier {
   }
 }
 
-/** Joins the answer with its row, if the row is still the same. */
-export function joinAnswer<K, V, O>(
+/** Joins the response with its row, if the row is still the same. */
+export function joinResponse<K, V, O>(
   view: TableView<K, V>,
   hash: HashRow<V>,
   joiner: (value: V, foreignValue: O | null, key: K) => unknown,
@@ -132,15 +132,15 @@ export function joinAnswer<K, V, O>(
   return (context) => {
     const get = view.open(context)
     return (record) => {
-      const { key, value: answer } = record as StreamRecord<K, Answer<O>>
+      const { key, value: response } = record as StreamRecord<K, Answer<O>>
       const found = get(key)
       const run = (): unknown =>
         after(found, (stored) => {
           const current = hash(stored?.value ?? null)
-          const isSame = current === null ? answer.hash === null : answer.hash?.equals(current)
+          const isSame = current === null ? response.hash === null : response.hash?.equals(current)
           if (isSame !== true) return STALE
-          if (stored === null || (answer.foreignValue === null && !isLeft)) return null
-          return joiner(stored.value, answer.foreignValue, key)
+          if (stored === null || (response.foreignValue === null && !isLeft)) return null
+          return joiner(stored.value, response.foreignValue, key)
         })
       context.call(record, run, (value) => {
         if (value === STALE) context.drop(record, 'its row has changed meanwhile')

@@ -3,7 +3,7 @@ import { defaultKey, defaultValue, type KeyValueSerdes } from '../serdes.ts'
 import type { ConsumedOptions, Topology } from '../topology/topology.ts'
 import type { KStream } from './stream.ts'
 
-/** One operation of the program. It writes one or more nodes into the topology. */
+/** One operation of the application. It writes one or more nodes into the topology. */
 export interface GraphNode {
   /** The name of the topology's node that the next operations follow. */
   readonly name: string
@@ -12,7 +12,7 @@ export interface GraphNode {
   readonly write: (topology: Topology, parents: readonly string[], keepsNullKeys: boolean) => void
   /** Set for windowed aggregations. `suppress` needs it. */
   readonly graceMs?: number
-  /** The name that the program has chosen for the store of a table. */
+  /** The name that the application has chosen for the store of a table. */
   readonly store?: string | undefined
   /** True for left joins. */
   readonly keepsNullKeys?: boolean
@@ -24,11 +24,11 @@ export interface GraphNode {
 type NewStream = (graph: Graph, node: GraphNode, form: KeyValueSerdes<unknown, unknown>) => KStream<unknown, unknown>
 
 /**
- * All operations of a program. The topology is written at the end, because later operations can change earlier ones: a table gets a store only when a join
+ * All operations of an application. The topology is written at the end, because later operations can change earlier ones: a table gets a store only when a join
  * needs it. Names, numbers and order are Java's, so that both find the same internal topics.
  */
 export class Graph {
-  /** The serdes of keys and values for which the program does not choose one. */
+  /** The serdes of keys and values for which the application does not choose one. */
   readonly defaults: KeyValueSerdes<unknown, unknown>
   readonly #newStream: NewStream
   #nodes: GraphNode[] = []
@@ -40,7 +40,7 @@ export class Graph {
     this.#newStream = newStream
   }
 
-  /** Returns a generated name with this prefix, or the name that the program has chosen. Both use up a number, as in Java. */
+  /** Returns a generated name with this prefix, or the name that the application has chosen. Both use up a number, as in Java. */
   name(prefix: string, chosen?: string): string {
     const generated = prefix + String(this.#names++).padStart(10, '0')
     return chosen ?? generated

@@ -24,7 +24,7 @@ export interface GlobalTableOptions extends StepOptions {
   readonly store?: string
 }
 
-/** Options for processors that the program has written. */
+/** Options for processors that the application has written. */
 export interface ProcessorOptions {
   /** Its stores. Names are those of stores that other steps have, for example the `store` of `count`. */
   readonly stores?: readonly (string | StoreBuilder)[]
@@ -33,8 +33,8 @@ export interface ProcessorOptions {
 /** Options for steps that keep state. */
 export interface StoreOptions<V> extends ValueOptions<V> {
   /**
-   * The name of the store and of its changelog topic: `<application id>-<store>-changelog`. Without a name, the store gets a number. If the program changes,
-   * another store can get this number, and would read the wrong data. So choose a name before you run the program with real data.
+   * The name of the store and of its changelog topic: `<application id>-<store>-changelog`. Without a name, the store gets a number. If the application changes,
+   * another store can get this number, and would read the wrong data. So choose a name before you run the application with real data.
    */
   readonly store?: string
 }

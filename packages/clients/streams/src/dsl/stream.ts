@@ -172,7 +172,7 @@ export class KStream<K, V> {
   repartition(options: RepartitionOptions<K, V> = {}): KStream<K, V> {
     const { name = this.#graph.name('KSTREAM-REPARTITION-'), numberOfPartitions: count = 1 } = options
     if (!Number.isInteger(count) || count < 1) {
-      throw new StreamsError(`\`numberOfPartitions\` is ${count}: it must be a whole number, and at least 1`)
+      throw new StreamsError(`\`numberOfPartitions\` is ${count}: it must be an integer, and at least 1`)
     }
     const form = this.#chosenForm(options)
     return new KStream(

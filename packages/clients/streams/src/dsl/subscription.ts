@@ -6,7 +6,7 @@ import { decode, encode } from '../serdes.ts'
 /** Says what the other table does with a subscription. The numbers are those of Java. */
 export const INSTRUCTIONS = {
   unsubscribe: 0,
-  /** The answer has no value, so that the result is deleted. */
+  /** The response has no value, so that the result is deleted. */
   unsubscribeAndAnswer: 1,
   answer: 2,
   answerIfPresent: 3,
@@ -14,11 +14,11 @@ export const INSTRUCTIONS = {
 
 /** A row of the first table asks for the value of its foreign key, and for all later changes of it. */
 export interface Subscription<K> {
-  /** The hash of the row. null for a deleted row. If the row has changed meanwhile, the answer does not count. */
+  /** The hash of the row. null for a deleted row. If the row has changed meanwhile, the response does not count. */
   readonly hash: Buffer | null
   readonly instruction: number
   readonly primaryKey: K
-  /** The partition of the row. The answer must go there. */
+  /** The partition of the row. The response must go there. */
   readonly partition: number
 }
 
@@ -51,7 +51,7 @@ export function subscriptionSerde<K>(key: Serde<K>): Serde<Subscription<K>> {
   }
 }
 
-export function answerSerde<V>(value: Serde<V>): Serde<Answer<V>> {
+export function responseSerde<V>(value: Serde<V>): Serde<Answer<V>> {
   return {
     serialize: ({ hash, foreignValue }, context) =>
       Buffer.concat([

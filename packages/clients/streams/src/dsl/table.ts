@@ -40,7 +40,7 @@ export class KTable<K, V> {
     this.#step = step
   }
 
-  /** The name of the table's store, for queries. null if the program has not chosen one. */
+  /** The name of the table's store, for queries. null if the application has not chosen one. */
   get queryableStoreName(): string | null {
     return this.#node.store ?? null
   }

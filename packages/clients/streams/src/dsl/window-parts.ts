@@ -33,7 +33,7 @@ function retentionOf(store: string, wanted: number | undefined, needed: number):
   if (wanted === undefined) return needed
   if (Number.isSafeInteger(wanted) && wanted >= needed) return wanted
   throw new StreamsError(
-    `\`retentionMs\` of "${store}" is ${wanted}: its windows need a whole number of at least ${needed}`,
+    `\`retentionMs\` of "${store}" is ${wanted}: its windows need an integer of at least ${needed}`,
   )
 }
 

@@ -1,7 +1,7 @@
 import { type App, type Context, createApi, HttpError, respond } from '@ottla/http'
 import { StreamsError } from '../errors.ts'
 import type { Queries } from './queries.ts'
-import type { SentAnswer, WindowRange } from './sent.ts'
+import type { SentResponse, WindowRange } from './sent.ts'
 
 const DEFAULT_LIMIT = 1000
 
@@ -32,7 +32,7 @@ export function queryApp(queries: Queries): App {
     return found[0]
   })
   // The other processes of the application use this one.
-  get('/stores/:store/partitions/:partition', answerOf)
+  get('/stores/:store/partitions/:partition', responseOf)
   return app
 }
 
@@ -42,11 +42,11 @@ async function find({ queries, path, limit, range }: Call, wanted: Buffer | null
   return entries.map((one) => ({ ...one, key: codec.decodeKey(one.key), value: codec.decodeValue(one.value) }))
 }
 
-async function answerOf({ queries, path, query, limit, range }: Call): Promise<SentAnswer> {
+async function responseOf({ queries, path, query, limit, range }: Call): Promise<SentResponse> {
   const place = { store: path['store']!, partition: Number(path['partition']) }
-  const answer = await queries.answerInProcess({ ...place, key: query.get('key'), limit, ...range })
-  if (answer === undefined) throw new HttpError(421, 'this process does not have the partition')
-  return answer
+  const response = await queries.answerInProcess({ ...place, key: query.get('key'), limit, ...range })
+  if (response === undefined) throw new HttpError(421, 'this process does not have the partition')
+  return response
 }
 
 function timeOf(query: URLSearchParams, name: string, byDefault: number): number {

@@ -1,12 +1,10 @@
-import { respond, send } from '@ottla/http/light'
+import { respond, type ServerResponse, send } from '@ottla/http/light'
 import type { Queries } from './queries.ts'
-
-type Response = Parameters<typeof send>[0]
 
 /** Answers a request. You can pass it to `createServer` of `node:http`, or call it in a server of your own. */
 export type QueryHandler = (
   request: { readonly method?: string | undefined; readonly url?: string | undefined },
-  response: Response,
+  response: ServerResponse,
 ) => void
 
 export function queryHandler(queries: Queries): QueryHandler {

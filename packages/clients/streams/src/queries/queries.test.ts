@@ -18,7 +18,7 @@ function topology() {
   return builder.build()
 }
 
-/** Starts a process of the program with its own HTTP server. */
+/** Starts a process of the application with its own HTTP server. */
 async function start(kafka: Kafka) {
   let handler: QueryHandler
   const server: Server = createServer((request, response) => handler(request, response))
@@ -42,7 +42,7 @@ async function start(kafka: Kafka) {
   return { streams, get, keys, [Symbol.asyncDispose]: close }
 }
 
-test('a query waits for the first process of the program', async () => {
+test('a query waits for the first process of the application', async () => {
   await using cluster = await startKafka({ topics: ['orders', 'app-counts-changelog'] })
   await using kafka = new Kafka({ brokers: cluster.brokers })
   const asking = new KafkaStreams(topology(), { kafka, applicationId: 'app' }).query('counts', 'EU')

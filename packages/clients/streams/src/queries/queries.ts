@@ -8,7 +8,7 @@ import { changelogTopic, sourceTopics } from '../runtime/topic-names.ts'
 import type { Entry, StateStore } from '../state/store.ts'
 import { StoreCodec } from '../state/store-codec.ts'
 import type { Topology } from '../topology/topology.ts'
-import { type Question, readEntries, type SentAnswer, sendEntries, type WindowRange } from './sent.ts'
+import { type Question, readEntries, type SentResponse, sendEntries, type WindowRange } from './sent.ts'
 
 /** While tasks move, a query waits for their new process. */
 const LIMIT_MS = 10_000
@@ -23,12 +23,12 @@ export interface QueryOptions {
   /** The topics of patterns can change. */
   readonly topology: () => Topology
   readonly partsOf: (store: string) => Parts
-  /** null before the program runs. */
+  /** null before the application runs. */
   readonly processId: () => string | null
   readonly threads: () => readonly OtherThread[]
 }
 
-/** Finds values in the processes of a program. Each process has some partitions of a store. The processes ask each other over HTTP. */
+/** Finds values in the processes of an application. Each process has some partitions of a store. The processes ask each other over HTTP. */
 export class Queries {
   readonly #options: QueryOptions
   #members: GroupDescription['members'] | null = null
@@ -55,17 +55,17 @@ export class Queries {
   }
 
   /** Returns undefined if this thread does not have the partition. */
-  answerInThread(question: Question): SentAnswer | undefined {
+  answerInThread(question: Question): SentResponse | undefined {
     const part = this.#options.partsOf(question.store).get(question.partition)
     return part && sendEntries(entriesOf(part, question))
   }
 
   /** Resolves to undefined if no thread of this process has the partition. */
-  async answerInProcess(question: Question): Promise<SentAnswer | undefined> {
+  async answerInProcess(question: Question): Promise<SentResponse | undefined> {
     const own = this.answerInThread(question)
     if (own !== undefined) return own
-    const answers = await Promise.all(this.#options.threads().map((thread) => thread.ask(question)))
-    return answers.find((answer) => answer !== undefined)
+    const responses = await Promise.all(this.#options.threads().map((thread) => thread.ask(question)))
+    return responses.find((response) => response !== undefined)
   }
 
   /** Resolves to the first `limit` entries of a key, or with null to those of all keys in all processes. Windows are sorted by their starts. */
@@ -74,8 +74,8 @@ export class Queries {
     const count = await this.#countOf(store)
     const partitions = key === null ? Array.from({ length: count }, (_, at) => at) : [partitionOfKey(key, count)]
     const question = { store, key: key?.toString('base64url') ?? null, limit, fromMs, toMs }
-    const answers = await Promise.all(partitions.map((partition) => this.#answer({ ...question, partition })))
-    const entries = answers.flatMap(readEntries).slice(0, limit)
+    const responses = await Promise.all(partitions.map((partition) => this.#answer({ ...question, partition })))
+    const entries = responses.flatMap(readEntries).slice(0, limit)
     return entries.sort((a, b) => (a.window?.start ?? 0) - (b.window?.start ?? 0))
   }
 
@@ -87,14 +87,14 @@ export class Queries {
     return changelog!.partitions.length
   }
 
-  async #answer(question: Question): Promise<SentAnswer> {
+  async #answer(question: Question): Promise<SentResponse> {
     const { store, partition } = question
     const { clock } = this.#options.kafka.engine.world
     const end = clock.monotonic() + LIMIT_MS
     for (;;) {
-      let answer = await this.answerInProcess(question)
-      if (answer === undefined) answer = await this.#ask(question)
-      if (answer !== undefined) return answer
+      let response = await this.answerInProcess(question)
+      if (response === undefined) response = await this.#ask(question)
+      if (response !== undefined) return response
       this.#members = null
       if (clock.monotonic() > end) {
         throw new StreamsError(`no process has partition ${partition} of the store "${store}" now: try again later`)
@@ -104,7 +104,7 @@ export class Queries {
   }
 
   /** Asks the process that has the partition. Resolves to undefined if it has it no more, or not yet. */
-  async #ask(question: Question): Promise<SentAnswer | undefined> {
+  async #ask(question: Question): Promise<SentResponse | undefined> {
     const { store, partition } = question
     const { applicationId, topology } = this.#options
     this.#members ??= await this.#describeMembers()
@@ -127,8 +127,8 @@ export class Queries {
     }
     const { key, limit, fromMs, toMs } = question
     const rest = `?limit=${limit}&fromMs=${fromMs}&toMs=${toMs}${key === null ? '' : `&key=${key}`}`
-    const answer = await ask(`http://${server}/stores/${encodeURIComponent(store)}/partitions/${partition}${rest}`)
-    return answer?.status === 200 ? (JSON.parse(answer.text) as SentAnswer) : undefined
+    const response = await ask(`http://${server}/stores/${encodeURIComponent(store)}/partitions/${partition}${rest}`)
+    return response?.status === 200 ? (JSON.parse(response.text) as SentResponse) : undefined
   }
 
   async #describeMembers(): Promise<GroupDescription['members']> {
@@ -136,7 +136,7 @@ export class Queries {
     try {
       return (await kafka.admin().groups.describe(applicationId, { userData: true }))[0]!.members
     } catch (error) {
-      // The first process of a new program has not joined yet.
+      // The first process of a new application has not joined yet.
       if (error instanceof KafkaError && error.code === 'GROUP_ID_NOT_FOUND') return []
       throw error
     }

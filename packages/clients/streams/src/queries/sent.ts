@@ -1,4 +1,4 @@
-// The form in which the threads and processes of a program send each other keys and values.
+// The form in which the threads and processes of an application send each other keys and values.
 import type { Entry } from '../state/store.ts'
 
 /** Limits for the starts of windows, in ms since 1970. Both are included. */
@@ -19,12 +19,16 @@ export interface Question extends Required<WindowRange> {
 }
 
 /** Keys and values are in base64. */
-export type SentAnswer = readonly (Omit<Entry, 'key' | 'value'> & { readonly key: string; readonly value: string })[]
+export type SentResponse = readonly (Omit<Entry, 'key' | 'value'> & { readonly key: string; readonly value: string })[]
 
-export function sendEntries(entries: readonly Entry[]): SentAnswer {
+export function sendEntries(entries: readonly Entry[]): SentResponse {
   return entries.map((one) => ({ ...one, key: one.key.toString('base64'), value: one.value.toString('base64') }))
 }
 
-export function readEntries(answer: SentAnswer): Entry[] {
-  return answer.map((one) => ({ ...one, key: Buffer.from(one.key, 'base64'), value: Buffer.from(one.value, 'base64') }))
+export function readEntries(response: SentResponse): Entry[] {
+  return response.map((one) => ({
+    ...one,
+    key: Buffer.from(one.key, 'base64'),
+    value: Buffer.from(one.value, 'base64'),
+  }))
 }

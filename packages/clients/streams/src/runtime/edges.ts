@@ -25,9 +25,7 @@ export function reader(
     if (timestampExtractor === undefined) return record
     const time = timestampExtractor(record)
     if (Number.isSafeInteger(time)) return { ...record, timestamp: time }
-    throw new StreamsError(
-      `\`timestampExtractor\` has returned ${time}: it must return a whole number of ms since 1970`,
-    )
+    throw new StreamsError(`\`timestampExtractor\` has returned ${time}: it must return an integer of ms since 1970`)
   }
   return (input, origin) => {
     const key = input.key === null ? null : node.key.deserialize(input.key, keyContext)
@@ -63,7 +61,7 @@ export interface SinkOutput {
   readonly topic: SinkNode['topic']
   readonly send: (record: OutputRecord) => void
   readonly partitionCount: (topic: string) => Awaitable<number>
-  /** Called if a broker refuses a record. Undefined: the program must always stop. */
+  /** Called if a broker refuses a record. Undefined: the application must always stop. */
   readonly refused: ((origin: Origin, error: unknown) => void) | undefined
 }
 

@@ -23,7 +23,7 @@ export interface ProcessorContext {
   ) => void
   /** Returns a store of this processor. */
   readonly store: <S extends StateStore>(name: string) => S
-  /** Calls a function when the stores have their state, before the first record. A standby copy does not call it. */
+  /** Calls a function when the stores have their state, before the first record. A standby replica does not call it. */
   readonly onStart: (run: () => void) => void
   /** Calls a function regularly as the stream time or the wall clock goes on. */
   readonly schedule: (

@@ -41,7 +41,7 @@ export interface TaskOptions {
   readonly wake?: () => void
 }
 
-/** The numbers of all tasks of a program. */
+/** The numbers of all tasks of an application. */
 export interface StreamsMetrics {
   /** The records that were skipped, for example because they came too late, or because a function failed. */
   droppedRecords: number
@@ -263,7 +263,7 @@ export class Task {
     }
   }
 
-  /** Skips a record that has failed, or throws an error with the name of the step and the input record. The program has chosen that. */
+  /** Skips a record that has failed, or throws an error with the name of the step and the input record. The application has chosen that. */
   #skip(node: TopologyNode, origin: Origin, cause: unknown): void {
     // A later step has decided already.
     if (cause instanceof ProcessingError) throw cause

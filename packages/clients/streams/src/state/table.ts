@@ -61,7 +61,7 @@ export class KeptNumber {
   readonly #table: Table
   readonly #id: string
   readonly #initial: number
-  /** Known after the first use, because the program may still clear the table before that. */
+  /** Known after the first use, because the application may still clear the table before that. */
   #value: number | null = null
 
   constructor(table: Table, name: string, initial: number) {

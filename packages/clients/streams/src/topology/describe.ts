@@ -10,7 +10,7 @@ interface Described {
   size: number
 }
 
-/** Writes the text of Java's `Topology.describe()`. Other programs compare this text, so each space counts. */
+/** Writes the text of Java's `Topology.describe()`. Other applications compare this text, so each space counts. */
 export function describe(topology: Topology): string {
   return `Topologies:\n ${subTopologiesOf(topology).map(subTopology).join('')}`
 }

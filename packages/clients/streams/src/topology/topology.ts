@@ -102,7 +102,7 @@ export class Topology {
   needsOffsetMetadata = false
   /** @internal Topics that belong to the application. Their names in the cluster begin with the application id. */
   readonly internalTopics: Set<string> = new Set()
-  /** @internal The numbers of partitions that the program has chosen for internal topics. */
+  /** @internal The numbers of partitions that the application has chosen for internal topics. */
   readonly partitionCounts: Map<string, number> = new Map()
 
   /**
@@ -148,7 +148,7 @@ export class Topology {
   }
 
   /**
-   * Adds a processor that the program has written. `parents` are the names of the sources and processors before it.
+   * Adds a processor that the application has written. `parents` are the names of the sources and processors before it.
    * Throws StreamsError if its name is in use, or if a parent or a store does not exist.
    */
   addProcessor<K, V>({ name, processor, parents, stores = [] }: ProcessorOptions<K, V>): this {

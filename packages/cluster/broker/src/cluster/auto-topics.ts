@@ -110,8 +110,8 @@ export class AutoTopics {
     try {
       const topics = names.map(describe)
       const request = createCreateTopicsRequest({ topics, timeoutMs: TIMEOUT_MS })
-      const answer = await controller.send(CreateTopicsRequestType, request)
-      for (const { name, errorCode, errorMessage, numPartitions } of answer.topics) {
+      const response = await controller.send(CreateTopicsRequestType, request)
+      for (const { name, errorCode, errorMessage, numPartitions } of response.topics) {
         if (errorCode === ErrorCode.NONE) {
           this.#failures.delete(name)
           events.topicCreated?.({ name, partitions: numPartitions, automatic: true })

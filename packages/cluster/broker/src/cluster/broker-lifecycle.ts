@@ -155,14 +155,14 @@ export class BrokerLifecycle {
     const { broker } = this.#options
     let hasWarned = false
     for (;;) {
-      const answer = await broker.controller.send(BrokerRegistrationRequestType, this.#registration())
-      if (answer.errorCode === ErrorCode.NONE) return answer.brokerEpoch
-      if (!isRetriable(answer) || broker.clock.monotonic() >= deadline || this.#closed) {
-        throw new RegistrationError(this.#refusalText(answer.errorCode))
+      const response = await broker.controller.send(BrokerRegistrationRequestType, this.#registration())
+      if (response.errorCode === ErrorCode.NONE) return response.brokerEpoch
+      if (!isRetriable(response) || broker.clock.monotonic() >= deadline || this.#closed) {
+        throw new RegistrationError(this.#refusalText(response.errorCode))
       }
-      if (answer.errorCode === ErrorCode.DUPLICATE_BROKER_REGISTRATION && !hasWarned) {
+      if (response.errorCode === ErrorCode.DUPLICATE_BROKER_REGISTRATION && !hasWarned) {
         hasWarned = true
-        broker.logger.log('warn', `${this.#refusalText(answer.errorCode)}. Waiting for the end of its session`)
+        broker.logger.log('warn', `${this.#refusalText(response.errorCode)}. Waiting for the end of its session`)
       }
       await sleep(broker.clock, RETRY_MS)
     }
@@ -207,7 +207,7 @@ export class BrokerLifecycle {
   async #beat(wantShutDown: boolean): Promise<boolean> {
     const { broker, offlineLogDirs, cordonedLogDirs } = this.#options
     try {
-      const answer = await broker.controller.send(
+      const response = await broker.controller.send(
         BrokerHeartbeatRequestType,
         createBrokerHeartbeatRequest({
           brokerId: broker.id,
@@ -219,18 +219,19 @@ export class BrokerLifecycle {
           cordonedLogDirs: [...cordonedLogDirs()],
         }),
       )
-      if (answer.errorCode !== ErrorCode.NONE) {
-        broker.logger.log('warn', 'a heartbeat was refused', { error: errorInfo(answer.errorCode).name })
+      if (response.errorCode !== ErrorCode.NONE) {
+        broker.logger.log('warn', 'a heartbeat was refused', { error: errorInfo(response.errorCode).name })
         // The controller does not know this broker, so there is nothing to shut down.
         return (
-          answer.errorCode === ErrorCode.BROKER_ID_NOT_REGISTERED || answer.errorCode === ErrorCode.STALE_BROKER_EPOCH
+          response.errorCode === ErrorCode.BROKER_ID_NOT_REGISTERED ||
+          response.errorCode === ErrorCode.STALE_BROKER_EPOCH
         )
       }
-      if (answer.isFenced && !this.#fenced && !wantShutDown) {
+      if (response.isFenced && !this.#fenced && !wantShutDown) {
         broker.logger.log('warn', 'the broker is fenced because its session has expired')
       }
-      this.#fenced = answer.isFenced
-      return answer.shouldShutDown
+      this.#fenced = response.isFenced
+      return response.shouldShutDown
     } catch (error) {
       broker.logger.log('error', 'a heartbeat failed', { error })
       return false

@@ -3,12 +3,12 @@ import { type AnyHandler, type Call, handler } from '../handler.ts'
 
 interface ForwardedOptions<S> {
   readonly changesMetadata: boolean
-  /** The answer if this broker itself refuses the request. */
+  /** The response if this broker itself refuses the request. */
   readonly refusal?: (call: Call) => S | null
 }
 
 /**
- * A handler that passes requests on to the active controller. With `changesMetadata`, the answer waits until this broker shows the change to
+ * A handler that passes requests on to the active controller. With `changesMetadata`, the response waits until this broker shows the change to
  * its clients.
  */
 export function forwarded<Q extends object, S extends object>(

@@ -61,8 +61,8 @@ export async function changeResources<R extends ConfigResourceKey>(
     count.get(keyOf(resource))! > 1 ? invalidRequest('Each resource must appear at most once.') : refusalOf(resource),
   )
   const accepted = resources.filter((_, at) => refusals[at] === null)
-  const answers = accepted.length === 0 ? [] : await send(accepted)
-  const byKey = new Map(answers.map((answer) => [keyOf(answer), answer]))
+  const responses = accepted.length === 0 ? [] : await send(accepted)
+  const byKey = new Map(responses.map((response) => [keyOf(response), response]))
   return resources.map((resource, at): ChangeResult => {
     const { resourceType, resourceName } = resource
     const refusal = refusals[at]

@@ -14,11 +14,11 @@ export interface DescribedKind<G extends Described> {
   readonly isEnabled: boolean
   readonly describe: (groupIds: readonly string[]) => Promise<G[]>
   readonly refused: (groupId: string, errorCode: number, errorMessage: string | null) => G
-  /** The names of all topics in the answer. */
+  /** The names of all topics in the response. */
   readonly topicsOf: (group: G) => readonly string[]
 }
 
-/** The client needs DESCRIBE on each group, and on all topics of its members. Otherwise the answer for the group is an error. */
+/** The client needs DESCRIBE on each group, and on all topics of its members. Otherwise the response for the group is an error. */
 export async function describedGroups<G extends Described>(
   request: { readonly groupIds: readonly string[]; readonly includeAuthorizedOperations: boolean },
   call: Call,

@@ -12,7 +12,7 @@ import {
   TOPIC_ID,
 } from '../replication/partition.test-support.ts'
 import { ACKS_ALL, type Partition } from '../replication/partition.ts'
-import { type FetchLimits, type FetchLook, lookAt, type PartitionOutcome } from './read.ts'
+import { type FetchLimits, type FetchRead, lookAt, type PartitionOutcome } from './read.ts'
 import type { FetchTarget } from './session.ts'
 
 const UNCOMMITTED: FetchLimits = {
@@ -72,7 +72,7 @@ async function look(
   worlds: readonly World[],
   targets: readonly FetchTarget[],
   limits: FetchLimits = UNCOMMITTED,
-): Promise<FetchLook> {
+): Promise<FetchRead> {
   const found = lookAt(targets, limits, ({ partition }) =>
     partition < 0 ? ErrorCode.UNKNOWN_TOPIC_OR_PARTITION : worlds[partition]!.partition,
   )
@@ -234,7 +234,7 @@ describe('reading the partitions of a fetch', () => {
     expect(codes).toEqual([OFFSET_OUT_OF_RANGE, FENCED_LEADER_EPOCH, OFFSET_OUT_OF_RANGE, UNKNOWN_LEADER_EPOCH])
   })
 
-  it('if the client’s records differ from the log, the answer is an epoch and its end, without records', async () => {
+  it('if the client’s records differ from the log, the response is an epoch and its end, without records', async () => {
     const { world } = await filled(1)
     world.partition.becomeLeader(registration({ leaderEpoch: EPOCH + 2 }))
     await append(world, batch(['d', 'e']))

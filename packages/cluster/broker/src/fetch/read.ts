@@ -53,7 +53,7 @@ export function isAbsent(errorCode: number): boolean {
 export type Resolve = (target: FetchTarget) => Partition | number
 
 /** The result of reading all partitions once. Its records are retained: call `release` if you do not use it. */
-export class FetchLook {
+export class FetchRead {
   readonly outcomes: PartitionOutcome[] = []
   /** The number of bytes that count against the limits. */
   bytes = 0
@@ -91,8 +91,8 @@ export function lookAt(
   targets: readonly FetchTarget[],
   limits: FetchLimits,
   resolve: Resolve,
-): FetchLook | Promise<FetchLook> {
-  const look = new FetchLook()
+): FetchRead | Promise<FetchRead> {
+  const look = new FetchRead()
   try {
     for (let index = 0; index < targets.length; index++) {
       const outcome = readTarget(targets[index]!, limits, look, resolve)
@@ -107,13 +107,13 @@ export function lookAt(
 }
 
 async function finish(
-  look: FetchLook,
+  look: FetchRead,
   pending: Promise<PartitionOutcome>,
   targets: readonly FetchTarget[],
   from: number,
   limits: FetchLimits,
   resolve: Resolve,
-): Promise<FetchLook> {
+): Promise<FetchRead> {
   try {
     look.add(await pending, targets[from]!, limits)
     for (let index = from + 1; index < targets.length; index++) {
@@ -130,7 +130,7 @@ async function finish(
 function readTarget(
   target: FetchTarget,
   limits: FetchLimits,
-  look: FetchLook,
+  look: FetchRead,
   resolve: Resolve,
 ): PartitionOutcome | Promise<PartitionOutcome> {
   const partition = resolve(target)

@@ -70,12 +70,12 @@ function begin(
   const targets = partitions.map((partition) => target(partition))
   const context = cache.open(request(0, 0, { targets, ...changes }), now)
   if ('errorCode' in context) throw new Error(`refused: ${context.errorCode}`)
-  const answer = context.answer(
+  const response = context.answer(
     context.targets.map(() => IDLE),
     now,
   )
-  expect(answer.include).toEqual(partitions.map((_, index) => index))
-  return answer.sessionId
+  expect(response.include).toEqual(partitions.map((_, index) => index))
+  return response.sessionId
 }
 
 describe('a fetch session', () => {
@@ -123,11 +123,11 @@ describe('a fetch session', () => {
     const next = open(cache, id, 2)
     // An error is repeated until it is gone. After a notice, the client gets the high watermark again. Other values are sent only once.
     const later = new Map(outcomes.map((outcome, at) => [at, { ...outcome, hasRecords: false, hasNotice: false }]))
-    const answer = next.answer(
+    const response = next.answer(
       next.targets.map(({ partition }) => later.get(partition)!),
       0,
     )
-    expect(answer.include.map((index) => next.targets[index]!.partition)).toEqual([4, 5])
+    expect(response.include.map((index) => next.targets[index]!.partition)).toEqual([4, 5])
     const idle = open(cache, id, 3)
     const back = idle.answer(
       idle.targets.map(({ partition }) => (partition === 4 ? IDLE : later.get(partition)!)),
@@ -381,23 +381,26 @@ describe('a client that keeps sessions', () => {
             hasNotice: false,
           }
         })
-        const answer = context.answer(outcomes, step * 30_000)
-        expect(answer.errorCode).toBe(0)
+        const response = context.answer(outcomes, step * 30_000)
+        expect(response.errorCode).toBe(0)
         if (isFull) known = new Map()
         for (const partition of known.keys()) if (!wanted.has(partition)) known.delete(partition)
         // An error ends when it is not repeated.
         for (const [partition, { error }] of known) if (error !== 0) known.delete(partition)
-        for (const index of answer.include) {
+        for (const index of response.include) {
           const { errorCode, highWatermark, logStartOffset } = outcomes[index]!
           known.set(context.targets[index]!.partition, { error: errorCode, highWatermark, logStartOffset })
         }
         for (const [index, outcome] of outcomes.entries()) {
-          if (outcome.hasRecords) expect(answer.include).toContain(index)
+          if (outcome.hasRecords) expect(response.include).toContain(index)
           const { errorCode: error, highWatermark, logStartOffset } = outcome
           expect(known.get(context.targets[index]!.partition)).toEqual({ error, highWatermark, logStartOffset })
         }
         asked = new Set(wanted)
-        session = { id: answer.sessionId, epoch: answer.sessionId === 0 ? 0 : nextEpoch(isFull ? 0 : session.epoch) }
+        session = {
+          id: response.sessionId,
+          epoch: response.sessionId === 0 ? 0 : nextEpoch(isFull ? 0 : session.epoch),
+        }
       }
     }
   })

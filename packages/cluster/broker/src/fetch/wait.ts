@@ -1,15 +1,15 @@
 /** Reads the partitions of a fetch repeatedly until there is enough data, the time is over, or the client has disconnected. */
 
 import type { Partition } from '../replication/partition.ts'
-import type { FetchLook } from './read.ts'
+import type { FetchRead } from './read.ts'
 import type { Parked, Waiter } from './waiters.ts'
 
 export interface FetchWork<R> {
   /** Reads the partitions once. Returns a promise if it has to read files. Call `release` on a result that you do not use. */
-  look(): FetchLook | Promise<FetchLook>
-  isEnough(look: FetchLook): boolean
+  look(): FetchRead | Promise<FetchRead>
+  isEnough(look: FetchRead): boolean
   /** Builds the response from the result. */
-  answer(look: FetchLook): R
+  answer(look: FetchRead): R
   /** Wakes the waiter when one of the partitions changes, and when the time is over. */
   park(partitions: readonly Partition[], waiter: Waiter): Parked
 }
@@ -52,7 +52,7 @@ export class FetchWait<R> implements Waiter {
       this.#wokenMeanwhile = true
       return false
     }
-    let look: FetchLook | Promise<FetchLook>
+    let look: FetchRead | Promise<FetchRead>
     try {
       look = this.#work.look()
     } catch (error) {
@@ -78,7 +78,7 @@ export class FetchWait<R> implements Waiter {
     return this.#state === 'finished'
   }
 
-  #wait(look: FetchLook): Promise<R | null> {
+  #wait(look: FetchRead): Promise<R | null> {
     const partitions = look.outcomes.flatMap(({ partition }) => partition ?? [])
     look.release()
     return new Promise((resolve, reject) => {
@@ -88,7 +88,7 @@ export class FetchWait<R> implements Waiter {
     })
   }
 
-  #filesRead(look: FetchLook): void {
+  #filesRead(look: FetchRead): void {
     if (this.#state === 'finished') return look.release()
     this.#state = 'waiting'
     const lookAgain = this.#wokenMeanwhile
@@ -97,7 +97,7 @@ export class FetchWait<R> implements Waiter {
   }
 
   /** Returns true if the request is answered. */
-  #settle(look: FetchLook): boolean {
+  #settle(look: FetchRead): boolean {
     if (!this.#isOver && !this.#work.isEnough(look)) {
       look.release()
       return false

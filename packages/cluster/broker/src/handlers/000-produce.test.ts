@@ -50,8 +50,8 @@ async function produce(
   clientId = 'test',
 ): Promise<ProduceResponsePartitionProduceResponse[]> {
   const request = requestOf(node, records, version, changes)
-  const answer = await node.ask<ProduceRequest, ProduceResponse>(produceHandler, request, version, {}, clientId)
-  return answer.responses.flatMap(({ partitionResponses }) => partitionResponses)
+  const response = await node.ask<ProduceRequest, ProduceResponse>(produceHandler, request, version, {}, clientId)
+  return response.responses.flatMap(({ partitionResponses }) => partitionResponses)
 }
 
 const codes = (answers: readonly ProduceResponsePartitionProduceResponse[]): number[] =>
@@ -61,8 +61,8 @@ describe('Produce', () => {
   it('appends and answers the offset in every version', async () => {
     const node = await started('orders')
     for (let version = 3; version <= 13; version++) {
-      const [answer] = await produce(node, { orders: batch(['a', 'b']) }, version)
-      expect(answer).toMatchObject({ errorCode: 0, baseOffset: 2 * (version - 3), logAppendTimeMs: -1 })
+      const [response] = await produce(node, { orders: batch(['a', 'b']) }, version)
+      expect(response).toMatchObject({ errorCode: 0, baseOffset: 2 * (version - 3), logAppendTimeMs: -1 })
     }
     expect(partitionOf(node, 'orders').highWatermark).toBe(22)
   })
@@ -70,7 +70,7 @@ describe('Produce', () => {
   it('answers nothing to acks=0, and closes the connection on an error', async () => {
     const node = await started('orders')
     const silent = requestOf(node, { orders: batch(['a']) }, 12, { acks: 0 })
-    await expect(node.ask(produceHandler, silent, 12)).rejects.toThrow('no answer')
+    await expect(node.ask(produceHandler, silent, 12)).rejects.toThrow('no response')
     await node.settle()
     expect(partitionOf(node, 'orders').log!.endOffset).toBe(1)
     const wrong = requestOf(node, { nobody: batch(['a']) }, 12, { acks: 0 })
@@ -80,7 +80,7 @@ describe('Produce', () => {
   it('acks=0 ends when its records can be read; the next request of the connection waits for that', async () => {
     const node = await started('orders')
     const silent = requestOf(node, { orders: batch(['a', 'b']) }, 12, { acks: 0 })
-    await expect(node.ask(produceHandler, silent, 12)).rejects.toThrow('no answer')
+    await expect(node.ask(produceHandler, silent, 12)).rejects.toThrow('no response')
     expect(partitionOf(node, 'orders').highWatermark).toBe(2)
   })
 
@@ -92,8 +92,8 @@ describe('Produce', () => {
       const [last] = requestOf(node, { orders: batch(['b', 'c']) }, version).topicData
       const request = createProduceRequest({ acks: ACKS_ALL, timeoutMs: 1000, topicData: [first!, other!, last!] })
       const before = partitionOf(node, 'orders').log!.endOffset
-      const answer = await node.ask<ProduceRequest, ProduceResponse>(produceHandler, request, version)
-      expect(answer.responses.map(({ partitionResponses }) => codes(partitionResponses))).toEqual([[0], [0]])
+      const response = await node.ask<ProduceRequest, ProduceResponse>(produceHandler, request, version)
+      expect(response.responses.map(({ partitionResponses }) => codes(partitionResponses))).toEqual([[0], [0]])
       expect(partitionOf(node, 'orders').log!.endOffset).toBe(before + 2)
     }
   })
@@ -107,8 +107,10 @@ describe('Produce', () => {
       const partitionData = data.map((records) => createProduceRequestPartitionProduceData({ index: 0, records }))
       const topicData = [createProduceRequestTopicProduceData({ name: 'orders', partitionData })]
       const request = createProduceRequest({ acks: ACKS_ALL, timeoutMs: 1000, topicData })
-      const answer = await node.ask<ProduceRequest, ProduceResponse>(produceHandler, request, 12)
-      expect(answer.responses[0]!.partitionResponses).toMatchObject([{ index: 0, errorCode: ErrorCode.INVALID_RECORD }])
+      const response = await node.ask<ProduceRequest, ProduceResponse>(produceHandler, request, 12)
+      expect(response.responses[0]!.partitionResponses).toMatchObject([
+        { index: 0, errorCode: ErrorCode.INVALID_RECORD },
+      ])
     }
     expect(partitionOf(node, 'orders').log!.endOffset).toBe(2)
   })
@@ -193,11 +195,11 @@ describe('Produce', () => {
     const [old] = await produce(node, { elsewhere: batch(['a']) }, 9)
     expect(old).toMatchObject({ errorCode: ErrorCode.NOT_LEADER_OR_FOLLOWER, currentLeader: { leaderId: -1 } })
     const request = requestOf(node, { elsewhere: batch(['a']), nobody: batch(['a']) }, 12)
-    const answer = await node.ask<ProduceRequest, ProduceResponse>(produceHandler, request, 12)
-    const [elsewhere, nobody] = answer.responses.flatMap(({ partitionResponses }) => partitionResponses)
+    const response = await node.ask<ProduceRequest, ProduceResponse>(produceHandler, request, 12)
+    const [elsewhere, nobody] = response.responses.flatMap(({ partitionResponses }) => partitionResponses)
     expect(elsewhere!.currentLeader).toMatchObject({ leaderId: 2, leaderEpoch: 4 })
     expect(nobody!.currentLeader).toMatchObject({ leaderId: -1, leaderEpoch: -1 })
-    expect(answer.nodeEndpoints).toMatchObject([{ nodeId: 2, host: 'broker-2.plaintext', port: 9092 }])
+    expect(response.nodeEndpoints).toMatchObject([{ nodeId: 2, host: 'broker-2.plaintext', port: 9092 }])
   })
 
   it('has an independent result for each partition', async () => {
@@ -217,8 +219,8 @@ describe('Produce', () => {
     request.topicData[0]!.partitionData.push(
       createProduceRequestPartitionProduceData({ index: 0, records: batch(['second', 'third']) }),
     )
-    const answer = await node.ask<ProduceRequest, ProduceResponse>(produceHandler, request, 12)
-    expect(answer.responses[0]!.partitionResponses).toMatchObject([{ index: 0, errorCode: 0, baseOffset: 0 }])
+    const response = await node.ask<ProduceRequest, ProduceResponse>(produceHandler, request, 12)
+    expect(response.responses[0]!.partitionResponses).toMatchObject([{ index: 0, errorCode: 0, baseOffset: 0 }])
     expect(partitionOf(node, 'orders').log!.endOffset).toBe(2)
   })
 
@@ -244,8 +246,8 @@ describe('Produce', () => {
       [Buffer.alloc(0), ErrorCode.INVALID_RECORD, -1],
       [control, ErrorCode.INVALID_RECORD, 0],
     ] as const) {
-      const [answer] = await produce(node, { orders: records }, 12)
-      expect(answer).toMatchObject({ errorCode, logStartOffset, baseOffset: -1, errorMessage: null })
+      const [response] = await produce(node, { orders: records }, 12)
+      expect(response).toMatchObject({ errorCode, logStartOffset, baseOffset: -1, errorMessage: null })
     }
   })
 
@@ -262,7 +264,8 @@ describe('Produce', () => {
     ] as const) {
       const answers = await produce(node, { orders: batch(['a']), other: records }, 12)
       expect(answers).toHaveLength(2)
-      for (const answer of answers) expect(answer).toMatchObject({ errorCode: ErrorCode.CORRUPT_MESSAGE, errorMessage })
+      for (const response of answers)
+        expect(response).toMatchObject({ errorCode: ErrorCode.CORRUPT_MESSAGE, errorMessage })
     }
     expect(partitionOf(node, 'orders').log!.endOffset).toBe(0)
   })
@@ -271,7 +274,7 @@ describe('Produce', () => {
     const node = await started('orders')
     const request = requestOf(node, { orders: batch(['a']) }, 12)
     request.topicData.push(createProduceRequestTopicProduceData({ name: 'orders2' }))
-    const answer = await node.ask<ProduceRequest, ProduceResponse>(produceHandler, request, 12)
-    expect(answer.responses.map(({ name }) => name)).toEqual(['orders'])
+    const response = await node.ask<ProduceRequest, ProduceResponse>(produceHandler, request, 12)
+    expect(response.responses.map(({ name }) => name)).toEqual(['orders'])
   })
 })

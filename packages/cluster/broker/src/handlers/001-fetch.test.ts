@@ -90,9 +90,9 @@ describe('Fetch', () => {
   it('an error ends the wait at once', async () => {
     const node = await started('orders', 'others')
     await append(node, 'others', batch(['a']))
-    const [answer, waited] = await timed(node, ask(node, { orders: 0, others: 7 }))
+    const [response, waited] = await timed(node, ask(node, { orders: 0, others: 7 }))
     expect(waited).toBe(0)
-    expect(partitionsOf(answer).map(({ errorCode }) => errorCode)).toEqual([0, ErrorCode.OFFSET_OUT_OF_RANGE])
+    expect(partitionsOf(response).map(({ errorCode }) => errorCode)).toEqual([0, ErrorCode.OFFSET_OUT_OF_RANGE])
   })
 
   it('finds records that arrived while it was reading files, before and after its deadline', async () => {
@@ -114,26 +114,26 @@ describe('Fetch', () => {
       node.clock.schedule(appendedAt, () => {
         partitionOf(node, 'orders').append(batch(['x'.repeat(1000)]), ACKS_ALL, null)
       })
-      const [answer, waited] = await timed(node, ask(node, { orders: 0 }, 18, { minBytes: 1000, maxWaitMs }))
+      const [response, waited] = await timed(node, ask(node, { orders: 0 }, 18, { minBytes: 1000, maxWaitMs }))
       expect(waited).toBeGreaterThanOrEqual(answeredAt)
       expect(waited).toBeLessThanOrEqual(answeredAt + 10)
-      expect((partitionsOf(answer)[0]!.records as Buffer).length).toBeGreaterThan(bytes)
+      expect((partitionsOf(response)[0]!.records as Buffer).length).toBeGreaterThan(bytes)
     }
   })
 
   it('a fetch of no topics is answered at once', async () => {
     const node = await started('orders')
-    const [answer, waited] = await timed(node, ask(node, {}))
-    expect([answer.errorCode, answer.responses, waited]).toEqual([0, [], 0])
+    const [response, waited] = await timed(node, ask(node, {}))
+    expect([response.errorCode, response.responses, waited]).toEqual([0, [], 0])
   })
 
   it('refuses the whole request for an unknown isolation level, if a partition exists', async () => {
     const node = await started('orders')
     for (let version = 4; version <= 18; version++) {
-      const answer = await ask(node, { orders: 0 }, version, { isolationLevel: 7 })
-      expect(answer.errorCode).toBe(version >= 7 ? ErrorCode.UNKNOWN_SERVER_ERROR : 0)
+      const response = await ask(node, { orders: 0 }, version, { isolationLevel: 7 })
+      expect(response.errorCode).toBe(version >= 7 ? ErrorCode.UNKNOWN_SERVER_ERROR : 0)
       const refused = { errorCode: ErrorCode.UNKNOWN_SERVER_ERROR, highWatermark: -1, abortedTransactions: [] }
-      expect(partitionsOf(answer)).toMatchObject(version >= BY_ID ? [] : [refused])
+      expect(partitionsOf(response)).toMatchObject(version >= BY_ID ? [] : [refused])
       const [absent] = partitionsOf(await ask(node, { nowhere: 0 }, version, { isolationLevel: 7 }))
       expect(absent!.errorCode).not.toBe(ErrorCode.UNKNOWN_SERVER_ERROR)
     }
@@ -167,9 +167,9 @@ describe('Fetch', () => {
       node.clock.schedule(50, () => {
         void node.controller.forward(DeleteTopicsRequestType, createDeleteTopicsRequest({ topics }), node.call(6))
       })
-      const [answer, waited] = await timed(node, ask(node, { orders: 0 }, version))
+      const [response, waited] = await timed(node, ask(node, { orders: 0 }, version))
       expect(waited).toBe(50)
-      expect(partitionsOf(answer).map(({ errorCode }) => errorCode)).toEqual([ErrorCode.UNKNOWN_TOPIC_OR_PARTITION])
+      expect(partitionsOf(response).map(({ errorCode }) => errorCode)).toEqual([ErrorCode.UNKNOWN_TOPIC_OR_PARTITION])
     }
   })
 
@@ -249,8 +249,8 @@ describe('Fetch', () => {
         ['orders', 0],
       ] as const
       const twice = topics.map(([name, offset]) => topicAt(node, name, offset, version))
-      const answer = await ask(node, {}, version, { topics: twice })
-      expect(partitionsOf(answer).map(({ errorCode, highWatermark }) => [errorCode, highWatermark])).toEqual([
+      const response = await ask(node, {}, version, { topics: twice })
+      expect(partitionsOf(response).map(({ errorCode, highWatermark }) => [errorCode, highWatermark])).toEqual([
         [0, 1],
         [0, 0],
       ])
@@ -269,10 +269,10 @@ describe('Fetch', () => {
     await makeTopic(node, 'elsewhere', { leader: 7 })
     await append(node, 'orders', batch(['a']))
     for (let version = 4; version <= 18; version++) {
-      const answer = await ask(node, { orders: 0, elsewhere: 0, nowhere: 0 }, version)
-      expect(partitionsOf(answer)[1]!.errorCode).toBe(ErrorCode.NOT_LEADER_OR_FOLLOWER)
-      expect(partitionsOf(answer)[1]!.currentLeader.leaderId).toBe(version >= 16 ? 7 : -1)
-      expect(encodeMessage(FetchResponseType, answer, version).length).toBeGreaterThan(0)
+      const response = await ask(node, { orders: 0, elsewhere: 0, nowhere: 0 }, version)
+      expect(partitionsOf(response)[1]!.errorCode).toBe(ErrorCode.NOT_LEADER_OR_FOLLOWER)
+      expect(partitionsOf(response)[1]!.currentLeader.leaderId).toBe(version >= 16 ? 7 : -1)
+      expect(encodeMessage(FetchResponseType, response, version).length).toBeGreaterThan(0)
     }
   })
 })

@@ -4,12 +4,12 @@
  * - A follower gets all records that the leader has written, a consumer gets those below the high watermark. The offset that a
  *   follower asks for tells the leader what it has stored. A broker that has no replica of the partition gets NOT_LEADER_OR_FOLLOWER.
  * - The client needs READ on each topic, a follower needs CLUSTER_ACTION. Partitions of other topics are TOPIC_AUTHORIZATION_FAILED.
- * - The answer waits until there are `minBytes`, a partition has an error, the client's history differs from the log, or `maxWaitMs` is
+ * - The response waits until there are `minBytes`, a partition has an error, the client's history differs from the log, or `maxWaitMs` is
  *   over.
  * - v7: sessions (KIP-227). v9: leader epochs. v11: the leader may send a consumer to a follower in its rack (KIP-392). v12: the client
- *   sends its last epoch, and the answer says where its history differs (KIP-595). v13: topic ids. v16: the answer has the new leader of a
+ *   sends its last epoch, and the response says where its history differs (KIP-595). v13: topic ids. v16: the response has the new leader of a
  *   partition that has moved (KIP-951).
- * - A consumer above its quota gets an empty answer, and the time to wait.
+ * - A consumer above its quota gets an empty response, and the time to wait.
  * - Clients of old versions get zstd too, although they cannot read it. Kafka does the same.
  */
 
@@ -35,7 +35,7 @@ import { endpointOf, type NodeEndpoint } from '../cluster/leader-endpoint.ts'
 import { preferredReplica, RACK_AWARE_SELECTOR } from '../fetch/preferred-replica.ts'
 import {
   type FetchLimits,
-  type FetchLook,
+  type FetchRead,
   isAbsent,
   lookAt,
   type PartitionOutcome,
@@ -227,7 +227,7 @@ class FetchAnswering implements FetchWork<FetchResponse> {
     }
   }
 
-  look(): FetchLook | Promise<FetchLook> {
+  look(): FetchRead | Promise<FetchRead> {
     const look = lookAt(this.#context.targets, this.#limits, this.#resolve)
     if (this.#replicaId < 0 || this.#hasLooked) return look
     this.#hasLooked = true
@@ -235,7 +235,7 @@ class FetchAnswering implements FetchWork<FetchResponse> {
   }
 
   /** Tells the partitions how far a follower has stored their records. An offset does not count if the follower's log differs. */
-  #noteFollower(look: FetchLook): FetchLook {
+  #noteFollower(look: FetchRead): FetchRead {
     const { replicaId, replicaEpoch } = this.#request.replicaState
     const brokerEpoch = replicaId === this.#replicaId ? replicaEpoch : -1
     for (const [index, { partition, errorCode, diverging }] of look.outcomes.entries()) {
@@ -247,7 +247,7 @@ class FetchAnswering implements FetchWork<FetchResponse> {
     return look
   }
 
-  isEnough(look: FetchLook): boolean {
+  isEnough(look: FetchRead): boolean {
     if (look.urgent || this.#request.maxWaitMs <= 0) return true
     // If a target did not exist from the start, the fetch waits. If a target was deleted since then, it is answered at once.
     this.#absentAtFirst ??= look.absent
@@ -264,7 +264,7 @@ class FetchAnswering implements FetchWork<FetchResponse> {
     return broker.fetchWaiters.park(keys, delayMs, waiter)
   }
 
-  answer(look: FetchLook): FetchResponse {
+  answer(look: FetchRead): FetchResponse {
     const { clock, broker } = this.#call
     const throttleTimeMs = this.#replicaId < 0 ? broker.clientQuotas.maySend(this.#call, sizeOf(look)) : 0
     if (throttleTimeMs > 0) {
@@ -325,7 +325,7 @@ class FetchAnswering implements FetchWork<FetchResponse> {
   }
 }
 
-function sizeOf({ outcomes }: FetchLook): number {
+function sizeOf({ outcomes }: FetchRead): number {
   return outcomes.reduce((sum, { records }) => sum + (records?.sizeInBytes ?? 0), 0)
 }
 

@@ -156,8 +156,8 @@ describe('ListOffsets', () => {
       [5, ErrorCode.OFFSET_NOT_AVAILABLE],
       [4, ErrorCode.LEADER_NOT_AVAILABLE],
     ] as const) {
-      const answer = listOffsetsHandler.handle(request as never, node.call(version))
-      expect((answer as ListOffsetsResponse).topics[0]!.partitions[0]!.errorCode).toBe(errorCode)
+      const response = listOffsetsHandler.handle(request as never, node.call(version))
+      expect((response as ListOffsetsResponse).topics[0]!.partitions[0]!.errorCode).toBe(errorCode)
     }
     await node.settle()
     expect(await ask(node, [LATEST])).toEqual([[0, -1, 7, 1]])
@@ -195,7 +195,7 @@ describe('ListOffsets', () => {
     expect(await ask(node, [LATEST], 11, { isolationLevel: 7 })).toEqual([[-1, -1, -1, -1]])
     const topics = [createListOffsetsRequestListOffsetsTopic({ name: 'orders' })]
     const request = createListOffsetsRequest({ replicaId: -1, topics })
-    const answer = await node.ask<ListOffsetsRequest, ListOffsetsResponse>(listOffsetsHandler, request, 11)
-    expect(answer.topics).toEqual([])
+    const response = await node.ask<ListOffsetsRequest, ListOffsetsResponse>(listOffsetsHandler, request, 11)
+    expect(response.topics).toEqual([])
   })
 })

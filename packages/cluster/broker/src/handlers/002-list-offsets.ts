@@ -13,8 +13,8 @@
  *
  * - The client needs DESCRIBE on each topic.
  * - The partition is UNSUPPORTED_VERSION for other negative timestamps, and for one of the table in an older version.
- * - If clients cannot fetch the record yet, the answer is -1 without an error.
- * - If the request names a partition twice, the answer has it once, with INVALID_REQUEST.
+ * - If clients cannot fetch the record yet, the response is -1 without an error.
+ * - If the request names a partition twice, the response has it once, with INVALID_REQUEST.
  * - v4: leader epochs. A new leader may not know yet which records are committed, so its latest offset could be too low. Until it knows,
  *   the error is OFFSET_NOT_AVAILABLE, or LEADER_NOT_AVAILABLE below v5.
  * - v10: a timeout, which is only for tiered storage.
@@ -69,7 +69,7 @@ export const listOffsetsHandler: AnyHandler = handler<ListOffsetsRequest, ListOf
 })
 
 type Wanted = ListOffsetsRequestListOffsetsPartition
-type PartitionAnswer = ListOffsetsResponseListOffsetsPartitionResponse
+type PartitionResponse = ListOffsetsResponseListOffsetsPartitionResponse
 
 function listOffsets(request: ListOffsetsRequest, call: Call): Answered<ListOffsetsResponse> {
   const { isolationLevel } = request
@@ -111,7 +111,7 @@ function failedWhole({ topics }: ListOffsetsRequest): ListOffsetsResponse {
   })
 }
 
-/** The answer has no topics without partitions. A partition is null if the request names it more than once. */
+/** The response has no topics without partitions. A partition is null if the request names it more than once. */
 function byTopic({ topics }: ListOffsetsRequest): Map<string, Map<number, Wanted | null>> {
   const found = new Map<string, Map<number, Wanted | null>>()
   for (const { name, partitions } of topics) {
@@ -126,11 +126,11 @@ function byTopic({ topics }: ListOffsetsRequest): Map<string, Map<number, Wanted
   return found
 }
 
-/** Fills in the answer. If this needs a search in files, it returns the search, which fills in the answer later. */
+/** Fills in the response. If this needs a search in files, it returns the search, which fills in the response later. */
 function lookUp(
   topic: string,
   wanted: Wanted | null,
-  answer: PartitionAnswer,
+  answer: PartitionResponse,
   request: ListOffsetsRequest,
   { broker, apiVersion }: Call,
 ): (() => Promise<void>) | null {
@@ -167,7 +167,7 @@ function lookUp(
 async function search(
   partition: Partition,
   { timestamp, currentLeaderEpoch }: Wanted,
-  answer: PartitionAnswer,
+  answer: PartitionResponse,
   request: ListOffsetsRequest,
   apiVersion: number,
   unavailable: number,
@@ -190,7 +190,7 @@ async function search(
 }
 
 function found(
-  answer: PartitionAnswer,
+  answer: PartitionResponse,
   timestamp: number,
   offset: number,
   leaderEpoch: number,

@@ -25,9 +25,9 @@ const LEADER_AWAY = -1
 async function createTopic(node: TestNode, name: string, numPartitions = 1): Promise<string> {
   const topics = [createCreateTopicsRequestCreatableTopic({ name, numPartitions, replicationFactor: 1 })]
   const request = createCreateTopicsRequest({ topics, timeoutMs: 1000 })
-  const answer = await node.ask<object, CreateTopicsResponse>(createTopicsHandler, request, 7)
-  expect(answer.topics[0]!).toMatchObject({ errorCode: 0, errorMessage: null })
-  return answer.topics[0]!.topicId
+  const response = await node.ask<object, CreateTopicsResponse>(createTopicsHandler, request, 7)
+  expect(response.topics[0]!).toMatchObject({ errorCode: 0, errorMessage: null })
+  return response.topics[0]!.topicId
 }
 
 function ask(
@@ -46,18 +46,18 @@ function byId(node: TestNode, version: number, ...ids: readonly string[]): Promi
   return node.ask(metadataHandler, createMetadataRequest({ topics }), version)
 }
 
-const names = (answer: MetadataResponse) => answer.topics.map(({ name }) => name)
+const names = (response: MetadataResponse) => response.topics.map(({ name }) => name)
 
 describe('Metadata', () => {
   it('answers in every version', async () => {
     const node = await TestNode.start()
     const id = await createTopic(node, 'events', 2)
     for (let version = 0; version <= 13; version++) {
-      const answer = await ask(node, version, ['events'])
-      expect(answer.topics[0], `v${version}`).toMatchObject({ errorCode: 0, name: 'events' })
-      expect(answer.topics[0]!.topicId).toBe(version >= 10 ? id : ZERO_UUID)
-      expect(answer.topics[0]!.partitions).toHaveLength(2)
-      expect(answer.topics[0]!.partitions[1]).toMatchObject({
+      const response = await ask(node, version, ['events'])
+      expect(response.topics[0], `v${version}`).toMatchObject({ errorCode: 0, name: 'events' })
+      expect(response.topics[0]!.topicId).toBe(version >= 10 ? id : ZERO_UUID)
+      expect(response.topics[0]!.partitions).toHaveLength(2)
+      expect(response.topics[0]!.partitions[1]).toMatchObject({
         errorCode: 0,
         partitionIndex: 1,
         leaderId: 1,
@@ -66,7 +66,7 @@ describe('Metadata', () => {
         isrNodes: [1],
         offlineReplicas: [],
       })
-      expect(answer.clusterId).toBe(version >= 2 ? CLUSTER_ID : null)
+      expect(response.clusterId).toBe(version >= 2 ? CLUSTER_ID : null)
     }
   })
 
@@ -110,8 +110,8 @@ describe('Metadata', () => {
 
   it('creates no topic if the client forbids it', async () => {
     const node = await TestNode.start()
-    const answer = await ask(node, 4, ['events'], { allowAutoTopicCreation: false })
-    expect(answer.topics[0]!.errorCode).toBe(ErrorCode.UNKNOWN_TOPIC_OR_PARTITION)
+    const response = await ask(node, 4, ['events'], { allowAutoTopicCreation: false })
+    expect(response.topics[0]!.errorCode).toBe(ErrorCode.UNKNOWN_TOPIC_OR_PARTITION)
     await node.settle()
     expect(names(await ask(node, 4, null))).toEqual([])
   })
@@ -228,13 +228,13 @@ describe('Metadata', () => {
     const node = await TestNode.start()
     for (const version of [10, 11]) {
       const topics = [createMetadataRequestTopic({ name: 'events', topicId: NO_TOPIC_ID })]
-      const answer = await node.ask<MetadataRequest, MetadataResponse>(
+      const response = await node.ask<MetadataRequest, MetadataResponse>(
         metadataHandler,
         createMetadataRequest({ topics }),
         version,
       )
-      expect(answer).toMatchObject({ brokers: [], clusterId: null, controllerId: -1 })
-      expect(answer.topics).toMatchObject([{ errorCode: ErrorCode.INVALID_REQUEST, name: 'events' }])
+      expect(response).toMatchObject({ brokers: [], clusterId: null, controllerId: -1 })
+      expect(response.topics).toMatchObject([{ errorCode: ErrorCode.INVALID_REQUEST, name: 'events' }])
     }
   })
 

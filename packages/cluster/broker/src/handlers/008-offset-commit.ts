@@ -2,7 +2,7 @@
  * OffsetCommit, versions 2-10 (KIP-98, KIP-211, KIP-320, KIP-345, KIP-848, KIP-1166).
  *
  * - The client needs READ on the group and on each topic.
- * - The answer waits until the offsets are committed in the group's partition of `__consumer_offsets`.
+ * - The response waits until the offsets are committed in the group's partition of `__consumer_offsets`.
  * - A partition that does not exist, or metadata longer than `offset.metadata.max.bytes`, is an error of that partition. The
  *   offsets of the other partitions are stored.
  * - Generation -1 with an empty member id commits for a group without members.

@@ -1,10 +1,10 @@
 /**
  * OffsetFetch, versions 1-10 (KIP-88, KIP-320, KIP-447, KIP-709, KIP-848, KIP-1166).
  *
- * - The client needs DESCRIBE on the group and on each topic. If it asks for all topics, the answer leaves out the others.
+ * - The client needs DESCRIBE on the group and on each topic. If it asks for all topics, the response leaves out the others.
  * - An unknown group, topic or partition has offset -1 without an error.
- * - v2: null topics mean all topics of the group, and the whole answer has an error code. v5: leader epochs.
- * - v7: with `requireStable` the answer is UNSTABLE_OFFSET_COMMIT while a transaction that commits offsets is open.
+ * - v2: null topics mean all topics of the group, and the whole response has an error code. v5: leader epochs.
+ * - v7: with `requireStable` the response is UNSTABLE_OFFSET_COMMIT while a transaction that commits offsets is open.
  * - v8: several groups in one request, each with an error of its own. v9: member id and epoch are checked.
  * - v10: topics by id. An unknown id is UNKNOWN_TOPIC_ID.
  */
@@ -29,7 +29,7 @@ const SEVERAL_GROUPS = 8
 export const offsetFetchHandler: AnyHandler = handler<OffsetFetchRequest, OffsetFetchResponse>({
   request: OffsetFetchRequestType,
   response: OffsetFetchResponseType,
-  // A few bytes in the request can lead to kilobytes in the answer, because offsets may have metadata.
+  // A few bytes in the request can lead to kilobytes in the response, because offsets may have metadata.
   asked: ({ topics, groups }) => [
     ...partitionsOf('', topics),
     ...groups.flatMap((group) => [group.groupId, ...partitionsOf(group.groupId, group.topics)]),

@@ -1,5 +1,5 @@
 /**
- * CreateTopics, versions 2-7. The broker passes the request on to the controller, which has the details. The answer waits until this
+ * CreateTopics, versions 2-7. The broker passes the request on to the controller, which has the details. The response waits until this
  * broker shows the new topics, so the client finds them here at once.
  */
 import {

@@ -1,5 +1,5 @@
 /**
- * DeleteTopics, versions 1-6. The broker passes the request on to the controller, which has the details. The answer waits until this
+ * DeleteTopics, versions 1-6. The broker passes the request on to the controller, which has the details. The response waits until this
  * broker no longer shows the topics. Their files are deleted later.
  */
 import {

@@ -3,9 +3,9 @@
  *
  * - The client needs DELETE on each topic.
  * - Offset -1 means the high watermark. An offset above it, or another negative one, is OFFSET_OUT_OF_RANGE. An offset below the
- *   start of the log changes nothing, and the answer is the current start.
+ *   start of the log changes nothing, and the response is the current start.
  * - A topic that is only compacted is POLICY_VIOLATION, an internal one INVALID_TOPIC_EXCEPTION.
- * - The new start is on disk before the client gets its answer. The low watermark is the smallest log start of the replicas. The answer waits until
+ * - The new start is on disk before the client gets its response. The low watermark is the smallest log start of the replicas. The response waits until
  *   the followers that are alive have deleted the records, too. If that takes longer than the request's timeout, it is REQUEST_TIMED_OUT.
  * - If the request names a partition twice, the last offset counts.
  */
@@ -34,7 +34,7 @@ export const deleteRecordsHandler: AnyHandler = handler<DeleteRecordsRequest, De
 async function deleteRecords(request: DeleteRecordsRequest, call: Call): Promise<DeleteRecordsResponse> {
   const offsets = new Map<string, Map<number, number>>()
   for (const { name, partitions } of request.topics) {
-    // Kafka leaves a topic without partitions out of the answer.
+    // Kafka leaves a topic without partitions out of the response.
     if (partitions.length === 0) continue
     let known = offsets.get(name)
     if (known === undefined) offsets.set(name, (known = new Map<number, number>()))

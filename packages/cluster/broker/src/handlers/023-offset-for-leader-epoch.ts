@@ -70,12 +70,12 @@ function epochEnd(
   topic: string,
   { partition: index, currentLeaderEpoch, leaderEpoch }: OffsetForLeaderEpochRequestOffsetForLeaderPartition,
 ): OffsetForLeaderEpochResponseEpochEndOffset {
-  const answer = createOffsetForLeaderEpochResponseEpochEndOffset({ partition: index })
+  const response = createOffsetForLeaderEpochResponseEpochEndOffset({ partition: index })
   const partition = broker.replicas.findByName(topic, index)
-  answer.errorCode = typeof partition === 'number' ? partition : partition.checkLeader(currentLeaderEpoch)
-  if (typeof partition === 'number' || answer.errorCode !== ErrorCode.NONE) return answer
+  response.errorCode = typeof partition === 'number' ? partition : partition.checkLeader(currentLeaderEpoch)
+  if (typeof partition === 'number' || response.errorCode !== ErrorCode.NONE) return response
   const { epoch, endOffset } = partition.log!.endOffsetForEpoch(leaderEpoch)
-  answer.leaderEpoch = epoch
-  answer.endOffset = endOffset
-  return answer
+  response.leaderEpoch = epoch
+  response.endOffset = endOffset
+  return response
 }

@@ -4,7 +4,7 @@
  *
  * - The client needs WRITE on the transactional id, READ on the group and READ on each topic.
  * - v3: the member of the group and its generation, so that a member which has lost its partitions cannot commit.
- * - v4: the answer can be TRANSACTION_ABORTABLE.
+ * - v4: the response can be TRANSACTION_ABORTABLE.
  * - v5: this request also adds the group to the transaction. Below v5 the client must send AddOffsetsToTxn first.
  * - v6: topics by id.
  */

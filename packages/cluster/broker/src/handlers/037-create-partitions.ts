@@ -1,5 +1,5 @@
 /**
- * CreatePartitions, versions 0-3. The broker passes the request on to the controller, which has the details. The answer waits until
+ * CreatePartitions, versions 0-3. The broker passes the request on to the controller, which has the details. The response waits until
  * this broker shows the new partitions.
  */
 import {

@@ -1,4 +1,4 @@
-/** CreateDelegationToken, versions 1-3. The controller has the details. Only this broker knows if the client has itself logged in with a token. */
+/** CreateDelegationToken, versions 1-3. The controller has the details. Only this broker knows if the client has authenticated with a token. */
 import { type Call, mayManageTokens } from '@ottla/dispatch'
 import {
   CreateDelegationTokenRequestType,
@@ -9,7 +9,7 @@ import {
 import { forwarded } from '../cluster/forwarded.ts'
 import type { AnyHandler } from '../handler.ts'
 
-/** As in Apache Kafka, the answer names the client, and has no times. */
+/** As in Apache Kafka, the response names the client, and has no times. */
 function refused({ principal, apiVersion }: Call): CreateDelegationTokenResponse {
   const [type, name] = principal.split(/:(.*)/s) as [string, string]
   return createCreateDelegationTokenResponse({

@@ -1,5 +1,5 @@
 /**
- * ElectLeaders, versions 0-2. The broker passes the request on to the controller, which has the details. The answer waits until this
+ * ElectLeaders, versions 0-2. The broker passes the request on to the controller, which has the details. The response waits until this
  * broker shows the new leaders.
  */
 import {

@@ -58,8 +58,8 @@ async function incrementalAlterConfigs(
       })
       const others = { ...request, resources: resources.filter((resource) => !isLogger(resource)) }
       if (others.resources.length === 0) return changed
-      const answer = await broker.controller.forward(IncrementalAlterConfigsRequestType, others, call)
-      return [...changed, ...answer.responses]
+      const response = await broker.controller.forward(IncrementalAlterConfigsRequestType, others, call)
+      return [...changed, ...response.responses]
     },
   )
   await broker.metadata.caughtUp()

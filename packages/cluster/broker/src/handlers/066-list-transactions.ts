@@ -3,7 +3,7 @@
  * left out.
  *
  * - v1: a filter for transactions that began more than some time ago.
- * - v2: a pattern that must match the whole id. It has the syntax of RE2. For a wrong pattern the answer is INVALID_REGULAR_EXPRESSION.
+ * - v2: a pattern that must match the whole id. It has the syntax of RE2. For a wrong pattern the response is INVALID_REGULAR_EXPRESSION.
  */
 import {
   createListTransactionsResponse,

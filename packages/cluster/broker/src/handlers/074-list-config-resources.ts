@@ -3,7 +3,7 @@
  *
  * - The client needs DESCRIBE_CONFIGS on the cluster.
  * - v0 was called ListClientMetricsResources, and lists only client metrics. v1: the client chooses the types. An empty list means all types.
- * - The answer has all topics and brokers that exist, and the groups and client metrics that have configs.
+ * - The response has all topics and brokers that exist, and the groups and client metrics that have configs.
  */
 import { isAllowedOnCluster } from '@ottla/dispatch'
 import { ConfigResourceType } from '@ottla/metadata'
@@ -19,7 +19,7 @@ import {
 import { addressOf } from '../cluster/leader-endpoint.ts'
 import { type AnyHandler, type Call, handler } from '../handler.ts'
 
-/** In the order of the answer. */
+/** In the order of the response. */
 const ALL_TYPES: readonly number[] = [
   ConfigResourceType.GROUP,
   ConfigResourceType.CLIENT_METRICS,

@@ -2,7 +2,7 @@
  * ShareGroupHeartbeat, version 1 (KIP-932).
  *
  * - The client needs READ on the group, and DESCRIBE on the topics that it subscribes to.
- * - The cluster's feature share.version must be at least 1. Otherwise the answer is UNSUPPORTED_VERSION.
+ * - The cluster's feature share.version must be at least 1. Otherwise the response is UNSUPPORTED_VERSION.
  */
 import { isAllowed } from '@ottla/dispatch'
 import {

@@ -4,7 +4,7 @@
  * - The client needs READ on the group and on each topic. Only the leader of a partition answers.
  * - Epoch 0 begins a session, -1 ends it, and the numbers between them continue it. A session ends with its connection.
  * - The request may also contain acknowledgements, but not if it begins the session.
- * - The answer waits until the member gets records, a partition has an error, or `maxWaitMs` is over. It has whole batches. `acquiredRecords`
+ * - The response waits until the member gets records, a partition has an error, or `maxWaitMs` is over. It has whole batches. `acquiredRecords`
  *   says which records are for this member.
  * - v2: the member can limit the number of records exactly (KIP-1206), and can renew locks (KIP-1222). A request that renews locks gets no records,
  *   because waiting for them could take longer than the locks.
@@ -59,7 +59,7 @@ async function shareFetch(request: ShareFetchRequest, call: Call): Promise<Share
     isLast || request.isRenewAck ? [] : recordsFor(request, session, find, call),
   ])
   if (isLast) void shares.end(session)
-  return records === null ? null : answerOf(session, records, acknowledged, call)
+  return records === null ? null : responseOf(session, records, acknowledged, call)
 }
 
 /** Returns the member's session, or the error for the whole request. */
@@ -101,8 +101,8 @@ async function recordsFor(
   return await whileConnected(call.connection, Promise.resolve(wait.run()), () => wait.cancel())
 }
 
-/** The answer has only partitions with records, errors or acknowledgements. */
-function answerOf(
+/** The response has only partitions with records, errors or acknowledgements. */
+function responseOf(
   { groupId }: ShareSession,
   records: readonly SharedRecords[],
   acknowledged: readonly Acknowledged[],

@@ -1,4 +1,4 @@
-/** The answers of each API to a client without any permission, and the permissions that it checks. */
+/** The responses of each API to a client without any permission, and the permissions that it checks. */
 import { ZERO_UUID } from '@ottla/base'
 import { type Authorizer, commonHandlers } from '@ottla/dispatch'
 import * as protocol from '@ottla/protocol'
@@ -15,7 +15,7 @@ const GROUP = ErrorCode.GROUP_AUTHORIZATION_FAILED
 const CLUSTER = ErrorCode.CLUSTER_AUTHORIZATION_FAILED
 const TRANSACTIONAL_ID = ErrorCode.TRANSACTIONAL_ID_AUTHORIZATION_FAILED
 
-/** `orders` exists and `ghost` does not. The answers must be the same for both, so that the client does not learn which topics exist. */
+/** `orders` exists and `ghost` does not. The responses must be the same for both, so that the client does not learn which topics exist. */
 const NAMES = ['orders', 'ghost']
 const NODE = 'kafka-cluster'
 

@@ -61,15 +61,15 @@ async function alter(
       }),
     ),
   })
-  const answer = await node.ask<object, IncrementalAlterConfigsResponse>(
+  const response = await node.ask<object, IncrementalAlterConfigsResponse>(
     incrementalAlterConfigsHandler,
     request,
     options.version ?? 1,
   )
-  expect(answer.responses.map(({ resourceType, resourceName }) => [resourceType, resourceName])).toEqual(
+  expect(response.responses.map(({ resourceType, resourceName }) => [resourceType, resourceName])).toEqual(
     resources.map(([type, name]) => [type, name]),
   )
-  return answer.responses
+  return response.responses
 }
 
 async function replace(

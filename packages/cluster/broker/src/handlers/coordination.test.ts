@@ -32,14 +32,14 @@ interface Coordinator {
 async function find(node: TestNode, version: number, keyType: number, key: string): Promise<Coordinator> {
   const request: Partial<FindCoordinatorRequest> = version >= 4 ? { coordinatorKeys: [key] } : { key }
   if (version >= 1) request.keyType = keyType
-  const answer = await node.ask<object, FindCoordinatorResponse>(
+  const response = await node.ask<object, FindCoordinatorResponse>(
     findCoordinatorHandler,
     createFindCoordinatorRequest(request),
     version,
   )
-  if (version < 4) return answer
-  expect(answer.coordinators.map((coordinator) => coordinator.key)).toEqual([key])
-  return answer.coordinators[0]!
+  if (version < 4) return response
+  expect(response.coordinators.map((coordinator) => coordinator.key)).toEqual([key])
+  return response.coordinators[0]!
 }
 
 describe('FindCoordinator', () => {
@@ -134,9 +134,9 @@ describe('InitProducerId', () => {
     const node = await TestNode.start()
     const ids = new Set<number>()
     for (let version = 0; version <= 6; version++) {
-      const answer = await init(node, version, version >= 3 ? { producerId: 7, producerEpoch: 3 } : {})
-      expect(answer, `v${version}`).toMatchObject({ errorCode: 0, producerEpoch: 0 })
-      ids.add(answer.producerId)
+      const response = await init(node, version, version >= 3 ? { producerId: 7, producerEpoch: 3 } : {})
+      expect(response, `v${version}`).toMatchObject({ errorCode: 0, producerEpoch: 0 })
+      ids.add(response.producerId)
     }
     expect([...ids]).toEqual([0, 1, 2, 3, 4, 5, 6])
   })
@@ -169,18 +169,18 @@ describe('DescribeCluster', () => {
     const node = await TestNode.start()
     await node.join(2)
     for (let version = 0; version <= 2; version++) {
-      const answer = await ask(node, version)
-      expect(answer, `v${version}`).toMatchObject({
+      const response = await ask(node, version)
+      expect(response, `v${version}`).toMatchObject({
         errorCode: 0,
         errorMessage: null,
         clusterId: CLUSTER_ID,
         clusterAuthorizedOperations: -2147483648,
       })
-      expect(answer.brokers.map(({ brokerId, host, port }) => [brokerId, host, port])).toEqual([
+      expect(response.brokers.map(({ brokerId, host, port }) => [brokerId, host, port])).toEqual([
         [1, 'host.docker.internal', 19092],
         [2, 'broker-2.plaintext', 9092],
       ])
-      expect(answer.brokers.map(({ brokerId }) => brokerId)).toContain(answer.controllerId)
+      expect(response.brokers.map(({ brokerId }) => brokerId)).toContain(response.controllerId)
       const asked = await ask(node, version, { includeClusterAuthorizedOperations: true })
       expect(asked.clusterAuthorizedOperations).toBe(8096)
     }

@@ -125,8 +125,8 @@ async function committed(node: TestNode, version: number): Promise<[number, numb
           ],
         }
       : { groupId: GROUP, topics: [createOffsetFetchRequestTopic({ name: 'orders', partitionIndexes: [0] })] }
-  const answer = await ask<OffsetFetchResponse>(node, 9, createOffsetFetchRequest(request), version)
-  const partition = (used >= 8 ? answer.groups[0]! : answer).topics[0]!.partitions[0]!
+  const response = await ask<OffsetFetchResponse>(node, 9, createOffsetFetchRequest(request), version)
+  const partition = (used >= 8 ? response.groups[0]! : response).topics[0]!.partitions[0]!
   return [partition.errorCode, Number(partition.committedOffset), partition.metadata]
 }
 
@@ -197,8 +197,8 @@ describe('the group APIs', () => {
       partitions: [createOffsetDeleteRequestPartition({ partitionIndex: 0 })],
     })
     const request = createOffsetDeleteRequest({ groupId: GROUP, topics: [topic] })
-    const answer = await ask<OffsetDeleteResponse>(node, 47, request, 0)
-    expect([answer.errorCode, answer.topics[0]!.partitions[0]!.errorCode]).toEqual([0, 0])
+    const response = await ask<OffsetDeleteResponse>(node, 47, request, 0)
+    expect([response.errorCode, response.topics[0]!.partitions[0]!.errorCode]).toEqual([0, 0])
     expect((await committed(node, 9)).slice(0, 2)).toEqual([0, -1])
   })
 

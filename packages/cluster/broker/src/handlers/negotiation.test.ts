@@ -20,12 +20,12 @@ const saslAuthenticateHandler = commonHandlers.get(ApiKey.SaslAuthenticate)!
 const SOFTWARE = { clientSoftwareName: 'test', clientSoftwareVersion: '1.0' }
 
 async function code(node: TestNode, version: number, request: Parameters<typeof createApiVersionsRequest>[0]) {
-  const answer = await node.ask<object, ApiVersionsResponse>(
+  const response = await node.ask<object, ApiVersionsResponse>(
     apiVersionsHandler,
     createApiVersionsRequest({ ...SOFTWARE, ...request }),
     version,
   )
-  return answer.errorCode
+  return response.errorCode
 }
 
 describe('ApiVersions', () => {
@@ -33,8 +33,8 @@ describe('ApiVersions', () => {
     const node = await TestNode.start()
     for (const version of [3, 4, 5]) {
       const request = createApiVersionsRequest(SOFTWARE)
-      const answer = await node.ask<object, ApiVersionsResponse>(apiVersionsHandler, request, version)
-      const levels = answer.finalizedFeatures.map(({ name, maxVersionLevel }) => [name, maxVersionLevel] as const)
+      const response = await node.ask<object, ApiVersionsResponse>(apiVersionsHandler, request, version)
+      const levels = response.finalizedFeatures.map(({ name, maxVersionLevel }) => [name, maxVersionLevel] as const)
       expect(levels.toSorted(([a], [b]) => (a < b ? -1 : 1))).toEqual([
         ['eligible.leader.replicas.version', 1],
         ['group.version', 1],
@@ -51,9 +51,9 @@ describe('ApiVersions', () => {
     const node = await TestNode.start()
     const least = async (version: number): Promise<number> => {
       const request = createApiVersionsRequest(SOFTWARE)
-      const answer = await node.ask<object, ApiVersionsResponse>(apiVersionsHandler, request, version)
-      expect(answer.supportedFeatures.length).toBeGreaterThan(0)
-      return Math.min(...answer.supportedFeatures.map(({ minVersion }) => minVersion))
+      const response = await node.ask<object, ApiVersionsResponse>(apiVersionsHandler, request, version)
+      expect(response.supportedFeatures.length).toBeGreaterThan(0)
+      return Math.min(...response.supportedFeatures.map(({ minVersion }) => minVersion))
     }
     expect(await least(3)).toBeGreaterThan(0)
     expect(await least(4)).toBe(0)
@@ -83,13 +83,13 @@ describe('SASL without authentication', () => {
     const node = await TestNode.start()
     for (const version of [0, 1]) {
       const request = createSaslHandshakeRequest({ mechanism: 'PLAIN' })
-      const answer = await node.ask<object, SaslHandshakeResponse>(saslHandshakeHandler, request, version)
-      expect(answer).toMatchObject({ errorCode: ErrorCode.ILLEGAL_SASL_STATE, mechanisms: [] })
+      const response = await node.ask<object, SaslHandshakeResponse>(saslHandshakeHandler, request, version)
+      expect(response).toMatchObject({ errorCode: ErrorCode.ILLEGAL_SASL_STATE, mechanisms: [] })
     }
     for (const version of [0, 1, 2]) {
       const request = createSaslAuthenticateRequest({ authBytes: Buffer.from('x') })
-      const answer = await node.ask<object, SaslAuthenticateResponse>(saslAuthenticateHandler, request, version)
-      expect(answer.errorCode).toBe(ErrorCode.ILLEGAL_SASL_STATE)
+      const response = await node.ask<object, SaslAuthenticateResponse>(saslAuthenticateHandler, request, version)
+      expect(response.errorCode).toBe(ErrorCode.ILLEGAL_SASL_STATE)
     }
   })
 })

@@ -59,7 +59,7 @@ describe('OffsetForLeaderEpoch', () => {
       expect(await ask(node, 2, -1, version)).toEqual([0, 2, 0])
       expect(await ask(node, -2, -1, version)).toEqual([0, -2, 0])
       expect(await ask(node, 4, -1, version)).toEqual([0, 4, 2])
-      // There are no records of this epoch, so the answer is for the largest epoch below it.
+      // There are no records of this epoch, so the response is for the largest epoch below it.
       expect(await ask(node, 5, -1, version)).toEqual([0, 4, 2])
     }
   })
@@ -82,8 +82,8 @@ describe('DeleteRecords', () => {
     const partition = createDeleteRecordsRequestDeleteRecordsPartition({ partitionIndex, offset })
     const topics = [createDeleteRecordsRequestDeleteRecordsTopic({ name, partitions: [partition] })]
     const request = createDeleteRecordsRequest({ topics, timeoutMs: 1000 })
-    const answer = await node.ask<object, DeleteRecordsResponse>(deleteRecordsHandler, request, version)
-    const { errorCode, lowWatermark } = answer.topics[0]!.partitions[0]!
+    const response = await node.ask<object, DeleteRecordsResponse>(deleteRecordsHandler, request, version)
+    const { errorCode, lowWatermark } = response.topics[0]!.partitions[0]!
     return [errorCode, lowWatermark]
   }
 
@@ -120,8 +120,8 @@ describe('DescribeProducers', () => {
   async function ask(node: TestNode, ...names: string[]) {
     const topics = names.map((name) => createDescribeProducersRequestTopicRequest({ name, partitionIndexes: [0] }))
     const request = createDescribeProducersRequest({ topics })
-    const answer = await node.ask<object, DescribeProducersResponse>(describeProducersHandler, request, 0)
-    return answer.topics.map(({ partitions }) => partitions[0]!)
+    const response = await node.ask<object, DescribeProducersResponse>(describeProducersHandler, request, 0)
+    return response.topics.map(({ partitions }) => partitions[0]!)
   }
 
   it('returns the producers in the log, including open transactions', async () => {

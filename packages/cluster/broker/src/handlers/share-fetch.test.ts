@@ -82,7 +82,7 @@ describe('ShareFetch', () => {
     expect((await a.fetch({ memberId: '' }))[1].errorCode).toBe(ErrorCode.INVALID_REQUEST)
   })
 
-  it('renews locks, without records in the answer', async () => {
+  it('renews locks, without records in the response', async () => {
     const node = await startShareGroup()
     await append(node, 'orders', batch(['a']))
     const [a, b] = [new Member(node, 'a'), new Member(node, 'b')]

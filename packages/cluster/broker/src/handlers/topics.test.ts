@@ -67,18 +67,18 @@ const shapeOf = ({ topics, nextCursor }: DescribeTopicPartitionsResponse) => ({
   next: nextCursor === null ? null : [nextCursor.topicName, nextCursor.partitionIndex],
 })
 
-const errorsOf = (answer: { topics: readonly { readonly errorCode: number }[] }) =>
-  answer.topics.map(({ errorCode }) => errorCode)
+const errorsOf = (response: { topics: readonly { readonly errorCode: number }[] }) =>
+  response.topics.map(({ errorCode }) => errorCode)
 
 describe('CreateTopics', () => {
   it('answers in every version, and only after the broker itself lists the topic', async () => {
     const node = await TestNode.start()
     for (let version = 2; version <= 7; version++) {
       const name = `t${version}`
-      const answer = await create(node, version, [{ name }])
-      expect(answer.topics[0], `v${version}`).toMatchObject({ name, errorCode: 0, errorMessage: null })
+      const response = await create(node, version, [{ name }])
+      expect(response.topics[0], `v${version}`).toMatchObject({ name, errorCode: 0, errorMessage: null })
       const { id } = node.broker.metadata.image.topics.topic(name)!
-      expect(answer.topics[0]!.topicId).toBe(version >= 7 ? id : ZERO_UUID)
+      expect(response.topics[0]!.topicId).toBe(version >= 7 ? id : ZERO_UUID)
       expect(node.broker.replicas.get(id, 0)?.isLeader).toBe(true)
     }
   })
@@ -198,7 +198,7 @@ describe('DeleteTopics', () => {
   })
 })
 
-describe('an answer', () => {
+describe('a response', () => {
   it('waits until this broker shows the change', async () => {
     const node = await TestNode.start()
     node.isStale = true
@@ -262,8 +262,8 @@ describe('ElectLeaders', () => {
     await create(node, 7, [{ name: 'a' }])
     for (let version = 0; version <= 2; version++) {
       const all = createElectLeadersRequest({ topicPartitions: null, timeoutMs: 1000 })
-      const answer = await node.ask<object, ElectLeadersResponse>(electLeadersHandler, all, version)
-      expect(answer).toMatchObject({ errorCode: 0, replicaElectionResults: [{ topic: 'a', partitionResult: [] }] })
+      const response = await node.ask<object, ElectLeadersResponse>(electLeadersHandler, all, version)
+      expect(response).toMatchObject({ errorCode: 0, replicaElectionResults: [{ topic: 'a', partitionResult: [] }] })
       const topicPartitions = [createElectLeadersRequestTopicPartitions({ topic: 'a', partitions: [0, 9] })]
       const one = createElectLeadersRequest({ topicPartitions, timeoutMs: 1000 })
       const { replicaElectionResults } = await node.ask<object, ElectLeadersResponse>(electLeadersHandler, one, version)
@@ -277,8 +277,8 @@ describe('ElectLeaders', () => {
   it('returns an error for the whole request if the election type is unknown', async () => {
     const node = await TestNode.start()
     const request = createElectLeadersRequest({ electionType: 7, topicPartitions: null, timeoutMs: 1000 })
-    const answer = await node.ask<object, ElectLeadersResponse>(electLeadersHandler, request, 2)
-    expect(answer.errorCode).toBe(ErrorCode.INVALID_REQUEST)
+    const response = await node.ask<object, ElectLeadersResponse>(electLeadersHandler, request, 2)
+    expect(response.errorCode).toBe(ErrorCode.INVALID_REQUEST)
   })
 })
 

@@ -16,8 +16,8 @@ export class Acknowledgements {
   }
 
   /** Adds a partition. If it fails while waiting, `answer` gets the error. */
-  add(answer: ProduceResponsePartitionProduceResponse, partition: Partition, lastOffset: number): void {
-    this.#waiting.set(answer, { partition, lastOffset })
+  add(response: ProduceResponsePartitionProduceResponse, partition: Partition, lastOffset: number): void {
+    this.#waiting.set(response, { partition, lastOffset })
   }
 
   /** For acks=0: resolves when the leader has stored the records. The client gets no response, so errors are ignored. */
@@ -36,20 +36,20 @@ export class Acknowledgements {
   whenComplete(acks: number, timeoutMs: number, clock: Clock): Promise<void> {
     return new Promise((resolve) => {
       let timer: Timer | null = null
-      const settle = (answer: ProduceResponsePartitionProduceResponse, errorCode: number): void => {
+      const settle = (response: ProduceResponsePartitionProduceResponse, errorCode: number): void => {
         // This partition already got a timeout.
-        if (!this.#waiting.delete(answer)) return
-        answer.errorCode = errorCode
+        if (!this.#waiting.delete(response)) return
+        response.errorCode = errorCode
         if (this.#waiting.size > 0) return
         timer?.cancel()
         resolve()
       }
-      for (const [answer, { partition, lastOffset }] of this.#waiting) {
-        partition.whenAcknowledged(lastOffset, acks, (errorCode) => settle(answer, errorCode))
+      for (const [response, { partition, lastOffset }] of this.#waiting) {
+        partition.whenAcknowledged(lastOffset, acks, (errorCode) => settle(response, errorCode))
       }
       if (this.isEmpty) return
       timer = clock.schedule(Math.max(timeoutMs, 0), () => {
-        for (const answer of this.#waiting.keys()) settle(answer, ErrorCode.REQUEST_TIMED_OUT)
+        for (const response of this.#waiting.keys()) settle(response, ErrorCode.REQUEST_TIMED_OUT)
       })
     })
   }

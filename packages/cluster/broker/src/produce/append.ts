@@ -27,9 +27,9 @@ import { partitionsOnce, topicsOnce } from './duplicates.ts'
 import { endedError } from './transaction.ts'
 import { BY_ID, type JoinedTransaction, type ProduceWork } from './work.ts'
 
-/** First version whose answer has the new leader of a partition (KIP-951). */
+/** First version whose response has the new leader of a partition (KIP-951). */
 const CURRENT_LEADER = 10
-/** After these errors, Kafka's answer has -1 as start of the log. After other errors, it has the real start. */
+/** After these errors, Kafka's response has -1 as start of the log. After other errors, it has the real start. */
 const WITHOUT_LOG_START: ReadonlySet<number> = new Set([
   ErrorCode.UNKNOWN_TOPIC_OR_PARTITION,
   ErrorCode.NOT_LEADER_OR_FOLLOWER,
@@ -81,8 +81,8 @@ class Appends {
     for (const topic of topicsOnce(topicData, call.apiVersion >= BY_ID)) {
       if (topic.partitionData.length === 0) continue
       const { name, topicId, partitionData } = topic
-      const answer = createProduceResponseTopicProduceResponse({ name, topicId })
-      this.#topics.push(answer)
+      const response = createProduceResponseTopicProduceResponse({ name, topicId })
+      this.#topics.push(response)
       const known = this.#work.knownTopic(topic)
       const appendTo = (data: ProduceRequestPartitionProduceData): ProduceResponsePartitionProduceResponse =>
         typeof known === 'number' ? failed(data.index, known) : this.#appendOne(known, data, summaries?.get(data))
@@ -90,7 +90,7 @@ class Appends {
         if (silent !== null && problem === null) appendTo(silent)
         const result =
           problem === null ? appendTo(answered) : failed(answered.index, problem.errorCode, problem.errorMessage)
-        answer.partitionResponses.push(result)
+        response.partitionResponses.push(result)
         if (result.errorCode !== ErrorCode.NONE) {
           this.failure ??= `partition ${name}-${answered.index}: error ${result.errorCode}`
         }
@@ -113,7 +113,7 @@ class Appends {
     const { broker, clientId, frame, connection } = this.#work.call
     const invalid = this.#batchError(topic, index, records)
     if (invalid === ErrorCode.OUT_OF_ORDER_SEQUENCE_NUMBER) {
-      // In Kafka this error comes from the log, so the answer has the start of the log.
+      // In Kafka this error comes from the log, so the response has the start of the log.
       const logStartOffset = broker.replicas.get(topic.id, index)?.log?.logStartOffset ?? -1
       return { ...failed(index, invalid), logStartOffset }
     }
@@ -138,12 +138,12 @@ class Appends {
       topicMetrics.mark(topic.name, 'BytesRejectedPerSec', records!.length)
     }
     if (typeof result === 'number') {
-      const answer = failed(index, errorCode)
-      if (!WITHOUT_LOG_START.has(errorCode)) answer.logStartOffset = partition.log?.logStartOffset ?? -1
-      return errorCode === ErrorCode.NOT_LEADER_OR_FOLLOWER ? this.#movedAway(answer, topic.id) : answer
+      const response = failed(index, errorCode)
+      if (!WITHOUT_LOG_START.has(errorCode)) response.logStartOffset = partition.log?.logStartOffset ?? -1
+      return errorCode === ErrorCode.NOT_LEADER_OR_FOLLOWER ? this.#movedAway(response, topic.id) : response
     }
-    const answer = appended(index, result)
-    if (errorCode !== ErrorCode.NONE) return answer
+    const response = appended(index, result)
+    if (errorCode !== ErrorCode.NONE) return response
     if (!result.duplicate) {
       const count = result.lastOffset - result.baseOffset + 1
       const writes = connection.client?.writes
@@ -151,8 +151,8 @@ class Appends {
       topicMetrics.mark(topic.name, 'BytesInPerSec', records!.length)
       topicMetrics.mark(topic.name, 'MessagesInPerSec', count)
     }
-    this.acknowledgements.add(answer, partition, result.lastOffset)
-    return answer
+    this.acknowledgements.add(response, partition, result.lastOffset)
+    return response
   }
 
   /** Checks a batch before the partition gets it, in the same order as Kafka. Returns an error code. */
@@ -173,17 +173,17 @@ class Appends {
 
   /** Adds the new leader to the response, so that the client does not have to ask for it. */
   #movedAway(
-    answer: ProduceResponsePartitionProduceResponse,
+    response: ProduceResponsePartitionProduceResponse,
     topicId: string,
   ): ProduceResponsePartitionProduceResponse {
     const { broker, apiVersion, connection } = this.#work.call
-    const registration = broker.metadata.image.topics.partition(topicId, answer.index)
-    if (apiVersion < CURRENT_LEADER || registration === undefined) return answer
+    const registration = broker.metadata.image.topics.partition(topicId, response.index)
+    if (apiVersion < CURRENT_LEADER || registration === undefined) return response
     const { leader: leaderId, leaderEpoch } = registration
-    answer.currentLeader = createProduceResponseLeaderIdAndEpoch({ leaderId, leaderEpoch })
+    response.currentLeader = createProduceResponseLeaderIdAndEpoch({ leaderId, leaderEpoch })
     const node = endpointOf(broker, leaderId, connection)
     if (node !== null) this.#leaders.set(leaderId, node)
-    return answer
+    return response
   }
 }
 

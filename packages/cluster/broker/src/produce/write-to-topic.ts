@@ -71,7 +71,7 @@ async function attemptOnce(options: TopicWriter, name: string, hint: number, bat
     const { responses } = await peers.request(leader, ProduceRequestType, request, PRODUCE_VERSION)
     return responses[0]!.partitionResponses[0]!.errorCode
   } catch (error) {
-    logger.log('debug', 'the leader of a partition does not answer', { broker: leader, error })
+    logger.log('debug', 'the leader of a partition does not respond', { broker: leader, error })
     return ErrorCode.NETWORK_EXCEPTION
   }
 }

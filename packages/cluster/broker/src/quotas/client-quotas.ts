@@ -1,5 +1,5 @@
 /**
- * Quotas of users and client ids: `producer_byte_rate`, `consumer_byte_rate` and `request_percentage`. A client above its quota gets its answer at once,
+ * Quotas of users and client ids: `producer_byte_rate`, `consumer_byte_rate` and `request_percentage`. A client above its quota gets its response at once,
  * with the time that it has to wait. The connection reads no request before that.
  */
 import { type Clock, WindowedRate } from '@ottla/base'
@@ -45,7 +45,7 @@ export class ClientQuotas {
     return Math.max(forBytes, Math.min(forTime, this.#request.windowMs))
   }
 
-  /** The most bytes that one fetch may return. A larger answer would be above the quota for ever. */
+  /** The most bytes that one fetch may return. A larger response would be above the quota for ever. */
   maxFetchBytes(client: QuotaClient): number {
     return this.#fetch.most(client)
   }

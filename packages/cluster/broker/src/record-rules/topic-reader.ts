@@ -47,9 +47,9 @@ export async function readFrom(
   const wanted = createFetchRequestFetchPartition({ partition: 0, fetchOffset: offset, partitionMaxBytes: MAX_BYTES })
   const topics = [createFetchRequestFetchTopic({ topicId: topic.id, partitions: [wanted] })]
   const request = createFetchRequest({ maxWaitMs, minBytes: 1, maxBytes: MAX_BYTES, topics })
-  const answer = await peers.request(leaderOf(topic), FetchRequestType, request, FETCH_BY_ID)
-  const partition = answer.responses[0]?.partitions[0]
-  check(answer.errorCode === ErrorCode.NONE ? (partition?.errorCode ?? ErrorCode.NONE) : answer.errorCode)
+  const response = await peers.request(leaderOf(topic), FetchRequestType, request, FETCH_BY_ID)
+  const partition = response.responses[0]?.partitions[0]
+  check(response.errorCode === ErrorCode.NONE ? (partition?.errorCode ?? ErrorCode.NONE) : response.errorCode)
   const bytes = inOnePiece(partition?.records ?? Buffer.alloc(0))
   const records: BatchRecord[] = []
   let next = offset
@@ -68,8 +68,8 @@ export async function offsetOf(peers: BrokerPeers, topic: TopicImage, timestamp:
   const wanted = createListOffsetsRequestListOffsetsPartition({ partitionIndex: 0, timestamp })
   const topics = [createListOffsetsRequestListOffsetsTopic({ name: topic.name, partitions: [wanted] })]
   const request = createListOffsetsRequest({ topics })
-  const answer = await peers.request(leaderOf(topic), ListOffsetsRequestType, request, LIST_OFFSETS_VERSION)
-  const { errorCode, offset } = answer.topics[0]!.partitions[0]!
+  const response = await peers.request(leaderOf(topic), ListOffsetsRequestType, request, LIST_OFFSETS_VERSION)
+  const { errorCode, offset } = response.topics[0]!.partitions[0]!
   check(errorCode)
   return offset
 }

@@ -41,9 +41,9 @@ export class ControllerReport {
     // The controller accepts reports of registered brokers only.
     if (broker.brokerEpoch < 0) return this.#retry(partitions)
     try {
-      const answer = await send(partitions)
-      if (answer === null || answer.errorCode === ErrorCode.NONE) return
-      const error = errorInfo(answer.errorCode).name
+      const response = await send(partitions)
+      if (response === null || response.errorCode === ErrorCode.NONE) return
+      const error = errorInfo(response.errorCode).name
       broker.logger.log('warn', `the controller refused a report of ${subject}; trying again`, { error })
     } catch (error) {
       broker.logger.log('error', `${subject} could not be reported to the controller; trying again`, { error })

@@ -31,7 +31,7 @@ const RETRY_MS = 50
 const REFUSED: ReadonlySet<number> = new Set([ErrorCode.INELIGIBLE_REPLICA, ErrorCode.OPERATION_NOT_ATTEMPTED])
 
 /**
- * After these errors, this broker has old metadata. An earlier attempt may have succeeded although its answer was lost. So the proposal stays
+ * After these errors, this broker has old metadata. An earlier attempt may have succeeded although its response was lost. So the proposal stays
  * open until newer metadata arrives.
  */
 const OUTDATED: ReadonlySet<number> = new Set([
@@ -80,14 +80,14 @@ export class IsrChanges {
     const partitions = [...this.#waiting].filter(({ leaderRole }) => leaderRole?.isr.proposed != null)
     this.#waiting = new Set()
     if (partitions.length === 0) return
-    // A partition may get a new role or a new proposal before the answer arrives. The answer is only about the proposals that were sent.
+    // A partition may get a new role or a new proposal before the response arrives. The response is only about the proposals that were sent.
     const sent = new Map(partitions.map((partition) => [partition, partition.leaderRole!.isr.proposed]))
     this.#isSending = true
     let again: readonly Partition[] = partitions
     try {
       if (brokerEpoch() >= 0) {
-        const answer = await controller.send(AlterPartitionRequestType, this.#request(partitions))
-        again = this.#settle(answer, sent)
+        const response = await controller.send(AlterPartitionRequestType, this.#request(partitions))
+        again = this.#settle(response, sent)
       }
     } catch (error) {
       logger.log('warn', 'a new ISR could not be sent to the controller; trying again', { error })
@@ -97,18 +97,18 @@ export class IsrChanges {
     if (this.#waiting.size > 0) this.#schedule(again.length > 0 ? RETRY_MS : 0)
   }
 
-  /** Handles the answer. Returns the partitions that have to be sent again. */
+  /** Handles the response. Returns the partitions that have to be sent again. */
   #settle(
-    answer: AlterPartitionResponse,
+    response: AlterPartitionResponse,
     sent: ReadonlyMap<Partition, readonly number[] | null>,
   ): readonly Partition[] {
-    if (answer.errorCode !== ErrorCode.NONE) {
-      const error = errorInfo(answer.errorCode).name
+    if (response.errorCode !== ErrorCode.NONE) {
+      const error = errorInfo(response.errorCode).name
       this.#options.logger.log('warn', 'the controller refused to change an ISR; trying again', { error })
       return [...sent.keys()]
     }
     const codes = new Map(
-      answer.topics.flatMap(({ topicId, partitions }) =>
+      response.topics.flatMap(({ topicId, partitions }) =>
         partitions.map(({ partitionIndex, errorCode }) => [`${topicId}/${partitionIndex}`, errorCode] as const),
       ),
     )

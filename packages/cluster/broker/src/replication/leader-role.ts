@@ -91,7 +91,7 @@ export class LeaderRole {
 
   /**
    * The leader knows no epochs below the start of its log. So it cannot check a follower whose records are all below this start. They may be
-   * records that were never committed, and as a leader the follower would show them. It deletes them when it gets the answer to this fetch.
+   * records that were never committed, and as a leader the follower would show them. It deletes them when it gets the response to this fetch.
    */
   #hasUncheckedRecords(brokerId: number, endOffset: number): boolean {
     const start = this.#followerStarts.get(brokerId) ?? -1

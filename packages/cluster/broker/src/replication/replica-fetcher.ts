@@ -2,7 +2,7 @@
  * Copies partitions from one leader broker. It sends one request at a time:
  *
  * 1. The request contains the end of each log, and the epoch of the last record.
- * 2. The leader answers with the next records. If the logs differ, it answers with the offset where the difference begins (KIP-595). Then
+ * 2. The leader responds with the next records. If the logs differ, it responds with the offset where the difference begins (KIP-595). Then
  *    this broker removes its records from there on.
  * 3. When the new records are stored, the next request begins after them. So the leader knows that this broker has them.
  */

@@ -229,8 +229,8 @@ const SCRIPTS: readonly Script[] = [
       await untilLeads(cluster, 2)
       const partitions = [createListOffsetsRequestListOffsetsPartition({ partitionIndex: 0, timestamp: LATEST })]
       const topics = [createListOffsetsRequestListOffsetsTopic({ name: TOPIC, partitions })]
-      const answer = await cluster.ask(2, ListOffsetsRequestType, createListOffsetsRequest({ replicaId: -1, topics }))
-      expect(answer.topics[0]!.partitions[0]!.errorCode).toBe(ErrorCode.OFFSET_NOT_AVAILABLE)
+      const response = await cluster.ask(2, ListOffsetsRequestType, createListOffsetsRequest({ replicaId: -1, topics }))
+      expect(response.topics[0]!.partitions[0]!.errorCode).toBe(ErrorCode.OFFSET_NOT_AVAILABLE)
     },
     old: () => void vi.spyOn(Partition.prototype, 'epochStartOffset', 'get').mockReturnValue(0),
   },

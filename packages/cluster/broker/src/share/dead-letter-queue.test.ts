@@ -59,16 +59,16 @@ describe('the dead letter queue of a share group', () => {
     expect(node.broker.shares.partitions.find('workers', partitionOf(node, 'orders'))!.inFlightRecords).toBe(0)
   })
 
-  it('gets records later if this broker cannot log in to the leader of the queue', async () => {
+  it('gets records later if this broker cannot authenticate to the leader of the queue', async () => {
     const { node, member } = await started()
     await makeTopic(node, QUEUE, { leader: 2, configs: { 'errors.deadletterqueue.group.enable': 'true' } })
     const produced = { responses: [{ partitionResponses: [{ errorCode: 0 }] }] }
     const failure = new Error('the password is wrong')
-    const answers = [() => Promise.resolve(produced), () => Promise.reject(failure)]
-    node.broker.peers.request = () => answers.pop()!() as Promise<never>
+    const responses = [() => Promise.resolve(produced), () => Promise.reject(failure)]
+    node.broker.peers.request = () => responses.pop()!() as Promise<never>
     expect(await member.acknowledge({ '1-1': REJECT })).toBe(0)
     await node.clock.runFor(5000)
-    expect([answers.length, node.errors]).toEqual([0, []])
+    expect([responses.length, node.errors]).toEqual([0, []])
   })
 
   it('if the topic cannot be used, the group goes on, and the log says what to do', async () => {

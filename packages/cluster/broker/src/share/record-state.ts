@@ -12,7 +12,7 @@ export const RecordState = {
 } as const
 export type RecordState = (typeof RecordState)[keyof typeof RecordState]
 
-/** The member's answer for a record, in ShareFetch and ShareAcknowledge. */
+/** The member's response for a record, in ShareFetch and ShareAcknowledge. */
 export const AcknowledgeType = {
   /** There is no record at this offset. */
   GAP: 0,

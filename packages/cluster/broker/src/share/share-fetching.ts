@@ -1,6 +1,6 @@
 /** Reads the partitions of a member's session and gives it records. `FetchWait` decides when. */
 import { ErrorCode, type ShareFetchRequest } from '@ottla/protocol'
-import { type FetchLimits, type FetchLook, isAbsent, lookAt } from '../fetch/read.ts'
+import { type FetchLimits, type FetchRead, isAbsent, lookAt } from '../fetch/read.ts'
 import type { FetchTarget } from '../fetch/session.ts'
 import type { FetchWork } from '../fetch/wait.ts'
 import type { Parked, Waiter } from '../fetch/waiters.ts'
@@ -39,7 +39,7 @@ export class ShareFetching implements FetchWork<readonly SharedRecords[]> {
   #failed: readonly SharedRecords[] = []
   /** The partitions whose changes can end the wait. */
   #watched: readonly (Partition | SharePartition)[] = []
-  #given: { readonly look: FetchLook; readonly results: readonly SharedRecords[] } | null = null
+  #given: { readonly look: FetchRead; readonly results: readonly SharedRecords[] } | null = null
 
   constructor(request: ShareFetchRequest, call: Call, partitions: readonly SessionPartition[], find: FindPartition) {
     this.#request = request
@@ -60,13 +60,13 @@ export class ShareFetching implements FetchWork<readonly SharedRecords[]> {
     }
   }
 
-  look(): FetchLook | Promise<FetchLook> {
+  look(): FetchRead | Promise<FetchRead> {
     this.#prepare()
     const targets = this.#targets
     return lookAt(targets, this.#limits, (target) => (target as SharedTarget).shared.partition)
   }
 
-  isEnough(look: FetchLook): boolean {
+  isEnough(look: FetchRead): boolean {
     const { maxWaitMs, maxRecords } = this.#request
     if (look.urgent || maxWaitMs <= 0 || maxRecords <= 0) return true
     const isAlone = this.#failed.length === this.#partitions.length
@@ -78,7 +78,7 @@ export class ShareFetching implements FetchWork<readonly SharedRecords[]> {
     return false
   }
 
-  answer(look: FetchLook): readonly SharedRecords[] {
+  answer(look: FetchRead): readonly SharedRecords[] {
     this.#call.onSent(() => look.release())
     return [...this.#failed, ...this.#give(look)]
   }
@@ -130,7 +130,7 @@ export class ShareFetching implements FetchWork<readonly SharedRecords[]> {
   }
 
   /** Gives the records to the member. A second call for the same look returns the same records. */
-  #give(look: FetchLook): readonly SharedRecords[] {
+  #give(look: FetchRead): readonly SharedRecords[] {
     if (this.#given?.look === look) return this.#given.results
     const { memberId, maxRecords, batchSize, shareAcquireMode } = this.#request
     let left = maxRecords

@@ -32,7 +32,7 @@ export interface Change {
   readonly batches: readonly StateBatch[]
 }
 
-/** The answer of a member for some records: one type for all of them, or one for each. */
+/** The response of a member for some records: one type for all of them, or one for each. */
 export interface Acknowledgement extends OffsetRange {
   readonly types: readonly number[]
 }

@@ -1,15 +1,15 @@
 /** The five APIs of the share coordinator (KIP-932). Brokers send them to the leaders of `__share_group_state`. */
 import {
-  deleteAnswer,
+  deleteResponse,
   type FailedPartition,
-  initializeAnswer,
+  initializeResponse,
   type Results,
-  readAnswer,
+  readResponse,
   type ShareCoordinator,
-  type ShareStateAnswer,
   type ShareStateRequest,
-  summaryAnswer,
-  writeAnswer,
+  type ShareStateResponse,
+  summaryResponse,
+  writeResponse,
 } from '@ottla/coordinator'
 import * as protocol from '@ottla/protocol'
 import { errorInfo } from '@ottla/protocol'
@@ -20,7 +20,7 @@ export interface ShareStateApi<Q extends AnyRequest, P extends FailedPartition, 
   readonly type: protocol.RequestType<Q, S>
   /** Asks the coordinator of this broker. */
   readonly ask: (coordinator: ShareCoordinator, request: Q) => Promise<S>
-  readonly answer: ShareStateAnswer<P, S>
+  readonly answer: ShareStateResponse<P, S>
 }
 
 export const initializeShareState: ShareStateApi<
@@ -30,7 +30,7 @@ export const initializeShareState: ShareStateApi<
 > = {
   type: protocol.InitializeShareGroupStateRequestType,
   ask: (coordinator, request) => coordinator.initialize(request),
-  answer: initializeAnswer,
+  answer: initializeResponse,
 }
 
 export const readShareState: ShareStateApi<
@@ -40,7 +40,7 @@ export const readShareState: ShareStateApi<
 > = {
   type: protocol.ReadShareGroupStateRequestType,
   ask: (coordinator, request) => coordinator.read(request),
-  answer: readAnswer,
+  answer: readResponse,
 }
 
 export const writeShareState: ShareStateApi<
@@ -50,7 +50,7 @@ export const writeShareState: ShareStateApi<
 > = {
   type: protocol.WriteShareGroupStateRequestType,
   ask: (coordinator, request) => coordinator.write(request),
-  answer: writeAnswer,
+  answer: writeResponse,
 }
 
 export const deleteShareState: ShareStateApi<
@@ -60,7 +60,7 @@ export const deleteShareState: ShareStateApi<
 > = {
   type: protocol.DeleteShareGroupStateRequestType,
   ask: (coordinator, request) => coordinator.delete(request),
-  answer: deleteAnswer,
+  answer: deleteResponse,
 }
 
 export const summarizeShareState: ShareStateApi<
@@ -70,7 +70,7 @@ export const summarizeShareState: ShareStateApi<
 > = {
   type: protocol.ReadShareGroupStateSummaryRequestType,
   ask: (coordinator, request) => coordinator.summary(request),
-  answer: summaryAnswer,
+  answer: summaryResponse,
 }
 
 /** The results if no partition of the request can be served. */

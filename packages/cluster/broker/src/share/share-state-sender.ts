@@ -86,7 +86,7 @@ export class ShareStateSender implements ShareStatePersister {
       if (leader >= 0) return await peers.request(leader, type, request, 0)
     } catch (error) {
       // This may also be a failed login. Nobody waits for some of these requests, so an error would stop the broker.
-      logger.log('debug', 'the coordinator of a share group does not answer', { broker: leader, error })
+      logger.log('debug', 'the coordinator of a share group does not respond', { broker: leader, error })
     }
     return answer(failed(request, ErrorCode.COORDINATOR_NOT_AVAILABLE))
   }

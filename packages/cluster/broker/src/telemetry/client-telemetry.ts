@@ -23,7 +23,7 @@ interface Instance {
   askedAtMs: number
   pushedAtMs: number
   isTerminating: boolean
-  /** True if the last answer was an error after which the client asks again at once. */
+  /** True if the last response was an error after which the client asks again at once. */
   mayAskAgain: boolean
   readonly series: Map<string, { value: number }>
   /** Forgets the client when it has sent nothing for some time. */

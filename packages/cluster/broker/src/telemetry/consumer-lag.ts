@@ -102,8 +102,8 @@ export class ConsumerLag {
       .filter(({ protocolType }) => protocolType !== 'share' && protocolType !== 'connect')
       .map(({ groupId }) => ({ groupId, memberId: null, memberEpoch: -1, topics: null, unknownTags: null }))
     if (groups.length === 0) return []
-    const answer = await peers.request(brokerId, BY_NAME, OffsetFetchRequestType.create({ groups }), FIRST_VERSION)
-    return answer.groups.flatMap(({ groupId, topics }) =>
+    const response = await peers.request(brokerId, BY_NAME, OffsetFetchRequestType.create({ groups }), FIRST_VERSION)
+    return response.groups.flatMap(({ groupId, topics }) =>
       topics.flatMap(({ name: topic, partitions }) =>
         partitions
           .filter(({ errorCode, committedOffset }) => errorCode === ErrorCode.NONE && committedOffset >= 0n)

@@ -102,10 +102,10 @@ export class TransactionGate {
       ),
     })
     try {
-      const answer = await this.#batchedFor(coordinator).add(asked)
-      if (answer === null) return () => ErrorCode.NETWORK_EXCEPTION
+      const response = await this.#batchedFor(coordinator).add(asked)
+      if (response === null) return () => ErrorCode.NETWORK_EXCEPTION
       return (topic, index) =>
-        answer.topicResults
+        response.topicResults
           .find(({ name }) => name === topic)
           ?.resultsByPartition.find(({ partitionIndex }) => partitionIndex === index)?.partitionErrorCode ??
         ErrorCode.NONE
@@ -125,16 +125,17 @@ export class TransactionGate {
     return batched
   }
 
-  /** A request may name each transactional id only once. The answer is null for the others, and the caller must ask again. */
+  /** A request may name each transactional id only once. The response is null for the others, and the caller must ask again. */
   async #send(coordinator: number, transactions: readonly Asked[]): Promise<(Answer | null)[]> {
     const once = new Map(transactions.toReversed().map((asked) => [asked.transactionalId, asked]))
     const request = createAddPartitionsToTxnRequest({ transactions: [...once.values()] })
     const { peers } = this.#options
-    const answer = await peers.request(coordinator, AddPartitionsToTxnRequestType, request, FOR_BROKERS)
-    if (answer.errorCode !== ErrorCode.NONE) return transactions.map(() => null)
+    const response = await peers.request(coordinator, AddPartitionsToTxnRequestType, request, FOR_BROKERS)
+    if (response.errorCode !== ErrorCode.NONE) return transactions.map(() => null)
     return transactions.map((asked) =>
       once.get(asked.transactionalId) === asked
-        ? (answer.resultsByTransaction.find(({ transactionalId }) => transactionalId === asked.transactionalId) ?? null)
+        ? (response.resultsByTransaction.find(({ transactionalId }) => transactionalId === asked.transactionalId) ??
+          null)
         : null,
     )
   }

@@ -1,6 +1,6 @@
 /**
  * Before the first record of a transaction, the broker asks the coordinator whether the partition belongs to it. The transaction may end while
- * the broker waits for the answer. Then the record must not be appended: no marker would ever come for it, and consumers with
+ * the broker waits for the response. Then the record must not be appended: no marker would ever come for it, and consumers with
  * read_committed would wait for ever.
  */
 import type { ProducerIdentity } from '@ottla/coordinator'

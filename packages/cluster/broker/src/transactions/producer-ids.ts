@@ -29,13 +29,13 @@ export class ProducerIds {
 
   async #fetch(): Promise<number> {
     try {
-      const answer = await this.#controller.send(
+      const response = await this.#controller.send(
         AllocateProducerIdsRequestType,
         createAllocateProducerIdsRequest(this.#identity()),
       )
-      if (answer.errorCode !== ErrorCode.NONE) return ErrorCode.COORDINATOR_LOAD_IN_PROGRESS
-      this.#next = answer.producerIdStart
-      this.#end = answer.producerIdStart + answer.producerIdLen
+      if (response.errorCode !== ErrorCode.NONE) return ErrorCode.COORDINATOR_LOAD_IN_PROGRESS
+      this.#next = response.producerIdStart
+      this.#end = response.producerIdStart + response.producerIdLen
       return ErrorCode.NONE
     } finally {
       this.#fetching = null

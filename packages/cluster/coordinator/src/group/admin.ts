@@ -60,7 +60,7 @@ function describeMember(member: ClassicMember, protocolName: string | null): Des
   })
 }
 
-/** The answer for an unknown group: an error since version 6, the state Dead before (KIP-1043). */
+/** The response for an unknown group: an error since version 6, the state Dead before (KIP-1043). */
 export function describeMissingGroup(groupId: string, apiVersion: number, isOfOtherType: boolean): DescribedGroup {
   const group = createDescribeGroupsResponseDescribedGroup({ groupId, groupState: 'Dead' })
   if (apiVersion < 6) return group

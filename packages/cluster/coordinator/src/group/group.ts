@@ -39,6 +39,6 @@ export interface Group {
   retentionStart(): RetentionStart
   /** The records that delete the group, without its offsets. Their order matters to Kafka. */
   tombstones(): GroupRecord[]
-  /** The answer for DescribeGroups. It only describes classic groups. Other protocols have their own requests. */
+  /** The response for DescribeGroups. It only describes classic groups. Other protocols have their own requests. */
   describe(apiVersion: number): DescribeGroupsResponse['groups'][number]
 }

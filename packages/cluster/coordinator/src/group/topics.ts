@@ -44,7 +44,7 @@ export function resolveCommitTopics(
     const valid = topic.partitions.filter(({ partitionIndex }) => isPartition(partitionIndex, count))
     const missing = topic.partitions.filter(({ partitionIndex }) => !isPartition(partitionIndex, count))
     if (name !== null && valid.length > 0) known.push({ ...topic, name, partitions: valid })
-    // An unknown topic gets an answer even without partitions, as in Kafka.
+    // An unknown topic gets a response even without partitions, as in Kafka.
     if (missing.length === 0 && count !== null) continue
     const errorCode = name === null ? ErrorCode.UNKNOWN_TOPIC_ID : ErrorCode.UNKNOWN_TOPIC_OR_PARTITION
     const partitions = missing.map(({ partitionIndex }) =>

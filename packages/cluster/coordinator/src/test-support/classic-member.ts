@@ -33,7 +33,7 @@ export class ClassicMember {
     this.#isCooperative = isCooperative
   }
 
-  /** Sends the next request, if it does not wait for an answer. */
+  /** Sends the next request, if it does not wait for a response. */
   act(): void {
     if (this.#step === 'join') this.#join()
     else if (this.#step === 'member') this.#beat()

@@ -30,7 +30,7 @@ export class Member {
   owned: Set<string> = new Set()
   #target = new Set<string>()
   #isTold = true
-  /** After a lost answer, the next heartbeat has all fields. Then the answer has the partitions again. */
+  /** After a lost response, the next heartbeat has all fields. Then the response has the partitions again. */
   #isUnsure = false
 
   constructor(world: ShardWorld, id: string, first: Partial<ConsumerGroupHeartbeatRequest> = {}) {
@@ -39,7 +39,7 @@ export class Member {
     this.#first = { subscribedTopicNames: ['t'], ...first }
   }
 
-  /** `isLost`: the client gets no answer. */
+  /** `isLost`: the client gets no response. */
   beat(isLost = false): number {
     const { epoch, id: memberId } = this
     const whole = { ...this.#first, rebalanceTimeoutMs: 60_000, topicPartitions: grouped(this.owned) }

@@ -54,7 +54,7 @@ export class StreamsMember {
   epoch = 0
   owned: Tasks = NO_TASKS
   #target: Tasks = NO_TASKS
-  /** False if the next heartbeat must have all tasks: after a change, and after a lost answer. */
+  /** False if the next heartbeat must have all tasks: after a change, and after a lost response. */
   #isTold = false
 
   constructor(world: ShardWorld, id: string, processId: string = id) {
@@ -63,7 +63,7 @@ export class StreamsMember {
     this.processId = processId
   }
 
-  /** `isLost`: the client gets no answer. */
+  /** `isLost`: the client gets no response. */
   beat(isLost = false): number {
     const { id: memberId, processId, owned } = this
     const tasks = {

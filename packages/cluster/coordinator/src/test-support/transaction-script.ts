@@ -7,7 +7,7 @@
  *   lose (uncommitted records)              stall (nothing is committed)     flow             version N (transaction.version)
  *   set-epoch ID N (as if the producer had started often)
  *
- * A line that begins with `&` does not wait for its answer.
+ * A line that begins with `&` does not wait for its response.
  */
 import { ErrorCode } from '@ottla/protocol'
 import type { ProducerIdentity, ProducerResult } from '../transaction/shard.ts'

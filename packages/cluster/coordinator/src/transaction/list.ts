@@ -1,4 +1,4 @@
-/** The answers of DescribeTransactions and ListTransactions (KIP-664). */
+/** The responses of DescribeTransactions and ListTransactions (KIP-664). */
 import {
   createDescribeTransactionsResponseTopicData,
   createDescribeTransactionsResponseTransactionState,

@@ -97,7 +97,7 @@ export class TransactionShard implements Shard<TransactionStateRecord> {
     }
     const { producerId, producerEpoch, lastProducerEpoch } = known
     const isCurrent = expected === null || expected.producerEpoch === producerEpoch
-    // The producer asks again for its last epoch, because it got no answer.
+    // The producer asks again for its last epoch, because it got no response.
     const isRepeated = expected !== null && expected.producerEpoch === lastProducerEpoch
     if (!isCurrent && !isRepeated) return refuse(ErrorCode.PRODUCER_FENCED)
     const last = expected === null ? -1 : expected.producerEpoch
@@ -268,7 +268,7 @@ function checkEnd(known: Transaction, producer: ProducerIdentity, hasNewEpoch: b
   return known.producerEpoch === producer.producerEpoch ? ErrorCode.NONE : ErrorCode.PRODUCER_FENCED
 }
 
-/** The answer to EndTxn if there is no open transaction. */
+/** The response to EndTxn if there is no open transaction. */
 function resultAfterEnd(
   known: Transaction,
   committed: boolean,

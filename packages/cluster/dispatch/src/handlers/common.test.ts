@@ -9,7 +9,7 @@ describe('the APIs of every listener', () => {
     expect(offeredApis(commonHandlers, kind).map(({ apiKey }) => apiKey)).toEqual([17, 18, 36])
   })
 
-  it('include ApiVersions in any version. For an unknown one, the answer lists only the versions of ApiVersions', () => {
+  it('include ApiVersions in any version. For an unknown one, the response lists only the versions of ApiVersions', () => {
     const { errorCode, apiKeys } = unsupportedApiVersions(offeredApis(commonHandlers, 'broker'))
     expect(errorCode).toBe(ErrorCode.UNSUPPORTED_VERSION)
     expect(apiKeys.map(({ apiKey, minVersion, maxVersion }) => [apiKey, minVersion, maxVersion])).toEqual([[18, 0, 5]])

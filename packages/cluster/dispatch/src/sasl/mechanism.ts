@@ -1,12 +1,12 @@
-/** One login with a SASL mechanism. Each message of the client gets an answer. */
+/** One login with a SASL mechanism. Each message of the client gets a response. */
 export interface SaslExchange {
   /** Rejects with SaslError if the client does not prove who it is. */
-  evaluate(message: Buffer): Promise<SaslAnswer>
+  evaluate(message: Buffer): Promise<SaslResponse>
 }
 
-export interface SaslAnswer {
+export interface SaslResponse {
   readonly answer: Buffer
-  /** null until the login is complete. */
+  /** null until authentication is complete. */
   readonly user: string | null
   /** The time on the wall clock when the credentials of the user end. Missing if they do not end. */
   readonly expiresAtMs?: number

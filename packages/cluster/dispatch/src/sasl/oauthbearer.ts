@@ -1,4 +1,4 @@
-import { type SaslAnswer, SaslError, type SaslExchange, type SaslMechanism } from './mechanism.ts'
+import { SaslError, type SaslExchange, type SaslMechanism, type SaslResponse } from './mechanism.ts'
 
 /** What a valid token says. */
 export interface CheckedToken {
@@ -26,8 +26,8 @@ class OAuthBearerExchange implements SaslExchange {
     this.#check = check
   }
 
-  async evaluate(message: Buffer): Promise<SaslAnswer> {
-    // The client gets the reason as an answer, and confirms it with this byte. Only then the login fails.
+  async evaluate(message: Buffer): Promise<SaslResponse> {
+    // The client gets the reason as a response, and confirms it with this byte. Only then the login fails.
     if (this.#isRefused) throw new SaslError(REFUSED)
     const [first = '', ...fields] = message.toString().split('\x01')
     const header = HEADER.exec(first)

@@ -1,6 +1,6 @@
 /** The server's part of SCRAM (RFC 5802). It never learns the password. */
 import type { Cryptography, HashAlgorithm, Random } from '@ottla/base'
-import { isSameSecret, type SaslAnswer, SaslError, type SaslExchange, type SaslMechanism } from './mechanism.ts'
+import { isSameSecret, SaslError, type SaslExchange, type SaslMechanism, type SaslResponse } from './mechanism.ts'
 
 export interface ScramSecret {
   readonly salt: Uint8Array
@@ -71,7 +71,7 @@ class ScramExchange implements SaslExchange {
     this.#hash = options.name === 'SCRAM-SHA-256' ? 'sha256' : 'sha512'
   }
 
-  async evaluate(message: Buffer): Promise<SaslAnswer> {
+  async evaluate(message: Buffer): Promise<SaslResponse> {
     const text = message.toString()
     const result = this.#begun === null ? await this.#first(text) : this.#final(text, this.#begun)
     if (result !== null) return result
@@ -82,7 +82,7 @@ class ScramExchange implements SaslExchange {
     )
   }
 
-  async #first(message: string): Promise<SaslAnswer | null> {
+  async #first(message: string): Promise<SaslResponse | null> {
     const match = FIRST.exec(message)
     if (match === null) return null
     const [, header, authorizationId = '', bare, name, clientNonce, extensions = ''] = match
@@ -105,7 +105,7 @@ class ScramExchange implements SaslExchange {
     return { answer: Buffer.from(answer), user: null }
   }
 
-  #final(message: string, begun: Begun): SaslAnswer | null {
+  #final(message: string, begun: Begun): SaslResponse | null {
     const match = FINAL.exec(message)
     const { credential, user, token, header, nonce, messages } = begun
     if (match === null || credential === null) return null

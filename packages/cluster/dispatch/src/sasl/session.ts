@@ -6,7 +6,7 @@ import { SaslError, type SaslExchange, type SaslMechanism } from './mechanism.ts
 /** The SASL settings of one listener. */
 export interface SaslServer {
   readonly mechanisms: ReadonlyMap<string, SaslMechanism>
-  /** `connections.max.reauth.ms`: a client must log in again after this time. 0 means never. */
+  /** `connections.max.reauth.ms`: a client must authenticate again after this time. 0 means never. */
   readonly sessionMs: number
   readonly failedLogins: FailedLogins
   readonly clock: Clock
@@ -38,7 +38,7 @@ export class SaslSession {
     this.#clientHost = clientHost
   }
 
-  /** True if the client has logged in with a delegation token. */
+  /** True if the client has authenticated with a delegation token. */
   get isByToken(): boolean {
     return this.#isByToken
   }

@@ -38,12 +38,12 @@ controller.quorum.election.timeout.ms: The time, in milliseconds, after which a 
 controller.quorum.fetch.max.bytes: The most bytes of the metadata log that one fetch between controllers returns.
 controller.quorum.fetch.snapshot.max.bytes: The most bytes of a metadata snapshot that one fetch between controllers returns.
 controller.quorum.fetch.timeout.ms: The time without a successful fetch from the leading controller, in milliseconds, after which a new election starts.
-controller.quorum.request.timeout.ms: The time, in milliseconds, that a controller waits for the answer of another one.
+controller.quorum.request.timeout.ms: The time, in milliseconds, that a controller waits for the response of another one.
 controller.quorum.retry.backoff.ms: The wait, in milliseconds, before a failed request to another controller is sent again.
 controller.quorum.voters: The controllers that vote, as id@host:port, in a cluster whose voters never change.
 controller.quota.window.num: The number of samples over which the rate of changes of topics is measured.
 controller.quota.window.size.seconds: The length, in seconds, of one sample of the rate of changes of topics.
-controller.socket.timeout.ms: The time, in milliseconds, that a broker waits for an answer of the controller.
+controller.socket.timeout.ms: The time, in milliseconds, that a broker waits for a response of the controller.
 cordoned.log.dirs: The log directories that get no new replicas; * means all of them.
 create.topic.policy.class.name: The Java class that may refuse new topics.
 default.replication.factor: The number of replicas of a new topic that does not say how many it wants.
@@ -118,7 +118,7 @@ group.streams.max.standby.replicas: The largest streams.num.standby.replicas tha
 group.streams.min.assignment.interval.ms: The smallest streams.assignment.interval.ms that a group may set, in milliseconds.
 group.streams.min.heartbeat.interval.ms: The smallest streams.heartbeat.interval.ms that a group may set, in milliseconds.
 group.streams.min.session.timeout.ms: The smallest streams.session.timeout.ms that a group may set, in milliseconds.
-group.streams.num.standby.replicas: The number of extra copies of each task's state that a streams group keeps.
+group.streams.num.standby.replicas: The number of extra replicas of each task's state that a streams group keeps.
 group.streams.rack.aware.assignment.tags: The client tags by which a streams group spreads the copies of a task's state.
 group.streams.session.timeout.ms: The time without heartbeats, in milliseconds, after which a streams client is removed from its group.
 group.streams.topology.description.plugin.class: The Java class that stores the descriptions of streams topologies.
@@ -195,7 +195,7 @@ metrics: The beginnings of the names of the metrics that clients send; * means a
 metrics.num.samples: The number of samples from which rates and averages are computed.
 metrics.recording.level: How many metrics are recorded: INFO, DEBUG or TRACE.
 metrics.sample.window.ms: The length of one sample of a metric, in milliseconds.
-min.insync.replicas: The fewest replicas that must have a record before a producer with acks=all gets its answer.
+min.insync.replicas: The fewest replicas that must have a record before a producer with acks=all gets its response.
 node.id: The number of this node, which no other node of the cluster has.
 num.io.threads: The number of threads that process requests.
 num.network.threads: The number of threads with which each listener reads requests and sends answers.
@@ -262,12 +262,12 @@ replica.high.watermark.checkpoint.interval.ms: The time between two writes of th
 replica.lag.time.max.ms: The time in milliseconds that a follower may stay behind before it no longer counts as in sync.
 replica.selector.class: The Java class that chooses the replica from which a consumer reads.
 replica.socket.receive.buffer.bytes: The size in bytes of the socket buffer with which followers receive records.
-replica.socket.timeout.ms: The time, in milliseconds, that a follower waits for an answer of the leader.
+replica.socket.timeout.ms: The time, in milliseconds, that a follower waits for a response of the leader.
 replication.quota.window.num: The number of samples over which the rate of replication is measured.
 replication.quota.window.size.seconds: The length, in seconds, of one sample of the rate of replication.
-request.timeout.ms: The time, in milliseconds, that this node waits for the answer to a request that it sent.
+request.timeout.ms: The time, in milliseconds, that this node waits for the response to a request that it sent.
 sasl.client.callback.handler.class: The Java class that gives credentials to SASL clients.
-sasl.enabled.mechanisms: The SASL mechanisms with which clients may log in.
+sasl.enabled.mechanisms: The SASL mechanisms with which clients may authenticate.
 sasl.jaas.config: The login module with its credentials, in Java's JAAS format.
 sasl.kerberos.kinit.cmd: The path of the program kinit.
 sasl.kerberos.min.time.before.relogin: The shortest time between two renewals of a Kerberos ticket, in milliseconds.
@@ -275,18 +275,18 @@ sasl.kerberos.principal.to.local.rules: The rules that turn Kerberos names into 
 sasl.kerberos.service.name: The Kerberos name under which the brokers run.
 sasl.kerberos.ticket.renew.jitter: The share of the renewal time of a Kerberos ticket, from 0 to 1, that varies at random.
 sasl.kerberos.ticket.renew.window.factor: The share of a Kerberos ticket's life, from 0 to 1, after which it is renewed.
-sasl.login.callback.handler.class: The Java class that gives credentials when the node itself logs in.
-sasl.login.class: The Java class with which the node itself logs in.
+sasl.login.callback.handler.class: The Java class that gives credentials when the node itself authenticates.
+sasl.login.class: The Java class with which the node itself authenticates.
 sasl.login.connect.timeout.ms: The time, in milliseconds, to connect to the server that issues login tokens.
-sasl.login.read.timeout.ms: The time, in milliseconds, to wait for the answer of the server that issues login tokens.
+sasl.login.read.timeout.ms: The time, in milliseconds, to wait for the response of the server that issues login tokens.
 sasl.login.refresh.buffer.seconds: The time in seconds before its end at which a login token must be renewed.
 sasl.login.refresh.min.period.seconds: The shortest time between two renewals of a login token, in seconds.
 sasl.login.refresh.window.factor: The share of a login token's life, from 0 to 1, after which it is renewed.
 sasl.login.refresh.window.jitter: The share of a login token's life, from 0 to 1, by which its renewal varies at random.
 sasl.login.retry.backoff.max.ms: The longest wait, in milliseconds, between two attempts to get a login token.
 sasl.login.retry.backoff.ms: The first wait, in milliseconds, between two attempts to get a login token.
-sasl.mechanism.controller.protocol: The SASL mechanism with which this node logs in to controllers.
-sasl.mechanism.inter.broker.protocol: The SASL mechanism with which brokers log in to each other.
+sasl.mechanism.controller.protocol: The SASL mechanism with which this node authenticates to controllers.
+sasl.mechanism.inter.broker.protocol: The SASL mechanism with which brokers authenticate to each other.
 sasl.oauthbearer.allow.unverified.audience: Whether tokens are accepted although sasl.oauthbearer.expected.audience is not set.
 sasl.oauthbearer.allow.unverified.issuer: Whether tokens are accepted although sasl.oauthbearer.expected.issuer is not set.
 sasl.oauthbearer.assertion.algorithm: The algorithm that signs the assertion with which this node asks for a token.
@@ -316,7 +316,7 @@ sasl.oauthbearer.scope.claim.name: The name of the token's field that holds the 
 sasl.oauthbearer.sub.claim.name: The name of the token's field that holds the user.
 sasl.oauthbearer.token.endpoint.url: The URL at which this node asks for a token.
 sasl.server.callback.handler.class: The Java class that checks the credentials of SASL clients.
-sasl.server.max.receive.size: The largest message, in bytes, that a client may send before it is logged in.
+sasl.server.max.receive.size: The largest message, in bytes, that a client may send before it is authenticated.
 security.inter.broker.protocol: The security protocol between brokers, if inter.broker.listener.name is not set.
 security.providers: The Java classes that provide algorithms for security.
 share.auto.offset.reset: Where a new share group begins to read: latest, earliest, or by_duration: with a length of time.

@@ -1,6 +1,6 @@
 /** The votes of one election. */
 export class Ballot {
-  /** The answer of each voter. null if it has not answered yet. */
+  /** The response of each voter. null if it has not answered yet. */
   readonly votes: Map<number, boolean | null> = new Map()
 
   /** The node must be one of the voters. It votes for itself. */

@@ -70,7 +70,7 @@ export class SimNode {
   incarnation = 0
   /** True: the disk flushes only when the test calls `flush`. */
   isSlow = false
-  /** True: each answer to a Fetch has only one batch. */
+  /** True: each response to a Fetch has only one batch. */
   sendsLittle = false
   hasStopped = false
   unstoredElection: ElectionState | null = null
@@ -105,7 +105,7 @@ export interface Watcher {
 
 /** Bugs that a driver could have. Tests add them on purpose, to check that the invariants find them. */
 export type DriverBug =
-  /** The driver sends the answer first, and writes `quorum-state` later. */
+  /** The driver sends the response first, and writes `quorum-state` later. */
   | 'stores votes late'
   /** The driver reports records as flushed, although they are only written. */
   | 'reports flushes that did not happen'
@@ -367,7 +367,7 @@ export class Cluster {
       case 'stopped':
         node.hasStopped = true
         break
-      case 'kraftVersionAnswer':
+      case 'kraftVersionResponse':
       case 'leader':
       case 'log':
     }

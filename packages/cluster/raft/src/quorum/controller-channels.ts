@@ -75,7 +75,7 @@ export class ControllerChannels {
     }
   }
 
-  /** True if the port accepts a new connection, false if it refuses. null if there is no answer. */
+  /** True if the port accepts a new connection, false if it refuses. null if there is no response. */
   async probe({ host, port }: Peer): Promise<boolean | null> {
     try {
       const transport = await this.#options.network.connect({ host, port })

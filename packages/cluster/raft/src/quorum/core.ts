@@ -1,6 +1,5 @@
 /** The state that all parts of the machine share, and the work that a step collects. */
 import type { ControllerEndpoint } from '../voters.ts'
-import type { KnownLeader } from './answers.ts'
 import type {
   ControlRecord,
   ElectionState,
@@ -17,6 +16,7 @@ import type {
 import { LogView } from './log-view.ts'
 import type { Sender } from './messages.ts'
 import { Peers } from './peers.ts'
+import type { KnownLeader } from './responses.ts'
 import type { Role } from './roles.ts'
 import { isVoter, voterOf } from './voter-set.ts'
 

@@ -96,7 +96,7 @@ export function describeWork(work: QuorumWork): string | null {
       return `LEADS epoch ${work.epoch}`
     case 'endTerm':
       return `leads epoch ${work.epoch} no more`
-    case 'kraftVersionAnswer':
+    case 'kraftVersionResponse':
       return `answers the upgrade: ${work.errorMessage ?? 'done'}`
     case 'log':
       return `says: ${work.message}`

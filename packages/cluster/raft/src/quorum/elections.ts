@@ -1,12 +1,12 @@
 /** Votes, and the messages with which a leader announces the begin or end of its epoch. KIP-595, KIP-996. */
 import { ZERO_UUID } from '@ottla/base'
 import { ErrorCode } from '@ottla/protocol'
-import { beginQuorumEpochAnswer, endQuorumEpochAnswer, failedAnswer, voteAnswer } from './answers.ts'
 import type { Core } from './core.ts'
 import { type Handled, handleAnsweredLeader, learnLeader, voterRequestError } from './epochs.ts'
 import type { ReplicaKey } from './interface.ts'
 import type { RequestOf, ResponseOf } from './machine.ts'
 import { onlyPartition } from './messages.ts'
+import { beginQuorumEpochResponse, endQuorumEpochResponse, failedResponse, voteResponse } from './responses.ts'
 import type { Prospective } from './roles.ts'
 import { becomeCandidate, becomeFollower, becomeLeader, becomeUnattached, isVoterKeyMine } from './transitions.ts'
 import { isSameVoter } from './voter-set.ts'
@@ -16,9 +16,9 @@ const OTHER_ELECTION_MS = 200
 
 export function onVote(core: Core, { id, version, listenerName, body }: RequestOf<'Vote'>): void {
   const answer = (errorCode: number, granted = false): void =>
-    core.answer(id, voteAnswer(core.knownLeader(listenerName), version, errorCode, granted))
+    core.answer(id, voteResponse(core.knownLeader(listenerName), version, errorCode, granted))
   const asked = onlyPartition(body.topics)
-  if (asked === null) return core.answer(id, failedAnswer('Vote', ErrorCode.INVALID_REQUEST))
+  if (asked === null) return core.answer(id, failedResponse('Vote', ErrorCode.INVALID_REQUEST))
   const { replicaId, replicaEpoch, replicaDirectoryId, lastOffset, lastOffsetEpoch, preVote } = asked
   // A candidate has started a new epoch, so it cannot have records of that epoch yet.
   const isPossible = preVote ? lastOffsetEpoch <= replicaEpoch : lastOffsetEpoch < replicaEpoch
@@ -62,7 +62,7 @@ function vote(core: Core, candidate: ReplicaKey): void {
   core.role = { ...role, electionAtMs: core.nowMs + core.randomElectionTimeoutMs() }
 }
 
-export function onVoteAnswer(core: Core, from: number, body: ResponseOf<'Vote'>): Handled {
+export function onVoteResponse(core: Core, from: number, body: ResponseOf<'Vote'>): Handled {
   const partition = onlyPartition(body.topics)
   if (partition === null) return 'failed'
   const handled = handleAnsweredLeader(core, { ...partition, endpoint: body.nodeEndpoints[0] ?? null })
@@ -86,9 +86,9 @@ export function loseElection(core: Core, { leaderId, leaderEndpoints, normalAtMs
 export function onBeginQuorumEpoch(core: Core, request: RequestOf<'BeginQuorumEpoch'>): void {
   const { id, version, listenerName, body } = request
   const answer = (errorCode: number): void =>
-    core.answer(id, beginQuorumEpochAnswer(core.knownLeader(listenerName), version, errorCode))
+    core.answer(id, beginQuorumEpochResponse(core.knownLeader(listenerName), version, errorCode))
   const begun = onlyPartition(body.topics)
-  if (begun === null) return core.answer(id, failedAnswer('BeginQuorumEpoch', ErrorCode.INVALID_REQUEST))
+  if (begun === null) return core.answer(id, failedResponse('BeginQuorumEpoch', ErrorCode.INVALID_REQUEST))
   const error = voterRequestError(core, begun.leaderId, begun.leaderEpoch)
   if (error !== ErrorCode.NONE) return answer(error)
   if (!learnLeader(core, begun.leaderEpoch, begun.leaderId, body.leaderEndpoints)) {
@@ -97,7 +97,7 @@ export function onBeginQuorumEpoch(core: Core, request: RequestOf<'BeginQuorumEp
   answer(isVoterKeyMine(core, body.voterId, begun.voterDirectoryId) ? ErrorCode.NONE : ErrorCode.INVALID_VOTER_KEY)
 }
 
-export function onBeginQuorumEpochAnswer(core: Core, body: ResponseOf<'BeginQuorumEpoch'>): Handled {
+export function onBeginQuorumEpochResponse(core: Core, body: ResponseOf<'BeginQuorumEpoch'>): Handled {
   const partition = onlyPartition(body.topics)
   if (partition === null) return 'failed'
   return handleAnsweredLeader(core, { ...partition, endpoint: body.nodeEndpoints[0] ?? null })
@@ -106,9 +106,9 @@ export function onBeginQuorumEpochAnswer(core: Core, body: ResponseOf<'BeginQuor
 export function onEndQuorumEpoch(core: Core, request: RequestOf<'EndQuorumEpoch'>): void {
   const { id, version, listenerName, body } = request
   const answer = (errorCode: number): void =>
-    core.answer(id, endQuorumEpochAnswer(core.knownLeader(listenerName), version, errorCode))
+    core.answer(id, endQuorumEpochResponse(core.knownLeader(listenerName), version, errorCode))
   const ended = onlyPartition(body.topics)
-  if (ended === null) return core.answer(id, failedAnswer('EndQuorumEpoch', ErrorCode.INVALID_REQUEST))
+  if (ended === null) return core.answer(id, failedResponse('EndQuorumEpoch', ErrorCode.INVALID_REQUEST))
   const error = voterRequestError(core, ended.leaderId, ended.leaderEpoch)
   if (error !== ErrorCode.NONE) return answer(error)
   if (!learnLeader(core, ended.leaderEpoch, ended.leaderId, body.leaderEndpoints)) {
@@ -135,7 +135,7 @@ function successorBackoffMs({ options }: Core, position: number, count: number):
   return Math.min(longestMs, (longestMs >> (count - 1)) << (position - 1))
 }
 
-export function onEndQuorumEpochAnswer(core: Core, from: number, body: ResponseOf<'EndQuorumEpoch'>): Handled {
+export function onEndQuorumEpochResponse(core: Core, from: number, body: ResponseOf<'EndQuorumEpoch'>): Handled {
   const partition = onlyPartition(body.topics)
   if (partition === null) return 'failed'
   const handled = handleAnsweredLeader(core, { ...partition, endpoint: body.nodeEndpoints[0] ?? null })

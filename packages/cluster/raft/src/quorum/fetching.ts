@@ -11,23 +11,23 @@ import {
   type FetchResponsePartitionData,
   inOnePiece,
 } from '@ottla/protocol'
-import { failedAnswer, fetchAnswer } from './answers.ts'
 import type { Core } from './core.ts'
 import { type Handled, handleAnsweredLeader, leaderRequestError } from './epochs.ts'
 import { readFetchedBatches } from './fetched-batches.ts'
 import type { Leadership, ParkedFetch } from './leadership.ts'
 import type { RequestOf, ResponseOf } from './machine.ts'
 import { onlyById } from './messages.ts'
+import { failedResponse, fetchResponse } from './responses.ts'
 import type { Follower } from './roles.ts'
 import { checkQuorumTimeoutMs, endChange } from './transitions.ts'
 import { isVoter } from './voter-set.ts'
 
 export function onFetch(core: Core, { id, version, listenerName, body }: RequestOf<'Fetch'>): void {
   const fetch = onlyById(body.topics, ({ partition }) => partition)
-  if (fetch === null) return core.answer(id, failedAnswer('Fetch', ErrorCode.INVALID_REQUEST))
+  if (fetch === null) return core.answer(id, failedResponse('Fetch', ErrorCode.INVALID_REQUEST))
   const { fetchOffset, lastFetchedEpoch, currentLeaderEpoch } = fetch
   const fail = (errorCode: number): void =>
-    core.answer(id, fetchAnswer(core.knownLeader(listenerName), version, { errorCode, records: EMPTY_BYTES }))
+    core.answer(id, fetchResponse(core.knownLeader(listenerName), version, { errorCode, records: EMPTY_BYTES }))
   if (body.maxWaitMs < 0 || fetchOffset < 0 || lastFetchedEpoch < 0 || lastFetchedEpoch > currentLeaderEpoch) {
     return fail(ErrorCode.INVALID_REQUEST)
   }
@@ -104,11 +104,11 @@ function answerFetch(core: Core, leader: Leadership, fetch: ParkedFetch): void {
   }
   const endOffset = core.log.flushedOffset
   const hasRecords = position.type === 'valid' && offset < endOffset
-  const answer = fetchAnswer(core.knownLeader(fetch.listenerName), version, data)
-  core.answer(id, answer, hasRecords ? { from: 'log', offset, endOffset, maxBytes } : null)
+  const response = fetchResponse(core.knownLeader(fetch.listenerName), version, data)
+  core.answer(id, response, hasRecords ? { from: 'log', offset, endOffset, maxBytes } : null)
 }
 
-export function onFetchAnswer(core: Core, body: ResponseOf<'Fetch'>): Handled {
+export function onFetchResponse(core: Core, body: ResponseOf<'Fetch'>): Handled {
   const partition = onlyById(body.responses, ({ partitionIndex }) => partitionIndex)
   if (partition === null || body.responses[0]?.topicId !== METADATA_TOPIC_ID) return 'failed'
   const { errorCode, currentLeader, divergingEpoch, snapshotId } = partition

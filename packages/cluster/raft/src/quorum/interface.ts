@@ -156,19 +156,19 @@ export interface Peer {
 export type QuorumInput =
   /** The time `wakeAtMs` is reached. */
   | { readonly type: 'tick' }
-  /** A node has sent a request. The driver chooses `id`, and the answer has the same id. */
+  /** A node has sent a request. The driver chooses `id`, and the response has the same id. */
   | {
       readonly type: 'request'
       readonly id: number
       readonly version: number
-      /** The listener that received the request. The answer contains the leader's address on this listener. */
+      /** The listener that received the request. The response contains the leader's address on this listener. */
       readonly listenerName: string
       readonly request: RaftRequest
     }
-  /** The answer to a request of this machine with the same id. */
+  /** The response to a request of this machine with the same id. */
   | { readonly type: 'response'; readonly id: number; readonly response: RaftResponse }
   /**
-   * A request got no answer. The error is BROKER_NOT_AVAILABLE if the connection failed or ended, UNSUPPORTED_VERSION if the
+   * A request got no response. The error is BROKER_NOT_AVAILABLE if the connection failed or ended, UNSUPPORTED_VERSION if the
    * other node has no suitable version, or CLUSTER_AUTHORIZATION_FAILED.
    */
   | { readonly type: 'failed'; readonly id: number; readonly errorCode: number }
@@ -196,7 +196,7 @@ export type QuorumInput =
   | { readonly type: 'snapshotDamaged' }
   /** The leader must give up its epoch, for example because its controller failed. */
   | { readonly type: 'resign'; readonly epoch: number }
-  /** Raises `kraft.version`. The same step returns `kraftVersionAnswer`. */
+  /** Raises `kraft.version`. The same step returns `kraftVersionResponse`. */
   | { readonly type: 'upgradeKRaftVersion'; readonly version: number; readonly validateOnly: boolean }
   /** The node stops. A leader first asks the others to elect a new one. When nothing is left to do, the machine returns `stopped`. */
   | { readonly type: 'stop' }
@@ -212,7 +212,7 @@ export type ControlRecord =
   | { readonly type: 'kraftVersion'; readonly version: number }
   | { readonly type: 'voters'; readonly voters: VoterSet }
 
-/** Bytes that the driver must read and add to the answer. */
+/** Bytes that the driver must read and add to the response. */
 export type RecordsToRead =
   /** Complete batches from `offset` on and below `endOffset`. At least one batch, even if it is larger than `maxBytes`. */
   | { readonly from: 'log'; readonly offset: number; readonly endOffset: number; readonly maxBytes: number }
@@ -260,7 +260,7 @@ export type QuorumWork =
    * committed, so this node has all records that earlier leaders committed, and knows that they are committed.
    */
   | { readonly type: 'beginTerm'; readonly epoch: number; readonly startOffset: number }
-  | { readonly type: 'kraftVersionAnswer'; readonly errorMessage: string | null }
+  | { readonly type: 'kraftVersionResponse'; readonly errorMessage: string | null }
   /** A line for the log of the node. */
   | { readonly type: 'log'; readonly level: 'info' | 'warn' | 'error'; readonly message: string }
   /** The process may end. */

@@ -13,7 +13,6 @@ import type { LeaderAndEpoch, Quorum, QuorumDescription, QuorumListener, Replica
 import type { QuorumState } from '../quorum-state.ts'
 import { registerRaftMetrics } from '../raft-metrics.ts'
 import type { StoredLog } from '../stored-log.ts'
-import { type AnsweredApi, failedAnswer } from './answers.ts'
 import { controlBatch } from './control-batch.ts'
 import { ControllerChannels, isRefused } from './controller-channels.ts'
 import type {
@@ -30,6 +29,7 @@ import type {
   StoredQuorum,
 } from './interface.ts'
 import { QuorumMachine } from './machine.ts'
+import { type AnsweredApi, failedResponse } from './responses.ts'
 import { checkStart } from './start-check.ts'
 import { voterOf, voterSetOf } from './voter-set.ts'
 
@@ -60,7 +60,7 @@ export interface KRaftQuorumOptions extends Omit<QuorumOptions, 'timeouts' | 'ra
   readonly watcher?: QuorumWatcher | undefined
 }
 
-/** A request of another node that has no answer yet. */
+/** A request of another node that has no response yet. */
 interface Waiting {
   readonly api: AnsweredApi
   readonly resolve: (response: RaftResponse) => void
@@ -154,8 +154,8 @@ export class KRaftQuorum implements Quorum {
   async isLost(): Promise<boolean> {
     const { voters } = this.#machine.describe()
     const others = [...this.controllers].filter(([id]) => id !== this.#options.nodeId)
-    const answers = await Promise.all(others.map(([id, address]) => this.#channels.probe({ id, ...address })))
-    const left = voters.length - answers.filter((accepted) => accepted === false).length
+    const responses = await Promise.all(others.map(([id, address]) => this.#channels.probe({ id, ...address })))
+    const left = voters.length - responses.filter((accepted) => accepted === false).length
     return left <= voters.length / 2
   }
 
@@ -191,7 +191,7 @@ export class KRaftQuorum implements Quorum {
   handle(request: AnsweredRequest, version: number, listenerName: string): Promise<RaftResponse> {
     const { api } = request
     if (this.#closed || !this.#started || this.#isSilent) {
-      return Promise.resolve(failedAnswer(api, ErrorCode.BROKER_NOT_AVAILABLE))
+      return Promise.resolve(failedResponse(api, ErrorCode.BROKER_NOT_AVAILABLE))
     }
     return new Promise((resolve) => {
       this.#lastRequestId++
@@ -363,7 +363,7 @@ export class KRaftQuorum implements Quorum {
       case 'stopped':
         this.#whenStopped()
         return null
-      case 'kraftVersionAnswer':
+      case 'kraftVersionResponse':
         this.#upgrades.shift()?.(work.errorMessage)
         return null
     }
@@ -520,7 +520,7 @@ export class KRaftQuorum implements Quorum {
     this.#unsubscribe()
     this.#channels.close()
     this.#whenStopped()
-    for (const { api, resolve } of this.#waiting.values()) resolve(failedAnswer(api, ErrorCode.BROKER_NOT_AVAILABLE))
+    for (const { api, resolve } of this.#waiting.values()) resolve(failedResponse(api, ErrorCode.BROKER_NOT_AVAILABLE))
     this.#waiting.clear()
     for (const resolve of this.#upgrades.splice(0)) resolve('this node takes no part in the quorum any more')
     const term = this.#term

@@ -4,18 +4,17 @@
  */
 import { assert } from '@ottla/base'
 import { ErrorCode } from '@ottla/protocol'
-import { failedAnswer } from './answers.ts'
 import { Core } from './core.ts'
 import {
   onBeginQuorumEpoch,
-  onBeginQuorumEpochAnswer,
+  onBeginQuorumEpochResponse,
   onEndQuorumEpoch,
-  onEndQuorumEpochAnswer,
+  onEndQuorumEpochResponse,
   onVote,
-  onVoteAnswer,
+  onVoteResponse,
 } from './elections.ts'
 import type { Handled } from './epochs.ts'
-import { advanceHighWatermark, onFetch, onFetchAnswer } from './fetching.ts'
+import { advanceHighWatermark, onFetch, onFetchResponse } from './fetching.ts'
 import type {
   QuorumDescription,
   QuorumInput,
@@ -31,14 +30,15 @@ import type { Replica } from './leadership.ts'
 import {
   abandonUnreachableVoter,
   onAddVoter,
-  onApiVersionsAnswer,
-  onJoinAnswer,
+  onApiVersionsResponse,
+  onJoinResponse,
   onRemoveVoter,
   onUpdateVoter,
-  onUpdateVoterAnswer,
+  onUpdateVoterResponse,
   upgradeKRaftVersion,
 } from './membership.ts'
-import { onFetchSnapshot, onFetchSnapshotAnswer, onSnapshotDamaged, onSnapshotInstalled } from './snapshots.ts'
+import { failedResponse } from './responses.ts'
+import { onFetchSnapshot, onFetchSnapshotResponse, onSnapshotDamaged, onSnapshotInstalled } from './snapshots.ts'
 import { pollRole } from './timers.ts'
 import { becomeCandidate, startRole } from './transitions.ts'
 
@@ -163,7 +163,7 @@ function handle(core: Core, input: QuorumInput): void {
       return
     case 'upgradeKRaftVersion': {
       const errorMessage = upgradeKRaftVersion(core, input.version, input.validateOnly)
-      return core.tell({ type: 'kraftVersionAnswer', errorMessage })
+      return core.tell({ type: 'kraftVersionResponse', errorMessage })
     }
     case 'stop':
       core.isStopping = true
@@ -174,7 +174,7 @@ function onRequest(core: Core, { id, version, listenerName, request }: Inbound):
   const { api, body } = request
   assert(api !== 'ApiVersions', 'ApiVersions is answered by the listener, not by the quorum')
   if (body.clusterId !== null && body.clusterId !== core.options.clusterId) {
-    return core.answer(id, failedAnswer(api, ErrorCode.INCONSISTENT_CLUSTER_ID))
+    return core.answer(id, failedResponse(api, ErrorCode.INCONSISTENT_CLUSTER_ID))
   }
   const common = { id, version, listenerName }
   switch (api) {
@@ -221,22 +221,22 @@ function isAboutVoters(api: RaftApi): boolean {
 function read(core: Core, from: number, { api, body }: RaftResponse): Handled {
   switch (api) {
     case 'Vote':
-      return onVoteAnswer(core, from, body)
+      return onVoteResponse(core, from, body)
     case 'BeginQuorumEpoch':
-      return onBeginQuorumEpochAnswer(core, body)
+      return onBeginQuorumEpochResponse(core, body)
     case 'EndQuorumEpoch':
-      return onEndQuorumEpochAnswer(core, from, body)
+      return onEndQuorumEpochResponse(core, from, body)
     case 'Fetch':
-      return onFetchAnswer(core, body)
+      return onFetchResponse(core, body)
     case 'FetchSnapshot':
-      return onFetchSnapshotAnswer(core, body)
+      return onFetchSnapshotResponse(core, body)
     case 'ApiVersions':
-      return onApiVersionsAnswer(core, from, body)
+      return onApiVersionsResponse(core, from, body)
     case 'UpdateRaftVoter':
-      return onUpdateVoterAnswer(core, body)
+      return onUpdateVoterResponse(core, body)
     case 'AddRaftVoter':
     case 'RemoveRaftVoter':
-      return onJoinAnswer(core, body.errorCode)
+      return onJoinResponse(core, body.errorCode)
   }
 }
 

@@ -4,19 +4,19 @@
  */
 import { ZERO_UUID } from '@ottla/base'
 import { createApiVersionsRequest, ErrorCode } from '@ottla/protocol'
-import { failedAnswer, updateVoterAnswer } from './answers.ts'
 import type { Core } from './core.ts'
 import { type Handled, handleAnsweredLeader, leaderRequestError } from './epochs.ts'
 import { heardFromLeader } from './fetching.ts'
 import type { ControlRecord, ReplicaKey, Voter, VoterSet } from './interface.ts'
 import type { Leadership } from './leadership.ts'
 import type { RequestOf, ResponseOf } from './machine.ts'
+import { failedResponse, updateVoterResponse } from './responses.ts'
 import { checkQuorumTimeoutMs, endChange } from './transitions.ts'
 import { isSameSet, isSameVoter, supportsVersion, voterOf, withoutVoter, withVoter } from './voter-set.ts'
 
 export function onAddVoter(core: Core, { id, body }: RequestOf<'AddRaftVoter'>): void {
   const refuse = (errorCode: number, message: string | null): void =>
-    core.answer(id, failedAnswer('AddRaftVoter', errorCode, message))
+    core.answer(id, failedResponse('AddRaftVoter', errorCode, message))
   const error = leaderRequestError(core, core.epoch)
   if (error !== ErrorCode.NONE || core.role.name !== 'Leader') return refuse(error, null)
   const voter = { id: body.voterId, directoryId: body.voterDirectoryId, endpoints: body.listeners }
@@ -46,7 +46,7 @@ export function onAddVoter(core: Core, { id, body }: RequestOf<'AddRaftVoter'>):
 }
 
 /** Handles the response of the new voter. */
-export function onApiVersionsAnswer(core: Core, from: number, body: ResponseOf<'ApiVersions'>): Handled {
+export function onApiVersionsResponse(core: Core, from: number, body: ResponseOf<'ApiVersions'>): Handled {
   const { role: leader, log } = core
   const pending = leader.name === 'Leader' ? leader.change : null
   if (leader.name !== 'Leader' || pending === null || pending.voter?.id !== from || pending.offset !== null)
@@ -70,14 +70,14 @@ export function onApiVersionsAnswer(core: Core, from: number, body: ResponseOf<'
   } else {
     pending.offset = appendVoters(core, leader, withVoter(log.voters, added))
     if (!pending.ackWhenCommitted && pending.requestId !== null) {
-      core.answer(pending.requestId, failedAnswer('AddRaftVoter', ErrorCode.NONE))
+      core.answer(pending.requestId, failedResponse('AddRaftVoter', ErrorCode.NONE))
       pending.requestId = null
     }
   }
   return 'done'
 }
 
-/** Gives up the change, because the new voter did not answer. */
+/** Gives up the change, because the new voter did not respond. */
 export function abandonUnreachableVoter(core: Core, nodeId: number): void {
   const { role } = core
   if (role.name !== 'Leader' || role.change?.voter?.id !== nodeId || role.change.offset !== null) return
@@ -87,7 +87,7 @@ export function abandonUnreachableVoter(core: Core, nodeId: number): void {
 
 export function onRemoveVoter(core: Core, { id, body }: RequestOf<'RemoveRaftVoter'>): void {
   const refuse = (errorCode: number, message: string | null): void =>
-    core.answer(id, failedAnswer('RemoveRaftVoter', errorCode, message))
+    core.answer(id, failedResponse('RemoveRaftVoter', errorCode, message))
   const error = leaderRequestError(core, core.epoch)
   if (error !== ErrorCode.NONE || core.role.name !== 'Leader') return refuse(error, null)
   const voter = { id: body.voterId, directoryId: body.voterDirectoryId }
@@ -111,7 +111,7 @@ export function onRemoveVoter(core: Core, { id, body }: RequestOf<'RemoveRaftVot
 /** A voter reports new endpoints, versions or a new directory to the leader. */
 export function onUpdateVoter(core: Core, { id, listenerName, body }: RequestOf<'UpdateRaftVoter'>): void {
   const answer = (errorCode: number): void =>
-    core.answer(id, updateVoterAnswer(core.knownLeader(listenerName), errorCode))
+    core.answer(id, updateVoterResponse(core.knownLeader(listenerName), errorCode))
   const error = leaderRequestError(core, body.currentLeaderEpoch)
   if (error !== ErrorCode.NONE || core.role.name !== 'Leader') return answer(error)
   const leader = core.role
@@ -142,7 +142,7 @@ export function onUpdateVoter(core: Core, { id, listenerName, body }: RequestOf<
   answer(ErrorCode.NONE)
 }
 
-export function onUpdateVoterAnswer(core: Core, body: ResponseOf<'UpdateRaftVoter'>): Handled {
+export function onUpdateVoterResponse(core: Core, body: ResponseOf<'UpdateRaftVoter'>): Handled {
   const { errorCode, currentLeader } = body
   const { leaderId, leaderEpoch, host, port } = currentLeader
   const endpoint = host === '' ? null : { host, port }
@@ -154,7 +154,7 @@ export function onUpdateVoterAnswer(core: Core, body: ResponseOf<'UpdateRaftVote
 }
 
 /** Handles the response to an observer that adds itself, or removes its old entry after it got a new disk. */
-export function onJoinAnswer(core: Core, errorCode: number): Handled {
+export function onJoinResponse(core: Core, errorCode: number): Handled {
   const isFine =
     errorCode === ErrorCode.NONE ||
     errorCode === ErrorCode.REQUEST_TIMED_OUT ||

@@ -35,7 +35,7 @@ function brokenRule(bug?: DriverBug): string | null {
 
 afterEach(() => void vi.restoreAllMocks())
 
-test('a vote that is stored after the answer', () => {
+test('a vote that is stored after the response', () => {
   expect(brokenRule('stores votes late')).toBe('R2')
 })
 

@@ -65,7 +65,7 @@ export class RaftHandler implements ConnectionHandler<null> {
     const reader = new Reader(request.bytes)
     readRequestHeader(reader)
     const body = type.read(reader, apiVersion)
-    const answer =
+    const response =
       apiKey === ApiVersionsRequestType.key
         ? apiVersions()
         : (
@@ -76,7 +76,7 @@ export class RaftHandler implements ConnectionHandler<null> {
             )
           ).body
     const writer = new Writer()
-    writeResponseFrame(writer, type.response, answer, apiVersion, correlationId)
+    writeResponseFrame(writer, type.response, response, apiVersion, correlationId)
     request.respond(writer.chunks())
   }
 }

@@ -123,7 +123,7 @@ const commands: Readonly<Record<string, (script: Script, args: string[]) => void
     script.pass(Number(ms))
     script.trace = script.trace.filter((line) => !line.includes(' -> '))
   },
-  /** deliver, or deliver 1->2 2->1: messages arrive, and the answers to them. */
+  /** deliver, or deliver 1->2 2->1: messages arrive, and the responses to them. */
   deliver: (script, links) => script.deliver(links),
   /** some 3 1->2 2->1: the next three messages arrive. */
   some: (script, [count, ...links]) => script.deliver(links, Number(count)),

@@ -1,22 +1,22 @@
 /** Transfers snapshots in parts, which the follower requests one after the other. KIP-630. */
 import { createFetchSnapshotResponseSnapshotId, ErrorCode, type FetchSnapshotResponse } from '@ottla/protocol'
-import { failedAnswer, fetchSnapshotAnswer } from './answers.ts'
 import type { Core } from './core.ts'
 import { type Handled, handleAnsweredLeader, leaderRequestError } from './epochs.ts'
 import { heardFromLeader } from './fetching.ts'
 import type { ControlEntry, SizedSnapshot } from './interface.ts'
 import type { RequestOf, ResponseOf } from './machine.ts'
 import { TOPIC } from './messages.ts'
+import { failedResponse, fetchSnapshotResponse } from './responses.ts'
 import { checkQuorumTimeoutMs } from './transitions.ts'
 
 export function onFetchSnapshot(core: Core, { id, version, listenerName, body }: RequestOf<'FetchSnapshot'>): void {
   const [topic, ...others] = body.topics
   const [asked, ...more] = topic?.partitions ?? []
   if (topic === undefined || asked === undefined || others.length > 0 || more.length > 0) {
-    return core.answer(id, failedAnswer('FetchSnapshot', ErrorCode.INVALID_REQUEST))
+    return core.answer(id, failedResponse('FetchSnapshot', ErrorCode.INVALID_REQUEST))
   }
   const fail = (errorCode: number): void =>
-    core.answer(id, fetchSnapshotAnswer(core.knownLeader(listenerName), version, { errorCode }))
+    core.answer(id, fetchSnapshotResponse(core.knownLeader(listenerName), version, { errorCode }))
   if (topic.name !== TOPIC || asked.partition !== 0) return fail(ErrorCode.UNKNOWN_TOPIC_OR_PARTITION)
   const error = leaderRequestError(core, asked.currentLeaderEpoch)
   if (error !== ErrorCode.NONE || core.role.name !== 'Leader') return fail(error)
@@ -27,16 +27,16 @@ export function onFetchSnapshot(core: Core, { id, version, listenerName, body }:
   if (position < 0 || position >= snapshot.sizeInBytes) return fail(ErrorCode.POSITION_OUT_OF_RANGE)
   const replica = { id: body.replicaId, directoryId: asked.replicaDirectoryId }
   core.role.heardFrom(replica, core.nowMs, checkQuorumTimeoutMs(core.options))
-  const answer = fetchSnapshotAnswer(core.knownLeader(listenerName), version, {
+  const response = fetchSnapshotResponse(core.knownLeader(listenerName), version, {
     snapshotId: createFetchSnapshotResponseSnapshotId({ endOffset: snapshot.offset, epoch: snapshot.epoch }),
     size: snapshot.sizeInBytes,
     position,
   })
   const maxBytes = Math.min(body.maxBytes, snapshot.sizeInBytes - position)
-  core.answer(id, answer, { from: 'snapshot', id: snapshot, position, maxBytes })
+  core.answer(id, response, { from: 'snapshot', id: snapshot, position, maxBytes })
 }
 
-export function onFetchSnapshotAnswer(core: Core, body: ResponseOf<'FetchSnapshot'>): Handled {
+export function onFetchSnapshotResponse(core: Core, body: ResponseOf<'FetchSnapshot'>): Handled {
   const piece = pieceOf(body)
   if (piece === null) return 'failed'
   const { errorCode, currentLeader, snapshotId, position, size, unalignedRecords: bytes } = piece

@@ -2,11 +2,11 @@
 import { assert, ZERO_UUID } from '@ottla/base'
 import { ErrorCode } from '@ottla/protocol'
 import type { ControllerEndpoint } from '../voters.ts'
-import { failedAnswer, fetchAnswer } from './answers.ts'
 import { Ballot } from './ballot.ts'
 import type { Core } from './core.ts'
 import type { ControlRecord, QuorumOptions, ReplicaKey } from './interface.ts'
 import { Leadership } from './leadership.ts'
+import { failedResponse, fetchResponse } from './responses.ts'
 import type { Follower, Role } from './roles.ts'
 import { isSameVoter, needsUpdate, voterOf, withVoter } from './voter-set.ts'
 
@@ -161,7 +161,7 @@ function change(core: Core, epoch: number, next: Role): void {
   // These requests were waiting for the old leader. Their clients must ask the new one.
   for (const { id, version, listenerName } of before.parked) {
     const errorCode = ErrorCode.NOT_LEADER_OR_FOLLOWER
-    core.answer(id, fetchAnswer(core.knownLeader(listenerName), version, { errorCode }))
+    core.answer(id, fetchResponse(core.knownLeader(listenerName), version, { errorCode }))
   }
   endChange(core, before, ErrorCode.NOT_LEADER_OR_FOLLOWER, null)
 }
@@ -171,7 +171,7 @@ export function endChange(core: Core, leader: Leadership, errorCode: number, mes
   const pending = leader.change
   leader.change = null
   if (pending === null || pending.requestId === null) return
-  core.answer(pending.requestId, failedAnswer(pending.api, errorCode, message))
+  core.answer(pending.requestId, failedResponse(pending.api, errorCode, message))
 }
 
 /** True if this node is in the set with its own directory, or with an unknown one. */

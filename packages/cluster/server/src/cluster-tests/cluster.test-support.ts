@@ -137,7 +137,7 @@ export class SimCluster {
     return this.#members.get(id)!.disk
   }
 
-  /** A client on a machine of its own. Drive the clock until its calls have an answer. */
+  /** A client on a machine of its own. Drive the clock until its calls have a response. */
   client(): Kafka {
     const brokers = [...this.#members].filter(([, { roles }]) => roles !== 'controller')
     return new Kafka({

@@ -39,11 +39,11 @@ async function set(
   await machine.clock.runFor(100)
 }
 
-/** Opens four connections and returns how many of them get an answer. */
+/** Opens four connections and returns how many of them get a response. */
 async function served(machine: SimMachine): Promise<number> {
   const peers = await machine.clock.drive(Promise.all([1, 2, 3, 4].map(() => machine.connect())))
-  const answers = peers.map(async (peer) => await peer.apiVersions('test', '1'))
-  const settled = await machine.clock.drive(Promise.allSettled(answers))
+  const responses = peers.map(async (peer) => await peer.apiVersions('test', '1'))
+  const settled = await machine.clock.drive(Promise.allSettled(responses))
   for (const peer of peers) peer.close()
   await machine.clock.runFor(100)
   return settled.filter(({ status }) => status === 'fulfilled').length

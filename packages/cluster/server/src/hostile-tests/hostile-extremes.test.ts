@@ -160,9 +160,9 @@ async function isServed(value: string): Promise<boolean> {
 
 async function servedApis(): Promise<{ apiKey: number; minVersion: number; maxVersion: number }[]> {
   const peer = await machine.connect()
-  const answer = await peer.request(ApiVersionsRequestType, ApiVersionsResponseType, 0, createApiVersionsRequest())
+  const response = await peer.request(ApiVersionsRequestType, ApiVersionsResponseType, 0, createApiVersionsRequest())
   peer.close()
-  return answer.apiKeys
+  return response.apiKeys
 }
 
 /** Sends all requests once. Returns those with an invalid response. */
@@ -174,9 +174,9 @@ async function askAll(extreme: Extreme): Promise<string[]> {
     const schema = messageSchema(apiInfo(apiKey)!.response!.name)!
     for (let version = Math.max(minVersion, schema.versions.first); version <= maxVersion; version++) {
       const where = `${schema.name} v${version}`
-      const answer = await machine.clock.drive(ask(apiKey, version, extreme))
-      if (answer === null) wrong.push(`${where}: closed`)
-      else if (!isReadable(answer, schema, apiKey, version)) wrong.push(`${where}: extra bytes after the response`)
+      const response = await machine.clock.drive(ask(apiKey, version, extreme))
+      if (response === null) wrong.push(`${where}: closed`)
+      else if (!isReadable(response, schema, apiKey, version)) wrong.push(`${where}: extra bytes after the response`)
       asked++
     }
   }
@@ -184,10 +184,10 @@ async function askAll(extreme: Extreme): Promise<string[]> {
 }
 
 /** Returns false if there are extra bytes. Throws if the response cannot be read. */
-function isReadable(answer: Buffer, schema: Schema, apiKey: number, version: number): boolean {
+function isReadable(response: Buffer, schema: Schema, apiKey: number, version: number): boolean {
   // ApiVersions returns errors in version 0.
-  const isError = apiKey === ApiKey.ApiVersions && answer.readInt16BE(4) === ErrorCode.UNSUPPORTED_VERSION
-  const body = answer.subarray(responseHeaderVersion(apiKey, version) === 1 ? 5 : 4)
+  const isError = apiKey === ApiKey.ApiVersions && response.readInt16BE(4) === ErrorCode.UNSUPPORTED_VERSION
+  const body = response.subarray(responseHeaderVersion(apiKey, version) === 1 ? 5 : 4)
   return interpret(schema, body, isError ? 0 : version).rest === 0
 }
 

@@ -92,8 +92,8 @@ describe('frames', () => {
     ],
   ]
   it.each(answered)('%s: answered', async (_what, bytes) => {
-    const answer = await stage.send(bytes)
-    expect(answer!.readInt32BE(0)).toBe(7)
+    const response = await stage.send(bytes)
+    expect(response!.readInt32BE(0)).toBe(7)
   })
 
   it('an incomplete length closes the connection without a message', async () => {
@@ -102,15 +102,15 @@ describe('frames', () => {
 
   it.each([99, 6, -1])('ApiVersions in version %i is answered in version 0', async (version) => {
     // Since version 3 the header is flexible, also for unknown versions. One byte says that it has no tagged fields.
-    const answer = await stage.send(frame(ApiKey.ApiVersions, version, Buffer.alloc(version < 3 ? 0 : 1)))
-    expect(answer!.readInt32BE(0)).toBe(7)
-    expect(answer!.readInt16BE(4)).toBe(ErrorCode.UNSUPPORTED_VERSION)
-    expect(answer!.readInt32BE(6)).toBeGreaterThan(0)
+    const response = await stage.send(frame(ApiKey.ApiVersions, version, Buffer.alloc(version < 3 ? 0 : 1)))
+    expect(response!.readInt32BE(0)).toBe(7)
+    expect(response!.readInt16BE(4)).toBe(ErrorCode.UNSUPPORTED_VERSION)
+    expect(response!.readInt32BE(6)).toBeGreaterThan(0)
   })
 
   it.each([-1, -0x8000_0000, 0x7fff_ffff])('correlation id %i is echoed', async (id) => {
-    const answer = await stage.send(frame(ApiKey.Metadata, 1, int32(0), id))
-    expect(answer!.readInt32BE(0)).toBe(id)
+    const response = await stage.send(frame(ApiKey.Metadata, 1, int32(0), id))
+    expect(response!.readInt32BE(0)).toBe(id)
   })
 
   it('allocates no memory for bytes that were only announced', async () => {

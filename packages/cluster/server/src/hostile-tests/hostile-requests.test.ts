@@ -84,8 +84,8 @@ describe('very many elements', () => {
     )
     const peer = await stage.connect()
     const request = createProduceRequest({ acks: -1, timeoutMs: 1_000, topicData })
-    const answer = await peer.request(ProduceRequestType, ProduceResponseType, version, request)
-    const codes = answer.responses.flatMap(({ partitionResponses }) =>
+    const response = await peer.request(ProduceRequestType, ProduceResponseType, version, request)
+    const codes = response.responses.flatMap(({ partitionResponses }) =>
       partitionResponses.map(({ errorCode }) => errorCode),
     )
     expect(codes).toHaveLength(MANY)
@@ -111,8 +111,8 @@ describe('very many elements', () => {
         }),
       ),
     })
-    const answer = await peer.request(OffsetCommitRequestType, OffsetCommitResponseType, 2, request)
-    const codes = answer.topics.flatMap(({ partitions }) => partitions.map(({ errorCode }) => errorCode))
+    const response = await peer.request(OffsetCommitRequestType, OffsetCommitResponseType, 2, request)
+    const codes = response.topics.flatMap(({ partitions }) => partitions.map(({ errorCode }) => errorCode))
     expect(codes.length).toBeGreaterThanOrEqual(MANY)
     expect(new Set(codes)).toEqual(new Set([ErrorCode.UNKNOWN_TOPIC_OR_PARTITION]))
     peer.close()
@@ -122,8 +122,8 @@ describe('very many elements', () => {
     const topics = numbers.flatMap((index) => [createMetadataRequestTopic({ name: `x${index >> 1}` })])
     const peer = await stage.connect()
     const request = createMetadataRequest({ topics, allowAutoTopicCreation: true })
-    const answer = await peer.request(MetadataRequestType, MetadataResponseType, 12, request)
-    expect(answer.topics).toHaveLength(MANY / 2)
+    const response = await peer.request(MetadataRequestType, MetadataResponseType, 12, request)
+    expect(response.topics).toHaveLength(MANY / 2)
     peer.close()
   })
 })
@@ -143,13 +143,13 @@ describe('many repetitions', () => {
       const topics = [createOffsetFetchRequestTopics({ name: 't', partitionIndexes })]
       const offsets = createOffsetFetchRequest({ groups: [createOffsetFetchRequestGroup({ groupId: 'g', topics })] })
       const peers = await Promise.all([stage.connect(), stage.connect(), stage.connect()])
-      const answers = await Promise.allSettled([
+      const responses = await Promise.allSettled([
         peers[0]!.request(DescribeConfigsRequestType, DescribeConfigsResponseType, 4, configs),
         peers[1]!.request(DescribeProducersRequestType, DescribeProducersResponseType, 0, producers),
         peers[2]!.request(OffsetFetchRequestType, OffsetFetchResponseType, 8, offsets),
       ])
       for (const peer of peers) peer.close()
-      return answers.map(({ status }) => status === 'fulfilled')
+      return responses.map(({ status }) => status === 'fulfilled')
     }
     expect(await ask(10)).toEqual([true, true, true])
     expect(await ask(100_000)).toEqual([false, false, false])
@@ -186,9 +186,9 @@ describe('topic ids', () => {
     const partition = createFetchRequestFetchPartition({ partition: 0, partitionMaxBytes: 1 << 20 })
     const topics = [createFetchRequestFetchTopic({ topicId, partitions: [partition] })]
     const request = createFetchRequest({ maxWaitMs: 0, maxBytes: 1 << 20, sessionEpoch: -1, topics })
-    const answer = await peer.request(FetchRequestType, FetchResponseType, 13, request)
+    const response = await peer.request(FetchRequestType, FetchResponseType, 13, request)
     peer.close()
-    return [answer.errorCode, ...answer.responses.map((topic) => topic.partitions[0]!.errorCode)]
+    return [response.errorCode, ...response.responses.map((topic) => topic.partitions[0]!.errorCode)]
   }
 
   it('unknown, zero, and the old id of a topic that was deleted and created again', async () => {
@@ -220,9 +220,9 @@ describe('commits', () => {
     const partition = createOffsetCommitRequestPartition({ committedOffset: offset, committedMetadata: metadata })
     const topics = [createOffsetCommitRequestTopic({ name: 't', partitions: [partition] })]
     const request = createOffsetCommitRequest({ groupId, topics, retentionTimeMs })
-    const answer = await peer.request(OffsetCommitRequestType, OffsetCommitResponseType, 2, request)
+    const response = await peer.request(OffsetCommitRequestType, OffsetCommitResponseType, 2, request)
     peer.close()
-    return answer.topics[0]!.partitions[0]!.errorCode
+    return response.topics[0]!.partitions[0]!.errorCode
   }
 
   it('metadata up to 4,096 characters, any offset, an empty group id, and an extreme retention', async () => {
@@ -249,9 +249,9 @@ async function fetchCodes(sessionId: number, sessionEpoch: number, fetchOffset: 
   const partition = createFetchRequestFetchPartition({ partition: 0, fetchOffset, partitionMaxBytes: 1 << 20 })
   const topics = [createFetchRequestFetchTopic({ topic: 't', partitions: [partition] })]
   const request = createFetchRequest({ maxWaitMs: 0, minBytes: 0, maxBytes: 1 << 20, sessionId, sessionEpoch, topics })
-  const answer = await peer.request(FetchRequestType, FetchResponseType, 12, request)
+  const response = await peer.request(FetchRequestType, FetchResponseType, 12, request)
   peer.close()
-  return [answer.errorCode, ...answer.responses.map((topic) => topic.partitions[0]!.errorCode)]
+  return [response.errorCode, ...response.responses.map((topic) => topic.partitions[0]!.errorCode)]
 }
 
 describe('state', () => {
@@ -289,8 +289,8 @@ describe('state', () => {
     const configs = config === null ? [] : [createCreateTopicsRequestCreatableTopicConfig({ name: config, value: 'x' })]
     const topic = createCreateTopicsRequestCreatableTopic({ name, numPartitions, replicationFactor, configs })
     const request = createCreateTopicsRequest({ topics: [topic], timeoutMs: 5_000 })
-    const answer = await peer.request(CreateTopicsRequestType, CreateTopicsResponseType, 7, request)
-    expect(answer.topics.map(({ errorCode }) => errorCode)).toEqual([code])
+    const response = await peer.request(CreateTopicsRequestType, CreateTopicsResponseType, 7, request)
+    expect(response.topics.map(({ errorCode }) => errorCode)).toEqual([code])
     expect(({} as Record<string, unknown>)['x']).toBe(undefined)
     peer.close()
   })
@@ -310,8 +310,8 @@ describe('state', () => {
       ErrorCode.NOT_COORDINATOR,
     ]).toContain(await join('g', 1))
     const sync = createSyncGroupRequest({ groupId: 'g', generationId: 1, memberId: 'nobody' })
-    const answer = await peer.request(SyncGroupRequestType, SyncGroupResponseType, 4, sync)
-    expect(answer.errorCode).not.toBe(0)
+    const response = await peer.request(SyncGroupRequestType, SyncGroupResponseType, 4, sync)
+    expect(response.errorCode).not.toBe(0)
     peer.close()
   })
 })

@@ -42,8 +42,8 @@ it('ten thousand topics are created by Metadata and deleted', async () => {
   expect(metrics()).toBeGreaterThan(before + MANY)
 
   const gone = createDeleteTopicsRequest({ topicNames: names, timeoutMs: 60_000 })
-  const answer = await peer.request(DeleteTopicsRequestType, DeleteTopicsResponseType, 5, gone, 60_000)
-  expect(new Set(answer.responses.map(({ errorCode }) => errorCode))).toEqual(new Set([0]))
+  const response = await peer.request(DeleteTopicsRequestType, DeleteTopicsResponseType, 5, gone, 60_000)
+  expect(new Set(response.responses.map(({ errorCode }) => errorCode))).toEqual(new Set([0]))
   expect(count()).toBe(0)
   expect(metrics() - before).toBeLessThan(50)
   expect(await stage.isHealthy()).toBe(true)

@@ -128,16 +128,16 @@ export class HostileStage {
       ),
     })
     const request = createCreateTopicsRequest({ topics: [topic], timeoutMs: 5_000 })
-    const answer = await broker.controller.send(CreateTopicsRequestType, request)
-    if (answer.topics[0]!.errorCode !== 0) throw new Error(`topic ${name}: ${answer.topics[0]!.errorMessage}`)
+    const response = await broker.controller.send(CreateTopicsRequestType, request)
+    if (response.topics[0]!.errorCode !== 0) throw new Error(`topic ${name}: ${response.topics[0]!.errorMessage}`)
     await broker.metadata.caughtUp()
   }
 
   /** Sends one batch to partition 0 and returns the error code. */
   async produceCode(peer: PeerConnection, records: Buffer | null, acks = -1, topic = 't'): Promise<number> {
     const request = produceRequest(topic, records, acks)
-    const answer = await peer.request(ProduceRequestType, ProduceResponseType, 9, request)
-    return answer.responses[0]!.partitionResponses[0]!.errorCode
+    const response = await peer.request(ProduceRequestType, ProduceResponseType, 9, request)
+    return response.responses[0]!.partitionResponses[0]!.errorCode
   }
 
   /** Sends one batch with acks=0, which gets no response. */

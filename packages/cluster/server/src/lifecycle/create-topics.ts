@@ -23,8 +23,8 @@ export async function createTopics(broker: Broker, topics: readonly TopicSpec[])
     ),
     timeoutMs: 30_000,
   })
-  const answer = await broker.controller.send(CreateTopicsRequestType, request)
-  for (const { name, errorCode, errorMessage } of answer.topics) {
+  const response = await broker.controller.send(CreateTopicsRequestType, request)
+  for (const { name, errorCode, errorMessage } of response.topics) {
     if (errorCode === ErrorCode.NONE || errorCode === ErrorCode.TOPIC_ALREADY_EXISTS) continue
     throw new TopicError(`topic ${name}: ${errorMessage ?? errorInfo(errorCode).text}`)
   }

@@ -42,14 +42,14 @@ describe('a node on a socket', () => {
       frame(API_VERSIONS, 99, Buffer.from('\0whatever'), 1),
       frame(API_VERSIONS, 0, Buffer.alloc(0), 2),
     ])
-    const bodies = unknown.map((answer) => decodeMessage(ApiVersionsResponseType, answer.subarray(4), 0))
-    expect(unknown.map((answer) => answer.readInt32BE(0))).toEqual([1, 2])
+    const bodies = unknown.map((response) => decodeMessage(ApiVersionsResponseType, response.subarray(4), 0))
+    expect(unknown.map((response) => response.readInt32BE(0))).toEqual([1, 2])
     expect(bodies.map(({ errorCode }) => errorCode)).toEqual([ErrorCode.UNSUPPORTED_VERSION, 0])
     expect(bodies[0]!.apiKeys.find(({ apiKey }) => apiKey === API_VERSIONS)).toMatchObject({ minVersion: 0 })
     await stage.stop()
   })
 
-  it('names with invalid UTF-8 get an answer and do not affect other clients', async () => {
+  it('names with invalid UTF-8 get a response and do not affect other clients', async () => {
     const stage = await HostileStage.start()
     // A lone surrogate, as some clients write it, and an invalid byte.
     for (const name of ['eda080', 'ff']) {
@@ -58,8 +58,8 @@ describe('a node on a socket', () => {
       const request = Buffer.concat([bytes.subarray(0, 14), clientId])
       request.writeInt16BE(clientId.length, 12)
       request.writeInt32BE(request.length - 4, 0)
-      const [answer] = await exchange(stage.port, [request])
-      expect(decodeMessage(ApiVersionsResponseType, answer!.subarray(4), 0).errorCode).toBe(0)
+      const [response] = await exchange(stage.port, [request])
+      expect(decodeMessage(ApiVersionsResponseType, response!.subarray(4), 0).errorCode).toBe(0)
     }
     const peer = await stage.connect()
     await commit(peer, 'g\ud800', 't', 5, 'm\udfff')
@@ -120,20 +120,20 @@ describe('a node over time', () => {
 function exchange(port: number, requests: readonly Buffer[]): Promise<Buffer[]> {
   return new Promise((resolve, reject) => {
     const socket = net.connect({ host: '127.0.0.1', port })
-    const answers: Buffer[] = []
+    const responses: Buffer[] = []
     let received = Buffer.alloc(0)
     socket.on('data', (chunk: Buffer) => {
       received = Buffer.concat([received, chunk])
       while (received.length >= 4 && received.length >= 4 + received.readInt32BE(0)) {
         const end = 4 + received.readInt32BE(0)
-        answers.push(received.subarray(4, end))
+        responses.push(received.subarray(4, end))
         received = received.subarray(end)
       }
-      if (answers.length < requests.length) return
+      if (responses.length < requests.length) return
       socket.destroy()
-      resolve(answers)
+      resolve(responses)
     })
-    socket.on('close', () => reject(new Error(`closed after ${answers.length} answers`)))
+    socket.on('close', () => reject(new Error(`closed after ${responses.length} answers`)))
     socket.on('error', reject)
     socket.write(Buffer.concat(requests))
   })
@@ -149,8 +149,8 @@ async function leaderEpochOf(peer: PeerConnection, name: string): Promise<{ topi
 async function findCoordinator(peer: PeerConnection, key: string): Promise<void> {
   const request = createFindCoordinatorRequest({ coordinatorKeys: [key] })
   for (let left = 1000; left > 0; left--) {
-    const answer = await peer.request(FindCoordinatorRequestType, FindCoordinatorResponseType, 4, request)
-    if (answer.coordinators[0]!.errorCode === 0) return
+    const response = await peer.request(FindCoordinatorRequestType, FindCoordinatorResponseType, 4, request)
+    if (response.coordinators[0]!.errorCode === 0) return
     await new Promise((resolve) => setImmediate(resolve))
   }
   throw new Error('no coordinator')
@@ -172,15 +172,15 @@ async function commit(
   })
   const topic = createOffsetCommitRequestTopic({ name, partitions: [partition] })
   const request = createOffsetCommitRequest({ groupId, topics: [topic] })
-  const answer = await peer.request(OffsetCommitRequestType, OffsetCommitResponseType, 8, request)
-  expect(answer.topics[0]!.partitions[0]!.errorCode).toBe(0)
+  const response = await peer.request(OffsetCommitRequestType, OffsetCommitResponseType, 8, request)
+  expect(response.topics[0]!.partitions[0]!.errorCode).toBe(0)
 }
 
 async function committed(peer: PeerConnection, groupId: string, name: string): Promise<[number, string | null]> {
   const topic = createOffsetFetchRequestTopic({ name, partitionIndexes: [0] })
   const request = createOffsetFetchRequest({ groupId, topics: [topic] })
-  const answer = await peer.request(OffsetFetchRequestType, OffsetFetchResponseType, 7, request)
-  const { committedOffset, metadata } = answer.topics[0]!.partitions[0]!
+  const response = await peer.request(OffsetFetchRequestType, OffsetFetchResponseType, 7, request)
+  const { committedOffset, metadata } = response.topics[0]!.partitions[0]!
   return [Number(committedOffset), metadata]
 }
 
@@ -188,6 +188,6 @@ async function deleteRecords(peer: PeerConnection, name: string, offset: number)
   const partition = createDeleteRecordsRequestDeleteRecordsPartition({ partitionIndex: 0, offset })
   const topic = createDeleteRecordsRequestDeleteRecordsTopic({ name, partitions: [partition] })
   const request = createDeleteRecordsRequest({ topics: [topic], timeoutMs: 5_000 })
-  const answer = await peer.request(DeleteRecordsRequestType, DeleteRecordsResponseType, 2, request)
-  expect(answer.topics[0]!.partitions[0]!.errorCode).toBe(0)
+  const response = await peer.request(DeleteRecordsRequestType, DeleteRecordsResponseType, 2, request)
+  expect(response.topics[0]!.partitions[0]!.errorCode).toBe(0)
 }

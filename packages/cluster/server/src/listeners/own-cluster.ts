@@ -19,7 +19,7 @@ export function ownCluster(
   const { host, port } = node.metadataImage.cluster.broker(node.nodeId)!.listeners.get(listener)!
   const bound = node.addresses.get(listener)!
   const direct = isEveryAddress(bound.host) ? { host: '127.0.0.1', port: bound.port } : bound
-  // Without `advertised.listeners`, a broker answers with the address that the client has used.
+  // Without `advertised.listeners`, a broker responds with the address that the client has used.
   const isOwn = (one: Address): boolean =>
     [{ host, port }, direct].some((other) => one.host === other.host && one.port === other.port)
   const network: Network = {

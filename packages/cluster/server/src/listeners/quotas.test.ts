@@ -63,7 +63,7 @@ it('holds a producer at its rate after the first burst', async () => {
   peer.close()
 })
 
-it('gives a consumer above its rate empty answers, and its records later', async () => {
+it('gives a consumer above its rate empty responses, and its records later', async () => {
   const peer = await machine.clock.drive(machine.connect())
   for (let at = 0; at < 3; at++) {
     await machine.clock.drive(produce(peer, 't', ['x'.repeat(60_000)], machine.clock.now()))
@@ -82,7 +82,7 @@ it('gives a consumer above its rate empty answers, and its records later', async
     fetchOffset += responses.length
   }
   expect(answers.slice(0, 2)).toEqual(['record 0', 'wait'])
-  expect(answers.filter((answer) => answer !== 'wait')).toEqual(['record 0', 'record 1', 'record 2'])
+  expect(answers.filter((response) => response !== 'wait')).toEqual(['record 0', 'record 1', 'record 2'])
   // 180 kB at 10 kB/s, and the first 110 kB may come at once.
   expect(machine.clock.monotonic() - beganMs).toBeGreaterThan(7000)
   peer.close()
@@ -94,10 +94,10 @@ it('refuses new topics above the rate, and tells the client when to try again', 
   const create = async (name: string, numPartitions: number) => {
     const topics = [createCreateTopicsRequestCreatableTopic({ name, numPartitions, replicationFactor: 1 })]
     const type = CreateTopicsRequestType
-    const answer = await machine.clock.drive(
+    const response = await machine.clock.drive(
       peer.request(type, type.response, 7, createCreateTopicsRequest({ topics })),
     )
-    return [answer.topics[0]!.errorCode, answer.throttleTimeMs] as const
+    return [response.topics[0]!.errorCode, response.throttleTimeMs] as const
   }
   expect(await create('a', 21)).toEqual([0, 0])
   const [errorCode, throttleTimeMs] = await create('b', 1)

@@ -12,7 +12,7 @@ import type { NodeContext } from '../lifecycle/parts.ts'
 import type { NodeController } from './controller.ts'
 import type { NodeMetadata } from './metadata.ts'
 
-/** The maximum time in ms that a request waits for an active controller, and for the answer of a controller. */
+/** The maximum time in ms that a request waits for an active controller, and for the response of a controller. */
 const CONTROLLER_TIMEOUT_MS = 30_000
 /** The time in ms between two log lines about a start that has to wait. */
 const WAITING_LINE_MS = 10_000

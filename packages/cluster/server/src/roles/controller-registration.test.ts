@@ -6,19 +6,19 @@ import { expect, it } from 'vitest'
 import { devProperties } from '../config/dev-properties.ts'
 import { registerController } from './controller-registration.ts'
 
-it('tries again if the node cannot log in to the active controller', async () => {
+it('tries again if the node cannot authenticate to the active controller', async () => {
   const clock = new SimClock()
   const failure = new Error('the password is wrong')
   const steps = [() => Promise.reject(failure), () => Promise.resolve(), () => Promise.resolve()]
-  const answers = [() => Promise.reject(failure), () => Promise.resolve(createControllerRegistrationResponse())]
+  const responses = [() => Promise.reject(failure), () => Promise.resolve(createControllerRegistrationResponse())]
   const config = new BrokerConfig(devProperties({ logDir: '/kafka', kafkaPort: 9092 }))
   const world = { clock, random: new SimRandom(1), logger: silentLogger }
   registerController(
     { options: { config, world }, closers: { add: () => {} } } as never,
-    { caughtUp: () => steps.shift()!(), controller: { send: () => answers.shift()!() } } as never,
+    { caughtUp: () => steps.shift()!(), controller: { send: () => responses.shift()!() } } as never,
     { loader: { image: { features: { metadataVersion: 30 } } } } as never,
     { addresses: new Map() } as never,
   )
   await clock.runFor(10_000)
-  expect([steps.length, answers.length]).toEqual([0, 0])
+  expect([steps.length, responses.length]).toEqual([0, 0])
 })

@@ -46,7 +46,7 @@ export function registerController(
     return errorCode === ErrorCode.NONE ? null : (errorMessage ?? errorInfo(errorCode).name)
   }
   const attempt = async (): Promise<void> => {
-    // An error is thrown, for example, if this node cannot log in to the active controller.
+    // An error is thrown, for example, if this node cannot authenticate to the active controller.
     const error = await register().catch((reason: unknown) => reason)
     if (error === null || closed) return
     world.logger.log('warn', 'the controller was not registered; trying again', { retryMs: RETRY_MS, error })

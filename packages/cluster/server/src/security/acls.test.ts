@@ -71,7 +71,7 @@ it('a producer that may only see a topic learns that it needs WRITE', async () =
   await expect(sent).rejects.toThrow('an administrator can add an ACL that allows WRITE on the topic')
 })
 
-it('S15: a user without rights cannot find out whether a topic exists', async () => {
+it('S15: a user without permissions cannot find out whether a topic exists', async () => {
   await login('admin', 'a').admin().topics.create('orders')
   const { engine } = login('carol', 'c')
   const ask = async <Q extends object, S extends object>(
@@ -90,8 +90,8 @@ it('S15: a user without rights cannot find out whether a topic exists', async ()
       protocol.createDescribeConfigsRequestDescribeConfigsResource({ resourceType: 2, resourceName: name }),
     ]
     const configs = await ask(protocol.DescribeConfigsRequestType, { resources })
-    const answers = [metadata.topics[0]!, fetch.responses[0]!.partitions[0]!, configs.results[0]!]
-    return [metadata.topics[0]!.topicId, ...answers.map(({ errorCode }) => protocol.errorInfo(errorCode).name)]
+    const responses = [metadata.topics[0]!, fetch.responses[0]!.partitions[0]!, configs.results[0]!]
+    return [metadata.topics[0]!.topicId, ...responses.map(({ errorCode }) => protocol.errorInfo(errorCode).name)]
   }
   const real = await errorsOf('orders')
   expect(real.slice(1)).toEqual(Array(3).fill('TOPIC_AUTHORIZATION_FAILED'))

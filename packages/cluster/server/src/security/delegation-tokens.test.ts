@@ -1,4 +1,4 @@
-/** Delegation tokens, from their creation to their end. `interop/security/tokens.test.ts` compares the answers with Apache Kafka. */
+/** Delegation tokens, from their creation to their end. `interop/security/tokens.test.ts` compares the responses with Apache Kafka. */
 import { Kafka, type SaslOptions } from '@ottla/client'
 import { afterAll, beforeAll, expect, it } from 'vitest'
 import type { KafkaNode } from '../kafka-node.ts'
@@ -25,7 +25,7 @@ function clientOf(sasl: SaslOptions): Kafka {
 }
 const alice: SaslOptions = { mechanism: 'plain', username: 'alice', password: 'a' }
 
-it('S18 S27: a program with a token has the rights of its owner, until the token is deleted', async () => {
+it('S18 S27: a program with a token has the permissions of its owner, until the token is deleted', async () => {
   await using kafka = clientOf(alice)
   const { tokens } = kafka.admin()
   const token = await tokens.create({ renewers: ['User:bob'] })

@@ -1,4 +1,4 @@
-/** Logins with delegation tokens. The id of a token is the name of the user, and its secret is the password. */
+/** Authentication with delegation tokens. The id of a token is the name of the user, and its secret is the password. */
 import { type ScramOptions, scramKeys } from '@ottla/dispatch'
 import type { BrokerConfig, MetadataImage } from '@ottla/metadata'
 import type { NodeWorld } from '../node-options.ts'

@@ -42,14 +42,14 @@ async function say(exchange: SaslExchange, message: string): Promise<string> {
 }
 
 /** Returns the last message of a client that knows the password, and sends this nonce. */
-function finalOf(answer: string, nonce: string): string {
+function finalOf(response: string, nonce: string): string {
   const start = `c=biws,r=${nonce}`
-  const signature = cryptography.hmac('sha256', keys.storedKey, Buffer.from(`${FIRST.slice(3)},${answer},${start}`))
+  const signature = cryptography.hmac('sha256', keys.storedKey, Buffer.from(`${FIRST.slice(3)},${response},${start}`))
   const proof = cryptography.hmac('sha256', salted, Buffer.from('Client Key')).map((byte, at) => byte ^ signature[at]!)
   return `${start},p=${Buffer.from(proof).toString('base64')}`
 }
 
-const nonceOf = (answer: string): string => /^r=([^,]*)/.exec(answer)![1]!
+const nonceOf = (response: string): string => /^r=([^,]*)/.exec(response)![1]!
 const REFUSED = 'invalid credentials with SASL mechanism SCRAM-SHA-256'
 const plain = plainMechanism(cryptography, new Map(Object.entries({ alice: 'a', bob: 'b' })))
 
@@ -62,9 +62,9 @@ describe('SCRAM', () => {
 
   it('S22: has a new nonce of 128 bits or more for each login, so nobody can repeat a login', async () => {
     const [first, second] = [scram(), scram()]
-    const answer = await say(first, FIRST)
-    expect(Buffer.from(nonceOf(answer).slice(CLIENT_NONCE.length), 'base64url').length).toBeGreaterThanOrEqual(16)
-    const final = finalOf(answer, nonceOf(answer))
+    const response = await say(first, FIRST)
+    expect(Buffer.from(nonceOf(response).slice(CLIENT_NONCE.length), 'base64url').length).toBeGreaterThanOrEqual(16)
+    const final = finalOf(response, nonceOf(response))
     expect(await say(first, final)).toMatch(/^v=/)
     await say(second, FIRST)
     await expect(say(second, final)).rejects.toThrow(REFUSED)
@@ -72,8 +72,8 @@ describe('SCRAM', () => {
 
   it('S22: refuses a right proof for another nonce, and channel binding', async () => {
     const exchange = scram()
-    const answer = await say(exchange, FIRST)
-    await expect(say(exchange, finalOf(answer, CLIENT_NONCE + nonceOf(answer)))).rejects.toThrow(REFUSED)
+    const response = await say(exchange, FIRST)
+    await expect(say(exchange, finalOf(response, CLIENT_NONCE + nonceOf(response)))).rejects.toThrow(REFUSED)
     for (const flag of ['y', 'p=tls-unique']) await expect(say(scram(), flag + FIRST.slice(1))).rejects.toThrow(REFUSED)
   })
 
@@ -84,7 +84,7 @@ describe('SCRAM', () => {
   })
 })
 
-it('S21: nobody can log in with one name and act with another', async () => {
+it('S21: nobody can authenticate with one name and act with another', async () => {
   await expect(say(plain(), 'bob\0alice\0a')).rejects.toThrow('authorization id')
   await expect(say(scram(), `n,a=admin,${FIRST.slice(3)}`)).rejects.toThrow(REFUSED)
   const bearer = oauthBearerMechanism(() => Promise.resolve({ user: 'alice', expiresAtMs: Infinity }))
@@ -102,7 +102,7 @@ function logIn(session: SaslSession, user: string, password: string): Promise<un
 
 const newClock = (): SimClock => new SimClock({ barrier: () => new Promise((resolve) => setImmediate(resolve)) })
 
-it('S26: after its session, a client may only log in again, and only as the same user', async () => {
+it('S26: after its session, a client may only authenticate again, and only as the same user', async () => {
   const clock = newClock()
   const session = sessionOf(clock, new FailedLogins(clock, 100))
   const admitted = (): boolean[] => [ApiKey.Produce, ApiKey.SaslHandshake].map((key) => session.admits(key))
@@ -122,7 +122,7 @@ it('S28: each wrong password from an address waits longer, and the right one nev
   const delays = Array.from({ length: 8 }, () => failed.delayMs('10.0.0.1'))
   expect(delays).toEqual([100, 200, 400, 800, 1600, 3200, 6400, 6400])
   expect(failed.delayMs('10.0.0.2')).toBe(100)
-  // Nobody drives the clock here, so a login that waits would never end.
+  // Nobody drives the clock here, so an authentication attempt that waits would never end.
   expect(await logIn(sessionOf(clock, failed), 'alice', 'a')).toMatchObject({ user: 'alice' })
   const before = clock.monotonic()
   await clock.drive(logIn(sessionOf(clock, failed), 'alice', 'wrong'))

@@ -1,4 +1,4 @@
-/** The SASL settings in server.properties: how clients log in, and how this node logs in to others. */
+/** The SASL settings in server.properties: how clients authenticate, and how this node authenticates to others. */
 
 import { type SaslOptions } from '@ottla/base'
 import {
@@ -78,7 +78,7 @@ function scramOf(
   })
 }
 
-/** Returns the function that logs in to the same listener of other nodes. Throws ConfigError. */
+/** Returns the function that authenticates to the same listener of other nodes. Throws ConfigError. */
 export function loginOf(
   config: BrokerConfig,
   listener: string,
@@ -91,7 +91,7 @@ export function loginOf(
   const [username, password] = [options?.get('username'), options?.get('password')]
   if (username === undefined || password === undefined) {
     throw new ConfigError(
-      `listener ${listener}: this node needs a user to log in to other nodes: set ${jaasKey(listener, name)} with username="..." and password="..."`,
+      `listener ${listener}: this node needs a user to authenticate to other nodes: set ${jaasKey(listener, name)} with username="..." and password="..."`,
     )
   }
   const mechanism = name.toLowerCase() as 'plain' | 'scram-sha-256' | 'scram-sha-512'

@@ -136,12 +136,12 @@ describe('a listener with SASL', () => {
     await using admin = clientOf(node, ADMIN)
     const resources = [{ resourceType: 4, resourceName: '1', configurationKeys: null, unknownTags: null }]
     const request = DescribeConfigsRequestType.create({ resources, includeSynonyms: true })
-    const answer = await admin.engine.call(DescribeConfigsRequestType, request, anyBroker)
-    expect(answer.results[0]!.errorCode).toBe(0)
-    expect(JSON.stringify(answer).includes('-secret')).toBe(false)
+    const response = await admin.engine.call(DescribeConfigsRequestType, request, anyBroker)
+    expect(response.results[0]!.errorCode).toBe(0)
+    expect(JSON.stringify(response).includes('-secret')).toBe(false)
   })
 
-  it('closes a connection that asks for anything before the login', async () => {
+  it('closes a connection that asks for anything before authentication', async () => {
     const node = await start()
     const address = node.addresses.get('CLIENTS')!
     const peer = await PeerConnection.connect({
@@ -155,7 +155,7 @@ describe('a listener with SASL', () => {
     await expect(metadata).rejects.toThrow()
   })
 
-  it('S26: lets clients log in again on the same connection before their session ends', async () => {
+  it('S26: lets clients authenticate again on the same connection before their session ends', async () => {
     const sessionMs = 1200
     const node = await start({ 'connections.max.reauth.ms': String(sessionMs) })
     const world = nodeWorld()
@@ -187,7 +187,7 @@ describe('a listener with SASL', () => {
     [{ 'sasl.enabled.mechanisms': 'GSSAPI' }, 'GSSAPI, which is not served yet: choose from PLAIN'],
     [{ 'sasl.mechanism.inter.broker.protocol': 'GSSAPI' }, 'sasl.mechanism.inter.broker.protocol has GSSAPI'],
     [{ [PLAIN_KEY]: `${PLAIN} username="a" password="secret";` }, 'PLAIN has no users'],
-    [{ [PLAIN_KEY]: `${PLAIN} user_a="secret";` }, 'needs a user to log in to other nodes'],
+    [{ [PLAIN_KEY]: `${PLAIN} user_a="secret";` }, 'needs a user to authenticate to other nodes'],
     [{ [PLAIN_KEY]: `${PLAIN} user_a="secret"` }, `${PLAIN_KEY}: write MODULE required NAME="VALUE" ...;`],
   ])('does not start with wrong settings (%#)', async (config, text) => {
     const failure = await start(config).then(String, (error: Error) => error.message)

@@ -43,7 +43,7 @@ it('S2: controllers serve no clients, and brokers take no part in the quorum', (
 })
 
 it.each([
-  ['S1', configOf('PLAINTEXT', '', REMOTE), 'other machines can use CLIENTS without a login'],
+  ['S1', configOf('PLAINTEXT', '', REMOTE), 'other machines can use CLIENTS without authentication'],
   ['S3', configOf('SASL_SSL', '', { ...WITH_USERS, 'authorizer.class.name': '' }), 'may do everything'],
   ['S4', configOf('SASL_SSL', '', { ...WITH_USERS, 'allow.everyone.if.no.acl.found': 'true' }), 'that no ACL names'],
   ['S23', configOf('SASL_PLAINTEXT', '', WITH_USERS), 'listener CLIENTS has PLAIN without TLS'],

@@ -15,7 +15,7 @@ export function securityWarnings(config: BrokerConfig): string[] {
   })
   if (open.length > 0) {
     warnings.push(
-      `other machines can use ${open.map(({ name }) => name).join(', ')} without a login, because ottla.allow.remote.plaintext=true: see docs/security.md to change that`,
+      `other machines can use ${open.map(({ name }) => name).join(', ')} without authentication, because ottla.allow.remote.plaintext=true: see docs/security.md to change that`,
     )
   }
   if (!config.hasAuthorizer && config.listeners.some((listener) => asksForIdentity(config, listener))) {

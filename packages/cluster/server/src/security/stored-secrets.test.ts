@@ -31,7 +31,7 @@ async function start(config: Record<string, string> = {}): Promise<KafkaNode> {
   return await startSecured('SASL_PLAINTEXT', all, { metrics }, { disk: new NodeDisk(), logger })
 }
 
-it('S40 S41 S42: no answer, file, metric or line of the log has a secret', async () => {
+it('S40 S41 S42: no response, file, metric or line of the log has a secret', async () => {
   const secrets = { 'delegation.token.secret.key': 'token-canary', 'ssl.key.password': 'key-canary' }
   await using node = await start(secrets)
   await using kafka = loginAs(node, 'admin')

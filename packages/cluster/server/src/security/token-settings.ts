@@ -22,7 +22,7 @@ export function tokenCheckOf(
   }
   const handler = classOf(textOf(HANDLER_KEY))
   if (handler === UNSIGNED) {
-    logger.log('warn', 'anybody can log in as every user, because tokens need no signature', {
+    logger.log('warn', 'anybody can authenticate as every user, because tokens need no signature', {
       listener,
       [HANDLER_KEY]: UNSIGNED,
     })

@@ -1,4 +1,4 @@
-/** Logins with signed tokens (OAUTHBEARER). `interop/security/tokens.test.ts` compares more of them with Apache Kafka. */
+/** Authentication with signed tokens (OAUTHBEARER). `interop/security/tokens.test.ts` compares more of them with Apache Kafka. */
 import { createServer, type Server } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { type Clock, silentLogger } from '@ottla/base'
@@ -60,7 +60,7 @@ function token(claims: object): SignJWT {
   return new SignJWT(all).setProtectedHeader({ alg: 'ES256', kid: 'first' }).setIssuedAt().setExpirationTime('1h')
 }
 
-it('the user of a valid token has the rights of that user', async () => {
+it('the user of a valid token has the permissions of that user', async () => {
   expect(await lists(await token({}).sign(privateKey))).toEqual([])
   await expect(lists(await token({ name: 'bob' }).sign(privateKey))).rejects.toThrow(/not authorized|AUTHORIZATION/i)
 })

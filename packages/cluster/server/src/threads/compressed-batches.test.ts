@@ -1,4 +1,4 @@
-/** Other threads read compressed batches. The answers of these threads come in any order. */
+/** Other threads read compressed batches. The responses of these threads come in any order. */
 import type { PeerConnection } from '@ottla/net'
 import {
   AddPartitionsToTxnRequestType,
@@ -41,8 +41,8 @@ async function send(
   const partitionData = [createProduceRequestPartitionProduceData({ index: 0, records })]
   const topicData = [createProduceRequestTopicProduceData({ name, partitionData })]
   const request = createProduceRequest({ transactionalId, acks: -1, timeoutMs: 10_000, topicData })
-  const answer = await peer.request(ProduceRequestType, ProduceResponseType, 9, request)
-  return answer.responses[0]!.partitionResponses[0]!
+  const response = await peer.request(ProduceRequestType, ProduceResponseType, 9, request)
+  return response.responses[0]!.partitionResponses[0]!
 }
 
 it('batches of a connection are stored in the order of their requests', async () => {
@@ -53,8 +53,8 @@ it('batches of a connection are stored in the order of their requests', async ()
   const nowMs = machine.clock.now()
   const codecs = [CompressionCodec.ZSTD, CompressionCodec.NONE, CompressionCodec.LZ4]
   const sent = Array.from({ length: REQUESTS }, (_, n) => send(peer, batchOf(`order ${n}`, codecs[n % 3]!, nowMs)))
-  const answers = await machine.clock.drive(Promise.all(sent))
-  expect(answers.map(({ baseOffset }) => baseOffset)).toEqual(Array.from({ length: REQUESTS }, (_, n) => n))
+  const responses = await machine.clock.drive(Promise.all(sent))
+  expect(responses.map(({ baseOffset }) => baseOffset)).toEqual(Array.from({ length: REQUESTS }, (_, n) => n))
   const values = await machine.clock.drive(fetchValues(peer, 'orders'))
   expect(values).toEqual(Array.from({ length: REQUESTS }, (_, n) => `order ${n}`))
 })
@@ -77,8 +77,8 @@ it('the threads do not read a batch that the broker refuses anyway', async () =>
   const node = await machine.clock.drive(machine.start())
   const summarize = vi.spyOn(node.broker.summarizer!, 'summarize')
   const peer = await machine.clock.drive(machine.connect())
-  const answer = await machine.clock.drive(send(peer, batchOf('lost', CompressionCodec.ZSTD, 0), { name: 'unknown' }))
-  expect(answer.errorCode).toBe(ErrorCode.UNKNOWN_TOPIC_OR_PARTITION)
+  const response = await machine.clock.drive(send(peer, batchOf('lost', CompressionCodec.ZSTD, 0), { name: 'unknown' }))
+  expect(response.errorCode).toBe(ErrorCode.UNKNOWN_TOPIC_OR_PARTITION)
   expect(summarize).not.toHaveBeenCalled()
 })
 

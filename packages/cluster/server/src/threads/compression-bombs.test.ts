@@ -67,8 +67,8 @@ async function start(): Promise<Stage> {
       const partitionData = partitions.map((index) => createProduceRequestPartitionProduceData({ index, records }))
       const topicData = [createProduceRequestTopicProduceData({ name: 'orders', partitionData })]
       const request = createProduceRequest({ acks: -1, timeoutMs: 10_000, topicData })
-      const answer = await clock.drive(peer.request(ProduceRequestType, ProduceResponseType, 9, request))
-      return answer.responses[0]!.partitionResponses
+      const response = await clock.drive(peer.request(ProduceRequestType, ProduceResponseType, 9, request))
+      return response.responses[0]!.partitionResponses
     },
   }
 }

@@ -4,7 +4,7 @@ import { type RecordSummary, type SummaryRules, summarizeRecords } from '@ottla/
 
 export interface BatchToRead {
   readonly id: number
-  /** The batch is at the start of this memory. The broker does not change it before the answer. */
+  /** The batch is at the start of this memory. The broker does not change it before the response. */
   readonly memory: SharedArrayBuffer
   readonly length: number
   readonly rules: SummaryRules
@@ -16,6 +16,6 @@ export interface BatchRead {
 }
 
 parentPort!.on('message', ({ id, memory, length, rules }: BatchToRead) => {
-  const answer: BatchRead = { id, summary: summarizeRecords(Buffer.from(memory, 0, length), rules) }
-  parentPort!.postMessage(answer)
+  const response: BatchRead = { id, summary: summarizeRecords(Buffer.from(memory, 0, length), rules) }
+  parentPort!.postMessage(response)
 })

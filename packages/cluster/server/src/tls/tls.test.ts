@@ -47,9 +47,9 @@ async function shownBy(node: KafkaNode): Promise<string> {
 async function isServed(node: KafkaNode, tls: ConnectionOptions): Promise<boolean> {
   const options = { network: new NodeNetwork({ tls }), address: node.addresses.get('CLIENTS')!, clock: new NodeClock() }
   const peer = await PeerConnection.connect({ ...options, clientId: 'test' }).catch(() => null)
-  const answer = await peer?.apiVersions('test', '1').catch(() => null)
+  const response = await peer?.apiVersions('test', '1').catch(() => null)
   peer?.close()
-  return answer?.errorCode === 0
+  return response?.errorCode === 0
 }
 
 describe('a listener with SSL', () => {

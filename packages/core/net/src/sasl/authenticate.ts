@@ -30,13 +30,13 @@ export function authenticatorOf(options: SaslOptions, world: SaslWorld): Authent
     const send = async (bytes: Buffer): Promise<Buffer> => {
       const version = connection.versionFor(SaslAuthenticateRequestType) ?? 0
       const body = SaslAuthenticateRequestType.create({ authBytes: bytes })
-      const answer = await connection.request(
+      const response = await connection.request(
         SaslAuthenticateRequestType,
         SaslAuthenticateRequestType.response,
         version,
         body,
       )
-      const { errorCode, errorMessage, sessionLifetimeMs, authBytes } = answer
+      const { errorCode, errorMessage, sessionLifetimeMs, authBytes } = response
       if (errorCode !== ErrorCode.NONE) throw refusalOf(errorCode, errorMessage, `SASL ${name}`, address)
       lifetimeMs = sessionLifetimeMs
       return authBytes
@@ -72,7 +72,7 @@ async function handshake(connection: PeerConnection, mechanism: string, address:
   )
 }
 
-/** Does the client's part of a login. `send` sends a message and resolves to the answer. */
+/** Does the client's part of a login. `send` sends a message and resolves to the response. */
 export async function saslExchange(
   options: SaslOptions,
   world: SaslWorld,

@@ -31,7 +31,7 @@ export class ScramExchange {
     return `n,,${this.#firstBare}`
   }
 
-  /** Returns the answer to the server's first message. */
+  /** Returns the response to the server's first message. */
   async final(serverFirst: string): Promise<string> {
     const values = attributes(serverFirst)
     const nonce = values.get('r') ?? ''

@@ -117,7 +117,7 @@ export class Writer {
   }
 
   /**
-   * Writes any whole number in the range of int64. 2^63 is written as 2^63-1, because 2^63-1 becomes 2^63 when it is read as a
+   * Writes any integer in the range of int64. 2^63 is written as 2^63-1, because 2^63-1 becomes 2^63 when it is read as a
    * number.
    */
   int64(value: number): void {

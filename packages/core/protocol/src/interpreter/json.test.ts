@@ -23,7 +23,7 @@ describe('JSON with all digits', () => {
     expect(printJson(parseJson(text))).toBe(text)
   })
 
-  it('reads whole numbers as bigints and others as numbers', () => {
+  it('reads integers as bigints and others as numbers', () => {
     expect(parseJson(' [ 1 , -2 , 1.0 , 1e2 ] ')).toEqual([1n, -2n, 1, 100])
   })
 

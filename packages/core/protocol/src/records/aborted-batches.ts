@@ -2,7 +2,7 @@ import { batchLastOffset, batchProducerId, isControlBatch, isTransactional } fro
 import { ControlRecordType, readControlRecordType } from './control-record.ts'
 import { RecordCursor } from './record-cursor.ts'
 
-/** An aborted transaction in a Fetch answer. */
+/** An aborted transaction in a Fetch response. */
 export interface AbortedTransaction {
   readonly producerId: number
   readonly firstOffset: number

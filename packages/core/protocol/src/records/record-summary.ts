@@ -10,7 +10,7 @@ import { RecordCursor } from './record-cursor.ts'
 
 /** What a log demands of records. */
 export interface SummaryRules {
-  /** `topic-partition`, for texts. */
+  /** `topic-partition`, for strings. */
   readonly where: string
   readonly fromClient: boolean
   readonly needsKeys: boolean

@@ -116,7 +116,7 @@ function sizeOf(schema: Schema): Json {
   return { scale: scaleOf(schema), precision: decimalPrecision(schema, 64) }
 }
 
-/** In Avro, the bytes of a default are a text with one character for each byte. */
+/** In Avro, the bytes of a default are a string with one character for each byte. */
 function defaultOf(schema: Schema): unknown {
   const value = toAvro(schema, schema.default)
   return value instanceof Uint8Array ? Buffer.from(value).toString('latin1') : value

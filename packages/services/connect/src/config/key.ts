@@ -10,7 +10,7 @@ export interface ConfigKey<T> {
   readonly importance: Importance
   /** undefined: the setting is required. */
   readonly default: T | undefined
-  /** The only allowed texts. */
+  /** The only allowed strings. */
   readonly oneOf?: readonly string[]
   /** Reads the text of a user. Throws a ConfigError that says only what is wrong with the value. */
   readonly read: (text: string) => T
@@ -37,7 +37,7 @@ function define<T>(type: ConfigType, read: (text: string) => T): Define<T> {
     default: more.default as T | undefined,
     ...(more.oneOf === undefined ? {} : { oneOf: more.oneOf }),
     read: (value) => {
-      // Spaces may be a part of a text.
+      // Spaces may be a part of a string.
       const given = type === 'STRING' || type === 'PASSWORD' ? value : value.trim()
       const found = read(given)
       if (more.oneOf?.includes(given) === false)

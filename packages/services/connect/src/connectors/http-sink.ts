@@ -11,7 +11,7 @@ const config = {
   }),
   'http.headers.content.type': string('The content type of the requests.', { default: 'application/json' }),
   'http.headers.authorization': password('The header `authorization`.', { default: null }),
-  'http.timeout': int('The time for an answer, in seconds.', { default: 30 }),
+  'http.timeout': int('The time for a response, in seconds.', { default: 30 }),
   'batching.enabled': boolean('Whether one request has many records.', { default: false }),
   'batch.max.size': int('The largest number of records in a request.', { default: 500 }),
   'batch.prefix': string('The text before the records.', { default: '' }),
@@ -35,9 +35,9 @@ export const httpSink: Connector = sinkConnector({
     const post = async (body: string): Promise<void> => {
       const limit = AbortSignal.any([signal, AbortSignal.timeout(settings['http.timeout'] * 1000)])
       const response = await fetch(url, { method: 'POST', headers, body, signal: limit })
-      // The connection is free for the next request when the answer was read.
+      // The connection is free for the next request when the response was read.
       await response.arrayBuffer()
-      if (!response.ok) throw new Error(`${host} answered with ${response.status}`)
+      if (!response.ok) throw new Error(`${host} responded with ${response.status}`)
     }
     const send = async (body: string): Promise<void> => {
       for (let left = settings['max.retries']; ; left--) {

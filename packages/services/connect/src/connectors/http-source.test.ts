@@ -6,7 +6,7 @@ import type { SourceConnector, SourceRecord } from '../connector.ts'
 import { httpSource } from './http-source.ts'
 
 it('goes on after the stored offset, waits for a busy server, and fails if the server refuses', async () => {
-  const answers: [number, number[]][] = [
+  const responses: [number, number[]][] = [
     [200, [8, 9]],
     [503, []],
     [200, [9, 10]],
@@ -15,7 +15,7 @@ it('goes on after the stored offset, waits for a busy server, and fails if the s
   const asked: string[] = []
   const server = createServer((request, response) => {
     asked.push(request.url!)
-    const [status, ids] = answers.shift()!
+    const [status, ids] = responses.shift()!
     response.writeHead(status).end(JSON.stringify({ data: { orders: ids.map((id) => ({ id })) } }))
   })
   await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve))
@@ -41,7 +41,7 @@ it('goes on after the stored offset, waits for a busy server, and fails if the s
   const readAll = async (): Promise<void> => {
     for await (const records of chunks) seen.push(...(records as SourceRecord[]).map(({ key }) => key))
   }
-  await expect(readAll()).rejects.toThrow(`the web server cannot be read: ${host} answered with 403`)
-  expect(seen).toEqual(['8', '9', `${host} answered with 503`, '10'])
+  await expect(readAll()).rejects.toThrow(`the web server cannot be read: ${host} responded with 403`)
+  expect(seen).toEqual(['8', '9', `${host} responded with 503`, '10'])
   expect(asked).toEqual(['/?after=7', '/?after=9', '/?after=9', '/?after=10'])
 })

@@ -1,4 +1,4 @@
-/** Asks an HTTP address for JSON again and again, and sends each item of the answer. */
+/** Asks an HTTP address for JSON again and again, and sends each item of the response. */
 import { setTimeout as pause } from 'node:timers/promises'
 import { parseJson, webAddress } from '@ottla/base'
 import { int, long, password, string } from '../config/key.ts'
@@ -15,16 +15,16 @@ const config = {
     check: (url: string) => (/^https?:\/\//.test(url) && URL.canParse(url) ? null : 'Not a URL'),
   }),
   'http.headers.authorization': password('The header `authorization`.', { default: null }),
-  'http.timeout': int('The time for an answer, in seconds.', { default: 30 }),
+  'http.timeout': int('The time for a response, in seconds.', { default: 30 }),
   topic: string('The topic for the items.'),
   'items.field': string(
-    'The field of the answer that has the list of items, such as `data.orders`. Default: the whole answer.',
+    'The field of the response that has the list of items, such as `data.orders`. Default: the whole response.',
     { default: '' },
   ),
   'key.field': string('The field of an item that becomes the key.', { default: '' }),
   'offset.field': string(`The field of an item for ${OFFSET}, such as its id.`, { default: '' }),
   'offset.initial': string(`The text for ${OFFSET} in the first request.`, { default: '0' }),
-  'poll.interval.ms': long('The pause after an answer that has not moved the offset.', { default: 10_000 }),
+  'poll.interval.ms': long('The pause after a response that has not moved the offset.', { default: 10_000 }),
 }
 
 type Settings = Config<typeof config>
@@ -71,10 +71,10 @@ async function itemsAfter(settings: Settings, offset: string, signal: AbortSigna
   const [status, body] = await fetch(url, { headers, signal: limit })
     .then(async (response) => [response.status, await response.text()] as const)
     .catch((error: unknown) => {
-      throw new RetriableError(`${host} does not answer`, { cause: error })
+      throw new RetriableError(`${host} does not respond`, { cause: error })
     })
   if (status >= 300)
-    throw new (status >= 500 || status === 429 ? RetriableError : Error)(`${host} answered with ${status}`)
+    throw new (status >= 500 || status === 429 ? RetriableError : Error)(`${host} responded with ${status}`)
   if (body === '') return []
   const answer = parseJson(body)
   const items = settings['items.field'] === '' ? answer : fieldAt(answer, settings['items.field'])
@@ -83,13 +83,13 @@ async function itemsAfter(settings: Settings, offset: string, signal: AbortSigna
 
 function fieldAt(json: unknown, path: string): unknown {
   const found = path.split('.').reduce((outer, name) => (isFields(outer) ? outer[name] : undefined), json)
-  if (found === undefined) throw new DataError(`the answer has no field ${path}`)
+  if (found === undefined) throw new DataError(`the response has no field ${path}`)
   return found
 }
 
 function textAt(item: unknown, path: string): string {
   const found = fieldAt(item, path)
   if (typeof found === 'object')
-    throw new DataError(`the field ${path} must be a text or a number, and not ${kindOf(found)}`)
+    throw new DataError(`the field ${path} must be a string or a number, and not ${kindOf(found)}`)
   return String(found as string | number | bigint)
 }

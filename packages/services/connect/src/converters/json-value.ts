@@ -54,14 +54,14 @@ function nullToJson(schema: Schema | null, options: JsonOptions): unknown {
 
 /** A value without a schema. */
 function plainToJson(value: unknown): unknown {
-  // JSON has no such numbers. Apache Kafka writes them as texts, too.
+  // JSON has no such numbers. Apache Kafka writes them as strings, too.
   if (typeof value === 'number' && !Number.isFinite(value)) return String(value)
   if (typeof value === 'bigint') return jsonNumber(String(value))
   if (typeof value !== 'object' || value === null) return value
   if (value instanceof Uint8Array) return Buffer.from(value.buffer, value.byteOffset, value.length).toString('base64')
   if (Array.isArray(value)) return value.map(plainToJson)
   if (value instanceof Date)
-    throw new DataError('JSON without a schema has no times. Convert them to texts or numbers first')
+    throw new DataError('JSON without a schema has no times. Convert them to strings or numbers first')
   const entries = value instanceof Map ? [...(value as Map<unknown, unknown>)] : Object.entries(value)
   return Object.fromEntries(entries.map(([key, one]) => [String(key), plainToJson(one)]))
 }
@@ -108,7 +108,7 @@ export function fromJson(schema: Schema | null, json: unknown, keepsNull = false
     case 'map':
       return mapFromJson(schema, json)
     case 'bytes':
-      if (typeof json !== 'string') throw new DataError(`bytes must be a text in base64, and not ${kindOf(json)}`)
+      if (typeof json !== 'string') throw new DataError(`bytes must be a string in base64, and not ${kindOf(json)}`)
       return Buffer.from(json, 'base64')
     case 'float':
     case 'double':
@@ -135,7 +135,7 @@ function logicalFromJson(schema: Schema, json: unknown): unknown {
   }
   const isTime = schema.name === LogicalType.time || schema.name === LogicalType.timestamp
   if (!isTime && schema.name !== LogicalType.date) return undefined
-  if (typeof json !== 'number') throw new DataError(`${schema.name} must be a whole number, and not ${kindOf(json)}`)
+  if (typeof json !== 'number') throw new DataError(`${schema.name} must be an integer, and not ${kindOf(json)}`)
   return new Date(isTime ? json : json * MS_PER_DAY)
 }
 

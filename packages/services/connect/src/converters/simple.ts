@@ -15,7 +15,7 @@ export const stringConverter: Converter = {
   fromBytes: (_topic, bytes) => ({ schema: TEXT, value: bytes === null ? null : bytes.toString() }),
 }
 
-/** A text stays as it is, and everything else becomes JSON. */
+/** A string stays as it is, and everything else becomes JSON. */
 export function textOf(schema: Schema | null, value: unknown): string {
   if (typeof value === 'string') return value
   if (value instanceof Date) return value.toISOString()

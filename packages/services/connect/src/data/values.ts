@@ -28,7 +28,7 @@ export function entriesOf(value: unknown): (readonly [key: unknown, value: unkno
   return value instanceof Map ? [...(value as Map<unknown, unknown>)] : Object.entries(fieldsOf(value, 'a map'))
 }
 
-/** A map is an object if its keys are texts. */
+/** A map is an object if its keys are strings. */
 export function mapOf(keys: Schema, entries: readonly (readonly [unknown, unknown])[]): unknown {
   return keys.type === 'string' ? Object.fromEntries(entries) : new Map(entries)
 }
@@ -47,7 +47,7 @@ export function msOf(name: string, value: unknown): number {
   return ms
 }
 
-/** A text for error messages. */
+/** A string for error messages. */
 export function kindOf(value: unknown): string {
   if (value === null || value === undefined) return 'null'
   if (Array.isArray(value)) return 'an array'

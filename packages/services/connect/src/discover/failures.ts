@@ -22,5 +22,5 @@ export function explained(error: unknown, connection: Props): Error {
     )
   }
   if (code !== undefined) return new ConfigError(`the database at ${host} refuses: ${message}`)
-  return new ConfigError(`no database answers at ${host}: ${message}. Start it, or correct the address`)
+  return new ConfigError(`no database responds at ${host}: ${message}. Start it, or correct the address`)
 }

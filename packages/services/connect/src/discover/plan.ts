@@ -21,7 +21,7 @@ export interface Wishes {
   readonly changes: boolean
 }
 
-/** A text that can be a part of the name of a topic. */
+/** A string that can be a part of the name of a topic. */
 export function safeName(text: string): string {
   return text.replaceAll(/[^\w.-]+/g, '_')
 }

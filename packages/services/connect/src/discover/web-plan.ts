@@ -43,13 +43,13 @@ export async function planForWeb(address: string, topics: readonly string[]): Pr
   }
 }
 
-/** Elasticsearch and OpenSearch tell their version at `/`. Throws a ConfigError if nothing answers. */
+/** Elasticsearch and OpenSearch tell their version at `/`. Throws a ConfigError if nothing responds. */
 async function isSearchEngine(url: URL, authorization: string | null): Promise<boolean> {
   const isRoot = url.pathname === '/'
   const headers: Record<string, string> = authorization === null ? {} : { authorization }
   const response = await fetch(url, { method: isRoot ? 'GET' : 'HEAD', headers }).catch((error: unknown) => {
     const { code = 'no connection' } = ((error as Error).cause ?? {}) as { code?: string }
-    throw new ConfigError(`nothing answers at ${url.href} (${code}). Start the web server, or correct the address`)
+    throw new ConfigError(`nothing responds at ${url.href} (${code}). Start the web server, or correct the address`)
   })
   if (!isRoot || !/^application\/json\b/.test(response.headers.get('content-type') ?? '')) return false
   const answer = (await response.json().catch(() => null)) as { cluster_name?: string; version?: object } | null

@@ -1,6 +1,6 @@
 /** Makes a worker a member of its group, so that each connector and task runs on one worker only. */
 import type { Kafka } from '@ottla/client'
-import { ClassicRounds, type RoundWork } from '@ottla/client/internal'
+import { ClassicRounds, type RebalanceHandler } from '@ottla/client/internal'
 import { divide } from './divide.ts'
 import { decodeAssignment, decodeState, encodeAssignment, encodeState, type Part, PROTOCOL } from './messages.ts'
 
@@ -23,9 +23,9 @@ export interface WorkerGroupOptions {
   readonly failed: (error: Error) => void
 }
 
-type JoinGroupResponse = Parameters<RoundWork['assign']>[0]
+type JoinGroupResponse = Parameters<RebalanceHandler['assign']>[0]
 
-export class WorkerGroup implements RoundWork {
+export class WorkerGroup implements RebalanceHandler {
   readonly protocolType: string = 'connect'
   readonly #options: WorkerGroupOptions
   readonly #rounds: ClassicRounds
@@ -57,12 +57,12 @@ export class WorkerGroup implements RoundWork {
 
   async prepare(): Promise<void> {}
 
-  protocols(): ReturnType<RoundWork['protocols']> {
+  protocols(): ReturnType<RebalanceHandler['protocols']> {
     const state = { url: this.#options.url, configOffset: this.#options.configOffset(), parts: this.#parts }
     return [{ name: PROTOCOL, metadata: encodeState(state), unknownTags: null }]
   }
 
-  async assign({ leader, members }: JoinGroupResponse): ReturnType<RoundWork['assign']> {
+  async assign({ leader, members }: JoinGroupResponse): ReturnType<RebalanceHandler['assign']> {
     const states = new Map(members.map(({ memberId, metadata }) => [memberId, decodeState(metadata as Buffer)]))
     const all = await this.#options.allParts()
     const changes = divide(all, new Map([...states].map(([member, { parts }]) => [member, parts])))

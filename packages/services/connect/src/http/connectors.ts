@@ -1,4 +1,4 @@
-/** The operations on connectors, as the HTTP interface offers them. Names and texts are those of Apache Kafka. */
+/** The operations on connectors, as the HTTP interface offers them. Names and strings are those of Apache Kafka. */
 
 import { HIDDEN } from '@ottla/base'
 import { anyObject, checked, HttpError } from '@ottla/http'
@@ -131,7 +131,7 @@ export class Connectors {
     const path = `/connectors/${encodeURIComponent(name)}/tasks/${task}/restart`
     const headers = authorization === undefined ? {} : { authorization }
     const { ok, status } = await fetch(`http://${owner}${path}`, { method: 'POST', headers })
-    if (!ok) throw new HttpError(500, `The worker ${owner} answered with ${status}`)
+    if (!ok) throw new HttpError(500, `The worker ${owner} responded with ${status}`)
   }
 
   async offsets(name: string): Promise<ShownOffset[]> {

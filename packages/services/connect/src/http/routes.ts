@@ -41,7 +41,7 @@ const created = (call: Call, connector: string, isNew: boolean): Response => {
   const location = `/connectors/${encodeURIComponent(connector)}`
   return json(isNew ? 201 : 200, call.connectors.info(connector), isNew ? { location } : {})
 }
-/** Runs an operation whose answer has no body. */
+/** Runs an operation whose response has no body. */
 const done =
   (status: number, work: (call: Call) => Promise<void>): Route['run'] =>
   async (call) => {

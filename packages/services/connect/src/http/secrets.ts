@@ -1,4 +1,4 @@
-/** Answers hide the secrets of connectors. A tool can send such an answer back, and the connector keeps its secrets. */
+/** Answers hide the secrets of connectors. A tool can send such a response back, and the connector keeps its secrets. */
 import { HIDDEN, hidePasswords, isSecretName } from '@ottla/base'
 import type { Props } from '../config/read.ts'
 import type { Plugins } from '../worker/plugins.ts'

@@ -15,8 +15,8 @@ const config = {
   'partition.field': field('the partition'),
   'offset.field': field('the offset. Only for sinks'),
   'timestamp.field': field('the time of the record'),
-  'static.field': field('a fixed text'),
-  'static.value': string('The fixed text.', { default: null }),
+  'static.field': field('a fixed string'),
+  'static.value': string('The fixed string.', { default: null }),
   ...useDefaults,
 } satisfies ConfigDef
 

@@ -7,7 +7,7 @@ import { onPart, type TransformationType } from './transformation.ts'
 
 const config = {
   fields: list('Fields to hide.'),
-  replacement: string('The value in their place. Default: 0, an empty text, or an empty list.', { default: null }),
+  replacement: string('The value in their place. Default: 0, an empty string, or an empty list.', { default: null }),
   ...useDefaults,
 } satisfies ConfigDef
 
@@ -35,7 +35,7 @@ function masked(value: unknown, replacement: string | null): unknown {
     return number
   }
   if (replacement !== null)
-    throw new DataError(`only texts and numbers can have a replacement, and not ${kindOf(value)}`)
+    throw new DataError(`only strings and numbers can have a replacement, and not ${kindOf(value)}`)
   if (typeof value === 'boolean') return false
   if (value instanceof Date) return new Date(0)
   if (Array.isArray(value)) return []

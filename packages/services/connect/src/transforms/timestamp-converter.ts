@@ -50,7 +50,7 @@ export const timestampConverter: readonly TransformationType[] = onPart('Timesta
   const target = targetOf(values)
   const schemaOf = (schema: Schema): Schema => {
     if (!TIMES.has(schema.name) && schema.type !== 'string' && schema.type !== 'int64') {
-      throw new DataError(`TimestampConverter needs a time, a text or an int64, and not ${schema.type}`)
+      throw new DataError(`TimestampConverter needs a time, a string or an int64, and not ${schema.type}`)
     }
     const changed = SCHEMAS[values['target.type']]!
     return schema.optional === true ? optional(changed) : changed
@@ -77,7 +77,7 @@ export const timestampConverter: readonly TransformationType[] = onPart('Timesta
 
 function targetOf(values: Config<typeof config>): (value: unknown) => unknown {
   const { format, 'target.type': type } = values
-  if (type === 'string' && format.trim() === '') throw new ConfigError('TimestampConverter needs `format` for texts')
+  if (type === 'string' && format.trim() === '') throw new ConfigError('TimestampConverter needs `format` for strings')
   const texts = format.trim() === '' ? null : dateFormat(format)
   const unit = NANOS[values['unix.precision']]!
   return (value) => (value === null ? null : written(type, dateOf(value, texts, unit), texts, unit))
@@ -89,7 +89,7 @@ function dateOf(value: unknown, texts: DateFormat | null, unit: bigint): Date {
     return new Date(Number((BigInt(value as number | bigint) * unit) / NANOS_PER_MS))
   }
   if (typeof value !== 'string') throw new DataError(`TimestampConverter needs a time, and not ${kindOf(value)}`)
-  if (texts === null) throw new DataError('TimestampConverter needs `format` to read a text')
+  if (texts === null) throw new DataError('TimestampConverter needs `format` to read a string')
   return texts.read(value)
 }
 

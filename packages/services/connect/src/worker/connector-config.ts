@@ -64,7 +64,7 @@ export const sinkConfig: ConfigDefOf<SinkConfig> = {
   topics: list('The topics to read.', { default: [] }),
   'topics.regex': string('A pattern for the names of topics, in place of `topics`.', { default: '' }),
   'errors.deadletterqueue.topic.name': string('The topic for records that cannot be processed.', { default: '' }),
-  'errors.deadletterqueue.topic.replication.factor': int('The number of copies of that topic.', { default: 3 }),
+  'errors.deadletterqueue.topic.replication.factor': int('The replication factor of that topic.', { default: 3 }),
   'errors.deadletterqueue.context.headers.enable': boolean('Whether headers say why the record is there.', {
     default: false,
   }),
@@ -81,9 +81,12 @@ export const sourceConfig: ConfigDefOf<SourceConfig> = {
   'topic.creation.default.partitions': int('The partitions of new topics. -1: the default of the cluster.', {
     default: -1,
   }),
-  'topic.creation.default.replication.factor': int('The copies of new topics. -1: the default of the cluster.', {
-    default: -1,
-  }),
+  'topic.creation.default.replication.factor': int(
+    'The replication factor of new topics. -1: the default of the cluster.',
+    {
+      default: -1,
+    },
+  ),
   'exactly.once.support': string('`required`: refuse the connector if the worker does not support exactly once.', {
     default: 'requested',
     oneOf: ['requested', 'required'],

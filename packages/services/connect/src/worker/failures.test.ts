@@ -89,5 +89,5 @@ it('waits for a schema registry that is away, and shows it, also if bad records 
     'value.converter': 'io.confluent.connect.avro.AvroConverter',
     'value.converter.schema.registry.url': 'http://127.0.0.1:2',
   }
-  expect(await failureOf(generated, settings, 'RUNNING')).toMatch(/^waits and tries again: the schema registry/)
+  expect(await failureOf(generated, settings, 'RUNNING')).toMatch(/^retries: the schema registry/)
 })

@@ -3,7 +3,7 @@ import { boolean, type ConfigKey, className, int, long, string } from '../config
 import type { ConfigDefOf } from '../config/read.ts'
 
 const replicas = (topic: string): ConfigKey<number> =>
-  int(`The number of copies of ${topic}. -1: the default of the cluster.`, { default: -1, importance: 'LOW' })
+  int(`The replication factor of ${topic}. -1: the default of the cluster.`, { default: -1, importance: 'LOW' })
 
 export interface WorkerConfig {
   readonly 'group.id': string

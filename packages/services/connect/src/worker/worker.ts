@@ -215,7 +215,7 @@ export class Worker {
       if (reason === shown || signal.aborted) return
       shown = reason
       if (reason !== null)
-        this.host.logger.log('warn', 'a connector waits and tries again', {
+        this.host.logger.log('warn', 'a connector retries', {
           connector: name,
           reason: hidePasswords(reason),
         })
@@ -223,7 +223,7 @@ export class Worker {
         name,
         task,
         'RUNNING',
-        reason === null ? null : `waits and tries again: ${hasReferences ? HIDDEN_TRACE : reason}`,
+        reason === null ? null : `retries: ${hasReferences ? HIDDEN_TRACE : reason}`,
       )
     }
     try {

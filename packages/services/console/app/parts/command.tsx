@@ -1,7 +1,7 @@
 import type { VNode } from 'preact'
 import { Copy } from './copy.tsx'
 
-/** Text that the user can copy into a terminal or a program. */
+/** Text that the user can copy into a terminal or an application. */
 export function Command({ text }: { readonly text: string }): VNode {
   return (
     <div class="command">

@@ -29,7 +29,7 @@ const brokerColumns: readonly Column<BrokerRow>[] = [
       !isAlive ? (
         <span class="is bad">Down</span>
       ) : isSilent ? (
-        <span class="is bad">Does not answer</span>
+        <span class="is bad">Does not respond</span>
       ) : broken.length > 0 ? (
         <span class="is bad">
           {broken.length === 1 ? 'A directory is' : `${broken.length} directories are`} offline
@@ -78,7 +78,7 @@ const drainColumn: Column<BrokerRow> = {
   cell: ({ id, replicas }) =>
     replicas > 0 && (
       <a class="button small" href={`/move-partitions?drain=${id}`}>
-        Move all away
+        Drain
       </a>
     ),
 }
@@ -92,7 +92,7 @@ export function Cluster(): VNode {
         <span class="end" />
         {data !== null && data.brokers.length > 1 && (
           <a class="button" href="/move-partitions">
-            Even out the load
+            Rebalance partitions
           </a>
         )}
       </div>
@@ -119,7 +119,7 @@ export function Cluster(): VNode {
       {data?.quorumFailure != null && (
         <section aria-labelledby="quorum">
           <h2 id="quorum">Controllers</h2>
-          <Failure text={`The controllers do not answer: ${data.quorumFailure}`} />
+          <Failure text={`The controllers do not respond: ${data.quorumFailure}`} />
         </section>
       )}
       {data?.quorum != null && <Quorum quorum={data.quorum} />}
@@ -174,7 +174,7 @@ const nodeColumns = (quorum: QuorumState): readonly Column<QuorumNode>[] => [
     head: 'Role',
     cell: ({ id, isVoter }) => (id === quorum.leader ? 'leads' : isVoter ? 'votes' : 'observes'),
   },
-  { id: 'missing', head: 'Records behind', kind: 'n', cell: ({ missing }) => <Count of={missing} /> },
+  { id: 'missing', head: 'Lag', kind: 'n', cell: ({ missing }) => <Count of={missing} /> },
   {
     id: 'caught',
     head: 'Up to date',

@@ -121,10 +121,10 @@ export function CreateTopic(): VNode {
           <summary>More settings</summary>
           <div class="form">
             <label class="line">
-              Copies of each partition
+              Replication factor
               <input class="field" type="number" min={1} value={replicas} onInput={set('replicas')} />
               <span class="soft">
-                If you leave this empty, the broker decides. Each copy needs a broker of its own.
+                If you leave this empty, the broker decides. Each replica needs a broker of its own.
               </span>
             </label>
             <label class="line">

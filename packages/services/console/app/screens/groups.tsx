@@ -3,8 +3,8 @@ import type { GroupList, GroupRow } from '../../src/api-types.ts'
 import { groupPart } from '../../src/http/group-path.ts'
 import { plural, UNKNOWN } from '../format.ts'
 import { Count } from '../parts/amount.tsx'
-import { Axis, Behind, Distance } from '../parts/distance.tsx'
 import { Filter, filterOfPage } from '../parts/filter.tsx'
+import { Axis, LagBar, TimeLag } from '../parts/lag.tsx'
 import { Failure } from '../parts/notice.tsx'
 import { coarser, Spark } from '../parts/spark.tsx'
 import { GroupState } from '../parts/status.tsx'
@@ -52,10 +52,10 @@ export const groupColumns: readonly Column<GroupRow>[] = [
   },
   {
     id: 'behind',
-    head: 'Behind',
+    head: 'Time lag',
     kind: 'n',
-    by: ({ behindMs }) => behindMs,
-    cell: ({ behindMs, lateMs }) => <Behind ms={behindMs} lateMs={lateMs} />,
+    by: ({ lagMs }) => lagMs,
+    cell: ({ lagMs, lateMs }) => <TimeLag ms={lagMs} lateMs={lateMs} />,
   },
   {
     id: 'trend',
@@ -72,7 +72,7 @@ export const groupColumns: readonly Column<GroupRow>[] = [
     id: 'distance',
     head: <Axis marks={MARKS} />,
     kind: 'dist wide',
-    cell: ({ behindMs, lateMs, members }) => <Distance ms={members === 0 ? null : behindMs} lateMs={lateMs} />,
+    cell: ({ lagMs, lateMs, members }) => <LagBar ms={members === 0 ? null : lagMs} lateMs={lateMs} />,
   },
 ]
 

@@ -101,8 +101,8 @@ export const screens: readonly Screen[] = [
   { path: '/groups/{name}/members', title: 'Members of a group', show: groupPage('GroupMembers') },
   { path: '/groups/{name}/rebalances', title: 'Rebalances of a group', show: groupPage('GroupRebalances') },
   { path: '/groups/{name}/settings', title: 'Settings of a group', show: groupPage('GroupSettings') },
-  { path: '/groups/{name}/topology', title: 'Topology of a program', show: groupPage('GroupTopology') },
-  { path: '/groups/{name}/move', title: 'Move a position', show: MoveGroup },
+  { path: '/groups/{name}/topology', title: 'Topology of an application', show: groupPage('GroupTopology') },
+  { path: '/groups/{name}/move', title: 'Reset offsets', show: MoveGroup },
   { path: '/cluster/{name}', title: 'Broker', show: BrokerSettings, within: '/settings' },
 ]
 

@@ -4,7 +4,7 @@ import { bytes, duration, exactBytes, exactDuration, UNKNOWN } from '../format.t
 /** Says how long a topic keeps its records: `7 days`, `Latest per key`. */
 export function keptFor({ cleanup, retentionMs, retentionBytes }: TopicRow, isExact = false): string {
   if (cleanup === null) return UNKNOWN
-  if (cleanup === 'compact') return 'Latest per key'
+  if (cleanup === 'compact') return 'Compacted'
   const limits = [
     ...(retentionMs === null || retentionMs === '-1'
       ? []

@@ -15,10 +15,10 @@ interface Tile {
 const tiles: readonly Tile[] = [
   { label: 'Written', values: ({ written }) => written, words: (value) => `${rate(value)} records/s` },
   { label: 'Read by groups', values: ({ read }) => read, words: (value) => `${rate(value)} records/s` },
-  { label: 'Not read yet', values: ({ unread }) => unread, words: (value) => `${count(value)} records`, title: exact },
+  { label: 'Consumer lag', values: ({ unread }) => unread, words: (value) => `${count(value)} records`, title: exact },
   { label: 'Stored, all replicas', values: ({ stored }) => stored, words: bytes, title: exactBytes },
   { label: 'Fullest disk', values: ({ disk }) => disk, words: (value) => `${Math.round(value * 100)} %` },
-  { label: 'Answer of a broker', values: ({ answerMs }) => answerMs, words: (value) => `${value.toFixed(1)} ms` },
+  { label: 'Request latency', values: ({ latencyMs }) => latencyMs, words: (value) => `${value.toFixed(1)} ms` },
 ]
 
 export function LoadTiles({ load }: { readonly load: Load }): VNode {

@@ -3,8 +3,8 @@ import type { ClusterEvent, GroupRow, Overview as OverviewData } from '../../src
 import { groupPart, hrefOf } from '../../src/http/group-path.ts'
 import { count, plural, timeOfDay } from '../format.ts'
 import { Count } from '../parts/amount.tsx'
-import { Axis, Behind, Distance } from '../parts/distance.tsx'
 import { Duration } from '../parts/duration.tsx'
+import { Axis, LagBar, TimeLag } from '../parts/lag.tsx'
 import { Failure } from '../parts/notice.tsx'
 import { type Column, Table } from '../parts/table.tsx'
 import { overview } from '../state/overview.ts'
@@ -49,14 +49,14 @@ function Sections({ data }: { readonly data: OverviewData }): VNode {
   )
 }
 
-/** The answer to "is it healthy?" comes first, in words. */
+/** The response to "is it healthy?" comes first, in words. */
 function Sentence({ data }: { readonly data: OverviewData | null }): VNode {
   if (data === null) return <h1 class="sentence dim">Looking at the cluster …</h1>
   const { brokers, topics, problems, outage } = data
   if (outage !== null) {
     return (
       <h1 class="sentence">
-        <span class="bad-text">No broker answers since {timeOfDay(outage.since)}.</span>
+        <span class="bad-text">No broker responds since {timeOfDay(outage.since)}.</span>
         <br />
         Everything below is from before.
       </h1>
@@ -80,7 +80,7 @@ function Readiness({ data: { problems, silent, groups: all } }: { readonly data:
   if (silent.length > 0) {
     return (
       <a class="bad-text" href="/cluster">
-        {silent.length === 1 ? `Broker ${silent[0]!} does` : `Brokers ${silent.join(', ')} do`} not answer.
+        {silent.length === 1 ? `Broker ${silent[0]!} does` : `Brokers ${silent.join(', ')} do`} not respond.
       </a>
     )
   }
@@ -175,9 +175,9 @@ const readerColumns: readonly Column<GroupRow>[] = [
     id: 'distance',
     head: <Axis marks={MARKS} />,
     kind: 'dist',
-    cell: ({ behindMs, lateMs, members }) => <Distance ms={members === 0 ? null : behindMs} lateMs={lateMs} />,
+    cell: ({ lagMs, lateMs, members }) => <LagBar ms={members === 0 ? null : lagMs} lateMs={lateMs} />,
   },
-  { id: 'behind', head: 'Behind', kind: 'n', cell: ({ behindMs, lateMs }) => <Behind ms={behindMs} lateMs={lateMs} /> },
+  { id: 'behind', head: 'Time lag', kind: 'n', cell: ({ lagMs, lateMs }) => <TimeLag ms={lagMs} lateMs={lateMs} /> },
   {
     id: 'records',
     head: 'Records',
@@ -187,7 +187,7 @@ const readerColumns: readonly Column<GroupRow>[] = [
 ]
 
 export function topicsInWords(topics: readonly string[]): string {
-  // The user knows their own topics better than those that a streams program has made.
+  // The user knows their own topics better than those that a streams application has made.
   const isMade = (name: string): number => Number(name.endsWith('-repartition'))
   const shown = topics
     .toSorted((a, b) => isMade(a) - isMade(b))
@@ -200,14 +200,14 @@ function Readers({ data }: { readonly data: OverviewData }): VNode {
   return (
     <section aria-labelledby="readers">
       <div class="bar">
-        <h2 id="readers">Distance to now</h2>
+        <h2 id="readers">Consumer lag</h2>
         <span class="soft wide">How far each group is behind the newest record</span>
       </div>
       {data.groups === 0 ? (
         <p class="soft">
           {data.hasAllGroups
             ? 'No consumer group yet. A group appears here with its first commit.'
-            : 'The groups are unknown, because a broker does not answer.'}
+            : 'The groups are unknown, because a broker does not respond.'}
         </p>
       ) : (
         <Table

@@ -5,9 +5,9 @@ import type { AlertKind } from '../../src/operation-types.ts'
 export const KINDS: Readonly<
   Record<AlertKind | Problem['kind'], readonly [word: string, action: string, href: string]>
 > = {
-  outage: ['No answer', 'Open cluster', '/cluster#'],
+  outage: ['No response', 'Open cluster', '/cluster#'],
   offline: ['Offline', 'Open topic', '/topics/'],
-  replicas: ['Missing replicas', 'Open topic', '/topics/'],
+  replicas: ['Under-replicated', 'Open topic', '/topics/'],
   broker: ['Broker failed', 'Open cluster', '/cluster#'],
   disk: ['Disk almost full', 'Open cluster', '/cluster#'],
   behind: ['Falling behind', 'Open group', '/groups/'],

@@ -4,9 +4,9 @@ import type { TopicList, TopicRow } from '../../src/api-types.ts'
 import { plural, rate, UNKNOWN } from '../format.ts'
 import { Count, Size } from '../parts/amount.tsx'
 import { Choice } from '../parts/choice.tsx'
-import { Axis, Behind, Distance } from '../parts/distance.tsx'
 import { Ago } from '../parts/duration.tsx'
 import { Filter, filterOfPage } from '../parts/filter.tsx'
+import { Axis, LagBar, TimeLag } from '../parts/lag.tsx'
 import { Failure } from '../parts/notice.tsx'
 import { coarser, Spark } from '../parts/spark.tsx'
 import { isStarred, Star } from '../parts/star.tsx'
@@ -59,7 +59,7 @@ const columnsAt = (now: number): readonly Column<TopicRow>[] => [
   },
   {
     id: 'kept',
-    head: 'Kept',
+    head: 'Retention',
     kind: 'wide soft kept',
     cell: (topic) => <span title={keptFor(topic, true)}>{keptFor(topic)}</span>,
   },
@@ -79,12 +79,12 @@ const columnsAt = (now: number): readonly Column<TopicRow>[] => [
   },
   {
     id: 'behind',
-    head: <span title="The slowest group that has members">Behind</span>,
+    head: <span title="The slowest group that has members">Time lag</span>,
     kind: 'n',
-    by: ({ behindMs }) => behindMs,
-    cell: ({ behindMs }) => <Behind ms={behindMs} />,
+    by: ({ lagMs }) => lagMs,
+    cell: ({ lagMs }) => <TimeLag ms={lagMs} />,
   },
-  { id: 'distance', head: <Axis marks={[60_000]} />, kind: 'dist', cell: ({ behindMs }) => <Distance ms={behindMs} /> },
+  { id: 'distance', head: <Axis marks={[60_000]} />, kind: 'dist', cell: ({ lagMs }) => <LagBar ms={lagMs} /> },
 ]
 
 const LONG_NAME = 24
@@ -121,7 +121,7 @@ const choices: readonly Kind[] = [
   { id: '', label: 'All', fits: () => true },
   { id: 'starred', label: 'Starred', fits: ({ name }) => isStarred(name) },
   { id: 'unread', label: 'Nobody reads', fits: ({ groups }) => groups === 0 },
-  { id: 'unhealthy', label: 'Missing replicas', fits: ({ health }) => health !== 'ok' },
+  { id: 'unhealthy', label: 'Under-replicated', fits: ({ health }) => health !== 'ok' },
 ]
 
 export function Topics(): VNode {
@@ -184,7 +184,7 @@ function Facts({ topics }: { readonly topics: readonly TopicRow[] | null }): VNo
         )}
       </span>
       <span>
-        <Size of={total((topic) => Number(topic.bytes ?? 0))} /> in one copy
+        <Size of={total((topic) => Number(topic.bytes ?? 0))} /> without replication
       </span>
       <span>{rate(total(({ written }) => written ?? 0))} records/s</span>
     </p>

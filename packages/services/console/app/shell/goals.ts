@@ -1,4 +1,4 @@
-/** Where the palette can go, and which of these goals fit a text. */
+/** Where the palette can go, and which of these goals fit a string. */
 import { hrefOf } from '../../src/http/group-path.ts'
 
 export interface Goal {
@@ -72,13 +72,13 @@ export function topicGoals({ name, isInternal, isDeadLetter = false }: TopicFact
 
 export function groupGoals({ id }: { readonly id: string }): Goal[] {
   const group = namedGoal('group', '/groups', id)
-  return [group, action(group, 'Move the position of', 'move', ' reset offsets seek rewind skip replay')]
+  return [group, action(group, 'Reset offsets of', 'move', ' move position seek rewind skip replay')]
 }
 
 const SHOWN = 50
 const RECENT = 10
 
-/** A text that begins with one of these characters finds only these kinds. */
+/** A string that begins with one of these characters finds only these kinds. */
 const PREFIXES: Readonly<Record<string, readonly string[]>> = {
   '>': ['page', 'action', '?'],
   '#': ['topic'],

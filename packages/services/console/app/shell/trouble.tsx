@@ -2,7 +2,7 @@ import type { VNode } from 'preact'
 import { timeOfDay } from '../format.ts'
 import { overview } from '../state/overview.ts'
 
-/** Warns that the numbers of a page are old or incomplete, because brokers do not answer. */
+/** Warns that the numbers of a page are old or incomplete, because brokers do not respond. */
 export function Trouble(): VNode | null {
   const { outage = null, silent = [], hasAllGroups } = overview.value.data ?? {}
   if (outage === null && silent.length === 0) return null
@@ -10,13 +10,13 @@ export function Trouble(): VNode | null {
   const groups = hasAllGroups === false ? 'Groups may be missing.' : 'The lag of groups may be unknown.'
   return (
     <div class="notice" role="status">
-      <span class="is bad">No answer</span>
+      <span class="is bad">No response</span>
       <p>
         {outage !== null
-          ? `No broker has answered since ${timeOfDay(outage.since)}. The numbers on this page are from before.`
+          ? `No broker has responded since ${timeOfDay(outage.since)}. The numbers on this page are from before.`
           : silent.length === 1
-            ? `Broker ${ids} does not answer. The numbers leave out its partitions. ${groups}`
-            : `Brokers ${ids} do not answer. The numbers leave out their partitions. ${groups}`}
+            ? `Broker ${ids} does not respond. The numbers leave out its partitions. ${groups}`
+            : `Brokers ${ids} do not respond. The numbers leave out their partitions. ${groups}`}
       </p>
     </div>
   )

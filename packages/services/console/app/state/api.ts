@@ -5,7 +5,7 @@ import type { ApiFailure } from '../../src/api-types.ts'
 /** What went wrong, in words for the user. */
 export class CallError extends Error {
   override name = 'CallError'
-  /** The code of the API. '' if it did not answer. */
+  /** The code of the API. '' if it did not respond. */
   readonly code: string
 
   constructor(message: string, code = '') {
@@ -32,7 +32,7 @@ export async function call<T>(path: string, options: CallOptions = {}): Promise<
   return answer
 }
 
-/** Resolves to the answer when it begins. Rejects with a CallError if the API refuses the call. */
+/** Resolves to the response when it begins. Rejects with a CallError if the API refuses the call. */
 export async function connect(path: string, options: CallOptions): Promise<Response> {
   const { body, ...rest } = options
   const sent = body === undefined ? {} : { body: JSON.stringify(body), headers: { 'content-type': 'application/json' } }
@@ -41,7 +41,7 @@ export async function connect(path: string, options: CallOptions): Promise<Respo
     response = await fetch(path, { ...rest, ...sent })
   } catch (error) {
     if (options.signal?.aborted === true) throw error
-    throw new CallError('Ottla does not answer. Is it still running?')
+    throw new CallError('Ottla does not respond. Is it still running?')
   }
   if (response.ok) return response
   const text = await response.text()

@@ -1,4 +1,4 @@
-/** Reads a long answer of the API, which has a JSON value in each line. */
+/** Reads a long response of the API, which has a JSON value in each line. */
 import type { ApiFailure } from '../../src/api-types.ts'
 import { CallError, type CallOptions, connect } from './api.ts'
 

@@ -4,14 +4,14 @@ import { useEffect } from 'preact/hooks'
 import { call, changes } from './api.ts'
 
 export interface Live<T> {
-  /** null until the first answer. Stays when a later call fails. */
+  /** null until the first response. Stays when a later call fails. */
   readonly data: T | null
   /** The failure of the last call. */
   readonly error: string | null
 }
 
 const INTERVAL_MS = 2000
-/** A large answer is loaded less often. */
+/** A large response is loaded less often. */
 const MAX_SHARE = 0.1
 const MAX_INTERVAL_MS = 10_000
 
@@ -55,7 +55,7 @@ async function pause(ms: number, signal: AbortSignal): Promise<void> {
   })
 }
 
-/** The last answers, so that a page that was open before shows them at once. */
+/** The last responses, so that a page that was open before shows them at once. */
 const known = new Map<string, unknown>()
 const MAX_KNOWN = 20
 

@@ -1,8 +1,8 @@
-/** The answers of the check, compared with what a broker really does. */
+/** The responses of the check, compared with what a broker really does. */
 import { type Acl, Kafka } from '@ottla/client'
 import { startKafka } from '@ottla/testing'
 import { expect, it, onTestFinished } from 'vitest'
-import type { AccessAnswer } from '../api-types.ts'
+import type { AccessResponse } from '../api-types.ts'
 import { serveConsole } from '../console.test-support.ts'
 
 const BASE = { principal: 'User:ANONYMOUS', host: '*', pattern: 'literal', permission: 'allow' } as const
@@ -43,7 +43,7 @@ it.each<[string, boolean, Acl[]]>([
   await expect.poll(() => kafka.admin().acls.list({})).toHaveLength(3 + acls.length)
   const url = await serveConsole(broker.bootstrapServers)
   const question = 'principal=User:ANONYMOUS&operation=create&resource=topic&name=orders'
-  const answer = (await (await fetch(`${url}/api/acls/check?${question}`)).json()) as AccessAnswer
+  const response = (await (await fetch(`${url}/api/acls/check?${question}`)).json()) as AccessResponse
   const [created] = await Promise.allSettled([kafka.admin().topics.create({ name: 'orders' })])
-  expect([created.status === 'fulfilled', answer.isAllowed]).toEqual([isAllowed, isAllowed])
+  expect([created.status === 'fulfilled', response.isAllowed]).toEqual([isAllowed, isAllowed])
 })

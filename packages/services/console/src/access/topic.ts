@@ -38,11 +38,11 @@ export function topicAccess(
     }
     const usual = from('*')
     const special = [...new Set(own.map(({ host }) => host))].sort().map(from)
-    return [...special.filter((one) => answersOf(one) !== answersOf(usual)), usual]
+    return [...special.filter((one) => responsesOf(one) !== responsesOf(usual)), usual]
   })
   return { rules, users, knowsSuperUsers }
 }
 
-function answersOf({ read, write, changeSettings, addPartitions, delete: remove }: UserAccess): string {
+function responsesOf({ read, write, changeSettings, addPartitions, delete: remove }: UserAccess): string {
   return [read, write, changeSettings, addPartitions, remove].map(({ isAllowed }) => isAllowed).join()
 }

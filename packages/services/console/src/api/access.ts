@@ -6,7 +6,7 @@ import * as v from 'valibot'
 import { AclBody, inWords } from '../access/acl.ts'
 import { type AccessQuestion, verdictOf } from '../access/decide.ts'
 import { topicAccess } from '../access/topic.ts'
-import type { AccessAnswer, AclList, TopicAccess, UserList } from '../api-types.ts'
+import type { AccessResponse, AclList, TopicAccess, UserList } from '../api-types.ts'
 import { ApiError, type Call, type Route } from '../http/route.ts'
 import { done } from './topics.ts'
 
@@ -25,7 +25,7 @@ export const accessRoutes: readonly Route[] = [
   {
     method: 'POST',
     path: '/api/acls',
-    summary: 'Adds rules. `acls` is a list like the one of the answer to GET',
+    summary: 'Adds rules. `acls` is a list like the one of the response to GET',
     answer: 'Done',
     run: async (call) => {
       const { acls } = checked(NewAcls, call.body)
@@ -55,7 +55,7 @@ export const accessRoutes: readonly Route[] = [
       name: 'the name of the topic, group or transactional id. The name of the cluster is kafka-cluster',
       host: 'the address of the client. Default: any address',
     },
-    answer: 'AccessAnswer',
+    answer: 'AccessResponse',
     run: check,
   },
   {
@@ -121,14 +121,17 @@ async function aclsOf({ kafka, signal }: Pick<Call, 'kafka' | 'signal'>): Promis
   }
 }
 
-async function check(call: Call): Promise<AccessAnswer> {
+async function check(call: Call): Promise<AccessResponse> {
   const { query, authorizer } = call
   const { principal, operation, resource, name } = checked(AclBody, Object.fromEntries(query))
   const question: AccessQuestion = { principal, operation, resource, name, host: query.get('host') }
   const acls = await aclsOf(call)
   const knowsSuperUsers = authorizer !== null
   if (acls === null) return { isAllowed: true, reason: 'no authorizer', rule: null, knowsSuperUsers }
-  const answerTo = (asked: AccessQuestion): AccessAnswer => ({ ...verdictOf(acls, authorizer, asked), knowsSuperUsers })
+  const answerTo = (asked: AccessQuestion): AccessResponse => ({
+    ...verdictOf(acls, authorizer, asked),
+    knowsSuperUsers,
+  })
   const own = answerTo(question)
   if (own.isAllowed || resource !== 'topic' || operation !== 'create') return own
   // A user with CREATE for the cluster may create every topic, also against a rule about the topic.

@@ -2,11 +2,11 @@
 import type { BrokerFacts, ClientList, ClientRow, Flow } from '../api-types.ts'
 import type { AllBrokers } from '../brokers/others.ts'
 import { ApiError, type Call, type Route } from '../http/route.ts'
-import { behindOf } from '../watch/group-status.ts'
+import { timeLagOf } from '../watch/group-status.ts'
 import type { Round } from '../watch/round.ts'
 import { groupRow } from './rows.ts'
 
-/** A streams program writes these topics for itself. They would hide the way of the records. */
+/** A streams application writes these topics for itself. They would hide the way of the records. */
 const OF_STREAMS = /-(changelog|repartition|topology-reports)$/
 
 export const clientRoutes: readonly Route[] = [
@@ -92,7 +92,7 @@ async function flow({ watcher, brokers, signal }: Call): Promise<Flow> {
     groups: Array.from(round.groups.values(), (group) => ({
       id: group.groupId,
       status: groupRow(group, round, watcher).status,
-      behindMs: behindOf(group),
+      lagMs: timeLagOf(group),
       reads: shown(group.topics),
       writes: shown(
         (rows ?? []).filter(({ groups }) => groups.includes(group.groupId)).flatMap(({ writes }) => writes),

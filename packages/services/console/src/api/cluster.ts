@@ -28,8 +28,8 @@ async function clusterPage({ watcher, kafka, signal, clock }: Call): Promise<Clu
     admin.cluster
       .quorum({ ...options, ...TO_CONTROLLER })
       .catch(notAvailable)
-      .catch(noAnswer),
-    admin.cluster.features(options).catch(notAvailable).catch(noAnswer),
+      .catch(noResponse),
+    admin.cluster.features(options).catch(notAvailable).catch(noResponse),
   ])
   return {
     time: round.time,
@@ -52,7 +52,7 @@ export function notAvailable(error: unknown): null {
   throw error
 }
 
-function noAnswer(error: unknown): KafkaError {
+function noResponse(error: unknown): KafkaError {
   if (error instanceof KafkaError && error.retriable) return error
   throw error
 }

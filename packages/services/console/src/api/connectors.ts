@@ -29,7 +29,7 @@ export const connectorRoutes: readonly Route[] = [
   {
     method: 'GET',
     path: '/api/connectors',
-    summary: 'All connectors, with their states and how far they are behind',
+    summary: 'All connectors, with their states and their lag',
     answer: 'ConnectorList',
     run: list,
   },

@@ -3,13 +3,13 @@
 import { checked, jsonObject } from '@ottla/http'
 import * as v from 'valibot'
 import { failuresOf } from '../failures/reasons.ts'
-import { sendBack } from '../failures/send-back.ts'
+import { redrive } from '../failures/redrive.ts'
 import { flag, optionalInteger, optionalString } from '../http/fields.ts'
 import type { Call, Route } from '../http/route.ts'
-import type { SentBack } from '../record-types.ts'
-import { sendingsOf } from '../team/sendings.ts'
+import type { RedriveProgress } from '../record-types.ts'
+import { sendingsOf } from '../team/redrives.ts'
 
-const SendBack = jsonObject({
+const RedriveButton = jsonObject({
   only: v.nullish(jsonObject({ reason: optionalString, origin: optionalString }), null),
   after: optionalString,
   target: optionalString,
@@ -27,26 +27,26 @@ export const failureRoutes: readonly Route[] = [
   },
   {
     method: 'GET',
-    path: '/api/topics/{topic}/sendings',
+    path: '/api/topics/{topic}/redrives',
     summary: 'Who has sent failed records of this topic back, and when',
-    answer: 'Sendings',
+    answer: 'Redrives',
     run: async (call) => await sendingsOf(call, call.path['topic']!),
   },
   {
     method: 'POST',
-    path: '/api/topics/{topic}/send-back',
+    path: '/api/topics/{topic}/redrive',
     summary:
       'Writes failed records again to the topics that they came from, or to `target`. `only` is an entry of the failures. ' +
       'With `only` and `after`, the id of a sending, it leaves out the records of that sending. ' +
       'With `delete`, the records are deleted afterwards. Ends when the caller leaves. Each line has the progress',
-    answer: 'SentBack',
+    answer: 'RedriveProgress',
     run: run,
   },
 ]
 
-async function* run(call: Call): AsyncGenerator<SentBack> {
-  const { perSecond, delete: isDeleting, ...choice } = checked(SendBack, call.body)
+async function* run(call: Call): AsyncGenerator<RedriveProgress> {
+  const { perSecond, delete: isDeleting, ...choice } = checked(RedriveButton, call.body)
   const limit = perSecond === null ? null : Math.max(1, perSecond)
   const options = { ...choice, topic: call.path['topic']!, perSecond: limit, isDeleting }
-  yield* sendBack(call, options)
+  yield* redrive(call, options)
 }

@@ -31,7 +31,7 @@ export const groupRoutes: readonly Route[] = [
   {
     method: 'GET',
     path: '/api/groups',
-    summary: 'All groups and how far they are behind',
+    summary: 'All groups with their lag',
     answer: 'GroupList',
     run: async ({ watcher }): Promise<GroupList> => {
       const round = await watcher.latest()
@@ -146,7 +146,7 @@ function find(round: Round, id: string): GroupState {
   const group = round.groups.get(id)
   if (group !== undefined) return group
   if (round.hasAllGroups) throw new ApiError(404, 'GROUP_ID_NOT_FOUND', `there is no group "${id}"`)
-  throw new ApiError(503, 'COORDINATOR_NOT_AVAILABLE', `the group "${id}" may be on a broker that does not answer`)
+  throw new ApiError(503, 'COORDINATOR_NOT_AVAILABLE', `the group "${id}" may be on a broker that does not respond`)
 }
 
 function inText({ topic, partition, before, offset }: PlannedOffset): ResetPlan['offsets'][number] {
@@ -192,7 +192,7 @@ function groupPage(state: GroupState, round: Round, watcher: Watcher, share: Sha
       committed: one.committed === null ? null : String(one.committed),
       end: String(one.end),
       unread: String(one.lag),
-      behindMs: one.lagMs,
+      lagMs: one.lagMs,
       inFlight: share?.inFlight == null ? null : sum(deliveriesOf(share.inFlight, one).map(({ acquired }) => acquired)),
       memberId: one.member?.memberId ?? null,
     })),

@@ -41,7 +41,7 @@ export const moveRoutes: readonly Route[] = [
         throw new ApiError(
           503,
           'BROKER_NOT_AVAILABLE',
-          `A plan needs an answer of each broker. No answer came from: ${silent}.`,
+          `A plan needs a response of each broker. No response came from: ${silent}.`,
         )
       }
       const drain = query.get('drain')
@@ -62,7 +62,7 @@ export const moveRoutes: readonly Route[] = [
     method: 'POST',
     path: '/api/moves',
     summary:
-      'Starts to move partitions. `moves` is the list of a plan. `megabytesPerSecond` limits the copies of each broker',
+      'Starts to move partitions. `moves` is the list of a plan. `megabytesPerSecond` is the replication throttle of each broker',
     answer: 'Done',
     run: start,
   },

@@ -1,4 +1,4 @@
-/** Describes the API for programs and for people (OpenAPI 3.1). */
+/** Describes the API for applications and for people (OpenAPI 3.1). */
 import { schemas } from '../generated/schemas.ts'
 import type { Route } from '../http/route.ts'
 
@@ -16,7 +16,7 @@ export function openApi(routes: readonly Route[]): object {
       title: 'Ottla console',
       version: '1',
       description:
-        'A 64-bit integer is a text, because JSON numbers lose digits from 2^53 on. Times are ms since 1970.',
+        'A 64-bit integer is a string, because JSON numbers lose digits from 2^53 on. Times are ms since 1970.',
     },
     paths,
     components: { schemas: { ...schemas, Done: DONE, Description: { type: 'object' } } },

@@ -34,7 +34,7 @@ export function overview(
       unread: history.levels('unread', time),
       stored: history.levels('stored', time),
       disk: history.levels('disk', time),
-      answerMs: history.levels('answer', time),
+      latencyMs: history.levels('answer', time),
     },
     silent: [...round.silent.keys()],
     outage,

@@ -16,7 +16,7 @@ const DEFAULT_LIMIT = 500
 const MAX_LIMIT = 100_000
 
 const SEARCH = {
-  filter: 'A text, or an expression such as `status == "failed" && total > 1000`',
+  filter: 'A string, or an expression such as `status == "failed" && total > 1000`',
   columns: 'Fields of the value that each record returns in `fields`, for example `status,customer.city`',
   start: '`newest` (the default, backwards), `oldest`, `offset`, `time`, `group` or `live`',
   at: 'The offset, the time or the group for `start`',
@@ -24,7 +24,7 @@ const SEARCH = {
   isolation:
     '`committed` returns only the records that a consumer with read_committed gets: no aborted ones, and none from the first open transaction of a partition on. Default `uncommitted`',
   limit: `The search ends after so many records. Default ${DEFAULT_LIMIT}`,
-  after: 'The field `next` of an earlier answer: the search continues there',
+  after: 'The field `next` of an earlier response: the search continues there',
 }
 
 export const recordRoutes: readonly Route[] = [

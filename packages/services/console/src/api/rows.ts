@@ -1,7 +1,7 @@
 /** Turns what the watcher has seen into the rows of tables. */
 import type { GroupRow, TopicRow } from '../api-types.ts'
 import { isDeadLetterTopic } from '../failures/headers.ts'
-import { behindOf, lateMsOf, statusOf, unreadOf } from '../watch/group-status.ts'
+import { lateMsOf, statusOf, timeLagOf, unreadOf } from '../watch/group-status.ts'
 import type { GroupState, Round, TopicState } from '../watch/round.ts'
 import { TREND_STEP_MS, type Trend, trendOf } from '../watch/trend.ts'
 import { sum, type Watcher } from '../watch/watcher.ts'
@@ -41,7 +41,7 @@ function rowsOf(round: Round, { history, lastWrites }: Watcher): (topic: TopicSt
       lastWrite: lastWrites.get(name) ?? null,
       ...(round.slow.configs.get(name) ?? UNKNOWN),
       groups: round.hasAllGroups ? (groups?.count ?? 0) : null,
-      behindMs: groups?.behindMs ?? null,
+      lagMs: groups?.lagMs ?? null,
       health: healthOf(topic),
     }
   }
@@ -70,16 +70,16 @@ function sizesOf({ slow }: Round): Map<string, number> {
   return new Map(Array.from(largest, ([topic, sizes]) => [topic, sum(sizes.filter((bytes) => bytes !== undefined))]))
 }
 
-function readersOf({ groups }: Round): Map<string, { count: number; behindMs: number | null }> {
-  const readers = new Map<string, { count: number; behindMs: number | null }>()
+function readersOf({ groups }: Round): Map<string, { count: number; lagMs: number | null }> {
+  const readers = new Map<string, { count: number; lagMs: number | null }>()
   for (const { lag, topics, members } of groups.values()) {
     for (const topic of topics) {
-      const all = readers.get(topic) ?? { count: 0, behindMs: null }
+      const all = readers.get(topic) ?? { count: 0, lagMs: null }
       readers.set(topic, all)
       all.count++
       if (members.length === 0) continue
       for (const one of lag ?? []) {
-        if (one.topic === topic && one.lagMs !== null) all.behindMs = Math.max(all.behindMs ?? 0, one.lagMs)
+        if (one.topic === topic && one.lagMs !== null) all.lagMs = Math.max(all.lagMs ?? 0, one.lagMs)
       }
     }
   }
@@ -91,7 +91,7 @@ const CLOSE_MS = 5000
 
 /** The groups that are furthest behind come first. Those that are close to the end follow by name. */
 export function groupRows(round: Round, watcher: Watcher): GroupRow[] {
-  const distance = ({ behindMs }: GroupRow): number => (behindMs === null ? -1 : behindMs < CLOSE_MS ? 0 : behindMs)
+  const distance = ({ lagMs }: GroupRow): number => (lagMs === null ? -1 : lagMs < CLOSE_MS ? 0 : lagMs)
   return Array.from(round.groups.values(), (group) => groupRow(group, round, watcher)).sort(
     (a, b) => Number(b.members > 0) - Number(a.members > 0) || distance(b) - distance(a) || a.id.localeCompare(b.id),
   )
@@ -102,7 +102,7 @@ export function groupTrend(group: GroupState, time: number, history: Watcher['hi
   const { groupId: id } = group
   const unread = history.levels(`unread ${id}`, time, 600_000 / TREND_STEP_MS)
   const lateMs = lateMsOf(group)
-  return trendOf(unread, history.speed(`written for ${id}`, time) ?? 0, lateMs, (behindOf(group) ?? 0) >= lateMs)
+  return trendOf(unread, history.speed(`written for ${id}`, time) ?? 0, lateMs, (timeLagOf(group) ?? 0) >= lateMs)
 }
 
 export function groupRow(group: GroupState, { time }: Round, { history, active }: Watcher): GroupRow {
@@ -117,7 +117,7 @@ export function groupRow(group: GroupState, { time }: Round, { history, active }
     members: members.length,
     topics,
     unread: unread === null ? null : String(unread),
-    behindMs: behindOf(group),
+    lagMs: timeLagOf(group),
     lateMs: lateMsOf(group),
     trend,
     recent: history.levels(`behind ${id}`, time),

@@ -3,8 +3,8 @@
 import { checked, jsonObject } from '@ottla/http'
 import * as v from 'valibot'
 import { ApiError, type Call, type Route } from '../http/route.ts'
+import { checkReader, EntryStore } from '../team/entry-store.ts'
 import { MAX_FILTER, MAX_FILTERS, MAX_NAME } from '../team/filter-limits.ts'
-import { checkReader, Shelf } from '../team/shelf.ts'
 import type { NamedFilter, SharedFilters } from '../team-types.ts'
 import { checkFilter } from './records.ts'
 
@@ -36,8 +36,8 @@ export const sharedFilterRoutes: readonly Route[] = [
     summary: 'The filters that users have saved for everybody',
     answer: 'SharedFilters',
     run: async (call): Promise<SharedFilters> => {
-      const shelf = await shelfOf(call)
-      return await filtersOn(shelf).then(listOf, (error: Error) => ({ filters: [], problem: error.message }))
+      const store = await storeOf(call)
+      return await filtersOn(store).then(listOf, (error: Error) => ({ filters: [], problem: error.message }))
     },
   },
   {
@@ -49,15 +49,15 @@ export const sharedFilterRoutes: readonly Route[] = [
       const added = checked(FilterBody, call.body)
       const { name } = added
       checkFilter(added.filter, [])
-      const shelf = await shelfOf(call)
-      const filters = await filtersOn(shelf)
+      const store = await storeOf(call)
+      const filters = await filtersOn(store)
       if (filters.some((one) => one.name === name)) {
         throw new ApiError(409, 'ALREADY_EXISTS', `A shared filter has the name "${name}". Choose another name.`)
       }
       if (filters.length >= MAX_FILTERS) {
         throw new ApiError(409, 'TOO_MANY', `A topic can have ${MAX_FILTERS} shared filters. Delete one first.`)
       }
-      await shelf.write([[name, added]])
+      await store.write([[name, added]])
       call.logger.log('info', 'console: filter shared', { topic: call.path['topic'], name })
       return listOf([...filters, added])
     },
@@ -69,11 +69,11 @@ export const sharedFilterRoutes: readonly Route[] = [
     answer: 'SharedFilters',
     run: async (call): Promise<SharedFilters> => {
       const { name } = checked(FilterName, call.body)
-      const shelf = await shelfOf(call)
-      const filters = await filtersOn(shelf)
+      const store = await storeOf(call)
+      const filters = await filtersOn(store)
       // Somebody else may have deleted it already.
       if (filters.some((one) => one.name === name)) {
-        await shelf.write([[name, null]])
+        await store.write([[name, null]])
         call.logger.log('info', 'console: shared filter deleted', { topic: call.path['topic'], name })
       }
       return listOf(filters.filter((one) => one.name !== name))
@@ -81,15 +81,15 @@ export const sharedFilterRoutes: readonly Route[] = [
   },
 ]
 
-async function shelfOf(call: Call): Promise<Shelf<NamedFilter>> {
+async function storeOf(call: Call): Promise<EntryStore<NamedFilter>> {
   const topic = call.path['topic']!
   await checkReader(call, topic)
-  return new Shelf(call, 'filter', topic, FilterBody)
+  return new EntryStore(call, 'filter', topic, FilterBody)
 }
 
 /** Nobody could delete a filter whose key has another name. */
-async function filtersOn(shelf: Shelf<NamedFilter>): Promise<NamedFilter[]> {
-  return [...(await shelf.read())].flatMap(([name, one]) => (one.name === name ? [one] : []))
+async function filtersOn(store: EntryStore<NamedFilter>): Promise<NamedFilter[]> {
+  return [...(await store.read())].flatMap(([name, one]) => (one.name === name ? [one] : []))
 }
 
 function listOf(filters: readonly NamedFilter[]): SharedFilters {

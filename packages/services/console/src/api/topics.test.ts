@@ -2,7 +2,7 @@ import { expect, it } from 'vitest'
 import type { TopicLoad, TopicPage } from '../api-types.ts'
 import { openConsole } from '../console.test-support.ts'
 
-it('also empties a partition that another program has just added', async () => {
+it('also empties a partition that another application has just added', async () => {
   const { url, kafka } = await openConsole(['orders'])
   await fetch(`${url}/api/topics`)
   await kafka.admin().topics.addPartitions('orders', 2)
@@ -29,7 +29,7 @@ it('counts the new records of each partition, and what groups read of this topic
   expect([orders.written, payments.written, payments.read].map(isBusy)).toEqual([true, false, false])
 })
 
-it('has the new retention in the first answer after a change', async () => {
+it('has the new retention in the first response after a change', async () => {
   const { url } = await openConsole(['orders'])
   const path = `${url}/api/topics/orders`
   await fetch(path)
@@ -38,7 +38,7 @@ it('has the new retention in the first answer after a change', async () => {
   expect(((await (await fetch(path)).json()) as TopicPage).topic.retentionMs).toBe('3600000')
 })
 
-it('counts written records in the first answer after the write, with the same numbers in all its parts', async () => {
+it('counts written records in the first response after the write, with the same numbers in all its parts', async () => {
   const { url, kafka } = await openConsole(['orders'])
   const path = `${url}/api/topics/orders`
   await fetch(path)
@@ -48,6 +48,6 @@ it('counts written records in the first answer after the write, with the same nu
   expect([topic.records, load.byPartition]).toEqual(['3', [3]])
   expect(Number(topic.bytes)).toBeGreaterThan(0)
   expect(load.written.at(-1)).toBe(topic.written)
-  await kafka.producer().send('orders', { value: 'from another program' })
+  await kafka.producer().send('orders', { value: 'from another application' })
   expect(await (await fetch(path)).json()).toMatchObject({ topic: { records: '4' }, load: { byPartition: [4] } })
 })

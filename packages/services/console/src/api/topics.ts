@@ -28,7 +28,7 @@ export const topicRoutes: readonly Route[] = [
   {
     method: 'GET',
     path: '/api/topics',
-    summary: 'All topics with their size, speed and readers',
+    summary: 'All topics with their size, throughput and consumers',
     answer: 'TopicList',
     run: async ({ watcher }): Promise<TopicList> => {
       const round = await watcher.latest()
@@ -115,7 +115,7 @@ async function deleteOldRecords(call: Call, topic: string): Promise<object> {
   return await done(call, 'records deleted', { topic, partition, before: offset })
 }
 
-/** Writes the change to the log, and looks at the cluster, so that the next answer contains the change. */
+/** Writes the change to the log, and looks at the cluster, so that the next response contains the change. */
 export async function done(
   { watcher, logger }: Call,
   what: string,

@@ -8,12 +8,12 @@ export const topologyRoutes: readonly Route[] = [
   {
     method: 'GET',
     path: '/api/groups/{group}/topology',
-    summary: 'The steps of a program of ottla/streams, each with its speed and its lag',
+    summary: 'The steps of an application of ottla/streams, each with its throughput and its lag',
     answer: 'Topology',
     run: async (call): Promise<Topology> => {
       const topic = reportTopic(groupOfPart(call.path['group']!))
       if (!(await call.watcher.latest()).topics.has(topic)) {
-        const message = `Only programs of ottla/streams report their steps. There is no topic ${topic}, or you may not see it`
+        const message = `Only applications of ottla/streams report their steps. There is no topic ${topic}, or you may not see it`
         throw new ApiError(404, 'NOT_FOUND', message)
       }
       return await topologyOf(exported({ ...call, path: { topic }, query: new URLSearchParams() }), call.clock.now())

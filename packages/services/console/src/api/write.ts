@@ -39,7 +39,7 @@ export const writeRoutes: readonly Route[] = [
       '`base64` lists the fields that are in base64. With `fillIn`, {{seq}}, {{now}}, {{uuid}} and {{random}} are replaced. ' +
       'With `schemaId`, the value is JSON, and is written with this schema of the registry. ' +
       'With `madeUp` and `schemaId`, each copy gets a new made-up value. With `eachLine`, each line of `value` is a record. The topic must exist. ' +
-      '`failed` has the `topic`, `partition` and `offset` of a dead letter. Then the sendings of that topic list this write',
+      '`failed` has the `topic`, `partition` and `offset` of a dead letter. Then the redrives of that topic list this write',
     answer: 'WrittenRecords',
     run: write,
   },

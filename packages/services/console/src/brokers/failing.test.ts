@@ -21,7 +21,7 @@ interface Scene {
   readonly kafka: Kafka
   readonly url: string
   readonly get: <T>(path: string) => Promise<T>
-  /** The console gets no answer from broker 3 any more. The controller does not notice it. */
+  /** The console gets no response from broker 3 any more. The controller does not notice it. */
   readonly freeze: () => void
   readonly thaw: () => void
 }
@@ -64,11 +64,11 @@ it('searches the other partitions while a broker hangs, and exports them only on
   freeze()
   expect(await search(url)).toEqual({
     partitions: [0, 1],
-    leftOut: [{ partition: 2, reason: 'broker 3 does not answer' }],
+    leftOut: [{ partition: 2, reason: 'broker 3 does not respond' }],
   })
   const refused = await fetch(`${url}/api/topics/single/export`)
   expect(refused.status).toBe(503)
-  expect(await refused.text()).toContain('Partition 2 cannot be read: broker 3 does not answer.')
+  expect(await refused.text()).toContain('Partition 2 cannot be read: broker 3 does not respond.')
   const accepted = await (await fetch(`${url}/api/topics/single/export?without=2`)).text()
   expect(accepted.match(/a book/g)).toHaveLength(2)
   thaw()
@@ -79,7 +79,7 @@ it('says why it cannot open a record while its broker hangs', async () => {
   const { get, freeze, thaw } = await scene()
   freeze()
   expect(await get('/topics/single/records/2/0')).toEqual({
-    error: { code: 'PARTITIONS_UNAVAILABLE', message: 'Partition 2 cannot be read: broker 3 does not answer.' },
+    error: { code: 'PARTITIONS_UNAVAILABLE', message: 'Partition 2 cannot be read: broker 3 does not respond.' },
   })
   expect(await get('/topics/single/records/0/0')).toMatchObject({ offset: '0' })
   thaw()
@@ -152,7 +152,7 @@ it('keeps the groups and the other numbers if no list of groups comes in time', 
   await kafka.admin().groups.commit('billing', [{ topic: 'single', partition: 0, offset: 0 }])
   const pulse = new Pulse(kafka.engine, clock)
   const before = await lookAround(kafka, pulse, clock, null, false)
-  const late = new KafkaError('REQUEST_TIMED_OUT', 'no answer in time', { retriable: true })
+  const late = new KafkaError('REQUEST_TIMED_OUT', 'no response in time', { retriable: true })
   const admin = kafka.admin()
   vi.spyOn(kafka, 'admin').mockReturnValue(admin)
   const list = vi.spyOn(admin.groups, 'list').mockRejectedValue(late)

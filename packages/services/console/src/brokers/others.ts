@@ -10,17 +10,17 @@ const CHANGE_MS = 60_000
 const ADDRESS_TIMEOUT_MS = 2000
 /** Addresses only change when a broker starts again. */
 const KEPT_MS = 30_000
-/** A busy broker may miss one question. Its last answer counts for this time in ms, so that its clients do not vanish from the pages. */
+/** A busy broker may miss one question. Its last response counts for this time in ms, so that its clients do not vanish from the pages. */
 const LAST_MS = 10_000
 const ADDRESS = 'ottla.http.address'
 const LOOPBACK = /^(?:127\.\d+\.\d+\.\d+|localhost|\[::1\]|)$/
 
-/** Each answer says whose it is. */
+/** Each response says whose it is. */
 type Signed = Pick<BrokerFacts, 'broker' | 'clusterId'>
 
-export interface AllAnswers<T> {
+export interface AllResponses<T> {
   readonly known: readonly T[]
-  /** Ids of the brokers that do not answer. */
+  /** Ids of the brokers that do not respond. */
   readonly silent: readonly number[]
 }
 
@@ -33,7 +33,7 @@ export class AllBrokers {
   /** Addresses of consoles, by the id of the broker. */
   #addresses: ReadonlyMap<number, string> = new Map()
   #readAtMs = -Infinity
-  /** The last answers, by the id of the broker and the path. */
+  /** The last responses, by the id of the broker and the path. */
   readonly #last = new Map<string, { readonly facts: Signed; readonly atMs: number }>()
 
   constructor(admin: Admin, clock: Clock, own: OwnBroker) {
@@ -46,27 +46,27 @@ export class AllBrokers {
     return { broker: this.self.id, clusterId, ...this.self.facts() }
   }
 
-  async ask(cluster: ClusterDescription, signal: AbortSignal): Promise<AllAnswers<BrokerFacts>> {
+  async ask(cluster: ClusterDescription, signal: AbortSignal): Promise<AllResponses<BrokerFacts>> {
     return await this.gather(cluster, '/api/broker', this.own(cluster.clusterId), signal)
   }
 
-  /** Asks the consoles of the other brokers for `path`. `own` is the answer of this broker. */
+  /** Asks the consoles of the other brokers for `path`. `own` is the response of this broker. */
   async gather<T extends Signed>(
     { clusterId, brokers }: ClusterDescription,
     path: string,
     own: T,
     signal: AbortSignal,
-  ): Promise<AllAnswers<T>> {
+  ): Promise<AllResponses<T>> {
     if (this.#clock.monotonic() - this.#readAtMs > KEPT_MS) await this.#findAddresses(brokers)
     const others = brokers.filter(({ id, isFenced }) => id !== this.self.id && !isFenced)
-    const answers = await Promise.all(others.map(async ({ id }) => await this.#askOne(id, path, clusterId, signal)))
+    const responses = await Promise.all(others.map(async ({ id }) => await this.#askOne(id, path, clusterId, signal)))
     return {
-      known: [own, ...(answers.filter((one) => one !== null) as T[])],
-      silent: others.filter((_, at) => answers[at] === null).map(({ id }) => id),
+      known: [own, ...(responses.filter((one) => one !== null) as T[])],
+      silent: others.filter((_, at) => responses[at] === null).map(({ id }) => id),
     }
   }
 
-  /** Sends DELETE to the consoles of the other brokers. Some may not answer, so the caller must check the result in the cluster. */
+  /** Sends DELETE to the consoles of the other brokers. Some may not respond, so the caller must check the result in the cluster. */
   async deleteAtOthers({ brokers }: ClusterDescription, path: string, signal: AbortSignal): Promise<void> {
     await this.#findAddresses(brokers.filter(({ isFenced }) => !isFenced))
     const { authorization } = this.self
@@ -94,7 +94,7 @@ export class AllBrokers {
         signal: AbortSignal.any([signal, AbortSignal.timeout(TIMEOUT_MS)]),
       })
       const facts = (await response.json()) as Signed
-      // Another program may have the port now.
+      // Another application may have the port now.
       if (facts.broker !== id || facts.clusterId !== clusterId) return null
       this.#last.set(`${id} ${path}`, { facts, atMs: this.#clock.monotonic() })
       return facts
@@ -109,7 +109,7 @@ export class AllBrokers {
     const own = brokers.find(({ id }) => id === this.self.id)
     const others = brokers.filter(({ id, isFenced }) => id !== this.self.id && !isFenced)
     const options = { keys: [ADDRESS], totalTimeoutMs: ADDRESS_TIMEOUT_MS }
-    const answers = await Promise.all(
+    const responses = await Promise.all(
       others.map(({ id }) =>
         this.#admin.configs.describe({ type: 'broker', name: String(id) }, options).catch(() => null),
       ),
@@ -117,7 +117,7 @@ export class AllBrokers {
     // A broker that is down or hangs now may answer the next time at its old address.
     const found = new Map(this.#addresses)
     for (const [at, { id, host }] of others.entries()) {
-      const described = answers[at]
+      const described = responses[at]
       if (described == null) continue
       found.delete(id)
       const entry = described[0]?.entries[0]

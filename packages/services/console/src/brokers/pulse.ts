@@ -1,4 +1,4 @@
-/** Finds out which brokers do not answer. The controller needs much longer to notice a broker that hangs. */
+/** Finds out which brokers do not respond. The controller needs much longer to notice a broker that hangs. */
 import type { Clock } from '@ottla/base'
 import { broker, type Engine } from '@ottla/client/internal'
 import { ApiVersionsRequestType } from '@ottla/protocol'
@@ -33,7 +33,7 @@ export class Pulse {
     return this.#silent.has(id)
   }
 
-  /** Asks these brokers, and resolves to those that do not answer. Only with `isPatient`, it waits for brokers that were silent a moment ago. */
+  /** Asks these brokers, and resolves to those that do not respond. Only with `isPatient`, it waits for brokers that were silent a moment ago. */
   async silentOf(ids: readonly number[], isPatient = false): Promise<Map<number, Silence>> {
     const now = this.#clock.monotonic()
     await Promise.all(
@@ -48,7 +48,7 @@ export class Pulse {
 
   /** Waits for `work`. Resolves to null as soon as one of these brokers stops answering. */
   async whileAnswering<T>(ids: readonly number[], work: Promise<T>): Promise<T | null> {
-    const lost = new Error('a broker does not answer')
+    const lost = new Error('a broker does not respond')
     try {
       return await this.checking(work, async () => {
         if ((await this.silentOf(ids)).size > 0) throw lost

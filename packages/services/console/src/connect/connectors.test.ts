@@ -29,7 +29,7 @@ it('shows failed connectors, and no passwords', async () => {
   }
   const part = { state: 'RUNNING', worker_id: 'here:8083' }
   const status = { connector: part, tasks: [{ id: 0, ...part, state: 'FAILED', trace: TRACE }], type: 'sink' }
-  const answers: Readonly<Record<string, unknown>> = {
+  const responses: Readonly<Record<string, unknown>> = {
     '/connectors': { shop: { status, info: { config } } },
     '/connectors/shop/config': config,
     '/connector-plugins/a.b.ShopSink/config/validate': { configs: [] },
@@ -37,7 +37,7 @@ it('shows failed connectors, and no passwords', async () => {
   let requests = 0
   const worker = createServer((request, response) => {
     requests++
-    response.end(JSON.stringify(answers[request.url!.split('?')[0]!]))
+    response.end(JSON.stringify(responses[request.url!.split('?')[0]!]))
   })
   await new Promise<void>((resolve) => worker.listen(0, '127.0.0.1', resolve))
   const broker = await startKafka()

@@ -1,7 +1,7 @@
-/** Turns the answers of a worker into what the pages show. */
+/** Turns the responses of a worker into what the pages show. */
 import type { ConnectorRow, ConnectorStatusWord, FormField } from '../api-types.ts'
 import type { Call } from '../http/route.ts'
-import { behindOf, unreadOf } from '../watch/group-status.ts'
+import { timeLagOf, unreadOf } from '../watch/group-status.ts'
 import type { Round } from '../watch/round.ts'
 import { reasonOf } from './reason.ts'
 import type { ConfigInfo, ConnectorStatus, Expanded } from './worker.ts'
@@ -34,7 +34,7 @@ export function connectorRow(
     topics,
     perSecond: known.length === 0 ? null : known.reduce((total, speed) => total + speed, 0),
     unread: unread === null ? null : String(unread),
-    behindMs: group === undefined ? null : behindOf(group),
+    lagMs: group === undefined ? null : timeLagOf(group),
   }
 }
 

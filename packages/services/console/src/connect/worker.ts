@@ -74,12 +74,12 @@ export class ConnectWorker {
       response = await fetch(this.#url + path, { method, headers: this.#headers, ...sent, signal: limit })
     } catch (error) {
       if (signal.aborted) throw error
-      throw new ApiError(502, 'NO_WORKER', `no worker of Kafka Connect answers at ${this.#url}`)
+      throw new ApiError(502, 'NO_WORKER', `no worker of Kafka Connect responds at ${this.#url}`)
     }
     const text = await response.text()
     const answer: unknown = text === '' ? null : JSON.parse(text)
     if (response.ok) return answer
-    const { message = `the worker answers with ${response.status}` } = (answer ?? {}) as { message?: string }
+    const { message = `the worker responds with ${response.status}` } = (answer ?? {}) as { message?: string }
     throw new ApiError(response.status === 404 ? 404 : 400, 'CONNECT_REFUSES', message)
   }
 }

@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest'
 import type { Overview } from '../api-types.ts'
 import { openConsole } from '../console.test-support.ts'
-import type { Failures, SentBack } from '../record-types.ts'
+import type { Failures, RedriveProgress } from '../record-types.ts'
 import { isDeadLetterTopic } from './headers.ts'
 
 /** A guard against hanging, not a measurement. */
@@ -29,7 +29,7 @@ it('groups failed records by their reason, and sends them back as they were', as
     const headers = { '__dlq.errors.topic': 'orders', '__dlq.errors.message': message, trace: 'a' }
     await kafka.producer().send('orders.dlq', { key, value: `order ${key}`, headers })
   }
-  for (const id of [1, 2, 3]) await fail(`timeout ${id}`, `no answer for order ${id}`)
+  for (const id of [1, 2, 3]) await fail(`timeout ${id}`, `no response for order ${id}`)
   await fail('card', 'card declined')
   await kafka.producer().send('orders.dlq', { key: 'unknown', value: 'x' })
   await expect.poll(hasWarning, LONG).toBe(true)
@@ -37,25 +37,25 @@ it('groups failed records by their reason, and sends them back as they were', as
   const failures = async (): Promise<Failures> => (await (await fetch(`${path}/failures`)).json()) as Failures
   const { reasons } = await failures()
   expect(reasons).toMatchObject([
-    { origin: 'orders', reason: 'no answer for order …', records: 3 },
+    { origin: 'orders', reason: 'no response for order …', records: 3 },
     { origin: 'orders', reason: 'card declined', records: 1 },
     { origin: null, reason: null, records: 1 },
   ])
 
-  const sendBack = async (body: object): Promise<SentBack> => {
+  const redrive = async (body: object): Promise<RedriveProgress> => {
     const headers = { 'content-type': 'application/json' }
-    const answer = await fetch(`${path}/send-back`, { method: 'POST', headers, body: JSON.stringify(body) })
-    return JSON.parse((await answer.text()).trim().split('\n').at(-1)!) as SentBack
+    const response = await fetch(`${path}/redrive`, { method: 'POST', headers, body: JSON.stringify(body) })
+    return JSON.parse((await response.text()).trim().split('\n').at(-1)!) as RedriveProgress
   }
-  expect(await sendBack({ only: reasons[0] })).toEqual({ sent: 3, skipped: 0, deleted: false, isDone: true })
+  expect(await redrive({ only: reasons[0] })).toEqual({ sent: 3, skipped: 0, deleted: false, isDone: true })
   await using consumer = kafka.consumer({ topics: ['orders'], autoOffsetReset: 'earliest' })
   for await (const { key, value, headers } of consumer) {
     expect([String(key), String(value), Object.keys(headers)]).toEqual(['timeout 1', 'order timeout 1', ['trace']])
     break
   }
   // A record without an origin would be lost, so nothing is deleted.
-  expect(await sendBack({ delete: true })).toEqual({ sent: 4, skipped: 1, deleted: false, isDone: true })
-  expect(await sendBack({ delete: true, target: 'orders' })).toEqual({
+  expect(await redrive({ delete: true })).toEqual({ sent: 4, skipped: 1, deleted: false, isDone: true })
+  expect(await redrive({ delete: true, target: 'orders' })).toEqual({
     sent: 5,
     skipped: 0,
     deleted: true,

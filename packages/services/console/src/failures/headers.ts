@@ -1,8 +1,8 @@
-/** Programs that put aside a record say in its headers why, and from which topic it came. Each family of programs has its own names. */
+/** Applications that put aside a record say in its headers why, and from which topic it came. Each family of programs has its own names. */
 
 interface Header {
   readonly key: string
-  /** The server passes bytes, and the pages pass a text. */
+  /** The server passes bytes, and the pages pass a string. */
   readonly value: { toString(): string } | null
 }
 

@@ -1,6 +1,6 @@
 /** A user can correct one record of a dead letter topic, and write it to another topic. That is a sending, too. */
 import { ApiError, type Call } from '../http/route.ts'
-import { SendingNote } from '../team/sendings.ts'
+import { SendingNote } from '../team/redrives.ts'
 import { rangesNow } from './read.ts'
 
 /** Begins the entry about the record that `failed` names. The entry has no reasons, because the other records of the reason stay unsent. */

@@ -4,7 +4,7 @@ import { type Candidate, Fields } from './fields.ts'
 import { type Expression, Parser } from './parse.ts'
 import { MAX_DECODED, TooLarge } from './too-large.ts'
 
-/** Returns the fields of a record as texts. null if the record does not have the field. Throws `TooLarge`. */
+/** Returns the fields of a record as strings. null if the record does not have the field. Throws `TooLarge`. */
 export type Columns = (record: Candidate) => readonly (string | null)[]
 
 /** Throws a FilterError. */

@@ -2,7 +2,7 @@
 
 export type Comparison = (a: unknown, b: unknown) => boolean
 
-/** Keys and headers are texts even if they look like numbers, so 42 equals "42". */
+/** Keys and headers are strings even if they look like numbers, so 42 equals "42". */
 function isEqual(a: unknown, b: unknown): boolean {
   if (a === b) return true
   if (a === undefined || b === undefined || a === null || b === null) return false
@@ -24,7 +24,7 @@ function numberOf(value: unknown): number | bigint | null {
   return typeof value === 'string' && value.trim() !== '' && !Number.isNaN(Number(value)) ? Number(value) : null
 }
 
-/** A list contains an element, and a text another text. */
+/** A list contains an element, and a string another string. */
 function contains(whole: unknown, part: unknown): boolean {
   if (Array.isArray(whole)) return whole.some((one) => isEqual(one, part))
   return isText(whole) && String(whole).includes(String(part))

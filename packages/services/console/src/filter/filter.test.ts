@@ -99,7 +99,7 @@ it.each([
   expect(filterOf(`key != '${text}'`)({ ...order, key })).toBe(false)
 })
 
-it('a value that is not JSON is a text', () => {
+it('a value that is not JSON is a string', () => {
   const record = { ...order, value: Buffer.from('order 7 failed') }
   expect(filterOf('value endsWith "failed"')(record)).toBe(true)
   expect(filterOf('status == "failed"')(record)).toBe(false)

@@ -21,7 +21,7 @@ interface Operand extends Expression {
   readonly isTime?: boolean
   /** True for a field of the value. */
   readonly isInValue?: boolean
-  /** For a field of the value: its name. The user may have meant a text and left out the quotes. */
+  /** For a field of the value: its name. The user may have meant a string and left out the quotes. */
   readonly word?: string
   readonly isWholeKey?: boolean
 }
@@ -132,7 +132,7 @@ export class Parser {
     const { kind, text } = this.#token
     if (kind === 'text') return this.#fixed(text)
     if (kind === 'number') return this.#fixed(this.#number(text))
-    if (kind !== 'name') throw this.#unexpected('a field, a number or a text in quotes')
+    if (kind !== 'name') throw this.#unexpected('a field, a number or a string in quotes')
     const word = WORDS.get(text)
     return word === undefined ? this.#field() : this.#fixed(word)
   }
@@ -200,7 +200,7 @@ function textSearch(text: string): Expression {
   return { read: ({ record }) => has(record), needles: NO_NEEDLES }
 }
 
-/** In `currency == EUR`, the right side is a text, unless the record has a field with this name. */
+/** In `currency == EUR`, the right side is a string, unless the record has a field with this name. */
 function fieldOrWord(operand: Operand): Operand {
   const { word, read } = operand
   if (word === undefined) return operand

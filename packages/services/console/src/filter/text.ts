@@ -1,4 +1,4 @@
-/** Searches for a text in the key, the value and the headers. Upper and lower case are the same. */
+/** Searches for a string in the key, the value and the headers. Upper and lower case are the same. */
 import type { Candidate } from './fields.ts'
 
 export function containing(text: string): (record: Candidate) => boolean {

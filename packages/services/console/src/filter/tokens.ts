@@ -58,7 +58,7 @@ function problemAt(filter: string, at: number): string {
   if (found === '"' || found === "'") return `The text from character ${at + 1} on has no closing ${found}`
   if (found === ':')
     return `The filter has a colon at character ${at + 1}. Compare a field like this: currency == "EUR"`
-  return `The filter has an unexpected ${found} at character ${at + 1}. Put texts into quotes`
+  return `The filter has an unexpected ${found} at character ${at + 1}. Put strings into quotes`
 }
 
 const ESCAPES: Readonly<Record<string, string>> = { b: '\b', f: '\f', n: '\n', r: '\r', t: '\t' }

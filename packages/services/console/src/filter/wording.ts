@@ -1,7 +1,7 @@
 /** What the text of a filter means, and how to add to it. The pages use this file, too. */
 import { unquoted } from './tokens.ts'
 
-/** A filter with one of these is an expression. All others are texts to search for. */
+/** A filter with one of these is an expression. All others are strings to search for. */
 const OPERATORS = /[<>!]=?|[!=]=|\s=\s|=\s*""|&&|\|\||\s(?:contains|startsWith|endsWith)\s/
 const QUOTED = /"(?:[^"\\]|\\.)*"|'(?:[^'\\]|\\.)*'/g
 

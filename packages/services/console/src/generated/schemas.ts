@@ -49,7 +49,7 @@ export const schemas: Readonly<Record<string, object>> = {
       },
       "hasAllGroups": {
         "type": "boolean",
-        "description": "False if groups may be missing, because a broker does not answer."
+        "description": "False if groups may be missing, because a broker does not respond."
       },
       "problems": {
         "type": "array",
@@ -80,7 +80,7 @@ export const schemas: Readonly<Record<string, object>> = {
         "items": {
           "type": "number"
         },
-        "description": "Ids of brokers that do not answer, although the controller has not fenced them. The numbers leave out what only they know."
+        "description": "Ids of brokers that do not respond, although the controller has not fenced them. The numbers leave out what only they know."
       },
       "outage": {
         "anyOf": [
@@ -261,7 +261,7 @@ export const schemas: Readonly<Record<string, object>> = {
         "$ref": "#/components/schemas/Recent",
         "description": "How full the fullest disk is, from 0 to 1."
       },
-      "answerMs": {
+      "latencyMs": {
         "$ref": "#/components/schemas/Recent",
         "description": "How long a broker needs to answer a small request, in ms."
       }
@@ -272,7 +272,7 @@ export const schemas: Readonly<Record<string, object>> = {
       "unread",
       "stored",
       "disk",
-      "answerMs"
+      "latencyMs"
     ]
   },
   "TopicRow": {
@@ -380,9 +380,9 @@ export const schemas: Readonly<Record<string, object>> = {
             "type": "null"
           }
         ],
-        "description": "null if the console does not know all groups, because a broker does not answer."
+        "description": "null if the console does not know all groups, because a broker does not respond."
       },
-      "behindMs": {
+      "lagMs": {
         "anyOf": [
           {
             "type": "number"
@@ -422,7 +422,7 @@ export const schemas: Readonly<Record<string, object>> = {
       "retentionMs",
       "retentionBytes",
       "groups",
-      "behindMs",
+      "lagMs",
       "health"
     ]
   },
@@ -502,7 +502,7 @@ export const schemas: Readonly<Record<string, object>> = {
           }
         ]
       },
-      "behindMs": {
+      "lagMs": {
         "anyOf": [
           {
             "type": "number"
@@ -536,7 +536,7 @@ export const schemas: Readonly<Record<string, object>> = {
       },
       "recent": {
         "$ref": "#/components/schemas/Recent",
-        "description": "Seconds behind."
+        "description": "Time lag in seconds."
       }
     },
     "required": [
@@ -546,7 +546,7 @@ export const schemas: Readonly<Record<string, object>> = {
       "members",
       "topics",
       "unread",
-      "behindMs",
+      "lagMs",
       "lateMs",
       "trend",
       "recent"
@@ -649,7 +649,7 @@ export const schemas: Readonly<Record<string, object>> = {
             }
           ]
         },
-        "description": "The records that each partition has got since `since`. null if its leader did not answer."
+        "description": "The records that each partition has got since `since`. null if its leader did not respond."
       },
       "since": {
         "type": "number"
@@ -702,7 +702,7 @@ export const schemas: Readonly<Record<string, object>> = {
             "type": "null"
           }
         ],
-        "description": "The first offset, and the offset of the next record. null if the leader does not answer."
+        "description": "The first offset, and the offset of the next record. null if the leader does not respond."
       },
       "end": {
         "anyOf": [
@@ -855,7 +855,7 @@ export const schemas: Readonly<Record<string, object>> = {
       },
       "hasTopology": {
         "type": "boolean",
-        "description": "True if the group is a program of `ottla/streams` that reports its steps."
+        "description": "True if the group is an application of `ottla/streams` that reports its steps."
       },
       "caughtUpInMs": {
         "anyOf": [
@@ -913,7 +913,7 @@ export const schemas: Readonly<Record<string, object>> = {
     "properties": {
       "threads": {
         "type": "number",
-        "description": "0 if the program does not run. Then the steps are those of its last report."
+        "description": "0 if the application does not run. Then the steps are those of its last report."
       },
       "tasks": {
         "type": "number"
@@ -931,7 +931,7 @@ export const schemas: Readonly<Record<string, object>> = {
       "tasks",
       "steps"
     ],
-    "description": "The steps of a streams program, with the numbers of all its threads."
+    "description": "The steps of a streams application, with the numbers of all its threads."
   },
   "Step": {
     "type": "object",
@@ -1198,7 +1198,7 @@ export const schemas: Readonly<Record<string, object>> = {
       "unread": {
         "$ref": "#/components/schemas/Int64"
       },
-      "behindMs": {
+      "lagMs": {
         "anyOf": [
           {
             "type": "number"
@@ -1237,7 +1237,7 @@ export const schemas: Readonly<Record<string, object>> = {
       "committed",
       "end",
       "unread",
-      "behindMs",
+      "lagMs",
       "inFlight",
       "memberId"
     ]
@@ -1318,7 +1318,7 @@ export const schemas: Readonly<Record<string, object>> = {
             "type": "null"
           }
         ],
-        "description": "null for clusters with ZooKeeper, without the permission, or if the controllers do not answer."
+        "description": "null for clusters with ZooKeeper, without the permission, or if the controllers do not respond."
       },
       "quorumFailure": {
         "anyOf": [
@@ -1329,7 +1329,7 @@ export const schemas: Readonly<Record<string, object>> = {
             "type": "null"
           }
         ],
-        "description": "Why the controllers did not answer. null if they did."
+        "description": "Why the controllers did not respond. null if they did."
       },
       "features": {
         "type": "array",
@@ -1373,7 +1373,7 @@ export const schemas: Readonly<Record<string, object>> = {
       },
       "isSilent": {
         "type": "boolean",
-        "description": "True if it does not answer, although the controller has not fenced it."
+        "description": "True if it does not respond, although the controller has not fenced it."
       },
       "leads": {
         "type": "number"
@@ -1827,7 +1827,7 @@ export const schemas: Readonly<Record<string, object>> = {
         ],
         "description": "Records that a sink has not read yet."
       },
-      "behindMs": {
+      "lagMs": {
         "anyOf": [
           {
             "type": "number"
@@ -1850,7 +1850,7 @@ export const schemas: Readonly<Record<string, object>> = {
       "topics",
       "perSecond",
       "unread",
-      "behindMs"
+      "lagMs"
     ],
     "description": "A connector of Kafka Connect."
   },
@@ -2255,7 +2255,7 @@ export const schemas: Readonly<Record<string, object>> = {
       "status": {
         "$ref": "#/components/schemas/GroupStatus"
       },
-      "behindMs": {
+      "lagMs": {
         "anyOf": [
           {
             "type": "number"
@@ -2282,7 +2282,7 @@ export const schemas: Readonly<Record<string, object>> = {
     "required": [
       "id",
       "status",
-      "behindMs",
+      "lagMs",
       "reads",
       "writes"
     ]
@@ -2382,7 +2382,7 @@ export const schemas: Readonly<Record<string, object>> = {
     ],
     "description": "A rule, in the words of Kafka's ACLs."
   },
-  "AccessAnswer": {
+  "AccessResponse": {
     "type": "object",
     "properties": {
       "isAllowed": {
@@ -3034,7 +3034,7 @@ export const schemas: Readonly<Record<string, object>> = {
       "undecoded",
       "next"
     ],
-    "description": "A search answers with many of these, one in each line. The numbers are totals since the search began."
+    "description": "A search responds with many of these, one in each line. The numbers are totals since the search began."
   },
   "LeftOut": {
     "type": "object",
@@ -3044,7 +3044,7 @@ export const schemas: Readonly<Record<string, object>> = {
       },
       "reason": {
         "type": "string",
-        "description": "For example `broker 3 does not answer`."
+        "description": "For example `broker 3 does not respond`."
       }
     },
     "required": [
@@ -3329,7 +3329,7 @@ export const schemas: Readonly<Record<string, object>> = {
       },
       "notStored": {
         "type": "string",
-        "description": "Why the cluster does not remember that a failed record was sent back."
+        "description": "Why the cluster does not remember that a failed record was redriven."
       }
     },
     "required": [
@@ -3394,7 +3394,7 @@ export const schemas: Readonly<Record<string, object>> = {
       "newest"
     ]
   },
-  "SentBack": {
+  "RedriveProgress": {
     "type": "object",
     "properties": {
       "sent": {
@@ -4199,7 +4199,7 @@ export const schemas: Readonly<Record<string, object>> = {
       "name",
       "filter"
     ],
-    "description": "The answers of the API about shared filters and sendings. This file must not import anything except other types of the API."
+    "description": "The responses of the API about shared filters and redrives. This file must not import anything except other types of the API."
   },
   "SharedFilters": {
     "type": "object",
@@ -4228,7 +4228,7 @@ export const schemas: Readonly<Record<string, object>> = {
       "problem"
     ]
   },
-  "Sending": {
+  "Redrive": {
     "type": "object",
     "properties": {
       "id": {
@@ -4302,13 +4302,13 @@ export const schemas: Readonly<Record<string, object>> = {
     ],
     "description": "Somebody has sent records of a dead letter topic back."
   },
-  "Sendings": {
+  "Redrives": {
     "type": "object",
     "properties": {
-      "sendings": {
+      "redrives": {
         "type": "array",
         "items": {
-          "$ref": "#/components/schemas/Sending"
+          "$ref": "#/components/schemas/Redrive"
         },
         "description": "The newest is the first."
       },
@@ -4325,7 +4325,7 @@ export const schemas: Readonly<Record<string, object>> = {
       }
     },
     "required": [
-      "sendings",
+      "redrives",
       "problem"
     ]
   }

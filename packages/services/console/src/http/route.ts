@@ -69,7 +69,7 @@ export interface Route {
   readonly run: (call: Call) => Promise<object> | AsyncIterable<object | string>
 }
 
-/** An error that the reader can mend. The API answers with its status and message. */
+/** An error that the reader can mend. The API responds with its status and message. */
 export class ApiError extends Error {
   override name = 'ApiError'
   readonly status: number

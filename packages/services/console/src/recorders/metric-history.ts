@@ -5,7 +5,7 @@ import type { BrokerSeries } from '../operation-types.ts'
 
 const STEP_MS = 5000
 const STEPS = (24 * 3_600_000) / STEP_MS
-/** The number of values in an answer. */
+/** The number of values in a response. */
 export const PARTS = 120
 
 /** Returns the value for the seconds since the last call. null means unknown. */

@@ -29,7 +29,7 @@ function lineOf(cells: readonly (string | null)[]): string {
 
 function cellOf(text: string | null): string {
   if (text === null) return ''
-  // A spreadsheet would run such a text as a formula.
+  // A spreadsheet would run such a string as a formula.
   const safe = /^[=+\-@\t\r]/.test(text) && Number.isNaN(Number(text)) ? `'${text}` : text
   return safe === '' || /[",;\t\r\n]/.test(safe) ? `"${safe.replaceAll('"', '""')}"` : safe
 }

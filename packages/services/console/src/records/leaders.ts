@@ -56,7 +56,7 @@ export class Leaders {
         if (succeeded.length === 0 && failed.size > 0) throw [...failed.values()][0]!
         for (const one of asked) {
           const error = failed.get(`${topic}-${one}`)
-          if (error !== undefined) leftOut.push({ partition: one, reason: `the leader answers ${error.code}` })
+          if (error !== undefined) leftOut.push({ partition: one, reason: `the leader responds with ${error.code}` })
         }
         return { offsets: new Map(succeeded.map((one) => [one.partition, one.offset])), leftOut }
       } catch (error) {
@@ -67,7 +67,7 @@ export class Leaders {
     }
   }
 
-  /** Waits for `work`. Throws `Unreadable` as soon as one of the partitions has no leader that answers, and an `ApiError` if the topic is deleted. */
+  /** Waits for `work`. Throws `Unreadable` as soon as one of the partitions has no leader that responds, and an `ApiError` if the topic is deleted. */
   async guard<T>(topic: string, partitions: readonly number[], work: () => Promise<T>): Promise<T> {
     const isDoubtful = (id: number | undefined): boolean => id !== undefined && (id < 0 || this.#pulse.isSilent(id))
     if (this.#leadersOf(topic, partitions).some(isDoubtful)) await this.#check(topic, partitions)
@@ -128,7 +128,7 @@ export class Leaders {
       throw new ApiError(404, 'UNKNOWN_TOPIC_OR_PARTITION', `the topic "${topic}" has been deleted`)
     const leftOut = this.#leadersOf(topic, partitions).flatMap((id, at): LeftOut[] => {
       if (id === undefined || (id >= 0 && !silent.has(id))) return []
-      return [{ partition: partitions[at]!, reason: id < 0 ? 'there is no leader' : `broker ${id} does not answer` }]
+      return [{ partition: partitions[at]!, reason: id < 0 ? 'there is no leader' : `broker ${id} does not respond` }]
     })
     if (leftOut.length > 0) throw new Unreadable(leftOut)
   }

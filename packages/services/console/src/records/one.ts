@@ -14,7 +14,7 @@ interface Place {
 /** The page shows so much at once. The rest can be loaded. */
 const SHOWN_BYTES = 64 * 1024
 
-/** Throws `Unreadable` as soon as the partition has no leader that answers. */
+/** Throws `Unreadable` as soon as the partition has no leader that responds. */
 export async function wholeRecord(call: Call, place: Place, isWhole: boolean): Promise<WholeRecord> {
   const { leaders, thread, watcher } = call
   const batches = await leaders.guard(place.topic, [place.partition], () => batchAt(call, place))

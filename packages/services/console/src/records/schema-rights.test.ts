@@ -24,8 +24,8 @@ it('shows and uses a schema only if the user may read schemas', async () => {
       write({ value: '5', schemaId: 2 }),
     ])
   await allowOnly('_schemas', 'describe')
-  for (const answer of await useSchema()) {
-    expect(answer).toMatchObject({ status: 403, body: { error: { code: 'NO_SCHEMAS' } } })
+  for (const response of await useSchema()) {
+    expect(response).toMatchObject({ status: 403, body: { error: { code: 'NO_SCHEMAS' } } })
   }
   // The copy of a record keeps its bytes, so it needs no schema.
   expect(await write({ value: 'AAAAAAEA', base64: ['value'] })).toMatchObject({ body: { records: 1 } })

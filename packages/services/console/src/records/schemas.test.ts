@@ -93,7 +93,7 @@ it('lists records while the registry is silent, says so in their place, and deco
     const lines = (await (await fetch(`${url}/api/topics/orders/records?${query}`)).text()).trimEnd().split('\n')
     return lines.flatMap((line) => (JSON.parse(line) as FoundRecords).records)
   }
-  const problem = 'The bytes name schema 7, but the schema registry does not answer.'
+  const problem = 'The bytes name schema 7, but the schema registry does not respond.'
   expect(await list('')).toMatchObject([{ value: 'plain', problem: null }, { problem }])
   // The filter cannot see the fields of this record.
   expect(await list('filter=total>1')).toMatchObject([{ problem }])
@@ -105,7 +105,7 @@ it('names the reason at the first look if no registry runs', async () => {
   const { url, kafka } = await openConsole(['orders'])
   await kafka.producer().send('orders', { value: Buffer.from('00000000070a', 'hex') })
   const { value } = (await (await fetch(`${url}/api/topics/orders/records/0/0`)).json()) as WholeRecord
-  expect(value!.problem).toContain('does not answer')
+  expect(value!.problem).toContain('does not respond')
 })
 
 async function lastLine(url: string, query: string): Promise<FoundRecords> {

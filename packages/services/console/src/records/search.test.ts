@@ -4,8 +4,8 @@ import type { FoundRecords, RecordRow, Volume, WholeRecord } from '../record-typ
 
 async function search(url: string): Promise<{ records: RecordRow[]; last: FoundRecords }> {
   const lines = (await (await fetch(url)).text()).trim().split('\n')
-  const answers = lines.map((line) => JSON.parse(line) as FoundRecords)
-  return { records: answers.flatMap(({ records }) => records), last: answers.at(-1)! }
+  const responses = lines.map((line) => JSON.parse(line) as FoundRecords)
+  return { records: responses.flatMap(({ records }) => records), last: responses.at(-1)! }
 }
 
 const keys = (records: readonly RecordRow[]): (string | null)[] => records.map(({ key }) => key)

@@ -20,7 +20,7 @@ export interface Wanted {
   readonly at: string
   /** null for all partitions. */
   readonly partition: number | null
-  /** `next` of an earlier answer, or ''. */
+  /** `next` of an earlier response, or ''. */
   readonly after: string
   /** The search ends before the first open transaction. */
   readonly isCommitted: boolean
@@ -82,7 +82,7 @@ export async function rangesOf(
 /** `0:120,3:7` */
 function earlier(after: string): (partition: number) => number | null {
   if (!/^\d+:\d+(?:,\d+:\d+)*$/.test(after)) {
-    throw new ApiError(400, 'INVALID_REQUEST', '`after` must be the `next` of an earlier answer')
+    throw new ApiError(400, 'INVALID_REQUEST', '`after` must be the `next` of an earlier response')
   }
   const found = new Map(after.split(',').map((one) => one.split(':').map(Number) as [number, number]))
   return (partition) => found.get(partition) ?? null

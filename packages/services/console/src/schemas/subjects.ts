@@ -88,8 +88,8 @@ export class Subjects {
       const same = await this.#find<StoredVersion>('POST', pathOf(subject), schema)
       if (same !== null) return { mistake: null, problems: [], sameAs: same.version }
       const path = `/compatibility${pathOf(subject)}/versions?verbose=true`
-      const answer = await this.#registry.call<{ is_compatible: boolean; messages?: string[] }>('POST', path, schema)
-      const messages = answer.is_compatible ? [] : (answer.messages ?? ['the registry does not say why'])
+      const response = await this.#registry.call<{ is_compatible: boolean; messages?: string[] }>('POST', path, schema)
+      const messages = response.is_compatible ? [] : (response.messages ?? ['the registry does not say why'])
       return { mistake: null, problems: messages.map(problemOf), sameAs: null }
     } catch (error) {
       if (!(error instanceof SchemaError) || error.status !== INVALID) throw error

@@ -10,7 +10,7 @@ import { REGISTRY_TIMEOUT_MS } from '../schemas/timeout.ts'
 const MAX_WANTED = 20
 /** A search waits so long for the registry. Then it goes on without the schemas. */
 const WAIT_MS = 2000
-const SILENT = 'the schema registry does not answer'
+const SILENT = 'the schema registry does not respond'
 const TOO_LARGE = 'the record is too large to decode'
 
 const NAMES: Readonly<Record<string, string>> = { AVRO: 'Avro', JSON: 'JSON', PROTOBUF: 'Protobuf' }
@@ -79,14 +79,14 @@ export class SchemaTexts {
     this.#wanted.clear()
     // Otherwise each job of a search would wait again.
     if (wanted.length === 0 || this.#overdue > 0) return false
-    const answers = Promise.all(wanted.map(([id, { name }]) => this.#ask(id, name)))
-    const found = await Promise.race([answers, setTimeout(WAIT_MS, null, { ref: false })])
+    const responses = Promise.all(wanted.map(([id, { name }]) => this.#ask(id, name)))
+    const found = await Promise.race([responses, setTimeout(WAIT_MS, null, { ref: false })])
     // Another look also shows that a schema does not exist. After a full list, it would only bring more questions.
     const hasReason =
       wanted.length < MAX_WANTED && wanted.some(([id, { isDoubtful }]) => !isDoubtful && this.#known.has(id))
     if (found !== null) return found.includes(true) || hasReason
     this.#overdue++
-    void answers.then(() => this.#overdue--)
+    void responses.then(() => this.#overdue--)
     return true
   }
 

@@ -62,13 +62,13 @@ export class SearchThread {
   #start(): Worker {
     const worker = new Worker(WORKER_CODE, { resourceLimits: { maxOldGenerationSizeMb: MAX_HEAP_MB } })
     worker.unref()
-    worker.on('message', (answer: Answer) => {
-      const waiting = this.#waiting.get(answer.id)
+    worker.on('message', (response: Answer) => {
+      const waiting = this.#waiting.get(response.id)
       if (waiting === undefined) return
-      this.#waiting.delete(answer.id)
+      this.#waiting.delete(response.id)
       waiting.timer.cancel()
-      if ('result' in answer) waiting.resolve(answer.result)
-      else waiting.reject(new Error(answer.error))
+      if ('result' in response) waiting.resolve(response.result)
+      else waiting.reject(new Error(response.error))
     })
     // For example when the records need more memory than the thread may use. The next job starts a new thread.
     worker.on('error', (error) => {

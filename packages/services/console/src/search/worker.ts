@@ -41,6 +41,6 @@ function lowerPriority(): void {
 }
 
 parentPort!.on('message', (question: Question) => {
-  void answerTo(question).then((answer) => parentPort!.postMessage(answer))
+  void answerTo(question).then((response) => parentPort!.postMessage(response))
 })
 lowerPriority()

@@ -1,4 +1,4 @@
-/** Each thread of a program of `ottla/streams` writes its steps and their numbers to a topic, every few seconds. */
+/** Each thread of an application of `ottla/streams` writes its steps and their numbers to a topic, every few seconds. */
 import type { Step, Topology } from '../api-types.ts'
 import type { RecordRow } from '../record-types.ts'
 

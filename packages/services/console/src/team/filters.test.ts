@@ -91,13 +91,13 @@ it('names the missing permission, and hides the filters of a topic that the user
   await allowOnly(TEAM_TOPIC, 'read', 'write')
   expect(await save('b')).toMatchObject({ body: { filters: [{ name: 'a' }, { name: 'b' }] } })
   await allowOnly('orders', 'describe')
-  for (const answer of [
+  for (const response of [
     await ask(url, 'orders/filters'),
     await ask(url, 'orders/filters', 'DELETE', { name: 'c' }),
     await ask(url, `${TEAM_TOPIC}/records`),
     await ask(url, `${TEAM_TOPIC}/export`),
     await ask(url, `${TEAM_TOPIC}/records/0/0`),
-    await ask(url, `${TEAM_TOPIC}/send-back`, 'POST', { target: 'orders' }),
+    await ask(url, `${TEAM_TOPIC}/redrive`, 'POST', { target: 'orders' }),
   ])
-    expect(answer.status).toBe(403)
+    expect(response.status).toBe(403)
 })

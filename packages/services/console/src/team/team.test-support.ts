@@ -12,8 +12,8 @@ interface Answer {
 /** Calls the API below `/api/topics/`. */
 export async function ask(url: string, path: string, method = 'GET', body?: object): Promise<Answer> {
   const sent = body && { body: JSON.stringify(body), headers: { 'content-type': 'application/json' } }
-  const answer = await fetch(`${url}/api/topics/${path}`, { method, ...sent })
-  return { status: answer.status, body: JSON.parse((await answer.text()).trim().split('\n').at(-1)!) as unknown }
+  const response = await fetch(`${url}/api/topics/${path}`, { method, ...sent })
+  return { status: response.status, body: JSON.parse((await response.text()).trim().split('\n').at(-1)!) as unknown }
 }
 
 type Allow = (topic: string, ...operations: Acl['operation'][]) => Promise<void>

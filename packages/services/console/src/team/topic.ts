@@ -1,2 +1,2 @@
-/** The compacted topic for shared filters and sendings. */
+/** The compacted topic for shared filters and redrives. */
 export const TEAM_TOPIC = '_ottla-console'

@@ -6,7 +6,7 @@ import { type ClusterProblem, problemsOf } from './problems.ts'
 import { Watcher } from './watcher.ts'
 
 export interface Alert {
-  /** `outage`: no broker answers. */
+  /** `outage`: no broker responds. */
   readonly kind: AlertKind
   /** A topic, a group or the id of a broker. Empty for a disk and for an outage. */
   readonly subject: string
@@ -63,7 +63,7 @@ export class Alerts {
 export function findingsOf(watcher: Watcher, now: number): Finding[] {
   const { outage, round } = watcher
   if (outage !== null) {
-    return [{ kind: 'outage', subject: '', since: outage.since, text: `No broker answers: ${outage.message}` }]
+    return [{ kind: 'outage', subject: '', since: outage.since, text: `No broker responds: ${outage.message}` }]
   }
   return problemsOf(round!, watcher).map(({ kind, subject, since, text }) => ({
     kind,

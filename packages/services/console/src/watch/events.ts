@@ -1,6 +1,6 @@
 /** Finds out what has happened between two rounds. */
 import type { ClusterEvent } from '../api-types.ts'
-import { behindOf, lateMsOf } from './group-status.ts'
+import { lateMsOf, timeLagOf } from './group-status.ts'
 import type { GroupState, Round } from './round.ts'
 
 export function eventsBetween(before: Round, after: Round): ClusterEvent[] {
@@ -31,7 +31,7 @@ export function eventsBetween(before: Round, after: Round): ClusterEvent[] {
   for (const id of now) if (!then.has(id)) add('broker', String(id), 'started')
   for (const id of now) {
     if (after.silent.has(id) === before.silent.has(id)) continue
-    add('broker', String(id), after.silent.has(id) ? 'stopped answering' : 'answers again')
+    add('broker', String(id), after.silent.has(id) ? 'stopped answering' : 'responds again')
   }
   return events
 }
@@ -43,7 +43,7 @@ function groupChange(old: GroupState | undefined, group: GroupState): string | n
   if (old.members.length > 0 && count === 0) return 'lost its last member'
   if (old.members.length !== count) return `now has ${members}`
   if (old.lag === null || group.lag === null) return null
-  const [wasLate, isLate] = [old, group].map((one) => (behindOf(one) ?? 0) >= lateMsOf(group))
+  const [wasLate, isLate] = [old, group].map((one) => (timeLagOf(one) ?? 0) >= lateMsOf(group))
   if (isLate && !wasLate) return 'fell behind'
   return wasLate && !isLate ? 'caught up' : null
 }

@@ -5,7 +5,7 @@ import type { GroupState } from './round.ts'
 /** Many consumers commit every five seconds, so a healthy group can be some seconds behind. */
 export const LATE_MS = 15_000
 
-/** Streams programs commit every 30 seconds, and sinks of Kafka Connect once a minute. They get this time on top. */
+/** Streams applications commit every 30 seconds, and sinks of Kafka Connect once a minute. They get this time on top. */
 export function lateMsOf({ groupId, type, assignor }: Pick<GroupState, 'groupId' | 'type' | 'assignor'>): number {
   if (type === 'streams' || assignor === 'stream') return LATE_MS + 30_000
   return groupId.startsWith('connect-') ? LATE_MS + 60_000 : LATE_MS
@@ -17,7 +17,7 @@ export function unreadOf({ lag }: GroupState): number | null {
 }
 
 /** The age of the oldest unread record. null if it is unknown. */
-export function behindOf({ lag }: GroupState): number | null {
+export function timeLagOf({ lag }: GroupState): number | null {
   const ages = (lag ?? []).map((one) => one.lagMs).filter((age) => age !== null)
   return ages.length === 0 ? null : Math.max(0, ...ages)
 }
@@ -31,5 +31,5 @@ export function statusOf(group: GroupState, hadMembers: boolean): GroupStatus {
   if (group.lag === null) return 'unknown'
   if (isRebalancing(group)) return 'rebalancing'
   if (group.members.length === 0) return hadMembers && unreadOf(group)! > 0 ? 'stopped' : 'no members'
-  return (behindOf(group) ?? 0) >= lateMsOf(group) ? 'behind' : 'keeps up'
+  return (timeLagOf(group) ?? 0) >= lateMsOf(group) ? 'behind' : 'keeps up'
 }

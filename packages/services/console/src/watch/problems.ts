@@ -1,7 +1,7 @@
 /** Decides what a person should look at. */
 import type { Problem } from '../api-types.ts'
 import { isDeadLetterTopic } from '../failures/headers.ts'
-import { behindOf, LATE_MS, lateMsOf, statusOf, unreadOf } from './group-status.ts'
+import { LATE_MS, lateMsOf, statusOf, timeLagOf, unreadOf } from './group-status.ts'
 import type { GroupState, Round, TopicState } from './round.ts'
 import { fullestDisk, type Watcher } from './watcher.ts'
 
@@ -14,7 +14,7 @@ const FULL_DISK = 0.9
 
 /** When the functions below find a problem, in words. */
 export const CONDITIONS: Readonly<Record<ClusterProblem['kind'], string>> = {
-  broker: 'A broker does not answer, or the controller has fenced it',
+  broker: 'A broker does not respond, or the controller has fenced it',
   offline: 'A partition has no leader',
   replicas: 'A replica of a partition is not in sync',
   disk: `A disk is ${FULL_DISK * 100} % full`,
@@ -41,12 +41,12 @@ export function problemsOf(round: Round, watcher: Watcher): ClusterProblem[] {
 }
 
 function deadBroker(id: number): ClusterProblem {
-  const text = 'is down. Other brokers have taken over its partitions, if they have a copy.'
+  const text = 'is down. Other brokers have taken over its partitions, if they have a replica.'
   return { kind: 'broker', isBad: true, subject: String(id), text, since: null }
 }
 
 function silentBroker(id: number, since: number): ClusterProblem {
-  const text = 'does not answer. The controller has not given its partitions to other brokers yet.'
+  const text = 'does not respond. The controller has not given its partitions to other brokers yet.'
   return { kind: 'broker', isBad: true, subject: String(id), text, since }
 }
 
@@ -63,7 +63,7 @@ function topicProblem({ info }: TopicState): ClusterProblem | null {
   }
   const missing = info.partitions.filter(({ isr, replicas }) => isr.length < replicas.length).length
   if (missing === 0) return null
-  const text = `has fewer copies than it should: ${missing} of ${all} partitions ${missing === 1 ? 'misses' : 'miss'} a replica.`
+  const text = `is under-replicated: ${missing} of ${all} partitions ${missing === 1 ? 'misses' : 'miss'} a replica.`
   return { ...base, kind: 'replicas', isBad: false, text }
 }
 
@@ -86,7 +86,7 @@ function groupProblem(group: GroupState, { active, history }: Watcher): ClusterP
   }
   if (status !== 'behind') return null
   const slowest = group.lag!.reduce((most, one) => ((one.lagMs ?? 0) > (most.lagMs ?? 0) ? one : most))
-  const text = `is ${Math.round(behindOf(group)! / 1000)} s behind on ${slowest.topic}.`
+  const text = `is ${Math.round(timeLagOf(group)! / 1000)} s behind on ${slowest.topic}.`
   return {
     kind: 'behind',
     isBad: false,

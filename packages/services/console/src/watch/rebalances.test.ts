@@ -58,8 +58,8 @@ const UNKNOWN: Groups = new Map([['billing', { state: 'Stable', members: [], isD
 const fixed = (memberId: string): Groups => group('Stable', { ...member('a', 0), instanceId: 'one', memberId })
 
 it.each<[string, Groups[]]>([
-  ['a coordinator that does not answer', [BOTH, UNKNOWN, BOTH]],
-  ['a late first answer', [UNKNOWN, BOTH]],
+  ['a coordinator that does not respond', [BOTH, UNKNOWN, BOTH]],
+  ['a late first response', [UNKNOWN, BOTH]],
   ['a group that is missing for a moment', [BOTH, new Map(), BOTH]],
   ['another order of the members', [BOTH, group('Stable', member('b', 1), member('a', 0))]],
   ['a restart of a member with an instance id', [fixed('old'), fixed('new')]],

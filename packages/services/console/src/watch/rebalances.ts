@@ -103,7 +103,7 @@ function idOf({ instanceId, memberId }: GroupMember): string {
   return instanceId ?? memberId
 }
 
-/** The quick answer for the usual round, in which nothing has changed. */
+/** The quick response for the usual round, in which nothing has changed. */
 function isSame(before: Members, after: Members): boolean {
   const isEqual = ({ memberId, assignment }: GroupMember, at: number): boolean => {
     const old = before[at]!

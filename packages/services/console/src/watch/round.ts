@@ -19,11 +19,11 @@ import type { Pulse, Silence } from '../brokers/pulse.ts'
 export interface Round {
   readonly time: number
   /** How long a broker needed for a small request. */
-  readonly answerMs: number
-  /** How long the round took, without the wait for brokers that do not answer. */
+  readonly latencyMs: number
+  /** How long the round took, without the wait for brokers that do not respond. */
   readonly workMs: number
   readonly cluster: ClusterDescription
-  /** Brokers that do not answer, although the controller has not fenced them. The round has nothing that only they know. */
+  /** Brokers that do not respond, although the controller has not fenced them. The round has nothing that only they know. */
   readonly silent: ReadonlyMap<number, Silence>
   /** By name, in the order of the names. */
   readonly topics: ReadonlyMap<string, TopicState>
@@ -56,7 +56,7 @@ export interface GroupState extends ListedGroup {
   readonly assignor: string
   /** False if the coordinator did not describe the group in this round. Then `members` is old or empty. */
   readonly isDescribed: boolean
-  /** null if the broker does not know offsets of this type of group, or if it does not answer. */
+  /** null if the broker does not know offsets of this type of group, or if it does not respond. */
   readonly lag: readonly PartitionLag[] | null
   /** The topics that the group reads. While `lag` is null, these are the last known ones. */
   readonly topics: readonly string[]
@@ -83,7 +83,7 @@ const SERVICE_GROUPS: ReadonlySet<string> = new Set(['sr', 'connect'])
 const TOPICS_IN_REQUEST = 500
 const GROUPS_AT_ONCE = 8
 
-/** Rejects if no broker answers. With `wantsAll`, the round also asks for the slow facts. */
+/** Rejects if no broker responds. With `wantsAll`, the round also asks for the slow facts. */
 export async function lookAround(
   kafka: Kafka,
   pulse: Pulse,
@@ -96,7 +96,7 @@ export async function lookAround(
   if (before !== null) await pulse.silentOf(runningOf(before.cluster))
   const begin = clock.monotonic()
   const cluster = await admin.cluster.describe(CALL)
-  const answerMs = clock.monotonic() - begin
+  const latencyMs = clock.monotonic() - begin
   for (const { id, isFenced } of cluster.brokers) if (isFenced) pulse.forget(id)
   const running = runningOf(cluster)
   for (;;) {
@@ -112,8 +112,8 @@ export async function lookAround(
     const ms = clock.monotonic() - started
     const hasTimedOut = ms >= CALL.totalTimeoutMs && lacksGroupNumbers(content)
     const waitMs = silent.size > 0 ? GROUPS_MS : hasTimedOut ? CALL.totalTimeoutMs : 0
-    const workMs = Math.max(0, answerMs + ms - waitMs)
-    return { time: clock.now(), answerMs, workMs, cluster, silent, ...content }
+    const workMs = Math.max(0, latencyMs + ms - waitMs)
+    return { time: clock.now(), latencyMs, workMs, cluster, silent, ...content }
   }
 }
 
@@ -164,7 +164,7 @@ async function contentOf(
     isFresh ? before.slow : slowFacts(admin, clock, infos, brokers),
   ])
   const groups = answered?.groups ?? new Map<string, GroupState>()
-  // Groups without an answer still exist, but nobody knows how far they are.
+  // Groups without a response still exist, but nobody knows how far they are.
   for (const [id, group] of before?.groups ?? []) {
     const found = groups.get(id)
     if (found?.lag === null) groups.set(id, { ...found, topics: group.topics })
@@ -208,7 +208,7 @@ async function configsOf(admin: Admin, infos: readonly TopicInfo[]): Promise<Map
 }
 
 type Offsets = Pick<TopicState, 'starts' | 'ends'>
-/** True if the partition has a leader that answers. */
+/** True if the partition has a leader that responds. */
 type IsLed = (partition: TopicPartition) => boolean
 
 export async function offsetsOf(

@@ -4,7 +4,7 @@ import type { Kafka } from '@ottla/client'
 import type { ClusterEvent, Outage } from '../api-types.ts'
 import { Pulse } from '../brokers/pulse.ts'
 import { eventsBetween } from './events.ts'
-import { behindOf, unreadOf } from './group-status.ts'
+import { timeLagOf, unreadOf } from './group-status.ts'
 import { progressSince, writtenSince } from './growth.ts'
 import { History } from './history.ts'
 import { PartitionWrites } from './partition-writes.ts'
@@ -50,7 +50,7 @@ export class Watcher {
   readonly #outdated = { calls: 0, seen: 0 }
   #isClosed = false
 
-  /** `looked` is called after each look at the cluster, also if no broker has answered. */
+  /** `looked` is called after each look at the cluster, also if no broker has responded. */
   constructor(kafka: Kafka, clock: Clock, looked: () => void = () => {}) {
     this.#looked = looked
     this.#kafka = kafka
@@ -68,7 +68,7 @@ export class Watcher {
     const wasIdle = this.#clock.now() - this.#lastReader > IDLE_AFTER_MS
     this.#lastReader = this.#clock.now()
     if (this.#latest === null || wasIdle || this.#outdated.seen < this.#outdated.calls) await this.refresh()
-    if (this.#latest === null) throw new Error(this.outage?.message ?? 'no broker has answered yet')
+    if (this.#latest === null) throw new Error(this.outage?.message ?? 'no broker has responded yet')
     return this.#latest
   }
 
@@ -143,7 +143,7 @@ export class Watcher {
     for (const group of round.groups.values()) {
       const { groupId: id } = group
       if (group.members.length > 0) this.active.add(id)
-      const behind = behindOf(group)
+      const behind = timeLagOf(group)
       history.set(`behind ${id}`, behind === null ? null : behind / 1000)
       history.set(`unread ${id}`, unreadOf(group))
       const { read, written, readByTopic } = progressSince(before, group)
@@ -161,7 +161,7 @@ export class Watcher {
     const sizes = round.slow.directories.flatMap(({ replicas }) => replicas.map(({ bytes }) => bytes))
     history.set('stored', round.silent.size > 0 ? null : sum(sizes))
     history.set('disk', fullestDisk(round))
-    history.set('answer', round.answerMs)
+    history.set('answer', round.latencyMs)
     if (before !== null) this.events.unshift(...eventsBetween(before, round))
     this.events.length = Math.min(this.events.length, MAX_EVENTS)
   }

@@ -7,7 +7,7 @@ import { DEFAULT_CONTEXT, subjectIn } from '../subject-name.ts'
 import { APICURIO, apicurioRoutes } from './apicurio-routes.ts'
 import { type Call, PlainText, type Route } from './call.ts'
 import { forward } from './forward.ts'
-import { answerType, bodyText } from './media-types.ts'
+import { bodyText, responseType } from './media-types.ts'
 import { schemaRoutes } from './schema-routes.ts'
 import { settingRoutes } from './setting-routes.ts'
 import { subjectRoutes } from './subject-routes.ts'
@@ -49,7 +49,7 @@ export function registryApp(registry: Registry, others: Others): RegistryApp {
     // Paths may begin with a context: `/contexts/.shop/subjects`.
     const paths = [route.path, `/contexts/:context${route.path === '/' ? '' : route.path}`]
     app.on(route.method, paths, async (c) => {
-      const type = answerType(c.req.header('accept'))
+      const type = responseType(c.req.header('accept'))
       const bytes = await readBody(c.req.raw, MAX_BODY_BYTES)
       checkRights(c.env.rights ?? EVERYTHING, route)
       const other = route.changes === true ? await others.primary() : null

@@ -16,7 +16,7 @@ export interface Route {
   readonly changes?: boolean
   /** True if the body is a schema without JSON around it. Then `Call.body` is its text. */
   readonly isText?: boolean
-  /** Returns the JSON of the answer, `PlainText`, or undefined for an empty answer. */
+  /** Returns the JSON of the response, `PlainText`, or undefined for an empty response. */
   readonly run: (call: Call) => unknown
 }
 

@@ -9,7 +9,7 @@ const FORWARDED = 'x-forward'
 const TIMEOUT_MS = 60_000
 const PASSED: readonly string[] = ['accept', 'content-type', 'authorization']
 
-/** Sends a request to the primary registry, and returns its answer. `ca` has signed its certificate. */
+/** Sends a request to the primary registry, and returns its response. `ca` has signed its certificate. */
 export async function forward(
   primary: string,
   ca: string | Buffer | undefined,
@@ -26,11 +26,11 @@ export async function forward(
   const options = { method, headers: passed, timeout: TIMEOUT_MS, ...(ca === undefined ? {} : { ca }) }
   try {
     const sent = target.protocol === 'https:' ? https.request(target, options) : http.request(target, options)
-    sent.on('timeout', () => sent.destroy(new Error(`no answer within ${TIMEOUT_MS / 1000} seconds`)))
+    sent.on('timeout', () => sent.destroy(new Error(`no response within ${TIMEOUT_MS / 1000} seconds`)))
     sent.end(body)
-    const [answer] = (await once(sent, 'response')) as [IncomingMessage]
-    return { status: answer.statusCode!, text: await text(answer) }
+    const [response] = (await once(sent, 'response')) as [IncomingMessage]
+    return { status: response.statusCode!, text: await text(response) }
   } catch (error) {
-    throw new RegistryError(50003, `the primary registry ${primary} does not answer: ${(error as Error).message}`)
+    throw new RegistryError(50003, `the primary registry ${primary} does not respond: ${(error as Error).message}`)
   }
 }

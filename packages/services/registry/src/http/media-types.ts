@@ -8,8 +8,8 @@ const OWN = [
 ] as const
 const READABLE: ReadonlySet<string> = new Set([...OWN, 'application/octet-stream'])
 
-/** Returns the type of the answer. Throws RegistryError if the client accepts none. */
-export function answerType(accept: string | undefined): string {
+/** Returns the type of the response. Throws RegistryError if the client accepts none. */
+export function responseType(accept: string | undefined): string {
   const wanted = (accept ?? '*/*')
     .split(',')
     .map((part) => {

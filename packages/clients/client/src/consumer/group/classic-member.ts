@@ -4,13 +4,13 @@ import type { TopicPartition } from '../../engine/call-leaders.ts'
 import type { Engine } from '../../engine/engine.ts'
 import { keyOf } from '../assigned-partition.ts'
 import type { PartitionAssignor } from './assignor.ts'
-import { ClassicRounds, type RoundWork } from './classic-rounds.ts'
+import { ClassicRounds, type RebalanceHandler } from './classic-rounds.ts'
 import { GroupLeader } from './leader.ts'
 import { decodeAssignment, encodeSubscription } from './member-protocol.ts'
 import type { Assignee, ConsumerGroupMetadata, Membership, MembershipOptions } from './membership.ts'
 
 /** A consumer in a group with the classic protocol. One of the members assigns the partitions. */
-export class ClassicMember implements Membership, RoundWork {
+export class ClassicMember implements Membership, RebalanceHandler {
   readonly protocolType: string = 'consumer'
   readonly #engine: Engine
   readonly #options: MembershipOptions
@@ -86,8 +86,8 @@ export class ClassicMember implements Membership, RoundWork {
     }))
   }
 
-  assign(answer: JoinGroupResponse): Promise<SyncGroupRequest['assignments']> {
-    return this.#leader.assign(answer)
+  assign(response: JoinGroupResponse): Promise<SyncGroupRequest['assignments']> {
+    return this.#leader.assign(response)
   }
 
   /** If partitions leave this member, another round is needed to give them to others. */

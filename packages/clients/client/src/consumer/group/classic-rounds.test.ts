@@ -2,7 +2,7 @@ import { SimClock } from '@ottla/io-sim'
 import { ErrorCode } from '@ottla/protocol'
 import { expect, it } from 'vitest'
 import type { Engine } from '../../engine/engine.ts'
-import { ClassicRounds, type RoundWork } from './classic-rounds.ts'
+import { ClassicRounds, type RebalanceHandler } from './classic-rounds.ts'
 import type { MembershipOptions } from './membership.ts'
 
 const SESSION_MS = 3_000
@@ -19,7 +19,7 @@ async function rejoin(leader: string, joinMs: number): Promise<string[]> {
     if (++generationId === 2) await new Promise<void>((resolve) => clock.schedule(joinMs, resolve))
     return { errorCode: ErrorCode.NONE, generationId, leader, memberId: memberId || `member-${generationId}` }
   }
-  const work: RoundWork = {
+  const work: RebalanceHandler = {
     protocolType: 'consumer',
     prepare: async () => {},
     protocols: () => [],

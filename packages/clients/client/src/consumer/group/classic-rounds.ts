@@ -17,7 +17,7 @@ import { brokerError, KafkaError } from '../../errors.ts'
 import type { ConsumerGroupMetadata, MembershipOptions } from './membership.ts'
 
 /** The work of a member in the rounds of its group. The member sends heartbeats while it waits for each of these functions. */
-export interface RoundWork {
+export interface RebalanceHandler {
   /** `consumer`, or `connect` for workers of Kafka Connect. All members of a group have the same type. */
   readonly protocolType: string
   /** Called before each round. */
@@ -36,7 +36,7 @@ export interface RoundWork {
   failed(error: Error): void
 }
 
-/** The result of a step of the protocol: an answer, or the order to begin the round again, maybe as a new member. */
+/** The result of a step of the protocol: a response, or the order to begin the round again, maybe as a new member. */
 type Step<T> = { readonly answer: T } | 'again' | 'as a new member'
 
 /**
@@ -46,7 +46,7 @@ type Step<T> = { readonly answer: T } | 'again' | 'as a new member'
 export class ClassicRounds {
   readonly #engine: Engine
   readonly #options: MembershipOptions
-  readonly #work: RoundWork
+  readonly #work: RebalanceHandler
   #memberId = ''
   #generation = -1
   #protocol = ''
@@ -59,7 +59,7 @@ export class ClassicRounds {
   /** When this member sent the last request that the group has accepted, in ms of the monotonic clock. */
   #heardAtMs = 0
 
-  constructor(engine: Engine, options: MembershipOptions, work: RoundWork) {
+  constructor(engine: Engine, options: MembershipOptions, work: RebalanceHandler) {
     this.#engine = engine
     this.#options = options
     this.#work = work
@@ -177,7 +177,7 @@ export class ClassicRounds {
     return leader === '' && this.#generation >= 0 && silentMs >= this.#options.sessionTimeoutMs
   }
 
-  #noteAnswer(errorCode: number, sentAtMs: number): void {
+  #noteResponse(errorCode: number, sentAtMs: number): void {
     if (errorCode === ErrorCode.NONE || errorCode === ErrorCode.REBALANCE_IN_PROGRESS) this.#heardAtMs = sentAtMs
   }
 
@@ -220,8 +220,8 @@ export class ClassicRounds {
       const request = HeartbeatRequestType.create(this.identity)
       const sentAtMs = clock.monotonic()
       this.#engine.attempt(HeartbeatRequestType, request, groupCoordinator(groupId), { lane }).then(
-        () => this.#noteAnswer(ErrorCode.NONE, sentAtMs),
-        (error: unknown) => error instanceof KafkaError && this.#noteAnswer(error.errorCode, sentAtMs),
+        () => this.#noteResponse(ErrorCode.NONE, sentAtMs),
+        (error: unknown) => error instanceof KafkaError && this.#noteResponse(error.errorCode, sentAtMs),
       )
       timer = clock.schedule(heartbeatIntervalMs, beat)
     }
@@ -247,7 +247,7 @@ export class ClassicRounds {
       try {
         const answer = await this.#engine.attempt(type, body, to, options)
         errorCode = errorOf(answer)
-        this.#noteAnswer(errorCode, sentAtMs)
+        this.#noteResponse(errorCode, sentAtMs)
         if (errorCode === ErrorCode.NONE) return { answer }
       } catch (error) {
         if (this.#left) return 'again'

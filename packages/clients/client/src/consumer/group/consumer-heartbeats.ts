@@ -3,7 +3,7 @@ import { ConsumerGroupHeartbeatRequestType, ErrorCode } from '@ottla/protocol'
 import type { TopicPartition } from '../../engine/call-leaders.ts'
 import { groupCoordinator } from '../../engine/destination.ts'
 import type { Engine } from '../../engine/engine.ts'
-import { type Ask, type Beat, type BeatAnswer, type Heartbeats, memberFields } from './heartbeats.ts'
+import { type Ask, type Beat, type BeatResponse, type Heartbeats, memberFields } from './heartbeats.ts'
 import { byTopic } from './member-protocol.ts'
 import type { ConsumerGroupMetadata, MembershipOptions } from './membership.ts'
 
@@ -20,7 +20,7 @@ export class ConsumerHeartbeats implements Heartbeats {
   readonly name: string = 'ConsumerGroupHeartbeat'
   readonly #engine: Engine
   readonly #options: MembershipOptions
-  /** The topics in the last heartbeat that the broker has answered. null after an error. */
+  /** The topics in the last heartbeat that the broker has responded. null after an error. */
   #toldTopics: readonly string[] | null = null
   #toldOwned: string | null = null
 
@@ -29,7 +29,7 @@ export class ConsumerHeartbeats implements Heartbeats {
     this.#options = options
   }
 
-  async send({ identity, topics, owned }: Beat, ask: Ask): Promise<BeatAnswer> {
+  async send({ identity, topics, owned }: Beat, ask: Ask): Promise<BeatResponse> {
     const { rebalanceTimeoutMs, clientRack } = this.#options
     const ownedById = this.#byId(owned)
     const ownedText = JSON.stringify(ownedById)
@@ -41,15 +41,15 @@ export class ConsumerHeartbeats implements Heartbeats {
       subscribedTopicNames: this.#toldTopics === topics ? null : [...topics],
       topicPartitions: this.#toldOwned === ownedText ? null : ownedById,
     })
-    const answer = await ask(type, request)
-    if (answer.errorCode !== ErrorCode.NONE) return { ...answer, target: null }
+    const response = await ask(type, request)
+    if (response.errorCode !== ErrorCode.NONE) return { ...response, target: null }
     this.#toldTopics = topics
     this.#toldOwned = ownedText
-    if (answer.assignment === null) return { ...answer, target: null }
-    const target = await this.#named(answer.assignment.topicPartitions, topics)
-    const count = answer.assignment.topicPartitions.reduce((sum, { partitions }) => sum + partitions.length, 0)
+    if (response.assignment === null) return { ...response, target: null }
+    const target = await this.#named(response.assignment.topicPartitions, topics)
+    const count = response.assignment.topicPartitions.reduce((sum, { partitions }) => sum + partitions.length, 0)
     if (target.length < count) this.#toldOwned = null
-    return { ...answer, target }
+    return { ...response, target }
   }
 
   reset(): void {

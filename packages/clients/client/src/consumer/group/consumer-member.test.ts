@@ -95,9 +95,9 @@ describe('a member with the protocol of KIP-848', () => {
       const info = { name: 't', id: TOPIC_ID }
       const heartbeat = async (_type: unknown, request: ConsumerGroupHeartbeatRequest) => {
         await sleep(random.below(2))
-        const answer = coordinator.heartbeat(request)
+        const response = coordinator.heartbeat(request)
         if (random.float() < 0.05 && request.memberEpoch > 0) throw brokerError(ErrorCode.NETWORK_EXCEPTION, null)
-        return answer
+        return response
       }
       const metadata = { topic: () => info, topicById: () => info }
       const rest = { forget: () => {}, closeLane: () => {}, refresh: () => Promise.resolve() }

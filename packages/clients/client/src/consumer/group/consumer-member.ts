@@ -6,11 +6,11 @@ import type { Engine } from '../../engine/engine.ts'
 import { brokerError, KafkaError } from '../../errors.ts'
 import { keyOf } from '../assigned-partition.ts'
 import { ConsumerHeartbeats } from './consumer-heartbeats.ts'
-import type { Ask, BeatAnswer, Heartbeats } from './heartbeats.ts'
+import type { Ask, BeatResponse, Heartbeats } from './heartbeats.ts'
 import type { Assignee, ConsumerGroupMetadata, Membership, MembershipOptions } from './membership.ts'
 
 /**
- * A member of a group with the protocol of KIP-848 or KIP-1071. The broker assigns the partitions. The answers to heartbeats tell each member its
+ * A member of a group with the protocol of KIP-848 or KIP-1071. The broker assigns the partitions. The responses to heartbeats tell each member its
  * partitions. Members never wait for each other.
  */
 export class ConsumerMember implements Membership {
@@ -120,40 +120,40 @@ export class ConsumerMember implements Membership {
     }
   }
 
-  /** Sends a heartbeat, and waits until the next one is due. Returns the error code of the answer. */
+  /** Sends a heartbeat, and waits until the next one is due. Returns the error code of the response. */
   async #beat(): Promise<number> {
     const { groupId, lane } = this.#options
     const { owned } = this.#assignee
     const topics = this.#topics
     const ask: Ask = async (type, request) => {
-      const answer = await this.#engine.attempt(type, request, groupCoordinator(groupId), {
+      const response = await this.#engine.attempt(type, request, groupCoordinator(groupId), {
         lane,
         errorOf: () => ErrorCode.NONE,
       })
       // Commits need the new epoch at once, but the names of the assigned topics may need another request.
-      const { errorCode, memberEpoch } = answer as Pick<BeatAnswer, 'errorCode' | 'memberEpoch'>
+      const { errorCode, memberEpoch } = response as Pick<BeatResponse, 'errorCode' | 'memberEpoch'>
       if (errorCode === ErrorCode.NONE) this.#epoch = memberEpoch
-      return answer
+      return response
     }
-    let answer: BeatAnswer
+    let response: BeatResponse
     this.#errorMessage = null
-    // Even without an answer, the broker may have accepted this member.
+    // Even without a response, the broker may have accepted this member.
     this.#mayBeMember = true
     try {
-      answer = await this.#heartbeats.send({ identity: this.identity, topics, owned }, ask)
+      response = await this.#heartbeats.send({ identity: this.identity, topics, owned }, ask)
     } catch (error) {
       if (this.#left) return ErrorCode.NETWORK_EXCEPTION
       if (!(error instanceof KafkaError) || !error.retriable) throw error
       return error.errorCode
     }
-    this.#errorMessage = answer.errorMessage
-    if (answer.errorCode !== ErrorCode.NONE) return answer.errorCode
-    if (answer.target !== null) {
-      this.#target = answer.target
+    this.#errorMessage = response.errorMessage
+    if (response.errorCode !== ErrorCode.NONE) return response.errorCode
+    if (response.target !== null) {
+      this.#target = response.target
       if (!this.#isReconciling) this.#reconciled = this.#reconcile()
     }
     const changed = this.#topics !== topics || JSON.stringify(this.#assignee.owned) !== JSON.stringify(owned)
-    if (!this.#left && !changed) await this.#pause(answer.heartbeatIntervalMs)
+    if (!this.#left && !changed) await this.#pause(response.heartbeatIntervalMs)
     return ErrorCode.NONE
   }
 

@@ -41,7 +41,7 @@ export async function fetchCommitted(
     unknownTags: null,
   }))
   const groups = [{ groupId, memberId: null, memberEpoch: -1, topics, unknownTags: null }]
-  const answer = await engine.call(
+  const response = await engine.call(
     OffsetFetchRequestType,
     (version) => {
       const requireStable = version >= FIRST_VERSION_WITH_STABLE
@@ -52,7 +52,7 @@ export async function fetchCommitted(
     { ...BY_NAME, errorOf: fetchError },
   )
   const found = new Map<string, OffsetAndMetadata>()
-  for (const { name: topic, partitions: list } of groupOf(answer).topics) {
+  for (const { name: topic, partitions: list } of groupOf(response).topics) {
     for (const { partitionIndex, committedOffset, committedLeaderEpoch, metadata } of list) {
       const offset = Number(committedOffset)
       const value = {
@@ -68,14 +68,14 @@ export async function fetchCommitted(
   return partitions.map(({ topic, partition }) => found.get(`${topic}/${partition}`) ?? null)
 }
 
-function groupOf(answer: OffsetFetchResponse): Pick<OffsetFetchResponseGroup, 'errorCode'> & {
+function groupOf(response: OffsetFetchResponse): Pick<OffsetFetchResponseGroup, 'errorCode'> & {
   readonly topics: OffsetFetchResponse['topics'] | OffsetFetchResponseGroup['topics']
 } {
-  return answer.groups[0] ?? answer
+  return response.groups[0] ?? response
 }
 
-function fetchError(answer: OffsetFetchResponse): number {
-  const { errorCode, topics } = groupOf(answer)
+function fetchError(response: OffsetFetchResponse): number {
+  const { errorCode, topics } = groupOf(response)
   if (errorCode !== ErrorCode.NONE) return errorCode
   for (const { partitions } of topics) {
     for (const one of partitions) if (one.errorCode !== ErrorCode.NONE) return one.errorCode
@@ -112,7 +112,7 @@ export async function commitOffsets(
       unknownTags: null,
     })),
   })
-  const answer = await engine.call(OffsetCommitRequestType, body, groupCoordinator(groupId), {
+  const response = await engine.call(OffsetCommitRequestType, body, groupCoordinator(groupId), {
     ...BY_NAME,
     ...(totalTimeoutMs === undefined ? {} : { totalTimeoutMs }),
     errorOf: ({ topics: answered }) => {
@@ -120,7 +120,7 @@ export async function commitOffsets(
       return first?.errorCode ?? ErrorCode.NONE
     },
   })
-  for (const { name: topic, partitions } of answer.topics) {
+  for (const { name: topic, partitions } of response.topics) {
     for (const { partitionIndex: partition, errorCode } of partitions) {
       if (errorCode !== ErrorCode.NONE)
         throw brokerError(errorCode, null, { request: 'OffsetCommit', topic, partition })

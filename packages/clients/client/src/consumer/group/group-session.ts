@@ -226,7 +226,11 @@ export class GroupSession implements Assignee {
       !this.#closed
     ) {
       if (refusesTopology)
-        this.#log('warn', 'the streams group refuses this topology, so the program uses a classic group', error.message)
+        this.#log(
+          'warn',
+          'the streams group refuses this topology, so the application uses a classic group',
+          error.message,
+        )
       this.#start(false)
       return
     }

@@ -2,7 +2,7 @@ import type { RequestType } from '@ottla/protocol'
 import type { TopicPartition } from '../../engine/call-leaders.ts'
 import type { ConsumerGroupMetadata } from './membership.ts'
 
-/** Sends a request to the coordinator, and resolves to its answer, also if that has an error code. */
+/** Sends a request to the coordinator, and resolves to its response, also if that has an error code. */
 export type Ask = <Q, R>(type: RequestType<Q, R>, request: Q) => Promise<R>
 
 export interface Beat {
@@ -11,7 +11,7 @@ export interface Beat {
   readonly owned: readonly TopicPartition[]
 }
 
-export interface BeatAnswer {
+export interface BeatResponse {
   readonly errorCode: number
   readonly errorMessage: string | null
   readonly memberEpoch: number
@@ -26,7 +26,7 @@ export interface Heartbeats {
   /** The name of the request, for errors. */
   readonly name: string
   /** The first heartbeat contains all fields. The others contain only changes. */
-  send(beat: Beat, ask: Ask): Promise<BeatAnswer>
+  send(beat: Beat, ask: Ask): Promise<BeatResponse>
   /** Call it after an error. Then the next heartbeat contains all fields. */
   reset(): void
   /** `generationId` is the epoch that means "I leave". */

@@ -23,16 +23,16 @@ export class GroupLeader {
     this.#unfollow = () => {}
   }
 
-  async assign(answer: JoinGroupResponse): Promise<SyncGroupRequest['assignments']> {
+  async assign(response: JoinGroupResponse): Promise<SyncGroupRequest['assignments']> {
     this.stop()
-    const assignor = this.#assignors.find(({ name }) => name === answer.protocolName)
+    const assignor = this.#assignors.find(({ name }) => name === response.protocolName)
     if (assignor === undefined) {
       throw new KafkaError(
         'INCONSISTENT_GROUP_PROTOCOL',
-        `the group chose the assignor "${answer.protocolName}", which was not offered`,
+        `the group chose the assignor "${response.protocolName}", which was not offered`,
       )
     }
-    const members: GroupMemberInfo[] = answer.members.map(({ memberId, groupInstanceId, metadata }) => ({
+    const members: GroupMemberInfo[] = response.members.map(({ memberId, groupInstanceId, metadata }) => ({
       memberId,
       groupInstanceId,
       ...decodeSubscription(metadata as Buffer),
@@ -47,7 +47,7 @@ export class GroupLeader {
       this.#onNewPartitions()
     })
     // A static leader has restarted within its session timeout. The assignment of the group stays the same (KIP-814).
-    if (answer.skipAssignment) return []
+    if (response.skipAssignment) return []
     const shares = await assignor.assign(members, partitions)
     const version = Math.min(assignor.subscriptionVersion ?? ASSIGNMENT_VERSION, ASSIGNMENT_VERSION)
     return members.map(({ memberId }) => {

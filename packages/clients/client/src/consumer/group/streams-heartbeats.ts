@@ -8,7 +8,7 @@ import type { TopicPartition } from '../../engine/call-leaders.ts'
 import { groupCoordinator } from '../../engine/destination.ts'
 import type { Engine } from '../../engine/engine.ts'
 import { KafkaError } from '../../errors.ts'
-import { type Ask, type Beat, type BeatAnswer, type Heartbeats, memberFields } from './heartbeats.ts'
+import { type Ask, type Beat, type BeatResponse, type Heartbeats, memberFields } from './heartbeats.ts'
 import { byTopic } from './member-protocol.ts'
 import type { ConsumerGroupMetadata, MembershipOptions } from './membership.ts'
 
@@ -51,7 +51,7 @@ export class StreamsHeartbeats implements Heartbeats {
   #endpointEpoch = 0
   #told: string | null = null
   #beatsWithoutTasks = 0
-  /** The broker sends each assignment only once, so it may be in an answer that was lost. */
+  /** The broker sends each assignment only once, so it may be in a response that was lost. */
   #mayHaveMissed = false
 
   constructor(engine: Engine, options: MembershipOptions, group: StreamsGroupOptions) {
@@ -66,7 +66,7 @@ export class StreamsHeartbeats implements Heartbeats {
     )
   }
 
-  async send({ identity, owned }: Beat, ask: Ask): Promise<BeatAnswer> {
+  async send({ identity, owned }: Beat, ask: Ask): Promise<BeatResponse> {
     const isJoining = identity.generationId === 0
     if (isJoining) this.#keepCopies([], [])
     const tasks = { activeTasks: this.#tasksOf(owned), standbyTasks: this.#standby, warmupTasks: this.#warmup }
@@ -77,25 +77,25 @@ export class StreamsHeartbeats implements Heartbeats {
       ...((isJoining || text !== this.#told) && tasks),
       ...(isJoining && this.#joinFields()),
     })
-    const answer = await ask(type, request)
-    if (answer.errorCode !== ErrorCode.NONE) return { ...answer, target: null }
+    const response = await ask(type, request)
+    if (response.errorCode !== ErrorCode.NONE) return { ...response, target: null }
     this.#told = text
-    this.#endpointEpoch = answer.endpointInformationEpoch
-    const fatal = answer.status?.find(({ statusCode }) => FATAL_STATUSES.has(statusCode))
+    this.#endpointEpoch = response.endpointInformationEpoch
+    const fatal = response.status?.find(({ statusCode }) => FATAL_STATUSES.has(statusCode))
     if (fatal !== undefined) {
       throw new KafkaError('INVALID_ARGUMENT', `the group "${identity.groupId}" cannot work: ${fatal.statusDetail}`)
     }
-    const assigned = answer.activeTasks === null && this.#mayHaveMissed ? await lookUp(identity, ask) : answer
+    const assigned = response.activeTasks === null && this.#mayHaveMissed ? await lookUp(identity, ask) : response
     const { activeTasks, standbyTasks, warmupTasks } = assigned
     if (activeTasks !== null) this.#mayHaveMissed = false
     if (activeTasks !== null) this.#keepCopies(standbyTasks ?? [], warmupTasks ?? [])
     const isWaiting = owned.length === 0 && this.#beatsWithoutTasks++ < EAGER_BEATS
     // After a change, the broker waits until it hears which copies this member has.
     const heartbeatIntervalMs = Math.min(
-      answer.heartbeatIntervalMs,
+      response.heartbeatIntervalMs,
       isWaiting || activeTasks !== null ? SOON_MS : Infinity,
     )
-    return { ...answer, heartbeatIntervalMs, target: activeTasks && (await this.#partitionsOf(activeTasks)) }
+    return { ...response, heartbeatIntervalMs, target: activeTasks && (await this.#partitionsOf(activeTasks)) }
   }
 
   reset(): void {

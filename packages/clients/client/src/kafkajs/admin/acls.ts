@@ -15,8 +15,8 @@ export async function describeAcls(engine: Engine, filter: AclFilter): Promise<D
     checkNumber(what.replace('pattern type', 'pattern filter type'), filter, field, numbers)
   }
   const body = DescribeAclsRequestType.create(filterOf(filter))
-  const answer = await engine.call(DescribeAclsRequestType, body, anyBroker)
-  const resources = answer.resources.map(({ resourceType, resourceName, patternType, acls }) => ({
+  const response = await engine.call(DescribeAclsRequestType, body, anyBroker)
+  const resources = response.resources.map(({ resourceType, resourceName, patternType, acls }) => ({
     resourceType: resourceType as AclResourceTypes,
     resourceName,
     resourcePatternType: patternType as ResourcePatternTypes,
@@ -30,7 +30,7 @@ export async function createAcls(engine: Engine, { acl }: { acl: AclEntry[] }): 
   const creations = acl.map((entry) => ({ ...entry, unknownTags: null }))
   const body = CreateAclsRequestType.create({ creations })
   const { results } = await engine.call(CreateAclsRequestType, body, controller, {
-    errorOf: (answer) => notController(answer.results),
+    errorOf: (response) => notController(response.results),
   })
   const bad = results.find(({ errorCode }) => errorCode !== ErrorCode.NONE)
   if (bad === undefined) return true
@@ -45,7 +45,7 @@ export async function deleteAcls(engine: Engine, { filters }: { filters: AclFilt
   })
   const body = DeleteAclsRequestType.create({ filters: wanted })
   const { filterResults } = await engine.call(DeleteAclsRequestType, body, controller, {
-    errorOf: (answer) => notController(answer.filterResults),
+    errorOf: (response) => notController(response.filterResults),
   })
   const filterResponses = filterResults.map(({ errorCode, errorMessage, matchingAcls }) => {
     if (errorCode !== ErrorCode.NONE) throw brokerError(errorCode, errorMessage, { request: 'DeleteAcls' })

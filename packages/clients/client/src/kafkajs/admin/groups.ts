@@ -35,11 +35,11 @@ export async function describeGroup(
 ): Promise<GroupDescription & { errorCode: number }> {
   const body = DescribeGroupsRequestType.create({ groups: [groupId] })
   // From version 6 on, the broker returns an error for a group that does not exist.
-  const answer = await engine.call(DescribeGroupsRequestType, body, groupCoordinator(groupId), {
+  const response = await engine.call(DescribeGroupsRequestType, body, groupCoordinator(groupId), {
     maxVersion: 5,
     errorOf: ({ groups }) => groups[0]?.errorCode ?? ErrorCode.NONE,
   })
-  const { protocolData, protocolType, groupState, members } = answer.groups[0]!
+  const { protocolData, protocolType, groupState, members } = response.groups[0]!
   return {
     groupId,
     errorCode: ErrorCode.NONE,
@@ -62,10 +62,10 @@ export async function deleteGroups(engine: Engine, groupIds: string[]): Promise<
   const results = await Promise.all(
     groupIds.map(async (groupId) => {
       const body = DeleteGroupsRequestType.create({ groupsNames: [groupId] })
-      const answer = await engine.call(DeleteGroupsRequestType, body, groupCoordinator(groupId), {
+      const response = await engine.call(DeleteGroupsRequestType, body, groupCoordinator(groupId), {
         errorOf: ({ results: [result] }) => (MOVED.has(result?.errorCode ?? 0) ? result!.errorCode : ErrorCode.NONE),
       })
-      return { groupId, errorCode: answer.results[0]?.errorCode ?? ErrorCode.NONE }
+      return { groupId, errorCode: response.results[0]?.errorCode ?? ErrorCode.NONE }
     }),
   )
   const failed = results.filter(({ errorCode }) => errorCode !== ErrorCode.NONE)
@@ -110,8 +110,8 @@ async function committed(
   }))
   const body = OffsetFetchRequestType.create({ groupId, topics: names.length === 0 ? null : wanted })
   // From version 8 on, the request has another format, for several groups.
-  const answer = await engine.call(OffsetFetchRequestType, body, groupCoordinator(groupId), { maxVersion: 7 })
-  return answer.topics.map(({ name: topic, partitions }) => ({
+  const response = await engine.call(OffsetFetchRequestType, body, groupCoordinator(groupId), { maxVersion: 7 })
+  return response.topics.map(({ name: topic, partitions }) => ({
     topic,
     partitions: partitions.map(({ partitionIndex: partition, committedOffset, metadata, errorCode }) => {
       if (errorCode !== ErrorCode.NONE) throw brokerError(errorCode, null, { request: 'OffsetFetch', topic, partition })

@@ -60,9 +60,9 @@ export async function listPartitionReassignments(
     unknownTags: null,
   }))
   const body = ListPartitionReassignmentsRequestType.create({ timeoutMs: timeout, topics: wanted ?? null })
-  const answer = await engine.call(ListPartitionReassignmentsRequestType, body, controller)
+  const response = await engine.call(ListPartitionReassignmentsRequestType, body, controller)
   return {
-    topics: answer.topics.map(({ name: topic, partitions }) => ({
+    topics: response.topics.map(({ name: topic, partitions }) => ({
       topic,
       partitions: partitions.map(({ partitionIndex, replicas, addingReplicas, removingReplicas }) => ({
         partitionIndex,

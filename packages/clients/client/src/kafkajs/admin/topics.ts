@@ -94,10 +94,10 @@ export async function createPartitions(engine: Engine, options: Options<'createP
     unknownTags: null,
   }))
   const body = CreatePartitionsRequestType.create({ topics, timeoutMs: timeout, validateOnly })
-  const answer = await engine.call(CreatePartitionsRequestType, body, controller, {
+  const response = await engine.call(CreatePartitionsRequestType, body, controller, {
     errorOf: ({ results }) => notController(results),
   })
-  const bad = answer.results.find(({ errorCode }) => errorCode !== ErrorCode.NONE)
+  const bad = response.results.find(({ errorCode }) => errorCode !== ErrorCode.NONE)
   if (bad === undefined) return true
   throw brokerError(bad.errorCode, bad.errorMessage, { request: 'CreatePartitions', topic: bad.name })
 }
@@ -112,9 +112,9 @@ export async function fetchTopicMetadata(
 }
 
 export async function describeCluster(engine: Engine): ReturnType<Admin['describeCluster']> {
-  const answer = await engine.call(MetadataRequestType, MetadataRequestType.create({ topics: [] }), anyBroker)
-  const { controllerId, clusterId } = answer
-  const brokers = answer.brokers.map(({ nodeId, host, port }) => ({ nodeId, host, port }))
+  const response = await engine.call(MetadataRequestType, MetadataRequestType.create({ topics: [] }), anyBroker)
+  const { controllerId, clusterId } = response
+  const brokers = response.brokers.map(({ nodeId, host, port }) => ({ nodeId, host, port }))
   return { brokers, controller: controllerId < 0 ? null : controllerId, clusterId: clusterId! }
 }
 

@@ -21,7 +21,7 @@ export function messageOf({ key, value, timestamp, offset, headers }: ConsumerRe
 export function batchOf({ topic, partition, highWatermark, records }: RecordBatch): Batch {
   const first = records[0]!.offset
   const last = records.at(-1)!.offset
-  // The high watermark is from an earlier answer, so it may be lower than the offsets of new messages.
+  // The high watermark is from an earlier response, so it may be lower than the offsets of new messages.
   const lag = (offset: number): string => String(Math.max(0, highWatermark - 1 - offset))
   return {
     topic,

@@ -149,7 +149,7 @@ describe('the consumer of KafkaJS with a real node', () => {
     expect(events).toEqual([STOP, DISCONNECT, 'KafkaJSNumberOfRetriesExceeded true'])
   })
 
-  it('assigns partitions with the assigner of the program', async () => {
+  it('assigns partitions with the assigner of the application', async () => {
     let calls = 0
     const own: PartitionAssigner = (config) => {
       const base = PartitionAssigners.roundRobin(config)

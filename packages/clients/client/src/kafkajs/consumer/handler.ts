@@ -7,7 +7,7 @@ import type { ConsumerEvents, ConsumerRunConfig } from '../types/consumer.ts'
 import { batchOf, messageOf } from './batch.ts'
 import { offsetsOf, type Progress, type Track } from './progress.ts'
 
-/** The functions of the consumer that handlers of the program use. */
+/** The functions of the consumer that handlers of the application use. */
 export interface Host {
   readonly progress: Progress
   readonly clock: Clock
@@ -118,7 +118,7 @@ export class Handler {
   }
 }
 
-/** This client sends heartbeats by itself. So this function only tells it that the program is still working. */
+/** This client sends heartbeats by itself. So this function only tells it that the application is still working. */
 function heartbeatOf(batch: RecordBatch): () => Promise<void> {
   return async () => batch.touch()
 }

@@ -1,7 +1,7 @@
 import type { Clock } from '@ottla/base'
 import type { Offsets } from '../types/offsets.ts'
 
-/** The position of the program in one partition, since it got the partition or called `seek`. */
+/** The position of the application in one partition, since it got the partition or called `seek`. */
 export interface Track {
   readonly topic: string
   readonly partition: number

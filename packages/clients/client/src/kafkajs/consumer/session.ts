@@ -30,7 +30,7 @@ export class Session {
   #consumer: EngineConsumer | null = null
   #restart: Timer | null = null
   #idle: Timer | null = null
-  /** False if the program has no function for messages. */
+  /** False if the application has no function for messages. */
   #reads = true
   #roundBegan = 0
   #onJoined: () => void = () => {}
@@ -204,7 +204,7 @@ export class Session {
     consumer.resume(consumer.assignment.filter((place) => !isPaused(place)))
   }
 
-  /** Runs the consumer until `stop`, or until the program's handler has failed as often as `retry` allows. */
+  /** Runs the consumer until `stop`, or until the application's handler has failed as often as `retry` allows. */
   async #work(consumer: EngineConsumer, config: ConsumerRunConfig): Promise<void> {
     const { world, retry } = this.#client
     const isRunning = (): boolean => this.#consumer === consumer

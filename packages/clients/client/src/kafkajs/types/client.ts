@@ -62,7 +62,7 @@ export interface OauthbearerProviderResponse {
   value: string
 }
 
-/** A program's own SASL mechanism. */
+/** An application's own SASL mechanism. */
 export interface Mechanism {
   mechanism: string
   authenticationProvider: (args: AuthenticationProviderArgs) => Authenticator

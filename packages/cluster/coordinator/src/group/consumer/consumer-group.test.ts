@@ -10,7 +10,7 @@ const stateOf = (world: ShardWorld): string => world.shard.describeConsumerGroup
 beforeAll(loadPatterns)
 
 describe('a consumer group', () => {
-  it('gives all partitions to the first member in its first answer', () => {
+  it('gives all partitions to the first member in its first response', () => {
     const world = worldWith(new SimRandom(1), { t: 3 })
     const first = { rebalanceTimeoutMs: 1000, subscribedTopicNames: ['t'], topicPartitions: [] }
     const response = beat(world, { memberId: 'a', ...first })

@@ -116,7 +116,7 @@ export class ConsumerGroup implements Group {
     return describeMissingGroup(this.#groupId, apiVersion, true)
   }
 
-  /** The answer for ConsumerGroupDescribe. */
+  /** The response for ConsumerGroupDescribe. */
   describeMembers(assignorName: string): DescribedConsumerGroup {
     const { members, assignments, epoch, assignmentEpoch } = this.#stored
     return createConsumerGroupDescribeResponseDescribedGroup({

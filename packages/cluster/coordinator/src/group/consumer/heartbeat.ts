@@ -1,6 +1,6 @@
 /**
  * ConsumerGroupHeartbeat (KIP-848): the only request that a member needs. The member joins with epoch 0. Later it reports a new subscription, and confirms
- * that it gave up partitions. The answer has the partitions of the member. It comes at once, without waiting for other members.
+ * that it gave up partitions. The response has the partitions of the member. It comes at once, without waiting for other members.
  */
 import {
   type ConsumerGroupHeartbeatRequest,
@@ -123,7 +123,7 @@ function replacement(
   }
 }
 
-/** The previous epoch is accepted if the answer with the new one may have been lost. */
+/** The previous epoch is accepted if the response with the new one may have been lost. */
 function checkEpoch(
   assignment: MemberAssignment,
   { memberEpoch, topicPartitions }: ConsumerGroupHeartbeatRequest,

@@ -15,7 +15,7 @@ export const MemberState = {
 
 export interface MemberAssignment {
   readonly epoch: number
-  /** The member may repeat a heartbeat with this epoch, because the answer may have been lost. */
+  /** The member may repeat a heartbeat with this epoch, because the response may have been lost. */
   readonly previousEpoch: number
   readonly state: number
   readonly assigned: PartitionEpochs

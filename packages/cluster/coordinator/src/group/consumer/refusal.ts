@@ -2,7 +2,7 @@
 export class Refusal extends Error {
   override name = 'Refusal'
   readonly errorCode: number
-  /** The member id in the answer to JoinGroup. */
+  /** The member id in the response to JoinGroup. */
   readonly memberId: string
 
   constructor(errorCode: number, message: string, memberId: string = '') {

@@ -1,5 +1,5 @@
 /**
- * ShareGroupHeartbeat (KIP-932): the only request that a member sends to the group coordinator. The member joins with epoch 0. The answer has its partitions.
+ * ShareGroupHeartbeat (KIP-932): the only request that a member sends to the group coordinator. The member joins with epoch 0. The response has its partitions.
  *
  * Before members may read a partition, the share coordinator must have its state. So a heartbeat also finds partitions that must be initialized. The next
  * heartbeats assign them.
@@ -134,7 +134,7 @@ function findMember(
   if (memberEpoch === 0) return member
   if (member === null) throw unknownMember(groupId, memberId)
   const { epoch, previousEpoch } = group.assignments.get(memberId) ?? NEW_MEMBER
-  // The answer with the new epoch may have been lost.
+  // The response with the new epoch may have been lost.
   if (memberEpoch === epoch || (memberEpoch < epoch && memberEpoch === previousEpoch)) return member
   const relation = memberEpoch > epoch ? 'greater' : 'smaller'
   throw new Refusal(

@@ -19,7 +19,7 @@ class Member {
   readonly topics: readonly string[]
   epoch = 0
   partitions: readonly string[] = []
-  /** After a lost answer, the next heartbeat has all fields. Then the answer has the partitions again. */
+  /** After a lost response, the next heartbeat has all fields. Then the response has the partitions again. */
   #isUnsure = false
 
   constructor(id: string, topics: readonly string[]) {
@@ -27,7 +27,7 @@ class Member {
     this.topics = topics
   }
 
-  /** `isLost`: the member gets no answer. */
+  /** `isLost`: the member gets no response. */
   beat(world: ShardWorld, isLost = false): void {
     const isWhole = this.epoch === 0 || this.#isUnsure
     this.#isUnsure = isLost

@@ -75,7 +75,7 @@ export class ShareGroup implements Group {
     return describeMissingGroup(this.#groupId, apiVersion, true)
   }
 
-  /** The answer for ShareGroupDescribe. */
+  /** The response for ShareGroupDescribe. */
   describeMembers(topics: TopicResolver): DescribedShareGroup {
     const { members, assignments, epoch, assignmentEpoch } = this.#stored
     return createShareGroupDescribeResponseDescribedGroup({

@@ -21,7 +21,7 @@ const UNKNOWN_TOPIC = '<UNKNOWN>'
 
 export interface ShareAssignment {
   readonly epoch: number
-  /** The member may repeat a heartbeat with this epoch, because the answer may have been lost. */
+  /** The member may repeat a heartbeat with this epoch, because the response may have been lost. */
   readonly previousEpoch: number
   readonly partitions: ReadonlySet<PartitionKey>
 }

@@ -1,6 +1,6 @@
 /**
  * A share group notes for which partitions the share coordinator has its state. The share coordinator may be another broker, so each change has two steps: the
- * group notes it before the request to the share coordinator, and again after the answer. If the second step is missing, the first one is repeated.
+ * group notes it before the request to the share coordinator, and again after the response. If the second step is missing, the first one is repeated.
  */
 import type { Uuid } from '@ottla/base'
 import { type PartitionKey, partitionKey, topicOf } from '../consumer/partitions.ts'

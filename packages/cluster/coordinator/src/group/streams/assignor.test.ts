@@ -37,7 +37,7 @@ function check(members: readonly AssignorMember[], subtopologies: Subtopologies,
 }
 
 describe('the sticky assignor for streams groups', () => {
-  it('assigns every task once, with its copies in other processes, and moves no active task without a reason', () => {
+  it('assigns every task once, with its replicas in other processes, and moves no active task without a reason', () => {
     for (let seed = 1; seed <= 300; seed++) {
       const random = new SimRandom(seed)
       const subtopologies: Subtopologies = new Map(

@@ -71,7 +71,7 @@ function assignActive(tasks: readonly TaskKey[], takers: readonly Taker[]): void
   for (const task of free.sort(bySubtopology)) give(leastLoaded(takers)!, 'active', task)
 }
 
-/** If there are fewer processes than copies, some copies are left out. */
+/** If there are fewer processes than replicas, some replicas are left out. */
 function assignStandby(tasks: readonly TaskKey[], standbys: number, takers: readonly Taker[], quota: Quota): void {
   const hadActive = previousTakers(takers, 'active')
   const haveState = takersWithState(takers)

@@ -1,13 +1,13 @@
 /**
  * StreamsGroupHeartbeat (KIP-1071): the only request that a member needs. The member joins with epoch 0 and describes the topology of its application. Later it
- * confirms that it gave up tasks. The answer has the tasks of the member, or the reason why the application cannot run yet.
+ * confirms that it gave up tasks. The response has the tasks of the member, or the reason why the application cannot run yet.
  */
 import type { StreamsGroupHeartbeatResponse, StreamsGroupTopologyValueTopicInfo } from '@ottla/protocol'
-import { answer } from './answer.ts'
 import { watchMember, watchRebalance } from './expiry.ts'
 import { checkTasks, configuredOf, topologyOf } from './member-topology.ts'
 import { type FoundMember, findMember, isSameForTasks, isSameMember, ownedTasks, updatedMember } from './members.ts'
 import { reconcile } from './reconcile.ts'
+import { answer } from './response.ts'
 import { memoryOf, type StreamsHeartbeat, type StreamsScope } from './scope.ts'
 import type { StoredStreamsGroup } from './stored-group.ts'
 import {

@@ -23,7 +23,7 @@ export function topologyOf(
     throw new Refusal(ErrorCode.STREAMS_INVALID_TOPOLOGY, 'The group has no topology. The member must join again.')
   }
   if (known === null) return topology
-  // The member runs an older version of the application. The answer has a status that says so.
+  // The member runs an older version of the application. The response has a status that says so.
   if (known.epoch > topology.epoch) return known
   if (bytesOf(known).equals(bytesOf(topology))) return known
   throw new Refusal(ErrorCode.INVALID_REQUEST, 'Topology updates are not supported yet.')

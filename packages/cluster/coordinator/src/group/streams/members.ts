@@ -67,7 +67,7 @@ function replacement(group: StoredStreamsGroup, memberId: string, known: string,
   }
 }
 
-/** The previous epoch is accepted if the answer with the new one may have been lost. */
+/** The previous epoch is accepted if the response with the new one may have been lost. */
 function checkEpoch({ epoch, previousEpoch, assigned }: MemberAssignment, received: number, owned: Tasks | null): void {
   if (received === epoch) return
   const isRepeated =

@@ -1,6 +1,6 @@
 /**
  * Moves one member towards its target assignment (KIP-1071). First the member gives up tasks and confirms that. Then it gets tasks that are free. Two members
- * never process the same task, and a process never has two copies of a task's state, because both would use the same directory.
+ * never process the same task, and a process never has two replicas of a task's state, because both would use the same directory.
  */
 import {
   type HeldTasks,
@@ -24,7 +24,7 @@ export const MemberState = {
 
 export interface MemberAssignment {
   readonly epoch: number
-  /** The member may repeat a heartbeat with this epoch, because the answer may have been lost. */
+  /** The member may repeat a heartbeat with this epoch, because the response may have been lost. */
   readonly previousEpoch: number
   readonly state: number
   readonly assigned: HeldTasks

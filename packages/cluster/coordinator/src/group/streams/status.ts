@@ -1,4 +1,4 @@
-/** Texts in the answers to members of streams groups that say why the application cannot run yet. */
+/** Texts in the responses to members of streams groups that say why the application cannot run yet. */
 import { createStreamsGroupHeartbeatResponseStatus, type StreamsGroupHeartbeatResponseStatus } from '@ottla/protocol'
 
 /** The codes of StreamsGroupHeartbeat. */

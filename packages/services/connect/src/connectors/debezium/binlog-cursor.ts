@@ -1,4 +1,4 @@
-/** Reads the numbers and texts of MySQL's protocol. */
+/** Reads the numbers and strings of MySQL's protocol. */
 export class BinlogCursor {
   readonly #bytes: Buffer
   #at = 0

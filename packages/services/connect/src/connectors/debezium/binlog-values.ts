@@ -66,7 +66,7 @@ export function readFormats(types: Buffer, from: BinlogCursor): readonly ColumnF
 
 const INTEGERS: Readonly<Record<number, number>> = { [Type.tiny]: 1, [Type.short]: 2, [Type.int24]: 3, [Type.long]: 4 }
 
-/** Whole numbers are unsigned here, because only the table knows it. `signed` converts them. */
+/** Integers are unsigned here, because only the table knows it. `signed` converts them. */
 export function readValue({ type, meta }: ColumnFormat, from: BinlogCursor): string {
   const size = INTEGERS[type]
   if (size !== undefined) return String(from.uint(size))

@@ -34,7 +34,7 @@ export const captureConfig: ConfigDefOf<CaptureConfig> = {
     'Whether a record without a value follows each deletion, so that compaction removes the row.',
     { default: true },
   ),
-  'decimal.handling.mode': string('Decimals as exact numbers, as texts, or as double, which loses digits.', {
+  'decimal.handling.mode': string('Decimals as exact numbers, as strings, or as double, which loses digits.', {
     default: 'precise',
     oneOf: ['precise', 'string', 'double'],
   }),

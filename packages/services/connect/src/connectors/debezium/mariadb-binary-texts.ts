@@ -1,4 +1,4 @@
-/** Types that the binary log has as bytes, and a SELECT as texts. */
+/** Types that the binary log has as bytes, and a SELECT as strings. */
 
 /** The size of each type. The log leaves out zeros at the end. */
 export const BINARY_TEXTS: Readonly<

@@ -5,7 +5,7 @@ export interface MySqlPosition {
   readonly file: string
   /** Where the transaction begins. */
   readonly position: number
-  /** The earlier transactions, as a text for `Gtids`. */
+  /** The earlier transactions, as a string for `Gtids`. */
   readonly gtids: string
   /** The number of the last event of the transaction whose rows were sent, and how many of its rows. */
   readonly event: number

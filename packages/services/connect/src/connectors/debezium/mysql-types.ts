@@ -60,7 +60,7 @@ const CHARSETS: Readonly<Record<string, string>> = {
 const named = (type: Schema['type'], name: string): Schema => ({ type, name, version: 1 })
 const bytesOf = (text: string): Buffer => Buffer.from(text, 'latin1')
 
-/** Values are texts with one character for each byte. */
+/** Values are strings with one character for each byte. */
 export function typeOf(column: MySqlColumn, modes: TypeModes): ColumnType {
   const { type, full, charset, size, digits } = column
   const integer = INTEGERS[type]

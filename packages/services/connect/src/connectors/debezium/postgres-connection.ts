@@ -67,7 +67,7 @@ export class PostgresConnection {
     }
   }
 
-  /** All values are texts. */
+  /** All values are strings. */
   async texts(sql: string): Promise<TextResult> {
     try {
       const { fields, rows } = await this.client.query({ text: sql, rowMode: 'array', types: TEXTS })

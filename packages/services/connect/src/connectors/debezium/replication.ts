@@ -87,7 +87,7 @@ export class Replication {
       if (message !== null) this.#inbox.push({ lsn, message }, this.#wire!.stream)
       return
     }
-    // A sign of life. The last byte asks for an answer.
+    // A sign of life. The last byte asks for a response.
     this.#received = lsn
     if (chunk[17] === 1) this.#report()
   }

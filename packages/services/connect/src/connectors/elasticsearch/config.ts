@@ -25,7 +25,7 @@ export const searchConfig: ConfigDefOf<SearchConfig> = {
   }),
   'connection.username': string('The name of the user.', { default: null }),
   'connection.password': password('The password of the user.', { default: null }),
-  'read.timeout.ms': int('The time for an answer.', { default: 3000 }),
+  'read.timeout.ms': int('The time for a response.', { default: 3000 }),
   'batch.size': int('The largest number of records in a request.', {
     default: 2000,
     check: (size: number) => (size > 0 ? null : 'Value must be at least 1'),

@@ -39,7 +39,7 @@ export function operationOf(config: SearchConfig, record: SinkRecord): string | 
 function idOf({ key, keySchema }: SinkRecord): string {
   if (key === null) throw new DataError('the record has no key for the id of the document. See key.ignore')
   if (typeof key !== 'object') return textOf(keySchema, key)
-  throw new DataError('the id of a document must be a text or a number, and not an object. See key.ignore')
+  throw new DataError('the id of a document must be a string or a number, and not an object. See key.ignore')
 }
 
 function versionOf(config: SearchConfig, { headers, offset }: SinkRecord): number {

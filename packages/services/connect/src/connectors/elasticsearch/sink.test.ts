@@ -22,8 +22,8 @@ const record = (offset: number, value: unknown): SinkRecord => ({
 })
 
 /** Each request to `_bulk` gets the next of these results for its documents. */
-async function openSink(answers: readonly (readonly object[])[]) {
-  const left = [...answers]
+async function openSink(responses: readonly (readonly object[])[]) {
+  const left = [...responses]
   const bulks: string[] = []
   const rejected: string[] = []
   const answer = async (request: IncomingMessage, response: ServerResponse): Promise<void> => {

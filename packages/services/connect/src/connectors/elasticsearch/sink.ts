@@ -37,9 +37,10 @@ export const elasticsearchSink: Connector = sinkConnector({
         const hasTypes = valueSchema?.type === 'struct' && !config['schema.ignore']
         const isTyped = hasTypes && !config['topic.schema.ignore'].includes(topic)
         const body = isTyped ? JSON.stringify({ mappings: mappingOf(valueSchema) }) : null
-        const answer = await client.ask('PUT', path, body)
+        const response = await client.ask('PUT', path, body)
         // Another task may have created it meanwhile.
-        if (!JSON.stringify(answer.body).includes('resource_already_exists')) accepted(answer, `the index for ${topic}`)
+        if (!JSON.stringify(response.body).includes('resource_already_exists'))
+          accepted(response, `the index for ${topic}`)
       }
       known.add(topic)
     }
@@ -53,8 +54,8 @@ export const elasticsearchSink: Connector = sinkConnector({
     }
 
     const store = async (records: readonly SinkRecord[], operations: readonly string[]): Promise<void> => {
-      const answer = accepted(await client.ask('POST', '/_bulk', operations.join('')), 'documents')
-      const { errors, items } = answer.body as Bulk
+      const response = accepted(await client.ask('POST', '/_bulk', operations.join('')), 'documents')
+      const { errors, items } = response.body as Bulk
       if (!errors) return
       const results = items.map((item) => Object.values(item)[0]!)
       const busy = results.find(({ status }) => status === 429 || status >= 500)

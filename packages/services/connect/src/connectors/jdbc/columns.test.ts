@@ -13,7 +13,7 @@ const postgres = (dataTypeID: number): Column =>
 const json = ({ schema, read }: Column, raw: unknown): unknown => toJson(schema, read(raw), { decimals: 'NUMERIC' })
 const [DATE, TIMESTAMP, ZONED] = [1082, 1114, 1184]
 
-it('reads JSON of MySQL as a text', () => {
+it('reads JSON of MySQL as a string', () => {
   expect(json(mysql(245), Buffer.from('{"a":"ü"}'))).toBe('{"a":"ü"}')
 })
 

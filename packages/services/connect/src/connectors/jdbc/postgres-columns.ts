@@ -42,7 +42,7 @@ function dateOf(text: string): Date {
   return new Date(`${year < 0 ? '-' : '+'}${String(Math.abs(year)).padStart(6, '0')}${day}T${clock}Z`)
 }
 
-/** Without a fixed number of digits after the point, only a text keeps all of them. */
+/** Without a fixed number of digits after the point, only a string keeps all of them. */
 function decimalOf(modifier: number): Type {
   return modifier < 4 ? TEXT : [decimalSchema((modifier - 4) & 0x7ff), (text) => text]
 }

@@ -88,7 +88,7 @@ class Sqlite implements Database {
   parameter(schema: Schema | null, value: unknown): unknown {
     if (value instanceof Date) return BigInt(value.getTime())
     if (typeof value === 'boolean') return value ? 1n : 0n
-    // A number would become `1.0` in a column for texts.
+    // A number would become `1.0` in a column for strings.
     if (Number.isSafeInteger(value)) return BigInt(value as number)
     return typeof value === 'object' && value !== null && !(value instanceof Uint8Array) ? textOf(schema, value) : value
   }

@@ -27,7 +27,7 @@ it('SimplifiedJson is for programs that do not know MongoDB', () => {
   )
 })
 
-it('a whole number that is too large for 64 bits keeps its size and its sign', () => {
+it('an integer that is too large for 64 bits keeps its size and its sign', () => {
   expect(documentsOf(driver, '[18446744073709551615, 9223372036854775807]')).toEqual([
     new Double(2 ** 64),
     Long.MAX_VALUE,

@@ -78,7 +78,7 @@ export const mongoSinkConfig: ConfigDefOf<MongoSinkConfig> = {
     'Put the id into the key.',
     `${SINK}.writemodel.strategy.DeleteOneDefaultStrategy`,
   ),
-  'document.id.strategy.uuid.format': unsupported('A uuid is a text.', 'string'),
+  'document.id.strategy.uuid.format': unsupported('A uuid is a string.', 'string'),
   'post.processor.chain': unsupported('Use transformations such as ReplaceField.', `${SINK}.processor.DocumentIdAdder`),
   'namespace.mapper': unsupported(
     'Use one topic for each collection.',

@@ -130,7 +130,7 @@ function writeOfEvent(event: Document): Write | null {
   }
 }
 
-/** A text is JSON, and bytes are BSON. */
+/** A string is JSON, and bytes are BSON. */
 function documentOf(driver: Driver, value: unknown, schema: Schema | null, part: string): Document {
   if (value instanceof Uint8Array) return driver.BSON.deserialize(value, { promoteValues: false, bsonRegExp: true })
   const document = typeof value === 'string' ? documentsOf(driver, value) : bsonOf(driver, value, schema ?? undefined)

@@ -48,7 +48,7 @@ const json = (doc: string, start: '[' | '{'): ConfigKey<string> =>
   })
 
 const format = (what: string): ConfigKey<string> =>
-  string(`The form of ${what}: a text with JSON, or bytes with BSON.`, { default: 'json', oneOf: ['json', 'bson'] })
+  string(`The form of ${what}: a string with JSON, or bytes with BSON.`, { default: 'json', oneOf: ['json', 'bson'] })
 
 const FORMATTER_CLASSES = FORMATTERS.map((name) => `com.mongodb.kafka.connect.source.json.formatter.${name}`)
 
@@ -100,13 +100,13 @@ export const mongoSourceConfig: ConfigDefOf<MongoSourceConfig> = {
     oneOf: FORMATTER_CLASSES,
   }),
   'poll.max.batch.size': int('The number of documents that are read at once.', { default: 1000 }),
-  'poll.await.time.ms': long('The time that the server waits for the next change before it answers.', {
+  'poll.await.time.ms': long('The time that the server waits for the next change before it responds.', {
     default: 5000,
   }),
   'offset.partition.name': string('The name of the stored offset. With a new name, the connector begins again.', {
     default: '',
   }),
-  collation: unsupported('Compare texts exactly in `pipeline`.'),
+  collation: unsupported('Compare strings exactly in `pipeline`.'),
   'topic.mapper': unsupported(
     'Use the transformation RegexRouter.',
     'com.mongodb.kafka.connect.source.topic.mapping.DefaultTopicMapper',

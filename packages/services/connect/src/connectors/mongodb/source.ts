@@ -18,7 +18,7 @@ type Records = readonly (SourceRecord | SourceProgress)[]
 
 /** Numbers and patterns keep their types. */
 const EXACT = { promoteValues: false, promoteLongs: false, bsonRegExp: true } as const
-/** A task that must stop waits for the answer of the server. */
+/** A task that must stop waits for the response of the server. */
 const LONGEST_AWAIT_MS = 1000
 const HISTORY_LOST = 286
 const OWN_DATABASES: readonly string[] = ['admin', 'config', 'local']

@@ -35,7 +35,7 @@ export const mqttSource: Connector = sourceConnector({
       wake()
     })
     let failure: Error | null = null
-    // The answer can come after messages of an old session, and the client reads it only when they are taken.
+    // The response can come after messages of an old session, and the client reads it only when they are taken.
     client.subscribe([...config['mqtt.topics']], { qos: config['mqtt.qos'] as 0 }, (error) => {
       failure = error
       wake()

@@ -20,7 +20,7 @@ export const connectionConfig: ConfigDefOf<ConnectionConfig> = {
   'redis.password': password('The password of the user.', { default: null }),
 }
 
-/** An error that the server has sent as the answer to one command. */
+/** An error that the server has sent as the response to one command. */
 export type Refusal = Error & { readonly name: 'ReplyError' }
 
 /** Answers of a server that cannot work now. */
@@ -55,12 +55,12 @@ export class RedisConnection {
 
   /** Throws a RetriableError if the server cannot be used now, and otherwise its refusal. */
   async run(command: Command): Promise<unknown> {
-    const [answer] = await this.runAll([command])
-    if (isRefusal(answer)) throw answer
-    return answer
+    const [response] = await this.runAll([command])
+    if (isRefusal(response)) throw response
+    return response
   }
 
-  /** Sends all commands at once. An answer may be a refusal. */
+  /** Sends all commands at once. A response may be a refusal. */
   async runAll(commands: readonly Command[]): Promise<readonly unknown[]> {
     try {
       if (this.#redis.status === 'wait' || this.#redis.status === 'end') await this.#redis.connect()
@@ -70,10 +70,10 @@ export class RedisConnection {
           throw error
         })
       })
-      const answers = await Promise.all(calls)
-      const busy = answers.find((answer) => isRefusal(answer) && PASSING.test(answer.message))
+      const responses = await Promise.all(calls)
+      const busy = responses.find((response) => isRefusal(response) && PASSING.test(response.message))
       if (busy !== undefined) throw busy as Refusal
-      return answers
+      return responses
     } catch (error) {
       throw new RetriableError(`Redis cannot be used: ${(error as Error).message}`, { cause: error })
     }
@@ -84,8 +84,8 @@ export class RedisConnection {
   }
 }
 
-export function isRefusal(answer: unknown): answer is Refusal {
-  return answer instanceof Error && answer.name === 'ReplyError'
+export function isRefusal(response: unknown): response is Refusal {
+  return response instanceof Error && response.name === 'ReplyError'
 }
 
 function asArgument(parameter: string | Uint8Array | number): string | Buffer | number {

@@ -46,8 +46,8 @@ export const redisSink: Connector = sinkConnector({
             await reject(record, error)
           }
         }
-        const answers = await redis.runAll(commands)
-        for (const [at, answer] of answers.entries()) if (isRefusal(answer)) await reject(sent[at]!, answer)
+        const responses = await redis.runAll(commands)
+        for (const [at, response] of responses.entries()) if (isRefusal(response)) await reject(sent[at]!, response)
       },
       close: () => redis.close(),
     }

@@ -8,7 +8,7 @@ import { redisStreamSource } from './source.ts'
 
 const source = redisStreamSource as SourceConnector
 
-/** A stream whose entries arrive one at a time. The first answer with the entry `lost` does not reach the source. */
+/** A stream whose entries arrive one at a time. The first response with the entry `lost` does not reach the source. */
 function streamOf(ids: readonly string[], lost: string, onEnd: () => void) {
   const pending: string[] = []
   const coming = [...ids]
@@ -31,7 +31,7 @@ function streamOf(ids: readonly string[], lost: string, onEnd: () => void) {
   return { pending, run, close: () => {} }
 }
 
-it('reads the entries of a lost answer again, before later ones', async () => {
+it('reads the entries of a lost response again, before later ones', async () => {
   const end = new AbortController()
   const redis = streamOf(['1-1', '2-1', '3-1'], '2-1', () => end.abort())
   const open = vi.spyOn(RedisConnection, 'open').mockResolvedValue(redis as unknown as RedisConnection)

@@ -62,8 +62,8 @@ export const redisStreamSource: Connector = sourceConnector({
         let fresh: readonly Entry[]
         try {
           const request = ['GROUP', group, consumer, ...limits, 'STREAMS', stream, next]
-          const answer = (await redis.run(['XREADGROUP', ...request])) as Answer
-          const received = answer?.[0][1] ?? []
+          const response = (await redis.run(['XREADGROUP', ...request])) as Answer
+          const received = response?.[0][1] ?? []
           if (next !== '>') next = received.at(-1)?.[0] ?? '>'
           const entries = received.filter(([id]) => !waiting.includes(id))
           const old = entries.filter(([id]) => isStored(id, stored))
@@ -73,7 +73,7 @@ export const redisStreamSource: Connector = sourceConnector({
           if (!(error instanceof RetriableError)) throw error
           reportRetry(error.message)
           await pause(RETRY_MS, undefined, { signal }).catch(() => {})
-          // The lost answer may have had entries. Redis does not send them as new ones again.
+          // The lost response may have had entries. Redis does not send them as new ones again.
           next = '0'
           continue
         }

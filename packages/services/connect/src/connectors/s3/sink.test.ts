@@ -167,7 +167,7 @@ it('begins a new file of Parquet with each schema', async () => {
     record(1, { a: 2 }, { valueSchema: struct({ a: { type: 'int32' } }) }),
   ])
   await expect(task.write([record(2, { a: 1.5 }, { valueSchema: old })])).rejects.toThrow(
-    'the value.a is not a whole number',
+    'the value.a is not an integer',
   )
   await task.write([record(3, { a: 4, b: 'x' }, { valueSchema: now })])
   const [[name, bytes]] = [...store.files] as [[string, Buffer]]

@@ -14,7 +14,7 @@ interface Registry {
   readonly url: string
   /** The method, the path and the login of each request. */
   readonly asked: string[]
-  /** The status of all answers. */
+  /** The status of all responses. */
   status: number
 }
 

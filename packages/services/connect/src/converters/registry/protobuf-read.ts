@@ -98,7 +98,7 @@ class Messages {
       return { schema: { type: 'array', items: item.schema }, read: (items) => (items as unknown[]).map(item.read) }
     }
     const [keys, values] = item.schema.fields!.map((one) => one.schema) as [Schema, Schema]
-    // A real map arrives as an object, so its keys are texts.
+    // A real map arrives as an object, so its keys are strings.
     const keyOf = (key: string): unknown =>
       keys.type === 'string' ? key : keys.type === 'boolean' ? key === 'true' : exactNumber(BigInt(key || 0))
     const read = (map: unknown): unknown => {
@@ -134,7 +134,7 @@ class Messages {
   }
 }
 
-/** A decimal of Connect has its scale in the schema. If the field does not name one, the value is a text. */
+/** A decimal of Connect has its scale in the schema. If the field does not name one, the value is a string. */
 function decimal({ scale, precision }: Readonly<Record<string, string>>): Typed {
   const read = (parts: unknown): string =>
     decimalToText((parts as Fields)['value'] as Buffer, (parts as Numbers)['scale']!)

@@ -11,7 +11,7 @@ import { type Nulls, protoOf } from './protobuf-write.ts'
 const protobufConfig = {
   ...registryConfig,
   'optional.for.nullables': boolean(
-    'Whether fields that may be null are `optional`. Otherwise a null becomes 0 or an empty text.',
+    'Whether fields that may be null are `optional`. Otherwise a null becomes 0 or an empty string.',
     { default: false },
   ),
   'wrapper.for.nullables': boolean('Whether such fields have types such as google.protobuf.StringValue.', {

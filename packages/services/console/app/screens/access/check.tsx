@@ -1,6 +1,6 @@
 /** "May this user do that?", with the rule that decides. */
 import type { VNode } from 'preact'
-import type { AccessAnswer } from '../../../src/api-types.ts'
+import type { AccessResponse } from '../../../src/api-types.ts'
 import { useLive } from '../../state/live.ts'
 import { go, query, withQuery } from '../../state/route.ts'
 import { AccessFailure, AccessHead } from './head.tsx'
@@ -57,7 +57,7 @@ interface Asked {
 function Verdict({ asked }: { readonly asked: Asked }): VNode | null {
   const { user, operation, resource, name } = asked
   const question = new URLSearchParams({ principal: `User:${user}`, operation, resource, name })
-  const { data, error } = useLive<AccessAnswer>(`/api/acls/check?${question.toString()}`).value
+  const { data, error } = useLive<AccessResponse>(`/api/acls/check?${question.toString()}`).value
   if (error !== null) return <AccessFailure text={error} />
   if (data === null) return null
   const rule = {
@@ -89,7 +89,7 @@ function Verdict({ asked }: { readonly asked: Asked }): VNode | null {
   )
 }
 
-function because({ reason, rule }: AccessAnswer, user: string): string {
+function because({ reason, rule }: AccessResponse, user: string): string {
   switch (reason) {
     case 'rule':
       return `This rule decides: ${sentence(rule!)}.`

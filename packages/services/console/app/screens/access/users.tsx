@@ -10,7 +10,7 @@ import { AccessFailure, AccessHead } from './head.tsx'
 
 const columns: readonly Column<UserRow>[] = [
   { id: 'name', head: 'Name', by: ({ name }) => name, cell: ({ name }) => <span class="name">{name}</span> },
-  { id: 'mechanisms', head: 'Logs in with', kind: 'soft wide', cell: ({ mechanisms }) => mechanisms.join(', ') },
+  { id: 'mechanisms', head: 'SASL mechanisms', kind: 'soft wide', cell: ({ mechanisms }) => mechanisms.join(', ') },
   {
     id: 'rules',
     head: 'Permissions',

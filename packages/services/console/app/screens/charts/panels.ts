@@ -21,9 +21,9 @@ const share = { words: (value: number) => `${Math.round(value * 100)} %`, least:
 const time = { words: (value: number) => `${rate(value)} ms`, least: 1 }
 
 export const brokerPanels: readonly Panel<BrokerSeries>[] = [
-  { title: 'Records', lines: [['recordsIn', 'written']], ...perSecond },
+  { title: 'Throughput in records', lines: [['recordsIn', 'written']], ...perSecond },
   {
-    title: 'Bytes',
+    title: 'Throughput in bytes',
     lines: [
       ['bytesIn', 'written'],
       ['bytesOut', 'read'],
@@ -32,10 +32,10 @@ export const brokerPanels: readonly Panel<BrokerSeries>[] = [
     words: (value) => `${size.words(value)}/s`,
   },
   {
-    title: 'Time for a write',
+    title: 'Produce latency',
     lines: [
-      ['slowWriteMs', 'slowest 1 %'],
-      ['writeMs', 'median'],
+      ['slowWriteMs', 'p99'],
+      ['writeMs', 'p50'],
     ],
     ...time,
   },
@@ -51,28 +51,28 @@ export const brokerPanels: readonly Panel<BrokerSeries>[] = [
   {
     title: 'Partitions',
     lines: [
-      ['underReplicated', 'miss a replica'],
-      ['underMinIsr', 'below the minimum'],
+      ['underReplicated', 'under-replicated'],
+      ['underMinIsr', 'under min ISR'],
     ],
     ...whole,
     isTrouble: true,
   },
   { title: 'Connections', lines: [['connections', 'open']], ...whole },
-  { title: 'Main thread', lines: [['busy', 'busy']], ...share },
+  { title: 'Event loop', lines: [['busy', 'busy']], ...share },
   { title: 'Memory', lines: [['memory', 'resident']], ...size },
 ]
 
 /** What every client can find out. */
 export const clientPanels: readonly Panel<Load>[] = [
   {
-    title: 'Records',
+    title: 'Throughput in records',
     lines: [
       ['written', 'written'],
       ['read', 'read by groups'],
     ],
     ...perSecond,
   },
-  { title: 'Not read yet', lines: [['unread', 'records']], ...whole },
+  { title: 'Consumer lag', lines: [['unread', 'records']], ...whole },
   { title: 'Stored', lines: [['stored', 'in all replicas']], ...size },
-  { title: 'Answer of a broker', lines: [['answerMs', 'for a small request']], ...time },
+  { title: 'Request latency', lines: [['latencyMs', 'for a small request']], ...time },
 ]

@@ -134,11 +134,7 @@ function ConnectorFrame({ name, children }: FrameProps): VNode {
   )
 }
 
-function Facts({
-  of: { name, type, kind, topics, perSecond, unread, behindMs },
-}: {
-  readonly of: ConnectorRow
-}): VNode {
+function Facts({ of: { name, type, kind, topics, perSecond, unread, lagMs } }: { readonly of: ConnectorRow }): VNode {
   return (
     <p class="facts">
       <span>
@@ -155,9 +151,9 @@ function Facts({
           <a class="link" title={exact(unread)} href={`/groups/${encodeURIComponent(`connect-${name}`)}`}>
             {Number(unread) === 0 ? 'no unread records' : `${count(unread)} records behind`}
           </a>
-          {behindMs !== null && Number(unread) > 0 && (
+          {lagMs !== null && Number(unread) > 0 && (
             <>
-              , <Duration ms={behindMs} />
+              , <Duration ms={lagMs} />
             </>
           )}
         </span>

@@ -32,8 +32,8 @@ export function ConnectorForm({ kind }: { readonly kind: string }): VNode {
 
   const check = async (signal: AbortSignal): Promise<readonly FormField[]> => {
     const path = `/api/connector-kinds/${encodeURIComponent(kind)}/check`
-    const answer = await call<FormState>(path, { method: 'POST', body: { settings: values.value }, signal })
-    const found = answer.fields.filter((field) => field.name !== 'connector.class')
+    const response = await call<FormState>(path, { method: 'POST', body: { settings: values.value }, signal })
+    const found = response.fields.filter((field) => field.name !== 'connector.class')
     if (signal.aborted) return found
     if (fields.value === null) untouched.value = namesOf(found.filter(({ errors }) => errors.length > 0))
     fields.value = found

@@ -17,7 +17,7 @@ const KINDS: readonly (readonly [pattern: RegExp, explanation: string])[] = [
   [/^RedisStreamSource$/, 'Entries of a stream in Redis'],
   [/^Mqtt.*Source/, 'Messages of devices, from MQTT'],
   [/^Mqtt.*Sink/, 'Messages to devices, with MQTT'],
-  [/^Mirror/, 'Copies topics and positions from another Kafka cluster'],
+  [/^Mirror/, 'Copies topics and offsets from another Kafka cluster'],
 ]
 
 export function explanationOf(kind: string): string {

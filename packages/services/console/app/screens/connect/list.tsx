@@ -2,8 +2,8 @@
 import type { VNode } from 'preact'
 import type { ConnectorList, ConnectorRow } from '../../../src/api-types.ts'
 import { plural, rate } from '../../format.ts'
-import { Behind } from '../../parts/distance.tsx'
 import { Filter, filterOfPage } from '../../parts/filter.tsx'
+import { TimeLag } from '../../parts/lag.tsx'
 import { ConnectorState } from '../../parts/status.tsx'
 import { type Column, Table } from '../../parts/table.tsx'
 import { useLive } from '../../state/live.ts'
@@ -41,10 +41,10 @@ const columns: readonly Column<ConnectorRow>[] = [
   },
   {
     id: 'behind',
-    head: 'Behind',
+    head: 'Time lag',
     kind: 'n',
-    by: ({ behindMs }) => behindMs,
-    cell: ({ behindMs }) => <Behind ms={behindMs} />,
+    by: ({ lagMs }) => lagMs,
+    cell: ({ lagMs }) => <TimeLag ms={lagMs} />,
   },
 ]
 

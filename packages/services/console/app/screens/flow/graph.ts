@@ -36,11 +36,11 @@ export function graphOf({ producers, topics, groups }: Flow): Graph {
   const boxes = [
     ...(producers ?? []).map(({ id }) => box('producer', id, 'writes')),
     ...topics.map(({ name, perSecond }) => box('topic', name, `${rate(perSecond)} records/s`, false, perSecond ?? 0)),
-    ...groups.map(({ id, status, behindMs }) =>
+    ...groups.map(({ id, status, lagMs }) =>
       box(
         'group',
         id,
-        status === 'behind' ? `${duration(behindMs)} behind` : status,
+        status === 'behind' ? `${duration(lagMs)} behind` : status,
         status === 'behind' || status === 'stopped',
       ),
     ),

@@ -5,7 +5,7 @@ import { graphOf, islandsOf, partOf } from './graph.ts'
 import { layoutOf } from './layout.ts'
 
 const group = (id: string, reads: readonly string[], writes: readonly string[] = []) =>
-  ({ id, reads, writes, status: 'keeps up', behindMs: 0 }) as const
+  ({ id, reads, writes, status: 'keeps up', lagMs: 0 }) as const
 
 function flowOf(names: readonly string[], groups: Flow['groups'], producers: Flow['producers'] = null): Flow {
   return { time: 0, topics: names.map((name) => ({ name, perSecond: 0 })), groups, producers }

@@ -3,7 +3,7 @@ import { duration, UNKNOWN } from '../../format.ts'
 
 /** When the group will have no unread records. The text stands below "Catches up". */
 export function caughtUp(
-  { unread, members, behindMs, trend }: Pick<GroupRow, 'unread' | 'members' | 'behindMs' | 'trend'>,
+  { unread, members, lagMs, trend }: Pick<GroupRow, 'unread' | 'members' | 'lagMs' | 'trend'>,
   inMs: number | null,
 ): string {
   if (unread === null) return UNKNOWN
@@ -11,6 +11,6 @@ export function caughtUp(
   if (members === 0) return 'when it has members'
   if (trend === null) return 'not measured yet'
   if (inMs !== null) return `in ${duration(inMs)}`
-  if (trend === 'grows') return 'never at this speed'
-  return behindMs === null ? 'not yet' : `stays about ${duration(behindMs)} behind`
+  if (trend === 'grows') return 'never at this rate'
+  return lagMs === null ? 'not yet' : `stays about ${duration(lagMs)} behind`
 }

@@ -41,7 +41,7 @@ export function GroupSettings({ name }: TabProps): VNode {
 }
 
 export function GroupTopology({ name }: TabProps): VNode {
-  // The last report of a program stays when its group is gone.
+  // The last report of an application stays when its group is gone.
   return (
     <>
       <GroupFrame id={name} />

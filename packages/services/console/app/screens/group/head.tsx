@@ -31,7 +31,7 @@ export function GroupFrame({ id, children }: GroupFrameProps): VNode {
         {data !== null && data.group.members === 0 && <Delete id={id} />}
         {data !== null && (
           <a class="button" href={`/groups/${path}/move`}>
-            Move position
+            Reset offsets
           </a>
         )}
       </div>
@@ -96,7 +96,10 @@ function Delete({ id }: { readonly id: string }): VNode {
   }
   return (
     <Action label="Delete" title={`Delete the group ${id}`} typed={id} run={run}>
-      <p>Its positions are lost. If its consumers start again, they begin as a new group. Records are not deleted.</p>
+      <p>
+        Its committed offsets are lost. If its consumers start again, they begin as a new group. Records are not
+        deleted.
+      </p>
     </Action>
   )
 }

@@ -6,22 +6,22 @@ import { Plot } from '../../parts/plot.tsx'
 import { RecentCharts } from '../../parts/recent-charts.tsx'
 import { caughtUp } from './caught-up.ts'
 
-/** The answer in one number, and how it came to that. */
+/** The response in one number, and how it came to that. */
 export function GroupLag({ data }: { readonly data: GroupPage }): VNode {
   const { group } = data
-  const [number, ...unit] = duration(group.behindMs).split(' ')
-  const isLate = group.behindMs !== null && group.behindMs >= group.lateMs && group.members > 0
+  const [number, ...unit] = duration(group.lagMs).split(' ')
+  const isLate = group.lagMs !== null && group.lagMs >= group.lateMs && group.members > 0
   return (
     <div class="answer">
       <dl>
         <div class={`hero ${isLate ? 'warn-text' : ''}`}>
-          <dt>Behind</dt>
-          <dd title={exactDuration(group.behindMs)}>
+          <dt>Time lag</dt>
+          <dd title={exactDuration(group.lagMs)}>
             {number} <small>{unit.join(' ')}</small>
           </dd>
         </div>
         <div>
-          <dt>Records to read</dt>
+          <dt>Lag in records</dt>
           <dd title={exact(group.unread)}>{count(group.unread)}</dd>
         </div>
         <div>
@@ -57,7 +57,7 @@ function LagCharts({ data, isLate }: { readonly data: GroupPage; readonly isLate
       above={({ marked, when, valueOf }) => (
         <figure>
           <figcaption>
-            <b>Seconds behind</b>
+            <b>Time lag in seconds</b>
             <span>
               <b>{valueOf(behind)}</b> {when}
             </span>

@@ -52,7 +52,7 @@ export function Members({ data: { members, group } }: { readonly data: GroupPage
         <p>
           {isUnknown
             ? 'The brokers did not answer all questions about this group.'
-            : 'No consumer of this group runs now. The group keeps its positions.'}
+            : 'No consumer of this group runs now. The group keeps its committed offsets.'}
         </p>
       </section>
     )

@@ -9,7 +9,7 @@ const TARGETS = [
   ['time', 'a time'],
   ['offset', 'an offset'],
   ['shift', 'some records forward or back'],
-  ['group', 'the position of another group'],
+  ['group', 'the offsets of another group'],
 ] as const
 
 function target(): string {

@@ -28,7 +28,7 @@ const columns: readonly Column<PlannedPosition>[] = [
 
 function effect({ before, offset }: PlannedPosition): string {
   const step = Number(BigInt(offset) - BigInt(before ?? 0))
-  if (before === null) return 'gets a position'
+  if (before === null) return 'gets an offset'
   if (step === 0) return 'stays'
   return step < 0 ? `reads ${plural(-step, 'record')} again` : `skips ${plural(step, 'record')}`
 }
@@ -72,9 +72,9 @@ export function MoveGroup({ name: id }: { readonly name: string }): VNode {
   return (
     <>
       <div class="head">
-        <h1>Move the position of {id}</h1>
+        <h1>Reset offsets of {id}</h1>
       </div>
-      <p class="facts">The group continues at the new position. Records are not changed.</p>
+      <p class="facts">The group continues at the new offsets. Records are not changed.</p>
       {error !== null && <Failure text={error} />}
       {data !== null && <MoveForm topics={data.group.topics} />}
       {failure.value !== null && <Failure text={failure.value} />}
@@ -116,12 +116,12 @@ function Preview({ data: { group, members }, plan, move }: PreviewProps): VNode 
       {members.length > 0 && (
         <p class="stop-first">
           <span class="is warn">Stop the consumers first.</span> {membersInWords(members)} would overwrite the new
-          position.
+          offsets.
         </p>
       )}
       <p class="bar tools">
         <button class="button main" type="button" disabled={members.length > 0 || changed.length === 0} onClick={move}>
-          Move position
+          Reset offsets
         </button>
         <a class="button quiet" href={`/groups/${groupPart(group.id)}`}>
           Cancel

@@ -3,7 +3,7 @@ import type { VNode } from 'preact'
 import type { GroupPage, GroupPart, MemberRow } from '../../../src/api-types.ts'
 import { plural, UNKNOWN } from '../../format.ts'
 import { Count } from '../../parts/amount.tsx'
-import { Axis, Behind, Distance } from '../../parts/distance.tsx'
+import { Axis, LagBar, TimeLag } from '../../parts/lag.tsx'
 import { GroupState } from '../../parts/status.tsx'
 import { NextRecords } from './next-records.tsx'
 
@@ -13,7 +13,7 @@ export function Positions({ data }: { readonly data: GroupPage }): VNode {
   if (data.parts.length === 0) {
     return (
       <section class="empty">
-        <h2>No positions yet</h2>
+        <h2>No committed offsets yet</h2>
         <p>They appear when a member gets partitions, or with the first commit.</p>
       </section>
     )
@@ -49,10 +49,10 @@ function Topic({ topic, data }: TopicProps): VNode {
           <tr>
             <th>Member</th>
             <th class="n">Partition</th>
-            <th class="n wide">Position</th>
+            <th class="n wide">Committed offset</th>
             <th class="n wide">End</th>
             <th class="n">Records</th>
-            <th class="n">Behind</th>
+            <th class="n">Time lag</th>
             <th class="axis wide">
               <Axis marks={MARKS} />
             </th>
@@ -74,7 +74,7 @@ function Topic({ topic, data }: TopicProps): VNode {
 
 /** Says where most of the lag is, if it is with one member. */
 function summary(parts: readonly GroupPart[], members: readonly MemberRow[], lateMs: number): string {
-  const late = parts.filter(({ behindMs }) => behindMs !== null && behindMs >= lateMs)
+  const late = parts.filter(({ lagMs }) => lagMs !== null && lagMs >= lateMs)
   const unread = parts.reduce((sum, one) => sum + Number(one.unread), 0)
   if (late.length === 0) return `${plural(parts.length, 'partition')}, ${plural(unread, 'record')} to read`
   const guilty = new Set(late.map(({ memberId }) => memberId))
@@ -95,7 +95,7 @@ interface ReaderProps {
 
 /** How a member is doing in its partitions of one topic. */
 function MemberState({ parts, lateMs, isGrowing }: Omit<ReaderProps, 'member'>): VNode {
-  const isLate = parts.some(({ behindMs }) => behindMs !== null && behindMs >= lateMs)
+  const isLate = parts.some(({ lagMs }) => lagMs !== null && lagMs >= lateMs)
   return (
     <p>
       <GroupState status={isLate ? 'behind' : isGrowing ? 'not late yet' : 'keeps up'} />
@@ -106,7 +106,7 @@ function MemberState({ parts, lateMs, isGrowing }: Omit<ReaderProps, 'member'>):
 function Reader({ member, parts, lateMs, isGrowing }: ReaderProps): VNode {
   return (
     <tbody>
-      {parts.map(({ partition, committed, end, unread, behindMs }, at) => (
+      {parts.map(({ partition, committed, end, unread, lagMs }, at) => (
         <tr key={partition}>
           {at === 0 && (
             <th class="member" rowSpan={parts.length} scope="rowgroup">
@@ -122,10 +122,10 @@ function Reader({ member, parts, lateMs, isGrowing }: ReaderProps): VNode {
             <Count of={unread} />
           </td>
           <td class="n">
-            <Behind ms={behindMs} lateMs={lateMs} />
+            <TimeLag ms={lagMs} lateMs={lateMs} />
           </td>
           <td class="dist wide">
-            <Distance ms={behindMs} lateMs={lateMs} />
+            <LagBar ms={lagMs} lateMs={lateMs} />
           </td>
         </tr>
       ))}

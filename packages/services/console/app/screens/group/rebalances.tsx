@@ -31,7 +31,7 @@ export function Rebalances({ id }: { readonly id: string }): VNode | null {
     return (
       <section class="empty">
         <h2>The coordinator has not described this group yet</h2>
-        <p>The list begins with its first answer.</p>
+        <p>The list begins with its first response.</p>
       </section>
     )
   }

@@ -3,7 +3,7 @@ import type { VNode } from 'preact'
 import type { Deliveries, GroupPage, GroupPart } from '../../../src/api-types.ts'
 import { count, plural, UNKNOWN } from '../../format.ts'
 import { Count } from '../../parts/amount.tsx'
-import { Behind } from '../../parts/distance.tsx'
+import { TimeLag } from '../../parts/lag.tsx'
 import { type Column, Table } from '../../parts/table.tsx'
 
 const partColumns: readonly Column<GroupPart>[] = [
@@ -22,7 +22,7 @@ const partColumns: readonly Column<GroupPart>[] = [
   { id: 'end', head: 'End', kind: 'n data wide', cell: ({ end }) => end },
   {
     id: 'work',
-    head: 'In work',
+    head: 'In flight',
     kind: 'n',
     by: ({ inFlight }) => inFlight,
     cell: ({ inFlight }) => count(inFlight),
@@ -36,10 +36,10 @@ const partColumns: readonly Column<GroupPart>[] = [
   },
   {
     id: 'behind',
-    head: 'Behind',
+    head: 'Time lag',
     kind: 'n',
-    by: ({ behindMs }) => behindMs,
-    cell: ({ behindMs }) => <Behind ms={behindMs} />,
+    by: ({ lagMs }) => lagMs,
+    cell: ({ lagMs }) => <TimeLag ms={lagMs} />,
   },
 ]
 
@@ -49,7 +49,7 @@ const deliveryColumns: readonly Column<Deliveries>[] = [
     head: 'Delivered',
     cell: ({ deliveryCount }) => (deliveryCount === 1 ? 'once' : `${deliveryCount} times`),
   },
-  { id: 'acquired', head: 'In work', kind: 'n', cell: ({ acquired }) => count(acquired) },
+  { id: 'acquired', head: 'In flight', kind: 'n', cell: ({ acquired }) => count(acquired) },
   { id: 'waiting', head: 'Wait for a retry', kind: 'n', cell: ({ waiting }) => count(waiting) },
 ]
 
@@ -57,8 +57,8 @@ function DeliveryCounts({ deliveries }: Pick<GroupPage, 'deliveries'>): VNode {
   if (deliveries === null) {
     return (
       <p class="soft">
-        A client cannot ask which records are in work, or how often they were delivered. The console inside a broker of
-        Ottla shows it, if all brokers answer and you may describe the cluster.
+        A client cannot ask which records are in flight, or how often they were delivered. The console inside a broker
+        of Ottla shows it, if all brokers respond and you may describe the cluster.
       </p>
     )
   }
@@ -66,7 +66,7 @@ function DeliveryCounts({ deliveries }: Pick<GroupPage, 'deliveries'>): VNode {
     <>
       <p class="soft">
         {deliveries.length === 0
-          ? 'No record is in work or waits for a retry.'
+          ? 'No record is in flight or waits for a retry.'
           : 'How often members have got the unfinished records.'}{' '}
         Brokers do not keep the counts of records that are done or rejected.
       </p>
@@ -132,5 +132,5 @@ function summary(parts: readonly GroupPart[]): string {
   const open = parts.reduce((sum, { unread }) => sum + Number(unread), 0)
   if (parts.some(({ inFlight }) => inFlight === null)) return `${plural(open, 'record')} not done`
   const taken = parts.reduce((sum, { inFlight }) => sum + inFlight!, 0)
-  return `${plural(open, 'record')} not done, ${count(taken)} of them in work`
+  return `${plural(open, 'record')} not done, ${count(taken)} of them in flight`
 }

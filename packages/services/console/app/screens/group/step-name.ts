@@ -1,4 +1,4 @@
-/** Says in words what a step of a streams program does. */
+/** Says in words what a step of a streams application does. */
 
 /** By the middle part of the name that Kafka Streams generates. */
 const WORDS: Readonly<Record<string, string>> = {
@@ -43,7 +43,7 @@ const REPARTITION: Readonly<Record<string, string>> = {
   source: 'Read',
 }
 
-/** `KSTREAM-KEY-SELECT-0000000001` becomes `Choose a new key`. Names of the program's author stay. */
+/** `KSTREAM-KEY-SELECT-0000000001` becomes `Choose a new key`. Names of the application's author stay. */
 export function stepName(name: string): string {
   const around = /-repartition-(filter|sink|source)$/.exec(name)?.[1]
   if (around !== undefined) return REPARTITION[around]!

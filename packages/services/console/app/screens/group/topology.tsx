@@ -1,4 +1,4 @@
-/** The steps of a streams program: how fast each one is, and where records wait. */
+/** The steps of a streams application: how fast each one is, and where records wait. */
 
 import type { VNode } from 'preact'
 import type { Step, Topology as TopologyData } from '../../../src/api-types.ts'
@@ -23,7 +23,7 @@ export function Topology({ group }: { readonly group: string }): VNode {
   return (
     <>
       <p class="facts tools">
-        {data === null && error === null && <span class="dim">Reading the reports of the program …</span>}
+        {data === null && error === null && <span class="dim">Reading the reports of the application …</span>}
         {data !== null && data.threads > 0 && (
           <>
             <span>{plural(data.threads, 'thread')}</span>
@@ -32,7 +32,7 @@ export function Topology({ group }: { readonly group: string }): VNode {
           </>
         )}
         {data?.threads === 0 && (
-          <span class="is idle">The program does not run{data.steps.length > 0 && '. These were its steps'}</span>
+          <span class="is idle">The application does not run{data.steps.length > 0 && '. These were its steps'}</span>
         )}
       </p>
       {parts.length > 0 && (

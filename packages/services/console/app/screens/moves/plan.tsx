@@ -91,7 +91,7 @@ export function PlanMoves(): VNode {
       <div class="head">
         <h1>{drain === '' ? 'Give all brokers the same load' : `Move everything away from broker ${drain}`}</h1>
       </div>
-      <p class="facts">Clients go on while partitions move. Every partition keeps all of its copies.</p>
+      <p class="facts">Clients go on while partitions move. Every partition keeps all of its replicas.</p>
       {error.value !== null && (
         <section>
           <Failure text={error.value}>

@@ -138,7 +138,7 @@ export function RecordList({ control, isLive, chosen, file }: ListProps): VNode 
   )
 }
 
-/** A click anywhere in a row opens its record, unless the user selects a text. The keyboard uses the link in the row. */
+/** A click anywhere in a row opens its record, unless the user selects a string. The keyboard uses the link in the row. */
 function openRow({ target }: MouseEvent): void {
   const clicked = target as Element
   if (clicked.closest('a') !== null || window.getSelection()?.isCollapsed === false) return
@@ -240,7 +240,7 @@ function Nothing({ search: { searched, next }, isLive }: { readonly search: Sear
       </p>
       {searched > 0 && searchedText(query('filter'))?.includes('=') === true && (
         <p>
-          The filter was searched as a text. To compare a field, write <code>currency == "EUR"</code>.
+          The filter was searched as a string. To compare a field, write <code>currency == "EUR"</code>.
         </p>
       )}
       {(!isWhole || query('filter') !== '') && (

@@ -108,7 +108,7 @@ function singleValue(value: Json): string {
   return value.kind === 'text' ? JSON.stringify(value.text) : value.text
 }
 
-/** Returns nothing for a text that does not look like JSON. */
+/** Returns nothing for a string that does not look like JSON. */
 function whyNotJson({ problem }: Payload, text: string | null, fitting: readonly string[]): string | null {
   if (text === null) {
     const tried = `The console tried a schema, JSON and text in UTF-8. ${problem ?? 'The bytes name no schema, and they are not text.'}`

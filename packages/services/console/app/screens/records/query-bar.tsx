@@ -49,7 +49,7 @@ export function QueryBar({ topic }: { readonly topic: string }): VNode {
         name="filter"
         type="search"
         aria-label="Find records"
-        placeholder={'A text, or  status == "failed" && total > 1000'}
+        placeholder={'A string, or  status == "failed" && total > 1000'}
         spellcheck={false}
         autocomplete="off"
         ref={field}

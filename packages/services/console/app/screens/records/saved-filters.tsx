@@ -15,7 +15,7 @@ export function SavedFilters({ topic }: { readonly topic: string }): VNode {
   useEffect(() => {
     void call<SharedFilters>(path)
       .catch((error: Error) => ({ filters: [], problem: error.message }))
-      .then((answer) => (shared.value ??= answer))
+      .then((response) => (shared.value ??= response))
   }, [])
   const own = ownFilters(topic)
   const all = [

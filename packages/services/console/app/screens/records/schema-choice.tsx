@@ -7,7 +7,7 @@ import { call } from '../../state/api.ts'
 interface ChosenSchema {
   /** The id of the schema for the value. null writes the text as it is. */
   readonly id: Signal<number | null>
-  /** The last answer about the schema of the topic. */
+  /** The last response about the schema of the topic. */
   readonly found: TopicSchema | null
   readonly isAsking: boolean
   readonly choose: (isWanted: boolean) => Promise<void>

@@ -1,4 +1,4 @@
-/** The part of the form for the value: one text, a text with many lines, or made-up values. */
+/** The part of the form for the value: one text, a string with many lines, or made-up values. */
 import { type Signal, useSignal } from '@preact/signals'
 import type { VNode } from 'preact'
 import { useEffect } from 'preact/hooks'
@@ -147,6 +147,6 @@ async function textOfFile(file: File): Promise<string> {
   }
   const text = textOf(new Uint8Array(await file.arrayBuffer()))
   if (text === null) throw new Error(`${file.name} is not a text in UTF-8.`)
-  // Some programs begin a file with a byte order mark.
+  // Some applications begin a file with a byte order mark.
   return text.replace(/^\uFEFF/, '')
 }

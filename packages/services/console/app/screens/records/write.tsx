@@ -284,7 +284,7 @@ function WriteForm({ topic, first, isCopy }: FormProps): VNode {
 
 function Result({ topic, result }: { readonly topic: string; readonly result: WrittenRecords | string | null }): VNode {
   const shown = useRef<HTMLSpanElement>(null)
-  // The button can be at the edge of the window, and then its answer is below that edge.
+  // The button can be at the edge of the window, and then its response is below that edge.
   useEffect(() => {
     if (result !== null) shown.current!.scrollIntoView({ block: 'nearest' })
   }, [result])
@@ -307,7 +307,7 @@ function Result({ topic, result }: { readonly topic: string; readonly result: Wr
       {notStored !== undefined && (
         <span class="warn-text">
           {' '}
-          The cluster could not store that you sent it back. So please tell your colleagues. {notStored}
+          The cluster could not store this redrive. So please tell your colleagues. {notStored}
         </span>
       )}
     </span>

@@ -34,10 +34,10 @@ export function RegistryFailure({ text }: { readonly text: string }): VNode {
       </section>
     )
   }
-  if (!/^the schema registry .* does not answer/.test(text)) return <Failure text={text} />
+  if (!/^the schema registry .* does not respond/.test(text)) return <Failure text={text} />
   return (
     <section class="empty">
-      <h2>No schema registry answers</h2>
+      <h2>No schema registry responds</h2>
       <p>T{text.slice(1)}. This command starts one:</p>
       <Command text={`${command} registry -b ${bootstrap}`} />
     </section>

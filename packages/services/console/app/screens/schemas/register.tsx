@@ -116,8 +116,8 @@ function Editor({ subject, type, start, references, mayChange, rules = '', child
     const check = async (): Promise<void> => {
       try {
         // `call` would load the whole page again, as after a change.
-        const answer = await connect(`${path}/check`, { method: 'POST', body, signal: end.signal })
-        verdict.value = (await answer.json()) as SchemaVerdict
+        const response = await connect(`${path}/check`, { method: 'POST', body, signal: end.signal })
+        verdict.value = (await response.json()) as SchemaVerdict
         error.value = null
       } catch (failure) {
         if (!end.signal.aborted) error.value = (failure as Error).message

@@ -3,8 +3,8 @@ import { type Signal, useSignal } from '@preact/signals'
 import type { VNode } from 'preact'
 import { useEffect, useRef } from 'preact/hooks'
 import { nameOf } from '../../../src/failures/reason-name.ts'
-import type { FailureReason, Failures, SentBack } from '../../../src/record-types.ts'
-import type { Sending, Sendings } from '../../../src/team-types.ts'
+import type { FailureReason, Failures, RedriveProgress } from '../../../src/record-types.ts'
+import type { Redrive, Redrives } from '../../../src/team-types.ts'
 import { count, moment, plural } from '../../format.ts'
 import { Action } from '../../parts/action.tsx'
 import { Ago } from '../../parts/duration.tsx'
@@ -13,24 +13,24 @@ import { type Column, Table } from '../../parts/table.tsx'
 import { call } from '../../state/api.ts'
 import { readLines } from '../../state/lines.ts'
 import { TopicFrame } from './head.tsx'
-import { lastSending, sendingInWords } from './sent-back.ts'
+import { lastRedrive, redriveInWords } from './redrive.ts'
 
 const AGAIN_MS = 2000
 
 export function TopicFailures({ name }: { readonly name: string }): VNode {
   const failures = useSignal<Failures | null>(null)
   const error = useSignal<string | null>(null)
-  const history = useSignal<Sendings>({ sendings: [], problem: null })
+  const history = useSignal<Redrives>({ redrives: [], problem: null })
   /** The last sending of this page, if the cluster does not remember it. */
-  const unstored = useSignal<SentBack | null>(null)
-  const { sendings, problem } = history.value
+  const unstored = useSignal<RedriveProgress | null>(null)
+  const { redrives, problem } = history.value
   const path = `/api/topics/${encodeURIComponent(name)}`
-  const refresh = async (): Promise<readonly Sending[]> => {
-    history.value = await call<Sendings>(`${path}/sendings`).catch(({ message }: Error) => ({
-      sendings: history.value.sendings,
+  const refresh = async (): Promise<readonly Redrive[]> => {
+    history.value = await call<Redrives>(`${path}/redrives`).catch(({ message }: Error) => ({
+      redrives: history.value.redrives,
       problem: message,
     }))
-    return history.value.sendings
+    return history.value.redrives
   }
   const load = async (): Promise<void> => {
     try {
@@ -41,17 +41,17 @@ export function TopicFailures({ name }: { readonly name: string }): VNode {
       error.value = (failure as Error).message
     }
   }
-  const done = async (last: SentBack | null): Promise<void> => {
+  const done = async (last: RedriveProgress | null): Promise<void> => {
     if (last?.notStored !== undefined && last.sent > 0) unstored.value = last
     await load()
   }
   useEffect(() => void load(), [])
   useEffect(() => {
-    const isRunning = sendings.some(({ state, isStillHere }) => state === 'started' && isStillHere)
+    const isRunning = redrives.some(({ state, isStillHere }) => state === 'started' && isStillHere)
     const timer = isRunning ? setTimeout(() => void refresh(), AGAIN_MS) : undefined
     return () => clearTimeout(timer)
   }, [history.value])
-  const shared = { path, sendings, refresh, done }
+  const shared = { path, redrives, refresh, done }
   const reasons = failures.value?.reasons ?? null
   const all = reasons?.reduce((total, { records }) => total + records, 0) ?? 0
   return (
@@ -74,36 +74,40 @@ export function TopicFailures({ name }: { readonly name: string }): VNode {
               <div class="bar">
                 <h2 id="reasons">{reasons === null ? 'Reading the reasons …' : `${plural(all, 'record')} failed`}</h2>
                 <span class="end" />
-                {reasons !== null && <SendBack {...shared} reasons={reasons} only={null} />}
+                {reasons !== null && <RedriveButton {...shared} reasons={reasons} only={null} />}
               </div>
               <Table label="Reasons" kind="reasons" columns={columnsOf(shared)} rows={reasons} keyOf={nameOf} />
             </section>
           )}
-          {reasons !== null && <History sendings={sendings} problem={problem} unstored={unstored.value} />}
+          {reasons !== null && <History redrives={redrives} problem={problem} unstored={unstored.value} />}
         </>
       )}
     </TopicFrame>
   )
 }
 
-function History({ sendings, problem, unstored }: Sendings & { readonly unstored: SentBack | null }): VNode | null {
-  if (sendings.length === 0 && problem === null && unstored === null) return null
+function History({
+  redrives,
+  problem,
+  unstored,
+}: Redrives & { readonly unstored: RedriveProgress | null }): VNode | null {
+  if (redrives.length === 0 && problem === null && unstored === null) return null
   return (
-    <section class="sendings" aria-labelledby="sendings">
-      <h2 id="sendings">Sent back</h2>
+    <section class="redrives" aria-labelledby="redrives">
+      <h2 id="redrives">Redriven</h2>
       <div role="status">
         {unstored !== null && (
           <p class="gap warn-text">
-            You sent {plural(unstored.sent, 'record')} back, but the cluster could not store that. So please tell your
+            You redrove {plural(unstored.sent, 'record')}, but the cluster could not store that. So please tell your
             colleagues. {unstored.notStored}
           </p>
         )}
         {problem !== null && (
-          <p class="gap soft">The page cannot show whether somebody has sent records back. {problem}</p>
+          <p class="gap soft">The page cannot show whether somebody has redriven records. {problem}</p>
         )}
-        {sendings.map((one) => (
+        {redrives.map((one) => (
           <p key={one.id} class="gap">
-            <span class="soft">{moment(one.time)}</span> {sendingInWords(one)}{' '}
+            <span class="soft">{moment(one.time)}</span> {redriveInWords(one)}{' '}
             {!one.isStillHere && <span class="soft">The records are deleted here.</span>}
           </p>
         ))}
@@ -112,7 +116,7 @@ function History({ sendings, problem, unstored }: Sendings & { readonly unstored
   )
 }
 
-function columnsOf(shared: Omit<SendBackProps, 'reasons' | 'only'>): readonly Column<FailureReason>[] {
+function columnsOf(shared: Omit<RedriveProps, 'reasons' | 'only'>): readonly Column<FailureReason>[] {
   return [
     { id: 'reason', head: 'Reason', kind: 'cut', cell: ({ reason }) => reason ?? <span class="dim">not known</span> },
     {
@@ -132,10 +136,10 @@ function columnsOf(shared: Omit<SendBackProps, 'reasons' | 'only'>): readonly Co
     { id: 'newest', head: 'Newest', kind: 'n wide soft', cell: ({ newest }) => <Ago time={newest} now={Date.now()} /> },
     {
       id: 'sent',
-      head: 'Sent back',
+      head: 'Redriven',
       kind: 'n wide',
       cell: (one) => {
-        const last = lastSending(shared.sendings, [nameOf(one)])
+        const last = lastRedrive(shared.redrives, [nameOf(one)])
         return last === undefined ? '' : moment(last.time)
       },
     },
@@ -143,30 +147,30 @@ function columnsOf(shared: Omit<SendBackProps, 'reasons' | 'only'>): readonly Co
       id: 'action',
       head: <span class="hidden">Action</span>,
       kind: 'n',
-      cell: (only) => <SendBack {...shared} reasons={[only]} only={only} />,
+      cell: (only) => <RedriveButton {...shared} reasons={[only]} only={only} />,
     },
   ]
 }
 
-interface SendBackProps {
+interface RedriveProps {
   readonly path: string
   readonly reasons: readonly FailureReason[]
   /** null for all records. */
   readonly only: FailureReason | null
-  readonly sendings: readonly Sending[]
-  /** Loads the sendings again. */
-  readonly refresh: () => Promise<readonly Sending[]>
-  readonly done: (last: SentBack | null) => Promise<void>
+  readonly redrives: readonly Redrive[]
+  /** Loads the redrives again. */
+  readonly refresh: () => Promise<readonly Redrive[]>
+  readonly done: (last: RedriveProgress | null) => Promise<void>
 }
 
-function SendBack({ path, reasons, only, sendings, refresh, done }: SendBackProps): VNode {
+function RedriveButton({ path, reasons, only, redrives, refresh, done }: RedriveProps): VNode {
   const records = reasons.reduce((total, one) => total + one.records, 0)
   const names = reasons.map(nameOf)
-  const last = lastSending(sendings, names)
+  const last = lastRedrive(redrives, names)
   const canContinue = only !== null && last?.state === 'done' && last.reasons !== null
   const wantsNew = useSignal(true)
   const after = canContinue && wantsNew.value ? last.id : null
-  const progress = useSignal<SentBack | null>(null)
+  const progress = useSignal<RedriveProgress | null>(null)
   const stop = useRef(new AbortController())
   const run = async (fields: FormData): Promise<void> => {
     const text = (name: string): string | null => (fields.get(name) as string | null) || null
@@ -181,13 +185,13 @@ function SendBack({ path, reasons, only, sendings, refresh, done }: SendBackProp
     stop.current = new AbortController()
     const { signal } = stop.current
     // The page may have been open for a long time.
-    const newest = lastSending(await refresh(), names)
+    const newest = lastRedrive(await refresh(), names)
     if (newest !== undefined && newest.id !== last?.id) {
-      throw new Error('Nothing was sent, because these records were sent back in the meantime. Read the text above.')
+      throw new Error('Nothing was sent, because these records were redriven in the meantime. Read the text above.')
     }
-    let end = null as SentBack | null
+    let end = null as RedriveProgress | null
     try {
-      await readLines<SentBack>(`${path}/send-back`, { method: 'POST', body, signal }, (now) => {
+      await readLines<RedriveProgress>(`${path}/redrive`, { method: 'POST', body, signal }, (now) => {
         progress.value = end = now
       })
     } finally {
@@ -207,19 +211,19 @@ function SendBack({ path, reasons, only, sendings, refresh, done }: SendBackProp
   }
   return (
     <Action
-      label={only === null ? 'Send all back' : last === undefined ? 'Send back' : 'Send again'}
-      title={after === null ? `Send ${plural(records, 'record')} back` : 'Send the new records back'}
+      label={only === null ? 'Redrive all' : last === undefined ? 'Redrive' : 'Redrive again'}
+      title={after === null ? `Redrive ${plural(records, 'record')}` : 'Redrive the new records'}
       run={run}
     >
       {last !== undefined && (
         <p class={after === null ? 'warn-text' : ''}>
-          {moment(last.time)}: {sendingInWords(last)}
+          {moment(last.time)}: {redriveInWords(last)}
           {after === null && ' If you go on, consumers get these records twice.'}
         </p>
       )}
-      {sendings.some((one) => one.isStillHere && one.reasons?.length === 0) && (
+      {redrives.some((one) => one.isStillHere && one.reasons?.length === 0) && (
         <p class="warn-text">
-          Single records of this topic were already sent back. If they are among these, consumers get them twice.
+          Single records of this topic were already redriven. If they are among these, consumers get them twice.
         </p>
       )}
       {canContinue && (
@@ -264,7 +268,7 @@ function SendBack({ path, reasons, only, sendings, refresh, done }: SendBackProp
 }
 
 interface ProgressProps {
-  readonly progress: Signal<SentBack | null>
+  readonly progress: Signal<RedriveProgress | null>
   /** null if the number is not known. */
   readonly records: number | null
   /** Called when the dialog closes. */

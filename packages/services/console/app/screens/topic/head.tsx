@@ -70,7 +70,7 @@ function Facts({ topic }: { readonly topic: TopicRow | null }): VNode {
         <b>{rate(topic.written)}</b> records/s
       </span>
       {topic.records === null ? (
-        <span title="Not all partitions have a leader that answers">number of records unknown</span>
+        <span title="Not all partitions have a leader that responds">number of records unknown</span>
       ) : (
         <span title={exact(topic.records)}>
           <b>≈ {count(topic.records)}</b> {topic.records === '1' ? 'record' : 'records'}
@@ -80,7 +80,7 @@ function Facts({ topic }: { readonly topic: TopicRow | null }): VNode {
         <b>{bytes(topic.bytes)}</b>
       </span>
       <span>{plural(topic.partitions, 'partition')}</span>
-      <span>{topic.replicas === 1 ? 'one copy' : `${topic.replicas} copies`}</span>
+      <span>{`replication factor ${topic.replicas}`}</span>
       <span>
         kept: <b title={keptFor(topic, true)}>{keptFor(topic)}</b>
       </span>

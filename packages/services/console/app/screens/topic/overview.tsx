@@ -61,7 +61,7 @@ function Facts({ page: { topic, parts, time } }: { readonly page: TopicPage }): 
         <dd>{about(size)}</dd>
       </div>
       <div>
-        <dt>One day at this speed</dt>
+        <dt>One day at this throughput</dt>
         <dd>{about(size === null || topic.written === null ? null : size * topic.written * DAY_S)}</dd>
       </div>
       <div>

@@ -4,7 +4,7 @@ import type { ComponentChildren, VNode } from 'preact'
 import type { ClientList, GroupRow, TopicPage } from '../../../src/api-types.ts'
 import { groupPart } from '../../../src/http/group-path.ts'
 import { count, UNKNOWN } from '../../format.ts'
-import { Behind } from '../../parts/distance.tsx'
+import { TimeLag } from '../../parts/lag.tsx'
 import { Failure } from '../../parts/notice.tsx'
 import { Silent } from '../../parts/silent.tsx'
 import { GroupState } from '../../parts/status.tsx'
@@ -40,19 +40,19 @@ export function Readers({ page, path }: { readonly page: TopicPage; readonly pat
     status === 'behind' || status === 'stopped' ? 0 : members > 0 ? 1 : 2
   const rows = page.readers
     .toSorted((a, b) => rank(a) - rank(b) || (a.id < b.id ? -1 : 1))
-    .map(({ id, status, behindMs, lateMs }) => (
+    .map(({ id, status, lagMs, lateMs }) => (
       <li key={id}>
         <a class="name" href={`/groups/${groupPart(id)}`}>
           {id}
         </a>
         <GroupState status={status} />
         <span class="n">
-          <Behind ms={behindMs} lateMs={lateMs} /> <span class="dim wide">behind</span>
+          <TimeLag ms={lagMs} lateMs={lateMs} /> <span class="dim wide">behind</span>
         </span>
       </li>
     ))
   const nobody =
-    page.topic.groups === null ? 'Unknown, because a broker does not answer.' : 'No group reads this topic.'
+    page.topic.groups === null ? 'Unknown, because a broker does not respond.' : 'No group reads this topic.'
   return <Some title="Who reads" rows={rows} all={`${path}/consumers`} nobody={nobody} />
 }
 

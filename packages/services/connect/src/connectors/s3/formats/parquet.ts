@@ -107,7 +107,7 @@ function columnValue(schema: Schema, given: unknown, place: string): unknown {
   }
   const logical = logicalValue(schema, value, place)
   if (logical !== null) return logical
-  // Only whole numbers are left.
+  // Only integers are left.
   // oxlint-disable-next-line typescript/switch-exhaustiveness-check
   switch (schema.type) {
     case 'struct': {
@@ -164,7 +164,7 @@ function wholeNumber({ type }: Schema, value: unknown, place: string): bigint | 
   const isWhole = typeof value === 'bigint' || Number.isInteger(value)
   const integer = isWhole ? BigInt(value as number | bigint) : null
   if (integer === null || BigInt.asIntN(bits, integer) !== integer) {
-    throw new DataError(`${place} is not a whole number of the type ${type}`)
+    throw new DataError(`${place} is not an integer of the type ${type}`)
   }
   return type === 'int64' ? integer : Number(integer)
 }

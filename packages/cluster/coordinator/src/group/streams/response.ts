@@ -1,4 +1,4 @@
-/** The answer to a heartbeat of a Streams client. */
+/** The response to a heartbeat of a Streams client. */
 import {
   createStreamsGroupHeartbeatResponse,
   type StreamsGroupHeartbeatResponse,
@@ -53,7 +53,7 @@ export function answer(
     ],
     endpointInformationEpoch: memoryOf(scope, groupId).endpointEpoch,
   })
-  // A member that reports other tasks may have missed an answer.
+  // A member that reports other tasks may have missed a response.
   if (request.memberEpoch === 0 || isMoved || (owned !== null && !hasSameTasks(owned, assignment.assigned))) {
     response.activeTasks = bySubtopology(assignment.assigned.active.keys())
     response.standbyTasks = bySubtopology(assignment.assigned.standby.keys())

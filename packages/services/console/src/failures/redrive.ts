@@ -2,13 +2,13 @@
 import { settledWithin, sleep } from '@ottla/base'
 import type { ProducerRecord } from '@ottla/client'
 import { ApiError, type Call } from '../http/route.ts'
-import type { SentBack } from '../record-types.ts'
+import type { RedriveProgress } from '../record-types.ts'
 import type { DeadLetter } from '../search/dead-letters.ts'
-import { rangesAfter, SendingNote } from '../team/sendings.ts'
+import { rangesAfter, SendingNote } from '../team/redrives.ts'
 import { rangesNow, readDeadLetters } from './read.ts'
 import { nameOf } from './reason-name.ts'
 
-export interface SendBackOptions {
+export interface RedriveOptions {
   readonly topic: string
   /** Only records with this reason and origin. null for all records. */
   readonly only: { readonly reason: string | null; readonly origin: string | null } | null
@@ -24,7 +24,7 @@ export interface SendBackOptions {
 const REPORT_MS = 200
 const MAX_PIECE = 500
 
-export async function* sendBack(call: Call, options: SendBackOptions): AsyncGenerator<SentBack> {
+export async function* redrive(call: Call, options: RedriveOptions): AsyncGenerator<RedriveProgress> {
   const { kafka, producer, clock, logger, signal } = call
   const { topic, only, after, target, perSecond, isDeleting } = options
   if (after !== null && only === null) throw new ApiError(400, 'INVALID_REQUEST', '`after` needs `only`')
@@ -70,12 +70,12 @@ export async function* sendBack(call: Call, options: SendBackOptions): AsyncGene
       await sendAll()
       state = 'done'
     } finally {
-      logger.log('info', 'console: failed records sent back', { topic, records: sent })
+      logger.log('info', 'console: failed records redriven', { topic, records: sent })
       await note.end(state, sent, [...names])
       isRunning = false
     }
   }
-  const progress = (): SentBack => {
+  const progress = (): RedriveProgress => {
     const notStored = note.problem === null ? {} : { notStored: note.problem }
     return { sent, skipped, deleted: false, isDone: false, ...notStored }
   }
@@ -95,7 +95,7 @@ export async function* sendBack(call: Call, options: SendBackOptions): AsyncGene
   yield { ...progress(), deleted, isDone: true }
 }
 
-function inWords({ only, target }: SendBackOptions): string {
+function inWords({ only, target }: RedriveOptions): string {
   const reason = only?.reason == null ? 'not known' : `“${only.reason}”`
   const choice = only === null ? 'This included all reasons of failure.' : `The reason of the failure was ${reason}.`
   return target === null ? choice : `${choice} The target was ${target}.`

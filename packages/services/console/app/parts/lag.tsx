@@ -6,7 +6,7 @@ const FARTHEST_S = 400
 /** From this time on, a reader is late, unless its group has a limit of its own. */
 const LATE_MS = 15_000
 
-interface DistanceProps {
+interface LagProps {
   readonly ms: number | null
   readonly lateMs?: number
 }
@@ -16,7 +16,7 @@ function percent(ms: number): string {
   return `${Math.min(100, share * 100).toFixed(1)}%`
 }
 
-export function Distance({ ms, lateMs = LATE_MS }: DistanceProps): VNode | null {
+export function LagBar({ ms, lateMs = LATE_MS }: LagProps): VNode | null {
   return ms === null ? null : <i class={ms >= lateMs ? 'late' : ''} style={{ '--at': percent(ms) }} />
 }
 
@@ -34,7 +34,7 @@ export function Axis({ marks }: { readonly marks: readonly number[] }): VNode {
   )
 }
 
-export function Behind({ ms, lateMs = LATE_MS }: DistanceProps): VNode {
+export function TimeLag({ ms, lateMs = LATE_MS }: LagProps): VNode {
   return (
     <span class={ms !== null && ms >= lateMs ? 'warn-text' : ''} title={exactDuration(ms)}>
       {duration(ms)}

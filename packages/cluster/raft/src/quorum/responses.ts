@@ -47,7 +47,7 @@ export interface KnownLeader {
 export type AnsweredApi = Exclude<RaftApi, 'ApiVersions'>
 
 /** A response with only an error code. With NONE, it is the successful response to a change of voters. */
-export function failedAnswer(api: AnsweredApi, errorCode: number, message: string | null = null): RaftResponse {
+export function failedResponse(api: AnsweredApi, errorCode: number, message: string | null = null): RaftResponse {
   const errorMessage = errorCode === ErrorCode.NONE ? null : (message ?? errorInfo(errorCode).text)
   switch (api) {
     case 'Vote':
@@ -69,7 +69,7 @@ export function failedAnswer(api: AnsweredApi, errorCode: number, message: strin
   }
 }
 
-export function voteAnswer(
+export function voteResponse(
   leader: KnownLeader,
   version: number,
   errorCode: number,
@@ -82,7 +82,7 @@ export function voteAnswer(
   return { api: 'Vote', body: createVoteResponse({ topics, nodeEndpoints }) }
 }
 
-export function beginQuorumEpochAnswer(leader: KnownLeader, version: number, errorCode: number): RaftResponse {
+export function beginQuorumEpochResponse(leader: KnownLeader, version: number, errorCode: number): RaftResponse {
   const { leaderId, leaderEpoch } = leader
   const partition = createBeginQuorumEpochResponsePartitionData({ errorCode, leaderId, leaderEpoch })
   const topics = [createBeginQuorumEpochResponseTopicData({ topicName: TOPIC, partitions: [partition] })]
@@ -90,7 +90,7 @@ export function beginQuorumEpochAnswer(leader: KnownLeader, version: number, err
   return { api: 'BeginQuorumEpoch', body: createBeginQuorumEpochResponse({ topics, nodeEndpoints }) }
 }
 
-export function endQuorumEpochAnswer(leader: KnownLeader, version: number, errorCode: number): RaftResponse {
+export function endQuorumEpochResponse(leader: KnownLeader, version: number, errorCode: number): RaftResponse {
   const { leaderId, leaderEpoch } = leader
   const partition = createEndQuorumEpochResponsePartitionData({ errorCode, leaderId, leaderEpoch })
   const topics = [createEndQuorumEpochResponseTopicData({ topicName: TOPIC, partitions: [partition] })]
@@ -98,7 +98,7 @@ export function endQuorumEpochAnswer(leader: KnownLeader, version: number, error
   return { api: 'EndQuorumEpoch', body: createEndQuorumEpochResponse({ topics, nodeEndpoints }) }
 }
 
-export function fetchAnswer(
+export function fetchResponse(
   leader: KnownLeader,
   version: number,
   data: Partial<FetchResponsePartitionData>,
@@ -115,7 +115,7 @@ export function fetchAnswer(
   return { api: 'Fetch', body: createFetchResponse({ responses, nodeEndpoints }) }
 }
 
-export function fetchSnapshotAnswer(
+export function fetchSnapshotResponse(
   leader: KnownLeader,
   version: number,
   data: Partial<FetchSnapshotResponsePartitionSnapshot>,
@@ -128,7 +128,7 @@ export function fetchSnapshotAnswer(
   return { api: 'FetchSnapshot', body: createFetchSnapshotResponse({ topics, nodeEndpoints }) }
 }
 
-export function updateVoterAnswer({ leaderId, leaderEpoch, address }: KnownLeader, errorCode: number): RaftResponse {
+export function updateVoterResponse({ leaderId, leaderEpoch, address }: KnownLeader, errorCode: number): RaftResponse {
   const { host, port } = address ?? { host: '', port: 0 }
   const currentLeader = createUpdateRaftVoterResponseCurrentLeader({ leaderId, leaderEpoch, host, port })
   return { api: 'UpdateRaftVoter', body: createUpdateRaftVoterResponse({ errorCode, currentLeader }) }

@@ -1,5 +1,5 @@
 /**
- * The answers of the five APIs for the state of share groups. All of them have the same form: a result for each partition, by topic.
+ * The responses of the five APIs for the state of share groups. All of them have the same form: a result for each partition, by topic.
  */
 import type { Uuid } from '@ottla/base'
 import * as protocol from '@ottla/protocol'
@@ -23,13 +23,13 @@ export interface FailedPartition {
 }
 
 /** Makes the response from the results of its partitions. */
-export type ShareStateAnswer<P, S> = (topics: readonly Results<Partial<P> | FailedPartition>[]) => S
+export type ShareStateResponse<P, S> = (topics: readonly Results<Partial<P> | FailedPartition>[]) => S
 
-function answerOf<P, T, S>(
+function responseOf<P, T, S>(
   partition: (init: Partial<P> | FailedPartition) => P,
   topic: (init: { topicId: Uuid; partitions: P[] }) => T,
   response: (init: { results: T[] }) => S,
-): ShareStateAnswer<P, S> {
+): ShareStateResponse<P, S> {
   return (topics) =>
     response({
       results: topics.map(({ topicId, partitions }) =>
@@ -38,46 +38,46 @@ function answerOf<P, T, S>(
     })
 }
 
-export const initializeAnswer: ShareStateAnswer<
+export const initializeResponse: ShareStateResponse<
   protocol.InitializeShareGroupStateResponsePartitionResult,
   protocol.InitializeShareGroupStateResponse
-> = answerOf(
+> = responseOf(
   protocol.createInitializeShareGroupStateResponsePartitionResult,
   protocol.createInitializeShareGroupStateResponseInitializeStateResult,
   protocol.createInitializeShareGroupStateResponse,
 )
 
-export const readAnswer: ShareStateAnswer<
+export const readResponse: ShareStateResponse<
   protocol.ReadShareGroupStateResponsePartitionResult,
   protocol.ReadShareGroupStateResponse
-> = answerOf(
+> = responseOf(
   protocol.createReadShareGroupStateResponsePartitionResult,
   protocol.createReadShareGroupStateResponseReadStateResult,
   protocol.createReadShareGroupStateResponse,
 )
 
-export const writeAnswer: ShareStateAnswer<
+export const writeResponse: ShareStateResponse<
   protocol.WriteShareGroupStateResponsePartitionResult,
   protocol.WriteShareGroupStateResponse
-> = answerOf(
+> = responseOf(
   protocol.createWriteShareGroupStateResponsePartitionResult,
   protocol.createWriteShareGroupStateResponseWriteStateResult,
   protocol.createWriteShareGroupStateResponse,
 )
 
-export const deleteAnswer: ShareStateAnswer<
+export const deleteResponse: ShareStateResponse<
   protocol.DeleteShareGroupStateResponsePartitionResult,
   protocol.DeleteShareGroupStateResponse
-> = answerOf(
+> = responseOf(
   protocol.createDeleteShareGroupStateResponsePartitionResult,
   protocol.createDeleteShareGroupStateResponseDeleteStateResult,
   protocol.createDeleteShareGroupStateResponse,
 )
 
-export const summaryAnswer: ShareStateAnswer<
+export const summaryResponse: ShareStateResponse<
   protocol.ReadShareGroupStateSummaryResponsePartitionResult,
   protocol.ReadShareGroupStateSummaryResponse
-> = answerOf(
+> = responseOf(
   protocol.createReadShareGroupStateSummaryResponsePartitionResult,
   protocol.createReadShareGroupStateSummaryResponseReadStateSummaryResult,
   protocol.createReadShareGroupStateSummaryResponse,

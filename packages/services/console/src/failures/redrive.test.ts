@@ -15,29 +15,29 @@ async function setUp() {
   return {
     kafka,
     failures: async () => (await lines('orders.dlq/failures'))[0] as Failures,
-    sendBack: async (body: object) =>
-      (await lines('orders.dlq/send-back', { method: 'POST', headers, body: JSON.stringify(body) })).at(-1),
+    redrive: async (body: object) =>
+      (await lines('orders.dlq/redrive', { method: 'POST', headers, body: JSON.stringify(body) })).at(-1),
     valuesOf: async (topic: string) =>
       ((await lines(`${topic}/export?start=oldest`)) as RecordRow[]).map(({ value }) => value),
   }
 }
 
 it('keeps the records if `delete` is false', async () => {
-  const { kafka, sendBack, valuesOf } = await setUp()
+  const { kafka, redrive, valuesOf } = await setUp()
   await kafka.producer().send('orders.dlq', { value: 'a', headers: FROM_ORDERS })
-  expect(await sendBack({ delete: 'no' })).toMatchObject({ error: { message: '`delete` must be true or false' } })
-  expect(await sendBack({ delete: false })).toMatchObject({ sent: 1, deleted: false })
+  expect(await redrive({ delete: 'no' })).toMatchObject({ error: { message: '`delete` must be true or false' } })
+  expect(await redrive({ delete: false })).toMatchObject({ sent: 1, deleted: false })
   expect(await valuesOf('orders.dlq')).toEqual(['a'])
 })
 
 it('creates no topic for a wrong target or an origin that is gone, and keeps these records', async () => {
-  const { kafka, sendBack, valuesOf } = await setUp()
+  const { kafka, redrive, valuesOf } = await setUp()
   await kafka.producer().send('orders.dlq', { value: 'a', headers: { '__dlq.errors.topic': 'gone' } })
   await kafka.producer().send('orders.dlq', { value: 'b', headers: FROM_ORDERS })
-  expect(await sendBack({ delete: true, target: 'odrers' })).toMatchObject({
+  expect(await redrive({ delete: true, target: 'odrers' })).toMatchObject({
     error: { code: 'UNKNOWN_TOPIC_OR_PARTITION' },
   })
-  expect(await sendBack({ delete: true })).toEqual({ sent: 1, skipped: 1, deleted: false, isDone: true })
+  expect(await redrive({ delete: true })).toEqual({ sent: 1, skipped: 1, deleted: false, isDone: true })
   expect((await kafka.admin().topics.list()).map(({ name }) => name)).toEqual([
     '_ottla-console',
     'orders',
@@ -47,7 +47,7 @@ it('creates no topic for a wrong target or an origin that is gone, and keeps the
 })
 
 it('leaves out aborted transactions, and does not wait for an open one', async () => {
-  const { kafka, failures, sendBack, valuesOf } = await setUp()
+  const { kafka, failures, redrive, valuesOf } = await setUp()
   const producer = kafka.producer({ transactionalId: 'billing' })
   const write = async (value: string) => {
     const transaction = await producer.beginTransaction()
@@ -58,14 +58,14 @@ it('leaves out aborted transactions, and does not wait for an open one', async (
   await (await write('committed')).commit()
   const open = await write('open')
   expect(await failures()).toMatchObject({ reasons: [{ records: 1 }] })
-  expect(await sendBack({ delete: true })).toMatchObject({ sent: 1, deleted: true })
+  expect(await redrive({ delete: true })).toMatchObject({ sent: 1, deleted: true })
   await open.commit()
   expect(await valuesOf('orders')).toEqual(['committed'])
   expect(await valuesOf('orders.dlq')).toEqual(['open'])
 })
 
 it('decodes no failed record in the thread of the broker, and reads batches that are too large for one job', async () => {
-  const { kafka, failures, sendBack, valuesOf } = await setUp()
+  const { kafka, failures, redrive, valuesOf } = await setUp()
   const values = Array.from({ length: 40 }, (_, n) => String(n).padEnd(300_000, 'x'))
   const records = values.map((value) => ({ value, headers: FROM_ORDERS }))
   await kafka.producer({ compression: 'zstd', batchBytes: 20_000_000 }).sendBatch('orders.dlq', records)
@@ -75,24 +75,24 @@ it('decodes no failed record in the thread of the broker, and reads batches that
   // The broker also reads batches of its own, which are not compressed.
   expect(open.mock.calls.filter(([bytes, at]) => batchCodec(bytes, at) === CompressionCodec.ZSTD).length).toBe(0)
   open.mockRestore()
-  expect(await sendBack({})).toMatchObject({ sent: 40 })
+  expect(await redrive({})).toMatchObject({ sent: 40 })
   expect((await valuesOf('orders')).map((value) => Number.parseInt(value!, 10))).toEqual(values.map((_, n) => n))
 })
 
 it('keeps a record with too many headers, and sends the others', async () => {
-  const { kafka, sendBack, valuesOf } = await setUp()
+  const { kafka, redrive, valuesOf } = await setUp()
   const headers = Object.fromEntries(Array.from({ length: 1001 }, (_, n) => [`h${n}`, '']))
   await kafka.producer().send('orders.dlq', { value: 'a', headers })
   await kafka.producer().send('orders.dlq', { value: 'b' })
-  expect(await sendBack({ delete: true, target: 'orders' })).toMatchObject({ sent: 1, skipped: 1, deleted: false })
+  expect(await redrive({ delete: true, target: 'orders' })).toMatchObject({ sent: 1, skipped: 1, deleted: false })
   expect(await valuesOf('orders')).toEqual(['b'])
 })
 
 it('writes to an internal topic only if the user names it as the target', async () => {
-  const { kafka, sendBack, valuesOf } = await setUp()
+  const { kafka, redrive, valuesOf } = await setUp()
   await kafka.admin().topics.create([{ name: '_schemas', partitions: 1 }])
   await kafka.producer().send('orders.dlq', { value: 'forged', headers: { '__dlq.errors.topic': '_schemas' } })
-  expect(await sendBack({ delete: true })).toMatchObject({ sent: 0, skipped: 1, deleted: false })
+  expect(await redrive({ delete: true })).toMatchObject({ sent: 0, skipped: 1, deleted: false })
   expect(await valuesOf('_schemas')).toEqual([])
-  expect(await sendBack({ target: '_schemas' })).toMatchObject({ sent: 1 })
+  expect(await redrive({ target: '_schemas' })).toMatchObject({ sent: 1 })
 })

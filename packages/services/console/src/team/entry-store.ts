@@ -17,7 +17,7 @@ const MAX_CHARACTERS = 16 * 1024 * 1024
 const TIMEOUT_MS = 10_000
 
 /** The key of a record is `kind/topic/name`. Its value is JSON. */
-export class Shelf<T extends object> {
+export class EntryStore<T extends object> {
   readonly #call: Call
   readonly #prefix: string
   readonly #schema: v.GenericSchema<unknown, T>
@@ -91,7 +91,7 @@ export class Shelf<T extends object> {
       isSettled = true
     })
     await settledWithin(this.#call.clock, TIMEOUT_MS, result)
-    if (!isSettled) throw new ApiError(503, 'UNAVAILABLE', `The topic ${TEAM_TOPIC} does not answer.`)
+    if (!isSettled) throw new ApiError(503, 'UNAVAILABLE', `The topic ${TEAM_TOPIC} does not respond.`)
     return await result.catch((error: unknown) => {
       throw isRefusal(error) ? new ApiError(403, 'TOPIC_AUTHORIZATION_FAILED', needed) : error
     })

@@ -1,4 +1,4 @@
-/** The cluster remembers which dead letters were sent back, so that a colleague does not send them again. */
+/** The cluster remembers which dead letters were redriven, so that a colleague does not send them again. */
 
 import { randomUUID } from 'node:crypto'
 import { jsonObject } from '@ottla/http'
@@ -6,8 +6,8 @@ import * as v from 'valibot'
 import type { Range } from '../failures/read.ts'
 import { integer, integers, optionalString } from '../http/fields.ts'
 import { ApiError, type Call } from '../http/route.ts'
-import type { Sending, Sendings } from '../team-types.ts'
-import { checkReader, Shelf } from './shelf.ts'
+import type { Redrive, Redrives } from '../team-types.ts'
+import { checkReader, EntryStore } from './entry-store.ts'
 
 /** For each topic. */
 const KEPT = 100
@@ -16,7 +16,7 @@ const MAX_WHAT = 500
 const MAX_REASON_CHARACTERS = 8000
 const STATES = ['started', 'stopped', 'done'] as const
 
-interface Stored extends Omit<Sending, 'id' | 'isStillHere'> {
+interface Stored extends Omit<Redrive, 'id' | 'isStillHere'> {
   /** A topic that is deleted and created again has another id. */
   readonly topicId: string
   /** For each partition, the offset after the records of the sending. */
@@ -34,20 +34,20 @@ const StoredEntry = jsonObject({
   ends: integers,
 })
 
-export async function sendingsOf(call: Call, topic: string): Promise<Sendings> {
+export async function sendingsOf(call: Call, topic: string): Promise<Redrives> {
   const topicId = await checkReader(call, topic)
   let stored: [string, Stored][]
   try {
-    stored = newestOf(await shelfOf(call, topic).read(), topicId)
+    stored = newestOf(await storeOf(call, topic).read(), topicId)
   } catch (error) {
-    return { sendings: [], problem: (error as Error).message }
+    return { redrives: [], problem: (error as Error).message }
   }
   const starts = stored.length === 0 ? [] : await call.kafka.admin().offsets.list(topic, 'start')
-  const sendings = stored.map(([id, { time, user, state, sent, what, reasons, ends }]) => {
+  const redrives = stored.map(([id, { time, user, state, sent, what, reasons, ends }]) => {
     const isStillHere = starts.some(({ partition, offset }) => offset < (ends[partition] ?? 0))
     return { id, time, user, state, sent, what, reasons, isStillHere }
   })
-  return { sendings, problem: null }
+  return { redrives, problem: null }
 }
 
 /** Leaves out the records that the topic had when an earlier sending began. That sending must be complete, and must include `reason`. */
@@ -59,7 +59,7 @@ export async function rangesAfter(
   reason: string,
 ): Promise<Range[]> {
   const topicId = await checkReader(call, topic)
-  const earlier = (await shelfOf(call, topic).read()).get(id)
+  const earlier = (await storeOf(call, topic).read()).get(id)
   if (earlier?.topicId !== topicId || earlier.state !== 'done' || earlier.reasons?.includes(reason) !== true) {
     throw new ApiError(
       400,
@@ -92,7 +92,7 @@ export class SendingNote {
       const ends = ranges.toSorted((a, b) => a.partition - b.partition).map(({ to }) => to)
       const choice = { what: what.slice(0, MAX_WHAT), reasons: limited(reasons) }
       this.#started = { time: clock.now(), user, state: 'started', sent: 0, ...choice, topicId, ends }
-      await shelfOf(this.#call, this.#topic).write([[this.#id, this.#started]])
+      await storeOf(this.#call, this.#topic).write([[this.#id, this.#started]])
     })
   }
 
@@ -100,11 +100,11 @@ export class SendingNote {
     const started = this.#started
     if (started === null) return
     // The user may have left already.
-    const shelf = shelfOf({ ...this.#call, signal: new AbortController().signal }, this.#topic)
+    const store = storeOf({ ...this.#call, signal: new AbortController().signal }, this.#topic)
     const entry = sent === 0 ? null : { ...started, state, sent, reasons: limited(reasons) }
-    await this.#attempt(() => shelf.write([[this.#id, entry]]))
+    await this.#attempt(() => store.write([[this.#id, entry]]))
     // If this fails, the next sending deletes the old entries.
-    if (this.problem === null) await deleteOld(shelf, started.topicId).catch(() => {})
+    if (this.problem === null) await deleteOld(store, started.topicId).catch(() => {})
   }
 
   async #attempt(write: () => Promise<void>): Promise<void> {
@@ -117,10 +117,10 @@ export class SendingNote {
   }
 }
 
-async function deleteOld(shelf: Shelf<Stored>, topicId: string): Promise<void> {
-  const all = await shelf.read()
+async function deleteOld(store: EntryStore<Stored>, topicId: string): Promise<void> {
+  const all = await store.read()
   for (const [id] of newestOf(all, topicId)) all.delete(id)
-  if (all.size > 0) await shelf.write(Array.from(all.keys(), (id) => [id, null]))
+  if (all.size > 0) await store.write(Array.from(all.keys(), (id) => [id, null]))
 }
 
 function newestOf(all: ReadonlyMap<string, Stored>, topicId: string): [string, Stored][] {
@@ -134,6 +134,6 @@ function limited(reasons: readonly string[] | null): readonly string[] | null {
   return reasons === null || reasons.join().length > MAX_REASON_CHARACTERS ? null : reasons
 }
 
-function shelfOf(call: Call, topic: string): Shelf<Stored> {
-  return new Shelf(call, 'sent-back', topic, StoredEntry)
+function storeOf(call: Call, topic: string): EntryStore<Stored> {
+  return new EntryStore(call, 'sent-back', topic, StoredEntry)
 }
