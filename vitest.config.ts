@@ -33,7 +33,8 @@ export default defineConfig({
       reporter: ['text-summary', 'html', 'lcovonly'],
     },
     projects: [
-      // These files share their processes, because loading the code takes longer than most of them. So a test must undo each global change.
+      // These files share their processes, because loading the code takes longer than most of them. So a test must undo
+      // each global change.
       {
         extends: true,
         test: { name: 'quick', include: ALL, exclude: [...configDefaults.exclude, ...LONG], isolate: false },

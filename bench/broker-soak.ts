@@ -1,6 +1,6 @@
 /**
- * `npm run build && node_modules/.bin/node bench/broker-soak.ts`: one broker has a mixed load for two hours. Prints its memory each minute, says at
- * the end if the memory has grown, and writes a section of docs/performance.md.
+ * `npm run build && node_modules/.bin/node bench/broker-soak.ts`: one broker has a mixed load for two hours. Prints its
+ * memory each minute, says at the end if the memory has grown, and writes a section of docs/performance.md.
  */
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'

@@ -1,4 +1,7 @@
-/** Draws the comparisons with Apache Kafka as bars, in SVG. The scale is logarithmic, so twice as good and half as good have the same length. */
+/**
+ * Draws the comparisons with Apache Kafka as bars, in SVG. The scale is logarithmic, so twice as good and half as good
+ * have the same length.
+ */
 
 export interface Bar {
   readonly label: string

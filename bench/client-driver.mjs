@@ -98,8 +98,8 @@ const clients = {
 }
 
 /**
- * Sends messages twice with Ottla's client, and notes the bytes of the second request. Returns a function that sends these bytes again through a
- * socket of its own, and resolves when the response arrives. No client can be faster.
+ * Sends messages twice with Ottla's client, and notes the bytes of the second request. Returns a function that sends
+ * these bytes again through a socket of its own, and resolves when the response arrives. No client can be faster.
  */
 async function repeater(kafka, messages) {
   const producer = kafka.producer({ idempotent: false })

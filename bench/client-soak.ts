@@ -1,6 +1,7 @@
 /**
- * `npm run build && node_modules/.bin/node bench/client-soak.ts`: Ottla's client sends and reads records at a steady rate for an hour, with a broker in
- * another process. Prints the memory of the client each minute, says at the end if it has grown, and writes a section of docs/performance.md.
+ * `npm run build && node_modules/.bin/node bench/client-soak.ts`: Ottla's client sends and reads records at a steady
+ * rate for an hour, with a broker in another process. Prints the memory of the client each minute, says at the end if
+ * it has grown, and writes a section of docs/performance.md.
  */
 
 import { mkdtempSync, rmSync } from 'node:fs'
@@ -85,7 +86,9 @@ function text({ heap, external, rss }: Memory): string {
   return `heap ${heap.toFixed(1)} MB, external ${external.toFixed(1)} MB, rss ${rss.toFixed(0)} MB`
 }
 
-/** The median of a quarter of the run. The first quarter does not count, because caches and compiled code still grow. */
+/**
+ * The median of a quarter of the run. The first quarter does not count, because caches and compiled code still grow.
+ */
 function quarter(index: number): Memory {
   const part = measured.slice(Math.floor((index * minutes) / 4), Math.floor(((index + 1) * minutes) / 4))
   const of = (key: keyof Memory): number => median(part.map((one) => one[key]))

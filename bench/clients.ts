@@ -1,7 +1,7 @@
 /**
- * `npm run bench:clients`: measures Ottla's client beside KafkaJS and `@platformatic/kafka`, in turn, with the same broker. Writes a section of
- * docs/performance.md. Compare only the ratios: the absolute numbers depend on the machine. On a busy machine, put `chrt -f 5` in front, so that other
- * programs disturb less.
+ * `npm run bench:clients`: measures Ottla's client beside KafkaJS and `@platformatic/kafka`, in turn, with the same
+ * broker. Writes a section of docs/performance.md. Compare only the ratios: the absolute numbers depend on the machine.
+ * On a busy machine, put `chrt -f 5` in front, so that other programs disturb less.
  */
 import { spawnSync } from 'node:child_process'
 import { mkdtempSync, rmSync } from 'node:fs'
@@ -34,7 +34,10 @@ const clients = [
   ['a bare socket', 'socket', join(packed, 'index.js')],
 ] as const
 
-/** With a million records, `@platformatic/kafka` became up to thirty times slower. The comparison shall show it at its best. */
+/**
+ * With a million records, `@platformatic/kafka` became up to thirty times slower. The comparison shall show it at its
+ * best.
+ */
 const READ_COUNT = 400_000
 const CODECS = ['gzip', 'snappy', 'lz4', 'zstd'] as const
 

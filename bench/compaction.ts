@@ -12,7 +12,10 @@ const LIMIT_MS = 120_000
 
 let topics = 0
 
-/** Writes a log that the server does not compact yet. Then it changes a config, and waits for the compaction. Returns MB for each second. */
+/**
+ * Writes a log that the server does not compact yet. Then it changes a config, and waits for the compaction. Returns MB
+ * for each second.
+ */
 export function compactedPerSecond(
   server: RunningServer,
   recordBytes: number,

@@ -1,6 +1,6 @@
 /**
- * A producer that sends the same prepared batches again and again, so that it needs nearly no processor time itself. It shows how much the server works for
- * compressed batches. All numbers are for the uncompressed size.
+ * A producer that sends the same prepared batches again and again, so that it needs nearly no processor time itself. It
+ * shows how much the server works for compressed batches. All numbers are for the uncompressed size.
  */
 import { once } from 'node:events'
 import { rmSync } from 'node:fs'
@@ -151,7 +151,10 @@ function replay(socket: Socket, frame: Buffer, count: number): Promise<void> {
   })
 }
 
-/** The error of the only partition: after length, correlation id, tags, the topic with its name, and the index of the partition. */
+/**
+ * The error of the only partition: after length, correlation id, tags, the topic with its name, and the index of the
+ * partition.
+ */
 function errorOf(response: Buffer): number {
   const topicsAt = 4 + 4 + 1
   const nameLength = response[topicsAt + 1]! - 1

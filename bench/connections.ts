@@ -1,4 +1,7 @@
-/** Many clients with one broker: the memory for idle connections, and the latency while many clients write and read a little. */
+/**
+ * Many clients with one broker: the memory for idle connections, and the latency while many clients write and read a
+ * little.
+ */
 import { rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'

@@ -1,6 +1,7 @@
 /**
- * Transactions a second, and the time until a large group is stable. The client is `coordinators.go`, so these rows need Go.
- * The JVM needs a long warm-up here. So each server starts only once, and one waits while the other is measured.
+ * Transactions a second, and the time until a large group is stable. The client is `coordinators.go`, so these rows
+ * need Go. The JVM needs a long warm-up here. So each server starts only once, and one waits while the other is
+ * measured.
  */
 import { execFileSync } from 'node:child_process'
 import { join } from 'node:path'

@@ -1,6 +1,6 @@
 /**
- * Kills the active one of three controllers, and measures the time until the next one has committed a change. All controllers have Kafka's
- * default settings.
+ * Kills the active one of three controllers, and measures the time until the next one has committed a change. All
+ * controllers have Kafka's default settings.
  */
 import { mkdirSync, rmSync } from 'node:fs'
 import { join } from 'node:path'

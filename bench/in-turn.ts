@@ -5,7 +5,10 @@ import type { ServerKind } from './servers.ts'
 /** Takes numbers from the figures of each run, and returns them as the two columns of a row. */
 export type Both<T> = (pick: (figures: T) => number | readonly number[]) => Pick<Row, ServerKind>
 
-/** Calls `measure` for both servers, `pairs` times. Its second argument is a name for this run, which can be the name of a directory. */
+/**
+ * Calls `measure` for both servers, `pairs` times. Its second argument is a name for this run, which can be the name of
+ * a directory.
+ */
 export async function inTurn<T>(
   name: string,
   pairs: number,

@@ -8,7 +8,10 @@ import { type ServerKind, startServer } from './servers.ts'
 
 const RATES = [1_000, 5_000, 20_000]
 const SECONDS = 4
-/** The JVM needs long to compile its code while it serves. After only 8 s, its p99 at the lowest rate was three times as high. */
+/**
+ * The JVM needs long to compile its code while it serves. After only 8 s, its p99 at the lowest rate was three times as
+ * high.
+ */
 const WARM_UP_SECONDS: Readonly<Record<ServerKind, number>> = { kafka: 40, ottla: 8 }
 const LIMIT_MS = 60_000
 

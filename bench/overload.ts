@@ -1,4 +1,7 @@
-/** Three producers send as fast as they can, although one of them is enough to keep a broker busy. Afterwards the latency must be as before. */
+/**
+ * Three producers send as fast as they can, although one of them is enough to keep a broker busy. Afterwards the
+ * latency must be as before.
+ */
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { rmSync } from 'node:fs'

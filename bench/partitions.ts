@@ -1,4 +1,7 @@
-/** One broker with 10,000 partitions: the time to create them and to start with them, and the memory and descriptors that they need. */
+/**
+ * One broker with 10,000 partitions: the time to create them and to start with them, and the memory and descriptors
+ * that they need.
+ */
 import { mkdirSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { Kafka } from '@ottla/client'
@@ -70,7 +73,10 @@ function clientOf({ address }: LocalNode): Kafka {
   return new Kafka({ brokers: [address], logger: 'error', callTimeoutMs: LIMIT_MS, missingTopicTimeoutMs: LIMIT_MS })
 }
 
-/** The time from the begin of `work` until each partition tells its end. Throws if a partition does not have `records` records. */
+/**
+ * The time from the begin of `work` until each partition tells its end. Throws if a partition does not have `records`
+ * records.
+ */
 async function secondsUntilServed(
   node: LocalNode,
   records: number,

@@ -1,6 +1,6 @@
 /**
- * Three nodes with three replicas of each partition: throughput, and the time without writes after a leader was killed. Both servers leave
- * the flush to the operating system, and everything else has Kafka's default settings.
+ * Three nodes with three replicas of each partition: throughput, and the time without writes after a leader was killed.
+ * Both servers leave the flush to the operating system, and everything else has Kafka's default settings.
  */
 import { mkdirSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
@@ -88,7 +88,8 @@ async function measure(kind: ServerKind, dir: string, drive: Drive): Promise<Fig
     const cpu = (cpuSeconds() - before) / ((PRODUCE_COUNT * RECORD_BYTES) / 1e9)
     const latency = (name: string, count: number, perSecond: number): number =>
       drive('latency', bootstrap, newTopic(name), count, perSecond)['p99Us']!
-    // Small requests take other paths through the code, and both servers must compile them first. The JVM needs much longer for that.
+    // Small requests take other paths through the code, and both servers must compile them first. The JVM needs much
+    // longer for that.
     for (let run = 0; run < WARM_UP_RUNS[kind]; run++) latency(`warm-up-${run}`, LATENCY_COUNT, 1000)
     const p99 = latency('latency', LATENCY_COUNT, 1000)
     return { rate, cpu, p99, failovers: await failovers(nodes, () => newTopic('failover'), program) }

@@ -8,7 +8,10 @@ export interface Row {
   readonly better: 'more' | 'less'
   /** The target for the ratio of Ottla to Kafka: a minimum if more is better, else a maximum. null: no target. */
   readonly goal: number | null
-  /** For latencies: if Apache Kafka needs this time or more, it did not keep up with the load. Then the row does not count. */
+  /**
+   * For latencies: if Apache Kafka needs this time or more, it did not keep up with the load. Then the row does not
+   * count.
+   */
   readonly overloadedFrom?: number
   readonly kafka: readonly number[]
   readonly ottla: readonly number[]
@@ -17,7 +20,9 @@ export interface Row {
 /** A p99 of this many µs shows a queue. The ratio then says nothing about the time for a request. */
 export const OVERLOADED_US = 250_000
 
-/** Writes the section about the broker. With `keepOthers`, rows of earlier runs stay if `rows` does not replace them. */
+/**
+ * Writes the section about the broker. With `keepOthers`, rows of earlier runs stay if `rows` does not replace them.
+ */
 export function performancePage(file: string, rows: readonly Row[], keepOthers: boolean): void {
   const before = sectionsOf(file).find((section) => section.startsWith(`${BROKER}\n`)) ?? ''
   const table = new Map(keepOthers ? rowsOf(before) : [])

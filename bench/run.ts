@@ -1,9 +1,9 @@
 /**
- * `npm run bench`: measures Apache Kafka and Ottla in turn on this machine, at least five pairs for each row, with a librdkafka
- * client. Writes docs/performance.md. Compare only the ratios: the absolute numbers depend on the machine.
+ * `npm run bench`: measures Apache Kafka and Ottla in turn on this machine, at least five pairs for each row, with a
+ * librdkafka client. Writes docs/performance.md. Compare only the ratios: the absolute numbers depend on the machine.
  *
- * Before each measurement a separate process touches a lot of memory. Otherwise the first server would pay for memory pages that
- * the host has taken back.
+ * Before each measurement a separate process touches a lot of memory. Otherwise the first server would pay for memory
+ * pages that the host has taken back.
  */
 import { execFileSync, spawn, spawnSync } from 'node:child_process'
 import { existsSync, mkdirSync, mkdtempSync, rmSync } from 'node:fs'

@@ -1,4 +1,7 @@
-/** The two servers, started like their users start them: Kafka with the options of its start script, Ottla from its package. */
+/**
+ * The two servers, started like their users start them: Kafka with the options of its start script, Ottla from its
+ * package.
+ */
 import { type ChildProcess, execFileSync, spawn, spawnSync } from 'node:child_process'
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'

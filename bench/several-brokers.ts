@@ -1,4 +1,7 @@
-/** A broker of Ottla has one event loop. So this runs one of them for each processor, against one Apache Kafka broker on the same processors. */
+/**
+ * A broker of Ottla has one event loop. So this runs one of them for each processor, against one Apache Kafka broker on
+ * the same processors.
+ */
 import { mkdirSync, rmSync } from 'node:fs'
 import { availableParallelism } from 'node:os'
 import { join } from 'node:path'

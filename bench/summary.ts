@@ -1,4 +1,7 @@
-/** Writes the top of docs/performance.md from the tables below it: a chart of the brokers' rows that have a goal, and three sentences. */
+/**
+ * Writes the top of docs/performance.md from the tables below it: a chart of the brokers' rows that have a goal, and
+ * three sentences.
+ */
 import { writeFileSync } from 'node:fs'
 import { basename } from 'node:path'
 import { type Bar, chartOf } from './chart.ts'

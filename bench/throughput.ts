@@ -1,4 +1,7 @@
-/** One broker, and librdkafka as fast as it can go: small and large records, one and several partitions, short and long runs. */
+/**
+ * One broker, and librdkafka as fast as it can go: small and large records, one and several partitions, short and long
+ * runs.
+ */
 import { rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { inTurn } from './in-turn.ts'
@@ -7,7 +10,10 @@ import { median, type Row } from './report.ts'
 import { manage, type RunningServer, startServer, touchMemory } from './servers.ts'
 
 const KIB = 1024
-/** These records fit into the memory that Ottla keeps for the newest data, so a read directly after the write needs no file. */
+/**
+ * These records fit into the memory that Ottla keeps for the newest data, so a read directly after the write needs no
+ * file.
+ */
 const TAIL_COUNT = 24_000
 const TAIL_RUNS = 5
 const FILE_RUNS = 3

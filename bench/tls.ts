@@ -1,4 +1,6 @@
-/** Produce over TLS 1.3. Both servers have the same certificate, and choose their cipher suite as they do by default. */
+/**
+ * Produce over TLS 1.3. Both servers have the same certificate, and choose their cipher suite as they do by default.
+ */
 import { rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { inTurn } from './in-turn.ts'

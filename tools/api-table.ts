@@ -1,4 +1,6 @@
-/** Prints the table in docs/design.md: each API, and whether it is served or planned. `--write` writes it into the file. */
+/**
+ * Prints the table in docs/design.md: each API, and whether it is served or planned. `--write` writes it into the file.
+ */
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 

@@ -1,7 +1,7 @@
 /**
- * `npm run build`: writes `dist/ottla-VERSION.tgz` for `npm install`. It contains the `ottla` command, all exports of the package
- * `ottla`, and their types. Packages that are also published separately get their own tarball. The unpacked folders are in
- * `dist/npm`.
+ * `npm run build`: writes `dist/ottla-VERSION.tgz` for `npm install`. It contains the `ottla` command, all exports of
+ * the package `ottla`, and their types. Packages that are also published separately get their own tarball. The unpacked
+ * folders are in `dist/npm`.
  */
 import { spawnSync } from 'node:child_process'
 import { copyFileSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
@@ -102,8 +102,8 @@ function publishedExports(manifest: Manifest): Record<string, unknown> {
 }
 
 /**
- * Bundles all entry points of a package with the workspace code that they import. Code that two entry points share becomes one
- * file.
+ * Bundles all entry points of a package with the workspace code that they import. Code that two entry points share
+ * becomes one file.
  */
 async function bundleExports(from: string, to: string, manifest: Manifest): Promise<Metafile> {
   const files = Object.values(manifest.exports)

@@ -70,7 +70,9 @@ if (broken.length > 0) console.log(`failed checks: ${broken.join(', ')}`)
 console.log(`${counts.passed + (steps.length - 1 - broken.length)} passed, ${counts.failed + broken.length} failed`)
 process.exit(failed.length > 0 || counts.passed === 0 ? 1 : 0)
 
-/** Reads the report of the test runner. A missing report counts as a failure. So does a test file that could not start. */
+/**
+ * Reads the report of the test runner. A missing report counts as a failure. So does a test file that could not start.
+ */
 function readCounts(): { passed: number; failed: number } {
   try {
     const { numPassedTests, numFailedTests, testResults } = JSON.parse(readFileSync(report, 'utf8')) as {

@@ -1,5 +1,5 @@
-// Runs the `ottla` command of this clone as a bundle, because a bundle starts several times faster than hundreds of source files.
-// Each change of the sources gives a new bundle, so old code never runs. Plain JavaScript for Node 20.
+// Runs the `ottla` command of this clone as a bundle, because a bundle starts several times faster than hundreds of
+// source files. Each change of the sources gives a new bundle, so old code never runs. Plain JavaScript for Node 20.
 import { createHash } from 'node:crypto'
 import { existsSync, mkdirSync, readdirSync, renameSync, rmSync, statSync, utimesSync } from 'node:fs'
 import { join } from 'node:path'
@@ -9,8 +9,8 @@ const BUNDLES = join(root, 'node_modules', '.cache', 'ottla')
 const DAY_MS = 86_400_000
 
 /**
- * Runs the command and ends with its status. `devCommand` is the command that the user types for `ottla dev`. Messages with
- * advice contain it.
+ * Runs the command and ends with its status. `devCommand` is the command that the user types for `ottla dev`. Messages
+ * with advice contain it.
  */
 export async function runCommand(args, { cwd, devCommand = 'npx ottla dev' }) {
   installIfMissing()

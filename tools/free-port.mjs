@@ -1,7 +1,8 @@
 // Finds a loopback port for a program that starts later.
 import { createServer } from 'node:net'
 
-// Linux gives outgoing connections the ports from 32768 on. A port of that range can be taken between the search and the start of the program.
+// Linux gives outgoing connections the ports from 32768 on. A port of that range can be taken between the search and
+// the start of the program.
 const FIRST_PORT = 15_000
 const PORTS = 17_000
 

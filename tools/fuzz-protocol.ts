@@ -1,6 +1,6 @@
 /**
- * Tests the message codecs with random damaged input: `node tools/fuzz-protocol.ts [--seed N] [--inputs N]`. A failure prints its
- * seed N. `--seed N --inputs 1` repeats it.
+ * Tests the message codecs with random damaged input: `node tools/fuzz-protocol.ts [--seed N] [--inputs
+ * N]`. A failure prints its seed N. `--seed N --inputs 1` repeats it.
  */
 
 import { parseArgs } from 'node:util'

@@ -1,6 +1,6 @@
 /**
- * Compiles packages/core/protocol/src/compression/block-decoders.wat: `node tools/gen-blocks.ts`. Run it after every change of that file. `--check` writes nothing,
- * and fails if the result is not up to date.
+ * Compiles packages/core/protocol/src/compression/block-decoders.wat: `node tools/gen-blocks.ts`. Run it after every
+ * change of that file. `--check` writes nothing, and fails if the result is not up to date.
  */
 import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'

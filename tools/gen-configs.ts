@@ -1,4 +1,5 @@
-// Writes packages/cluster/metadata/src/configs/generated.ts from the tables in packages/cluster/metadata/tables/configs.
+// Writes packages/cluster/metadata/src/configs/generated.ts from the tables in
+// packages/cluster/metadata/tables/configs.
 import { readFileSync, writeFileSync } from 'node:fs'
 import { CONFIG_TABLES, configTableModule } from '../packages/cluster/metadata/src/configs/table-module.ts'
 

@@ -1,4 +1,5 @@
-// Writes packages/services/console/src/generated/schemas.ts: the types of the console's responses as JSON Schema, for its OpenAPI description.
+// Writes packages/services/console/src/generated/schemas.ts: the types of the console's responses as JSON Schema, for
+// its OpenAPI description.
 import { readFileSync, writeFileSync } from 'node:fs'
 import { parseSync } from 'oxc-parser'
 

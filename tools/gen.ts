@@ -1,6 +1,6 @@
 /**
- * Writes packages/core/protocol/src/generated from packages/core/protocol/tables: `node tools/gen.ts`. Run it after every change of a
- * table. `--check` writes nothing, and fails if a file is not up to date.
+ * Writes packages/core/protocol/src/generated from packages/core/protocol/tables: `node tools/gen.ts`. Run it after
+ * every change of a table. `--check` writes nothing, and fails if a file is not up to date.
  */
 
 import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'

@@ -1,13 +1,14 @@
 /**
- * Defines which package may import which. Imports only go down. If you change this table, give the reason in docs/design.md in
- * the same commit. `tidy` checks all imports and every package.json against it.
+ * Defines which package may import which. Imports only go down. If you change this table, give the reason in
+ * docs/design.md in the same commit. `tidy` checks all imports and every package.json against it.
  */
 export interface Layer {
   readonly level: number
   /** Packages of the workspace that it may import. */
   readonly imports: readonly string[]
   /**
-   * True if the package can run in the simulator. Then it must not use Node modules, the process, timers, the wall clock, or its own random numbers.
+   * True if the package can run in the simulator. Then it must not use Node modules, the process, timers, the wall
+   * clock, or its own random numbers.
    */
   readonly pure: boolean
   /** Packages that only its tests may import, for example to start a real node. */
@@ -40,7 +41,8 @@ export const layers: Readonly<Record<string, Layer>> = {
   schema: { level: 1, pure: true, imports: below('base'), entryPoints: ['/avro', '/serdes'] },
   http: { level: 1, pure: false, imports: [], entryPoints: ['/light'] },
   net: { level: 2, pure: true, imports: below('base', 'protocol'), tests: below('io-node') },
-  // Brokers and clients share the real clock and network. The disk has its own entry point, because a client must not need its native package.
+  // Brokers and clients share the real clock and network. The disk has its own entry point, because a client must not
+  // need its native package.
   'io-node': { level: 2, pure: false, imports: below('base'), tests: below('net'), entryPoints: ['/disk'] },
   log: { level: 2, pure: true, imports: below('base', 'protocol'), entryPoints: ['/simulation'] },
   'streams-state': { level: 2, pure: false, imports: below('base') },
@@ -69,7 +71,8 @@ export const layers: Readonly<Record<string, Layer>> = {
     tests: below('testing', 'server', 'host'),
     entryPoints: ['/recorders'],
   },
-  // Streams programs are clients: they work with every Kafka cluster. Pure except for the directory of the state, threads, and queries over HTTP.
+  // Streams programs are clients: they work with every Kafka cluster. Pure except for the directory of the state,
+  // threads, and queries over HTTP.
   streams: {
     level: 4,
     pure: true,

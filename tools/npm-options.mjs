@@ -1,12 +1,12 @@
-// Finds options that npm has taken for itself. With `npm start --memory` the option goes to npm, not to Ottla. npm does not know it,
-// but leaves `npm_config_memory=true` in the environment. Plain JavaScript for Node 20.
+// Finds options that npm has taken for itself. With `npm start --memory` the option goes to npm, not to Ottla. npm does
+// not know it, but leaves `npm_config_memory=true` in the environment. Plain JavaScript for Node 20.
 
 /** The options of `ottla dev`. A test compares them with the command. */
 export const DEV_OPTIONS = ['kafka-port', 'http-port', 'port', 'data', 'memory', 'topic', 'durability', 'json']
 
 /**
- * Returns a message for the user, or null if npm has taken no option. `args` are the arguments that npm has passed on: the value of
- * `--kafka-port 19092` is among them, although the option is not.
+ * Returns a message for the user, or null if npm has taken no option. `args` are the arguments that npm has passed on:
+ * the value of `--kafka-port 19092` is among them, although the option is not.
  */
 export function optionsTakenByNpm(args, environment) {
   const taken = DEV_OPTIONS.flatMap((name) => {

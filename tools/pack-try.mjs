@@ -1,6 +1,6 @@
-// Installs the tarballs of `npm run build` into an empty project outside the clone, like a user. Runs them there on the oldest
-// supported Node of each major version. Also compiles and runs the test in README.md. Plain JavaScript for Node 20. The last line
-// is `N passed, N failed`.
+// Installs the tarballs of `npm run build` into an empty project outside the clone, like a user. Runs them there on the
+// oldest supported Node of each major version. Also compiles and runs the test in README.md. Plain JavaScript for Node
+// 20. The last line is `N passed, N failed`.
 import { spawn, spawnSync } from 'node:child_process'
 import {
   copyFileSync,

@@ -1,5 +1,5 @@
-// `node tools/run.mjs FILE [ARGS]`: runs a TypeScript file of this project with any Node. Instead of FILE you can pass options of
-// Node: `node tools/run.mjs -e CODE`.
+// `node tools/run.mjs FILE [ARGS]`: runs a TypeScript file of this project with any Node. Instead of FILE you can pass
+// options of Node: `node tools/run.mjs -e CODE`.
 import { resolve } from 'node:path'
 import { fail, installIfMissing, projectNode, root, runAndExit } from './bootstrap.mjs'
 

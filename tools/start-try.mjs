@@ -1,6 +1,6 @@
-// Runs `npm start` in a fresh clone without node_modules, as a new user does. The first run installs the dependencies, the
-// second does not. Each run must print its banner, answer a request, and stop on SIGTERM. Plain JavaScript for Node 20.
-// The last line is `N passed, N failed`.
+// Runs `npm start` in a fresh clone without node_modules, as a new user does. The first run installs the dependencies,
+// the second does not. Each run must print its banner, answer a request, and stop on SIGTERM. Plain JavaScript for Node
+// 20. The last line is `N passed, N failed`.
 import { spawn, spawnSync } from 'node:child_process'
 import { mkdtempSync, rmSync } from 'node:fs'
 import { connect } from 'node:net'

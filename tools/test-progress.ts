@@ -1,4 +1,6 @@
-/** Prints a line for each finished test file, and every few seconds the files that are running. Errors come at the end. */
+/**
+ * Prints a line for each finished test file, and every few seconds the files that are running. Errors come at the end.
+ */
 import { DefaultReporter, type TestModule, type TestSpecification } from 'vitest/node'
 
 const QUIET_MS = 10_000

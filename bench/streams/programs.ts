@@ -1,6 +1,6 @@
 /**
- * The programs that `bench/streams.ts` measures. `Programs.java` has the same ones. Prints a line for each: the records a second after the first quarter, or
- * the seconds for `restore`.
+ * The programs that `bench/streams.ts` measures. `Programs.java` has the same ones. Prints a line for each: the records
+ * a second after the first quarter, or the seconds for `restore`.
  *
  *     node programs.ts BOOTSTRAP STATE_DIR RUN NAME=RECORDS...
  */

@@ -1,5 +1,5 @@
-// Turns transfers into entries. The entries and the offset of the transfers are one transaction: both are stored, or none of them. So each
-// transfer is booked exactly once, also if this process or a broker dies in between.
+// Turns transfers into entries. The entries and the offset of the transfers are one transaction: both are stored, or
+// none of them. So each transfer is booked exactly once, also if this process or a broker dies in between.
 import type { Kafka } from 'ottla/client'
 import { type Entry, entries, type Transfer, transfers } from './bank.ts'
 
@@ -9,7 +9,8 @@ export async function keepBooks(kafka: Kafka, name: string, signal: AbortSignal)
     try {
       await bookAll(kafka, name, signal)
     } catch (error) {
-      // The transaction is aborted. The next consumer begins at the last committed offset, so it gets the same transfers again.
+      // The transaction is aborted. The next consumer begins at the last committed offset, so it gets the same
+      // transfers again.
       console.error(`${name} starts again: ${error instanceof Error ? error.message : String(error)}`)
     }
   }

@@ -1,4 +1,5 @@
-// Sends transfers, books them with two bookkeepers, and prints the sum of all accounts once a second. You can kill brokers meanwhile.
+// Sends transfers, books them with two bookkeepers, and prints the sum of all accounts once a second. You can kill
+// brokers meanwhile.
 import { parseArgs } from 'node:util'
 import { Kafka, type Producer, partial } from 'ottla/client'
 import { entries, readBooks, type Transfer, transfers } from './bank.ts'

@@ -1,5 +1,5 @@
-// Every function of our admin, and the commands of `ottla`: against Apache Kafka, and the same against Ottla. Ottla must do the same
-// as Apache Kafka, or say that it does not serve the request. The commands must print the same.
+// Every function of our admin, and the commands of `ottla`: against Apache Kafka, and the same against Ottla. Ottla
+// must do the same as Apache Kafka, or say that it does not serve the request. The commands must print the same.
 
 import { Kafka, type KafkaError } from '@ottla/client'
 import { afterAll, describe, expect, test } from 'vitest'

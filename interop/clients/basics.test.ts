@@ -1,5 +1,5 @@
-// Tests Ottla's client with Apache Kafka 4.4.0, 3.9.2 and 2.1.1, and with Ottla: the same checks with each server. kcat writes what the client reads,
-// and reads what it writes.
+// Tests Ottla's client with Apache Kafka 4.4.0, 3.9.2 and 2.1.1, and with Ottla: the same checks with each server. kcat
+// writes what the client reads, and reads what it writes.
 
 import { Kafka, type KafkaError } from '@ottla/client'
 import { afterAll, beforeAll, describe, test } from 'vitest'

@@ -1,4 +1,5 @@
-// Tests Ottla's client with three brokers of Apache Kafka or of Ottla: replicas move, leaders are killed under load, and the network is bad.
+// Tests Ottla's client with three brokers of Apache Kafka or of Ottla: replicas move, leaders are killed under load,
+// and the network is bad.
 
 import { type Consumer, type ConsumerOptions, Kafka, partial } from '@ottla/client'
 import { afterAll, test } from 'vitest'
@@ -92,7 +93,10 @@ class Load {
     await producer.close()
   }
 
-  /** Checks that each record was acknowledged and is in the log once, in order. Also checks that the group has read all records. */
+  /**
+   * Checks that each record was acknowledged and is in the log once, in order. Also checks that the group has read all
+   * records.
+   */
   async verify(): Promise<void> {
     const wanted = this.#sent.length
     await until(

@@ -182,7 +182,10 @@ async function committedOnly(): Promise<void> {
   if (found.join() !== '02468,0123456789') throw new Error(`read unexpected records: ${found.join()}`)
 }
 
-/** Three consumers share the records of a topic. Record 7 fails twice and is delivered again. Each other record is delivered once. */
+/**
+ * Three consumers share the records of a topic. Record 7 fails twice and is delivered again. Each other record is
+ * delivered once.
+ */
 async function shared(): Promise<void> {
   await kafka.admin().topics.create({ name: 'jobs', partitions: 2 })
   const configs = { 'share.auto.offset.reset': 'earliest' }

@@ -1,4 +1,5 @@
-// The integration tests of franz-go for transactions, KIP-848 and share groups, unchanged. They run against Apache Kafka first, and then against Ottla.
+// The integration tests of franz-go for transactions, KIP-848 and share groups, unchanged. They run against Apache
+// Kafka first, and then against Ottla.
 
 import { join } from 'node:path'
 import { testBothServers } from '../harness/both-servers.ts'

@@ -44,8 +44,8 @@ interface Results {
 const checkout = process.env['KAFKAJS_CHECKOUT']
 
 /**
- * These replace files of KafkaJS. Its tests call the functions in them with a `Cluster`, which has the options of `new Kafka()`. Some tests then use this
- * cluster to check the result. So `follow` connects it, too.
+ * These replace files of KafkaJS. Its tests call the functions in them with a `Cluster`, which has the options of
+ * `new Kafka()`. Some tests then use this cluster to check the result. So `follow` connects it, too.
  */
 const replaced: Readonly<Record<string, string>> = {
   'src/index.js': `module.exports = require('../drop-in').Kafka`,
@@ -96,7 +96,10 @@ export function kafkaOf(cluster, logger) {
   return new Kafka({ ...cluster?.options, logCreator, logLevel: 5 })
 }`
 
-/** The Jest of KafkaJS is old. It hides newer globals of Node from the tests, and does not know `node:` in names of modules. */
+/**
+ * The Jest of KafkaJS is old. It hides newer globals of Node from the tests, and does not know `node:` in names of
+ * modules.
+ */
 const ENVIRONMENT = `const Environment = require('jest-environment-node')
 module.exports = class extends Environment {
   constructor(config) {

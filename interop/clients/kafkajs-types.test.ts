@@ -1,5 +1,5 @@
-// Checks that the types of ottla/kafkajs are the same as in KafkaJS 2.2.4. It writes a program that assigns every exported type and value of
-// one library to the other, in both directions, and compiles it.
+// Checks that the types of ottla/kafkajs are the same as in KafkaJS 2.2.4. It writes a program that assigns every
+// exported type and value of one library to the other, in both directions, and compiles it.
 
 import { mkdirSync, mkdtempSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'

@@ -1,5 +1,6 @@
-// Apache Kafka's share consumers, with Apache Kafka 4.4.0 and then with Ottla: the Java client takes some records and rejects a few, which go to the dead letter
-// queue. The server is killed, and the console consumer gets exactly the rest.
+// Apache Kafka's share consumers, with Apache Kafka 4.4.0 and then with Ottla: the Java client takes some records and
+// rejects a few, which go to the dead letter queue. The server is killed, and the console consumer gets exactly the
+// rest.
 import { Kafka } from '@ottla/client'
 import { afterAll, expect, test } from 'vitest'
 import { Estate } from '../harness/drivers/estate.ts'

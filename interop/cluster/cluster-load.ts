@@ -1,5 +1,5 @@
-// Clients that use a cluster while a test does harm to it. librdkafka and Kafka's Java client write with idempotence, and read as one consumer
-// group. Ottla's client sends one record after the other and measures how long it has to wait.
+// Clients that use a cluster while a test does harm to it. librdkafka and Kafka's Java client write with idempotence,
+// and read as one consumer group. Ottla's client sends one record after the other and measures how long it has to wait.
 
 import { Kafka, type Producer } from '@ottla/client'
 import { expect } from 'vitest'

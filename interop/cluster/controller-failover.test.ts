@@ -1,6 +1,6 @@
-// Tests a cluster of Ottla with three controllers and a broker, each in its own process. While topics are created, the active controller is
-// killed many times. No acknowledged topic may be lost. Then Apache Kafka's `kafka-metadata-quorum` describes the quorum, adds a fourth
-// controller and removes it.
+// Tests a cluster of Ottla with three controllers and a broker, each in its own process. While topics are created, the
+// active controller is killed many times. No acknowledged topic may be lost. Then Apache Kafka's
+// `kafka-metadata-quorum` describes the quorum, adds a fourth controller and removes it.
 
 import { mkdtempSync, readdirSync, readFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -114,8 +114,8 @@ test('the metadata logs are equal, and the tools of Apache Kafka read them', asy
   for (const member of [broker, joining, ...members]) await member.stop()
   expect(controllers.haveEqualLogs(), 'the logs are equal').toBe(true)
   const newest = newestSnapshot(members[0]!)
-  // The tool does not wait until it has loaded the whole snapshot. Each run in the same JVM loads it faster. In rare cases the tool
-  // never ends, because it misses the moment when the snapshot is loaded.
+  // The tool does not wait until it has loaded the whole snapshot. Each run in the same JVM loads it faster. In rare
+  // cases the tool never ends, because it misses the moment when the snapshot is loaded.
   let last = ''
   const found = await until(
     'kafka-metadata-shell finds the first topic',

@@ -1,5 +1,6 @@
-// Tests when the active controller fences a broker. It must not fence a broker that is only slow or hard to reach. It must fence a broker that was
-// killed, long before its session ends: the session timeout is an hour. Each of the three nodes of Ottla has a network of its own.
+// Tests when the active controller fences a broker. It must not fence a broker that is only slow or hard to reach. It
+// must fence a broker that was killed, long before its session ends: the session timeout is an hour. Each of the three
+// nodes of Ottla has a network of its own.
 
 import { mkdtempSync } from 'node:fs'
 import { tmpdir } from 'node:os'

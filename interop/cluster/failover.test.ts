@@ -1,5 +1,5 @@
-// Three nodes of Ottla as processes. Leaders are killed again and again while clients write and read. Nothing that was acknowledged may be lost
-// or doubled. Then the nodes restart one after the other. No send may fail at any time.
+// Three nodes of Ottla as processes. Leaders are killed again and again while clients write and read. Nothing that was
+// acknowledged may be lost or doubled. Then the nodes restart one after the other. No send may fail at any time.
 
 import { mkdtempSync } from 'node:fs'
 import { tmpdir } from 'node:os'

@@ -1,6 +1,6 @@
-// A quorum of three controllers, Ottla, Apache Kafka 4.3.1 and Apache Kafka 4.4.0, with a broker of Ottla and one of Apache Kafka. While topics are
-// created on both, the leader is killed until each controller has been the leader. No acknowledged topic may be lost, and the metadata logs must be
-// equal byte for byte.
+// A quorum of three controllers, Ottla, Apache Kafka 4.3.1 and Apache Kafka 4.4.0, with a broker of Ottla and one of
+// Apache Kafka. While topics are created on both, the leader is killed until each controller has been the leader. No
+// acknowledged topic may be lost, and the metadata logs must be equal byte for byte.
 
 import { mkdtempSync } from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -46,8 +46,8 @@ test.for(sized(['dynamic'], ['dynamic', 'static']))(
       const hasLed = leaders.has(member)
       leaders.add(member)
       console.log(`      epoch ${described.leaderEpoch}: node ${member.id} leads (${PROGRAMS[member.id - 1]!.name})`)
-      // Apache Kafka's controllers wait less before an election, so after a kill they could win again and again. A leader that stops chooses its
-      // successor, so it gives the other controllers a chance.
+      // Apache Kafka's controllers wait less before an election, so after a kill they could win again and again. A
+      // leader that stops chooses its successor, so it gives the other controllers a chance.
       await (hasLed ? member.stop() : member.kill())
       await controllers.leaderAfter(described.leaderEpoch)
       member.start()

@@ -1,5 +1,6 @@
-// Three nodes of Ottla, each with a network of its own. The network of a leader is cut in one direction, in both, or becomes slow, while clients
-// write and read. Then the network works again, and the cluster must heal by itself. Nothing that was acknowledged may be lost or doubled.
+// Three nodes of Ottla, each with a network of its own. The network of a leader is cut in one direction, in both, or
+// becomes slow, while clients write and read. Then the network works again, and the cluster must heal by itself.
+// Nothing that was acknowledged may be lost or doubled.
 
 import { mkdtempSync } from 'node:fs'
 import { tmpdir } from 'node:os'

@@ -1,5 +1,6 @@
-// Kafka's tools put replicas into chosen log directories, brokers and racks, and remove a broker. Each step runs with three brokers of Apache
-// Kafka and with three of Ottla, and must lead to the same result. Each broker has two log directories.
+// Kafka's tools put replicas into chosen log directories, brokers and racks, and remove a broker. Each step runs with
+// three brokers of Apache Kafka and with three of Ottla, and must lead to the same result. Each broker has two log
+// directories.
 
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -92,7 +93,10 @@ class Stage {
     return found.sort()
   }
 
-  /** Runs `kafka-reassign-partitions`, and waits until `--verify` says that everything is complete. `to` names directories like `3a`. */
+  /**
+   * Runs `kafka-reassign-partitions`, and waits until `--verify` says that everything is complete. `to` names
+   * directories like `3a`.
+   */
   async reassign(partition: number, to: readonly string[], brokers = to.map((name) => Number(name[0]))): Promise<void> {
     const move = { topic: TOPIC, partition, replicas: brokers, log_dirs: to.map((name) => this.#path(name)) }
     const file = join(this.#dir, 'moves.json')

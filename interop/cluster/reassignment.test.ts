@@ -1,5 +1,5 @@
-// Partitions move between three brokers of Ottla again and again, while librdkafka and Kafka's Java client write and read as one group. No send may fail,
-// and nothing that was acknowledged may be lost or doubled.
+// Partitions move between three brokers of Ottla again and again, while librdkafka and Kafka's Java client write and
+// read as one group. No send may fail, and nothing that was acknowledged may be lost or doubled.
 
 import { mkdtempSync } from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -21,7 +21,10 @@ const nodes = await localNodes(dir)
 const kafka = new Kafka({ brokers: nodes.map(({ address }) => address), logger: 'error' })
 const { topics, replicas } = kafka.admin()
 
-/** Moves each replica of each partition to the next broker. This includes the internal topic with the offsets of the group. */
+/**
+ * Moves each replica of each partition to the next broker. This includes the internal topic with the offsets of the
+ * group.
+ */
 async function rotate(): Promise<void> {
   const all = (await topics.list({ internal: true })).flatMap(({ name: topic, partitions }) =>
     partitions.map((one) => ({

@@ -1,5 +1,6 @@
-// `ottla cluster rebalance` and `ottla cluster drain` with three brokers of Apache Kafka, or of Ottla with INTEROP_SERVER=ottla. A producer writes all the
-// time. This program stops and kills the command while partitions move, and starts it again. At the end, no throttle may remain, and no record may be lost.
+// `ottla cluster rebalance` and `ottla cluster drain` with three brokers of Apache Kafka, or of Ottla with
+// INTEROP_SERVER=ottla. A producer writes all the time. This program stops and kills the command while partitions move,
+// and starts it again. At the end, no throttle may remain, and no record may be lost.
 
 import { mkdtempSync } from 'node:fs'
 import { tmpdir } from 'node:os'

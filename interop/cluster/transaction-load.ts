@@ -1,5 +1,5 @@
-// Kafka's Java client commits and aborts transactions while a test causes faults in a cluster. Each transaction has one record in each partition, and
-// an offset of a group.
+// Kafka's Java client commits and aborts transactions while a test causes faults in a cluster. Each transaction has one
+// record in each partition, and an offset of a group.
 
 import { Kafka } from '@ottla/client'
 import { expect } from 'vitest'

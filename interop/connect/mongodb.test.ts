@@ -53,7 +53,10 @@ async function untilEqual(from: Documents, to: Documents, worker: ConnectWorker)
   await until(`${to.namespace} is equal to ${from.namespace}`, LIMIT_MS, look, worker.output)
 }
 
-/** The keys and values up to the first value with this text. A task that starts again may repeat its copy, so equal records count once. */
+/**
+ * The keys and values up to the first value with this text. A task that starts again may repeat its copy, so equal
+ * records count once.
+ */
 async function recordsOf(topic: string, last: string): Promise<string[]> {
   const found: string[] = []
   await using consumer = kafka.consumer({

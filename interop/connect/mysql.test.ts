@@ -41,7 +41,10 @@ async function sameAsDebezium(): Promise<void> {
   )
 }
 
-/** At last the files of the log get new numbers, as after a change to another server. Then only the GTIDs say where the connector must go on. */
+/**
+ * At last the files of the log get new numbers, as after a change to another server. Then only the GTIDs say where the
+ * connector must go on.
+ */
 async function copyDespiteKills(): Promise<void> {
   const { sql } = mySql
   await sql(`CREATE TABLE stock (id bigint PRIMARY KEY, count int); INSERT INTO stock VALUES (-1, 0), (-2, 0)`)

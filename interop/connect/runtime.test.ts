@@ -1,4 +1,5 @@
-// Kafka Connect: the HTTP interface of Ottla's worker beside the one of Apache Kafka's, and both workers take over from each other.
+// Kafka Connect: the HTTP interface of Ottla's worker beside the one of Apache Kafka's, and both workers take over from
+// each other.
 
 import { deepStrictEqual } from 'node:assert'
 import { appendFileSync, mkdtempSync, readFileSync, writeFileSync } from 'node:fs'
@@ -18,7 +19,10 @@ type Step = readonly [method: string, path: string, body?: unknown]
 const SOURCE = { 'connector.class': 'FileStreamSource', topic: 'lines-of-NAME', file: 'DIR/NAME.txt' }
 const SINK = { 'connector.class': 'FileStreamSink', topics: 'lines-of-NAME', file: 'DIR/NAME.out' }
 
-/** Requests whose responses must be the same. After each change, the next request waits until the connectors have settled. */
+/**
+ * Requests whose responses must be the same. After each change, the next request waits until the connectors have
+ * settled.
+ */
 const STEPS: readonly Step[] = [
   ['GET', '/connectors'],
   ['POST', '/connectors', { name: 'in', config: SOURCE }],

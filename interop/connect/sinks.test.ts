@@ -1,4 +1,5 @@
-// The sinks of Connect with the real systems. The worker is killed in the middle of its work, and each record must be there once in the end.
+// The sinks of Connect with the real systems. The worker is killed in the middle of its work, and each record must be
+// there once in the end.
 
 import { deepStrictEqual } from 'node:assert'
 import { mkdtempSync } from 'node:fs'

@@ -20,7 +20,10 @@ export async function create(worker: ConnectWorker, name: string, config: Record
   if (status !== 201) throw new Error(`${name} was not created: ${JSON.stringify(body)}`)
 }
 
-/** Reads a topic until `isDone` returns true for the values, or until the time is over. A connector may write a record twice, so equal values count once. */
+/**
+ * Reads a topic until `isDone` returns true for the values, or until the time is over. A connector may write a record
+ * twice, so equal values count once.
+ */
 export async function valuesOf(
   kafka: Kafka,
   topic: string,

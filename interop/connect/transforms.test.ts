@@ -1,4 +1,5 @@
-// Applies every transformation of Kafka Connect and one of Debezium to the same records, with the Java classes and with Ottla's.
+// Applies every transformation of Kafka Connect and one of Debezium to the same records, with the Java classes and with
+// Ottla's.
 
 import { spawnSync } from 'node:child_process'
 import { type ConnectRecord, type Data, JsonConverter, transformations } from '@ottla/connect'

@@ -36,8 +36,9 @@ export interface ConnectWorker {
 }
 
 /**
- * Workers with the same `name` have the same topics. `settings` adds and replaces properties. `plugins` are jars with connectors for Apache Kafka's
- * worker. A command in place of `kind` gets the file with the properties as its last argument.
+ * Workers with the same `name` have the same topics. `settings` adds and replaces properties. `plugins` are jars with
+ * connectors for Apache Kafka's worker. A command in place of `kind` gets the file with the properties as its last
+ * argument.
  */
 export async function startWorker(
   kind: 'kafka' | 'ottla' | Command,

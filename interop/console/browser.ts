@@ -8,7 +8,10 @@ import { outsideStart } from '../harness/process.ts'
 
 const require = createRequire(join(npmModules, 'index.js'))
 
-/** The part of Playwright's API that the tests need. The package is not installed with the project, so its types are missing. */
+/**
+ * The part of Playwright's API that the tests need. The package is not installed with the project, so its types are
+ * missing.
+ */
 export interface Locator {
   getByRole: Page['getByRole']
   getByText: Page['getByText']

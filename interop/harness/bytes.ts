@@ -1,5 +1,5 @@
-// Writes requests and record batches by hand, in the few versions that the raw scenarios need. It does not use @ottla/protocol,
-// because it tests that package.
+// Writes requests and record batches by hand, in the few versions that the raw scenarios need. It does not use
+// @ottla/protocol, because it tests that package.
 
 /** Writes big-endian fields. */
 export class Out {

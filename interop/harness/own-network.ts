@@ -1,4 +1,5 @@
-// A network that exists only for one test: each node has a network namespace with an address of its own, and `nft` drops packets between them.
+// A network that exists only for one test: each node has a network namespace with an address of its own, and `nft`
+// drops packets between them.
 import { spawnSync } from 'node:child_process'
 import type { Place } from './targets/local-nodes.ts'
 

@@ -121,7 +121,9 @@ export async function sleep(ms: number): Promise<void> {
   await new Promise((resolve) => setTimeout(resolve, ms))
 }
 
-/** Calls `probe` until it returns a value other than undefined. Throws with `what` and `detail()` after the time limit. */
+/**
+ * Calls `probe` until it returns a value other than undefined. Throws with `what` and `detail()` after the time limit.
+ */
 export async function until<T>(
   what: string,
   limitMs: number,

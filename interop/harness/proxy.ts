@@ -7,7 +7,10 @@ export interface Faults {
   readonly cut: number
   /** Holds the chunk back for up to 200 ms. */
   readonly delay: number
-  /** Changes a byte of a record, or the length of a message. Clients cannot notice other changes, because Kafka's protocol has no checksum for them. */
+  /**
+   * Changes a byte of a record, or the length of a message. Clients cannot notice other changes, because Kafka's
+   * protocol has no checksum for them.
+   */
   readonly corrupt: number
 }
 

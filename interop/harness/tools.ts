@@ -1,4 +1,5 @@
-// Runs the main classes of Kafka's command line tools one after another in one JVM (harness/java/Tools), which takes a fraction of a second each.
+// Runs the main classes of Kafka's command line tools one after another in one JVM (harness/java/Tools), which takes a
+// fraction of a second each.
 import { join } from 'node:path'
 import { classes, interopDir, jars } from './cache.ts'
 import { type Child, killChild, startChild, stopChild } from './process.ts'

@@ -1,5 +1,5 @@
-// A connection for hand-written requests, and for checking that a server is running. It does not use @ottla/protocol, because it
-// tests that package.
+// A connection for hand-written requests, and for checking that a server is running. It does not use @ottla/protocol,
+// because it tests that package.
 import { connect, type Socket } from 'node:net'
 
 const MAX_FRAME = 128 << 20

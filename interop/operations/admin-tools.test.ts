@@ -1,6 +1,7 @@
-// Runs Apache Kafka's admin tools with a controller and a broker of Apache Kafka, and with the same nodes of Ottla. The outputs must be equal.
-// The tools ask the broker (--bootstrap-server) and the controller (--bootstrap-controller). Then both controllers get requests of nodes that do
-// not belong to their cluster, and must answer with the same errors.
+// Runs Apache Kafka's admin tools with a controller and a broker of Apache Kafka, and with the same nodes of Ottla. The
+// outputs must be equal. The tools ask the broker (--bootstrap-server) and the controller (--bootstrap-controller).
+// Then both controllers get requests of nodes that do not belong to their cluster, and must answer with the same
+// errors.
 
 import { mkdirSync, mkdtempSync } from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -100,7 +101,9 @@ const COMMANDS: readonly Command[] = [
   ['broker', 'org.apache.kafka.tools.LogDirsCommand', '--describe', '--broker-list', '2'],
 ]
 
-/** A controller and a broker. The controller is in controller.quorum.voters, so kraft.version is 0 and can be raised. */
+/**
+ * A controller and a broker. The controller is in controller.quorum.voters, so kraft.version is 0 and can be raised.
+ */
 class Cluster {
   readonly #controller: Member
   readonly #broker: Member

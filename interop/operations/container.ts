@@ -1,4 +1,5 @@
-// Containers without a container engine. Each has processes, mounts and a host name of its own. Its root file system is a directory.
+// Containers without a container engine. Each has processes, mounts and a host name of its own. Its root file system is
+// a directory.
 import { readFileSync } from 'node:fs'
 import { type Child, runCommand, startChild, until } from '../harness/process.ts'
 import { HOME } from './image-root.ts'
@@ -11,7 +12,9 @@ export class Container {
   readonly #before: readonly string[]
   readonly #child: Child
 
-  /** Runs `command` as process 1, only with the variables in `settings`. `namespace` is the network of the container. */
+  /**
+   * Runs `command` as process 1, only with the variables in `settings`. `namespace` is the network of the container.
+   */
   constructor(root: string, settings: Settings, command: readonly string[], namespace: string | null = null) {
     const network = namespace === null ? [] : ['ip', 'netns', 'exec', namespace]
     const own = ['--mount', '--pid', '--uts', '--fork', `--root=${root}`, '--wd=/', '--mount-proc=/proc']

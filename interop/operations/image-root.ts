@@ -1,5 +1,5 @@
-// The root file system of the container image, without a container engine: `deploy/image/install.sh` fills it, as in a container build. The programs of
-// the base image come from this machine.
+// The root file system of the container image, without a container engine: `deploy/image/install.sh` fills it, as in a
+// container build. The programs of the base image come from this machine.
 import { execFileSync } from 'node:child_process'
 import { copyFileSync, existsSync, mkdirSync, readdirSync, realpathSync, symlinkSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'

@@ -1,5 +1,6 @@
-// Builds the root file system of the container image, and starts it as containers are started: by Testcontainers for Java and for Node, by Compose, by
-// Kubernetes, and without any settings. The network of this program has no connection to the machine. Needs root.
+// Builds the root file system of the container image, and starts it as containers are started: by Testcontainers for
+// Java and for Node, by Compose, by Kubernetes, and without any settings. The network of this program has no connection
+// to the machine. Needs root.
 
 import { execFileSync } from 'node:child_process'
 import { chmodSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs'
@@ -73,7 +74,10 @@ async function withContainer(container: Container, check: () => Promise<void>): 
   }
 }
 
-/** Starts three containers, each in a network of its own, where they know each other by `names`. All must copy the records of the others. */
+/**
+ * Starts three containers, each in a network of its own, where they know each other by `names`. All must copy the
+ * records of the others.
+ */
 async function cluster(names: readonly string[], settings: readonly Settings[], address: string): Promise<void> {
   const hosts = places.map(({ host }, at) => `${host} ${names[at]}\n`).join('')
   writeFileSync(join(root, 'etc', 'hosts'), `127.0.0.1 localhost\n${hosts}`)

@@ -1,5 +1,6 @@
-// Runs Apache Kafka's command line tools, and those of Ottla that take their place in the container image (`ottla kafka`). Both get the same arguments
-// and a broker of their own. Standard output and exit code must be equal. Each difference on standard error is only in the wording.
+// Runs Apache Kafka's command line tools, and those of Ottla that take their place in the container image
+// (`ottla kafka`). Both get the same arguments and a broker of their own. Standard output and exit code must be equal.
+// Each difference on standard error is only in the wording.
 
 import { join } from 'node:path'
 import { afterAll, expect, test } from 'vitest'

@@ -1,5 +1,5 @@
-// Runs every query of the Grafana dashboard and of the alert rules in `deploy`. A real Prometheus reads the metrics of a broker while clients write and read,
-// and each query must find data.
+// Runs every query of the Grafana dashboard and of the alert rules in `deploy`. A real Prometheus reads the metrics of
+// a broker while clients write and read, and each query must find data.
 
 import { mkdtempSync, readFileSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -17,7 +17,10 @@ interface Dashboard {
   readonly panels: readonly { readonly title: string; readonly targets?: readonly { readonly expr: string }[] }[]
 }
 
-/** The queries by their names. Grafana replaces the variables. The condition of an alert is false here, so only its left side is a query. */
+/**
+ * The queries by their names. Grafana replaces the variables. The condition of an alert is false here, so only its left
+ * side is a query.
+ */
 function queries(): Map<string, string> {
   const text = readFileSync(join(rootDir, 'deploy', 'grafana', 'ottla.json'), 'utf8')
   const found = new Map<string, string>()

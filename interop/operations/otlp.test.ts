@@ -1,4 +1,5 @@
-// A broker sends its metrics over OTLP to a receiver that reads them with OpenTelemetry's own definitions. They must be those of `/metrics`.
+// A broker sends its metrics over OTLP to a receiver that reads them with OpenTelemetry's own definitions. They must be
+// those of `/metrics`.
 
 import assert from 'node:assert/strict'
 import { join } from 'node:path'

@@ -1,5 +1,5 @@
-// Sends requests as nodes that do not belong to the cluster. For example, they have the id of another cluster, or the directory of another
-// broker. Returns the errors in the responses of the active controller.
+// Sends requests as nodes that do not belong to the cluster. For example, they have the id of another cluster, or the
+// directory of another broker. Returns the errors in the responses of the active controller.
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import {

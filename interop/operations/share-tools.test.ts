@@ -1,4 +1,5 @@
-// Runs Apache Kafka's tools for share groups after a consumer has stopped. The outputs must be the same for Apache Kafka and for Ottla.
+// Runs Apache Kafka's tools for share groups after a consumer has stopped. The outputs must be the same for Apache
+// Kafka and for Ottla.
 
 import { Kafka } from '@ottla/client'
 import { afterAll, beforeAll, expect, test } from 'vitest'

@@ -1,5 +1,6 @@
 // Sends the same requests to Apache Kafka and to another server, and compares the responses field by field.
-// With INTEROP_SERVER=4.4.0 it compares Apache Kafka with itself. If this finds a difference, normalise.ts lacks a rule.
+// With INTEROP_SERVER=4.4.0 it compares Apache Kafka with itself. If this finds a difference, normalise.ts lacks a
+// rule.
 
 import { mkdirSync, mkdtempSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'

@@ -1,4 +1,5 @@
-// The Java serializers of Apicurio Registry use the registry of `ottla dev`, and exchange values with the code of Ottla.
+// The Java serializers of Apicurio Registry use the registry of `ottla dev`, and exchange values with the code of
+// Ottla.
 
 import { deepStrictEqual, match } from 'node:assert'
 import { decoded, encodedText, RegistryClient, unframe } from '@ottla/schema'

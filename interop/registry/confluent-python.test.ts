@@ -1,5 +1,7 @@
-// Confluent's client with the schema registry: Avro, JSON Schema and Protobuf, and a schema that must be refused. First with the registry of `ottla dev`, where the
-// broker must also refuse records without a schema, and the client exchanges records with the converters of Connect. Then with two registries for Apache Kafka: the second one takes over when the first one is killed.
+// Confluent's client with the schema registry: Avro, JSON Schema and Protobuf, and a schema that must be refused. First
+// with the registry of `ottla dev`, where the broker must also refuse records without a schema, and the client
+// exchanges records with the converters of Connect. Then with two registries for Apache Kafka: the second one takes
+// over when the first one is killed.
 
 import { join } from 'node:path'
 import { formats } from '@ottla/schema'

@@ -1,4 +1,5 @@
-// Compares permissions: users with different ACLs send the same requests of every API to Apache Kafka and to Ottla, and the errors must be equal.
+// Compares permissions: users with different ACLs send the same requests of every API to Apache Kafka and to Ottla, and
+// the errors must be equal.
 import { brokerHandlers } from '@ottla/broker'
 import { Kafka, type NewAcl } from '@ottla/client'
 import { NodeClock, NodeNetwork, NodeRandom, nodeCryptography } from '@ottla/io-node'
@@ -61,7 +62,9 @@ const settings = {
   'listener.name.sasl.plain.sasl.jaas.config': `org.apache.kafka.common.security.plain.PlainLoginModule required user_alice="${USER.password}" ${passwords};`,
 }
 
-/** Keeps only the fields that depend on permissions. The order of lists has no meaning, and an empty list is like none. */
+/**
+ * Keeps only the fields that depend on permissions. The order of lists has no meaning, and an empty list is like none.
+ */
 function verdictOf(value: object): unknown {
   if (Array.isArray(value)) return value.map((one: object) => JSON.stringify(verdictOf(one))).toSorted()
   const kept = Object.entries(value).flatMap(([key, field]: [string, unknown]) => {

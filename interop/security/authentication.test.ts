@@ -1,5 +1,6 @@
-// Java, librdkafka, KafkaJS and franz-go log in over TLS with each mechanism. Apache Kafka 4.4.0 and Ottla have the same settings, and must give the same outcomes.
-// For each mechanism, alice writes a record and reads it, is refused a topic that is not hers, and is refused with wrong credentials.
+// Java, librdkafka, KafkaJS and franz-go log in over TLS with each mechanism. Apache Kafka 4.4.0 and Ottla have the
+// same settings, and must give the same outcomes. For each mechanism, alice writes a record and reads it, is refused a
+// topic that is not hers, and is refused with wrong credentials.
 
 import assert from 'node:assert/strict'
 import { join } from 'node:path'
@@ -28,7 +29,9 @@ const settings = {
 }
 const servers = { 'Apache Kafka': await securedKafka('4.4.0', { settings }), Ottla: await securedOttla({ settings }) }
 
-/** Gives alice her rights, and returns the right and the wrong login of each mechanism, in the order of `MECHANISMS`. */
+/**
+ * Gives alice her rights, and returns the right and the wrong login of each mechanism, in the order of `MECHANISMS`.
+ */
 async function prepare({ plain, sasl, tls }: SecuredServer): Promise<(readonly [right: Login, wrong: Login])[]> {
   await using root = new Kafka({ brokers: [plain], logger: 'error' })
   const own = { name: 'alice-', pattern: 'prefixed', principal: 'User:alice', operation: 'all' } as const
@@ -78,7 +81,10 @@ async function outcomesOf(client: LoginClient): Promise<string[][][]> {
   return prepared.map((logins) => logins.map(() => outcomes.splice(0, 3)))
 }
 
-/** KafkaJS does not notice that its token was refused, and sends its next request. Apache Kafka responds with an error, and Ottla closes the connection. */
+/**
+ * KafkaJS does not notice that its token was refused, and sends its next request. Apache Kafka responds with an error,
+ * and Ottla closes the connection.
+ */
 const KAFKAJS_TOKENS = {
   kafka: ['read hello', 'topic refused', 'KafkaJSNonRetriableError: Request is not valid given the current SASL state'],
   ottla: ['read hello', 'topic refused', 'KafkaJSNumberOfRetriesExceeded: Closed connection'],

@@ -1,4 +1,5 @@
-// Runs the commands and settings in docs/security.md: servers with TLS and SCRAM, and Java, librdkafka and KafkaJS as their clients.
+// Runs the commands and settings in docs/security.md: servers with TLS and SCRAM, and Java, librdkafka and KafkaJS as
+// their clients.
 
 import { copyFileSync, mkdtempSync, readFileSync, writeFileSync } from 'node:fs'
 import { createRequire } from 'node:module'
@@ -38,7 +39,9 @@ const here = (settings: string): string =>
     .replaceAll('9092', String(port))
     .replaceAll('9093', String(controllerPort))
     .replaceAll(/\b(node|ca)\.pem/g, (name) => join(dir, name))
-/** Starts a node with these settings, and nothing else but a listener without TLS: `startOttla` waits for its response. */
+/**
+ * Starts a node with these settings, and nothing else but a listener without TLS: `startOttla` waits for its response.
+ */
 async function start(name: string, settings: Record<string, string>, format: readonly string[] = []): Promise<Target> {
   const plain = await freePort()
   const listener = `,PLAINTEXT://127.0.0.1:${plain}`

@@ -1,5 +1,5 @@
-// Tests Ottla's own client against Apache Kafka, or against Ottla with INTEROP_SERVER=ottla: TLS, every SASL mechanism, expiring sessions, wrong settings,
-// transactions, and brokers that are killed under load (Apache Kafka and Ottla).
+// Tests Ottla's own client against Apache Kafka, or against Ottla with INTEROP_SERVER=ottla: TLS, every SASL mechanism,
+// expiring sessions, wrong settings, transactions, and brokers that are killed under load (Apache Kafka and Ottla).
 
 import { Kafka, type KafkaOptions, type SaslOptions } from '@ottla/client'
 import { anyBroker, groupCoordinator, nodeWorld } from '@ottla/client/internal'

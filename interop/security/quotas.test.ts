@@ -1,5 +1,5 @@
-// Limits clients that know nothing of Ottla, and reads the metrics that they report about themselves: the Java client 4.4.0 and librdkafka.
-// Kafka's own tools set the quotas and the subscription.
+// Limits clients that know nothing of Ottla, and reads the metrics that they report about themselves: the Java client
+// 4.4.0 and librdkafka. Kafka's own tools set the quotas and the subscription.
 import { afterAll, test } from 'vitest'
 import { jars, pythonModules } from '../harness/cache.ts'
 import { runCommand, startChild, stopChild, until } from '../harness/process.ts'
@@ -48,7 +48,9 @@ async function reported(metric: string, clientId: string): Promise<void> {
   )
 }
 
-/** The arguments of `java` for Kafka's ProducerPerformance. It prints its metrics at the end. -1 is as fast as it can. */
+/**
+ * The arguments of `java` for Kafka's ProducerPerformance. It prints its metrics at the end. -1 is as fast as it can.
+ */
 function javaProducer(clientId: string, records: number, perSecond: number): string[] {
   const props = [`bootstrap.servers=${server.bootstrap}`, `client.id=${clientId}`, 'batch.size=20000']
   const amount = ['--num-records', records, '--record-size', RECORD_BYTES, '--throughput', perSecond].map(String)

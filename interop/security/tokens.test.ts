@@ -1,5 +1,6 @@
-// Authentication with tokens. OAUTHBEARER: librdkafka gets a token from a small server that signs it, and hand-made wrong tokens must be refused. Delegation tokens:
-// kafka-delegation-tokens makes them, and Java authenticates with them. Apache Kafka and Ottla have the same settings, and must give the same responses.
+// Authentication with tokens. OAUTHBEARER: librdkafka gets a token from a small server that signs it, and hand-made
+// wrong tokens must be refused. Delegation tokens: kafka-delegation-tokens makes them, and Java authenticates with
+// them. Apache Kafka and Ottla have the same settings, and must give the same responses.
 
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
@@ -72,7 +73,10 @@ const tokens: Readonly<Record<string, readonly [token: string, isValid: boolean]
 
 const tools = new Tools()
 
-/** Creates, uses, renews and deletes a delegation token. Returns what the tools have printed, without ids, secrets and times. */
+/**
+ * Creates, uses, renews and deletes a delegation token. Returns what the tools have printed, without ids, secrets and
+ * times.
+ */
 async function tokenLife({ sasl, target }: SecuredServer): Promise<string[]> {
   const printed: string[] = []
   const run = async (expected: RegExp, tool: string, login: string, ...args: readonly string[]): Promise<string> => {

@@ -1,7 +1,8 @@
-// Tests real disks that fail under load. On a full file system (a small tmpfs, which needs root), the node must refuse writes
-// with KAFKA_STORAGE_ERROR and still serve reads. When there is room again, writes must succeed, with and without a restart. The
-// room comes from deleted files, retention, or DeleteRecords. If system calls fail (with strace), the node gives up the
-// directory. If that was the only one, the node exits. After the next start all acknowledged records must be there.
+// Tests real disks that fail under load. On a full file system (a small tmpfs, which needs root), the node must refuse
+// writes with KAFKA_STORAGE_ERROR and still serve reads. When there is room again, writes must succeed, with and
+// without a restart. The room comes from deleted files, retention, or DeleteRecords. If system calls fail (with
+// strace), the node gives up the directory. If that was the only one, the node exits. After the next start all
+// acknowledged records must be there.
 
 import { execFileSync } from 'node:child_process'
 import { mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs'
@@ -71,7 +72,8 @@ class Stage {
   }
 
   /**
-   * Runs the load until `isOver` returns true or the node has ended. A client that got an error continues with a new connection.
+   * Runs the load until `isOver` returns true or the node has ended. A client that got an error continues with a new
+   * connection.
    */
   async load(child: Child, isOver: () => boolean): Promise<void> {
     const stop = (): boolean => isOver() || child.ended()
@@ -103,8 +105,8 @@ class Stage {
   }
 
   /**
-   * Starts the node one last time. All records must be there, the stop must be clean, and Kafka's own tool must read the
-   * directories.
+   * Starts the node one last time. All records must be there, the stop must be clean, and Kafka's own tool must read
+   * the directories.
    */
   async finish(what: string, logDirs: readonly string[] = [this.node.logs]): Promise<void> {
     const child = await this.start()
@@ -166,7 +168,8 @@ async function fullDisk(dir: string): Promise<void> {
 }
 
 /**
- * The load writes many times the size of the disk. Retention makes room, and then DeleteRecords. No file is removed from outside.
+ * The load writes many times the size of the disk. Retention makes room, and then DeleteRecords. No file is removed
+ * from outside.
  */
 async function fullAgainAndAgain(dir: string): Promise<void> {
   const stage = await Stage.on(dir)

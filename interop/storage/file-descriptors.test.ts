@@ -1,6 +1,6 @@
-// A node with more partitions than file descriptors. The program creates them with one request, writes to all of them, kills the
-// node, starts it again, writes again, and stops it. The full size is the
-// largest number of partitions that Apache Kafka can serve with that limit.
+// A node with more partitions than file descriptors. The program creates them with one request, writes to all of them,
+// kills the node, starts it again, writes again, and stops it. The full size is the largest number of partitions that
+// Apache Kafka can serve with that limit.
 
 import { mkdtempSync, readdirSync } from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -46,7 +46,10 @@ async function produce(peer: PeerConnection): Promise<Map<string, number>> {
   return counts
 }
 
-/** Writes one record to every partition until each returns `offset`. Directly after the creation there may be other results. */
+/**
+ * Writes one record to every partition until each returns `offset`. Directly after the creation there may be other
+ * results.
+ */
 async function produceAll(node: LiveNode, child: Child, offset: number): Promise<void> {
   const end = performance.now() + CREATE_LIMIT_MS
   for (;;) {

@@ -1,6 +1,7 @@
-// Kills a node under load with `kill -9`, many times on the same directory. All acknowledged records and commits must be there,
-// unchanged and only once. Sometimes the node is stopped by SIGTERM instead, or killed during its start. At the end Apache
-// Kafka's dump tool reads the directory. The page cache survives the death of a process, so the durability `os` must pass too.
+// Kills a node under load with `kill -9`, many times on the same directory. All acknowledged records and commits must
+// be there, unchanged and only once. Sometimes the node is stopped by SIGTERM instead, or killed during its start. At
+// the end Apache Kafka's dump tool reads the directory. The page cache survives the death of a process, so the
+// durability `os` must pass too.
 
 import { existsSync, mkdtempSync } from 'node:fs'
 import { tmpdir } from 'node:os'

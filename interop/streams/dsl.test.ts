@@ -1,5 +1,6 @@
-// The same topologies with Java's TopologyTestDriver 4.4.0 and with ours. Both get the same records, also late ones and deletes. The descriptions, all records
-// of output and internal topics, and the number of dropped records must be equal.
+// The same topologies with Java's TopologyTestDriver 4.4.0 and with ours. Both get the same records, also late ones and
+// deletes. The descriptions, all records of output and internal topics, and the number of dropped records must be
+// equal.
 
 import { execFileSync } from 'node:child_process'
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'

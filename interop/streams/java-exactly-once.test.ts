@@ -1,5 +1,6 @@
-// A word count with Kafka Streams 4.4.0 and exactly_once_v2 reads a book, while the broker is killed three times. Each word must be counted
-// exactly once. Runs with both group protocols, against Apache Kafka first, and then against Ottla.
+// A word count with Kafka Streams 4.4.0 and exactly_once_v2 reads a book, while the broker is killed three times. Each
+// word must be counted exactly once. Runs with both group protocols, against Apache Kafka first, and then against
+// Ottla.
 
 import assert from 'node:assert/strict'
 import { readFileSync } from 'node:fs'

@@ -1,6 +1,7 @@
-// Java's Kafka Streams and `ottla/streams` take over each other's work. Both count the words of a book with the same topology on one cluster of Apache Kafka:
-// first Ottla, then Java, then Ottla again. Each continues with the offsets, the repartition topic and the changelog of the other. Each word must be counted
-// exactly once. Then both run at the same time, and share the tasks. In a classic group they do this twice, so that each of them is the leader once.
+// Java's Kafka Streams and `ottla/streams` take over each other's work. Both count the words of a book with the same
+// topology on one cluster of Apache Kafka: first Ottla, then Java, then Ottla again. Each continues with the offsets,
+// the repartition topic and the changelog of the other. Each word must be counted exactly once. Then both run at the
+// same time, and share the tasks. In a classic group they do this twice, so that each of them is the leader once.
 
 import { readFileSync } from 'node:fs'
 import { Kafka, string, topic } from '@ottla/client'
@@ -127,7 +128,10 @@ async function java(work: Work, standbys = 0): Promise<string | null> {
   return result
 }
 
-/** Waits until the group has this number of threads, and all of them have tasks. Java has two threads, and Ottla has one. */
+/**
+ * Waits until the group has this number of threads, and all of them have tasks. Java has two threads, and Ottla has
+ * one.
+ */
 async function untilWorking(threads: number, program: Watch): Promise<string | null> {
   const tasks = 2 * PARTITIONS
   for (const end = Date.now() + LIMIT_MS; Date.now() < end && program() === null; await sleep(200)) {
@@ -140,8 +144,8 @@ async function untilWorking(threads: number, program: Watch): Promise<string | n
 }
 
 /**
- * Starts one program after the other, and counts with both. In a classic group, the first one is the leader. Only this one asks for standby replicas, so
- * Ottla's copies show that it has assigned the tasks.
+ * Starts one program after the other, and counts with both. In a classic group, the first one is the leader. Only this
+ * one asks for standby replicas, so Ottla's copies show that it has assigned the tasks.
  */
 function together(first: typeof ours, second: typeof ours): Promise<string | null> {
   const standbys = protocol === 'classic' ? 1 : 0

@@ -1,5 +1,6 @@
-// Two processes of `ottla/streams` with two threads each add up many numbers, by key and by window, with exactly_once_v2 and their state on disk. One of
-// them is killed ten times (kill -9), and starts again. Each number must be in each of its sums exactly once.
+// Two processes of `ottla/streams` with two threads each add up many numbers, by key and by window, with
+// exactly_once_v2 and their state on disk. One of them is killed ten times (kill -9), and starts again. Each number
+// must be in each of its sums exactly once.
 
 import { join } from 'node:path'
 import { Kafka, string, topic } from '@ottla/client'

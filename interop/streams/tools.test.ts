@@ -1,5 +1,5 @@
-// Runs Apache Kafka's tools for groups while a Streams application runs with group.protocol=streams, and after it has stopped. The outputs must be the same for
-// Apache Kafka and for Ottla.
+// Runs Apache Kafka's tools for groups while a Streams application runs with group.protocol=streams, and after it has
+// stopped. The outputs must be the same for Apache Kafka and for Ottla.
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import type { Driver } from '../harness/drivers/driver.ts'
 import { clients } from '../harness/drivers/index.ts'

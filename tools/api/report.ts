@@ -12,7 +12,9 @@ const INTERNAL = /(?:^|\/)(?:cluster\/[^/]+\/src\/|core\/(?:protocol|net|io-sim)
 /** These types repeat those of KafkaJS, so its documentation describes them. */
 const DOCUMENTED_ELSEWHERE = /\/kafkajs\//
 
-/** `shown` has the declarations of earlier snapshots, so that this one does not repeat them. It gets those of this one. */
+/**
+ * `shown` has the declarations of earlier snapshots, so that this one does not repeat them. It gets those of this one.
+ */
 export function report(
   declarations: Declarations,
   name: string,

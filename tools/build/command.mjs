@@ -10,14 +10,14 @@ const root = fileURLToPath(new URL('../..', import.meta.url))
 export const TARGET = 'node20.19'
 
 /**
- * Packages with native code are not bundled, because they look for their binary next to their own files. `pg` looks for packages that users
- * may have installed.
+ * Packages with native code are not bundled, because they look for their binary next to their own files. `pg` looks for
+ * packages that users may have installed.
  */
 export const NOT_BUNDLED = ['@node-rs/crc32', 'fs-native-extensions', 'lmdb', 'pg']
 
 /**
- * Writes `command.js` and the files that it loads into `outdir`. Each subcommand has its own file, so a start reads only the code
- * that it needs. Resolves to esbuild's metafile.
+ * Writes `command.js` and the files that it loads into `outdir`. Each subcommand has its own file, so a start reads
+ * only the code that it needs. Resolves to esbuild's metafile.
  */
 export async function bundleCommand(outdir) {
   const { metafile } = await build({
@@ -36,8 +36,8 @@ export async function bundleCommand(outdir) {
     platform: 'node',
     target: TARGET,
     external: NOT_BUNDLED.flatMap((name) => [name, `${name}/*`]),
-    // CommonJS modules in the bundle use `require` to load Node's modules. The import has another name here, because some of our modules also import
-    // `createRequire`.
+    // CommonJS modules in the bundle use `require` to load Node's modules. The import has another name here, because
+    // some of our modules also import `createRequire`.
     banner: {
       js: `import { createRequire as requireOfBundle } from 'node:module'\nconst require = requireOfBundle(import.meta.url)`,
     },

@@ -1,4 +1,5 @@
-// The browser application of the console. It lies beside the `ottla` command, which serves it. Plain JavaScript for Node 20.
+// The browser application of the console. It lies beside the `ottla` command, which serves it. Plain JavaScript for
+// Node 20.
 import { copyFileSync, readFileSync, writeFileSync } from 'node:fs'
 import { basename, join } from 'node:path'
 import { fileURLToPath } from 'node:url'
@@ -33,7 +34,8 @@ export async function bundleConsole(outdir) {
     const name = basename(entryPoint).replace(/\.tsx?$/, '.js')
     page = page.replace(`/assets/${name}"`, `/assets/${basename(path)}"`)
     if (name !== 'main.js') continue
-    // Code that other pages share with the first one is in files of its own. The browser should get all of them at once.
+    // Code that other pages share with the first one is in files of its own. The browser should get all of them at
+    // once.
     const shared = imports.filter(({ kind }) => kind === 'import-statement')
     const links = shared.map((one) => `  <link rel="modulepreload" href="/assets/${basename(one.path)}" />\n  `)
     page = page.replace('</head>', `${links.join('')}</head>`)

@@ -1,6 +1,6 @@
 /**
- * The type declarations of a published package. The compiler writes one file for each source file, and these import from other
- * packages of the workspace. A published package has all of them under `types/`, with relative imports.
+ * The type declarations of a published package. The compiler writes one file for each source file, and these import
+ * from other packages of the workspace. A published package has all of them under `types/`, with relative imports.
  */
 import { spawnSync } from 'node:child_process'
 import { mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
@@ -18,8 +18,8 @@ export function emitDeclarations(to: string): void {
 }
 
 /**
- * Copies all declarations that the package in `folder` needs from `emitted` (`<folder>/src/**.d.ts`) to `to/types`. Writes
- * `to/<entry>.d.ts` for each entry point, so that compilers find it with every kind of module resolution.
+ * Copies all declarations that the package in `folder` needs from `emitted` (`<folder>/src/**.d.ts`) to `to/types`.
+ * Writes `to/<entry>.d.ts` for each entry point, so that compilers find it with every kind of module resolution.
  */
 export function copyDeclarations(emitted: string, to: string, folder: string, packages: readonly Package[]): void {
   const entries = new Map(

@@ -125,8 +125,8 @@ export function minimumSize(message: Message, type: FieldType, version: number, 
 }
 
 /**
- * The memory in bytes of one array element with its slot in the array: the object and everything that it always contains.
- * `Reader` counts strings, bytes, uuids and the elements of inner arrays separately.
+ * The memory in bytes of one array element with its slot in the array: the object and everything that it always
+ * contains. `Reader` counts strings, bytes, uuids and the elements of inner arrays separately.
  */
 export function elementMemory(message: Message, type: FieldType): number {
   if (type.kind !== 'primitive') return SLOT_BYTES + valueMemory(message, type)

@@ -1,4 +1,7 @@
-/** Checks that related files are complete: a handler for each served API, a test for each script, documentation for packages. */
+/**
+ * Checks that related files are complete: a handler for each served API, a test for each script, documentation for
+ * packages.
+ */
 import { type Finding, packageOf, type SourceFile } from './files.ts'
 
 /** Each API must have a handler, or a row in docs/design.md with the step that will add it. */

@@ -1,4 +1,7 @@
-/** Checks that imports between packages follow the layer table and use only package names, and that package.json matches. */
+/**
+ * Checks that imports between packages follow the layer table and use only package names, and that package.json
+ * matches.
+ */
 import { type Layer, layers, testOnlyImports } from '../layers.ts'
 import { type Finding, isTest, lineOf, packageOf, type SourceFile } from './files.ts'
 

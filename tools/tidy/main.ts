@@ -1,6 +1,7 @@
 /** Prints all violations of the project's own rules, and fails if there are any. */
 import { join } from 'node:path'
 import { banned } from './banned.ts'
+import { comments } from './comments.ts'
 import { apis, documents, scripts } from './completeness.ts'
 import { cycles } from './cycles.ts'
 import { type Finding, readFiles } from './files.ts'
@@ -20,6 +21,7 @@ const findings: Finding[] = [
   scripts,
   documents,
   links,
+  comments,
 ].flatMap((rule) => rule(files))
 for (const { path, line, message } of findings) console.log(`${path}${line > 0 ? `:${line}` : ''}: ${message}`)
 console.log(findings.length === 0 ? `tidy: ${files.length} files, nothing found` : `tidy: ${findings.length} found`)

@@ -1,5 +1,6 @@
 import { describe, expect, it } from 'vitest'
 import { banned } from './banned.ts'
+import { comments } from './comments.ts'
 import { apis, documents, scripts } from './completeness.ts'
 import { cycles } from './cycles.ts'
 import type { Finding, SourceFile } from './files.ts'
@@ -95,6 +96,13 @@ describe('words', () => {
   it('finds paths of machines and hosts of registries', () => {
     expect(foreignWords([file('docs/a.md', `see /${'work'}/main/x`)])).toHaveLength(1)
     expect(foreignWords([file('docs/a.md', 'an issue of the disk')])).toEqual([])
+  })
+})
+
+describe('comments', () => {
+  it('accepts 120 columns and refuses more', () => {
+    expect(comments([file('tools/a.ts', `// ${'x'.repeat(117)}`)])).toEqual([])
+    expect(comments([file('tools/a.ts', `// ${'x'.repeat(118)}`)])).toHaveLength(1)
   })
 })
 

@@ -1,6 +1,6 @@
 /**
- * The project describes only itself: it contains no paths of a machine, no hosts of a registry, and nothing about how it was
- * written.
+ * The project describes only itself: it contains no paths of a machine, no hosts of a registry, and nothing about how
+ * it was written.
  */
 import { type Finding, lineOf, type SourceFile } from './files.ts'
 

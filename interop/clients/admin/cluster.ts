@@ -1,4 +1,5 @@
-// The cluster, its directories and its replicas. `interop/clients/broker-faults.test.ts` moves replicas between brokers.
+// The cluster, its directories and its replicas. `interop/clients/broker-faults.test.ts` moves replicas between
+// brokers.
 import { until } from '../../harness/process.ts'
 import { expectPartial, refused, type StagedChecks } from './stage.ts'
 

@@ -1,4 +1,5 @@
-// `ottla connect create` gets only the addresses of two databases. A row must come from one into the other, and a deleted row into a topic.
+// `ottla connect create` gets only the addresses of two databases. A row must come from one into the other, and a
+// deleted row into a topic.
 import { until } from '../../harness/process.ts'
 import { ottlaChild, runOttla } from '../../harness/targets/ottla.ts'
 import type { MariaDb } from '../servers/mariadb.ts'

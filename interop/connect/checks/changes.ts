@@ -1,4 +1,5 @@
-// Tables and changes for connectors that read the log of a database. They have most types of columns, and what is special about keys, rows and tables.
+// Tables and changes for connectors that read the log of a database. They have most types of columns, and what is
+// special about keys, rows and tables.
 
 /** Each table ends with a row that has this text. */
 export const END = 'the end'

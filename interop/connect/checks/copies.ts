@@ -1,4 +1,5 @@
-// Tables are copied through topics into other tables, while the worker is killed again and again. In the end, both tables must be equal.
+// Tables are copied through topics into other tables, while the worker is killed again and again. In the end, both
+// tables must be equal.
 import { until } from '../../harness/process.ts'
 import type { MariaDb } from '../servers/mariadb.ts'
 import { PASSWORD, type Postgres, USER } from '../servers/postgres.ts'
@@ -147,7 +148,10 @@ async function hasNewRows({ sql, to }: Copy, { output }: ConnectWorker, round: n
   await until(`${to} has new rows`, LIMIT_MS, async () => ((await look()) === '0' ? undefined : true), output)
 }
 
-/** Without a stored offset, the next worker makes a second snapshot. That one would not see the rows that are deleted meanwhile. */
+/**
+ * Without a stored offset, the next worker makes a second snapshot. That one would not see the rows that are deleted
+ * meanwhile.
+ */
 async function hasEndedSnapshot(connector: string, worker: ConnectWorker): Promise<void> {
   const look = async (): Promise<true | undefined> => {
     const text = JSON.stringify(await worker.ask('GET', `/connectors/${connector}/offsets`))

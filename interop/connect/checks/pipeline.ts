@@ -1,5 +1,6 @@
-// A table of PostgreSQL changes all the time. Its changes come into a topic with schemas, and through a transformation into MariaDB and into files of S3.
-// The workers are killed at random times. In the end, the table, its copy and the files must be equal.
+// A table of PostgreSQL changes all the time. Its changes come into a topic with schemas, and through a transformation
+// into MariaDB and into files of S3. The workers are killed at random times. In the end, the table, its copy and the
+// files must be equal.
 import { deepStrictEqual } from 'node:assert'
 import { randomInt } from 'node:crypto'
 import { setTimeout as pause } from 'node:timers/promises'
@@ -30,8 +31,9 @@ interface Pipeline {
 }
 
 /**
- * The source runs in a worker of `kind`, exactly once. The sinks run in a worker of Ottla, because Maven Central does not have Confluent's connectors.
- * It does not have Confluent's converters either, so with Apache Kafka's worker each record contains its schema.
+ * The source runs in a worker of `kind`, exactly once. The sinks run in a worker of Ottla, because Maven Central does
+ * not have Confluent's connectors. It does not have Confluent's converters either, so with Apache Kafka's worker each
+ * record contains its schema.
  */
 export async function runPipeline(
   kind: Kind,

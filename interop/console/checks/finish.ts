@@ -13,7 +13,8 @@ export async function finishProblems(
   pages: readonly (readonly [path: string, text: string | RegExp])[],
   sizes: readonly { readonly width: number; readonly height: number }[],
 ): Promise<string[]> {
-  // The responses come late, so each page is drawn first without its data. A page always gets the same response, so a change of the cluster moves nothing.
+  // The responses come late, so each page is drawn first without its data. A page always gets the same response, so a
+  // change of the cluster moves nothing.
   const responses = new Map<string, Promise<unknown>>()
   await page.route('**/api/**', async (route) => {
     const url = route.request().url()
@@ -39,7 +40,10 @@ export async function finishProblems(
   return found
 }
 
-/** Asks the browser what has moved up or down since the page was opened. Rows do not count, because they replace the grey rows of a table that is loading. */
+/**
+ * Asks the browser what has moved up or down since the page was opened. Rows do not count, because they replace the
+ * grey rows of a table that is loading.
+ */
 async function jumps(page: Page): Promise<string[]> {
   return await page.evaluate<
     string[]
@@ -54,7 +58,10 @@ async function jumps(page: Page): Promise<string[]> {
   })))`)
 }
 
-/** Finds sizes and large numbers that are rounded, and have no exact value on hover. An estimate with ≈ has no exact value. */
+/**
+ * Finds sizes and large numbers that are rounded, and have no exact value on hover. An estimate with ≈ has no exact
+ * value.
+ */
 async function roundedNumbers(page: Page): Promise<string[]> {
   return await page.evaluate<string[]>(`[...document.querySelectorAll('main :is(td, dd, .facts > span)')]
     .filter((one) => /\\d\\s([KMGT]B|M)\\b/.test(one.textContent) && !one.textContent.includes('≈'))

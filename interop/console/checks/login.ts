@@ -7,7 +7,9 @@ import { rootDir } from '../../harness/cache.ts'
 import { accessProblems, type Page } from '../browser.ts'
 import { problemsOf } from './schemas.ts'
 
-/** Writes the server.properties of a broker with the users admin, who may do everything, and alice, who may do nothing. */
+/**
+ * Writes the server.properties of a broker with the users admin, who may do everything, and alice, who may do nothing.
+ */
 export async function securedProperties(): Promise<string> {
   const dir = mkdtempSync(join(tmpdir(), 'interop-login-'))
   process.on('exit', () => rmSync(dir, { recursive: true, force: true }))

@@ -1,4 +1,5 @@
-// What a person does with charts, alerts and the audit log. The demo must run, and the topic `returns` was created and deleted.
+// What a person does with charts, alerts and the audit log. The demo must run, and the topic `returns` was created and
+// deleted.
 import { accessProblems, type Page } from '../browser.ts'
 
 export async function readCharts(page: Page): Promise<void> {

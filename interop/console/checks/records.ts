@@ -61,7 +61,10 @@ async function askForStart(page: Page): Promise<void> {
   await start.selectOption('')
 }
 
-/** Only a part of a long list is in the page. After jumps and after small steps, this part must fill the window at once, and soon have the right rows. */
+/**
+ * Only a part of a long list is in the page. After jumps and after small steps, this part must fill the window at once,
+ * and soon have the right rows.
+ */
 export async function scrollLongList(page: Page, key: string): Promise<void> {
   await writeTo(page, 'demo-shipments', { Key: key, Value: '{"number":"{{seq}}"}', Copies: '600' })
   await page.getByRole('button', { name: 'Write', exact: true }).click()

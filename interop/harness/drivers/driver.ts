@@ -1,5 +1,5 @@
-// The calls that a scenario can make, and the two kinds of drivers: a program that reads and writes JSON lines, and an object in
-// this process for clients that are commands.
+// The calls that a scenario can make, and the two kinds of drivers: a program that reads and writes JSON lines, and an
+// object in this process for clients that are commands.
 import { type Child, killChild, startChild, stopChild } from '../process.ts'
 
 /** A record in a scenario. */

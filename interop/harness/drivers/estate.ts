@@ -1,5 +1,5 @@
-// Runs harness/java/Estate.java, which creates data that only Apache Kafka's clients can create, and reads everything that a
-// server shows.
+// Runs harness/java/Estate.java, which creates data that only Apache Kafka's clients can create, and reads everything
+// that a server shows.
 import { classes, interopDir, jars } from '../cache.ts'
 import { ProcessDriver } from './driver.ts'
 

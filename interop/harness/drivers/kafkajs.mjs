@@ -1,5 +1,5 @@
-// A driver for KafkaJS, and for our drop-in in its place. It reads and writes JSON lines. drivers/driver.ts describes the calls.
-// Run with: node kafkajs.mjs BOOTSTRAP MODULES, or node kafkajs.mjs BOOTSTRAP ottla
+// A driver for KafkaJS, and for our drop-in in its place. It reads and writes JSON lines. drivers/driver.ts describes
+// the calls. Run with: node kafkajs.mjs BOOTSTRAP MODULES, or node kafkajs.mjs BOOTSTRAP ottla
 import { createRequire } from 'node:module'
 import { join } from 'node:path'
 import { generated, nap, number, serve, shown } from './driver.mjs'
@@ -211,7 +211,10 @@ async function offsetFor(topic, partition, from) {
   return number(from.at === 'start' ? one.low : one.high)
 }
 
-/** Kafka's range assignor for one topic, which KafkaJS does not have. With it, KafkaJS shares a group with other clients. */
+/**
+ * Kafka's range assignor for one topic, which KafkaJS does not have. With it, KafkaJS shares a group with other
+ * clients.
+ */
 function range({ cluster }) {
   return {
     name: 'range',

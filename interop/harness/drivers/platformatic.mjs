@@ -85,7 +85,8 @@ const producers = new Map()
 async function begin({ producer: name, transactionalId, topic, records }) {
   let known = producers.get(name)
   if (known === undefined) {
-    // The default of this client is the producer id 0. Then a server takes a new producer for an old one, and refuses it.
+    // The default of this client is the producer id 0. Then a server takes a new producer for an old one, and refuses
+    // it.
     const fresh = { producerId: -1n, producerEpoch: -1 }
     known = { producer: new Producer({ ...base, ...fresh, idempotent: true, transactionalId }), transaction: null }
     producers.set(name, known)

@@ -97,7 +97,9 @@ export async function listOffsets(wire: Wire, topic: string, timestamp: number, 
   return found ?? { error: -1, offset: -1 }
 }
 
-/** Sends OffsetForLeaderEpoch v3 for the end of epoch `wanted`. `current` is the current leader epoch in the request. */
+/**
+ * Sends OffsetForLeaderEpoch v3 for the end of epoch `wanted`. `current` is the current leader epoch in the request.
+ */
 export async function offsetForEpoch(wire: Wire, topic: string, current: number, wanted: number): Promise<Answer> {
   const body = new Out().i32(-1).i32(1).text(topic).i32(1).i32(0).i32(current).i32(wanted)
   const response = new In(await wire.request(OFFSET_FOR_LEADER_EPOCH, 3, false, body.done()))

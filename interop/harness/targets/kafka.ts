@@ -40,7 +40,9 @@ export async function formatKafka(
   return done.stdout
 }
 
-/** Starts Apache Kafka with a `server.properties` whose directory is already formatted. Resolves when it serves clients. */
+/**
+ * Starts Apache Kafka with a `server.properties` whose directory is already formatted. Resolves when it serves clients.
+ */
 export async function startKafka(
   version: KafkaVersion,
   dir: string,

@@ -1,4 +1,5 @@
-// Nodes that form a cluster on this machine, each a process with both roles and a directory of its own. Ottla and Apache Kafka can run the same node.
+// Nodes that form a cluster on this machine, each a process with both roles and a directory of its own. Ottla and
+// Apache Kafka can run the same node.
 import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { freePort } from '../../../tools/free-port.mjs'

@@ -201,7 +201,10 @@ export class Controllers {
     return this.leaderAfter(0)
   }
 
-  /** Resolves when all controllers have copied the log that the leader had at the call. Otherwise the next kill could leave too few controllers with the newest records. */
+  /**
+   * Resolves when all controllers have copied the log that the leader had at the call. Otherwise the next kill could
+   * leave too few controllers with the newest records.
+   */
   async allFollow(): Promise<void> {
     const { leaderId, currentVoters } = (await this.leader()).described
     const end = currentVoters.find(({ replicaId }) => replicaId === leaderId)!.logEndOffset
@@ -211,7 +214,10 @@ export class Controllers {
     })
   }
 
-  /** The metadata logs of stopped controllers must be equal byte for byte. The last records may be missing in some of them. */
+  /**
+   * The metadata logs of stopped controllers must be equal byte for byte. The last records may be missing in some of
+   * them.
+   */
   haveEqualLogs(): boolean {
     const logs = this.members.map(({ logDir }) =>
       readFileSync(join(logDir, '__cluster_metadata-0', '00000000000000000000.log')),

@@ -1,6 +1,9 @@
 // The `server.properties` for a single node. Apache Kafka and Ottla get the same text.
 
-/** Settings that make a single node fast. They only change how soon clients see something. `settings` adds and replaces keys. */
+/**
+ * Settings that make a single node fast. They only change how soon clients see something. `settings` adds and replaces
+ * keys.
+ */
 export function combinedProperties(
   kafkaPort: number,
   controllerPort: number,

@@ -1,5 +1,5 @@
-// Converts plain objects to requests, and responses to plain objects, with the tables of @ottla/protocol. Fields that the version
-// does not have are dropped. Missing fields get their default.
+// Converts plain objects to requests, and responses to plain objects, with the tables of @ottla/protocol. Fields that
+// the version does not have are dropped. Missing fields get their default.
 import {
   apiInfo,
   encodeJson,

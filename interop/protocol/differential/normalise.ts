@@ -1,4 +1,5 @@
-// Replaces values that may differ between two correct servers: ids, ports, directories, times. Everything else must be equal.
+// Replaces values that may differ between two correct servers: ids, ports, directories, times. Everything else must be
+// equal.
 import { type Plain, textOf } from './message.ts'
 import { viewOf } from './records-view.ts'
 
@@ -46,8 +47,8 @@ const SIGN_ONLY = new Set([
 const OWN = new Set(['clusterId', 'port', 'totalBytes', 'usableBytes', 'logDir'])
 
 /**
- * Replaces values that may differ by names. Sorts lists unless `ordered` is set, because Kafka's order is often that of a hash
- * map.
+ * Replaces values that may differ by names. Sorts lists unless `ordered` is set, because Kafka's order is often that of
+ * a hash map.
  */
 export function normalise(value: Plain, names: Names, ordered: boolean, field: string = ''): Plain {
   if (Array.isArray(value)) {

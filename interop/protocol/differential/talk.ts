@@ -83,7 +83,10 @@ export class Talk {
     return Array.from({ length: Math.max(0, range.max - first + 1) }, (_, i) => first + i)
   }
 
-  /** Sends a request and records the response under `api vN what`. Returns null if there was none or the connection closed. */
+  /**
+   * Sends a request and records the response under `api vN what`. Returns null if there was none or the connection
+   * closed.
+   */
   async ask(api: string, version: number, what: string, body: Body): Promise<Body | null> {
     const label = `${api} v${version} ${what}`
     if (this.transcript.has(label)) throw new Error(`asked twice: ${label}`)

@@ -1,5 +1,5 @@
-// Tests services that start before their topics exist. The programs in `programs/` are like the examples in the guides of their
-// libraries.
+// Tests services that start before their topics exist. The programs in `programs/` are like the examples in the guides
+// of their libraries.
 import assert from 'node:assert/strict'
 import { join } from 'node:path'
 import { nodeBinary, npmModules } from '../../harness/cache.ts'

@@ -146,7 +146,10 @@ function produce(transactionalId: string | null): Asked {
   return ask(protocol.ProduceRequestType, 9, { transactionalId, acks: 1, timeoutMs: 10_000, topicData })
 }
 
-/** These would change something, so each has a mistake or is empty. `differential` compares the errors for such mistakes. */
+/**
+ * These would change something, so each has a mistake or is empty. `differential` compares the errors for such
+ * mistakes.
+ */
 const WRONG: readonly Asked[] = [
   produce(null),
   produce('ship'),

@@ -1,5 +1,6 @@
-// The clients of `authentication.test.ts`. Each program reads its attempts as one line of JSON. In each attempt, it writes "hello" to the topic and reads the first record.
-// It prints one line for each attempt: `read VALUE`, or the error.
+// The clients of `authentication.test.ts`. Each program reads its attempts as one line of JSON. In each attempt, it
+// writes "hello" to the topic and reads the first record. It prints one line for each attempt: `read VALUE`, or the
+// error.
 import { join } from 'node:path'
 import { cacheDir, classes, jars, nodeBinary, npmModules, pythonModules, rootDir } from '../../harness/cache.ts'
 import { runCommand } from '../../harness/process.ts'
@@ -32,7 +33,10 @@ export interface LoginClient {
   run(attempts: readonly Attempt[]): Promise<string[]>
 }
 
-/** Each client has its own words for a failed authentication that the server has refused. A connection that just ends does not count. */
+/**
+ * Each client has its own words for a failed authentication that the server has refused. A connection that just ends
+ * does not count.
+ */
 const LOGIN_REFUSED =
   /SaslAuthenticationException|SslAuthenticationException|SASL.AUTHENTICATION.(FAILED|error)|KafkaJSSASLAuthenticationError|invalid_token|unexpected data in oauth response|bad.certificate|certificate.required/i
 

@@ -1,4 +1,5 @@
-// Two servers compact the same log, one after the other. The last value of each key must always be the one that a simple model expects.
+// Two servers compact the same log, one after the other. The last value of each key must always be the one that a
+// simple model expects.
 import assert from 'node:assert/strict'
 import { existsSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'

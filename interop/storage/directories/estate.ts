@@ -1,6 +1,6 @@
-// Tests a directory of a killed Apache Kafka with data that Ottla cannot create: transactions (one still open), all kinds of
-// groups, credentials, quotas, all kinds of configs, a compacted log. Ottla must serve the parts that it supports, write more
-// data and metadata snapshots, and be killed. Then Apache Kafka must find everything.
+// Tests a directory of a killed Apache Kafka with data that Ottla cannot create: transactions (one still open), all
+// kinds of groups, credentials, quotas, all kinds of configs, a compacted log. Ottla must serve the parts that it
+// supports, write more data and metadata snapshots, and be killed. Then Apache Kafka must find everything.
 import assert from 'node:assert/strict'
 import { createHash } from 'node:crypto'
 import { readdirSync, readFileSync } from 'node:fs'
@@ -79,7 +79,10 @@ async function fill(estate: Estate, place: Place): Promise<void> {
   await estate.do('deleteTopic', { topic: 'gone' })
 }
 
-/** Writes with Ottla: records next to the open transaction and in the compacted log, and enough metadata for some snapshots. */
+/**
+ * Writes with Ottla: records next to the open transaction and in the compacted log, and enough metadata for some
+ * snapshots.
+ */
 async function add(estate: Estate): Promise<void> {
   await estate.do('produce', { topic: 'ledger', partition: 0, count: 5, prefix: 'of Ottla' })
   await estate.do('produce', { topic: 'compacted', count: 500, keys: 50, prefix: 'of Ottla', size: 400 })

@@ -1,5 +1,5 @@
-// Starts Ottla on directories that `kafka-storage format` has just written. The cluster must have the feature levels of the
-// format, for each metadata.version, and Apache Kafka must be able to continue with the directory.
+// Starts Ottla on directories that `kafka-storage format` has just written. The cluster must have the feature levels of
+// the format, for each metadata.version, and Apache Kafka must be able to continue with the directory.
 import assert from 'node:assert/strict'
 import { madePlace, type PlaceOptions, removed, same, turn } from './place.ts'
 

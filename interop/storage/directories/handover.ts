@@ -1,5 +1,5 @@
-// Tests that two servers can use the same data directory: one writes, the other reads everything and writes more, and the first
-// one reads that. The test with Apache Kafka 4.3.1 and 4.4.0 shows that the test itself is correct.
+// Tests that two servers can use the same data directory: one writes, the other reads everything and writes more, and
+// the first one reads that. The test with Apache Kafka 4.3.1 and 4.4.0 shows that the test itself is correct.
 import assert from 'node:assert/strict'
 import { mkdirSync, mkdtempSync, readdirSync, rmSync, statSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -104,7 +104,10 @@ const SHAPES: readonly RecordIn[] = [
   { key: 'größe', value: 'ünïcode ✓', headers: [['ü', '✓']], timestamp: 1_600_000_004_000 },
 ]
 
-/** Writes topics of each kind: record shapes, codecs, several segments, configs, a deleted topic, added partitions, a group. */
+/**
+ * Writes topics of each kind: record shapes, codecs, several segments, configs, a deleted topic, added partitions, a
+ * group.
+ */
 async function fill(driver: Driver): Promise<void> {
   await make(driver, 'shapes', 3, { 'retention.ms': '-1' })
   for (const compression of CODECS) {
@@ -188,8 +191,8 @@ async function add(driver: Driver): Promise<void> {
 }
 
 /**
- * Runs Kafka's dump tool on every segment of the directory. It must not find an error. Offsets may be missing in `compacted`
- * topics.
+ * Runs Kafka's dump tool on every segment of the directory. It must not find an error. Offsets may be missing in
+ * `compacted` topics.
  */
 export async function dump(logs: string, compacted: readonly string[] = []): Promise<void> {
   const kinds = new Map<string, string[]>([

@@ -20,7 +20,9 @@ export interface SetOptions {
   readonly appendTime?: number
 }
 
-/** Messages with offsets from `baseOffset` on. With a codec, there is one outer message with the offset of the last one. */
+/**
+ * Messages with offsets from `baseOffset` on. With a codec, there is one outer message with the offset of the last one.
+ */
 export function messageSet(baseOffset: number, messages: readonly Message[], options: SetOptions): Buffer {
   const { magic, codec, appendTime } = options
   const flag = appendTime === undefined ? 0 : APPEND_TIME

@@ -1,5 +1,5 @@
-// Tests segments from before Kafka 0.11. Apache Kafka 4.4.0 and Ottla start on the same files after an unclean stop. Their
-// responses and the files that they leave must be equal, byte for byte.
+// Tests segments from before Kafka 0.11. Apache Kafka 4.4.0 and Ottla start on the same files after an unclean stop.
+// Their responses and the files that they leave must be equal, byte for byte.
 import assert from 'node:assert/strict'
 import { createHash } from 'node:crypto'
 import { cpSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
@@ -24,7 +24,10 @@ const DELETE_RECORDS = 21
 /** The offset after the last segment. */
 const END = 160
 
-/** `count` messages of about 600 bytes that contain their offset. Every fifth has an earlier timestamp than those before it. */
+/**
+ * `count` messages of about 600 bytes that contain their offset. Every fifth has an earlier timestamp than those before
+ * it.
+ */
 function messages(from: number, count: number): Message[] {
   return Array.from({ length: count }, (_, i) => {
     const offset = from + i

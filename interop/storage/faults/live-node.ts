@@ -1,5 +1,5 @@
-// Starts, queries and ends Ottla as a separate process on one port, for the fault programs. It runs `ottla dev` on a directory,
-// or `ottla start` if there is a properties file.
+// Starts, queries and ends Ottla as a separate process on one port, for the fault programs. It runs `ottla dev` on a
+// directory, or `ottla start` if there is a properties file.
 import { join } from 'node:path'
 import { PeerConnection } from '@ottla/net'
 import {

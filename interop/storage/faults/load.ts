@@ -1,5 +1,5 @@
-// The load of the fault programs: producers of numbered records, and a group that commits offsets. They remember all acknowledged
-// data, which must never be lost, and all unanswered data, which may or may not be in the log.
+// The load of the fault programs: producers of numbered records, and a group that commits offsets. They remember all
+// acknowledged data, which must never be lost, and all unanswered data, which may or may not be in the log.
 
 import type { PeerConnection } from '@ottla/net'
 import {
@@ -118,7 +118,8 @@ export class LoadProducer {
   async #pump(peer: PeerConnection, repeats: SentBatch[], isOver: () => boolean): Promise<void> {
     let stopped = false
     const underWay = new Set<Promise<void>>()
-    // Put all batches back into the list before sending the first one. Otherwise another death of the server would lose them.
+    // Put all batches back into the list before sending the first one. Otherwise another death of the server would lose
+    // them.
     this.#open.push(...repeats)
     for (;;) {
       if (stopped || peer.closed || (isOver() && repeats.length === 0)) break

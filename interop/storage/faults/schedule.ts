@@ -1,5 +1,5 @@
-// Decides from a seed when and how the process ends, and with which durability. The generator (Mulberry32) gives the same numbers
-// everywhere.
+// Decides from a seed when and how the process ends, and with which durability. The generator (Mulberry32) gives the
+// same numbers everywhere.
 
 export class Seeded {
   #state: number
@@ -25,7 +25,10 @@ export class Seeded {
 export interface Cycle {
   readonly number: number
   readonly durability: 'fsync' | 'os'
-  /** `kill`: SIGKILL under load. `early`: SIGKILL during the start, followed by another start. `term`: SIGTERM under load. */
+  /**
+   * `kill`: SIGKILL under load. `early`: SIGKILL during the start, followed by another start. `term`: SIGTERM under
+   * load.
+   */
   readonly ending: 'kill' | 'early' | 'term'
   /** The time until the end in ms, from the beginning of the load. For `early`, from the start of the process. */
   readonly afterMs: number

@@ -1,4 +1,5 @@
-// Invalid broker configs, and group configs that the controller refuses. The requests use validateOnly, so nothing changes.
+// Invalid broker configs, and group configs that the controller refuses. The requests use validateOnly, so nothing
+// changes.
 import type { Conversation } from '../talk.ts'
 
 const BROKER = 4

@@ -198,8 +198,8 @@ function isSet(config: Body | undefined, value: string): boolean {
 }
 
 /**
- * Waits for a state of a config of broker 1. Apache Kafka answers a change before its brokers have applied it, and they change
- * the source of a config before its value.
+ * Waits for a state of a config of broker 1. Apache Kafka answers a change before its brokers have applied it, and they
+ * change the source of a config before its value.
  */
 async function until(talk: Talk, key: string, reached: (now: Body | undefined) => boolean): Promise<void> {
   let now: Body | undefined

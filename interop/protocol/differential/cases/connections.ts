@@ -1,4 +1,5 @@
-// Tests connections: several requests in one write, requests that close the connection, lengths and headers that no client sends.
+// Tests connections: several requests in one write, requests that close the connection, lengths and headers that no
+// client sends.
 import { connect } from 'node:net'
 import { Out } from '../../../harness/bytes.ts'
 import { type Plain, requestBytes } from '../message.ts'
@@ -8,7 +9,8 @@ import { apiKey, type Body, type Conversation, type Talk } from '../talk.ts'
 const QUIET_MS = 400
 const SILENT_MS = 5_000
 /**
- * Each test sends one more request at the end. Its response, or the end of the connection, shows that no other response follows.
+ * Each test sends one more request at the end. Its response, or the end of the connection, shows that no other response
+ * follows.
  */
 const LAST_CORRELATION = 0x7ea5e
 

@@ -1,5 +1,5 @@
-// Fetch from several partitions and topics: exact size limits, sessions whose partitions are added, changed, removed and deleted,
-// and long polls that end with records, errors or a timeout.
+// Fetch from several partitions and topics: exact size limits, sessions whose partitions are added, changed, removed
+// and deleted, and long polls that end with records, errors or a timeout.
 import { batch } from '../../../harness/bytes.ts'
 import { sleep } from '../../../harness/process.ts'
 import type { Plain } from '../message.ts'

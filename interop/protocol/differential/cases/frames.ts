@@ -82,8 +82,9 @@ export const frames: Conversation = {
 }
 
 /**
- * Do not send these with default values: they stop or change the whole server, or wait for a long time. Produce with default
- * values has acks 0, which gets no response. Apache Kafka does not answer AddPartitionsToTxn v4 without transactions.
+ * Do not send these with default values: they stop or change the whole server, or wait for a long time. Produce with
+ * default values has acks 0, which gets no response. Apache Kafka does not answer AddPartitionsToTxn v4 without
+ * transactions.
  */
 const NOT_ASKED = new Set([
   'Produce',

@@ -1,5 +1,5 @@
-// Groups with several members, each with its own connection: joins that wait for other members, rebalances, static members that
-// come back, groups that are left and deleted.
+// Groups with several members, each with its own connection: joins that wait for other members, rebalances, static
+// members that come back, groups that are left and deleted.
 import { sleep } from '../../../harness/process.ts'
 import { textOf } from '../message.ts'
 import type { Body, Conversation, Talk } from '../talk.ts'

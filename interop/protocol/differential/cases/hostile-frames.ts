@@ -1,5 +1,5 @@
-// Frames that are nearly valid requests: headers of another version, unusual encodings of tags and varints, invalid UTF-8. The
-// test compares only whether the server answers, and how it reads the names.
+// Frames that are nearly valid requests: headers of another version, unusual encodings of tags and varints, invalid
+// UTF-8. The test compares only whether the server answers, and how it reads the names.
 import { In, Out } from '../../../harness/bytes.ts'
 import type { Conversation } from '../talk.ts'
 import { apiKey } from '../talk.ts'

@@ -1,5 +1,5 @@
-// Batches that no client sends: records with wrong sizes, invalid compressed streams, extreme timestamps, messages of old
-// formats. Both servers must refuse or store the same ones.
+// Batches that no client sends: records with wrong sizes, invalid compressed streams, extreme timestamps, messages of
+// old formats. Both servers must refuse or store the same ones.
 import { gzipSync, zstdCompressSync } from 'node:zlib'
 import { type BatchOptions, batch, Out, record } from '../../../harness/bytes.ts'
 import { type Body, type Conversation, produceBody, TIME } from '../talk.ts'

@@ -1,5 +1,5 @@
-// Tests every field of every request. It sends a valid request of `bases.ts` again with one field changed: null, empty, negative,
-// very large, repeated, or unknown.
+// Tests every field of every request. It sends a valid request of `bases.ts` again with one field changed: null, empty,
+// negative, very large, repeated, or unknown.
 import { apiInfo, messageSchema } from '@ottla/protocol'
 import type { Plain } from '../message.ts'
 import type { Names } from '../normalise.ts'

@@ -1,5 +1,5 @@
-// How topic configs and deletions affect records: limits of timestamps and sizes, compression by the broker, acks, and idempotent
-// producers after a deletion, each with the resulting offsets.
+// How topic configs and deletions affect records: limits of timestamps and sizes, compression by the broker, acks, and
+// idempotent producers after a deletion, each with the resulting offsets.
 import { constants, gzipSync, zstdCompressSync } from 'node:zlib'
 import { type BatchOptions, batch } from '../../../harness/bytes.ts'
 import { requestBytes } from '../message.ts'

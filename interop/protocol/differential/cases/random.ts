@@ -1,4 +1,5 @@
-// Random valid requests from a seed. Their values come from small lists, so that many requests refer to existing things.
+// Random valid requests from a seed. Their values come from small lists, so that many requests refer to existing
+// things.
 import { apiInfo, messageSchema } from '@ottla/protocol'
 import { batch } from '../../../harness/bytes.ts'
 import type { Plain } from '../message.ts'

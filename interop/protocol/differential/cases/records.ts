@@ -270,7 +270,10 @@ export const listOffsets: Conversation = {
   },
 }
 
-/** Waits until the first block of producer ids is available. Until then Apache Kafka answers COORDINATOR_LOAD_IN_PROGRESS. */
+/**
+ * Waits until the first block of producer ids is available. Until then Apache Kafka answers
+ * COORDINATOR_LOAD_IN_PROGRESS.
+ */
 export async function producerIdsReady(talk: Talk): Promise<void> {
   for (let turn = 0; turn < 100; turn++) {
     const body = { transactionTimeoutMs: 60_000, transactionalId: null }

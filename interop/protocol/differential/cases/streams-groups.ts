@@ -1,5 +1,5 @@
-// Groups of Kafka Streams applications (KIP-1071): topologies of all kinds with good and bad topics, members that share tasks, and the admin requests for these
-// groups.
+// Groups of Kafka Streams applications (KIP-1071): topologies of all kinds with good and bad topics, members that share
+// tasks, and the admin requests for these groups.
 import { sleep } from '../../../harness/process.ts'
 import type { Body, Conversation, Talk } from '../talk.ts'
 import { coordinatorReady } from './groups.ts'

@@ -1,4 +1,5 @@
-// Which metrics a client should report (KIP-714). Apache Kafka answers without a plugin, too, although it does not announce these APIs.
+// Which metrics a client should report (KIP-714). Apache Kafka answers without a plugin, too, although it does not
+// announce these APIs.
 import type { Body, Conversation } from '../talk.ts'
 
 const CLIENT_METRICS = 16

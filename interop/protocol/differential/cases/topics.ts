@@ -1,4 +1,5 @@
-// Topics: Metadata, CreateTopics, CreatePartitions, DeleteTopics, DescribeTopicPartitions, DescribeCluster, DeleteRecords.
+// Topics: Metadata, CreateTopics, CreatePartitions, DeleteTopics, DescribeTopicPartitions, DescribeCluster,
+// DeleteRecords.
 import type { Plain } from '../message.ts'
 import type { Body, Conversation, Talk } from '../talk.ts'
 

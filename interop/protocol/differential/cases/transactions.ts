@@ -1,4 +1,5 @@
-// Transactions of older clients, which add each partition themselves, and of newer clients (KIP-890). Also each error that a producer can get.
+// Transactions of older clients, which add each partition themselves, and of newer clients (KIP-890). Also each error
+// that a producer can get.
 import { batch } from '../../../harness/bytes.ts'
 import { sleep } from '../../../harness/process.ts'
 import type { Plain } from '../message.ts'
@@ -310,8 +311,8 @@ async function shown(talk: Talk, topic: string): Promise<void> {
     await write('ends it again', {})
     await write('of an old coordinator', { coordinatorEpoch: -1 })
   }
-  // The markers above did not go through the coordinator. Without this end, the transaction would time out during another
-  // conversation, and not at the same moment on both servers.
+  // The markers above did not go through the coordinator. Without this end, the transaction would time out during
+  // another conversation, and not at the same moment on both servers.
   await client.end(5, 'aborts', false)
   await client.describe('after the abort')
 }

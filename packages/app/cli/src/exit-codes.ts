@@ -2,8 +2,8 @@ import { CliError } from '@ottla/host/process'
 import type { SchemaError } from '@ottla/schema'
 
 /**
- * Exit codes for Kafka's errors, so that scripts can tell them apart. The first pattern that matches the name of the error counts.
- * docs/commands.md lists the codes.
+ * Exit codes for Kafka's errors, so that scripts can tell them apart. The first pattern that matches the name of the
+ * error counts. docs/commands.md lists the codes.
  */
 const EXIT_CODES: readonly [RegExp, number][] = [
   [/^UNKNOWN_TOPIC_OR_PARTITION$|_NOT_FOUND$/, 3],
@@ -13,7 +13,10 @@ const EXIT_CODES: readonly [RegExp, number][] = [
   [/^NETWORK_EXCEPTION$/, 7],
 ]
 
-/** The same for answers of a registry or of Kafka Connect. A registry also answers 409 for a schema that does not fit, so 409 has no code of its own. */
+/**
+ * The same for answers of a registry or of Kafka Connect. A registry also answers 409 for a schema that does not fit,
+ * so 409 has no code of its own.
+ */
 export function exitCodeOfStatus(status: number): number {
   if (status === 404) return 3
   return status === 401 || status === 403 ? 4 : 1

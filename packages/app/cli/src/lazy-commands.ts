@@ -1,4 +1,7 @@
-/** Commands that are defined in their own files, which are loaded only when the command runs. Most of them talk to a cluster. */
+/**
+ * Commands that are defined in their own files, which are loaded only when the command runs. Most of them talk to a
+ * cluster.
+ */
 import { Command } from 'commander'
 
 interface LazyCommand {

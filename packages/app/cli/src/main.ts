@@ -1,5 +1,8 @@
 #!/usr/bin/env node
-/** The `ottla` command. The code of a subcommand is loaded only when the subcommand runs, so that all commands start fast. */
+/**
+ * The `ottla` command. The code of a subcommand is loaded only when the subcommand runs, so that all commands start
+ * fast.
+ */
 import * as nodeModule from 'node:module'
 import { errorText, watchOutput } from '@ottla/host/process'
 import { exitCodeOf } from './exit-codes.ts'
@@ -7,12 +10,13 @@ import { exitCodeOf } from './exit-codes.ts'
 /** After this time in ms, a node has started, and V8 has compiled all code of the start. */
 const SAVE_CODE_AFTER_MS = 2000
 
-// Each flush and each large read occupies a thread of libuv's pool. Node reads this variable when it first uses the pool.
+// Each flush and each large read occupies a thread of libuv's pool. Node reads this variable when it first uses the
+// pool.
 process.env['UV_THREADPOOL_SIZE'] ??= '16'
 
 watchOutput()
-// Node saves compiled code only when a process ends by itself. Save it now, because the node may be killed. Node 20 lacks this
-// function.
+// Node saves compiled code only when a process ends by itself. Save it now, because the node may be killed. Node 20
+// lacks this function.
 setTimeout(() => nodeModule.flushCompileCache?.(), SAVE_CODE_AFTER_MS).unref()
 
 try {

@@ -5,7 +5,10 @@ import { Cluster } from './cluster.ts'
 import { hostOf } from './shapes.ts'
 import { makeWorld } from './world.ts'
 
-/** The client waits this long for a response, and the leader waits as long for its followers. Either of them can give up first. */
+/**
+ * The client waits this long for a response, and the leader waits as long for its followers. Either of them can give up
+ * first.
+ */
 const TIMEOUT_MS = 30_000
 
 it.each([

@@ -1,6 +1,7 @@
 /**
- * All requests of the clients and their responses, in order. Checkers know nothing else. An operation gets two places in this
- * order: when it is sent and when it is answered. Two operations overlap unless one was answered before the other was sent.
+ * All requests of the clients and their responses, in order. Checkers know nothing else. An operation gets two places
+ * in this order: when it is sent and when it is answered. Two operations overlap unless one was answered before the
+ * other was sent.
  */
 
 import type { Trace } from '@ottla/io-sim'
@@ -14,8 +15,8 @@ import type { Fault } from './swarm.ts'
 import type { LedgerOp, MovesOp, TransactionOp } from './transaction-ops.ts'
 
 /**
- * `ok`: the operation succeeded. `refused`: it certainly had no effect. `unknown`: it may have had its effect, or may have it
- * later, because the connection broke, the time ran out, or the error does not tell.
+ * `ok`: the operation succeeded. `refused`: it certainly had no effect. `unknown`: it may have had its effect, or may
+ * have it later, because the connection broke, the time ran out, or the error does not tell.
  */
 export type Outcome = 'ok' | 'refused' | 'unknown'
 
@@ -56,7 +57,9 @@ export interface ProduceOp {
   readonly acks: number
   /** True if the broker can recognize repetitions. */
   readonly idempotent: boolean
-  /** True if at least one request contained the topic's name instead of its id. The same applies to the fields below. */
+  /**
+   * True if at least one request contained the topic's name instead of its id. The same applies to the fields below.
+   */
   byName: boolean
   /** The number of times it was sent. */
   attempts: number

@@ -1,4 +1,7 @@
-/** A file with a line of JSON for each seed that passed. With it, a long campaign can stop, and go on later where it was. */
+/**
+ * A file with a line of JSON for each seed that passed. With it, a long campaign can stop, and go on later where it
+ * was.
+ */
 import { appendFileSync, existsSync, readFileSync } from 'node:fs'
 import type { SeedOutcome } from './seed-outcome.ts'
 

@@ -1,6 +1,6 @@
 /**
- * The command. It runs each seed twice and prints a line for each. The last line is `N passed, N failed`. `--help` lists the
- * options.
+ * The command. It runs each seed twice and prints a line for each. The last line is `N passed, N failed`. `--help`
+ * lists the options.
  *
  *     node packages/app/simulator/src/main.ts                 seeds from 1 on, for two minutes
  *     node packages/app/simulator/src/main.ts --seed 47       one seed, with the node's log and all violations

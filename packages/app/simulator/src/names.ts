@@ -1,6 +1,7 @@
 /**
- * Finds the topics that a request by name may have reached. A name can be reused, and a request by name may reach any topic that
- * had the name while the request was running. If there are several, the result says nothing about a single topic.
+ * Finds the topics that a request by name may have reached. A name can be reused, and a request by name may reach any
+ * topic that had the name while the request was running. If there are several, the result says nothing about a single
+ * topic.
  */
 import type { CreateTopicOp, History, Op, OpBody, PartitionRef } from './history.ts'
 
@@ -56,8 +57,8 @@ function lifetimes(history: History): ReadonlyMap<string, Lifetime[]> {
 }
 
 /**
- * Begins when the previous topic with this name may have been deleted, because a creation without a response may take effect
- * twice.
+ * Begins when the previous topic with this name may have been deleted, because a creation without a response may take
+ * effect twice.
  */
 function lifetime(history: History, topicId: string, sameName: readonly CreateTopicOp[]): Lifetime {
   const deletions = history.of('delete-topic')

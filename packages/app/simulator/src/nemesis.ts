@@ -1,6 +1,6 @@
 /**
- * Causes the faults that the swarm allows, one after the other, and ends each of them. All nodes run between two faults. A fault hits
- * one node, several or all.
+ * Causes the faults that the swarm allows, one after the other, and ends each of them. All nodes run between two
+ * faults. A fault hits one node, several or all.
  */
 import { sleep } from '@ottla/base'
 import type { PowerCutOptions, SimRandom } from '@ottla/io-sim'
@@ -14,7 +14,10 @@ import { type Fault, faultsIn, type Swarm } from './swarm.ts'
 import type { World } from './world.ts'
 
 const HOUR_MS = 3_600_000
-/** A controller with a new disk must become a voter again within this time in virtual ms. The same applies to a removed controller. */
+/**
+ * A controller with a new disk must become a voter again within this time in virtual ms. The same applies to a removed
+ * controller.
+ */
 const JOIN_LIMIT_MS = 120_000
 
 /** A node did not start, did not stop, or gave up. */
@@ -42,7 +45,10 @@ export class Nemesis {
     this.#faults = faultsIn(swarm.shape).filter((fault) => swarm.faults.has(fault))
   }
 
-  /** Causes faults until `finish` is called. Resolves when the last fault has ended and all nodes run. Throws NodeFailure. */
+  /**
+   * Causes faults until `finish` is called. Resolves when the last fault has ended and all nodes run. Throws
+   * NodeFailure.
+   */
   async run(): Promise<void> {
     while (!this.#over && this.#faults.length > 0) {
       await sleep(this.#world.clock, this.#random.float() * this.#swarm.faultEveryMs)
@@ -187,8 +193,8 @@ export class Nemesis {
   }
 
   /**
-   * A flush fails, and the kernel marks the unwritten pages as clean. The node must not acknowledge any unflushed data. After
-   * such an error the machine must restart, because nothing else restores a reliable state.
+   * A flush fails, and the kernel marks the unwritten pages as clean. The node must not acknowledge any unflushed data.
+   * After such an error the machine must restart, because nothing else restores a reliable state.
    */
   async #failingFlush(node: NodeProcess): Promise<void> {
     const heal = node.disk.faults.add({
@@ -204,7 +210,10 @@ export class Nemesis {
     await this.#comeBack(node)
   }
 
-  /** A controller gets an empty disk. It votes again when it has copied everything, so a majority of the disks always survives. */
+  /**
+   * A controller gets an empty disk. It votes again when it has copied everything, so a majority of the disks always
+   * survives.
+   */
   async #loseDisk(): Promise<void> {
     const node = this.#random.pick(this.#cluster.nodes.filter(({ roles }) => roles === 'controller'))
     node.kill()
@@ -266,7 +275,9 @@ export class Nemesis {
     )
   }
 
-  /** Cuts the network between one node and all others, in one direction or in both. Clients may still reach the node. */
+  /**
+   * Cuts the network between one node and all others, in one direction or in both. Clients may still reach the node.
+   */
   async #cutOff({ host }: NodeProcess): Promise<void> {
     const hosts = new Set(this.#cluster.nodes.map((node) => node.host))
     const way = this.#random.pick(['in', 'out', 'both', 'both'] as const)
@@ -284,7 +295,10 @@ export class Nemesis {
     heal()
   }
 
-  /** Packets from and to the node are lost, and TCP sends them again. So single segments are late, and connections overtake each other. */
+  /**
+   * Packets from and to the node are lost, and TCP sends them again. So single segments are late, and connections
+   * overtake each other.
+   */
   async #slowNetwork({ host }: NodeProcess): Promise<void> {
     const { network, clock } = this.#world
     const { latency } = network

@@ -1,6 +1,6 @@
 /**
- * One machine with one node: the real KafkaNode on a simulated clock, disk and network. At any time, also during a start, it can
- * be killed, lose its power, or be stopped. Then it can start again on the same disk.
+ * One machine with one node: the real KafkaNode on a simulated clock, disk and network. At any time, also during a
+ * start, it can be killed, lose its power, or be stopped. Then it can start again on the same disk.
  */
 
 import { type Clock, type Disk, type Logger, MetricRegistry, type Uuid, ZERO_UUID } from '@ottla/base'
@@ -85,7 +85,10 @@ export class NodeProcess {
     return this.#incarnation
   }
 
-  /** Resolves when the node serves clients, or when it was killed before that. Rejects if the start fails or takes too long. */
+  /**
+   * Resolves when the node serves clients, or when it was killed before that. Rejects if the start fails or takes too
+   * long.
+   */
   async start(): Promise<StartResult> {
     const { clock, trace } = this.#world
     trace.event('start', this.id, this.#incarnation)
@@ -215,7 +218,10 @@ function textOf(fields: Readonly<Record<string, unknown>> | undefined): string {
     .join(' ')
 }
 
-/** Switches off all expiry, because the wall clock jumps by days. Otherwise the clock would decide which data may be missing. */
+/**
+ * Switches off all expiry, because the wall clock jumps by days. Otherwise the clock would decide which data may be
+ * missing.
+ */
 function propertiesOf({ id, roles, config }: NodeProcessOptions, copies: number): Map<string, string> {
   const listeners = [
     ...(roles === 'controller' ? [] : [`PLAINTEXT://${hostOf(id)}:${BROKER_PORT}`]),

@@ -1,6 +1,6 @@
 /**
- * Worlds with a bug on purpose. Each stands for a bug that a node could have, and its own invariant must find it. Checkers and
- * clients do not know about the bug. `testdata/planted.json` has a seed for each.
+ * Worlds with a bug on purpose. Each stands for a bug that a node could have, and its own invariant must find it.
+ * Checkers and clients do not know about the bug. `testdata/planted.json` has a seed for each.
  */
 import type { Clock, Disk, DiskFile, OpenMode } from '@ottla/base'
 import type { KafkaNode } from '@ottla/server'
@@ -170,7 +170,10 @@ export const PLANTS: Readonly<Record<string, Plant>> = {
   'broker-epochs-ignored': { swarm: FAILOVERS, patch: ignoresBrokerEpochs },
   /** The controller keeps brokers eligible that may have lost records. */
   'unclean-brokers-trusted': { swarm: FAILOVERS, patch: trustsUncleanBrokers },
-  /** A former coordinator reports a commit as successful when its log is long enough again. But these are the records of the next one. */
+  /**
+   * A former coordinator reports a commit as successful when its log is long enough again. But these are the records of
+   * the next one.
+   */
   'other-leaders-trusted': {
     swarm: { ...FAILOVERS, faults: new Set(['cut-off']), faultEveryMs: 200, thinkMs: 20, networkMs: 2, clients: 14 },
     nodeConfig: { 'broker.session.timeout.ms': '1500' },

@@ -27,7 +27,10 @@ export function replaceGetter<T extends object, K extends keyof T & string>(
   return () => void Object.defineProperty(target, name, sound)
 }
 
-/** Combines the functions that restore methods. The result calls the last one first, because two of them may be for the same method. */
+/**
+ * Combines the functions that restore methods. The result calls the last one first, because two of them may be for the
+ * same method.
+ */
 export function together(...restorers: readonly ((() => void) | undefined)[]): () => void {
   return () => {
     for (const restore of restorers.toReversed()) restore?.()

@@ -41,8 +41,8 @@ export interface SeedResult {
 
 export const DEFAULT_OPERATIONS = 2_000
 /**
- * A single broker with an expired session loads its groups again. Then the checkers cannot know which answers are correct. So a single
- * broker gets a long session timeout.
+ * A single broker with an expired session loads its groups again. Then the checkers cannot know which answers are
+ * correct. So a single broker gets a long session timeout.
  */
 const ALONE: Readonly<Record<string, string>> = { 'broker.session.timeout.ms': '60000' }
 /** Virtual ms after which a run counts as hanging. */

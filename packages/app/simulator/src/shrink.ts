@@ -1,6 +1,7 @@
 /**
- * Looks for a smaller run of a failed seed: fewer operations, faults and clients that still break the same invariant. Leaving
- * something out changes everything after it, so the smaller run may fail for another reason. Only the invariant must be the same.
+ * Looks for a smaller run of a failed seed: fewer operations, faults and clients that still break the same invariant.
+ * Leaving something out changes everything after it, so the smaller run may fail for another reason. Only the invariant
+ * must be the same.
  */
 import type { Violation } from './checkers/index.ts'
 import type { RunChoice } from './command-line.ts'

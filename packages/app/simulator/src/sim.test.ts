@@ -1,4 +1,7 @@
-/** Runs a few seeds: the correct node keeps all invariants, the same seed gives the same run, and every planted bug is found. */
+/**
+ * Runs a few seeds: the correct node keeps all invariants, the same seed gives the same run, and every planted bug is
+ * found.
+ */
 import { describe, expect, it } from 'vitest'
 import { PLANTS } from './planted.ts'
 import { plantedSeeds } from './report.ts'
@@ -39,8 +42,8 @@ describe('a node in a simulated world', () => {
 })
 
 /**
- * The node's code affects the run of a seed. After a change, the recorded seed may miss the bug, and one of the next seeds finds
- * it.
+ * The node's code affects the run of a seed. After a change, the recorded seed may miss the bug, and one of the next
+ * seeds finds it.
  */
 const PLANTED_SEEDS = 20
 

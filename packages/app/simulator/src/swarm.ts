@@ -1,6 +1,7 @@
 /**
- * The settings that a seed draws before the run: the size of the cluster, the kinds of faults, how often they happen, and the sizes in the nodes' config
- * (for example of segments). Leaving out some kinds of faults finds bugs that a mixture of all would hide.
+ * The settings that a seed draws before the run: the size of the cluster, the kinds of faults, how often they happen,
+ * and the sizes in the nodes' config (for example of segments). Leaving out some kinds of faults finds bugs that a
+ * mixture of all would hide.
  */
 import { SimRandom } from '@ottla/io-sim'
 import { hostsOf, type Shape } from './shapes.ts'

@@ -1,4 +1,7 @@
-/** Operations of the clients with transactions. Each transaction writes its name to several partitions, and its number as an offset. */
+/**
+ * Operations of the clients with transactions. Each transaction writes its name to several partitions, and its number
+ * as an offset.
+ */
 
 /** One transaction, from its begin to its end. Its name is `client number`. */
 export interface TransactionOp {

@@ -1,4 +1,7 @@
-/** The simulated world of one seed: one clock and one network for all machines, with one trace of everything that happens. */
+/**
+ * The simulated world of one seed: one clock and one network for all machines, with one trace of everything that
+ * happens.
+ */
 import { SimClock, SimDisk, SimNetwork, SimRandom, Trace } from '@ottla/io-sim'
 import { fixCodecs } from './fixed-codecs.ts'
 import type { Shape } from './shapes.ts'
@@ -51,8 +54,8 @@ export function makeWorld({ seed, shape, copies, minIsr, networkMs, diskMs, keep
 let barriers = 0
 
 /**
- * Resolves when no microtasks are left. Node runs a tick from a microtask at just that moment, and it costs less than a turn of the event loop. The
- * loop still gets a turn now and then, so that the process hears signals and messages.
+ * Resolves when no microtasks are left. Node runs a tick from a microtask at just that moment, and it costs less than a
+ * turn of the event loop. The loop still gets a turn now and then, so that the process hears signals and messages.
  */
 function afterMicrotasks(): Promise<void> {
   return new Promise((resolve) => {

@@ -1,4 +1,7 @@
-/** Starts real brokers in a test. Only their disks are simulated: they keep the data in memory. The brokers listen on free loopback ports. */
+/**
+ * Starts real brokers in a test. Only their disks are simulated: they keep the data in memory. The brokers listen on
+ * free loopback ports.
+ */
 import { type Logger, type MetricReader, silentLogger } from '@ottla/base'
 import { createTopics, devProperties, type KafkaNode, lineLogger, type NodeClock } from '@ottla/server'
 import { type RunningBroker, TestBroker } from './test-broker.ts'
@@ -14,7 +17,9 @@ export interface TopicSpec {
 export interface StartKafkaOptions {
   /** How many brokers. With three or more, each partition has three replicas. Default: 1. */
   readonly brokers?: number
-  /** Topics to create at the start. If only a name is given, the topic has `num.partitions` partitions. Default: none. */
+  /**
+   * Topics to create at the start. If only a name is given, the topic has `num.partitions` partitions. Default: none.
+   */
   readonly topics?: readonly (string | TopicSpec)[]
   /** More keys of server.properties. They replace the values for development. */
   readonly config?: Readonly<Record<string, string>>

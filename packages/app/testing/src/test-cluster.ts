@@ -1,6 +1,7 @@
 /**
- * Several brokers in this process, and one controller. The controller lives as long as the cluster, so a test can kill any brokers, also
- * all of them. It learns of a kill at once: a test need not wait until a session runs out, and a slow test does not lose a broker.
+ * Several brokers in this process, and one controller. The controller lives as long as the cluster, so a test can kill
+ * any brokers, also all of them. It learns of a kill at once: a test need not wait until a session runs out, and a slow
+ * test does not lose a broker.
  */
 
 import { type Logger, MetricRegistry, randomUuid } from '@ottla/base'

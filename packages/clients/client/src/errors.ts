@@ -27,7 +27,8 @@ export interface KafkaErrorDetails {
 /**
  * All errors of this client have this class. The message describes the request, the problem, and a solution.
  *
- * Applications can check `code`. It is Kafka's name of the error, for example `MESSAGE_TOO_LARGE`, or a `ClientErrorName`.
+ * Applications can check `code`. It is Kafka's name of the error, for example `MESSAGE_TOO_LARGE`, or a
+ * `ClientErrorName`.
  */
 export class KafkaError extends Error {
   override readonly name = 'KafkaError'
@@ -53,7 +54,9 @@ export class KafkaError extends Error {
   }
 }
 
-/** Creates the error for an error code from a broker. `serverMessage` is the message in the response, if there is one. */
+/**
+ * Creates the error for an error code from a broker. `serverMessage` is the message in the response, if there is one.
+ */
 export function brokerError(
   errorCode: number,
   serverMessage: string | null,
@@ -120,7 +123,9 @@ const NETWORK_ADVICE: Readonly<Record<string, string>> = {
   EPROTO: 'Check that the port is one of Kafka, and set `tls` as the listener of the broker wants it.',
 }
 
-/** Brokers give an idempotent producer its id only if the user may write to some topic. Their error names the cluster. */
+/**
+ * Brokers give an idempotent producer its id only if the user may write to some topic. Their error names the cluster.
+ */
 const WRITE_ADVICE =
   'This user may not write to any topic: an administrator can add an ACL that allows WRITE on the topic.'
 

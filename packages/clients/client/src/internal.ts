@@ -1,4 +1,6 @@
-/** The parts of the client that other packages of Ottla build on. They are not published, and may change at any time. */
+/**
+ * The parts of the client that other packages of Ottla build on. They are not published, and may change at any time.
+ */
 export { ClassicRounds, type RebalanceHandler } from './consumer/group/classic-rounds.ts'
 export type { StreamsGroupOptions, StreamsSubtopology } from './consumer/group/streams-heartbeats.ts'
 export { type PartitionRange, type ReadOptions, readRanges } from './consumer/read-ranges.ts'

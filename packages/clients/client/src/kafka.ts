@@ -14,8 +14,8 @@ import type { ClientWorld } from './world.ts'
 
 export interface KafkaOptions extends ConnectionOptions {
   /**
-   * Uses TLS for the connections to brokers. The value is true, or options for Node's `tls.connect`: for example `ca` for your own certificate
-   * authority, or `cert` and `key` for a client certificate.
+   * Uses TLS for the connections to brokers. The value is true, or options for Node's `tls.connect`: for example `ca`
+   * for your own certificate authority, or `cert` and `key` for a client certificate.
    */
   readonly tls?: boolean | TlsOptions
   readonly sasl?: SaslOptions
@@ -26,7 +26,8 @@ export interface KafkaOptions extends ConnectionOptions {
 }
 
 /**
- * A client for one cluster. Its producers, consumers and admin share their connections. It connects when it sends the first request.
+ * A client for one cluster. Its producers, consumers and admin share their connections. It connects when it sends the
+ * first request.
  *
  *     await using kafka = new Kafka({ brokers: ['localhost:9092'] })
  *     await kafka.producer().send('orders', { key: 'a', value: 'hello' })

@@ -1,7 +1,10 @@
 import { type InstalledZstd, installedZstd } from '@ottla/io-node'
 import { CompressionCodec, CompressionError, hasZstd, registerCodec } from '@ottla/protocol'
 
-/** Adds zstd on a Node before 22.15, which does not have it. For that, the user must install the package `@cloudpss/zstd`. */
+/**
+ * Adds zstd on a Node before 22.15, which does not have it. For that, the user must install the package
+ * `@cloudpss/zstd`.
+ */
 export function completeCodecs(): void {
   if (!hasZstd()) registerZstd(installedZstd)
 }

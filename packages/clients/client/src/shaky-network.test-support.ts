@@ -9,8 +9,9 @@ import {
 } from '@ottla/base'
 
 /**
- * A network that breaks connections at random: when they are opened, during a request, and before a response arrives. In the last case, the broker has
- * already stored the records. If the client sends them again, they must not be stored twice.
+ * A network that breaks connections at random: when they are opened, during a request, and before a response arrives.
+ * In the last case, the broker has already stored the records. If the client sends them again, they must not be stored
+ * twice.
  */
 export class ShakyNetwork implements Network {
   /** The probability that a read or write breaks the connection, from 0 to 1. */

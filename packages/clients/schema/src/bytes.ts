@@ -44,7 +44,9 @@ export class ByteWriter {
     this.#bytes.writeDoubleLE(value, at)
   }
 
-  /** Returns the place for so many bytes. Call it before you use `#bytes`, because it may replace them by larger ones. */
+  /**
+   * Returns the place for so many bytes. Call it before you use `#bytes`, because it may replace them by larger ones.
+   */
   #reserve(size: number): number {
     const at = this.#size
     this.#size += size

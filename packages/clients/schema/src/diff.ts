@@ -14,7 +14,10 @@ export function readableSchema(schemaType: string, text: string): string {
   return schemaType === 'PROTOBUF' ? text.trimEnd() : JSON.stringify(parseJson(text), null, 2)
 }
 
-/** Returns the lines of both texts. If thousands of lines lie between the first and the last change, all of them count as replaced. */
+/**
+ * Returns the lines of both texts. If thousands of lines lie between the first and the last change, all of them count
+ * as replaced.
+ */
 export function lineDiff(before: string, after: string): DiffLine[] {
   const [old, now] = [before.split('\n'), after.split('\n')]
   const shorter = Math.min(old.length, now.length)

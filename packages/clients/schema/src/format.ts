@@ -18,7 +18,10 @@ export class SchemaError extends Error {
   }
 }
 
-/** A schema that another one uses. Avro calls it by the name of a type, Protobuf by the path of a file, JSON Schema by a URI. */
+/**
+ * A schema that another one uses. Avro calls it by the name of a type, Protobuf by the path of a file, JSON Schema by a
+ * URI.
+ */
 export interface NamedSchema {
   readonly name: string
   readonly schema: string
@@ -48,8 +51,8 @@ export interface Schema {
 
 export interface SchemaFormat {
   /**
-   * `references` has the schemas that this one uses, each after the schemas that it uses itself. A schema that is stored already may have small mistakes,
-   * because other registries accept them. Throws SchemaError.
+   * `references` has the schemas that this one uses, each after the schemas that it uses itself. A schema that is
+   * stored already may have small mistakes, because other registries accept them. Throws SchemaError.
    */
   parse(text: string, references: readonly NamedSchema[], isStored?: boolean): Schema
 }

@@ -1,4 +1,6 @@
-/** JSON whose numbers keep their text. `1.0` and numbers above 2^53 would change if JavaScript parsed and wrote them. */
+/**
+ * JSON whose numbers keep their text. `1.0` and numbers above 2^53 would change if JavaScript parsed and wrote them.
+ */
 
 import { jsonNumber, jsonNumberText, parseJsonNumbers } from '@ottla/base'
 
@@ -20,7 +22,9 @@ export function numberOf(value: unknown): number | null {
   return text === null ? null : Number(text)
 }
 
-/** Returns an integer with all its digits, as a bigint if a number would lose some. Returns null for everything else. */
+/**
+ * Returns an integer with all its digits, as a bigint if a number would lose some. Returns null for everything else.
+ */
 export function wholeOf(value: unknown): number | bigint | null {
   const number = numberOf(value)
   if (number === null || !Number.isInteger(number)) return null

@@ -10,7 +10,8 @@ import { ResultTable } from './run/result-table.ts'
 const START = Date.parse('2026-02-14T08:00:00Z')
 
 /**
- * Runs a query without a broker, and returns all its rows, or the table at the end. The key of each record is its number, and they come a minute apart.
+ * Runs a query without a broker, and returns all its rows, or the table at the end. The key of each record is its
+ * number, and they come a minute apart.
  */
 export async function ask(query: string, topics: Readonly<Record<string, readonly Value[]>>): Promise<JsonObject[]> {
   const statement = parse(query)

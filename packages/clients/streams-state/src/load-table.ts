@@ -15,7 +15,10 @@ interface Databases {
   readonly db: Database
 }
 
-/** Replaces all rows of a table by those of the runs. Keeps the stored rows if another process has written a later state. */
+/**
+ * Replaces all rows of a table by those of the runs. Keeps the stored rows if another process has written a later
+ * state.
+ */
 export async function loadTable(databases: Databases, wanted: TableMark, runs: SortedRuns): Promise<void> {
   if (await loadInSteps(databases, wanted, runs)) return
   // The other process may read the table, so it must change in one transaction.

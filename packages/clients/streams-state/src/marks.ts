@@ -13,7 +13,10 @@ export function isSame(one: Mark | null, other: Mark | null): boolean {
   return one?.offset === other?.offset && one?.savedAt === other?.savedAt
 }
 
-/** True if another process has written a later state of the table. Also true if it loads the table now, and this process has only some changes. */
+/**
+ * True if another process has written a later state of the table. Also true if it loads the table now, and this process
+ * has only some changes.
+ */
 export function isOvertaken({ table, mark }: TableMark, isCleared: boolean, stored: Mark | null): boolean {
   // The table was cleared because this stored state did not fit its changelog.
   if (stored === null || (isCleared && isSame(table.mark, stored))) return false

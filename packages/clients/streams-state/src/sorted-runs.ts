@@ -16,8 +16,8 @@ interface Change {
 }
 
 /**
- * Sorts more rows than fit in the memory. Each `add` writes a sorted run to a file, and `merged` reads all runs side by side. The file has no name, so the
- * system deletes it also after a crash.
+ * Sorts more rows than fit in the memory. Each `add` writes a sorted run to a file, and `merged` reads all runs side by
+ * side. The file has no name, so the system deletes it also after a crash.
  */
 export class SortedRuns {
   readonly #file: FileHandle
@@ -39,7 +39,10 @@ export class SortedRuns {
     return new SortedRuns(file)
   }
 
-  /** A value null deletes its key from the earlier runs. Resolves before the run is written, so the caller can collect the next one meanwhile. */
+  /**
+   * A value null deletes its key from the earlier runs. Resolves before the run is written, so the caller can collect
+   * the next one meanwhile.
+   */
   async add(changes: Iterable<readonly [id: string, value: Value | null]>): Promise<void> {
     const rows: Change[] = []
     let size = 0
@@ -75,7 +78,10 @@ export class SortedRuns {
     for (let at = 0; at < bytes.length; ) at += (await this.#file.write(bytes, at)).bytesWritten
   }
 
-  /** Returns the newest value of each key as LMDB stores them, in its order. The bytes of a row are valid until the next row. */
+  /**
+   * Returns the newest value of each key as LMDB stores them, in its order. The bytes of a row are valid until the next
+   * row.
+   */
   *merged(): Generator<readonly [key: Buffer, value: Buffer], undefined> {
     const heap = new Heap<RunReader>((a, b) => (a.key === b.key ? a.end > b.end : a.key < b.key))
     for (const [at, end] of this.#ends.entries()) {

@@ -19,7 +19,8 @@ interface Owner {
 }
 
 function isAlive({ pid, threadId: thread }: Owner): boolean {
-  // After a restart in a container, a process has the same number as the one before it. Each thread then gets the id that it had.
+  // After a restart in a container, a process has the same number as the one before it. Each thread then gets the id
+  // that it had.
   if (pid === process.pid) return thread !== threadId
   try {
     return process.kill(pid, 0)
@@ -63,8 +64,8 @@ export class StateDir {
   }
 
   /**
-   * Stores the changes of these tables with their new marks. Resolves when they are on disk. The result has the tables of which another process has written a
-   * later state. They have that state now.
+   * Stores the changes of these tables with their new marks. Resolves when they are on disk. The result has the tables
+   * of which another process has written a later state. They have that state now.
    */
   async write(tables: readonly TableMark[]): Promise<StateTable[]> {
     // The tables may change before the transaction begins, but the marks belong to their state now.
@@ -88,15 +89,19 @@ export class StateDir {
   }
 
   /**
-   * Clears a table, and prepares it for many rows in any order. Nobody may read it until `endLoad`. Meanwhile, `write` only moves its changes to a temporary
-   * file. LMDB would copy a whole page for each such row, but it is fast if all rows come sorted.
+   * Clears a table, and prepares it for many rows in any order. Nobody may read it until `endLoad`. Meanwhile, `write`
+   * only moves its changes to a temporary file. LMDB would copy a whole page for each such row, but it is fast if all
+   * rows come sorted.
    */
   beginLoad(table: StateTable): void {
     table.clear()
     table.isLoading = true
   }
 
-  /** Resolves when the table can be read. If its rows were not all in memory, they are on disk now, with this mark. Then other processes may be further. */
+  /**
+   * Resolves when the table can be read. If its rows were not all in memory, they are on disk now, with this mark. Then
+   * other processes may be further.
+   */
   async endLoad({ table, mark }: TableMark): Promise<void> {
     if (this.#runs.has(table)) {
       const runs = await this.#putAside(table)
@@ -123,8 +128,8 @@ export class StateDir {
   }
 
   /**
-   * Returns the id of an application that has used this directory and has ended. If there is none, `newId` becomes the id. With the id of the application before it, an
-   * application can end the transactions that were left open.
+   * Returns the id of an application that has used this directory and has ended. If there is none, `newId` becomes the
+   * id. With the id of the application before it, an application can end the transactions that were left open.
    */
   processId(newId: string): string {
     return this.#root.transactionSync(() => {

@@ -24,7 +24,10 @@ export interface TableChanges {
 /** About the memory for a change, without its key and value. */
 const CHANGE_BYTES = 200
 
-/** Keys with their newest values, in the order of the keys. A key has one character for each byte. Changes stay in memory until `StateDir.write`. */
+/**
+ * Keys with their newest values, in the order of the keys. A key has one character for each byte. Changes stay in
+ * memory until `StateDir.write`.
+ */
 export class StateTable {
   readonly name: string
   /** The mark when the table was opened. null: nothing was written yet. */

@@ -92,7 +92,10 @@ export function processorStep<K, V, K2, V2>(processor: Processor<K, V, K2, V2>, 
   }
 }
 
-/** Creates the function that computes each new value of a table. Each task calls it once. `value` is null if the key is deleted. */
+/**
+ * Creates the function that computes each new value of a table. Each task calls it once. `value` is null if the key is
+ * deleted.
+ */
 export type ValueTransformer<K, V, V2> = (
   context: Omit<ProcessingContext<never, never>, 'forward' | 'schedule'>,
 ) => (key: K, value: V | null) => Awaitable<V2 | null>

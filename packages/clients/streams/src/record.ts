@@ -39,7 +39,10 @@ export interface OutputRecord extends Omit<RawRecord, 'timestamp'> {
   readonly timestamp: number | undefined
   /** Undefined: the partition depends on the key. */
   readonly partition: number | undefined
-  /** Called if a broker refuses the record. Throws if the application must stop. Undefined: the application must always stop. */
+  /**
+   * Called if a broker refuses the record. Throws if the application must stop. Undefined: the application must always
+   * stop.
+   */
   readonly refused: ((error: unknown) => void) | undefined
 }
 

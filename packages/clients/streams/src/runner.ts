@@ -19,7 +19,8 @@ export interface TopologyRunnerOptions extends ExceptionHandlers {
 }
 
 /**
- * Runs a topology inside this process, over records that you give it. It needs no broker, and its state is in memory. Each topic has one partition.
+ * Runs a topology inside this process, over records that you give it. It needs no broker, and its state is in memory.
+ * Each topic has one partition.
  *
  *     const runner = new TopologyRunner(builder.build(), { now: Date.now })
  *     await runner.process('orders', { key, value, timestamp, headers })

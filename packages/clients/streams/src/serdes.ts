@@ -9,7 +9,9 @@ export interface KeyValueSerdes<K, V> {
   readonly value: Serde<V>
 }
 
-/** An integer of 8 bytes, as Java's `Serdes.Long()` writes it. `count` uses it. A number above 2^53 arrives as a bigint. */
+/**
+ * An integer of 8 bytes, as Java's `Serdes.Long()` writes it. `count` uses it. A number above 2^53 arrives as a bigint.
+ */
 export function long(): Serde<number> {
   return {
     serialize: (value) => {

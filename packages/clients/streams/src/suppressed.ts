@@ -27,8 +27,8 @@ export interface TimeLimitOptions extends SuppressedOptions {
 }
 
 /**
- * One final result for each window, after its grace has ended. The time is that of the records: without new records, no window closes. If more results wait
- * than `maxRecords` or `maxBytes` allow, the application stops.
+ * One final result for each window, after its grace has ended. The time is that of the records: without new records, no
+ * window closes. If more results wait than `maxRecords` or `maxBytes` allow, the application stops.
  */
 export function untilWindowCloses({ name, ...limits }: SuppressedOptions = {}): Suppressed<Windowed<unknown>> {
   return { ...limits, name, timeOf: ({ window }) => window.end, waitMs: null, whenFull: 'fail' }

@@ -104,7 +104,10 @@ export interface SessionWindowsOptions {
   readonly graceMs?: number
 }
 
-/** Sessions: records of a key that follow each other closely, for example the clicks of one visit. `end` is the time of the last record. */
+/**
+ * Sessions: records of a key that follow each other closely, for example the clicks of one visit. `end` is the time of
+ * the last record.
+ */
 export class SessionWindows {
   readonly gapMs: number
   readonly graceMs: number

@@ -61,7 +61,9 @@ export interface BrokerOptions {
   readonly tokenHmac?: ((tokenId: string) => Buffer) | null
   /** Missing: topics accept all records. */
   readonly recordRules?: RecordRulesSource | undefined
-  /** Reads the records of compressed batches in other threads. Missing or null if this broker reads all batches itself. */
+  /**
+   * Reads the records of compressed batches in other threads. Missing or null if this broker reads all batches itself.
+   */
   readonly summarizer?: RecordSummarizer | null
 }
 
@@ -184,16 +186,20 @@ export class Broker implements MetadataPublisher {
     this.#applying = this.#applying.then(() => this.#apply(delta, image))
   }
 
-  /** Resolves when all images so far are applied. After `close`, also waits until replication does not use the logs any more. */
+  /**
+   * Resolves when all images so far are applied. After `close`, also waits until replication does not use the logs any
+   * more.
+   */
   async whenIdle(): Promise<void> {
     await this.#applying
     await this.replicas.whenClosed()
   }
 
   /**
-   * Call this when the node stops and accepts no more requests. Waiting fetches and group members get a response now. Producers do
-   * not, because their records will be acknowledged in a moment. If they got an error, they would send the records again. After
-   * its next start the node remembers only the last batch of each producer, so it might not recognize them.
+   * Call this when the node stops and accepts no more requests. Waiting fetches and group members get a response now.
+   * Producers do not, because their records will be acknowledged in a moment. If they got an error, they would send the
+   * records again. After its next start the node remembers only the last batch of each producer, so it might not
+   * recognize them.
    */
   answerWaiting(): void {
     this.coordinators.close()

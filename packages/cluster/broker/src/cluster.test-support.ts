@@ -1,6 +1,6 @@
 /**
- * A cluster for tests. It has several brokers with their own disks, and one controller that never fails. Network and time are simulated.
- * Clients send their requests through the network.
+ * A cluster for tests. It has several brokers with their own disks, and one controller that never fails. Network and
+ * time are simulated. Clients send their requests through the network.
  */
 import { MetricRegistry, NetworkError, silentLogger, sleep } from '@ottla/base'
 import {
@@ -161,7 +161,9 @@ export class TestCluster {
     this.kill(id)
   }
 
-  /** Cuts the connections of this broker to other brokers and to the controller. Returns a function that restores them. */
+  /**
+   * Cuts the connections of this broker to other brokers and to the controller. Returns a function that restores them.
+   */
   cutOff(id: number): () => void {
     const machine = this.#machines.get(id)!
     const name = machine.host.name
@@ -176,7 +178,9 @@ export class TestCluster {
     }
   }
 
-  /** Cuts the connections between all brokers. They still reach the controller. Returns a function that restores them. */
+  /**
+   * Cuts the connections between all brokers. They still reach the controller. Returns a function that restores them.
+   */
   stopReplication(): () => void {
     return this.network.partition((from, to) => from !== to && from !== CLIENT && to !== CLIENT)
   }
@@ -224,7 +228,10 @@ export class TestCluster {
     await this.clock.settle()
   }
 
-  /** Sends one record to a broker, and resolves to the error code. The simulated time does not move, so the caller must do that. */
+  /**
+   * Sends one record to a broker, and resolves to the error code. The simulated time does not move, so the caller must
+   * do that.
+   */
   async produce(id: number, topic: string, value: string, options: ProduceOptions = {}): Promise<number> {
     const { acks = -1, timeoutMs = 1000, copies = 1 } = options
     const records = batch(Array.from({ length: copies }, () => value))

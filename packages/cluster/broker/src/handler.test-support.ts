@@ -1,6 +1,6 @@
 /**
- * A broker and its controller for tests of handlers, with disks in memory and virtual time. Requests and responses are encoded
- * and decoded in the tested version, so that fields which do not exist in this version are lost.
+ * A broker and its controller for tests of handlers, with disks in memory and virtual time. Requests and responses are
+ * encoded and decoded in the tested version, so that fields which do not exist in this version are lost.
  */
 import { type Logger, MetricRegistry, silentLogger } from '@ottla/base'
 import {
@@ -241,7 +241,10 @@ export class TestNode {
     return decodeMessage(handler.response, encodeMessage(handler.response, response, apiVersion), apiVersion)
   }
 
-  /** The call object for tests that call a handler directly. A complete connection is used itself, so handlers can set its `onClosed`. */
+  /**
+   * The call object for tests that call a handler directly. A complete connection is used itself, so handlers can set
+   * its `onClosed`.
+   */
   call(apiVersion: number, connection: Partial<ConnectionContext> = {}, clientId = 'test'): Call {
     const context = isComplete(connection) ? connection : { ...CONNECTION, ...connection }
     return {

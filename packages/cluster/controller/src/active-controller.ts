@@ -11,8 +11,8 @@ export interface ForwardedClient {
 }
 
 /**
- * Sends requests to the active controller, in this process or on another node. The response comes when the controller's records are
- * committed. If no controller is active, the response contains the error NOT_CONTROLLER.
+ * Sends requests to the active controller, in this process or on another node. The response comes when the controller's
+ * records are committed. If no controller is active, the response contains the error NOT_CONTROLLER.
  */
 export interface ActiveController {
   /** Sends a request of this node itself, such as a heartbeat. The controller does not check permissions. */

@@ -16,8 +16,8 @@ import type { ControllerState } from './state.ts'
 const TRANSACTIONS = 14
 
 /**
- * The features of a new cluster: those of a release (`4.3-IV0` or `4.3`), with the user's levels in place of the defaults. `kafka-storage
- * format` writes the same records into bootstrap.checkpoint. Null if the release is unknown.
+ * The features of a new cluster: those of a release (`4.3-IV0` or `4.3`), with the user's levels in place of the
+ * defaults. `kafka-storage format` writes the same records into bootstrap.checkpoint. Null if the release is unknown.
  */
 export function bootstrapRecords(
   release: string,
@@ -35,7 +35,10 @@ export function bootstrapRecords(
   return [record(METADATA_VERSION, version.level), ...others.map(([name, level]) => record(name, level))]
 }
 
-/** The first records of a new active controller: the bootstrap records, or the end of a transaction that the last controller left open. */
+/**
+ * The first records of a new active controller: the bootstrap records, or the end of a transaction that the last
+ * controller left open.
+ */
 export function activationRecords(state: ControllerState, options: ControllerOptions): MetadataRecord[] {
   const aborted = state.isInTransaction
     ? [versionedRecord('AbortTransactionRecord', createAbortTransactionRecord({ reason: 'Controller failover' }), 30)]
@@ -50,7 +53,8 @@ function emptyLogRecords(options: ControllerOptions): MetadataRecord[] {
   }
   const level = levels.get(METADATA_VERSION) ?? 0
   const records = [...options.bootstrapRecords]
-  // Eligible leader replicas depend on min.insync.replicas. All brokers must have the same value, so the cluster gets one.
+  // Eligible leader replicas depend on min.insync.replicas. All brokers must have the same value, so the cluster gets
+  // one.
   if ((levels.get('eligible.leader.replicas.version') ?? 0) >= 1) {
     const value = options.staticConfigs.get('min.insync.replicas') ?? '1'
     const fields = { resourceType: ConfigResourceType.BROKER, resourceName: '', name: 'min.insync.replicas', value }

@@ -1,9 +1,12 @@
 /**
- * Finds dead brokers before their sessions run out. When a process dies, its machine closes its connections at once, and refuses new ones.
+ * Finds dead brokers before their sessions run out. When a process dies, its machine closes its connections at once,
+ * and refuses new ones.
  *
- * 1. Every controller connects once to each listener of a broker that registered. So it knows the listeners that it can reach.
+ * 1. Every controller connects once to each listener of a broker that registered. So it knows the listeners that it can
+ *    reach.
  * 2. If a broker has no connection to the active controller any more, the controller tries these listeners again.
- * 3. If all of them refuse the connection twice in a row, and the broker has not connected meanwhile, the controller fences the broker.
+ * 3. If all of them refuse the connection twice in a row, and the broker has not connected meanwhile, the controller
+ *    fences the broker.
  *
  * A timeout or a reset proves nothing. If no listener was ever reachable, the session decides, as in Kafka.
  */
@@ -29,11 +32,14 @@ const CHECK_INTERVAL_MS = 150
 /** A broker is dead if its listeners refuse connections this many times in a row. */
 const REFUSALS = 2
 /**
- * A connection without a request for this time in ms does not count. If the network loses the end of a connection, it stays open on this side. A
- * broker that runs sends a heartbeat every two seconds.
+ * A connection without a request for this time in ms does not count. If the network loses the end of a connection, it
+ * stays open on this side. A broker that runs sends a heartbeat every two seconds.
  */
 const SILENT_MS = 9000
-/** If the first connection to a listener fails, the next attempt follows after this time. The time doubles with each attempt, up to the maximum. */
+/**
+ * If the first connection to a listener fails, the next attempt follows after this time. The time doubles with each
+ * attempt, up to the maximum.
+ */
 const FIRST_REACH_MS = 1000
 const MAX_REACH_MS = 5 * 60_000
 

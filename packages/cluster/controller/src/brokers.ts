@@ -1,7 +1,7 @@
 /**
- * The states of a broker (KIP-631). A fenced broker leads no partitions, and clients do not see it. A broker is fenced until it has read its
- * own registration, after a shutdown, and if its heartbeats stop. Heartbeats are not written to the log: a new controller gives every broker
- * a new session.
+ * The states of a broker (KIP-631). A fenced broker leads no partitions, and clients do not see it. A broker is fenced
+ * until it has read its own registration, after a shutdown, and if its heartbeats stop. Heartbeats are not written to
+ * the log: a new controller gives every broker a new session.
  */
 import type { Uuid } from '@ottla/base'
 import { type BrokerRegistration, versionedRecord } from '@ottla/metadata'
@@ -39,7 +39,10 @@ interface Session {
   seen: boolean
   /** The broker has read the metadata up to this offset, according to its last heartbeat. */
   metadataOffset: number
-  /** Offset of the last record that moved a partition of this broker to another leader. -1 if the broker is not shutting down. */
+  /**
+   * Offset of the last record that moved a partition of this broker to another leader. -1 if the broker is not shutting
+   * down.
+   */
   shutdownOffset: number
 }
 
@@ -63,8 +66,8 @@ export class BrokerControl {
   }
 
   /**
-   * Call it when the controller becomes active. Every registered broker may be alive and gets a session, also the fenced ones: perhaps the last
-   * controller fenced them early.
+   * Call it when the controller becomes active. Every registered broker may be alive and gets a session, also the
+   * fenced ones: perhaps the last controller fenced them early.
    */
   activate(): void {
     this.#sessions.clear()
@@ -140,7 +143,8 @@ export class BrokerControl {
 
   /** Call it when the session of a broker has run out. Returns the records that fence it, if it is not fenced. */
   expire(brokerId: number, epoch: number): MetadataRecord[] {
-    // Partitions have waited for this broker. Now they may take a leader that has not all records, if their topic allows that.
+    // Partitions have waited for this broker. Now they may take a leader that has not all records, if their topic
+    // allows that.
     const late = this.#partitions.awaited.delete(brokerId) ? this.#partitions.changesWithoutLeader({}) : []
     const broker = this.#state.brokers.get(brokerId)
     if (broker === undefined || broker.epoch !== epoch) return late
@@ -149,8 +153,9 @@ export class BrokerControl {
   }
 
   /**
-   * Call it when the process of a broker has ended, although its session has not run out. Returns no records if half of the brokers are
-   * fenced in this way already: then the network is the more likely reason. Unclean elections wait until the session has run out.
+   * Call it when the process of a broker has ended, although its session has not run out. Returns no records if half of
+   * the brokers are fenced in this way already: then the network is the more likely reason. Unclean elections wait
+   * until the session has run out.
    */
   fenceDead(brokerId: number, epoch: number): MetadataRecord[] {
     const broker = this.#state.brokers.get(brokerId)
@@ -268,8 +273,8 @@ export class BrokerControl {
   #checkDuplicate(existing: BrokerRegistration): void {
     const session = this.#sessions.get(existing.id)
     const alive = session !== undefined && (!existing.fenced || session.seen) && !existing.inControlledShutdown
-    // In a combined node, the broker runs in the same process as this controller. If it has sent nothing since this controller started, the
-    // registration belongs to an earlier process that no longer runs.
+    // In a combined node, the broker runs in the same process as this controller. If it has sent nothing since this
+    // controller started, the registration belongs to an earlier process that no longer runs.
     const ownPast = this.#options.isCombined && existing.id === this.#options.nodeId && session?.seen !== true
     if (alive && !ownPast) {
       throw new ControllerError(
@@ -313,8 +318,8 @@ export class BrokerControl {
   }
 
   /**
-   * The broker has restarted, so other brokers must lead its partitions. After an unclean stop, its replicas may have lost records. Then they
-   * are no eligible leaders either.
+   * The broker has restarted, so other brokers must lead its partitions. After an unclean stop, its replicas may have
+   * lost records. Then they are no eligible leaders either.
    */
   #changesOfRestart(request: BrokerRegistrationRequest, existing: BrokerRegistration): MetadataRecord[] {
     const clean = !this.#state.isElrEnabled || existing.epoch === request.previousBrokerEpoch
@@ -342,7 +347,9 @@ export class BrokerControl {
     return this.#partitions.hasLeaderships(broker.id) ? 'controlled shutdown' : 'shutdown'
   }
 
-  /** The offset up to which all other brokers have read the metadata. They know the new leaders of all records below it. */
+  /**
+   * The offset up to which all other brokers have read the metadata. They know the new leaders of all records below it.
+   */
   #lowestActiveOffset(): number {
     let lowest = Number.POSITIVE_INFINITY
     for (const [id, session] of this.#sessions) {

@@ -19,8 +19,8 @@ export interface ClusterControllerOptions {
 }
 
 /**
- * Sends requests to the active controller, on this node or on another one. If no controller is active, requests wait for the next one.
- * After `timeoutMs` they get the error NOT_CONTROLLER.
+ * Sends requests to the active controller, on this node or on another one. If no controller is active, requests wait
+ * for the next one. After `timeoutMs` they get the error NOT_CONTROLLER.
  */
 export class ClusterController implements ActiveController {
   readonly #options: ClusterControllerOptions

@@ -9,8 +9,8 @@ interface Resource {
 }
 
 /**
- * Returns an error code for each resource, or NONE if the client has the permission. For the configs of brokers and clients, it needs the
- * permission on the cluster.
+ * Returns an error code for each resource, or NONE if the client has the permission. For the configs of brokers and
+ * clients, it needs the permission on the cluster.
  */
 export function configRefusals(
   access: Access,

@@ -1,6 +1,6 @@
 /**
- * Handles IncrementalAlterConfigs and AlterConfigs. Each resource gets its own result. Either all changes of a resource take effect, or
- * none.
+ * Handles IncrementalAlterConfigs and AlterConfigs. Each resource gets its own result. Either all changes of a resource
+ * take effect, or none.
  */
 import type { Access } from '@ottla/dispatch'
 import {

@@ -56,8 +56,9 @@ export class ConfigControl {
   }
 
   /**
-   * Checks the changes of one resource and returns their records. No two changes may have the same key. Throws ControllerError if the
-   * changes of this resource are refused, and UnknownOperationError if the whole request is refused.
+   * Checks the changes of one resource and returns their records. No two changes may have the same key. Throws
+   * ControllerError if the changes of this resource are refused, and UnknownOperationError if the whole request is
+   * refused.
    */
   incrementalAlter(type: number, name: string, changes: readonly ConfigChange[]): MetadataRecord[] {
     const after = changes.map((change): [string, string | null] => [change.name, this.#changed(type, name, change)])
@@ -112,7 +113,8 @@ export class ConfigControl {
 
   #checkedRecords(type: number, name: string, after: readonly [string, string | null][]): MetadataRecord[] {
     const current = this.#state.configs(type, name)
-    // Write a record for a broker even if the value is the same. It makes the broker read files such as keystores again.
+    // Write a record for a broker even if the value is the same. It makes the broker read files such as keystores
+    // again.
     const changed = after.filter(
       ([key, value]) => type === ConfigResourceType.BROKER || (current.get(key) ?? null) !== value,
     )

@@ -4,7 +4,10 @@ import type { ControllerShard } from './shard.ts'
 
 /** The part of the runtime that the controller uses. */
 export interface ControllerRuntime {
-  /** Runs the operation and appends its records. Resolves to its reply when they are committed. Rejects with OperationError. */
+  /**
+   * Runs the operation and appends its records. Resolves to its reply when they are committed. Rejects with
+   * OperationError.
+   */
   write<T>(operation: (now: number) => Decision<MetadataRecord, T>): Promise<T>
 }
 
@@ -18,7 +21,9 @@ export class Controller {
     this.#runtime = runtime
   }
 
-  /** Call it when the shard is loaded and before the first request. It writes the bootstrap records into an empty log. */
+  /**
+   * Call it when the shard is loaded and before the first request. It writes the bootstrap records into an empty log.
+   */
   activate(): Promise<void> {
     return this.#runtime.write(() => this.shard.activate())
   }

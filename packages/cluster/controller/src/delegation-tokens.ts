@@ -1,4 +1,7 @@
-/** Creates, renews and expires delegation tokens (KIP-48). The metadata log never contains their secrets: they can be computed from the id of a token. */
+/**
+ * Creates, renews and expires delegation tokens (KIP-48). The metadata log never contains their secrets: they can be
+ * computed from the id of a token.
+ */
 import { type Random, randomUuid } from '@ottla/base'
 import { type DelegationToken, versionedRecord } from '@ottla/metadata'
 import {
@@ -22,7 +25,10 @@ import type { ControllerState } from './state.ts'
 
 /** Times are in ms. */
 export interface DelegationTokenSettings {
-  /** Returns the secret of a token. All nodes compute the same one, because they have the same `delegation.token.secret.key`. */
+  /**
+   * Returns the secret of a token. All nodes compute the same one, because they have the same
+   * `delegation.token.secret.key`.
+   */
   readonly hmacOf: (tokenId: string) => Buffer
   readonly maxLifetimeMs: number
   /** A token ends after this time if nobody renews it. */

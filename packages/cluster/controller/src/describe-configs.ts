@@ -3,10 +3,11 @@
  *
  * - The client needs DESCRIBE_CONFIGS on each topic and group, and on the cluster for the other resources.
  * - If the list of keys is null or empty, the response has all configs. It leaves out keys that do not exist.
- * - v1: the source of each value, and its synonyms if the client asks for them. v3: types, and documentation if the client
- *   asks for it. Then every config needs a text, because Java programs that print the documentation crash if it is null.
- * - A broker describes its own configs and, under the empty name, those for all brokers. For another broker the error is
- *   INVALID_REQUEST, because clients must ask that broker itself.
+ * - v1: the source of each value, and its synonyms if the client asks for them. v3: types, and documentation if the
+ *   client asks for it. Then every config needs a text, because Java programs that print the documentation crash if it
+ *   is null.
+ * - A broker describes its own configs and, under the empty name, those for all brokers. For another broker the error
+ *   is INVALID_REQUEST, because clients must ask that broker itself.
  * - A broker also has the levels of its loggers.
  */
 import type { LogLevels } from '@ottla/base'

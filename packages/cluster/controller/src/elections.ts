@@ -1,4 +1,6 @@
-/** Handles ElectLeaders, with which operators start elections, and AlterPartition, with which leaders report their ISRs. */
+/**
+ * Handles ElectLeaders, with which operators start elections, and AlterPartition, with which leaders report their ISRs.
+ */
 import {
   changedPartition,
   LEADER_NONE,
@@ -148,7 +150,9 @@ export class ElectionControl {
     })
   }
 
-  /** Returns the error for a report. The checks have Kafka's order: a leader with old metadata gets that error first. */
+  /**
+   * Returns the error for a report. The checks have Kafka's order: a leader with old metadata gets that error first.
+   */
   #refusal(
     sender: number,
     partition: PartitionRegistration,

@@ -1,6 +1,6 @@
 /**
- * Encodes and decodes the content of an Envelope (KIP-590): a request or answer without its length, the principal of the client, and
- * the address of the client as 4 or 16 bytes.
+ * Encodes and decodes the content of an Envelope (KIP-590): a request or answer without its length, the principal of
+ * the client, and the address of the client as 4 or 16 bytes.
  */
 import {
   createDefaultPrincipalData,
@@ -85,8 +85,8 @@ export function unpackAddress(bytes: Buffer): string | null {
 }
 
 /**
- * True if the response says that the node is not the active controller. The error is NOT_CONTROLLER, or NOT_LEADER_OR_FOLLOWER for the
- * APIs of the quorum.
+ * True if the response says that the node is not the active controller. The error is NOT_CONTROLLER, or
+ * NOT_LEADER_OR_FOLLOWER for the APIs of the quorum.
  */
 export function isNotController(response: object): boolean {
   return Object.entries(response).some(([field, value]) => {

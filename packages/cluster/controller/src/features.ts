@@ -97,7 +97,10 @@ export class FeatureControl {
     return null
   }
 
-  /** With eligible leader replicas, all brokers must use the same min.insync.replicas. This removes the values of single brokers. */
+  /**
+   * With eligible leader replicas, all brokers must use the same min.insync.replicas. This removes the values of single
+   * brokers.
+   */
   #commonMinIsr(metadataVersion: number): MetadataRecord[] {
     const record = (resourceName: string, value: string | null): MetadataRecord => {
       const fields = { resourceType: ConfigResourceType.BROKER, resourceName, name: MIN_ISR, value }

@@ -1,4 +1,6 @@
-/** Repeats the operations that Apache Kafka ran for the golden directory 6-metadata. They must write the same records. */
+/**
+ * Repeats the operations that Apache Kafka ran for the golden directory 6-metadata. They must write the same records.
+ */
 import { readFileSync } from 'node:fs'
 import { gunzipSync } from 'node:zlib'
 import {

@@ -45,8 +45,8 @@ export interface ControllerOperation<Q, S> {
   readonly request: MessageType<Q>
   readonly response: MessageType<S>
   /**
-   * The permission on the cluster that a client needs. Without it, the error of the whole request is CLUSTER_AUTHORIZATION_FAILED. Omit it if
-   * the client needs permissions on topics or groups instead.
+   * The permission on the cluster that a client needs. Without it, the error of the whole request is
+   * CLUSTER_AUTHORIZATION_FAILED. Omit it if the client needs permissions on topics or groups instead.
    */
   readonly clusterOperation?: Operation
   decide(shard: ControllerShard, request: Q, call: ControllerCall, nowMs: number): Decision<MetadataRecord, S>

@@ -1,4 +1,7 @@
-/** Tests the controller of a node during several terms. It loads its log, writes the first records once, and answers only during a term. */
+/**
+ * Tests the controller of a node during several terms. It loads its log, writes the first records once, and answers
+ * only during a term.
+ */
 import { silentLogger } from '@ottla/base'
 import { allowEverything } from '@ottla/dispatch'
 import { SimClock, SimRandom } from '@ottla/io-sim'

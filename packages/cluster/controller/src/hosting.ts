@@ -26,15 +26,18 @@ export class ControllerTerms {
     this.#options = options
   }
 
-  /** The controller of the current term, or null if this node does not lead. It refuses requests until its log is loaded. */
+  /**
+   * The controller of the current term, or null if this node does not lead. It refuses requests until its log is
+   * loaded.
+   */
   get active(): Controller | null {
     return this.#active?.runtime.state === 'closed' ? null : (this.#active?.controller ?? null)
   }
 
   /**
-   * Call it when this node becomes the leader. `term` is the log of its term. The controller replays the log, writes the first records if
-   * the log is empty, and then answers requests. When the term ends, the controller stops by itself. Waiting requests get the error
-   * NOT_CONTROLLER.
+   * Call it when this node becomes the leader. `term` is the log of its term. The controller replays the log, writes
+   * the first records if the log is empty, and then answers requests. When the term ends, the controller stops by
+   * itself. Waiting requests get the error NOT_CONTROLLER.
    */
   lead(term: ReplicatedLog<MetadataRecord>): void {
     const { options, clock, random, logger, onFailure } = this.#options
@@ -56,8 +59,8 @@ export class ControllerTerms {
   }
 
   /**
-   * Resolves when the controller answers requests, or when this node does not lead. Rejects if the controller of the latest term could not
-   * become active.
+   * Resolves when the controller answers requests, or when this node does not lead. Rejects if the controller of the
+   * latest term could not become active.
    */
   whenSettled(): Promise<void> {
     return this.#activation

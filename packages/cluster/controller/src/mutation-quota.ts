@@ -13,8 +13,8 @@ interface Bucket {
 const MANY_BUCKETS = 1000
 
 /**
- * Limits how many partitions a client creates and deletes in a second (KIP-599, `controller_mutation_rate`). An idle client may use at once what it is
- * allowed for `controller.quota.window.num` windows.
+ * Limits how many partitions a client creates and deletes in a second (KIP-599, `controller_mutation_rate`). An idle
+ * client may use at once what it is allowed for `controller.quota.window.num` windows.
  */
 export class MutationQuota {
   readonly #state: ControllerState
@@ -27,8 +27,8 @@ export class MutationQuota {
   }
 
   /**
-   * What this client may do now. Clients since KIP-599 are `strict`: above the limit, they get an error for each topic. For older clients, the request
-   * succeeds, and the client has to wait after it.
+   * What this client may do now. Clients since KIP-599 are `strict`: above the limit, they get an error for each topic.
+   * For older clients, the request succeeds, and the client has to wait after it.
    */
   of(
     client: { readonly principal: string; readonly clientId: string },

@@ -1,13 +1,14 @@
 /**
- * Decides on the leader, the ISR and the eligible leader replicas (KIP-966) of a partition when brokers start, stop or report, as Kafka's
- * controller does. The result depends only on the arguments.
+ * Decides on the leader, the ISR and the eligible leader replicas (KIP-966) of a partition when brokers start, stop or
+ * report, as Kafka's controller does. The result depends only on the arguments.
  */
 import type { Uuid } from '@ottla/base'
 import { LEADER_NONE, LEADER_RECOVERED, LEADER_RECOVERING, type PartitionRegistration } from '@ottla/metadata'
 
 /**
- * The type of an election. `online` keeps the leader, or elects a replica with all committed records. `preferred` elects the first replica
- * if it has all committed records. `unclean` elects any running replica if there is no better one.
+ * The type of an election. `online` keeps the leader, or elects a replica with all committed records. `preferred`
+ * elects the first replica if it has all committed records. `unclean` elects any running replica if there is no better
+ * one.
  */
 export type Election = 'online' | 'preferred' | 'unclean'
 
@@ -83,8 +84,9 @@ interface Targets {
 }
 
 /**
- * The wanted replicas. If all new replicas of a reassignment are in the ISR, the reassignment is complete. If the partition gets fewer replicas,
- * all that stay must be in the ISR, because the partition loses in-sync replicas otherwise.
+ * The wanted replicas. If all new replicas of a reassignment are in the ISR, the reassignment is complete. If the
+ * partition gets fewer replicas, all that stay must be in the ISR, because the partition loses in-sync replicas
+ * otherwise.
  */
 function completedTargets(request: PartitionChangeRequest): Targets {
   const { partition } = request
@@ -105,8 +107,8 @@ function completedTargets(request: PartitionChangeRequest): Targets {
 }
 
 /**
- * While the ISR is smaller than min.insync.replicas, replicas that leave it stay eligible. The high watermark does not move in this time, so
- * they have all committed records.
+ * While the ISR is smaller than min.insync.replicas, replicas that leave it stay eligible. The high watermark does not
+ * move in this time, so they have all committed records.
  */
 function populateElr(request: PartitionChangeRequest, target: Targets): void {
   if (target.isr.length >= request.minIsr) {
@@ -160,7 +162,10 @@ function lastKnownLeader(request: PartitionChangeRequest, target: Targets): numb
   return isAcceptableLeader(last) ? last : null
 }
 
-/** Raises the leader epoch if a replica is removed, so that this replica stops. A record that names the leader again does that. */
+/**
+ * Raises the leader epoch if a replica is removed, so that this replica stops. A record that names the leader again
+ * does that.
+ */
 function bumpEpochForRemovedReplicas(partition: PartitionRegistration, target: Targets, change: PartitionChange): void {
   if (change.leader !== undefined) return
   if (!partition.replicas.every((broker) => target.replicas.includes(broker))) change.leader = partition.leader

@@ -32,8 +32,8 @@ interface PartitionOf {
 
 export class PartitionControl {
   /**
-   * Brokers that are fenced although their sessions have not run out. They may come back with all records, so their partitions have no
-   * unclean election meanwhile.
+   * Brokers that are fenced although their sessions have not run out. They may come back with all records, so their
+   * partitions have no unclean election meanwhile.
    */
   readonly awaited: Set<number> = new Set()
   readonly #state: ControllerState

@@ -1,6 +1,7 @@
 /**
- * Chooses the brokers for the replicas of new partitions. It takes racks in turn, and the brokers of each rack in turn, so all brokers get
- * about as many leaders and followers. Unfenced brokers come before fenced ones. The first replica leads and is never on a fenced broker.
+ * Chooses the brokers for the replicas of new partitions. It takes racks in turn, and the brokers of each rack in turn,
+ * so all brokers get about as many leaders and followers. Unfenced brokers come before fenced ones. The first replica
+ * leads and is never on a fenced broker.
  */
 import type { Random } from '@ottla/base'
 import { ErrorCode } from '@ottla/protocol'
@@ -12,7 +13,10 @@ export interface UsableBroker {
   readonly fenced: boolean
 }
 
-/** Returns the replicas of each new partition. The preferred leader is the first one. Throws ControllerError: INVALID_REPLICATION_FACTOR. */
+/**
+ * Returns the replicas of each new partition. The preferred leader is the first one. Throws ControllerError:
+ * INVALID_REPLICATION_FACTOR.
+ */
 export function placeReplicas(
   partitions: number,
   replicationFactor: number,
@@ -40,7 +44,9 @@ function checkReplicationFactor(replicationFactor: number, brokers: readonly Usa
   }
 }
 
-/** Selects brokers in turn. Each partition begins with the next broker after the first one of the previous partition. */
+/**
+ * Selects brokers in turn. Each partition begins with the next broker after the first one of the previous partition.
+ */
 class Stripe {
   readonly #ids: readonly number[]
   #offset: number

@@ -2,7 +2,8 @@
  * Moves partitions to other brokers (KIP-455), and lists the moves:
  *
  * 1. The new replicas join the old ones. They copy the partition like any other replica.
- * 2. When all new replicas are in the ISR, the old ones leave. The report of the leader that completes the ISR does this, see `completedTargets`.
+ * 2. When all new replicas are in the ISR, the old ones leave. The report of the leader that completes the ISR does
+ *    this, see `completedTargets`.
  */
 import type { PartitionRegistration } from '@ottla/metadata'
 import {
@@ -109,8 +110,8 @@ export class ReassignmentControl {
     target: readonly number[],
   ): MetadataRecord | null {
     checkReplicas(this.#state, target)
-    // This move takes the place of an earlier one. The replicas that the earlier one was adding are not needed any more, unless only they have
-    // all records.
+    // This move takes the place of an earlier one. The replicas that the earlier one was adding are not needed any
+    // more, unless only they have all records.
     const before = without(partition.replicas, partition.addingReplicas)
     const isSafe = partition.isr.some((broker) => before.includes(broker) || target.includes(broker))
     const present = isSafe ? before : partition.replicas

@@ -150,7 +150,8 @@ describe('the active controller on another node', () => {
     const before = quorum.clock.monotonic()
     const response = await quorum.clock.drive(client.send(BrokerRegistrationRequestType, registration(7)))
     expect(response.errorCode).toBe(0)
-    // This is the time of the simulation. A heartbeat that waits for the old leader would let the session of the broker expire.
+    // This is the time of the simulation. A heartbeat that waits for the old leader would let the session of the broker
+    // expire.
     expect(quorum.clock.monotonic() - before).toBeLessThan(500)
     client.close()
   })

@@ -1,6 +1,7 @@
 /**
- * Sends requests to the active controller on another node, and keeps one connection to it. If the quorum does not name this node, it looks among
- * the controllers. If the connection breaks or another controller becomes active, it looks again.
+ * Sends requests to the active controller on another node, and keeps one connection to it. If the quorum does not name
+ * this node, it looks among the controllers. If the connection breaks or another controller becomes active, it looks
+ * again.
  */
 import { type Address, type Clock, type Logger, type Network, NetworkError, type Random, sleep } from '@ottla/base'
 import { type Authenticate, Channel, UnsupportedRequestError } from '@ottla/net'
@@ -55,7 +56,9 @@ export class RemoteController implements ActiveController {
     })
   }
 
-  /** Rejects with ControllerError if no controller answers in time, or if the controller refuses requests of this node. */
+  /**
+   * Rejects with ControllerError if no controller answers in time, or if the controller refuses requests of this node.
+   */
   forward<Q extends object, S extends object>(
     type: RequestType<Q, S>,
     request: Q,
@@ -79,7 +82,10 @@ export class RemoteController implements ActiveController {
     })
   }
 
-  /** Call it when the quorum has a new leader. Waiting requests are sent again, because the old leader may never answer them. */
+  /**
+   * Call it when the quorum has a new leader. Waiting requests are sent again, because the old leader may never answer
+   * them.
+   */
   leaderChanged(): void {
     this.#tried.clear()
     if (this.#link !== null && this.#link.nodeId !== this.#options.leader()) this.#disconnect()
@@ -138,8 +144,9 @@ export class RemoteController implements ActiveController {
   }
 
   /**
-   * Returns null if all candidates have been tried. If the leader of the quorum is known, it is the only candidate. A new leader refuses requests
-   * until it has loaded its log. A request that went to the old leader meanwhile could wait there until the session of this broker expires.
+   * Returns null if all candidates have been tried. If the leader of the quorum is known, it is the only candidate. A
+   * new leader refuses requests until it has loaded its log. A request that went to the old leader meanwhile could wait
+   * there until the session of this broker expires.
    */
   #next(): number | null {
     const { controllers, leader } = this.#options

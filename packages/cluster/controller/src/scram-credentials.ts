@@ -1,4 +1,7 @@
-/** AlterUserScramCredentials: the passwords of users for SCRAM. The metadata log never contains the passwords themselves. */
+/**
+ * AlterUserScramCredentials: the passwords of users for SCRAM. The metadata log never contains the passwords
+ * themselves.
+ */
 import type { Cryptography } from '@ottla/base'
 import { scramKeys } from '@ottla/dispatch'
 import { versionedRecord } from '@ottla/metadata'

@@ -91,8 +91,9 @@ export interface ControllerHost {
 }
 
 /**
- * The controller as a state machine on the metadata log. Every operation returns records and a response. Only the records change the
- * state. All operations are synchronous. An operation throws ControllerError if it refuses the whole request.
+ * The controller as a state machine on the metadata log. Every operation returns records and a response. Only the
+ * records change the state. All operations are synchronous. An operation throws ControllerError if it refuses the whole
+ * request.
  */
 export class ControllerShard implements Shard<MetadataRecord> {
   readonly state: ControllerState = new ControllerState()
@@ -326,7 +327,10 @@ export class ControllerShard implements Shard<MetadataRecord> {
     })
   }
 
-  /** Partitions move to other leaders when a broker stops. Without this timer, the broker would lead none of them after its restart. */
+  /**
+   * Partitions move to other leaders when a broker stops. Without this timer, the broker would lead none of them after
+   * its restart.
+   */
   #scheduleBalance(delayMs: number): void {
     const { leaderBalanceIntervalMs } = this.#options
     if (leaderBalanceIntervalMs <= 0) return

@@ -41,8 +41,8 @@ export interface TopicState {
 const NO_CONFIGS: ReadonlyMap<string, string> = new Map()
 
 /**
- * The metadata that the controller's operations read. Only records change it. Its timeline can undo the changes of records whose append has
- * failed.
+ * The metadata that the controller's operations read. Only records change it. Its timeline can undo the changes of
+ * records whose append has failed.
  */
 export class ControllerState {
   readonly timeline: Timeline = new Timeline()

@@ -1,7 +1,9 @@
 import { ErrorCode } from '@ottla/protocol'
 import { ControllerError } from './controller-error.ts'
 
-/** File systems allow names of 255 characters. The directory of a partition also needs room for the partition's number. */
+/**
+ * File systems allow names of 255 characters. The directory of a partition also needs room for the partition's number.
+ */
 const MAX_NAME_LENGTH = 249
 
 /** Throws ControllerError: INVALID_TOPIC_EXCEPTION. */

@@ -30,7 +30,10 @@ import type { ControllerOptions } from './options.ts'
 import type { ControllerState } from './state.ts'
 import type { TopicControl } from './topics.ts'
 
-/** From version 6 on, DeleteTopics accepts topic ids. From version 3 on, it has a special error if deletion is switched off. */
+/**
+ * From version 6 on, DeleteTopics accepts topic ids. From version 3 on, it has a special error if deletion is switched
+ * off.
+ */
 const DELETE_BY_ID = 6
 const DELETION_DISABLED_ERROR = 3
 
@@ -184,7 +187,8 @@ export class TopicRequests {
         responses.push(deletion(name, ZERO_UUID, ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, UNKNOWN_NAME))
       } else if (!deletable.has(name)) responses.push(deletion(name, id, denied, errorInfo(denied).text))
       else if (doubly.has(id) || accepted.has(id)) {
-        // The request also contains the id of this topic. Like Kafka, do not delete the topic, and answer only the name.
+        // The request also contains the id of this topic. Like Kafka, do not delete the topic, and answer only the
+        // name.
         doubly.add(id)
         accepted.delete(id)
         const message = 'The provided topic name maps to an ID that was already supplied.'
@@ -257,7 +261,10 @@ interface DeleteTargets {
   readonly refused: readonly DeleteTopicsResponseDeletableTopicResult[]
 }
 
-/** Sorts the topics of a request by name and by id, and refuses entries that have neither or both, or that occur more than once. */
+/**
+ * Sorts the topics of a request by name and by id, and refuses entries that have neither or both, or that occur more
+ * than once.
+ */
 function sorted(targets: readonly DeleteTopicsRequestDeleteTopicState[]): DeleteTargets {
   const refused: DeleteTopicsResponseDeletableTopicResult[] = []
   const names: string[] = []

@@ -259,7 +259,10 @@ export class TopicControl {
     return { replicas, isr }
   }
 
-  /** The brokers for new replicas: without those that are shutting down, and those whose directories are all cordoned (KIP-1066). */
+  /**
+   * The brokers for new replicas: without those that are shutting down, and those whose directories are all cordoned
+   * (KIP-1066).
+   */
   #usableBrokers(): UsableBroker[] {
     return [...this.#state.brokers.values()]
       .filter((broker) => !broker.inControlledShutdown && !isCordoned(broker))

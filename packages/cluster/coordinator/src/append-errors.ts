@@ -1,8 +1,8 @@
 import { ErrorCode } from '@ottla/protocol'
 
 /**
- * The error for a client if the log refused or lost the records. Clients of a coordinator know nothing about its partition. They
- * can only wait, look for another coordinator, or give up.
+ * The error for a client if the log refused or lost the records. Clients of a coordinator know nothing about its
+ * partition. They can only wait, look for another coordinator, or give up.
  */
 export function coordinatorError(appendError: number): number {
   switch (appendError) {
@@ -24,8 +24,8 @@ export function coordinatorError(appendError: number): number {
 }
 
 /**
- * The same for OffsetFetch, which only reads. Consumers before 3.9 do not expect COORDINATOR_NOT_AVAILABLE here and would not
- * retry.
+ * The same for OffsetFetch, which only reads. Consumers before 3.9 do not expect COORDINATOR_NOT_AVAILABLE here and
+ * would not retry.
  */
 export function coordinatorFetchError(appendError: number): number {
   const error = coordinatorError(appendError)

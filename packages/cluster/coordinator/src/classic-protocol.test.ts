@@ -1,6 +1,6 @@
 /**
- * Tests rules of the classic group protocol that other implementations got wrong. The scripts in `testdata` test the same rules
- * in longer runs.
+ * Tests rules of the classic group protocol that other implementations got wrong. The scripts in `testdata` test the
+ * same rules in longer runs.
  */
 
 import { SimRandom } from '@ottla/io-sim'
@@ -78,7 +78,10 @@ class Groups extends ShardWorld {
     return this.answer((shard) => ({ records: [], reply: shard.heartbeat(request) }))
   }
 
-  /** Commits offsets for the partitions of `t`, beginning with 0. Returns error codes by partition, or one error code for all. */
+  /**
+   * Commits offsets for the partitions of `t`, beginning with 0. Returns error codes by partition, or one error code
+   * for all.
+   */
   commitOffsets(
     groupId: string,
     partitions: readonly { offset?: bigint; metadata?: string | null; epoch?: number }[],

@@ -1,5 +1,6 @@
 /**
- * Runs scripts for groups with the consumer protocol (KIP-848). All commands use the group `g`. A partition is TOPIC-NUMBER, and lists have commas.
+ * Runs scripts for groups with the consumer protocol (KIP-848). All commands use the group `g`. A partition is
+ * TOPIC-NUMBER, and lists have commas.
  *
  *   join NAME [topics=LIST] [pattern=REGEX] [instance=ID] [assignor=NAME]
  *   beat NAME [has=LIST] [epoch=N] [topics=LIST] [instance=ID]      leave NAME [instance=ID] [epoch=-2]

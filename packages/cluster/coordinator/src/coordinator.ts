@@ -1,6 +1,6 @@
 /**
- * A coordinator keeps its state in the partitions of one internal topic: groups in `__consumer_offsets`, transactions in
- * `__transaction_state`. The broker that leads a partition serves the ids that hash to it.
+ * A coordinator keeps its state in the partitions of one internal topic: groups in `__consumer_offsets`, transactions
+ * in `__transaction_state`. The broker that leads a partition serves the ids that hash to it.
  */
 import type { MetadataDelta, MetadataImage } from '@ottla/metadata'
 import type { ReplicatedLog } from '@ottla/state-machine'
@@ -17,7 +17,9 @@ export interface Coordinator<R> {
   readonly codec: RecordCodec<R>
   /** This broker became leader of the partition. Resolves when the state is loaded or cannot be loaded. */
   onElection(partition: number, log: ReplicatedLog<R>, leaderEpoch: number): Promise<void>
-  /** This broker is no longer leader of the partition. Waiting clients get an error and look for the new coordinator. */
+  /**
+   * This broker is no longer leader of the partition. Waiting clients get an error and look for the new coordinator.
+   */
   onResignation(partition: number): void
   /** Called with each new metadata image. Must not block: the next image is applied after it. */
   onMetadataUpdate(delta: MetadataDelta, image: MetadataImage): void

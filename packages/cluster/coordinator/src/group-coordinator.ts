@@ -1,6 +1,7 @@
 /**
- * The group coordinator of a broker. It takes the requests of the group APIs, finds the shard of the group id, and makes the
- * response in the version of the request. It has one shard for each partition of `__consumer_offsets` that this broker leads.
+ * The group coordinator of a broker. It takes the requests of the group APIs, finds the shard of the group id, and
+ * makes the response in the version of the request. It has one shard for each partition of `__consumer_offsets` that
+ * this broker leads.
  */
 import type { Clock, Logger, Metrics, Random } from '@ottla/base'
 import type { MetadataDelta } from '@ottla/metadata'
@@ -136,7 +137,9 @@ export class GroupCoordinator implements Coordinator<GroupRecord> {
     })
   }
 
-  /** The partition of `__consumer_offsets` whose leader is the coordinator of the group. -1 if the topic does not exist. */
+  /**
+   * The partition of `__consumer_offsets` whose leader is the coordinator of the group. -1 if the topic does not exist.
+   */
   partitionFor(groupId: string): number {
     const count = this.#partitionCount()
     return count === 0 ? -1 : partitionFor(groupId, count)
@@ -176,8 +179,8 @@ export class GroupCoordinator implements Coordinator<GroupRecord> {
   }
 
   /**
-   * The shard finds all offsets to delete at once. Offsets that are committed later may belong to a new topic with the same name
-   * and must be kept.
+   * The shard finds all offsets to delete at once. Offsets that are committed later may belong to a new topic with the
+   * same name and must be kept.
    */
   async #forgetTopics(partition: number, topics: ReadonlySet<string>): Promise<void> {
     const loading = this.#hosts.whenLoaded(partition)
@@ -342,8 +345,8 @@ export class GroupCoordinator implements Coordinator<GroupRecord> {
   }
 
   /**
-   * Writes the marker that ends a producer's transaction in a partition of `__consumer_offsets`. Resolves to NONE or an error code when it
-   * is committed.
+   * Writes the marker that ends a producer's transaction in a partition of `__consumer_offsets`. Resolves to NONE or an
+   * error code when it is committed.
    */
   endTransaction(partition: number, end: EndTransaction): Promise<number> {
     return this.#hosts.endTransaction(partition, end)

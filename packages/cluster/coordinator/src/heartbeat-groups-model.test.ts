@@ -1,7 +1,8 @@
 /**
- * Random heartbeats go to a consumer group, a streams group or a share group, and to a slow and obvious model of their common rules. The model knows the error
- * of each response, the members of the group, and the work that a member may get. Members stop, keep their work for too long, and send wrong epochs. The log
- * loses records, and the coordinator moves.
+ * Random heartbeats go to a consumer group, a streams group or a share group, and to a slow and obvious model of their
+ * common rules. The model knows the error of each response, the members of the group, and the work that a member may
+ * get. Members stop, keep their work for too long, and send wrong epochs. The log loses records, and the coordinator
+ * moves.
  */
 
 import { SimRandom } from '@ottla/io-sim'

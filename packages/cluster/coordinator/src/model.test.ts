@@ -17,8 +17,8 @@ import { describe, expect, it } from 'vitest'
 import { ShardWorld } from './test-support/shard-world.ts'
 
 /**
- * Clients that send random requests to a shard. The log commits late and sometimes fails, and the shard sometimes moves. The
- * invariants must hold for any order of requests.
+ * Clients that send random requests to a shard. The log commits late and sometimes fails, and the shard sometimes
+ * moves. The invariants must hold for any order of requests.
  */
 const GROUPS = ['g', 'h']
 const CLIENTS = 6
@@ -54,8 +54,8 @@ class Model {
   readonly generations = new Map<string, number>()
   readonly leaders = new Map<string, string>()
   /**
-   * A generation is permanent only after its assignment is committed. Before that, its number can be used again when the shard
-   * moves, the log loses records, or the group is deleted. So leaders are compared only within one life.
+   * A generation is permanent only after its assignment is committed. Before that, its number can be used again when
+   * the shard moves, the log loses records, or the group is deleted. So leaders are compared only within one life.
    */
   #life = 0
   readonly violations: string[] = []
@@ -270,7 +270,10 @@ describe('a shard under random clients', () => {
   })
 })
 
-/** At the end of a run: a shard that is loaded from the committed records has the same state, and no request waits for ever. */
+/**
+ * At the end of a run: a shard that is loaded from the committed records has the same state, and no request waits for
+ * ever.
+ */
 function finish(model: Model, seed: number): void {
   const { world } = model
   world.autoCommit = true

@@ -1,6 +1,6 @@
 /**
- * Finds the partition of an internal topic for a group id or transactional id. All brokers, tools and clients must get the same
- * result, so this uses Java's `String.hashCode`.
+ * Finds the partition of an internal topic for a group id or transactional id. All brokers, tools and clients must get
+ * the same result, so this uses Java's `String.hashCode`.
  */
 
 /** Java's `String.hashCode`: over UTF-16 code units, wrapping at 32 bits. Not over UTF-8 bytes. */
@@ -11,8 +11,8 @@ export function javaHashCode(text: string): number {
 }
 
 /**
- * The partition of a group id in `__consumer_offsets`, or of a transactional id in `__transaction_state`. The smallest int32 has
- * no absolute value and counts as 0. The default partitioner of producers uses another formula.
+ * The partition of a group id in `__consumer_offsets`, or of a transactional id in `__transaction_state`. The smallest
+ * int32 has no absolute value and counts as 0. The default partitioner of producers uses another formula.
  */
 export function partitionFor(id: string, partitionCount: number): number {
   const hash = javaHashCode(id)

@@ -2,8 +2,8 @@ import { readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { expect, it } from 'vitest'
 
 /**
- * Makes a test of each script in a folder of `testdata`. `run` returns the script with its actual traces. UPDATE_SCRIPTS=1 writes the traces again.
- * Commit only changes that you understand.
+ * Makes a test of each script in a folder of `testdata`. `run` returns the script with its actual traces.
+ * UPDATE_SCRIPTS=1 writes the traces again. Commit only changes that you understand.
  */
 export function testScripts(folder: string, run: (text: string) => Promise<string>): void {
   const directory = new URL(`../testdata/${folder}/`, import.meta.url)

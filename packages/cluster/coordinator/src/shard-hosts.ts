@@ -22,7 +22,10 @@ export interface ShardHostsOptions<R, S extends Shard<R>> {
 /** The reply of an operation, or an error code for the client. */
 export type Result<T> = { readonly reply: T } | { readonly error: number }
 
-/** For operations that answer later. `settled` is called once, when the records are committed (NONE) or lost (error code). */
+/**
+ * For operations that answer later. `settled` is called once, when the records are committed (NONE) or lost (error
+ * code).
+ */
 export interface Settling<R> {
   readonly records: readonly R[]
   readonly settled: ((errorCode: number, now: number) => void) | null
@@ -98,7 +101,8 @@ export class ShardHosts<R, S extends Shard<R>> {
   }
 
   /**
-   * Runs the operation at once if the shard is on this broker. An error that does not come from the log is a bug, and is thrown.
+   * Runs the operation at once if the shard is on this broker. An error that does not come from the log is a bug, and
+   * is thrown.
    */
   write<T>(partition: number, operation: (shard: S, now: number) => Decision<R, T>): Promise<Result<T>> {
     return this.#run(partition, (runtime) => runtime.write(operation))

@@ -1,6 +1,7 @@
 /**
- * The share coordinator of a broker (KIP-932). It stores how far share groups are with the records of their partitions, for the brokers that lead
- * these partitions. It has one shard for each partition of `__share_group_state` that this broker leads.
+ * The share coordinator of a broker (KIP-932). It stores how far share groups are with the records of their partitions,
+ * for the brokers that lead these partitions. It has one shard for each partition of `__share_group_state` that this
+ * broker leads.
  */
 import type { Clock, Logger, Uuid } from '@ottla/base'
 import type { MetadataDelta } from '@ottla/metadata'
@@ -73,14 +74,18 @@ export class ShareCoordinator implements Coordinator<ShareRecord> {
   }
 
   /**
-   * The partition of `__share_group_state` for a key of `shareCoordinatorKey`. Its leader is the coordinator. -1 if the topic does not exist.
+   * The partition of `__share_group_state` for a key of `shareCoordinatorKey`. Its leader is the coordinator. -1 if the
+   * topic does not exist.
    */
   partitionFor(key: string): number {
     const count = this.#options.partitionCount()
     return count === 0 ? -1 : partitionFor(key, count)
   }
 
-  /** Resolves when the partition of the key is loaded, or cannot be loaded. If another broker leads the partition, resolves at once. */
+  /**
+   * Resolves when the partition of the key is loaded, or cannot be loaded. If another broker leads the partition,
+   * resolves at once.
+   */
   async whenLoaded(key: string): Promise<void> {
     await this.#hosts.whenLoaded(this.partitionFor(key))
   }

@@ -1,5 +1,6 @@
 /**
- * Runs scripts for share groups. The group is always `workers`. Its group coordinator and the share coordinator have one partition each, in memory.
+ * Runs scripts for share groups. The group is always `workers`. Its group coordinator and the share coordinator have
+ * one partition each, in memory.
  *
  *   topic NAME=PARTITIONS       delete-topic NAME             join MEMBER TOPIC ...        beat MEMBER [epoch=N]       leave MEMBER
  *   describe                    offsets [TOPIC]               alter TOPIC-PARTITION=OFFSET ...                         forget TOPIC

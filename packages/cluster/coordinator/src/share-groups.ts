@@ -1,6 +1,6 @@
 /**
- * The requests for share groups (KIP-932) that need the share coordinator, besides the group's own shard. The share coordinator has the start offsets, and may be
- * another broker.
+ * The requests for share groups (KIP-932) that need the share coordinator, besides the group's own shard. The share
+ * coordinator has the start offsets, and may be another broker.
  */
 import { type Logger, type Uuid, ZERO_UUID } from '@ottla/base'
 import {
@@ -138,7 +138,9 @@ export class ShareGroups {
     return createDescribeShareGroupOffsetsResponseGroup({ groupId, topics: await Promise.all(known) })
   }
 
-  /** Sets start offsets. The group must have no members. A member that joins meanwhile must not replace the new offsets. */
+  /**
+   * Sets start offsets. The group must have no members. A member that joins meanwhile must not replace the new offsets.
+   */
   async alterOffsets(request: AlterShareGroupOffsetsRequest): Promise<AlterShareGroupOffsetsResponse> {
     const { groupId } = request
     if (groupId === '') return createAlterShareGroupOffsetsResponse(failure(ErrorCode.INVALID_GROUP_ID))
@@ -207,7 +209,10 @@ export class ShareGroups {
     }
   }
 
-  /** Call this before a group is deleted. Resolves to NONE or an error code. If the group is not a share group, there is nothing to do. */
+  /**
+   * Call this before a group is deleted. Resolves to NONE or an error code. If the group is not a share group, there is
+   * nothing to do.
+   */
   async deleteAllState(groupId: string): Promise<number> {
     const outcomes = await this.#deleteState(groupId, null)
     if ('errorCode' in outcomes) {
@@ -237,7 +242,10 @@ export class ShareGroups {
     return 'error' in ended ? failure(ended.error) : outcomes
   }
 
-  /** Gives the state of partitions to the share coordinator. Without offsets, the group's configs decide where it begins to read. */
+  /**
+   * Gives the state of partitions to the share coordinator. Without offsets, the group's configs decide where it begins
+   * to read.
+   */
   async #initialize(
     groupId: string,
     partitions: readonly PartitionKey[],

@@ -1,6 +1,6 @@
 /**
- * Runs scripts for the share coordinator. The group is always `workers`, and the topic `orders` has two partitions. A batch is
- * `FIRST-LAST:STATE/COUNT`, for example `3-5:acknowledged/1`.
+ * Runs scripts for the share coordinator. The group is always `workers`, and the topic `orders` has two partitions. A
+ * batch is `FIRST-LAST:STATE/COUNT`, for example `3-5:acknowledged/1`.
  *
  *   init PARTITION [epoch=0] [start=-1]             read PARTITION [leader=-1]            delete PARTITION      summary PARTITION
  *   write PARTITION [leader=-1] [epoch=-1] [start=-1] [done=0] [BATCH ...]                delete-topic

@@ -1,6 +1,6 @@
 /**
- * Runs scripts for streams groups. All commands use the group `g`. The application is a word count: it reads `lines`, and its internal topics are `words` and
- * `counts`. A task is SUBTOPOLOGY/PARTITION.
+ * Runs scripts for streams groups. All commands use the group `g`. The application is a word count: it reads `lines`,
+ * and its internal topics are `words` and `counts`. A task is SUBTOPOLOGY/PARTITION.
  *
  *   join NAME [process=P] [topology=EPOCH] [instance=ID]
  *   beat NAME [active=TASKS] [standby=TASKS] [epoch=N] [shutdown=yes]

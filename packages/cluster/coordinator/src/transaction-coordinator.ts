@@ -1,9 +1,10 @@
 /**
- * The transaction coordinator of a broker (KIP-98, KIP-890). It has one shard for each partition of `__transaction_state` that this broker
- * leads.
+ * The transaction coordinator of a broker (KIP-98, KIP-890). It has one shard for each partition of
+ * `__transaction_state` that this broker leads.
  *
- * A transaction ends in three steps: the shard stores the decision and the producer gets its response, the partitions get markers, and the
- * shard stores that the transaction is complete. After a restart, the next coordinator continues with the second step.
+ * A transaction ends in three steps: the shard stores the decision and the producer gets its response, the partitions
+ * get markers, and the shard stores that the transaction is complete. After a restart, the next coordinator continues
+ * with the second step.
  */
 import { type Clock, type Logger, settledWithin } from '@ottla/base'
 import {
@@ -66,13 +67,18 @@ export class TransactionCoordinator implements Coordinator<TransactionStateRecor
     })
   }
 
-  /** The partition of `__transaction_state` whose leader is the coordinator of the id. -1 if the topic does not exist. */
+  /**
+   * The partition of `__transaction_state` whose leader is the coordinator of the id. -1 if the topic does not exist.
+   */
   partitionFor(transactionalId: string): number {
     const count = this.#options.partitionCount()
     return count === 0 ? -1 : partitionFor(transactionalId, count)
   }
 
-  /** Resolves when the partition of the id is loaded, or cannot be loaded. If another broker leads the partition, resolves at once. */
+  /**
+   * Resolves when the partition of the id is loaded, or cannot be loaded. If another broker leads the partition,
+   * resolves at once.
+   */
   async whenLoaded(transactionalId: string): Promise<void> {
     await this.#hosts.whenLoaded(this.partitionFor(transactionalId))
   }
@@ -107,8 +113,9 @@ export class TransactionCoordinator implements Coordinator<TransactionStateRecor
   }
 
   /**
-   * The producer will write to these partitions. Resolves to NONE or an error code. `clientVersion` is 2 if the broker of a partition
-   * asks for the producer (KIP-890). Without `mayWait`, the response is CONCURRENT_TRANSACTIONS until the last transaction is complete.
+   * The producer will write to these partitions. Resolves to NONE or an error code. `clientVersion` is 2 if the broker
+   * of a partition asks for the producer (KIP-890). Without `mayWait`, the response is CONCURRENT_TRANSACTIONS until
+   * the last transaction is complete.
    */
   async addPartitions(
     transactionalId: string,
@@ -219,8 +226,8 @@ export class TransactionCoordinator implements Coordinator<TransactionStateRecor
   }
 
   /**
-   * While the last transaction of the id is being completed, the response is CONCURRENT_TRANSACTIONS, and the client tries again after a
-   * pause. This usually takes a few milliseconds, so it is faster to wait here.
+   * While the last transaction of the id is being completed, the response is CONCURRENT_TRANSACTIONS, and the client
+   * tries again after a pause. This usually takes a few milliseconds, so it is faster to wait here.
    */
   async #afterLastTransaction<T>(
     transactionalId: string,

@@ -1,6 +1,7 @@
 /**
- * Random requests go to the transaction coordinator and to a slow and obvious model. Both must give the same responses and write the same markers. Requests also
- * come from old epochs, partitions refuse markers for a while, the log loses records, and the coordinator moves.
+ * Random requests go to the transaction coordinator and to a slow and obvious model. Both must give the same responses
+ * and write the same markers. Requests also come from old epochs, partitions refuse markers for a while, the log loses
+ * records, and the coordinator moves.
  */
 import { sleep } from '@ottla/base'
 import { SimRandom } from '@ottla/io-sim'
@@ -15,7 +16,9 @@ const PARTITIONS = ['t-0', 't-1', 't-2']
 /** Longer than all other steps of a seed together. */
 const TIMEOUT_MS = 600_000
 
-/** One transactional id with transaction version 2. A response is the name of an error, or the epoch of the producer. */
+/**
+ * One transactional id with transaction version 2. A response is the name of an error, or the epoch of the producer.
+ */
 class Model {
   epoch = 0
   /** While this is true, partitions refuse markers. */

@@ -1,6 +1,6 @@
 /**
- * A transaction coordinator for tests, with virtual time and one partition of `__transaction_state` in memory. The test decides which
- * partitions take markers.
+ * A transaction coordinator for tests, with virtual time and one partition of `__transaction_state` in memory. The test
+ * decides which partitions take markers.
  */
 import { silentLogger } from '@ottla/base'
 import { SimClock } from '@ottla/io-sim'

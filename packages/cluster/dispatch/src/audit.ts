@@ -8,14 +8,19 @@ export interface AuditEvent {
   /** Milliseconds since 1970. */
   readonly time: number
   readonly event: 'change' | 'refused' | 'login failed'
-  /** For example `User:alice`. For `login failed`: the user whose password was wrong, or empty if there is no such user. */
+  /**
+   * For example `User:alice`. For `login failed`: the user whose password was wrong, or empty if there is no such user.
+   */
   readonly principal: string
   /** The address of the client. */
   readonly host: string
   readonly api: string
   /** The names of all errors in the response. */
   readonly errors: readonly string[]
-  /** For `change`: the request without secrets and values. For `refused`: the missing permissions. For `login failed`: the reason. */
+  /**
+   * For `change`: the request without secrets and values. For `refused`: the missing permissions. For `login failed`:
+   * the reason.
+   */
   readonly details: unknown
 }
 

@@ -5,7 +5,9 @@ export const ANONYMOUS = 'User:ANONYMOUS'
 
 /** How the clients of one listener prove who they are. */
 export interface Authentication {
-  /** Returns the principal of a new connection. null refuses the connection. With SASL, the login gives the principal. */
+  /**
+   * Returns the principal of a new connection. null refuses the connection. With SASL, the login gives the principal.
+   */
   readonly principalOf: (transport: Transport) => string | null
   /** If set, clients must authenticate. */
   readonly sasl: SaslServer | null

@@ -1,6 +1,6 @@
 /**
- * The permissions of clients. Every handler calls `authorize` of its call, and leaves out or refuses names without permission.
- * Operations and resources have the names of Kafka's ACLs.
+ * The permissions of clients. Every handler calls `authorize` of its call, and leaves out or refuses names without
+ * permission. Operations and resources have the names of Kafka's ACLs.
  */
 
 export type Operation =

@@ -31,6 +31,9 @@ export interface ClientEvents {
   clientDisconnected?(client: ConnectedClient): void
   /** Gets the events of the audit log on the listeners of a broker, also if all clients have the same rights. */
   audited?(event: AuditEvent): void
-  /** Called for each such request. Clients often hide the error from their user, or repeat the request. So the server should report it, too. */
+  /**
+   * Called for each such request. Clients often hide the error from their user, or repeat the request. So the server
+   * should report it, too.
+   */
   requestNotServed?(request: ClientDescription & NotServed): void
 }

@@ -3,7 +3,9 @@
 import type { ClientDescription, ConnectedClient } from './client-events.ts'
 import type { SaslSession } from './sasl/session.ts'
 
-/** A broker's listener serves clients and other brokers. A controller's listener serves brokers, controllers and tools. */
+/**
+ * A broker's listener serves clients and other brokers. A controller's listener serves brokers, controllers and tools.
+ */
 export type ListenerKind = 'broker' | 'controller'
 
 export interface ConnectionContext {
@@ -23,7 +25,10 @@ export interface ConnectionContext {
   clientSoftwareVersion: string
   /** null until the first request after ApiVersions. */
   client: ConnectedClient | null
-  /** Runs when the connection closes. A request that waits for a long time sets it, and a controller for connections of brokers. */
+  /**
+   * Runs when the connection closes. A request that waits for a long time sets it, and a controller for connections of
+   * brokers.
+   */
   onClosed: (() => void) | null
 }
 

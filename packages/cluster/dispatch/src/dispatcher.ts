@@ -1,6 +1,7 @@
 /**
- * Reads a request from its frame, runs the handler of its API, and writes the response. If a handler throws an error, the dispatcher logs it, counts it as
- * UNKNOWN_SERVER_ERROR, and closes the connection. It sends no response, because the request may be partly executed.
+ * Reads a request from its frame, runs the handler of its API, and writes the response. If a handler throws an error,
+ * the dispatcher logs it, counts it as UNKNOWN_SERVER_ERROR, and closes the connection. It sends no response, because
+ * the request may be partly executed.
  */
 import type { Clock, Histogram, Logger, Meter, Metrics } from '@ottla/base'
 import {
@@ -124,7 +125,8 @@ export class Dispatcher<Services extends object> implements ConnectionHandler<Co
     try {
       const reader = new Reader(frame.bytes)
       clientId = readRequestHeader(reader).clientId ?? ''
-      // This can only be ApiVersions, because `policy` refuses unknown versions of other APIs. The server cannot read the body of an unknown version.
+      // This can only be ApiVersions, because `policy` refuses unknown versions of other APIs. The server cannot read
+      // the body of an unknown version.
       if (frame.apiVersion < row.min || frame.apiVersion > row.max) {
         this.#answer(row, frame, 0, unsupportedApiVersions(this.#surroundings.apis), null)
         return
@@ -227,7 +229,10 @@ export class Dispatcher<Services extends object> implements ConnectionHandler<Co
     if (frame.answer === null) frame.respond(null)
   }
 
-  /** Reports a client at its first request after ApiVersions and its login, because its name, software and user are known then. */
+  /**
+   * Reports a client at its first request after ApiVersions and its login, because its name, software and user are
+   * known then.
+   */
   #announce(connection: Connection, clientId: string, apiKey: number): void {
     const { context } = connection
     if (context.client !== null || context.principal === '' || apiKey === ApiKey.ApiVersions) return

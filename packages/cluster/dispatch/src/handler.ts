@@ -1,6 +1,6 @@
 /**
- * A handler answers the requests of one API. Each handler has its own file with the number and name of the API. The file is in the folder `handlers` of
- * `broker` or `controller`, or of `dispatch` for APIs of every listener.
+ * A handler answers the requests of one API. Each handler has its own file with the number and name of the API. The
+ * file is in the folder `handlers` of `broker` or `controller`, or of `dispatch` for APIs of every listener.
  */
 import type { Clock } from '@ottla/base'
 import type { RequestFrame } from '@ottla/net'
@@ -26,18 +26,28 @@ export interface BaseCall extends RequestContext {
   readonly apis: readonly ApiVersionsResponseApiVersion[]
   /** The frame that the request came in: its memory, and permission to read the next request early (Produce). */
   readonly frame: RequestFrame<ConnectionContext>
-  /** Calls `release` when the kernel has the response, or when the connection is closed. Until then, the response may refer to memory that `release` frees. */
+  /**
+   * Calls `release` when the kernel has the response, or when the connection is closed. Until then, the response may
+   * refer to memory that `release` frees.
+   */
   onSent(release: () => void): void
-  /** Reports in the log that the client has requested a feature that this server does not have yet. The request still needs a response. */
+  /**
+   * Reports in the log that the client has requested a feature that this server does not have yet. The request still
+   * needs a response.
+   */
   notServed(what: NotServed): void
-  /** Tells the audit log that the broker has created a topic because this request named it. The call may come after the response. */
+  /**
+   * Tells the audit log that the broker has created a topic because this request named it. The call may come after the
+   * response.
+   */
   createdTopic(name: string): void
   /** Closes the connection without a response. This is the only way to report an error to a producer with acks=0. */
   refuse(detail: string): void
 }
 
 /**
- * One request, as its handler gets it. `Services` is everything that the node gives to its handlers, for example `{ broker }`.
+ * One request, as its handler gets it. `Services` is everything that the node gives to its handlers, for example
+ * `{ broker }`.
  */
 export type Call<Services = unknown> = BaseCall & Services
 
@@ -48,8 +58,9 @@ export interface Handler<Q, S, Services = unknown> {
   readonly request: MessageType<Q>
   readonly response: MessageType<S>
   /**
-   * The names in the request, if the response for a single name may be large. Kafka's clients never send the same name twice. A
-   * small request that repeats a name many times would cause a response of gigabytes, so the server closes its connection.
+   * The names in the request, if the response for a single name may be large. Kafka's clients never send the same name
+   * twice. A small request that repeats a name many times would cause a response of gigabytes, so the server closes its
+   * connection.
    */
   readonly asked?: (request: Q) => readonly string[]
   handle(request: Q, call: Call<Services>): Answered<S>

@@ -1,4 +1,7 @@
-/** `ssl.principal.mapping.rules`: the rules that make a user name from the distinguished name in a certificate (KIP-371). */
+/**
+ * `ssl.principal.mapping.rules`: the rules that make a user name from the distinguished name in a certificate
+ * (KIP-371).
+ */
 
 /** Returns the name for a distinguished name, or null if no rule fits. Then the client is refused. */
 export type PrincipalRules = (distinguishedName: string) => string | null

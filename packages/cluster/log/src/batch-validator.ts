@@ -1,6 +1,7 @@
 /**
- * Checks a producer's batch as Kafka's leader does, and prepares it for the log: timestamp type, largest timestamp, codec. It is synchronous and makes no
- * object for each record. All logs of a thread share one validator, and its fields hold the result of the last check.
+ * Checks a producer's batch as Kafka's leader does, and prepares it for the log: timestamp type, largest timestamp,
+ * codec. It is synchronous and makes no object for each record. All logs of a thread share one validator, and its
+ * fields hold the result of the last check.
  */
 import { crc32c } from '@ottla/base'
 import {
@@ -67,8 +68,8 @@ export class BatchValidator {
   readonly #cursor = new RecordCursor({ borrows: true })
 
   /**
-   * Checks the single batch in `records` and prepares it; false with `errorCode` set. `where` is `topic-partition`, for texts. For `summary` see
-   * `AppendOptions`.
+   * Checks the single batch in `records` and prepares it; false with `errorCode` set. `where` is `topic-partition`, for
+   * texts. For `summary` see `AppendOptions`.
    */
   validate(
     records: Buffer,
@@ -95,8 +96,8 @@ export class BatchValidator {
     const configured = CODEC_OF[config.compressionType]
     let target = configured < 0 ? source : configured
     if (source === CompressionCodec.NONE && isControlBatch(records, 0)) target = CompressionCodec.NONE
-    // If a compressed batch is stored unchanged, its offsets must be consecutive. Kafka wants to rewrite such a batch, but has
-    // not read its keys and values at this point, and fails.
+    // If a compressed batch is stored unchanged, its offsets must be consecutive. Kafka wants to rewrite such a batch,
+    // but has not read its keys and values at this point, and fails.
     if (source === target && source !== CompressionCodec.NONE && !read.isConsecutive) {
       return this.#fail(ErrorCode.UNKNOWN_SERVER_ERROR, `Offsets of a compressed batch are not consecutive in ${where}`)
     }
@@ -239,7 +240,9 @@ function headersOf(cursor: RecordCursor): RecordHeader[] {
   return headers
 }
 
-/** Sets timestamp type and largest timestamp as the topic requires. Computes the CRC again only if something changes. */
+/**
+ * Sets timestamp type and largest timestamp as the topic requires. Computes the CRC again only if something changes.
+ */
 function setTimestamps(batch: Buffer, logAppendTime: boolean, maxTimestamp: number): void {
   if (isLogAppendTime(batch, 0) === logAppendTime && batchMaxTimestamp(batch, 0) === maxTimestamp) return
   const flags = batch.readInt16BE(ATTRIBUTES_AT) & KNOWN_ATTRIBUTES & ~LOG_APPEND_TIME_FLAG

@@ -1,6 +1,6 @@
 /**
- * A second log copies the first one, like a follower copies its leader. The two must never differ, even if the leader loses
- * records to a full disk.
+ * A second log copies the first one, like a follower copies its leader. The two must never differ, even if the leader
+ * loses records to a full disk.
  */
 import { ErrorCode } from '@ottla/protocol'
 import { describe, expect, it } from 'vitest'

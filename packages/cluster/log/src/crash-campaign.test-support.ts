@@ -1,7 +1,7 @@
 /**
- * Thousands of crashes: truncated files, flipped bits, and power cuts during work. The expected result is computed from the
- * written data, not with the code under test. `crash.test.ts` runs a small number, a campaign a large one. Each failure prints
- * the name of its case, which can be run alone.
+ * Thousands of crashes: truncated files, flipped bits, and power cuts during work. The expected result is computed from
+ * the written data, not with the code under test. `crash.test.ts` runs a small number, a campaign a large one. Each
+ * failure prints the name of its case, which can be run alone.
  */
 import { MetricRegistry, silentLogger } from '@ottla/base'
 import { MemoryDisk, SimClock, SimDisk, SimRandom } from '@ottla/io-sim'
@@ -327,8 +327,8 @@ async function reopen(
 }
 
 /**
- * After a crash, all acknowledged batches must be there, in order and without a gap. `written` is shortened to the batches that
- * are there.
+ * After a crash, all acknowledged batches must be there, in order and without a gap. `written` is shortened to the
+ * batches that are there.
  */
 async function expectStored(
   sim: SimDisk,

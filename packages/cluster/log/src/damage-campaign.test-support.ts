@@ -1,6 +1,6 @@
 /**
- * Flips every bit of every small file in a log directory, and truncates each file at every byte. Then it compares the broker's
- * responses with those before the damage. `crash-campaign.test-support.ts` does the same for segments.
+ * Flips every bit of every small file in a log directory, and truncates each file at every byte. Then it compares the
+ * broker's responses with those before the damage. `crash-campaign.test-support.ts` does the same for segments.
  */
 import { DiskError, MetricRegistry, silentLogger } from '@ottla/base'
 import { MemoryDisk, SimClock, SimRandom } from '@ottla/io-sim'
@@ -76,8 +76,8 @@ export async function makeSample(): Promise<Files> {
 }
 
 /**
- * One batch: of an idempotent producer, of a transaction, or a marker. Every fifth one has an earlier timestamp than those before
- * it.
+ * One batch: of an idempotent producer, of a transaction, or a marker. Every fifth one has an earlier timestamp than
+ * those before it.
  */
 function fill(log: PartitionLog, i: number): void {
   const leaderEpoch = 2 + 3 * Math.floor(i / 10)
@@ -107,7 +107,10 @@ async function diskWith(files: Files, clock: SimClock): Promise<MemoryDisk> {
   return disk
 }
 
-/** Opens the directory and makes all requests. null if the directory or the partition is refused. Throws on unexpected errors. */
+/**
+ * Opens the directory and makes all requests. null if the directory or the partition is refused. Throws on unexpected
+ * errors.
+ */
 export async function observe(files: Files): Promise<Observed | null> {
   const clock = new SimClock({ barrier: turn })
   let opened: Opened
@@ -167,8 +170,8 @@ export interface Allowed {
 }
 
 /**
- * Flips every `step`th bit of the file and truncates it at every byte. Throws at the first wrong response that `allowed` does not
- * list, and on unexpected errors.
+ * Flips every `step`th bit of the file and truncates it at every byte. Throws at the first wrong response that
+ * `allowed` does not list, and on unexpected errors.
  */
 export async function damageFile(
   files: Files,

@@ -1,4 +1,7 @@
-/** Damages every bit of the files beside the segments, and cuts each at every byte. The log must find the damage, or README.md must name it. */
+/**
+ * Damages every bit of the files beside the segments, and cuts each at every byte. The log must find the damage, or
+ * README.md must name it.
+ */
 import { beforeAll, describe, expect, it } from 'vitest'
 import { parseOffsetCheckpoint } from './checkpoint-file.ts'
 import {

@@ -1,6 +1,6 @@
 /**
- * Partitions leave a little free space on their disk. On a completely full disk the node could not start, and nobody could delete
- * topics or change configs, because all of that writes metadata.
+ * Partitions leave a little free space on their disk. On a completely full disk the node could not start, and nobody
+ * could delete topics or change configs, because all of that writes metadata.
  */
 import { type Disk, DiskError } from '@ottla/base'
 
@@ -26,8 +26,8 @@ export class DiskRoom {
   }
 
   /**
-   * Reserves space for a write. Call `written` afterwards, also after a failure. Nearly always returns null: the space is
-   * reserved. Otherwise it returns a promise, which rejects with ENOSPC if the write would use the last free space.
+   * Reserves space for a write. Call `written` afterwards, also after a failure. Nearly always returns null: the space
+   * is reserved. Otherwise it returns a promise, which rejects with ENOSPC if the write would use the last free space.
    */
   take(bytes: number): Promise<void> | null {
     if (bytes > this.#allowedBytes) return this.#takeAfterLook(bytes)

@@ -30,7 +30,10 @@ export class EpochRecovery {
     return new EpochRecovery(epochs, logStartOffset)
   }
 
-  /** Checks a batch. It must have the epoch from the checkpoint, or begin a new one. Batches below the log start are ignored. */
+  /**
+   * Checks a batch. It must have the epoch from the checkpoint, or begin a new one. Batches below the log start are
+   * ignored.
+   */
   see(buffer: Buffer, at: number): void {
     if (batchMagic(buffer, at) < 2) return
     const [epoch, offset] = [batchLeaderEpoch(buffer, at), batchBaseOffset(buffer, at)]
@@ -58,8 +61,8 @@ export class EpochRecovery {
   }
 
   /**
-   * Limits the epochs to the range of the log and writes them if they changed. On a full disk the log writes them later, with its
-   * next records.
+   * Limits the epochs to the range of the log and writes them if they changed. On a full disk the log writes them
+   * later, with its next records.
    */
   async finish(files: PartitionFiles, logStartOffset: number, endOffset: number): Promise<void> {
     const { epochs } = this

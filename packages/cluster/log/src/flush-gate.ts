@@ -1,6 +1,6 @@
 /**
- * Limits how many logs flush at the same time. Each flush blocks a thread of Node's thread pool until the disk has finished.
- * Without a limit, many active partitions would leave no thread for reads.
+ * Limits how many logs flush at the same time. Each flush blocks a thread of Node's thread pool until the disk has
+ * finished. Without a limit, many active partitions would leave no thread for reads.
  */
 export class FlushGate {
   readonly #limit: number
@@ -16,7 +16,9 @@ export class FlushGate {
     return this.#running
   }
 
-  /** Waits for a free place: returns null if there is one, otherwise a promise. Call `leave` to free the place again. */
+  /**
+   * Waits for a free place: returns null if there is one, otherwise a promise. Call `leave` to free the place again.
+   */
   enter(): Promise<void> | null {
     if (this.#running < this.#limit) {
       this.#running++

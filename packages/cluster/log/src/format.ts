@@ -36,7 +36,10 @@ export function segmentFileName(offset: number, suffix: string): string {
   return String(offset).padStart(OFFSET_DIGITS, '0') + suffix
 }
 
-/** The offset in a file name of the form `<20 digits><suffix>`. null for other names, and for offsets above the safe integers. */
+/**
+ * The offset in a file name of the form `<20 digits><suffix>`. null for other names, and for offsets above the safe
+ * integers.
+ */
 export function offsetOfFileName(name: string, suffix: string): number | null {
   if (name.length !== OFFSET_DIGITS + suffix.length || !name.endsWith(suffix)) return null
   const digits = name.slice(0, OFFSET_DIGITS)
@@ -54,7 +57,9 @@ export function parsePartitionDir(name: string): { topic: string; partition: num
   return { topic: name.slice(0, dash), partition: Number(digits) }
 }
 
-/** A name like `orders-3.<32 hex>-delete`. A long topic name is cut, so that the whole name has at most 255 characters. */
+/**
+ * A name like `orders-3.<32 hex>-delete`. A long topic name is cut, so that the whole name has at most 255 characters.
+ */
 export function suffixedDirName(topic: string, partition: number, uniqueHex: string, suffix: string): string {
   const tail = `-${partition}.${uniqueHex}${suffix}`
   return topic.slice(0, 255 - tail.length) + tail

@@ -1,4 +1,7 @@
-/** Tests a full disk in the simulated world. The logs must free space by themselves and continue, with and without a restart. */
+/**
+ * Tests a full disk in the simulated world. The logs must free space by themselves and continue, with and without a
+ * restart.
+ */
 import { type Logger, randomUuid, silentLogger } from '@ottla/base'
 import { SimDisk, Trace } from '@ottla/io-sim'
 import { ErrorCode } from '@ottla/protocol'

@@ -102,7 +102,9 @@ async function readRecords(log: PartitionLog): Promise<TruthRecord[]> {
   return records
 }
 
-/** Filters records like a read_committed consumer: by the list of aborted transactions, up to the last stable offset. */
+/**
+ * Filters records like a read_committed consumer: by the list of aborted transactions, up to the last stable offset.
+ */
 async function readCommitted(log: PartitionLog): Promise<number[]> {
   const aborted = log.abortedTransactions(log.logStartOffset, log.lastStableOffset)
   const visible: number[] = []
@@ -166,7 +168,8 @@ describe.each(NAMES)('golden directory %s', (name) => {
             expect(earliest).toBeGreaterThan(log.firstOffsetOnDisk)
             continue
           }
-          // If several batches have late timestamps, the log returns the first record. This can be a transaction marker.
+          // If several batches have late timestamps, the log returns the first record. This can be a transaction
+          // marker.
           expect(found.offset).toBeLessThanOrEqual(first.offset)
           expect(found.timestamp).toBeGreaterThanOrEqual(record.timestamp)
         }

@@ -1,4 +1,6 @@
-/** Removes partitions from the broker. Their directories are renamed first, and removed later or kept for an operator. */
+/**
+ * Removes partitions from the broker. Their directories are renamed first, and removed later or kept for an operator.
+ */
 import { DiskError } from '@ottla/base'
 import { suffixedDirName } from './format.ts'
 import type { HeldLogs, PartitionName } from './held-logs.ts'
@@ -26,8 +28,8 @@ export class GoneLogs {
   }
 
   /**
-   * Closes the logs and renames their directories. For many partitions, each log directory is flushed once and its checkpoints
-   * are written once. If some fail, the others are still processed before DiskError is thrown.
+   * Closes the logs and renames their directories. For many partitions, each log directory is flushed once and its
+   * checkpoints are written once. If some fail, the others are still processed before DiskError is thrown.
    */
   async letGo(partitions: readonly PartitionName[], suffix: string, onRenamed: OnRenamed): Promise<void> {
     const homes = new Map<LogDir, PartitionLog[]>()

@@ -1,4 +1,7 @@
-/** The start offset of each leader epoch. This is the content of `leader-epoch-checkpoint`, and answers OffsetForLeaderEpoch. */
+/**
+ * The start offset of each leader epoch. This is the content of `leader-epoch-checkpoint`, and answers
+ * OffsetForLeaderEpoch.
+ */
 import { type EpochEntry, formatEpochCheckpoint } from './checkpoint-file.ts'
 
 export interface EpochEnd {
@@ -27,8 +30,8 @@ export class LeaderEpochs {
   }
 
   /**
-   * Records that the epoch begins at `startOffset`. Removes entries with an equal or later epoch or offset. A repeated epoch
-   * changes nothing.
+   * Records that the epoch begins at `startOffset`. Removes entries with an equal or later epoch or offset. A repeated
+   * epoch changes nothing.
    */
   assign(epoch: number, startOffset: number): void {
     const last = this.#entries.at(-1)
@@ -70,8 +73,8 @@ export class LeaderEpochs {
   }
 
   /**
-   * The response for OffsetForLeaderEpoch. `logEndOffset` is the end of the log for followers. The end of an epoch is never above
-   * it.
+   * The response for OffsetForLeaderEpoch. `logEndOffset` is the end of the log for followers. The end of an epoch is
+   * never above it.
    */
   endOffsetFor(epoch: number, logEndOffset: number): EpochEnd {
     // Kafka treats other negative epochs like an epoch before the first known one.

@@ -1,6 +1,6 @@
 /**
- * Opens a partition's directory. `loadLog` shows all steps in order. A crash may interrupt any step: the next start repeats it
- * with the same result.
+ * Opens a partition's directory. `loadLog` shows all steps in order. A crash may interrupt any step: the next start
+ * repeats it with the same result.
  */
 import type { Uuid } from '@ottla/base'
 import { EpochRecovery } from './epoch-recovery.ts'
@@ -93,8 +93,9 @@ async function loadTopicId(files: PartitionFiles, expected: Uuid | null): Promis
 }
 
 /**
- * Reads as little as is safe. A segment is scanned if it may contain unflushed bytes or if an index is missing. Others are read
- * only if their batches are needed for the producer state or the epochs. Afterwards the active segment is ready for appends.
+ * Reads as little as is safe. A segment is scanned if it may contain unflushed bytes or if an index is missing. Others
+ * are read only if their batches are needed for the producer state or the epochs. Afterwards the active segment is
+ * ready for appends.
  */
 async function readSegments(
   options: OpenLogOptions,
@@ -152,8 +153,8 @@ async function replaySegment(
 }
 
 /**
- * Returns the same segments. If there are none, or all records are below the log start, it creates an empty segment at the log
- * start.
+ * Returns the same segments. If there are none, or all records are below the log start, it creates an empty segment at
+ * the log start.
  */
 async function startAtCheckpoint(
   { logStartOffset = 0, cleanShutdown, world }: OpenLogOptions,

@@ -1,4 +1,7 @@
-/** Appends batches: checks them, gives them offsets, updates the producer state, and puts them into the tail. The writer writes them later. */
+/**
+ * Appends batches: checks them, gives them offsets, updates the producer state, and puts them into the tail. The writer
+ * writes them later.
+ */
 import {
   batchBaseOffset,
   batchError,
@@ -108,7 +111,8 @@ export class LogAppender {
         log.epochs.assign(batchLeaderEpoch(records, at), batchBaseOffset(records, at))
         log.endOffset = batchBaseOffset(records, at)
       } else {
-        // A message from before Kafka 0.11 has no epoch. Older epochs would claim it, and the follower might remove it (KAFKA-7897).
+        // A message from before Kafka 0.11 has no epoch. Older epochs would claim it, and the follower might remove it
+        // (KAFKA-7897).
         log.epochs.clear()
       }
       const whole = at === 0 && size === end

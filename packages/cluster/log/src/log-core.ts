@@ -1,5 +1,6 @@
 /**
- * The state that the parts of one log share: its ends, its segments, and whether it accepts records. Callers use PartitionLog.
+ * The state that the parts of one log share: its ends, its segments, and whether it accepts records. Callers use
+ * PartitionLog.
  */
 import { type Disk, replaceWhole, type Timer, type Uuid } from '@ottla/base'
 import { LEADER_EPOCH_FILE } from './format.ts'
@@ -15,7 +16,10 @@ import { Tail } from './tail.ts'
 import { DEFAULT_TAIL_BYTES, TailBudget } from './tail-budget.ts'
 import type { Durability, LogConfig, LogState, LogWorld, OpenLogOptions } from './types.ts'
 
-/** Kafka's default for `flush.messages` and `flush.ms` is 2^63-1 and means "not set". Values from here on count as not set. */
+/**
+ * Kafka's default for `flush.messages` and `flush.ms` is 2^63-1 and means "not set". Values from here on count as not
+ * set.
+ */
 export const UNSET: number = 2 ** 53
 
 export class LogCore {
@@ -39,7 +43,10 @@ export class LogCore {
   problem: Error | null = null
   /** True during a truncation. Appends are refused. */
   truncating = false
-  /** Grows when files of the log are replaced: by a truncation, or by a move to another directory. Then a compaction must end, and a move begins again. */
+  /**
+   * Grows when files of the log are replaced: by a truncation, or by a move to another directory. Then a compaction
+   * must end, and a move begins again.
+   */
   fileChanges = 0
   /** Creates the files of a log for which the disk had no space. null if they exist. */
   makeFiles: (() => Promise<LoadedLog>) | null = null
@@ -51,7 +58,10 @@ export class LogCore {
   lastSnapshotOffset: number
 
   logStartOffset: number
-  /** The first offset of the log after a power cut at this moment. Removed segments count until the directory is flushed. */
+  /**
+   * The first offset of the log after a power cut at this moment. Removed segments count until the directory is
+   * flushed.
+   */
   firstOffsetOnDisk: number
   endOffset: number
   /** All records below this offset are written to the files. */
@@ -178,8 +188,8 @@ export class LogCore {
     try {
       await writeSnapshot(this.disk, this.dir, segment.baseOffset, snapshot)
     } catch (error) {
-      // A log on a full disk begins a new segment so that it can delete all others. The snapshot is written when there is space
-      // again.
+      // A log on a full disk begins a new segment so that it can delete all others. The snapshot is written when there
+      // is space again.
       if (this.state === 'full' && isNoSpace(error)) return
       throw error
     }

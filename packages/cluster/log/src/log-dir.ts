@@ -49,8 +49,8 @@ export class LogDir {
   }
 
   /**
-   * Locks the directory, reads its identity, and removes the marker of the clean stop, so that the next start notices a crash.
-   * Throws DiskError ELOCKED if another process uses the directory, and Error if it is not formatted.
+   * Locks the directory, reads its identity, and removes the marker of the clean stop, so that the next start notices a
+   * crash. Throws DiskError ELOCKED if another process uses the directory, and Error if it is not formatted.
    */
   static async open(options: LogDirOptions): Promise<LogDir> {
     const { disk } = options.world
@@ -100,7 +100,10 @@ export class LogDir {
     return new Map((entries ?? []).map(({ topic, partition, offset }) => [`${topic}-${partition}`, offset]))
   }
 
-  /** Writes a checkpoint. `entries` is called when the write begins, so the file gets the newest offsets even after waiting. */
+  /**
+   * Writes a checkpoint. `entries` is called when the write begins, so the file gets the newest offsets even after
+   * waiting.
+   */
   async writeCheckpoint(name: CheckpointName, entries: () => readonly CheckpointEntry[]): Promise<void> {
     const before = this.#writing.get(name) ?? Promise.resolve()
     const mine = before.catch(() => {}).then(() => this.#replace(name, entries()))

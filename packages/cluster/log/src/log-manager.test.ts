@@ -104,7 +104,8 @@ describe('log manager', () => {
   })
 
   it('an acknowledged DeleteRecords survives a power cut while old segments are being removed', async () => {
-    // Each disk call takes 1 ms. Cut the power after each call. Afterwards another partition causes a write of the log starts.
+    // Each disk call takes 1 ms. Cut the power after each call. Afterwards another partition causes a write of the log
+    // starts.
     for (let calls = 0; calls < 30; calls++) {
       const world = makeWorld()
       await format(world)

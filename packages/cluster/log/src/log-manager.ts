@@ -1,6 +1,6 @@
 /**
- * All logs of a broker. Opens them at the start, creates, finds and deletes them, runs periodic tasks, and closes them at the
- * stop.
+ * All logs of a broker. Opens them at the start, creates, finds and deletes them, runs periodic tasks, and closes them
+ * at the stop.
  */
 import { DiskError, type Uuid } from '@ottla/base'
 import { type CleanerSettings, DEFAULT_CLEANER_SETTINGS, LogCleaner } from './cleaner/log-cleaner.ts'
@@ -114,8 +114,8 @@ export class LogManager {
   }
 
   /**
-   * Opens every partition of every directory except `__cluster_metadata`, which Raft opens itself. A directory whose disk fails goes offline. Throws
-   * DuplicateLogError.
+   * Opens every partition of every directory except `__cluster_metadata`, which Raft opens itself. A directory whose
+   * disk fails goes offline. Throws DuplicateLogError.
    */
   static async open(options: LogManagerOptions): Promise<LogManager> {
     const manager = new LogManager(options)
@@ -146,8 +146,9 @@ export class LogManager {
   }
 
   /**
-   * Creates a log in the online directory with the fewest logs that is not cordoned. Resolves when the new directory is flushed.
-   * On a full disk it resolves to a log in state `full`, which creates its files as soon as there is space. Throws DiskError.
+   * Creates a log in the online directory with the fewest logs that is not cordoned. Resolves when the new directory is
+   * flushed. On a full disk it resolves to a log in state `full`, which creates its files as soon as there is space.
+   * Throws DiskError.
    */
   async create(topic: string, partition: number, topicId: Uuid): Promise<PartitionLog> {
     const known = this.get(topic, partition)
@@ -166,8 +167,8 @@ export class LogManager {
   }
 
   /**
-   * Moves a partition to another directory. Clients can use the partition while its records are copied. If this broker does not have the partition yet,
-   * returns false, and `create` will use the directory.
+   * Moves a partition to another directory. Clients can use the partition while its records are copied. If this broker
+   * does not have the partition yet, returns false, and `create` will use the directory.
    */
   place({ topic, partition }: PartitionName, dir: LogDir): boolean {
     const name = `${topic}-${partition}`
@@ -183,8 +184,8 @@ export class LogManager {
   }
 
   /**
-   * Renames the directories to `-delete` at once and removes them after `file.delete.delay.ms`. If some fail, the others are
-   * still processed before DiskError is thrown.
+   * Renames the directories to `-delete` at once and removes them after `file.delete.delay.ms`. If some fail, the
+   * others are still processed before DiskError is thrown.
    */
   async delete(partitions: readonly PartitionName[]): Promise<void> {
     await this.#goneLogs.letGo(partitions, DELETE_DIR_SUFFIX, (dir, path, { config }) =>
@@ -193,9 +194,9 @@ export class LogManager {
   }
 
   /**
-   * Sets logs aside that do not belong to this broker: their topic was deleted shortly before a crash, or while the broker was
-   * down. As in Apache Kafka, the directories are renamed to `-stray` and never removed. Call this at the start, before the logs
-   * are used. If some fail, the others are still processed before DiskError is thrown.
+   * Sets logs aside that do not belong to this broker: their topic was deleted shortly before a crash, or while the
+   * broker was down. As in Apache Kafka, the directories are renamed to `-stray` and never removed. Call this at the
+   * start, before the logs are used. If some fail, the others are still processed before DiskError is thrown.
    */
   async setStraysAside(isOurs: (log: PartitionLog) => boolean): Promise<void> {
     const { logger } = this.#options.world
@@ -351,8 +352,8 @@ export class LogManager {
     const online = this.dirs.filter((dir) => dir.online)
     const open = online.filter((dir) => isCordoned?.(dir) !== true)
     let best: LogDir | null = null
-    // Normally the controller assigns no replica to a broker whose directories are all cordoned. This happens only if the cordon
-    // is newer than the replica.
+    // Normally the controller assigns no replica to a broker whose directories are all cordoned. This happens only if
+    // the cordon is newer than the replica.
     for (const dir of open.length > 0 ? open : online) {
       if (best === null || this.#logs.countIn(dir) < this.#logs.countIn(best)) best = dir
     }

@@ -1,6 +1,7 @@
 /**
- * Moves a log to another log directory while it is used (KIP-113). The new copy grows in a directory of its own, `...-future`. When only a few
- * bytes are missing, the writer pauses: the rest is copied, the new directory gets its final name, and the log continues there.
+ * Moves a log to another log directory while it is used (KIP-113). The new copy grows in a directory of its own,
+ * `...-future`. When only a few bytes are missing, the writer pauses: the rest is copied, the new directory gets its
+ * final name, and the log continues there.
  */
 import { type DiskFile, parentOf, readWhole } from '@ottla/base'
 import {
@@ -77,7 +78,8 @@ export class LogMove {
     while (this.#isWanted && log.sizeInBytes - this.copiedBytes > LAST_BYTES) await this.#copySegments(true)
     await this.#copySegments(true)
     return await new Promise((resolve, reject) => {
-      // If the copy fails, the log still works. So the writer must not see the error. Otherwise it would take the old directory offline.
+      // If the copy fails, the log still works. So the writer must not see the error. Otherwise it would take the old
+      // directory offline.
       void this.#writer.exclusively(() => this.#finish().then(resolve, reject))
     })
   }

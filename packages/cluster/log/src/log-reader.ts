@@ -38,7 +38,9 @@ export class DamagedBatchError extends Error {
   override name = 'DamagedBatchError'
 }
 
-/** True if the batch at `at` can have its stated length. `room` is the number of bytes from its beginning to the end. */
+/**
+ * True if the batch at `at` can have its stated length. `room` is the number of bytes from its beginning to the end.
+ */
 function isSizeSound(buffer: Buffer, at: number, room: number): boolean {
   const magic = batchMagic(buffer, at)
   const size = batchSizeInBytes(buffer, at)
@@ -63,8 +65,9 @@ export class LogReader {
   }
 
   /**
-   * Reads batches of `segment`, beginning with the one that contains `offset`, or the next one after a gap from compaction. Reads
-   * at most `maxBytes`, and only below `limitOffset`. Returns null if the segment has no batch at or after `offset`.
+   * Reads batches of `segment`, beginning with the one that contains `offset`, or the next one after a gap from
+   * compaction. Reads at most `maxBytes`, and only below `limitOffset`. Returns null if the segment has no batch at or
+   * after `offset`.
    */
   async read(
     segment: Segment,

@@ -1,6 +1,6 @@
 /**
- * Moves the start of a log forward and removes the segments before it: for DeleteRecords, for retention, and for metadata
- * snapshots.
+ * Moves the start of a log forward and removes the segments before it: for DeleteRecords, for retention, and for
+ * metadata snapshots.
  */
 import { DiskError } from '@ottla/base'
 import { ErrorCode } from '@ottla/protocol'
@@ -19,7 +19,10 @@ export class LogRetention {
   readonly #log: LogCore
   readonly #writer: LogWriter
   readonly #appender: LogAppender
-  /** A log start from DeleteRecords that is not in the checkpoint yet. A repeated request must write it before it succeeds. */
+  /**
+   * A log start from DeleteRecords that is not in the checkpoint yet. A repeated request must write it before it
+   * succeeds.
+   */
   #unkeptStart: number | null = null
 
   constructor(log: LogCore, writer: LogWriter, appender: LogAppender) {
@@ -40,7 +43,8 @@ export class LogRetention {
     try {
       const isKept = log.options.persistLogStart == null || (await this.#keepStart())
       if (isKept && log.state !== 'full') return ErrorCode.NONE
-      // DeleteRecords may be used to free space. Remove the segments now, so that there is space to write the new log start.
+      // DeleteRecords may be used to free space. Remove the segments now, so that there is space to write the new log
+      // start.
       await this.#dropBelowStart()
       return isKept || (await this.#keepStart()) ? ErrorCode.NONE : ErrorCode.KAFKA_STORAGE_ERROR
     } catch (error) {
@@ -89,7 +93,10 @@ export class LogRetention {
     return count === 0 ? 0 : await this.#dropSegments(count, this.#deleteDelayMs())
   }
 
-  /** Starts a new segment unless the active one is empty. Does nothing during a truncation, because the truncation chooses the active segment. */
+  /**
+   * Starts a new segment unless the active one is empty. Does nothing during a truncation, because the truncation
+   * chooses the active segment.
+   */
   roll(): void {
     const log = this.#log
     if (log.active.size === 0 || !log.readable || log.truncating) return
@@ -123,8 +130,8 @@ export class LogRetention {
         (segment) => log.segments.includes(segment) && (segment.finished || log.state === 'full'),
       )
       if (gone.length === 0) return
-      // Create the files of the segment with the log's end first. Otherwise a crash could leave no segment at all, and the log
-      // would begin at offset 0 again.
+      // Create the files of the segment with the log's end first. Otherwise a crash could leave no segment at all, and
+      // the log would begin at offset 0 again.
       const first = log.segments.find((segment) => !gone.includes(segment))
       // A truncation has prevented the new segment. The next run of retention removes the old ones.
       if (first === undefined) return
@@ -133,7 +140,8 @@ export class LogRetention {
       log.segments = log.segments.filter((segment) => !gone.includes(segment))
       this.#moveStart(log.segments[0]!.baseOffset)
       const begin = log.segments[0]!.baseOffset
-      // After a power cut, some removed segments may be back and others not. The log start in the checkpoint hides them.
+      // After a power cut, some removed segments may be back and others not. The log start in the checkpoint hides
+      // them.
       const isKept = await this.#keepStart()
       for (const segment of gone) {
         if (deleteDelayMs === 0) await log.removeFiles(segment)

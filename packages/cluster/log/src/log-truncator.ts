@@ -1,6 +1,6 @@
 /**
- * Truncates a log. The order is: memory, so that no reader sees removed records; then the files, newest first; then the producer
- * state.
+ * Truncates a log. The order is: memory, so that no reader sees removed records; then the files, newest first; then the
+ * producer state.
  */
 import { batchBaseOffset } from '@ottla/protocol'
 import { LOG_SUFFIX, TXN_INDEX_SUFFIX } from './format.ts'
@@ -16,7 +16,9 @@ export class LogTruncator {
     this.#log = log
   }
 
-  /** Removes all records at and above `from`. If `from` is in the middle of a batch, the whole batch goes, as in Kafka. */
+  /**
+   * Removes all records at and above `from`. If `from` is in the middle of a batch, the whole batch goes, as in Kafka.
+   */
   async truncateTo(from: number): Promise<void> {
     const log = this.#log
     log.truncating = true
@@ -42,8 +44,8 @@ export class LogTruncator {
     log.highWatermark = Math.min(log.highWatermark, offset)
     log.setEnd(offset)
     log.epochs.truncateFromEnd(offset)
-    // There may be no space for the checkpoint on a full disk. It is not needed there, because only unflushed records are
-    // removed.
+    // There may be no space for the checkpoint on a full disk. It is not needed there, because only unflushed records
+    // are removed.
     if (lowersRecoveryPoint) await log.options.persistRecoveryPoint?.()
     await this.#lowerCleanedOffset(offset)
     await this.#cutFiles(segment, position, dropped)
@@ -83,7 +85,10 @@ export class LogTruncator {
     log.notify()
   }
 
-  /** Lowers the recovery point and removes the producer snapshots. Otherwise a start after a crash would miss the removed records, and report a damaged log. */
+  /**
+   * Lowers the recovery point and removes the producer snapshots. Otherwise a start after a crash would miss the
+   * removed records, and report a damaged log.
+   */
   async #forgetOldEnd(offset: number): Promise<void> {
     const log = this.#log
     log.recoveryPoint = Math.min(log.recoveryPoint, offset, log.segments[0]!.baseOffset)
@@ -130,8 +135,9 @@ export class LogTruncator {
   }
 
   /**
-   * Rebuilds the producer state from the newest snapshot and the batches after it. The old state stays until the new one is complete. Otherwise the last stable
-   * offset would jump meanwhile, and a consumer with `read_committed` could get the records of an open transaction.
+   * Rebuilds the producer state from the newest snapshot and the batches after it. The old state stays until the new
+   * one is complete. Otherwise the last stable offset would jump meanwhile, and a consumer with `read_committed` could
+   * get the records of an open transaction.
    */
   async #reloadProducers(): Promise<void> {
     const log = this.#log

@@ -1,6 +1,7 @@
 /**
- * Writes the files of a log, one write at a time. Each write contains all new records. It flushes them if the durability policy
- * requires it, and finishes sealed segments. `exclusively` runs other work, such as a truncation, between two writes.
+ * Writes the files of a log, one write at a time. Each write contains all new records. It flushes them if the
+ * durability policy requires it, and finishes sealed segments. `exclusively` runs other work, such as a truncation,
+ * between two writes.
  */
 import { type DiskError, type DiskFile, type Histogram, Pump, parentOf } from '@ottla/base'
 import { DiskRoom } from './disk-room.ts'
@@ -131,8 +132,8 @@ export class LogWriter {
   }
 
   /**
-   * Writes the new records of the oldest unfinished segment, and flushes them if the policy requires it. Returns false if there
-   * was nothing to do.
+   * Writes the new records of the oldest unfinished segment, and flushes them if the policy requires it. Returns false
+   * if there was nothing to do.
    */
   async #write(): Promise<boolean> {
     const log = this.#log
@@ -232,7 +233,9 @@ export class LogWriter {
     })
   }
 
-  /** Writes the indexes of a sealed segment whose records are flushed. The next segment gets its files only afterwards. */
+  /**
+   * Writes the indexes of a sealed segment whose records are flushed. The next segment gets its files only afterwards.
+   */
   async #finish(segment: Segment): Promise<void> {
     const { disk, dir, reader } = this.#log
     await finishSegmentFiles(disk, dir, segment)
@@ -245,7 +248,9 @@ export class LogWriter {
     segment.timeIndex = null
   }
 
-  /** Drops the unwritten records, which no reader has seen. Reads still work. Appends are refused until there is space. */
+  /**
+   * Drops the unwritten records, which no reader has seen. Reads still work. Appends are refused until there is space.
+   */
   async #becomeFull(error: DiskError): Promise<void> {
     const log = this.#log
     log.state = 'full'

@@ -1,6 +1,6 @@
 /**
- * Message sets as written by brokers before Kafka 0.11. Magic 0 has no timestamps. A compressed message contains a message set of
- * the same magic.
+ * Message sets as written by brokers before Kafka 0.11. Magic 0 has no timestamps. A compressed message contains a
+ * message set of the same magic.
  */
 import { crc32 } from '@ottla/base'
 import { CompressionCodec, compress, LOG_APPEND_TIME_FLAG, writeInt64 } from '@ottla/protocol'
@@ -39,8 +39,8 @@ export function messageSet(messages: readonly OldMessage[], options: MessageSetO
 }
 
 /**
- * The size of a message: offset 8, length 4, CRC 4, magic 1, attributes 1, timestamp 8 (magic 1), and key and value with lengths
- * of 4 bytes.
+ * The size of a message: offset 8, length 4, CRC 4, magic 1, attributes 1, timestamp 8 (magic 1), and key and value
+ * with lengths of 4 bytes.
  */
 function message(
   magic: 0 | 1,

@@ -1,5 +1,6 @@
 /**
- * Segments from before Kafka 0.11: message sets of magic 0 and 1, compressed and uncompressed, followed by batches of magic 2.
+ * Segments from before Kafka 0.11: message sets of magic 0 and 1, compressed and uncompressed, followed by batches of
+ * magic 2.
  */
 import { batchSizeInBytes, CompressionCodec, lastOffsetOf } from '@ottla/protocol'
 import { describe, expect, it } from 'vitest'

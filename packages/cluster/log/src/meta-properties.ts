@@ -49,7 +49,8 @@ export async function readMetaProperties(disk: Disk, logDir: string): Promise<Me
 }
 
 /**
- * Writes the file like Java's Properties, with `writtenMs` as the time in the comment. It is flushed when the promise resolves.
+ * Writes the file like Java's Properties, with `writtenMs` as the time in the comment. It is flushed when the promise
+ * resolves.
  */
 export async function writeMetaProperties(
   disk: Disk,

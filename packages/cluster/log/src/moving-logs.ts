@@ -1,6 +1,6 @@
 /**
- * Moves partitions to other log directories of this broker, one after the other (AlterReplicaLogDirs). A move that the end of the process has
- * interrupted begins again at the next start.
+ * Moves partitions to other log directories of this broker, one after the other (AlterReplicaLogDirs). A move that the
+ * end of the process has interrupted begins again at the next start.
  */
 import { DiskError, sleep } from '@ottla/base'
 import { DELETE_DIR_SUFFIX, FUTURE_DIR_SUFFIX, suffixedDirName } from './format.ts'
@@ -57,7 +57,10 @@ export class MovingLogs {
     }
   }
 
-  /** Starts a move, and cancels an earlier move to another directory. If the partition is in `dir` already, no new move starts. */
+  /**
+   * Starts a move, and cancels an earlier move to another directory. If the partition is in `dir` already, no new move
+   * starts.
+   */
   start(held: HeldLog, dir: LogDir): void {
     const { world, optionsIn, bytesPerSecond } = this.#options
     const { log } = held

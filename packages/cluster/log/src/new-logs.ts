@@ -1,12 +1,15 @@
 /**
- * Creates logs for new partitions. A topic may have thousands. Only a few are created at the same time, so that other logs can
- * still write, and one flush of the directory is used for all of them.
+ * Creates logs for new partitions. A topic may have thousands. Only a few are created at the same time, so that other
+ * logs can still write, and one flush of the directory is used for all of them.
  */
 import type { Disk } from '@ottla/base'
 import { FlushGate } from './flush-gate.ts'
 import type { LogDir } from './log-dir.ts'
 
-/** The file system joins flushes that wait at the same time. A node has 16 threads for files, and some stay free for other logs. */
+/**
+ * The file system joins flushes that wait at the same time. A node has 16 threads for files, and some stay free for
+ * other logs.
+ */
 const CONCURRENT = 12
 
 interface Burst {
@@ -26,7 +29,8 @@ export class NewLogs {
   }
 
   /**
-   * Runs `make`, which creates the partition's directory in `dir`. Resolves when `dir` is flushed. Throws the errors of `make`.
+   * Runs `make`, which creates the partition's directory in `dir`. Resolves when `dir` is flushed. Throws the errors of
+   * `make`.
    */
   async make<T>(dir: LogDir, make: () => Promise<T>): Promise<T> {
     const burst = this.#burstIn(dir)

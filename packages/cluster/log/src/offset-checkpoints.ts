@@ -1,4 +1,6 @@
-/** Writes the offset checkpoints of log directories: recovery points, log starts, high watermarks, ends of compaction. */
+/**
+ * Writes the offset checkpoints of log directories: recovery points, log starts, high watermarks, ends of compaction.
+ */
 import { DiskError } from '@ottla/base'
 import type { HeldLog, HeldLogs } from './held-logs.ts'
 import type { CheckpointName, LogDir } from './log-dir.ts'
@@ -24,8 +26,8 @@ export class OffsetCheckpoints {
   }
 
   /**
-   * Writes one checkpoint. Throws DiskError. Without space the old file is kept and stays valid. Any other error takes the
-   * directory offline.
+   * Writes one checkpoint. Throws DiskError. Without space the old file is kept and stays valid. Any other error takes
+   * the directory offline.
    */
   async write(dir: LogDir, name: CheckpointName): Promise<void> {
     if (!dir.online) return
@@ -38,8 +40,8 @@ export class OffsetCheckpoints {
   }
 
   /**
-   * Call this after partitions were removed from the directory: a new partition with the same name must not get the old offsets.
-   * On a full disk the files are updated later, by `prepareNew`. Throws DiskError for other errors.
+   * Call this after partitions were removed from the directory: a new partition with the same name must not get the old
+   * offsets. On a full disk the files are updated later, by `prepareNew`. Throws DiskError for other errors.
    */
   async forgetGone(dir: LogDir): Promise<void> {
     this.#outdated.add(dir)

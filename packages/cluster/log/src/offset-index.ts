@@ -1,7 +1,8 @@
 /**
- * `.index`: finds the position of an offset in the segment. There is about one entry (int32 relative offset, int32 position) for
- * each `index.interval.bytes`. It has the last offset of the batch that begins at the position. While the segment is active, the
- * entries are in memory. The file is written when the segment is sealed, and is not trusted after an unclean stop.
+ * `.index`: finds the position of an offset in the segment. There is about one entry (int32 relative offset, int32
+ * position) for each `index.interval.bytes`. It has the last offset of the batch that begins at the position. While the
+ * segment is active, the entries are in memory. The file is written when the segment is sealed, and is not trusted
+ * after an unclean stop.
  */
 import { MAX_RELATIVE_OFFSET, OFFSET_INDEX_ENTRY_SIZE } from './format.ts'
 

@@ -88,7 +88,10 @@ export class PartitionFiles {
     this.#isChanged = true
   }
 
-  /** Writes a file so that it is never incomplete. A power cut can still take the whole file, until `flushNames` is called. */
+  /**
+   * Writes a file so that it is never incomplete. A power cut can still take the whole file, until `flushNames` is
+   * called.
+   */
   async add(name: string, content: Uint8Array): Promise<void> {
     await writeFlushed(this.disk, this.path(name + TEMPORARY_SUFFIX), content)
     await this.rename(name + TEMPORARY_SUFFIX, name)

@@ -1,6 +1,6 @@
 /**
- * The log of one partition, in Kafka's segment files. This class combines `log-core.ts` (shared state), `log-appender.ts`,
- * `log-writer.ts`, `log-truncator.ts`, `log-retention.ts` and `log-reader.ts`.
+ * The log of one partition, in Kafka's segment files. This class combines `log-core.ts` (shared state),
+ * `log-appender.ts`, `log-writer.ts`, `log-truncator.ts`, `log-retention.ts` and `log-reader.ts`.
  */
 
 import { assert, DiskError, parentOf, type Uuid } from '@ottla/base'
@@ -41,8 +41,8 @@ import type {
 const noop = (): void => {}
 
 /**
- * All ends are exclusive, and only a truncation moves one back. `logStartOffset <= lastStableOffset <= highWatermark <= endOffset`, and
- * `flushedOffset <= writtenOffset <= endOffset`.
+ * All ends are exclusive, and only a truncation moves one back. `logStartOffset <= lastStableOffset <= highWatermark <=
+ * endOffset`, and `flushedOffset <= writtenOffset <= endOffset`.
  */
 export class PartitionLog {
   readonly topic: string
@@ -64,8 +64,8 @@ export class PartitionLog {
   }
 
   /**
-   * Opens or creates the log. After a crash it is checked and repaired first. A damaged log opens in state `corrupt` and serves
-   * nothing. Throws DiskError.
+   * Opens or creates the log. After a crash it is checked and repaired first. A damaged log opens in state `corrupt`
+   * and serves nothing. Throws DiskError.
    */
   static async open(options: OpenLogOptions): Promise<PartitionLog> {
     try {
@@ -86,8 +86,8 @@ export class PartitionLog {
   }
 
   /**
-   * Creates the log of a new partition on a full disk. It is empty, in state `full` and without files. When the disk has space,
-   * the log runs `prepare`, creates its files and goes online.
+   * Creates the log of a new partition on a full disk. It is empty, in state `full` and without files. When the disk
+   * has space, the log runs `prepare`, creates its files and goes online.
    */
   static withoutRoom(options: OpenLogOptions, prepare: () => Promise<void>): PartitionLog {
     const { world, topic, partition, dir } = options
@@ -155,15 +155,15 @@ export class PartitionLog {
     return this.#log.logStartOffset
   }
   /**
-   * The offset of the next record. Only the leader itself may use it: a full disk can undo unwritten records, and then other
-   * records get their offsets. Give `writtenOffset` to followers and clients.
+   * The offset of the next record. Only the leader itself may use it: a full disk can undo unwritten records, and then
+   * other records get their offsets. Give `writtenOffset` to followers and clients.
    */
   get endOffset(): number {
     return this.#log.endOffset
   }
   /**
-   * The end of the log for followers and consumers. All records below it are in the file, so it never moves back during a leader
-   * epoch. `read`, `endOffsetForEpoch` and searches by time end here.
+   * The end of the log for followers and consumers. All records below it are in the file, so it never moves back during
+   * a leader epoch. `read`, `endOffsetForEpoch` and searches by time end here.
    */
   get writtenOffset(): number {
     return this.#log.writtenOffset
@@ -180,8 +180,8 @@ export class PartitionLog {
     return this.#log.highWatermark
   }
   /**
-   * The limit for read_committed consumers: the first offset of the oldest transaction whose marker is not below the high
-   * watermark.
+   * The limit for read_committed consumers: the first offset of the oldest transaction whose marker is not below the
+   * high watermark.
    */
   get lastStableOffset(): number {
     return this.#log.lastStableOffset
@@ -207,8 +207,9 @@ export class PartitionLog {
   }
 
   /**
-   * Checks a batch like Kafka, assigns its offsets and adds it to the log, without waiting for the disk. `batch` is the `records`
-   * field of the request. Its header is changed in place. If the result has an error, the log has not changed.
+   * Checks a batch like Kafka, assigns its offsets and adds it to the log, without waiting for the disk. `batch` is the
+   * `records` field of the request. Its header is changed in place. If the result has an error, the log has not
+   * changed.
    */
   append(batch: Buffer, options: AppendOptions): AppendResult {
     return this.#appender.append(batch, options)
@@ -223,8 +224,9 @@ export class PartitionLog {
   }
 
   /**
-   * Begins a new leader epoch at the current end of the log (`becomeLeader`). The checkpoint gets it with the first records, or at the stop.
-   * An epoch without records may be lost in a crash, and nothing depends on it. So a failover of many partitions needs no flush.
+   * Begins a new leader epoch at the current end of the log (`becomeLeader`). The checkpoint gets it with the first
+   * records, or at the stop. An epoch without records may be lost in a crash, and nothing depends on it. So a failover
+   * of many partitions needs no flush.
    */
   assignLeaderEpoch(epoch: number): void {
     this.#log.epochs.assign(epoch, this.#log.endOffset)
@@ -241,7 +243,9 @@ export class PartitionLog {
     return log.highWatermark
   }
 
-  /** Calls `listener` after `flushedOffset` moved or the state changed. Returns a function that removes the listener. */
+  /**
+   * Calls `listener` after `flushedOffset` moved or the state changed. Returns a function that removes the listener.
+   */
   onFlushed(listener: () => void): () => void {
     const log = this.#log
     // Create a new list, because the log may be looping over the old one.
@@ -252,8 +256,8 @@ export class PartitionLog {
   }
 
   /**
-   * Calls `listener` after `writtenOffset` moved forward. This can be before the flush, so followers get records early. Returns a
-   * function that removes the listener.
+   * Calls `listener` after `writtenOffset` moved forward. This can be before the flush, so followers get records early.
+   * Returns a function that removes the listener.
    */
   onWritten(listener: () => void): () => void {
     const log = this.#log
@@ -269,9 +273,9 @@ export class PartitionLog {
   }
 
   /**
-   * Returns the written batches, beginning with the one that contains `offset`. Returns a result at once if it comes from memory,
-   * and a promise if it needs a read from a file. The error is OFFSET_OUT_OF_RANGE if `offset` is not in [logStartOffset,
-   * writtenOffset].
+   * Returns the written batches, beginning with the one that contains `offset`. Returns a result at once if it comes
+   * from memory, and a promise if it needs a read from a file. The error is OFFSET_OUT_OF_RANGE if `offset` is not in
+   * [logStartOffset, writtenOffset].
    */
   read(offset: number, maxBytes: number, options?: ReadOptions): ReadResult | Promise<ReadResult> {
     const log = this.#log
@@ -322,8 +326,8 @@ export class PartitionLog {
           log.world.logger.log('error', 'a batch is damaged and cannot be served', fields)
           return nothingAt(offset, ErrorCode.CORRUPT_MESSAGE)
         }
-        // EBADF means that a truncation closed the file during the read. The client reads again. All other errors are disk
-        // errors.
+        // EBADF means that a truncation closed the file during the read. The client reads again. All other errors are
+        // disk errors.
         if (!(error instanceof DiskError && error.code === 'EBADF')) await this.#writer.onError(error as Error)
         return nothingAt(offset, ErrorCode.KAFKA_STORAGE_ERROR)
       }
@@ -402,8 +406,8 @@ export class PartitionLog {
   }
 
   /**
-   * The response for OffsetForLeaderEpoch. `epoch` and `endOffset` are -1 if the epoch is unknown. The end is never above
-   * `writtenOffset`.
+   * The response for OffsetForLeaderEpoch. `epoch` and `endOffset` are -1 if the epoch is unknown. The end is never
+   * above `writtenOffset`.
    */
   endOffsetForEpoch(epoch: number): EpochEnd {
     return this.#log.epochs.endOffsetFor(epoch, this.#log.writtenOffset)
@@ -414,8 +418,9 @@ export class PartitionLog {
   }
 
   /**
-   * DeleteRecords: moves the log start to `offset`, or to the high watermark for -1. Resolves to an error code when the new start is flushed. An offset below
-   * the current start changes nothing; one above the high watermark is OFFSET_OUT_OF_RANGE. On a full disk the segments are removed at once.
+   * DeleteRecords: moves the log start to `offset`, or to the high watermark for -1. Resolves to an error code when the
+   * new start is flushed. An offset below the current start changes nothing; one above the high watermark is
+   * OFFSET_OUT_OF_RANGE. On a full disk the segments are removed at once.
    */
   deleteRecordsTo(offset: number): Promise<number> {
     return this.#retention.deleteRecordsTo(offset)
@@ -436,7 +441,10 @@ export class PartitionLog {
     return await findCleanable(this.#log)
   }
 
-  /** Compacts the log. Resolves to null if the log changed or was closed before the end. Throws UncleanableError and DiskError. */
+  /**
+   * Compacts the log. Resolves to null if the log changed or was closed before the end. Throws UncleanableError and
+   * DiskError.
+   */
   async compact(cleanable: Cleanable, options: CompactionOptions): Promise<CompactionResult | null> {
     const log = this.#log
     const running = new Compaction(log, this.#writer, options).run(cleanable)
@@ -452,8 +460,8 @@ export class PartitionLog {
   }
 
   /**
-   * Moves the log start to `offset` and removes whole segments before it, independent of the settings. For the metadata log,
-   * whose oldest snapshot replaces these records.
+   * Moves the log start to `offset` and removes whole segments before it, independent of the settings. For the metadata
+   * log, whose oldest snapshot replaces these records.
    */
   deleteSegmentsBelow(offset: number): Promise<number> {
     return this.#retention.deleteSegmentsBelow(offset)
@@ -465,8 +473,8 @@ export class PartitionLog {
   }
 
   /**
-   * Removes all records at and above `offset`. If `offset` is in the middle of a batch, the whole batch goes, so the log can end below
-   * `offset`. Resolves when the files are truncated.
+   * Removes all records at and above `offset`. If `offset` is in the middle of a batch, the whole batch goes, so the
+   * log can end below `offset`. Resolves when the files are truncated.
    */
   async truncateTo(offset: number): Promise<void> {
     if (offset >= this.#log.endOffset) {
@@ -505,8 +513,8 @@ export class PartitionLog {
   }
 
   /**
-   * Writes and flushes everything, including the indexes and a producer snapshot. Resolves to true if the next start does not
-   * have to read the log. Idempotent. Throws DiskError.
+   * Writes and flushes everything, including the indexes and a producer snapshot. Resolves to true if the next start
+   * does not have to read the log. Idempotent. Throws DiskError.
    */
   async close(): Promise<boolean> {
     const log = this.#log

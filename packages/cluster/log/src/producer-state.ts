@@ -1,7 +1,7 @@
 /**
- * The state of each producer in a partition: its last five batches (to recognize repetitions), its epoch, the epoch of its
- * coordinator, and its open transaction. Every appended or replayed batch updates it. A snapshot is written with each new segment
- * and at a clean stop.
+ * The state of each producer in a partition: its last five batches (to recognize repetitions), its epoch, the epoch of
+ * its coordinator, and its open transaction. Every appended or replayed batch updates it. A snapshot is written with
+ * each new segment and at a clean stop.
  */
 import { assert } from '@ottla/base'
 import { ErrorCode, NO_PRODUCER_EPOCH, NO_SEQUENCE } from '@ottla/protocol'
@@ -76,8 +76,8 @@ export class ProducerState {
   }
 
   /**
-   * The first offset of the oldest transaction that is open, or whose marker is not below the high watermark. -1 if there is
-   * none.
+   * The first offset of the oldest transaction that is open, or whose marker is not below the high watermark. -1 if
+   * there is none.
    */
   get firstUnstableOffset(): number {
     let first = -1
@@ -180,8 +180,8 @@ export class ProducerState {
   ): ProducerProblem | null {
     const producer = this.#producers.get(producerId)
     if (producer === undefined) return null
-    // Since version 2 a marker has a newer epoch than the records of its transaction (KIP-890). If the epochs are the same, the marker is
-    // late. It belongs to the previous transaction, and must not end the open one.
+    // Since version 2 a marker has a newer epoch than the records of its transaction (KIP-890). If the epochs are the
+    // same, the marker is late. It belongs to the previous transaction, and must not end the open one.
     const isLate = transactionVersion >= 2 && producerEpoch === producer.epoch && producer.currentTxnFirstOffset >= 0
     if (producerEpoch < producer.epoch || isLate) {
       return {
@@ -199,8 +199,8 @@ export class ProducerState {
   }
 
   /**
-   * Records a marker at `offset`. Returns the transaction that it ends, or null. Pass this to `complete` when the last stable
-   * offset is known.
+   * Records a marker at `offset`. Returns the transaction that it ends, or null. Pass this to `complete` when the last
+   * stable offset is known.
    */
   endTransaction(
     producerId: number,

@@ -1,6 +1,7 @@
 /**
- * Buffers for reads from files. They are reused after the response was sent. A new buffer of 1 MiB is ten times as expensive as a
- * reused one, because the kernel has to find and clear its memory and the garbage collector has to free it.
+ * Buffers for reads from files. They are reused after the response was sent. A new buffer of 1 MiB is ten times as
+ * expensive as a reused one, because the kernel has to find and clear its memory and the garbage collector has to free
+ * it.
  */
 const SMALLEST = 64 * 1024
 /** The maximum number of idle bytes, for all logs of a broker. */

@@ -1,5 +1,6 @@
 /**
- * Opens the active segment after a clean stop. Its index files are valid, and only the batches after their last entries are read.
+ * Opens the active segment after a clean stop. Its index files are valid, and only the batches after their last entries
+ * are read.
  */
 import type { EpochRecovery } from './epoch-recovery.ts'
 import { INDEX_SUFFIX, LOG_SUFFIX, segmentFileName, TIME_INDEX_SUFFIX } from './format.ts'
@@ -10,7 +11,10 @@ import type { Segment } from './segment.ts'
 import { latestOf } from './segment-indexes.ts'
 import { TimeIndex } from './time-index.ts'
 
-/** Makes the segment ready for appends. Returns false if an index or a batch is damaged. Then the segment has to be scanned. */
+/**
+ * Makes the segment ready for appends. Returns false if an index or a batch is damaged. Then the segment has to be
+ * scanned.
+ */
 export async function resumeSegment(files: PartitionFiles, active: Segment, epochs: EpochRecovery): Promise<boolean> {
   const offsetBytes = await files.read(segmentFileName(active.baseOffset, INDEX_SUFFIX))
   const timeBytes = await files.read(segmentFileName(active.baseOffset, TIME_INDEX_SUFFIX))

@@ -17,10 +17,11 @@ export interface RetentionView {
 }
 
 /**
- * The number of segments that can be removed, beginning with the oldest. A segment can be removed if all its records are below
- * the log start. With `cleanup.policy=delete` it can also be removed if its newest record is older than `retention.ms`, or if at
- * least `retention.bytes` remain without it. For a segment without timestamps, the time of the last write to its file counts.
- * Segments with records at or above the high watermark are kept. So is an empty active segment.
+ * The number of segments that can be removed, beginning with the oldest. A segment can be removed if all its records
+ * are below the log start. With `cleanup.policy=delete` it can also be removed if its newest record is older than
+ * `retention.ms`, or if at least `retention.bytes` remain without it. For a segment without timestamps, the time of the
+ * last write to its file counts. Segments with records at or above the high watermark are kept. So is an empty active
+ * segment.
  */
 export async function countDeletable(view: RetentionView): Promise<number> {
   const { segments, config, nowMs } = view

@@ -1,4 +1,6 @@
-/** Reads the batches of a segment file in order, and decides whether bad bytes come from a torn write or from damage. */
+/**
+ * Reads the batches of a segment file in order, and decides whether bad bytes come from a torn write or from damage.
+ */
 import type { DiskFile } from '@ottla/base'
 import {
   BATCH_HEADER_SIZE,
@@ -25,8 +27,8 @@ const SEARCH_BYTES: number = 64 * 1024 * 1024
 /** Disks write whole sectors. A sector that was never written contains zeros. */
 const SECTOR_BYTES = 512
 /**
- * The number of zeros that count as a lost part of a sector, at the beginning and at the end of a batch. At the beginning they
- * cannot be a valid base offset.
+ * The number of zeros that count as a lost part of a sector, at the beginning and at the end of a batch. At the
+ * beginning they cannot be a valid base offset.
  */
 const MIN_LOST_HEAD_BYTES = 8
 const MIN_LOST_END_BYTES = 4
@@ -137,9 +139,9 @@ export async function readRest(file: DiskFile, position: number, size: number): 
 }
 
 /**
- * Decides whether bad bytes are a torn write or damage. Use it only for bytes that may be unflushed: in the last segment, after
- * the recovery point. Everywhere else, a bad batch always means damage. `rest` begins at `position` in the file, where a batch
- * with an offset of at least `expectedOffset` should begin.
+ * Decides whether bad bytes are a torn write or damage. Use it only for bytes that may be unflushed: in the last
+ * segment, after the recovery point. Everywhere else, a bad batch always means damage. `rest` begins at `position` in
+ * the file, where a batch with an offset of at least `expectedOffset` should begin.
  *
  * | observation | result |
  * | --- | --- |
@@ -169,7 +171,9 @@ function isSumOfMagic2Right(rest: Buffer, size: number): boolean {
   return isCrcValid(copy, 0, size)
 }
 
-/** True if a sector of the batch contains only zeros. Only the part of the sector inside the batch and the file counts. */
+/**
+ * True if a sector of the batch contains only zeros. Only the part of the sector inside the batch and the file counts.
+ */
 function hasLostSector(rest: Buffer, position: number): boolean {
   const claimed = rest.length >= 12 ? batchSizeInBytes(rest, 0) : 0
   const size = Math.min(rest.length, Math.max(claimed, BATCH_HEADER_SIZE))
@@ -199,8 +203,8 @@ function hasLaterBatch(rest: Buffer, expectedOffset: number): boolean {
 }
 
 /**
- * A compressed message of magic 0 and 1 may contain whole uncompressed messages, because a codec stores data unchanged if it
- * cannot compress it. Skip them.
+ * A compressed message of magic 0 and 1 may contain whole uncompressed messages, because a codec stores data unchanged
+ * if it cannot compress it. Skip them.
  */
 function startOfSearch(rest: Buffer): number {
   if (!isHeaderWhole(rest, 0) || rest[16]! > 1 || messageCodec(rest, 0) === CompressionCodec.NONE) return 1

@@ -1,6 +1,6 @@
 /**
- * Opens a segment that may contain damaged or unflushed bytes. Every batch is read, the indexes are rebuilt, and a torn write at
- * the end is cut off.
+ * Opens a segment that may contain damaged or unflushed bytes. Every batch is read, the indexes are rebuilt, and a torn
+ * write at the end is cut off.
  */
 import type { DiskFile, Logger } from '@ottla/base'
 import { batchSizeInBytes, lastOffsetOf, maxTimestampOf } from '@ottla/protocol'
@@ -99,7 +99,10 @@ function takeOver(segment: Segment, rebuilt: Segment, isActive: boolean): void {
   segment.addLastTimeEntry()
 }
 
-/** Empties the index files of the active segment, because its indexes are in memory. Old files must not be used by mistake. */
+/**
+ * Empties the index files of the active segment, because its indexes are in memory. Old files must not be used by
+ * mistake.
+ */
 async function leaveOpen(files: PartitionFiles, segment: Segment, file: DiskFile): Promise<void> {
   segment.file = file
   await files.emptyIndexes(segment.baseOffset)

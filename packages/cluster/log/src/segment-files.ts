@@ -14,7 +14,8 @@ import type { Segment } from './segment.ts'
 import { encodeAborted } from './transaction-index.ts'
 
 /**
- * Writes and flushes the indexes of a segment that gets no more batches. The caller flushes the directory. `suffix` is added to the names of the files.
+ * Writes and flushes the indexes of a segment that gets no more batches. The caller flushes the directory. `suffix` is
+ * added to the names of the files.
  */
 export async function finishSegmentFiles(disk: Disk, dir: string, segment: Segment, suffix = ''): Promise<void> {
   const write = async (name: string, content: Buffer): Promise<void> =>

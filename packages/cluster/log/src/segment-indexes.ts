@@ -1,6 +1,7 @@
 /**
- * Loads the indexes of finished segments on demand. Before an entry is used, it is compared with the batch at its position. If
- * they do not match, the index file is damaged. Then both indexes are rebuilt from the batches and kept in memory.
+ * Loads the indexes of finished segments on demand. Before an entry is used, it is compared with the batch at its
+ * position. If they do not match, the index file is damaged. Then both indexes are rebuilt from the batches and kept in
+ * memory.
  */
 import { type Disk, type DiskFile, readWhole } from '@ottla/base'
 import {
@@ -55,8 +56,8 @@ export class SegmentIndexes {
   }
 
   /**
-   * Rebuilds both indexes from the written batches. Index entries of appends during this time are lost, so the index has fewer
-   * entries there.
+   * Rebuilds both indexes from the written batches. Index entries of appends during this time are lost, so the index
+   * has fewer entries there.
    */
   async repair(segment: Segment, file: DiskFile): Promise<Indexes> {
     const rebuilt = new Segment(segment.baseOffset, 0)
@@ -77,9 +78,9 @@ export class SegmentIndexes {
 }
 
 /**
- * True if `buffer` begins with a batch that matches entry `slot`: it comes after the previous entry and ends at the entry's
- * offset, or below it if several batches were appended together. `room` is the number of bytes from there to the end of the
- * segment.
+ * True if `buffer` begins with a batch that matches entry `slot`: it comes after the previous entry and ends at the
+ * entry's offset, or below it if several batches were appended together. `room` is the number of bytes from there to
+ * the end of the segment.
  */
 export function isBatchOfEntry(buffer: Buffer, offsets: OffsetIndex, slot: number, room: number): boolean {
   if (!isHeaderWhole(buffer, 0)) return false
@@ -108,8 +109,8 @@ export interface Latest {
 }
 
 /**
- * The largest timestamp according to the last entry of `times` and the batches after it. `scan` must begin at or before the
- * entry's batch. `visit` is called for each batch.
+ * The largest timestamp according to the last entry of `times` and the batches after it. `scan` must begin at or before
+ * the entry's batch. `visit` is called for each batch.
  */
 export async function latestOf(
   file: DiskFile,

@@ -1,6 +1,6 @@
 /**
- * One segment: its offsets, its sizes in memory and on disk, and its indexes. Appends and recovery use the same code to add index
- * entries, so a rebuilt index has the same bytes as the original.
+ * One segment: its offsets, its sizes in memory and on disk, and its indexes. Appends and recovery use the same code to
+ * add index entries, so a rebuilt index has the same bytes as the original.
  */
 import type { DiskFile } from '@ottla/base'
 import { segmentFileName } from './format.ts'
@@ -17,7 +17,8 @@ export class Segment {
   /** The offset after the last record. If the segment is empty, the base offset. */
   nextOffset: number
   /**
-   * The time when this process created or opened the segment. `segment.ms` counts from here if the records have no timestamps.
+   * The time when this process created or opened the segment. `segment.ms` counts from here if the records have no
+   * timestamps.
    */
   readonly createdMs: number
   /** True if a newer segment gets the records now. */
@@ -38,7 +39,9 @@ export class Segment {
   firstTimestamp: number | null = -1
   /** Sorted by the position of their markers. */
   aborted: AbortedTransaction[] = []
-  /** The producer state at `baseOffset`. It is written when the files are created. null if there is nothing to write. */
+  /**
+   * The producer state at `baseOffset`. It is written when the files are created. null if there is nothing to write.
+   */
   pendingSnapshot: Buffer | null = null
   #bytesSinceIndexEntry = 0
 

@@ -1,6 +1,6 @@
 /**
- * Limits the memory for the newest records of all logs of a broker. The oldest chunks are freed first, independent of their log.
- * Unwritten chunks are kept.
+ * Limits the memory for the newest records of all logs of a broker. The oldest chunks are freed first, independent of
+ * their log. Unwritten chunks are kept.
  */
 export class TailBudget {
   readonly limitBytes: number

@@ -1,7 +1,7 @@
 /**
- * The newest batches of one log in memory: all unwritten ones, and as many others as the broker's memory limit allows. Chunks are
- * sorted by offset. Small batches are copied into a shared chunk, so that one write or one response can contain many. A large
- * batch stays in its original buffer.
+ * The newest batches of one log in memory: all unwritten ones, and as many others as the broker's memory limit allows.
+ * Chunks are sorted by offset. Small batches are copied into a shared chunk, so that one write or one response can
+ * contain many. A large batch stays in its original buffer.
  */
 import { batchBaseOffset, batchLastOffset, batchNextOffset, batchSizeInBytes } from '@ottla/protocol'
 import { found } from './results.ts'
@@ -53,8 +53,8 @@ export class TailChunk implements Evictable {
   }
 
   /**
-   * The end of the last whole batch that ends within `limit` (a position in the chunk) and below `limitOffset`. The search begins
-   * at `from`.
+   * The end of the last whole batch that ends within `limit` (a position in the chunk) and below `limitOffset`. The
+   * search begins at `from`.
    */
   endOfBatches(from: number, limit: number, limitOffset: number): number {
     // The common case: everything fits.
@@ -135,8 +135,8 @@ export class Tail {
   }
 
   /**
-   * Returns whole batches, beginning with the one that contains `offset` in chunk `first`. The result may include later chunks of
-   * the same segment. It ends with the segment, like a read from its file.
+   * Returns whole batches, beginning with the one that contains `offset` in chunk `first`. The result may include later
+   * chunks of the same segment. It ends with the segment, like a read from its file.
    */
   read(first: number, offset: number, maxBytes: number, limitOffset: number, minOneBatch: boolean): ReadResult {
     const chunks: Buffer[] = []

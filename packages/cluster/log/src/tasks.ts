@@ -21,7 +21,8 @@ export class Tasks {
   }
 
   /**
-   * Repeats `work`. The next run begins `intervalMs` after the last one ended. Errors are logged, and the repetition continues.
+   * Repeats `work`. The next run begins `intervalMs` after the last one ended. Errors are logged, and the repetition
+   * continues.
    */
   every(intervalMs: number, work: () => Promise<void>): void {
     this.after(intervalMs, () => {

@@ -1,7 +1,7 @@
 /**
- * `.timeindex`: entries of int64 timestamp and int32 relative offset, both increasing. An entry means: no record up to this
- * offset has a later timestamp. The last slot of a full index is reserved for the entry that is written when the segment is
- * sealed.
+ * `.timeindex`: entries of int64 timestamp and int32 relative offset, both increasing. An entry means: no record up to
+ * this offset has a later timestamp. The last slot of a full index is reserved for the entry that is written when the
+ * segment is sealed.
  */
 import { readInt64 } from '@ottla/protocol'
 import { TIME_INDEX_ENTRY_SIZE } from './format.ts'

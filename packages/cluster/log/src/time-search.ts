@@ -29,9 +29,9 @@ export interface TimeSearchView {
 }
 
 /**
- * The first record with a timestamp of at least `timestamp`, or null. Like Kafka, this searches only the first segment whose
- * largest timestamp is late enough. If that record was deleted, nothing is found. For a segment without timestamps, the time of
- * its file counts.
+ * The first record with a timestamp of at least `timestamp`, or null. Like Kafka, this searches only the first segment
+ * whose largest timestamp is late enough. If that record was deleted, nothing is found. For a segment without
+ * timestamps, the time of its file counts.
  */
 export async function findByTimestamp(log: TimeSearchView, timestamp: number): Promise<TimestampOffset | null> {
   for (const [at, segment] of log.segments.entries()) {
@@ -48,8 +48,8 @@ export async function findByTimestamp(log: TimeSearchView, timestamp: number): P
 }
 
 /**
- * The first record with the largest timestamp of all segments, or null. As in Kafka it may be a deleted record. If no record has
- * a timestamp, it is the first record of magic 1 or later.
+ * The first record with the largest timestamp of all segments, or null. As in Kafka it may be a deleted record. If no
+ * record has a timestamp, it is the first record of magic 1 or later.
  */
 export async function findMaxTimestamp(log: TimeSearchView): Promise<TimestampOffset | null> {
   let latest = Number.NEGATIVE_INFINITY

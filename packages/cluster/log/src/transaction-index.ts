@@ -21,8 +21,8 @@ export function encodeAborted(entries: readonly AbortedTransaction[]): Buffer {
 }
 
 /**
- * null if the bytes are not a valid transaction index: an incomplete entry, an unknown version, markers out of order, or an
- * impossible last stable offset.
+ * null if the bytes are not a valid transaction index: an incomplete entry, an unknown version, markers out of order,
+ * or an impossible last stable offset.
  */
 export function decodeAborted(bytes: Buffer): AbortedTransaction[] | null {
   if (bytes.length % TXN_INDEX_ENTRY_SIZE !== 0) return null

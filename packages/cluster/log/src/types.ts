@@ -7,14 +7,14 @@ import type { ReadBuffers } from './read-buffers.ts'
 import type { TailBudget } from './tail-budget.ts'
 
 /**
- * When the leader may acknowledge an append. `fsync`: after the flush. `interval`: after the write; a flush follows every
- * `flushMs` or `flushMessages`. `os`: after the write; the operating system decides when to flush.
+ * When the leader may acknowledge an append. `fsync`: after the flush. `interval`: after the write; a flush follows
+ * every `flushMs` or `flushMessages`. `os`: after the write; the operating system decides when to flush.
  */
 export type Durability = 'fsync' | 'interval' | 'os'
 
 /**
- * The settings of one log: Kafka's topic configs with the same names, including defaults. Sizes are in bytes, times in ms, and -1
- * means unlimited.
+ * The settings of one log: Kafka's topic configs with the same names, including defaults. Sizes are in bytes, times in
+ * ms, and -1 means unlimited.
  */
 export interface LogConfig {
   readonly segmentBytes: number
@@ -101,15 +101,15 @@ export interface SharedLimits {
 }
 
 /**
- * The origin of a batch. `client`: a producer; the batch is checked like in Kafka. `coordinator`: this broker; the batch is
- * trusted and gets its offset here. `raft`: Raft, or the leader that this log follows; the buffer has one or more batches with
- * final offsets and epochs.
+ * The origin of a batch. `client`: a producer; the batch is checked like in Kafka. `coordinator`: this broker; the
+ * batch is trusted and gets its offset here. `raft`: Raft, or the leader that this log follows; the buffer has one or
+ * more batches with final offsets and epochs.
  */
 export type AppendOrigin = 'client' | 'coordinator' | 'raft'
 
 /**
- * Counts the users of a buffer. The log calls `retain` if it keeps bytes of the buffer, and later `release` once for each
- * `retain`. After that the owner may reuse the buffer.
+ * Counts the users of a buffer. The log calls `retain` if it keeps bytes of the buffer, and later `release` once for
+ * each `retain`. After that the owner may reuse the buffer.
  */
 export interface Retainer {
   retain(): void
@@ -124,7 +124,10 @@ export interface AppendOptions {
   readonly leaderEpoch: number
   /** Without a retainer, the bytes are copied before `append` returns. */
   readonly retainer?: Retainer | null
-  /** The result of `summarizeRecords` for this batch and the `summaryRules` of this log. With it, the log does not check the records again. */
+  /**
+   * The result of `summarizeRecords` for this batch and the `summaryRules` of this log. With it, the log does not check
+   * the records again.
+   */
   readonly summary?: RecordSummary | undefined
 }
 
@@ -143,8 +146,8 @@ export interface AppendResult {
   readonly logAppendTimeMs: number
   readonly logStartOffset: number
   /**
-   * True if the batch is a repetition of one of the producer's last five batches. Then the offsets are the original ones, and
-   * nothing was appended.
+   * True if the batch is a repetition of one of the producer's last five batches. Then the offsets are the original
+   * ones, and nothing was appended.
    */
   readonly duplicate: boolean
 }
@@ -166,12 +169,14 @@ export interface ReadResult {
   /** NONE, OFFSET_OUT_OF_RANGE (below the start or above the end), or KAFKA_STORAGE_ERROR. */
   readonly errorCode: number
   /**
-   * Views of the tail or of a separate buffer. They are valid until your next `await`. If you call `retain` before it, they are
-   * valid until `release`.
+   * Views of the tail or of a separate buffer. They are valid until your next `await`. If you call `retain` before it,
+   * they are valid until `release`.
    */
   readonly chunks: readonly Buffer[]
   readonly sizeInBytes: number
-  /** The offset of the first batch, which may be below the requested offset. If there is no batch, the requested offset. */
+  /**
+   * The offset of the first batch, which may be below the requested offset. If there is no batch, the requested offset.
+   */
   readonly baseOffset: number
   /** The offset after the last returned batch. If there is no batch, the requested offset. */
   readonly nextOffset: number
@@ -219,8 +224,8 @@ export interface EndTxnMarkerAppend {
 }
 
 /**
- * `online`. `full`: the disk is full; appends get KAFKA_STORAGE_ERROR, and reads work. `corrupt`: stored bytes are damaged, and
- * the log serves nothing. `failed`: the directory is offline. `closed`.
+ * `online`. `full`: the disk is full; appends get KAFKA_STORAGE_ERROR, and reads work. `corrupt`: stored bytes are
+ * damaged, and the log serves nothing. `failed`: the directory is offline. `closed`.
  */
 export type LogState = 'online' | 'full' | 'corrupt' | 'failed' | 'closed'
 
@@ -235,8 +240,8 @@ export interface OpenLogOptions {
   readonly world: LogWorld
   readonly shared?: SharedLimits
   /**
-   * The free space of the disk, which all partitions in the directory share. Without it, like for the metadata log, the log may
-   * use the whole disk.
+   * The free space of the disk, which all partitions in the directory share. Without it, like for the metadata log, the
+   * log may use the whole disk.
    */
   readonly room?: DiskRoom
   /** From `recovery-point-offset-checkpoint`: all records below it are flushed. Default: 0. */
@@ -253,7 +258,10 @@ export interface OpenLogOptions {
   readonly onFailure?: (error: Error) => void
   /** Writes the recovery point to its checkpoint. The log calls it before it truncates flushed records. */
   readonly persistRecoveryPoint?: (() => Promise<void>) | null
-  /** Writes the offset that compaction has reached to its checkpoint. The log calls it before it truncates compacted records. */
+  /**
+   * Writes the offset that compaction has reached to its checkpoint. The log calls it before it truncates compacted
+   * records.
+   */
   readonly persistCleanedOffset?: () => Promise<void>
   /** Writes the log start to its checkpoint and flushes it. null for the metadata log, which has no such checkpoint. */
   readonly persistLogStart?: ((log: { readonly logStartOffset: number }) => Promise<void>) | null

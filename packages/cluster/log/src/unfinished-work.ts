@@ -19,8 +19,9 @@ import { scanBatches, scanOf } from './scan.ts'
 import { Segment } from './segment.ts'
 
 /**
- * Compaction renames its finished output to `.swap`. From then on it replaces the segments that it covers. If a file with the same or an earlier offset is
- * still called `.cleaned`, the output is not finished, and the original segments exist.
+ * Compaction renames its finished output to `.swap`. From then on it replaces the segments that it covers. If a file
+ * with the same or an earlier offset is still called `.cleaned`, the output is not finished, and the original segments
+ * exist.
  */
 export async function finishSwaps(files: PartitionFiles): Promise<void> {
   const unfinished = Math.min(...[...files.names].filter((name) => name.endsWith(CLEANED_SUFFIX)).map(offsetIn))

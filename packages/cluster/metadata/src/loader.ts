@@ -28,9 +28,9 @@ export interface MetadataSnapshot {
 }
 
 /**
- * Turns committed batches and snapshots into images. Each image goes to the publishers in the order in which they were added. The
- * records of a metadata transaction (KIP-868) become visible together, at its end. If a record cannot be applied, the loader
- * stops, because every later image would be wrong.
+ * Turns committed batches and snapshots into images. Each image goes to the publishers in the order in which they were
+ * added. The records of a metadata transaction (KIP-868) become visible together, at its end. If a record cannot be
+ * applied, the loader stops, because every later image would be wrong.
  */
 export class MetadataLoader {
   readonly #logger: Logger
@@ -65,8 +65,8 @@ export class MetadataLoader {
   }
 
   /**
-   * Adds a publisher. It gets each image from now on. If there is an image already, it gets that first, as a change from the
-   * empty image.
+   * Adds a publisher. It gets each image from now on. If there is an image already, it gets that first, as a change
+   * from the empty image.
    */
   addPublisher(publisher: MetadataPublisher): void {
     this.#publishers.push(publisher)
@@ -83,8 +83,8 @@ export class MetadataLoader {
   }
 
   /**
-   * Loads committed batches, in order and without gaps, and publishes one image. If the loader stopped, every call throws the
-   * same error.
+   * Loads committed batches, in order and without gaps, and publishes one image. If the loader stopped, every call
+   * throws the same error.
    */
   loadBatches(batches: Iterable<MetadataBatch>): void {
     this.#guarded(() => {

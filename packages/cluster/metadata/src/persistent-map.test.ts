@@ -40,8 +40,8 @@ describe('PersistentMap', () => {
   })
 
   it('keeps keys with equal hashes, and always returns them in the same order', () => {
-    // These texts have the same 32-bit FNV-1a hash. The map's hash starts with FNV-1a, and its later steps keep equal hashes
-    // equal.
+    // These texts have the same 32-bit FNV-1a hash. The map's hash starts with FNV-1a, and its later steps keep equal
+    // hashes equal.
     const pairs = [
       ['costarring', 'liquid'],
       ['declinate', 'macallums'],

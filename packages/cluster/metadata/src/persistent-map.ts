@@ -1,7 +1,7 @@
 /**
- * An immutable map whose versions share structure (a hash array mapped trie). Changing one topic of an image copies only a few
- * small arrays, even with many topics. Keys are strings or integers. The order of iteration depends only on the keys, not on the
- * order of insertion, so it is the same on every node.
+ * An immutable map whose versions share structure (a hash array mapped trie). Changing one topic of an image copies
+ * only a few small arrays, even with many topics. Keys are strings or integers. The order of iteration depends only on
+ * the keys, not on the order of insertion, so it is the same on every node.
  */
 const BITS = 5
 const MASK = 31
@@ -114,7 +114,8 @@ function insert<K, V>(node: Node<K, V>, leaf: Leaf<K, V>, shift: number): Node<K
 }
 
 /**
- * Puts two nodes with different hashes below one branch. If some of their first bits are equal, this makes a chain of branches.
+ * Puts two nodes with different hashes below one branch. If some of their first bits are equal, this makes a chain of
+ * branches.
  */
 function split<K, V>(a: Leaf<K, V> | Collision<K, V>, b: Leaf<K, V>, shift: number): Branch<K, V> {
   const slotA = (a.hash >>> shift) & MASK

@@ -13,8 +13,8 @@ export interface LoadManifest {
 export interface MetadataPublisher {
   readonly name: string
   /**
-   * Called with each new image, in order. `delta.image` is the previous image. Must not throw: a publisher has to retry failed
-   * work by itself.
+   * Called with each new image, in order. `delta.image` is the previous image. Must not throw: a publisher has to retry
+   * failed work by itself.
    */
   onMetadataUpdate(delta: MetadataDelta, image: MetadataImage, manifest: LoadManifest): void
   /** Called when the metadata quorum has a new leader, or none (-1). */

@@ -14,8 +14,8 @@ interface QuotaEntities {
 }
 
 /**
- * Finds the limit for a client. The most precise entity counts: a user with a client id, then the user, then client ids. A name comes before the default.
- * A quota of a user is for all clients of this user together.
+ * Finds the limit for a client. The most precise entity counts: a user with a client id, then the user, then client
+ * ids. A name comes before the default. A quota of a user is for all clients of this user together.
  */
 export function limitOfClient(
   entities: QuotaEntities,

@@ -1,7 +1,7 @@
 /**
- * Reads the first records of an empty metadata log, which formatting has written. Apache Kafka 4.4 writes them into the snapshot
- * at offset 0, together with the voters. Older versions and Ottla write them into `bootstrap.checkpoint`, a snapshot file without
- * voters.
+ * Reads the first records of an empty metadata log, which formatting has written. Apache Kafka 4.4 writes them into the
+ * snapshot at offset 0, together with the voters. Older versions and Ottla write them into `bootstrap.checkpoint`, a
+ * snapshot file without voters.
  */
 import { type Clock, type Disk, readWhole, replaceWhole } from '@ottla/base'
 import type { MetadataRecord } from '@ottla/protocol'
@@ -10,7 +10,10 @@ import { BOOTSTRAP_SNAPSHOT_ID, decodeSnapshot, encodeSnapshot, snapshotFileName
 
 const BOOTSTRAP_FILE = 'bootstrap.checkpoint'
 
-/** null if neither file has such records, as in directories from before Kafka 3.3. Throws DamagedMetadataError and DiskError. */
+/**
+ * null if neither file has such records, as in directories from before Kafka 3.3. Throws DamagedMetadataError and
+ * DiskError.
+ */
 export async function readBootstrapRecords(disk: Disk, metadataLogDir: string): Promise<MetadataRecord[] | null> {
   const snapshot = `${metadataLogDir}/${METADATA_LOG_DIR}/${snapshotFileName(BOOTSTRAP_SNAPSHOT_ID)}`
   // If the directory was formatted before 4.4, the snapshot has only the voters.

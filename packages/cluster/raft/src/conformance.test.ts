@@ -29,7 +29,10 @@ describe.each([
   }
 })
 
-/** The life of one process: it appends records, commits them and writes snapshots, until the power is cut at a random moment. */
+/**
+ * The life of one process: it appends records, commits them and writes snapshots, until the power is cut at a random
+ * moment.
+ */
 async function live(on: Machine, node: TestNode, random: SimRandom, next: number): Promise<number> {
   for (let step = 0; step < 10; step++) {
     const count = 1 + random.below(3)

@@ -1,4 +1,7 @@
-/** Batches of control records, which Raft writes into the log and into snapshots. Like in Kafka, all records have version 0. */
+/**
+ * Batches of control records, which Raft writes into the log and into snapshots. Like in Kafka, all records have
+ * version 0.
+ */
 import {
   BatchBuilder,
   batchMagic,

@@ -1,6 +1,6 @@
 /**
- * Flips every bit of a snapshot and of `quorum-state`, and cuts both files at every byte. Then the start must fail with a clear
- * error, or give the same metadata in a later epoch.
+ * Flips every bit of a snapshot and of `quorum-state`, and cuts both files at every byte. Then the start must fail with
+ * a clear error, or give the same metadata in a later epoch.
  */
 import { MetricRegistry, silentLogger } from '@ottla/base'
 import { MemoryDisk, SimClock, SimRandom } from '@ottla/io-sim'

@@ -1,6 +1,6 @@
 /**
- * Formats directories like `kafka-storage format`: writes meta.properties, bootstrap.checkpoint and, for a dynamic quorum, the
- * voters.
+ * Formats directories like `kafka-storage format`: writes meta.properties, bootstrap.checkpoint and, for a dynamic
+ * quorum, the voters.
  */
 import { type Clock, type Disk, parentOf, type Random, randomUuid, type Uuid } from '@ottla/base'
 import { readMetaProperties, writeMetaProperties } from '@ottla/log'
@@ -31,8 +31,8 @@ export interface FormatOptions {
    */
   readonly controllerEndpoints: readonly ControllerEndpoint[] | null
   /**
-   * The voters of a dynamic quorum (`--initial-controllers`). The metadata directory gets the directory id of its node in this
-   * list.
+   * The voters of a dynamic quorum (`--initial-controllers`). The metadata directory gets the directory id of its node
+   * in this list.
    */
   readonly initialVoters?: VoterSet
   /** The first records of the metadata log, for example the features of the release. */
@@ -47,8 +47,8 @@ export interface FormattedDir {
 }
 
 /**
- * Formats all directories that are not formatted yet, beginning with the metadata directory. meta.properties is written last, so
- * a directory counts as not formatted if a crash interrupts this. Throws NotFormattedError and DiskError.
+ * Formats all directories that are not formatted yet, beginning with the metadata directory. meta.properties is written
+ * last, so a directory counts as not formatted if a crash interrupts this. Throws NotFormattedError and DiskError.
  */
 export async function formatStorage(options: FormatOptions): Promise<FormattedDir[]> {
   const { disk, clock, random, clusterId, nodeId, metadataLogDir } = options

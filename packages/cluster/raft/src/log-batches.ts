@@ -36,8 +36,8 @@ export function appendBatches(log: PartitionLog, batches: Buffer): AppendResult 
 }
 
 /**
- * Returns some complete batches, beginning with the batch that contains `offset`, and ending before `to`. Empty if the log no
- * longer has the offset. Throws DamagedMetadataError, or the error that broke the log.
+ * Returns some complete batches, beginning with the batch that contains `offset`, and ending before `to`. Empty if the
+ * log no longer has the offset. Throws DamagedMetadataError, or the error that broke the log.
  */
 export async function readSome(log: PartitionLog, offset: number, to: number): Promise<CommittedBatch[]> {
   const result = await log.read(offset, READ_BYTES, { limitOffset: to })

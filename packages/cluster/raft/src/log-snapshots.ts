@@ -1,4 +1,6 @@
-/** Decides when to write a snapshot of the metadata, and when to delete old snapshots and the log before them. KIP-630. */
+/**
+ * Decides when to write a snapshot of the metadata, and when to delete old snapshots and the log before them. KIP-630.
+ */
 import { assert, type Logger } from '@ottla/base'
 import type { LogWorld, PartitionLog } from '@ottla/log'
 import type { MetadataRecord } from '@ottla/protocol'
@@ -55,7 +57,10 @@ export class LogSnapshots {
     this.#bytesSinceLast += bytes
   }
 
-  /** The newest snapshot, or null if there is none. The snapshot from formatting does not count, because it contains no metadata. */
+  /**
+   * The newest snapshot, or null if there is none. The snapshot from formatting does not count, because it contains no
+   * metadata.
+   */
   async load(): Promise<LogSnapshot<MetadataRecord> | null> {
     const latest = this.files.latest
     if (latest === null || latest.offset === 0) return null
@@ -65,9 +70,9 @@ export class LogSnapshots {
   }
 
   /**
-   * Writes a snapshot if the log has grown enough or enough time has passed since the last one. Only then it calls `state`, which
-   * must return committed state at the end of a batch. Resolves to true if it has written a snapshot. If the disk fails, this is
-   * logged, and the next call tries again. Throws the errors of `state`.
+   * Writes a snapshot if the log has grown enough or enough time has passed since the last one. Only then it calls
+   * `state`, which must return committed state at the end of a batch. Resolves to true if it has written a snapshot. If
+   * the disk fails, this is logged, and the next call tries again. Throws the errors of `state`.
    */
   maybeWrite(state: () => LogSnapshot<MetadataRecord>): Promise<boolean> {
     const { maxBytesBetweenSnapshots, maxSnapshotIntervalMs } = this.#config
@@ -87,18 +92,21 @@ export class LogSnapshots {
     return this.#writing
   }
 
-  /** Writes a snapshot now. Resolves to false if there is already a snapshot with this offset or a later one. Throws DiskError. */
+  /**
+   * Writes a snapshot now. Resolves to false if there is already a snapshot with this offset or a later one. Throws
+   * DiskError.
+   */
   write(state: LogSnapshot<MetadataRecord>): Promise<boolean> {
-    // Write one snapshot at a time. Two snapshots with the same offset would use the same `.part` file. The first rename would
-    // then publish unflushed bytes of the second snapshot.
+    // Write one snapshot at a time. Two snapshots with the same offset would use the same `.part` file. The first
+    // rename would then publish unflushed bytes of the second snapshot.
     const written = this.#queue.then(() => this.#write(state))
     this.#queue = written.catch(() => {})
     return written
   }
 
   /**
-   * Deletes the oldest snapshots while all files together are too large or too old. Also deletes the log before the oldest
-   * remaining snapshot. One snapshot always remains. Throws DiskError.
+   * Deletes the oldest snapshots while all files together are too large or too old. Also deletes the log before the
+   * oldest remaining snapshot. One snapshot always remains. Throws DiskError.
    */
   async clean(): Promise<void> {
     const { retentionBytes, retentionMs } = this.#config
@@ -109,7 +117,8 @@ export class LogSnapshots {
       const isTooLarge = retentionBytes >= 0 && size > retentionBytes
       const isTooOld = retentionMs >= 0 && now - (await this.files.read(oldest!)).lastContainedLogTimeMs > retentionMs
       if (!isTooLarge && !isTooOld) return
-      // Delete the snapshot before its part of the log. So the remaining files are complete, even after a crash in between.
+      // Delete the snapshot before its part of the log. So the remaining files are complete, even after a crash in
+      // between.
       await this.files.removeOldest()
       await this.#log.deleteSegmentsBelow(next!.offset)
     }

@@ -1,4 +1,6 @@
-/** Opens the files on the disk: quorum-state, snapshots, the log, and the voters in them. Repairs the damage of a crash. */
+/**
+ * Opens the files on the disk: quorum-state, snapshots, the log, and the voters in them. Repairs the damage of a crash.
+ */
 import { METADATA_TOPIC_ID, parentOf } from '@ottla/base'
 import { DEFAULT_LOG_CONFIG, PartitionLog } from '@ottla/log'
 import { newControlState } from './control-batches.ts'
@@ -65,7 +67,8 @@ async function matchSnapshots(log: PartitionLog, store: SnapshotStore, dir: stri
   const latest = store.latest ?? { offset: 0, epoch: 0 }
   const oldest = store.oldest?.offset ?? 0
   if (log.endOffset < latest.offset || Math.max(log.latestEpoch, 0) < latest.epoch) {
-    // The snapshot came from a leader, and the process crashed before it could replace the log. The old records are not needed.
+    // The snapshot came from a leader, and the process crashed before it could replace the log. The old records are not
+    // needed.
     await log.truncateFullyAndStartAt(latest.offset)
   } else if (log.logStartOffset > latest.offset) {
     throw new DamagedMetadataError(

@@ -1,5 +1,6 @@
 /**
- * `quorum-state`: the data about elections that a voter must keep. JSON, version 0 with static voters, version 1 with KIP-853.
+ * `quorum-state`: the data about elections that a voter must keep. JSON, version 0 with static voters, version 1 with
+ * KIP-853.
  */
 import { type Disk, readWhole, replaceWhole, type Uuid, ZERO_UUID } from '@ottla/base'
 import { DamagedMetadataError } from './errors.ts'

@@ -3,8 +3,8 @@ import type { LeaderTerm } from './leader-term.ts'
 import type { ControllerEndpoint } from './voters.ts'
 
 /**
- * The voters of the metadata log and their leader, as one node sees them. This node can become the leader at any time, lose the
- * leadership, and become the leader again in a later epoch.
+ * The voters of the metadata log and their leader, as one node sees them. This node can become the leader at any time,
+ * lose the leadership, and become the leader again in a later epoch.
  */
 export interface Quorum {
   readonly leader: LeaderAndEpoch
@@ -15,8 +15,8 @@ export interface Quorum {
   /** Begins to take part in the quorum. Does not wait for a leader. */
   start(): Promise<void>
   /**
-   * Ends the term of this node, because its controller cannot continue. The voters elect a leader again. Ignored if the epoch has
-   * changed.
+   * Ends the term of this node, because its controller cannot continue. The voters elect a leader again. Ignored if the
+   * epoch has changed.
    */
   resign(epoch: number): void
   describe(): QuorumDescription
@@ -32,8 +32,8 @@ export interface LeaderAndEpoch {
 
 export interface QuorumListener {
   /**
-   * The leader or the epoch has changed. If this node is the leader, `term` is the log for its controller, until the log calls
-   * `ended`. That happens before the next call of `leaderChanged`.
+   * The leader or the epoch has changed. If this node is the leader, `term` is the log for its controller, until the
+   * log calls `ended`. That happens before the next call of `leaderChanged`.
    */
   leaderChanged(leader: LeaderAndEpoch, term: LeaderTerm | null): void
 }
@@ -51,7 +51,10 @@ export interface ReplicaDescription {
   readonly endpoints: readonly ControllerEndpoint[]
   /** -1 if it is unknown. */
   readonly logEndOffset: number
-  /** The wall clock in ms at the last fetch, and at the last fetch that reached the end of the log. -1 if there was none. */
+  /**
+   * The wall clock in ms at the last fetch, and at the last fetch that reached the end of the log. -1 if there was
+   * none.
+   */
   readonly lastFetchMs: number
   readonly lastCaughtUpMs: number
 }

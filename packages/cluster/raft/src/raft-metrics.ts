@@ -1,4 +1,7 @@
-/** Metrics of the quorum and of snapshots, with Kafka's names: `kafka.server:type=raft-metrics` and `type=SnapshotEmitter`. */
+/**
+ * Metrics of the quorum and of snapshots, with Kafka's names: `kafka.server:type=raft-metrics` and
+ * `type=SnapshotEmitter`.
+ */
 import type { Metrics } from '@ottla/base'
 import type { Quorum } from './quorum.ts'
 import type { StoredLog } from './stored-log.ts'

@@ -1,4 +1,6 @@
-/** The bytes of a snapshot: a header batch, batches of records, and a footer batch. Offsets inside begin at 0. KIP-630. */
+/**
+ * The bytes of a snapshot: a header batch, batches of records, and a footer batch. Offsets inside begin at 0. KIP-630.
+ */
 import {
   batchError,
   batchLastOffset,

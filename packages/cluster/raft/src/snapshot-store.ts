@@ -115,7 +115,10 @@ export class SnapshotStore {
     await this.#publish(id, sizeInBytes)
   }
 
-  /** Writes a part of a snapshot that comes from another node. A part at position 0 begins the file again. Throws DiskError. */
+  /**
+   * Writes a part of a snapshot that comes from another node. A part at position 0 begins the file again. Throws
+   * DiskError.
+   */
   async writePiece(id: SnapshotId, position: number, bytes: Buffer): Promise<void> {
     const file = await this.#disk.open(this.#partPath(id), position === 0 ? 'replace' : 'write')
     try {
@@ -126,8 +129,8 @@ export class SnapshotStore {
   }
 
   /**
-   * Call this when all parts of the snapshot are written. Resolves to the content when the file is flushed. If the file is not
-   * valid, deletes it and throws DamagedMetadataError. Throws DiskError.
+   * Call this when all parts of the snapshot are written. Resolves to the content when the file is flushed. If the file
+   * is not valid, deletes it and throws DamagedMetadataError. Throws DiskError.
    */
   async finishPieces(id: SnapshotId): Promise<DecodedSnapshot> {
     const part = this.#partPath(id)

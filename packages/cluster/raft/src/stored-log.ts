@@ -1,11 +1,12 @@
 /**
- * The metadata log on the disk of one node, with its snapshots and `quorum-state`. The leader appends to it, a follower copies
- * the leader's batches into it, and every node reads the committed metadata from it.
+ * The metadata log on the disk of one node, with its snapshots and `quorum-state`. The leader appends to it, a follower
+ * copies the leader's batches into it, and every node reads the committed metadata from it.
  *
  *     startOffset <= highWatermark <= flushedOffset <= endOffset
  *
- * Only records below `flushedOffset` may be sent to other nodes. Later ones can still be lost, for example on a full disk. Then
- * the leader writes other records at the same offsets in the same epoch, so a follower must never have seen the lost ones.
+ * Only records below `flushedOffset` may be sent to other nodes. Later ones can still be lost, for example on a full
+ * disk. Then the leader writes other records at the same offsets in the same epoch, so a follower must never have seen
+ * the lost ones.
  */
 import { assert } from '@ottla/base'
 import type { PartitionLog, ReadResult } from '@ottla/log'
@@ -26,7 +27,9 @@ export interface StoredLogListener {
   readonly flushed?: () => void
   /** `highWatermark` moved forward. */
   readonly committed?: (highWatermark: number) => void
-  /** The disk was full, and the log lost all records from `fromOffset` on. It continues there when the disk has space. */
+  /**
+   * The disk was full, and the log lost all records from `fromOffset` on. It continues there when the disk has space.
+   */
   readonly lost?: (fromOffset: number, error: AppendError) => void
   /** The disk failed. The log cannot be used any more, and the process must stop. */
   readonly failed?: (error: AppendError) => void
@@ -59,8 +62,9 @@ export class StoredLog {
   }
 
   /**
-   * Opens the log and its snapshots, and repairs the damage of a crash. The high watermark is the end of the newest snapshot,
-   * because only the quorum knows which later records are committed. Throws DamagedMetadataError and DiskError.
+   * Opens the log and its snapshots, and repairs the damage of a crash. The high watermark is the end of the newest
+   * snapshot, because only the quorum knows which later records are committed. Throws DamagedMetadataError and
+   * DiskError.
    */
   static async open(options: StoredLogOptions): Promise<StoredLog> {
     return new StoredLog(options, await openStoredLog(options))
@@ -91,7 +95,10 @@ export class StoredLog {
     return this.#end
   }
 
-  /** All records below this offset are flushed. The quorum counts only these for the high watermark, and followers get only these. */
+  /**
+   * All records below this offset are flushed. The quorum counts only these for the high watermark, and followers get
+   * only these.
+   */
   get flushedOffset(): number {
     return Math.min(this.#log.flushedOffset, this.#end)
   }
@@ -132,8 +139,9 @@ export class StoredLog {
   }
 
   /**
-   * Appends complete batches with offsets and epochs, from this node's own term or from the leader. Returns the new end. Throws
-   * AppendError if the log refuses them. Then nothing is appended. Keeps `batches`, so the caller must not change it later.
+   * Appends complete batches with offsets and epochs, from this node's own term or from the leader. Returns the new
+   * end. Throws AppendError if the log refuses them. Then nothing is appended. Keeps `batches`, so the caller must not
+   * change it later.
    */
   append(batches: Buffer): number {
     if (this.#failure !== null) throw this.#failure
@@ -158,8 +166,8 @@ export class StoredLog {
   }
 
   /**
-   * The quorum has committed all records below `offset`. A follower may hear this before it has flushed its copy, so the high
-   * watermark stops at `flushedOffset`. Call this again after the flush.
+   * The quorum has committed all records below `offset`. A follower may hear this before it has flushed its copy, so
+   * the high watermark stops at `flushedOffset`. Call this again after the flush.
    */
   commitTo(offset: number): void {
     const before = this.#log.highWatermark
@@ -167,7 +175,10 @@ export class StoredLog {
     if (now > before) for (const { committed } of this.#listeners) committed?.(now)
   }
 
-  /** Removes all records from `offset` on, because another leader has other records there. It never removes committed records. */
+  /**
+   * Removes all records from `offset` on, because another leader has other records there. It never removes committed
+   * records.
+   */
   async truncateTo(offset: number): Promise<void> {
     assert(offset >= this.highWatermark, 'the metadata log does not truncate committed records')
     this.#voters.truncateTo(offset)
@@ -175,9 +186,9 @@ export class StoredLog {
   }
 
   /**
-   * Replaces the log by a snapshot of the leader, because the leader has already deleted the records that this node needs.
-   * `snapshots.files.writePiece` must have written all parts before. Throws DamagedMetadataError if the snapshot is not valid.
-   * Then nothing has changed. Throws DiskError.
+   * Replaces the log by a snapshot of the leader, because the leader has already deleted the records that this node
+   * needs. `snapshots.files.writePiece` must have written all parts before. Throws DamagedMetadataError if the snapshot
+   * is not valid. Then nothing has changed. Throws DiskError.
    */
   async installSnapshot(id: SnapshotId): Promise<void> {
     assert(id.offset >= this.highWatermark, 'a snapshot does not take back committed records')
@@ -188,27 +199,32 @@ export class StoredLog {
   }
 
   /**
-   * Returns complete batches for a follower, beginning with the batch that contains `offset`, and ending at `flushedOffset`. The
-   * caller releases the result.
+   * Returns complete batches for a follower, beginning with the batch that contains `offset`, and ending at
+   * `flushedOffset`. The caller releases the result.
    */
   readBytes(offset: number, maxBytes: number): ReadResult | Promise<ReadResult> {
     return this.#log.read(offset, maxBytes, { limitOffset: this.flushedOffset })
   }
 
-  /** The end of an epoch in the flushed part of the log, as in OffsetForLeaderEpoch. -1 and -1 if the epoch is unknown. */
+  /**
+   * The end of an epoch in the flushed part of the log, as in OffsetForLeaderEpoch. -1 and -1 if the epoch is unknown.
+   */
   endOffsetForEpoch(epoch: number): { readonly epoch: number; readonly endOffset: number } {
     const found = this.#log.endOffsetForEpoch(epoch)
     return { epoch: found.epoch, endOffset: Math.min(found.endOffset, this.flushedOffset) }
   }
 
-  /** Returns some committed batches, beginning with the batch that contains `offset`. Empty if the log no longer has the offset. */
+  /**
+   * Returns some committed batches, beginning with the batch that contains `offset`. Empty if the log no longer has the
+   * offset.
+   */
   readSome(offset: number): Promise<CommittedBatch[]> {
     return readSome(this.#log, offset, this.highWatermark)
   }
 
   /**
-   * Returns all batches that are committed now, beginning with the batch that contains `fromOffset`, or at the start of the log
-   * if that is later. Throws DamagedMetadataError and DiskError.
+   * Returns all batches that are committed now, beginning with the batch that contains `fromOffset`, or at the start of
+   * the log if that is later. Throws DamagedMetadataError and DiskError.
    */
   async *readCommitted(fromOffset: number): AsyncGenerator<CommittedBatch> {
     const to = this.highWatermark
@@ -223,9 +239,9 @@ export class StoredLog {
   }
 
   /**
-   * Delivers the newest snapshot, all committed batches, and later each new batch when it is committed. Resolves when the sink
-   * has everything that was committed at the time of this call. Rejects if the log cannot be read or the sink throws. After a
-   * later error it calls `onError` once, and then stops.
+   * Delivers the newest snapshot, all committed batches, and later each new batch when it is committed. Resolves when
+   * the sink has everything that was committed at the time of this call. Rejects if the log cannot be read or the sink
+   * throws. After a later error it calls `onError` once, and then stops.
    */
   follow(sink: MetadataSink, onError: (error: Error) => void): Promise<{ stop(): void }> {
     return followLog(this, sink, onError)

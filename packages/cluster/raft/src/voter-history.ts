@@ -1,6 +1,6 @@
 /**
- * All voters and kraft.versions in the metadata log, with the offset of each (KIP-853). New voters count as soon as they are in
- * the log, even before they are committed. So earlier voters count again after a truncation.
+ * All voters and kraft.versions in the metadata log, with the offset of each (KIP-853). New voters count as soon as
+ * they are in the log, even before they are committed. So earlier voters count again after a truncation.
  */
 import { batchBaseOffset, type VotersRecord } from '@ottla/protocol'
 import { type DynamicQuorum, newControlState, readControlBatch } from './control-batches.ts'

@@ -1,13 +1,13 @@
 /**
- * A node of a Kafka cluster. It is a broker, a controller or both. It also runs in the simulator, so this file and its parts do not import Node
- * modules.
+ * A node of a Kafka cluster. It is a broker, a controller or both. It also runs in the simulator, so this file and its
+ * parts do not import Node modules.
  *
  * The start opens one part after the other, and the stop closes them in reverse order:
  *
  * 1. Ports are opened. If another process uses one of them, nothing has changed yet.
  * 2. The directories are checked and locked.
- * 3. The metadata log is opened, and the node takes part in the quorum. The controller's listeners answer from here on, because
- *    other nodes may need them to elect a leader. A node that is only a controller is ready now.
+ * 3. The metadata log is opened, and the node takes part in the quorum. The controller's listeners answer from here on,
+ *    because other nodes may need them to elect a leader. A node that is only a controller is ready now.
  * 4. A broker waits for an active controller and loads the metadata.
  * 5. The broker opens its logs, registers with the active controller and waits until it is unfenced.
  * 6. The broker's listeners answer.
@@ -69,8 +69,9 @@ export class KafkaNode {
   }
 
   /**
-   * Resolves when a broker serves clients, or when a controller takes part in the quorum. Throws ConfigError, ListenError, StorageError, DiskError, RegistrationError,
-   * DamagedMetadataError, NotFormattedError and NotVoterError. Then everything is closed again.
+   * Resolves when a broker serves clients, or when a controller takes part in the quorum. Throws ConfigError,
+   * ListenError, StorageError, DiskError, RegistrationError, DamagedMetadataError, NotFormattedError and NotVoterError.
+   * Then everything is closed again.
    */
   static async start(options: KafkaNodeOptions): Promise<KafkaNode> {
     // JavaScript has no compiler that asks for the option.
@@ -136,7 +137,10 @@ export class KafkaNode {
     return broker.fenced ? 'the broker is fenced' : null
   }
 
-  /** Answers open requests, hands over the partitions, flushes the logs, and closes everything. Idempotent. You can call it under load. */
+  /**
+   * Answers open requests, hands over the partitions, flushes the logs, and closes everything. Idempotent. You can call
+   * it under load.
+   */
   stop(): Promise<void> {
     this.#stopping ??= this.#context.closers.close()
     return this.#stopping
@@ -188,15 +192,16 @@ async function open(context: NodeContext): Promise<Opened> {
   if (config.isController) registerController(context, cluster, metadata, listeners)
   if (!config.isBroker) return { clusterId, formatted, listeners, metadata, broker: null }
 
-  // Wait for the latest metadata. With old metadata, the broker would not know its newest partitions, and would set their logs aside.
+  // Wait for the latest metadata. With old metadata, the broker would not know its newest partitions, and would set
+  // their logs aside.
   await failure.unless(cluster.caughtUp())
   const broker = await NodeBroker.open(context, storage, metadata, cluster, closeDirectories)
   await broker.join(listeners, metadata)
   await listeners.serve('broker', { ...common, node: factsOf(broker.broker), broker: broker.broker, controller: null })
   closers.add('clients', async () => {
     await broker.handOver()
-    // First, requests under way are answered while this broker still leads its partitions. A producer that got an error would
-    // send its records again, perhaps after the next start, when the broker no longer knows all of them.
+    // First, requests under way are answered while this broker still leads its partitions. A producer that got an error
+    // would send its records again, perhaps after the next start, when the broker no longer knows all of them.
     const drained = listeners.drain('broker', DRAIN_MS)
     broker.broker.answerWaiting()
     await drained

@@ -50,7 +50,10 @@ export interface KafkaNodeOptions {
   readonly formatIfEmpty?: boolean
   /** The cluster id for `formatIfEmpty`. Default: a random one. */
   readonly clusterId?: string
-  /** The name of this machine for clients on other machines. It replaces the address of listeners that listen on all addresses. */
+  /**
+   * The name of this machine for clients on other machines. It replaces the address of listeners that listen on all
+   * addresses.
+   */
   readonly hostname?: string
   /** If false, the controller's listeners are not opened, because only other nodes need them. Default: true. */
   readonly bindControllerListeners?: boolean

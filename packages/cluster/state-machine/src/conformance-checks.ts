@@ -10,7 +10,10 @@ export async function settled<R>(open: () => Promise<LogUnderTest<R>>): Promise<
   return under
 }
 
-/** Returns the numbers of the records in each batch from an offset on. Leaves out batches that the log has written by itself. */
+/**
+ * Returns the numbers of the records in each batch from an offset on. Leaves out batches that the log has written by
+ * itself.
+ */
 export async function numbers<R>(under: LogUnderTest<R>, fromOffset: number): Promise<number[][]> {
   const found: number[][] = []
   const log: ReplicatedLog<R> = under.log

@@ -3,8 +3,8 @@
  *
  *     for (const { name, needs, run } of REPLICATED_LOG_CONFORMANCE) it(name, () => run(open))
  *
- * `open` returns a new log. A log may write its own records, for example at the start of an epoch. So the tests count offsets from the end of the
- * new log.
+ * `open` returns a new log. A log may write its own records, for example at the start of an epoch. So the tests count
+ * offsets from the end of the new log.
  */
 import { assert } from '@ottla/base'
 import { fail, numbers, same, settled } from './conformance-checks.ts'

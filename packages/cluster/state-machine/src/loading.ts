@@ -24,11 +24,11 @@ export class Loading<R> {
   }
 
   /**
-   * Resolves to the end of the log when the shard has replayed the whole log, or to null if `stop` was called. Rejects with the error of the log or of
-   * the shard.
+   * Resolves to the end of the log when the shard has replayed the whole log, or to null if `stop` was called. Rejects
+   * with the error of the log or of the shard.
    *
-   * It waits until every record in the log is committed or lost. Records of an earlier leader may be committed only now. The shard must know them before
-   * it decides anything.
+   * It waits until every record in the log is committed or lost. Records of an earlier leader may be committed only
+   * now. The shard must know them before it decides anything.
    */
   async run(): Promise<number | null> {
     await this.#replaySnapshot()

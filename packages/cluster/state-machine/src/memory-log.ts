@@ -7,7 +7,9 @@ export interface MemoryLogCodec<R> {
   decode(key: Buffer, value: Buffer | null): R | null
 }
 
-/** A log in memory for tests. It commits after a delay of virtual time. It can refuse or lose records, and end its term. */
+/**
+ * A log in memory for tests. It commits after a delay of virtual time. It can refuse or lose records, and end its term.
+ */
 export class MemoryLog<R> implements ReplicatedLog<R> {
   #batches: {
     baseOffset: number

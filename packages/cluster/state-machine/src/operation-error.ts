@@ -1,6 +1,7 @@
 /**
- * The reason why an operation has no reply. `errorCode` is a code of Kafka's protocol. An operation may throw this error to
- * refuse a request. Any other error is a bug: it is logged, and only this request fails (`UNKNOWN_SERVER_ERROR`).
+ * The reason why an operation has no reply. `errorCode` is a code of Kafka's protocol. An operation may throw this
+ * error to refuse a request. Any other error is a bug: it is logged, and only this request fails
+ * (`UNKNOWN_SERVER_ERROR`).
  */
 export class OperationError extends Error {
   override name = 'OperationError'

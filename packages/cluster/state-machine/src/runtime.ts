@@ -1,13 +1,15 @@
 /**
- * Runs one shard on one log, for one term. An operation returns records and a reply. The runtime replays and appends the records. It sends the reply
- * when these records and all earlier ones are committed. If the log loses records, the runtime undoes their changes.
+ * Runs one shard on one log, for one term. An operation returns records and a reply. The runtime replays and appends
+ * the records. It sends the reply when these records and all earlier ones are committed. If the log loses records, the
+ * runtime undoes their changes.
  *
  *     initial --load--> loading --(whole log replayed)--> active --close, or the term ends--> closed
  *                          |                                |
  *                          +--(log or replay failed)--------+--(replay failed)--> failed --close--> closed
  *
- * The shard only answers requests in the state `active`. In `loading`, it has only replayed a part of the log. In `failed`, its state may be wrong and is
- * not used any more. In `closed`, another node may already have changed something.
+ * The shard only answers requests in the state `active`. In `loading`, it has only replayed a part of the log. In
+ * `failed`, its state may be wrong and is not used any more. In `closed`, another node may already have changed
+ * something.
  */
 import { assert, type Clock, DeferredQueue, type Logger } from '@ottla/base'
 import { Loading, NO_PRODUCER } from './loading.ts'
@@ -22,13 +24,14 @@ export interface RuntimeOptions<R, S extends Shard<R>> {
   readonly logger: Logger
   readonly makeShard: (timers: ShardTimers<R>, runtime: Runtime<R, S>) => S
   /**
-   * Protocol codes that refuse requests: `loading` before the shard is loaded, `closed` after the term or the runtime has
-   * ended, for example NOT_CONTROLLER.
+   * Protocol codes that refuse requests: `loading` before the shard is loaded, `closed` after the term or the runtime
+   * has ended, for example NOT_CONTROLLER.
    */
   readonly errorCodes: { readonly loading: number; readonly closed: number }
   /**
-   * Called if the active shard throws an error while it replays a record, because its state may be wrong then. The runtime has rejected all waiting
-   * requests, and does nothing more. The owner must stop the process, or load a new shard from the log.
+   * Called if the active shard throws an error while it replays a record, because its state may be wrong then. The
+   * runtime has rejected all waiting requests, and does nothing more. The owner must stop the process, or load a new
+   * shard from the log.
    */
   readonly onFatal?: (error: Error) => void
 }
@@ -89,8 +92,8 @@ export class Runtime<R, S extends Shard<R>> {
   }
 
   /**
-   * Replays the whole log, and then accepts requests. Other work can run in between. Rejects with the error of the log or the shard, and the state is
-   * `failed` then. Also resolves if the runtime is closed or the term ends meanwhile.
+   * Replays the whole log, and then accepts requests. Other work can run in between. Rejects with the error of the log
+   * or the shard, and the state is `failed` then. Also resolves if the runtime is closed or the term ends meanwhile.
    */
   async load(): Promise<void> {
     assert(this.#state === 'initial', 'a runtime loads once')
@@ -112,8 +115,8 @@ export class Runtime<R, S extends Shard<R>> {
   }
 
   /**
-   * Runs the operation now. Resolves to its reply when its records are committed. Rejects with OperationError if the shard is not active, if the operation
-   * or the log refuses, or if the records are lost. Log lines contain `name`.
+   * Runs the operation now. Resolves to its reply when its records are committed. Rejects with OperationError if the
+   * shard is not active, if the operation or the log refuses, or if the records are lost. Log lines contain `name`.
    */
   write<T>(operation: (shard: S, now: number) => Decision<R, T>, name = 'operation'): Promise<T> {
     return new Promise((resolve, reject) => {
@@ -135,12 +138,18 @@ export class Runtime<R, S extends Shard<R>> {
     })
   }
 
-  /** Runs `look` on the state, and resolves to its result when all records in this state are committed. `look` must not change anything. */
+  /**
+   * Runs `look` on the state, and resolves to its result when all records in this state are committed. `look` must not
+   * change anything.
+   */
   read<T>(look: (shard: S, now: number) => T, name = 'read'): Promise<T> {
     return this.write((shard, now) => ({ records: [], reply: look(shard, now) }), name)
   }
 
-  /** Ends a producer's transaction: appends the marker and passes it to the shard. Resolves when it is committed. Rejects like `write`. */
+  /**
+   * Ends a producer's transaction: appends the marker and passes it to the shard. Resolves when it is committed.
+   * Rejects like `write`.
+   */
   endTransaction(end: EndTransaction): Promise<void> {
     return new Promise((resolve, reject) => {
       assert(!this.#deciding, 'an operation starts another one')
@@ -199,7 +208,9 @@ export class Runtime<R, S extends Shard<R>> {
     }
   }
 
-  /** Replays and appends the records. Returns null. If the log refuses them, undoes their changes and returns the error. */
+  /**
+   * Replays and appends the records. Returns null. If the log refuses them, undoes their changes and returns the error.
+   */
   #append<T>(decision: Decision<R, T>, now: number): OperationError | null {
     const { records, producer } = decision
     const { timeline } = this.#shard
@@ -227,7 +238,10 @@ export class Runtime<R, S extends Shard<R>> {
     return null
   }
 
-  /** Returns the error for the caller after `append` has thrown. If it is not an OperationError, there is a bug in the record or in the log. */
+  /**
+   * Returns the error for the caller after `append` has thrown. If it is not an OperationError, there is a bug in the
+   * record or in the log.
+   */
   #notTaken(error: unknown, base: number): OperationError {
     if (error instanceof OperationError) return error
     const problem = new AppendError(UNKNOWN_SERVER_ERROR, 'the append failed unexpectedly', { cause: error })
@@ -306,7 +320,8 @@ export class Runtime<R, S extends Shard<R>> {
   /** Returns an error if the shard cannot accept requests now, and null otherwise. */
   #refusal(): OperationError | null {
     const { loading, closed } = this.#options.errorCodes
-    // The log calls its listeners one after the other. This runtime may not have been called yet, but must already refuse requests.
+    // The log calls its listeners one after the other. This runtime may not have been called yet, but must already
+    // refuse requests.
     if (this.#log.ended !== null) return new AppendError(closed, this.#log.ended.message)
     if (this.#state === 'active') return null
     if (this.#state === 'initial' || this.#state === 'loading') return new AppendError(loading, 'the shard is loading')

@@ -9,8 +9,8 @@ interface Entry<R> {
   /** The time at which it is due, in ms of the monotonic clock. It changes when the key gets a later deadline. */
   deadline: number
   /**
-   * The time under which it is in the heap, at most `deadline`. A later deadline does not change the heap, so renewing a session
-   * with each heartbeat is cheap.
+   * The time under which it is in the heap, at most `deadline`. A later deadline does not change the heap, so renewing
+   * a session with each heartbeat is cheap.
    */
   readonly queuedAt: number
   readonly sequence: number
@@ -106,7 +106,10 @@ export class Timers<R> implements ShardTimers<R> {
     this.#arm()
   }
 
-  /** Removes unused entries. Otherwise the entries of completed joins and members that left would stay until their deadlines. */
+  /**
+   * Removes unused entries. Otherwise the entries of completed joins and members that left would stay until their
+   * deadlines.
+   */
   #sweep(): void {
     const dead = this.#heap.size - this.#live.size
     if (dead < MIN_DEAD_TO_SWEEP || dead <= this.#live.size) return

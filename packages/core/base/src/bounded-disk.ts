@@ -1,10 +1,12 @@
 /**
- * A disk on which any number of files can be open, although the system limits the number of file descriptors. Unused files are closed, and opened again when
- * they are needed. Without this, a broker with more partitions than descriptors could not start.
+ * A disk on which any number of files can be open, although the system limits the number of file descriptors. Unused
+ * files are closed, and opened again when they are needed. Without this, a broker with more partitions than descriptors
+ * could not start.
  *
  * - A file keeps its descriptor while an operation runs on it.
  * - A file is flushed before its descriptor is closed, because the kernel may not report write errors after that.
- * - A file is opened again by its path. So close a file before you rename or remove it. Otherwise its next operation may fail with ENOENT.
+ * - A file is opened again by its path. So close a file before you rename or remove it. Otherwise its next operation
+ *   may fail with ENOENT.
  */
 import { type Clock, sleep } from './clock.ts'
 import {
@@ -22,7 +24,10 @@ export interface BoundedDiskOptions {
   readonly disk: Disk
   readonly clock: Clock
   readonly logger: Logger
-  /** The maximum number of descriptors for files and directories, at least 1. The rest of the process's limit is for connections. */
+  /**
+   * The maximum number of descriptors for files and directories, at least 1. The rest of the process's limit is for
+   * connections.
+   */
   readonly maxOpenFiles: number
 }
 

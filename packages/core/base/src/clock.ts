@@ -1,6 +1,6 @@
 /**
- * Time comes from outside. There are two clocks, because a jump of the wall clock must never expire a session: use `monotonic`
- * for deadlines and timeouts, and `now` for every time that is stored or shown.
+ * Time comes from outside. There are two clocks, because a jump of the wall clock must never expire a session: use
+ * `monotonic` for deadlines and timeouts, and `now` for every time that is stored or shown.
  */
 export interface Clock {
   /** Wall clock, milliseconds since the epoch. May jump in both directions. */
@@ -13,7 +13,8 @@ export interface Clock {
    */
   schedule(delayMs: number, fire: () => void): Timer
   /**
-   * Calls `run` after the current work and its microtasks, but before time moves on. Use it to combine several calls into one.
+   * Calls `run` after the current work and its microtasks, but before time moves on. Use it to combine several calls
+   * into one.
    */
   defer(run: () => void): void
 }
@@ -36,7 +37,8 @@ export function settledWithin(clock: Clock, limitMs: number, work: Promise<unkno
 }
 
 /**
- * Resolves after `delayMs`. For tests, retries and tools. Code that runs for every request keeps deadlines in its state instead.
+ * Resolves after `delayMs`. For tests, retries and tools. Code that runs for every request keeps deadlines in its state
+ * instead.
  */
 export function sleep(clock: Clock, delayMs: number): Promise<void> {
   return new Promise((resolve) => {

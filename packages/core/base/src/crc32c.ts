@@ -1,8 +1,8 @@
 /**
  * Checksums of record batches. Magic 2 and producer snapshots use CRC-32C (Castagnoli). Magic 0 and 1 use CRC-32 (ISO).
  *
- * The native module computes CRC-32C if it exists for the platform. It loads once, in the background, because a static import
- * would fail on other platforms. Until it is loaded, the tables below compute the same result, only slower.
+ * The native module computes CRC-32C if it exists for the platform. It loads once, in the background, because a static
+ * import would fail on other platforms. Until it is loaded, the tables below compute the same result, only slower.
  */
 
 type NativeCrc = (input: Uint8Array, initialState?: number) => number
@@ -20,7 +20,8 @@ import('@node-rs/crc32').then(
 )
 
 /**
- * CRC-32C of `bytes[start, end)` as an unsigned number. Pass the result of an earlier part as `previous` to continue it.
+ * CRC-32C of `bytes[start, end)` as an unsigned number. Pass the result of an earlier part as `previous` to continue
+ * it.
  */
 export function crc32c(bytes: Uint8Array, start = 0, end: number = bytes.length, previous = 0): number {
   if (native === null || end - start <= SHORT) return sliced(CASTAGNOLI, bytes, start, end, previous)

@@ -25,7 +25,10 @@ export class DeferredQueue {
     }
   }
 
-  /** Fails all work that waits for an offset of at least `offset`, because the log was truncated there. 0 fails everything. */
+  /**
+   * Fails all work that waits for an offset of at least `offset`, because the log was truncated there. 0 fails
+   * everything.
+   */
   failFrom(offset: number, error: Error): void {
     const failed: Deferred[] = []
     const kept: Deferred[] = []

@@ -1,14 +1,14 @@
 /**
  * The file operations that Ottla uses. Paths are absolute or relative to the process, with `/` between names.
  *
- * A power loss may take bytes that were written after the last `DiskFile.sync`, and changes of names (create, rename, remove) after
- * the last `syncDir` of their directory. If only the process dies, everything that was written survives.
+ * A power loss may take bytes that were written after the last `DiskFile.sync`, and changes of names (create, rename,
+ * remove) after the last `syncDir` of their directory. If only the process dies, everything that was written survives.
  */
 export interface Disk {
   /**
-   * `read`: the file must exist. `write`: it must exist; opened for reading and writing. `create`: opened for reading and
-   * writing; a missing file is created, an existing one keeps its content. `replace`: opened for reading and writing, and
-   * emptied.
+   * `read`: the file must exist. `write`: it must exist; opened for reading and writing. `create`: opened for reading
+   * and writing; a missing file is created, an existing one keeps its content. `replace`: opened for reading and
+   * writing, and emptied.
    */
   open(path: string, mode: OpenMode): Promise<DiskFile>
   /** Entries of a directory, sorted by name (code units). Throws DiskError ENOENT if the directory is missing. */
@@ -28,17 +28,20 @@ export interface Disk {
   /** The size and the free space of the file system that holds `path`, in bytes. */
   space(path: string): Promise<{ totalBytes: number; freeBytes: number }>
   /**
-   * Takes an exclusive lock on a file for this process, and creates the file if it is missing. Java's FileChannel.lock takes the
-   * same lock, so Apache Kafka and Ottla cannot use one directory together. Throws DiskError ELOCKED if another process has the
-   * lock.
+   * Takes an exclusive lock on a file for this process, and creates the file if it is missing. Java's FileChannel.lock
+   * takes the same lock, so Apache Kafka and Ottla cannot use one directory together. Throws DiskError ELOCKED if
+   * another process has the lock.
    */
   lock(path: string): Promise<DiskLock>
   /**
-   * How many files, directories and connections the process may have open together. Opening one more throws DiskError EMFILE.
-   * Left out: no limit. `BoundedDisk` keeps a program below this limit.
+   * How many files, directories and connections the process may have open together. Opening one more throws DiskError
+   * EMFILE. Left out: no limit. `BoundedDisk` keeps a program below this limit.
    */
   readonly maxOpenFiles?: number
-  /** Runs the start of a node. No client waits yet, so the disk may hold up the event loop for moments if that makes the start shorter. */
+  /**
+   * Runs the start of a node. No client waits yet, so the disk may hold up the event loop for moments if that makes the
+   * start shorter.
+   */
   whileStarting?<T>(start: () => Promise<T>): Promise<T>
 }
 
@@ -51,7 +54,8 @@ export interface DiskFile {
   /** Writes all chunks one after another at `position`. Returns when the disk has taken all bytes, or throws. */
   write(chunks: readonly Uint8Array[], position: number): Promise<void>
   /**
-   * Fills `target` from `position`. Returns the number of bytes read. It is smaller than `target` only at the end of the file.
+   * Fills `target` from `position`. Returns the number of bytes read. It is smaller than `target` only at the end of
+   * the file.
    */
   read(target: Uint8Array, position: number): Promise<number>
   truncate(size: number): Promise<void>
@@ -108,8 +112,8 @@ export async function readExisting(disk: Disk, path: string): Promise<Buffer> {
 }
 
 /**
- * Replaces a file. After a crash the file has the old or the new content, never a mixture. It writes a temporary file in the same
- * directory, syncs it, renames it, and syncs the directory.
+ * Replaces a file. After a crash the file has the old or the new content, never a mixture. It writes a temporary file
+ * in the same directory, syncs it, renames it, and syncs the directory.
  */
 export async function replaceWhole(disk: Disk, path: string, content: Uint8Array): Promise<void> {
   const temporary = `${path}.tmp`

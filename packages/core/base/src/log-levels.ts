@@ -4,7 +4,10 @@ import type { LogLevel } from './logger.ts'
 const RANKS: Readonly<Record<string, number>> = { TRACE: 0, DEBUG: 1, INFO: 2, WARN: 3, ERROR: 4, FATAL: 5 }
 const ROOT = 'root'
 
-/** The levels of all loggers of a process. They can change while it runs. A logger without a level has that of its parent: `broker` for `broker.groups`. */
+/**
+ * The levels of all loggers of a process. They can change while it runs. A logger without a level has that of its
+ * parent: `broker` for `broker.groups`.
+ */
 export class LogLevels {
   readonly #names = new Set<string>()
   readonly #levels = new Map<string, string>()

@@ -1,8 +1,8 @@
 import type { LogLevels } from './log-levels.ts'
 
 /**
- * One line per event. If a line is costly to build, check first: `if (logger.enabled('debug')) ...`. Pass values from outside as
- * fields, never inside the message: the host escapes the fields in one place.
+ * One line per event. If a line is costly to build, check first: `if (logger.enabled('debug')) ...`. Pass values from
+ * outside as fields, never inside the message: the host escapes the fields in one place.
  */
 export interface Logger {
   /** True if lines of this level are written. */

@@ -1,14 +1,21 @@
 /**
  * Counters, gauges and histograms under Kafka's names. The MBean
- * `kafka.server:type=BrokerTopicMetrics,name=BytesInPerSec,topic=orders` is { group: 'kafka.server', type: 'BrokerTopicMetrics',
- * name: 'BytesInPerSec', tags: { topic: 'orders' } }. Look a metric up once and keep it: `mark` and `record` allocate nothing.
+ * `kafka.server:type=BrokerTopicMetrics,name=BytesInPerSec,topic=orders` is { group: 'kafka.server', type:
+ * 'BrokerTopicMetrics', name: 'BytesInPerSec', tags: { topic: 'orders' } }. Look a metric up once and keep it: `mark`
+ * and `record` allocate nothing.
  */
 export interface Metrics {
   meter(id: MetricId): Meter
-  /** `read` is called whenever the value is needed. If you register the same id again, the new `read` replaces the old one. */
+  /**
+   * `read` is called whenever the value is needed. If you register the same id again, the new `read` replaces the old
+   * one.
+   */
   gauge(id: MetricId, read: () => number): void
   histogram(id: MetricId): Histogram
-  /** Adds samples whose ids change all the time, for example one for each group. `read` is called whenever the values are needed. */
+  /**
+   * Adds samples whose ids change all the time, for example one for each group. `read` is called whenever the values
+   * are needed.
+   */
   source(read: () => readonly MetricSample[]): void
   /** Removes every metric that has all of `tags`, for example after a topic was deleted or a partition closed. */
   remove(tags: Readonly<Record<string, string>>): void

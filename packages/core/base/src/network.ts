@@ -1,6 +1,8 @@
 /** Byte streams between processes: TCP and TLS in a server, a simulated network in tests. */
 export interface Network {
-  /** Resolves when the port is bound. Port 0 picks a free port. Throws NetworkError EADDRINUSE if the port is in use. */
+  /**
+   * Resolves when the port is bound. Port 0 picks a free port. Throws NetworkError EADDRINUSE if the port is in use.
+   */
   listen(address: Address, accept: (transport: Transport) => void): Promise<Listener>
   /** Resolves when connected. */
   connect(address: Address): Promise<Transport>
@@ -23,13 +25,15 @@ export interface Listener {
 }
 
 /**
- * One connection. Nothing is read until the owner calls `start`, which it does once. Callbacks never run inside a method of the
- * same transport, so the owner does not have to guard against re-entry.
+ * One connection. Nothing is read until the owner calls `start`, which it does once. Callbacks never run inside a
+ * method of the same transport, so the owner does not have to guard against re-entry.
  */
 export interface Transport {
   readonly local: Address
   readonly remote: Address
-  /** The distinguished name (RFC 2253) in the certificate that the other side has sent. Missing or null if it sent none. */
+  /**
+   * The distinguished name (RFC 2253) in the certificate that the other side has sent. Missing or null if it sent none.
+   */
   readonly peerSubject?: string | null
   start(owner: TransportOwner): void
   /** Sends the chunks in order. Do not change them until they are sent. After a close this does nothing. */
@@ -47,8 +51,8 @@ export interface Transport {
 
 export interface TransportOwner {
   /**
-   * Returns the place for the next read, with room for at least one byte. Called once for every read, possibly long before the
-   * read happens. The room stays reserved until `onClose`.
+   * Returns the place for the next read, with room for at least one byte. Called once for every read, possibly long
+   * before the read happens. The room stays reserved until `onClose`.
    */
   readTarget(): Uint8Array
   /** `length` bytes were read to the start of the array that `readTarget` returned last. */

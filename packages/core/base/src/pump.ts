@@ -1,6 +1,6 @@
 /**
- * One pump per resource. Anyone may call `pump()` at any time. `step` then runs again and again until it finds no work, and
- * never twice at the same time. If `pump()` is called while `step` runs, `step` looks for work once more.
+ * One pump per resource. Anyone may call `pump()` at any time. `step` then runs again and again until it finds no work,
+ * and never twice at the same time. If `pump()` is called while `step` runs, `step` looks for work once more.
  */
 export class Pump {
   readonly #step: () => Promise<boolean>

@@ -1,4 +1,7 @@
-/** Random numbers. `fork` makes an independent source for each label, so a new caller in one part does not change the numbers of the others. */
+/**
+ * Random numbers. `fork` makes an independent source for each label, so a new caller in one part does not change the
+ * numbers of the others.
+ */
 export interface Random {
   /** Uniform integer in [0, 2^32). */
   uint32(): number

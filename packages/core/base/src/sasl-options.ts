@@ -23,7 +23,10 @@ export interface ScramOptions {
 /** Tokens of an identity provider (KIP-255). */
 export interface OauthBearerOptions {
   readonly mechanism: 'oauthbearer'
-  /** Called for each connection, and again before the broker ends the session. It can return the same token until the token expires. */
+  /**
+   * Called for each connection, and again before the broker ends the session. It can return the same token until the
+   * token expires.
+   */
   readonly token: () => BearerToken | Promise<BearerToken>
 }
 
@@ -38,6 +41,9 @@ export interface CustomSasl {
   readonly mechanism: 'custom'
   /** The name of the mechanism on the broker. */
   readonly name: string
-  /** Authenticates. `send` sends bytes to the broker and resolves to its response. Throw an error if you do not trust the broker. */
+  /**
+   * Authenticates. `send` sends bytes to the broker and resolves to its response. Throw an error if you do not trust
+   * the broker.
+   */
   readonly exchange: (send: (bytes: Buffer) => Promise<Buffer>, broker: Address) => Promise<void>
 }

@@ -13,7 +13,9 @@ export function isSecretName(name: string): boolean {
   return SECRET_NAME.test(name)
 }
 
-/** Hides the passwords of all addresses in a text: `redis://:password@host`, or `jdbc:mysql://host/shop?password=...` */
+/**
+ * Hides the passwords of all addresses in a text: `redis://:password@host`, or `jdbc:mysql://host/shop?password=...`
+ */
 export function hidePasswords(text: string): string {
   // The query comes first, because a password in it can have `@`.
   return text.replace(IN_QUERY, `$1${HIDDEN}`).replace(AUTHORITY, withoutLogin)

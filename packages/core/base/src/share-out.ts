@@ -7,8 +7,8 @@ export interface Shared {
 }
 
 /**
- * Gives each item to one of its takers. All takers get about the same number of items, and few items move. `count` is the number of takers. Returns the
- * taker of each item, or -1 if an item has no takers.
+ * Gives each item to one of its takers. All takers get about the same number of items, and few items move. `count` is
+ * the number of takers. Returns the taker of each item, or -1 if an item has no takers.
  */
 export function shareOut(items: readonly Shared[], count: number): number[] {
   const owners = items.map(({ owner }) => owner)

@@ -1,7 +1,10 @@
 /** A part of the sorted keys is divided when it has more than this number. */
 const MAX_PART = 256
 
-/** A map that can also list its keys in their order. It sorts only after the first call that needs the order, so it is as fast as a `Map` until then. */
+/**
+ * A map that can also list its keys in their order. It sorts only after the first call that needs the order, so it is
+ * as fast as a `Map` until then.
+ */
 export class SortedMap<V> {
   readonly #values = new Map<string, V>()
   /** All keys, sorted, in parts that are not empty. */

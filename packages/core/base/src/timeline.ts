@@ -1,6 +1,7 @@
 /**
- * Allows a state machine to undo changes. It applies records before they are committed, and must undo them if the append fails. So each change of a structure
- * on this timeline stores here how to undo it, with the offset of its record.
+ * Allows a state machine to undo changes. It applies records before they are committed, and must undo them if the
+ * append fails. So each change of a structure on this timeline stores here how to undo it, with the offset of its
+ * record.
  */
 export class Timeline {
   #undo: { offset: number; revert: () => void }[] = []
@@ -41,8 +42,8 @@ export class Timeline {
 }
 
 /**
- * A Map on a timeline. Replace values, never change them in place: after a revert, a changed object would be wrong. A revert may
- * also change the order of iteration.
+ * A Map on a timeline. Replace values, never change them in place: after a revert, a changed object would be wrong. A
+ * revert may also change the order of iteration.
  */
 export class TimelineMap<K, V> {
   readonly #timeline: Timeline

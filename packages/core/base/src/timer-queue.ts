@@ -1,7 +1,9 @@
 import type { Timer } from './clock.ts'
 import { Heap } from './heap.ts'
 
-/** Timers in the order of their time. Timers for the same moment fire in the order in which they were added. For clocks. */
+/**
+ * Timers in the order of their time. Timers for the same moment fire in the order in which they were added. For clocks.
+ */
 export class TimerQueue {
   #heap = new Heap<QueuedTimer>(firesBefore)
   #sequence = 0
@@ -48,7 +50,8 @@ export class TimerQueue {
     this.#cancelled++
     if (this.size === 0) this.#onEmpty()
     if (this.#cancelled < MIN_CANCELLED_TO_SWEEP || this.#cancelled * 2 < this.#heap.size) return
-    // Remove cancelled timers that are due far in the future. Otherwise they pile up: each heartbeat renews a session timeout.
+    // Remove cancelled timers that are due far in the future. Otherwise they pile up: each heartbeat renews a session
+    // timeout.
     const kept = new Heap<QueuedTimer>(firesBefore)
     for (let timer = this.#heap.pop(); timer !== undefined; timer = this.#heap.pop()) {
       if (timer.fire !== null) kept.push(timer)

@@ -1,8 +1,8 @@
 import type { Random } from './random.ts'
 
 /**
- * A 128-bit id in Kafka's text form: 16 bytes as base64url without padding, 22 characters. Text can be a map key, is readable in
- * a debugger, and can be compared with `===`.
+ * A 128-bit id in Kafka's text form: 16 bytes as base64url without padding, 22 characters. Text can be a map key, is
+ * readable in a debugger, and can be compared with `===`.
  */
 export type Uuid = string
 
@@ -30,8 +30,8 @@ export function uuidFromBytes(bytes: Uint8Array, start = 0): Uuid {
 }
 
 /**
- * Accepts the same texts as Kafka's `Uuid.fromString`: at most 24 characters of base64url that make 16 bytes, with or without
- * `==`. Returns the canonical form, or null for any other text.
+ * Accepts the same texts as Kafka's `Uuid.fromString`: at most 24 characters of base64url that make 16 bytes, with or
+ * without `==`. Returns the canonical form, or null for any other text.
  */
 export function parseUuid(text: string): Uuid | null {
   if (text.length > 24 || !/^[A-Za-z0-9_-]{22}(==)?$/.test(text)) return null

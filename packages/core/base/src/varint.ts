@@ -1,9 +1,9 @@
 /**
- * Kafka's variable-length integers: seven bits per byte, lowest bits first. Signed integers use zigzag. Record batches use the
- * signed forms. Compact lengths and metadata frames use the unsigned form.
+ * Kafka's variable-length integers: seven bits per byte, lowest bits first. Signed integers use zigzag. Record batches
+ * use the signed forms. Compact lengths and metadata frames use the unsigned form.
  *
- * Readers move a `Position` that the caller reuses. They return NaN if the bytes end too early or the number is too long. The
- * position is then the place where reading stopped. Bits above the type's width are dropped, like in Java.
+ * Readers move a `Position` that the caller reuses. They return NaN if the bytes end too early or the number is too
+ * long. The position is then the place where reading stopped. Bits above the type's width are dropped, like in Java.
  */
 
 /** The position of a reader. Create it once and reuse it. */

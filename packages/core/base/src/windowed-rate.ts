@@ -4,8 +4,9 @@ interface Sample {
 }
 
 /**
- * Measures a rate like Kafka's quotas do: over several windows of the same length, where the current one is not full yet. Before there are so many
- * windows, the missing ones count as empty. So somebody who was idle may at first use as much as is allowed in all windows together.
+ * Measures a rate like Kafka's quotas do: over several windows of the same length, where the current one is not full
+ * yet. Before there are so many windows, the missing ones count as empty. So somebody who was idle may at first use as
+ * much as is allowed in all windows together.
  */
 export class WindowedRate {
   readonly #count: number

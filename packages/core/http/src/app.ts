@@ -4,13 +4,17 @@ import { Hono, type Context as HonoContext, type MiddlewareHandler } from 'hono'
 import { methodNotAllowed } from 'hono/method-not-allowed'
 import { HttpError } from './http-error.ts'
 
-/** `B` is what the caller of `fetch` passes in besides Node's request and response, such as the permissions of the user. */
+/**
+ * `B` is what the caller of `fetch` passes in besides Node's request and response, such as the permissions of the user.
+ */
 type Env<B> = { Bindings: HttpBindings & B }
 export type App<B = object> = Hono<Env<B>>
 export type Context<B = object> = HonoContext<Env<B>>
 export type Middleware<B = object> = MiddlewareHandler<Env<B>>
 
-/** An app that ignores a trailing slash. Routes see the path still encoded, so a name can contain `/`, `%` or a newline. */
+/**
+ * An app that ignores a trailing slash. Routes see the path still encoded, so a name can contain `/`, `%` or a newline.
+ */
 export function createApp<B = object>(): App<B> {
   return new Hono<Env<B>>({ getPath: ({ url }) => new URL(url).pathname.replace(/(?<=.)\/$/, '') })
 }

@@ -3,8 +3,8 @@ import { type Clock, type Timer, TimerQueue } from '@ottla/base'
 /**
  * Real time. All timers share one queue and one timer of Node, so that setting a timer costs no system call.
  *
- * `defer` runs after all sockets that were readable in this turn of the event loop have been handled. So the records of all these
- * requests are written and flushed together.
+ * `defer` runs after all sockets that were readable in this turn of the event loop have been handled. So the records of
+ * all these requests are written and flushed together.
  */
 export class NodeClock implements Clock {
   readonly #timers = new TimerQueue(() => this.#disarm())
@@ -39,7 +39,10 @@ export class NodeClock implements Clock {
     if (this.#deferred.length === 1) setImmediate(this.#runDeferred)
   }
 
-  /** Nothing that waits for this clock runs any more, and nothing keeps the process alive. For a broker that a test kills. */
+  /**
+   * Nothing that waits for this clock runs any more, and nothing keeps the process alive. For a broker that a test
+   * kills.
+   */
   stop(): void {
     this.#stopped = true
     this.#disarm()
@@ -64,7 +67,8 @@ export class NodeClock implements Clock {
   readonly #onTimeout = (): void => {
     this.#timeout = null
     this.#timeoutAt = Infinity
-    // If a timer sets another one for the same time, that one waits for the next turn. Otherwise other work would never run.
+    // If a timer sets another one for the same time, that one waits for the next turn. Otherwise other work would never
+    // run.
     const now = performance.now()
     try {
       for (let fire = this.#timers.takeDue(now); fire !== null; fire = this.#timers.takeDue(now)) fire()
@@ -81,7 +85,8 @@ export class NodeClock implements Clock {
     try {
       for (; done < runs.length; done++) runs[done]!()
     } finally {
-      // An exception ends the process, unless a listener handles it. In that case the remaining functions must still run.
+      // An exception ends the process, unless a listener handles it. In that case the remaining functions must still
+      // run.
       if (done < runs.length) {
         if (this.#deferred.length === 0) setImmediate(this.#runDeferred)
         this.#deferred.unshift(...runs.slice(done + 1))

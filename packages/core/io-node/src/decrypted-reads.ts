@@ -4,11 +4,13 @@ import type { Socket } from 'node:net'
 const RECORD_BYTES = 16 * 1024
 
 /**
- * Lets a TLS socket decrypt all records into the same buffer. Otherwise Node allocates a buffer for each record, and collecting them takes more time than
- * the decryption. The bytes are valid only during the call of `onData`. A few calls may come after a pause.
+ * Lets a TLS socket decrypt all records into the same buffer. Otherwise Node allocates a buffer for each record, and
+ * collecting them takes more time than the decryption. The bytes are valid only during the call of `onData`. A few
+ * calls may come after a pause.
  *
- * This is Node's option `onread`, which its TLS server does not pass on to its sockets. So this function sets the fields of that option itself. Node does
- * not document them. It returns false and changes nothing if they are not there, or if the socket has already read something.
+ * This is Node's option `onread`, which its TLS server does not pass on to its sockets. So this function sets the
+ * fields of that option itself. Node does not document them. It returns false and changes nothing if they are not
+ * there, or if the socket has already read something.
  */
 export function reuseReadBuffer(socket: Socket, onData: (data: Buffer) => void): boolean {
   const fields = socket as unknown as Record<symbol, unknown> & {

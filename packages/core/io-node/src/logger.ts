@@ -2,7 +2,10 @@ import type { Logger, LogLevel } from '@ottla/base'
 
 const LEVELS: readonly LogLevel[] = ['debug', 'info', 'warn', 'error']
 
-/** Writes log lines to stderr, by default from the level `warn` on. It quotes all values, so that no value can look like a separate line. */
+/**
+ * Writes log lines to stderr, by default from the level `warn` on. It quotes all values, so that no value can look like
+ * a separate line.
+ */
 export function stderrLogger(least: LogLevel = 'warn', name = 'kafka'): Logger {
   const enabled = (level: LogLevel): boolean => LEVELS.indexOf(level) >= LEVELS.indexOf(least)
   return {

@@ -13,15 +13,15 @@ export interface NodeNetworkOptions {
   readonly secureListening?: SecureListening
   readonly backlog?: number
   /**
-   * Called if a connection could not be accepted, for example without free descriptors. Its client sees a reset. The listener
-   * stays open.
+   * Called if a connection could not be accepted, for example without free descriptors. Its client sees a reset. The
+   * listener stays open.
    */
   readonly onAcceptError?: (error: NetworkError) => void
 }
 
 /**
- * TCP connections. `no delay` is set, so that small responses are sent at once. Keep-alive finds connections whose other side is
- * dead.
+ * TCP connections. `no delay` is set, so that small responses are sent at once. Keep-alive finds connections whose
+ * other side is dead.
  */
 export class NodeNetwork implements Network {
   readonly #connectTimeoutMs: number
@@ -42,7 +42,8 @@ export class NodeNetwork implements Network {
   /** An empty host means every address of the machine. */
   listen(address: Address, accept: (transport: Transport) => void): Promise<Listener> {
     const onSocket = (socket: net.Socket): void => {
-      // The client may have disconnected before the connection is accepted. The socket is paused, so it does not notice that and stays open.
+      // The client may have disconnected before the connection is accepted. The socket is paused, so it does not notice
+      // that and stays open.
       if (socket.remoteAddress === undefined) socket.destroy()
       else accept(new NodeTransport(socket))
     }
@@ -134,7 +135,8 @@ class NodeListener implements Listener {
   async close(): Promise<void> {
     if (this.#closed) return
     this.#closed = true
-    // Do not wait for the callback, which waits until all connections are closed. The port is free when this call returns.
+    // Do not wait for the callback, which waits until all connections are closed. The port is free when this call
+    // returns.
     this.#server.close()
   }
 }

@@ -1,7 +1,7 @@
 /**
- * Writes the subject of a certificate like Java (RFC 2253), because ACLs and `ssl.principal.mapping.rules` compare this text. Node has one line
- * for each part, in the order of the certificate. RFC 2253 has the reverse order. Node has already escaped the values.
- * Node's types do not say that an empty subject is undefined.
+ * Writes the subject of a certificate like Java (RFC 2253), because ACLs and `ssl.principal.mapping.rules` compare this
+ * text. Node has one line for each part, in the order of the certificate. RFC 2253 has the reverse order. Node has
+ * already escaped the values. Node's types do not say that an empty subject is undefined.
  */
 export function subjectOf(lines: string | undefined): string {
   const parts = (lines ?? '').split('\n').filter(Boolean).reverse()

@@ -8,12 +8,13 @@ import { subjectOf } from './peer-subject.ts'
 export const NO_CERTIFICATE = 'ERR_SSL_TLSV13_ALERT_CERTIFICATE_REQUIRED'
 
 /**
- * A TCP connection that reads directly into the buffer of its owner: the one that all connections share, or the frame that is
- * being received. Compared to Node's streams this needs half of the CPU time and a seventh of the reads.
+ * A TCP connection that reads directly into the buffer of its owner: the one that all connections share, or the frame
+ * that is being received. Compared to Node's streams this needs half of the CPU time and a seventh of the reads.
  *
- * Node supports the option `onread` only for outgoing sockets, if it is set before connecting. For all other sockets, this file
- * moves the handle of a paused socket into a new socket with that option. This is not documented by Node, so it is done only if
- * the handle looks as expected. Otherwise, or if `NodeTransport.preferDirect` is false, the bytes are copied from the stream.
+ * Node supports the option `onread` only for outgoing sockets, if it is set before connecting. For all other sockets,
+ * this file moves the handle of a paused socket into a new socket with that option. This is not documented by Node, so
+ * it is done only if the handle looks as expected. Otherwise, or if `NodeTransport.preferDirect` is false, the bytes
+ * are copied from the stream.
  */
 export class NodeTransport implements Transport {
   /** If false, all connections use Node's streams. For tests, and in case of problems with the direct way. */
@@ -150,8 +151,8 @@ export class NodeTransport implements Transport {
     const socket = this.#socket
     if (socket.writableEnded) return
     socket.end()
-    // If a socket is closed with unread bytes, the connection is reset and the last response may be lost. So keep reading for a
-    // while, until the other side has closed too.
+    // If a socket is closed with unread bytes, the connection is reset and the last response may be lost. So keep
+    // reading for a while, until the other side has closed too.
     socket.resume()
     const linger = setTimeout(() => socket.destroy(), LINGER_MS).unref()
     socket.once('close', () => clearTimeout(linger))

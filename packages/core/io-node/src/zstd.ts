@@ -1,6 +1,9 @@
 import { createRequire } from 'node:module'
 
-/** zstd of the package `@cloudpss/zstd`, for Node before 22.15. Throws where it is not installed or does not fit this machine. */
+/**
+ * zstd of the package `@cloudpss/zstd`, for Node before 22.15. Throws where it is not installed or does not fit this
+ * machine.
+ */
 export function installedZstd(): InstalledZstd {
   // The package's main entry has a top-level await, which `require` refuses.
   return createRequire(import.meta.url)('@cloudpss/zstd/napi') as InstalledZstd

@@ -1,8 +1,8 @@
 import { assert, type Disk, DiskError, readWhole, replaceWhole } from '@ottla/base'
 
 /**
- * Test cases that every Disk must pass: `for (const { name, run } of DISK_CONFORMANCE) it(name, () => run(disk, dir))`. Give each
- * case an empty directory `dir`. Crashes are not covered, because a real disk cannot crash on demand.
+ * Test cases that every Disk must pass: `for (const { name, run } of DISK_CONFORMANCE) it(name, () => run(disk,
+ * dir))`. Give each case an empty directory `dir`. Crashes are not covered, because a real disk cannot crash on demand.
  */
 export interface DiskConformanceCase {
   readonly name: string

@@ -1,4 +1,7 @@
-/** Says which operations of a simulated disk fail, when and how. Rules are checked in the order in which they were added. */
+/**
+ * Says which operations of a simulated disk fail, when and how. Rules are checked in the order in which they were
+ * added.
+ */
 
 export type DiskOperation =
   | 'open'

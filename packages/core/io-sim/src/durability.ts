@@ -3,8 +3,8 @@ import { DirNode, FileNode, type NameChange, type TreeNode } from './file-tree.t
 import type { SimRandom } from './sim-random.ts'
 
 /**
- * Knows which parts of a simulated file system survive a power loss. It keeps the flushed content of each file and the later
- * writes, the flushed names of each directory, and the later changes of names.
+ * Knows which parts of a simulated file system survive a power loss. It keeps the flushed content of each file and the
+ * later writes, the flushed names of each directory, and the later changes of names.
  */
 export class Durability {
   readonly #files = new WeakMap<FileNode, FileState>()

@@ -2,8 +2,8 @@ import { DiskError } from '@ottla/base'
 import { FileContent } from './file-content.ts'
 
 /**
- * The names of a file system in memory. Errors are those of a POSIX system. This class does not know about durability: it reports
- * each change of a name to `onNames`.
+ * The names of a file system in memory. Errors are those of a POSIX system. This class does not know about durability:
+ * it reports each change of a name to `onNames`.
  */
 export class FileTree {
   readonly root: DirNode = new DirNode()
@@ -167,7 +167,10 @@ export interface NameSlot {
   readonly node: TreeNode
 }
 
-/** Splits a path into names. Relative paths start at the root, because the simulated process has no other working directory. */
+/**
+ * Splits a path into names. Relative paths start at the root, because the simulated process has no other working
+ * directory.
+ */
 export function namesOf(path: string): string[] {
   const names: string[] = []
   for (const name of path.split('/')) {

@@ -11,8 +11,8 @@ import {
 import { byName, DirNode, FileNode, FileTree, type TreeNode } from './file-tree.ts'
 
 /**
- * A disk in memory without faults and delays. `sync` does nothing. For nodes that may lose their data when the process ends. Each
- * operation takes effect before its promise is returned.
+ * A disk in memory without faults and delays. `sync` does nothing. For nodes that may lose their data when the process
+ * ends. Each operation takes effect before its promise is returned.
  */
 export class MemoryDisk implements Disk {
   readonly #tree = new FileTree()

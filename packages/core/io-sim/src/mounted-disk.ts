@@ -15,9 +15,9 @@ import { statOf } from './memory-disk.ts'
 import type { SimDisk } from './sim-disk.ts'
 
 /**
- * The simulated disk as one process sees it. Changes take effect at the call and complete after a delay, so a crash in between
- * finds them in the page cache. Reads look at the disk when they complete. After the process died, no operation completes: code
- * that still has a reference must not continue.
+ * The simulated disk as one process sees it. Changes take effect at the call and complete after a delay, so a crash in
+ * between finds them in the page cache. Reads look at the disk when they complete. After the process died, no operation
+ * completes: code that still has a reference must not continue.
  */
 export class MountedDisk implements Disk {
   readonly disk: SimDisk

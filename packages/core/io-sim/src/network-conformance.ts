@@ -1,8 +1,8 @@
 import { type Address, assert, type Network, NetworkError, type Transport, type TransportOwner } from '@ottla/base'
 
 /**
- * Test cases that every Network must pass: `for (const { name, run } of NETWORK_CONFORMANCE) it(name, () => run(network, host))`.
- * `host` is an address of this machine on which `network` may listen and connect.
+ * Test cases that every Network must pass: `for (const { name, run } of NETWORK_CONFORMANCE) it(name, () =>
+ * run(network, host))`. `host` is an address of this machine on which `network` may listen and connect.
  */
 export interface NetworkConformanceCase {
   readonly name: string

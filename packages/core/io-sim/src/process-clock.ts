@@ -1,9 +1,9 @@
 import type { Clock, Timer } from '@ottla/base'
 
 /**
- * The clock of one process, on top of a shared clock. After a kill none of its timers run, even if code still has references to
- * its state. After a pause (SIGSTOP, a long garbage collection) the missed timers run late, all at once. The process can have a
- * wrong wall clock.
+ * The clock of one process, on top of a shared clock. After a kill none of its timers run, even if code still has
+ * references to its state. After a pause (SIGSTOP, a long garbage collection) the missed timers run late, all at once.
+ * The process can have a wrong wall clock.
  */
 export class ProcessClock implements Clock {
   readonly #clock: Clock

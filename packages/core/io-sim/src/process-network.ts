@@ -1,8 +1,8 @@
 import type { Address, Listener, Network, Transport, TransportOwner } from '@ottla/base'
 
 /**
- * The network of one process, on top of a shared one. After a kill its ports are free, its connections are closed, and none of its
- * callbacks run.
+ * The network of one process, on top of a shared one. After a kill its ports are free, its connections are closed, and
+ * none of its callbacks run.
  */
 export class ProcessNetwork implements Network {
   readonly #network: Network

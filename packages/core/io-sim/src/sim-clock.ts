@@ -3,9 +3,9 @@ import { assert, type Clock, type Timer, TimerQueue } from '@ottla/base'
 /**
  * Virtual time. Time moves only when you call `runFor`, `runUntil`, `drive`, `settle` or `step`.
  *
- * Events run one at a time, ordered by time and then by the order of scheduling. After each event its microtasks run to the end.
- * So a run depends only on the code and the seed. Code inside must not wait for the real world (timers, files, sockets, worker
- * threads): the wait would end at a different place in each run.
+ * Events run one at a time, ordered by time and then by the order of scheduling. After each event its microtasks run to
+ * the end. So a run depends only on the code and the seed. Code inside must not wait for the real world (timers, files,
+ * sockets, worker threads): the wait would end at a different place in each run.
  */
 export class SimClock implements Clock {
   #monotonicMs = 0
@@ -94,8 +94,8 @@ export class SimClock implements Clock {
   }
 
   /**
-   * Runs until `work` has settled, without any further event, and returns its result. Throws if the work hangs: no events are
-   * left, or `limitMs` of virtual time have passed.
+   * Runs until `work` has settled, without any further event, and returns its result. Throws if the work hangs: no
+   * events are left, or `limitMs` of virtual time have passed.
    */
   async drive<T>(work: Promise<T>, limitMs: number = DEFAULT_DRIVE_LIMIT_MS): Promise<T> {
     let settled = false
@@ -161,8 +161,8 @@ export class SimClock implements Clock {
       await this.#barrier()
       return
     }
-    // Without a barrier, nothing shows that the microtask queue is empty. Code that does not use clock, disk or network for this
-    // many turns counts as done. Both ways are deterministic.
+    // Without a barrier, nothing shows that the microtask queue is empty. Code that does not use clock, disk or network
+    // for this many turns counts as done. Both ways are deterministic.
     for (let quiet = 0, seen = this.#activity; quiet < QUIET_MICROTASK_TURNS; quiet++) {
       await Promise.resolve()
       if (this.#activity !== seen) {
@@ -177,8 +177,8 @@ export interface SimClockOptions {
   /** Wall clock at the start, milliseconds since the epoch. */
   readonly wallMs?: number
   /**
-   * Resolves when the microtask queue is empty: `() => new Promise((resolve) => setImmediate(resolve))` in Node. You must pass
-   * it, because this package has no timers. Without it, the clock waits for a fixed number of turns.
+   * Resolves when the microtask queue is empty: `() => new Promise((resolve) => setImmediate(resolve))` in Node. You
+   * must pass it, because this package has no timers. Without it, the clock waits for a fixed number of turns.
    */
   readonly barrier?: () => Promise<void>
 }

@@ -17,9 +17,9 @@ import { SimRandom } from './sim-random.ts'
 import type { Trace } from './trace.ts'
 
 /**
- * A disk that can lose all data that an operating system does not promise to keep. After `kill`, everything written is kept.
- * After `powerCut`, all flushed data is kept; options or chance decide about the rest. This object has the controls for tests,
- * and is also the Disk of the current process. `mount` returns only that Disk.
+ * A disk that can lose all data that an operating system does not promise to keep. After `kill`, everything written is
+ * kept. After `powerCut`, all flushed data is kept; options or chance decide about the rest. This object has the
+ * controls for tests, and is also the Disk of the current process. `mount` returns only that Disk.
  */
 export class SimDisk implements Disk {
   readonly faults: DiskFaults = new DiskFaults()

@@ -3,8 +3,8 @@ import type { SimNetwork } from './sim-network.ts'
 import { SimTransport } from './sim-transport.ts'
 
 /**
- * A machine in the simulated network, and the Network of the process that runs on it. The name of a host is its address.
- * `0.0.0.0`, `127.0.0.1`, `localhost` and the empty name mean the host itself.
+ * A machine in the simulated network, and the Network of the process that runs on it. The name of a host is its
+ * address. `0.0.0.0`, `127.0.0.1`, `localhost` and the empty name mean the host itself.
  */
 export class SimHost implements Network {
   readonly name: string
@@ -74,8 +74,8 @@ export class SimHost implements Network {
   }
 
   /**
-   * The process dies. Its listeners and connections are closed, and none of their callbacks run. With `silent` the whole machine
-   * is gone: the other sides notice nothing until they send.
+   * The process dies. Its listeners and connections are closed, and none of their callbacks run. With `silent` the
+   * whole machine is gone: the other sides notice nothing until they send.
    */
   kill(options: { readonly silent?: boolean } = {}): void {
     this.#incarnation++
@@ -87,7 +87,9 @@ export class SimHost implements Network {
     this.#transports.clear()
   }
 
-  /** The process stands still (SIGSTOP). Its machine still accepts connections and bytes while the buffers have room. */
+  /**
+   * The process stands still (SIGSTOP). Its machine still accepts connections and bytes while the buffers have room.
+   */
   pause(): void {
     this.#paused = true
   }
@@ -115,7 +117,8 @@ export class SimHost implements Network {
   }
 
   /**
-   * The machine is back after a silent kill. It responds with a reset when the other side of an old connection sends something.
+   * The machine is back after a silent kill. It responds with a reset when the other side of an old connection sends
+   * something.
    */
   boot(): void {
     this.#reachable = true

@@ -15,8 +15,8 @@ export interface SimNetworkOptions {
 export type LinkRule = (from: string, to: string) => boolean
 
 /**
- * The machines and the connections between them. A connection is a byte stream like TCP: in order and without loss, until it
- * breaks. During a partition the bytes wait, because TCP repeats them. They arrive when the partition heals.
+ * The machines and the connections between them. A connection is a byte stream like TCP: in order and without loss,
+ * until it breaks. During a partition the bytes wait, because TCP repeats them. They arrive when the partition heals.
  */
 export class SimNetwork {
   readonly clock: Clock
@@ -49,8 +49,8 @@ export class SimNetwork {
   }
 
   /**
-   * Stops all bytes for which `cut` returns true. Returns a function that heals the partition. Several partitions can exist
-   * together.
+   * Stops all bytes for which `cut` returns true. Returns a function that heals the partition. Several partitions can
+   * exist together.
    */
   partition(cut: LinkRule): () => void {
     this.#cuts.add(cut)
@@ -66,7 +66,8 @@ export class SimNetwork {
   }
 
   /**
-   * Breaks the connections between two hosts. With `afterBytes`, they break after the first host has sent that many more bytes.
+   * Breaks the connections between two hosts. With `afterBytes`, they break after the first host has sent that many
+   * more bytes.
    */
   reset(from: string, to: string, afterBytes: number | null = null): void {
     for (const transport of this.host(from).transports()) {

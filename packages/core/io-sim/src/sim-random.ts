@@ -2,8 +2,8 @@ import { assert, type Random } from '@ottla/base'
 import { hashText, mix32 } from './hash.ts'
 
 /**
- * Random numbers from a seed (xoshiro128** on 32-bit integers), the same on every machine. A fork depends on the seed and the
- * label, not on the numbers drawn before. The same label used twice gives two different streams.
+ * Random numbers from a seed (xoshiro128** on 32-bit integers), the same on every machine. A fork depends on the seed
+ * and the label, not on the numbers drawn before. The same label used twice gives two different streams.
  */
 export class SimRandom implements Random {
   readonly #seed: number

@@ -1,7 +1,10 @@
 import type { Clock, Random } from '@ottla/base'
 import { type RecordSummarizer, type RecordSummary, type SummaryRules, summarizeRecords } from '@ottla/protocol'
 
-/** The threads that read compressed batches. Answers come after a random time, in any order. Sometimes nobody can read the batch. */
+/**
+ * The threads that read compressed batches. Answers come after a random time, in any order. Sometimes nobody can read
+ * the batch.
+ */
 export class SimSummarizer implements RecordSummarizer {
   readonly #clock: Clock
   readonly #random: Random

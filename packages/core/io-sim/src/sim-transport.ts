@@ -3,8 +3,8 @@ import type { SimHost } from './sim-host.ts'
 import type { SimNetwork } from './sim-network.ts'
 
 /**
- * One end of a simulated connection. Each direction has a window of `WINDOW_BYTES`, like the buffers of two kernels. Bytes beyond
- * it stay queued until the reader has taken some.
+ * One end of a simulated connection. Each direction has a window of `WINDOW_BYTES`, like the buffers of two kernels.
+ * Bytes beyond it stay queued until the reader has taken some.
  */
 export class SimTransport implements Transport {
   readonly local: Address
@@ -104,7 +104,8 @@ export class SimTransport implements Transport {
   }
 
   /**
-   * The process of this end is gone and runs no callbacks. With `silent` its machine is gone too, so the peer notices nothing.
+   * The process of this end is gone and runs no callbacks. With `silent` its machine is gone too, so the peer notices
+   * nothing.
    */
   abandon(silent: boolean): void {
     if (this.#state === 'closed') return

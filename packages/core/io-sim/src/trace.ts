@@ -1,8 +1,9 @@
 import { hashBytes, hashText, mix32 } from './hash.ts'
 
 /**
- * One hash of everything that happened in a simulated world. Two runs with the same seed must give the same hash. Add only values
- * that are the same on every supported Node version: no error stacks, and no output of a compression library.
+ * One hash of everything that happened in a simulated world. Two runs with the same seed must give the same hash. Add
+ * only values that are the same on every supported Node version: no error stacks, and no output of a compression
+ * library.
  */
 export class Trace {
   #low = 0x811c9dc5
@@ -11,7 +12,10 @@ export class Trace {
   readonly #keep: number
   readonly #kept: string[] = []
 
-  /** With `keepLines`, that many of the last events are also kept as text, to find the first difference between two runs. */
+  /**
+   * With `keepLines`, that many of the last events are also kept as text, to find the first difference between two
+   * runs.
+   */
   constructor(options: { readonly keepLines?: number } = {}) {
     this.#keep = options.keepLines ?? 0
   }

@@ -1,7 +1,8 @@
 import { assert } from '@ottla/base'
 
 /**
- * Reuses buffers for frames, because writing to new memory takes ten times as long. The sizes of buffers are powers of two. A process has one pool.
+ * Reuses buffers for frames, because writing to new memory takes ten times as long. The sizes of buffers are powers of
+ * two. A process has one pool.
  */
 export class BufferPool {
   readonly #free = new Map<number, Buffer[]>()
@@ -49,7 +50,10 @@ export class BufferPool {
     this.#lentBytes -= bytes.length
   }
 
-  /** Drops buffers of other sizes. Otherwise a size that nobody needs any more could fill the pool for ever. Returns false if there is still no room. */
+  /**
+   * Drops buffers of other sizes. Otherwise a size that nobody needs any more could fill the pool for ever. Returns
+   * false if there is still no room.
+   */
   #makeRoom(size: number): boolean {
     const limit = this.#maxFreeBytes - size
     if (limit < 0) return false
@@ -72,8 +76,8 @@ function bucketOf(bytes: number): number {
 }
 
 /**
- * A pooled buffer and the number of its holders. To keep a slice, retain the buffer and count all of `bytes.length`: a small batch from a large
- * frame keeps the whole frame in memory.
+ * A pooled buffer and the number of its holders. To keep a slice, retain the buffer and count all of `bytes.length`: a
+ * small batch from a large frame keeps the whole frame in memory.
  */
 export class FrameBuffer {
   readonly bytes: Buffer
@@ -98,8 +102,8 @@ export class FrameBuffer {
   }
 
   /**
-   * Takes the buffer out of the pool for good, because somebody may keep views of it without holding it. The other holders must still release
-   * it.
+   * Takes the buffer out of the pool for good, because somebody may keep views of it without holding it. The other
+   * holders must still release it.
    */
   detach(): void {
     assert(this.#holders > 0, 'a buffer that was given back cannot be detached')

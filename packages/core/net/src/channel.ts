@@ -38,8 +38,8 @@ export interface ChannelOptions {
   /** The maximum pause, in ms. Default 1 s. */
   readonly reconnectBackoffMaxMs?: number
   /**
-   * Authenticates a connection. No other request is sent on it meanwhile. Resolves to the length of the session in ms, or Infinity if it never
-   * ends. The channel calls this function again before the session ends (KIP-368).
+   * Authenticates a connection. No other request is sent on it meanwhile. Resolves to the length of the session in ms,
+   * or Infinity if it never ends. The channel calls this function again before the session ends (KIP-368).
    */
   readonly authenticate?: Authenticate | undefined
   readonly pool?: BufferPool
@@ -50,21 +50,24 @@ export interface ChannelOptions {
   readonly onExchange?: (exchange: Exchange) => void
   /** Called when the other side has not answered a request or an attempt to connect in time. */
   readonly onTimeout?: () => void
-  /** The addresses that have answered like a Kafka node. Channels can share it. If one of them sends nonsense, it was damaged on the way. */
+  /**
+   * The addresses that have answered like a Kafka node. Channels can share it. If one of them sends nonsense, it was
+   * damaged on the way.
+   */
   readonly knownNodes?: Set<string>
 }
 
 export interface ChannelRequestOptions {
   /**
-   * The maximum time for the response, in ms. After this time, the connection is closed, because the responses to later requests would be late,
-   * too.
+   * The maximum time for the response, in ms. After this time, the connection is closed, because the responses to later
+   * requests would be late, too.
    */
   readonly timeoutMs?: number
   /** When this signal aborts, the call rejects. The broker may still execute the request. */
   readonly signal?: AbortSignal
   /**
-   * Lets a large response stay in a pooled buffer. The channel calls this function with the buffer before the promise resolves, even if the call was
-   * aborted. Release the buffer when the bytes of the response are no longer needed.
+   * Lets a large response stay in a pooled buffer. The channel calls this function with the buffer before the promise
+   * resolves, even if the call was aborted. Release the buffer when the bytes of the response are no longer needed.
    */
   readonly borrow?: (buffer: FrameBuffer) => void
   /** The highest version to use, for callers that do not support later ones. */
@@ -77,14 +80,14 @@ export class UnsupportedRequestError extends Error {
 }
 
 /**
- * Sends requests to one address. It connects for the first request, and again after the connection has failed. It negotiates versions and
- * authenticates. If the broker asks for a pause (KIP-219) or reads too slowly, requests wait.
+ * Sends requests to one address. It connects for the first request, and again after the connection has failed. It
+ * negotiates versions and authenticates. If the broker asks for a pause (KIP-219) or reads too slowly, requests wait.
  *
- * If it cannot connect, all waiting requests are rejected, because the caller may know another address. A request soon after a failure waits for the
- * next attempt.
+ * If it cannot connect, all waiting requests are rejected, because the caller may know another address. A request soon
+ * after a failure waits for the next attempt.
  *
- * A broker handles one request of a connection at a time. If it answers a request late (a long Fetch or JoinGroup), the next requests on the same
- * connection must wait. So use a separate channel for such requests.
+ * A broker handles one request of a connection at a time. If it answers a request late (a long Fetch or JoinGroup), the
+ * next requests on the same connection must wait. So use a separate channel for such requests.
  */
 export class Channel {
   readonly address: Address
@@ -136,8 +139,9 @@ export class Channel {
   /**
    * Sends a request in the highest version that both sides support. `body` can be a function, which gets this version.
    *
-   * Rejects with a NetworkError, an UnsupportedRequestError, a ProtocolError if the response is unreadable, the reason of the signal, or the error of
-   * `authenticate`. After a NetworkError with the code ETIMEDOUT, ECONNRESET or EPIPE, the broker may have executed the request.
+   * Rejects with a NetworkError, an UnsupportedRequestError, a ProtocolError if the response is unreadable, the reason
+   * of the signal, or the error of `authenticate`. After a NetworkError with the code ETIMEDOUT, ECONNRESET or EPIPE,
+   * the broker may have executed the request.
    */
   request<Q, R>(
     type: RequestType<Q, R>,
@@ -153,7 +157,9 @@ export class Channel {
     return signal === undefined ? sent : untilAborted(sent, signal)
   }
 
-  /** Sends a request that gets no answer (Produce with `acks=0`). Resolves when the connection has accepted the bytes. */
+  /**
+   * Sends a request that gets no answer (Produce with `acks=0`). Resolves when the connection has accepted the bytes.
+   */
   sendOnly<Q>(
     type: RequestType<Q, unknown>,
     body: Q | ((version: number) => Q),
@@ -351,7 +357,8 @@ export class Channel {
     this.#authenticateAt = Infinity
     if (authenticate === undefined) return
     const lifetimeMs = await authenticate(connection)
-    // Authenticate again after 85 to 95 % of the session. The random part prevents that many clients do it at the same time.
+    // Authenticate again after 85 to 95 % of the session. The random part prevents that many clients do it at the same
+    // time.
     if (lifetimeMs !== Infinity) this.#authenticateAt = clock.monotonic() + lifetimeMs * (0.85 + 0.1 * random.float())
   }
 

@@ -3,11 +3,12 @@ import type { BufferPool, FrameBuffer } from './buffer-pool.ts'
 /**
  * Reads frames from a byte stream. A frame consists of a 32-bit length and this number of bytes.
  *
- * All connections of a process read into one shared buffer, so an idle connection needs no memory. Complete frames are handled in this buffer. An
- * incomplete frame gets its own pooled buffer for the rest of its bytes. A client can declare any length. So this buffer grows only when bytes arrive,
- * unless the sink trusts the client.
+ * All connections of a process read into one shared buffer, so an idle connection needs no memory. Complete frames are
+ * handled in this buffer. An incomplete frame gets its own pooled buffer for the rest of its bytes. A client can
+ * declare any length. So this buffer grows only when bytes arrive, unless the sink trusts the client.
  *
- * The sink can stop the stream before any frame. The bytes that are already read wait in a pooled buffer until `proceed`.
+ * The sink can stop the stream before any frame. The bytes that are already read wait in a pooled buffer until
+ * `proceed`.
  */
 export class FrameReader {
   readonly #shared: ReadBuffer
@@ -21,7 +22,9 @@ export class FrameReader {
   #held: FrameBuffer | null = null
   #heldStart = 0
   #heldEnd = 0
-  /** The first bytes of a frame, if there are fewer than `PEEK_BYTES`. The sink needs so many to decide about the frame. */
+  /**
+   * The first bytes of a frame, if there are fewer than `PEEK_BYTES`. The sink needs so many to decide about the frame.
+   */
   #peek: Buffer | null = null
   #peeked = 0
   /** True if the host reads into `#own`. The host may get its target long before the read, so this must be stored. */
@@ -203,13 +206,16 @@ export interface FrameSink {
   /** Called when the length has arrived. Return false to end the stream. */
   admitLength(length: number, bytes: Buffer, start: number): boolean
   /**
-   * Called when the first 4 bytes of the frame have arrived. Return null to end the stream. Return true to allocate memory for the declared length at
-   * once, up to a limit.
+   * Called when the first 4 bytes of the frame have arrived. Return null to end the stream. Return true to allocate
+   * memory for the declared length at once, up to a limit.
    */
   admit(bytes: Buffer, start: number): boolean | null
   /** Called before each complete frame. Return false to stop the stream until `proceed` is called. */
   wants(bytes: Buffer, start: number): boolean
-  /** If `buffer` is null, the frame is in the shared buffer and only valid during this call. Otherwise retain `buffer` to keep the frame. */
+  /**
+   * If `buffer` is null, the frame is in the shared buffer and only valid during this call. Otherwise retain `buffer`
+   * to keep the frame.
+   */
   onFrame(frame: Buffer, buffer: FrameBuffer | null): void
 }
 
@@ -227,11 +233,19 @@ export class ReadBuffer {
 /** At 64 KiB 6.6 % of the bytes are copied twice; at 16 KiB fewer, but in four times as many reads. */
 const READ_BUFFER_BYTES = 64 * 1024
 
-/** The size of the length, the API key and the version. With these, the sink can decide about a frame. Every valid frame is at least as long. */
+/**
+ * The size of the length, the API key and the version. With these, the sink can decide about a frame. Every valid frame
+ * is at least as long.
+ */
 export const PEEK_BYTES = 8
 
-/** Room before the target of a read. The first bytes of a frame are copied there, so that they are in front of the rest. */
+/**
+ * Room before the target of a read. The first bytes of a frame are copied there, so that they are in front of the rest.
+ */
 const TARGET_OFFSET = PEEK_BYTES
 
-/** Above this size, even trusted frames get memory only when bytes arrive. A request with a full default batch is smaller. */
+/**
+ * Above this size, even trusted frames get memory only when bytes arrive. A request with a full default batch is
+ * smaller.
+ */
 const MAX_DECLARED_BYTES = 2 * 1024 * 1024

@@ -4,7 +4,10 @@ export interface ConnectionLimits {
   readonly maxRequestBytes: number
   /** `connections.max.idle.ms`: a connection without any activity for this time is closed. */
   readonly idleMs: number
-  /** The maximum time from the first to the last byte of a frame. Kafka has no such limit, and keeps an incomplete frame for 10 minutes. */
+  /**
+   * The maximum time from the first to the last byte of a frame. Kafka has no such limit, and keeps an incomplete frame
+   * for 10 minutes.
+   */
   readonly frameMs: number
   /** The maximum time from the start of a connection to the first byte of its first request. */
   readonly firstRequestMs: number
@@ -15,8 +18,8 @@ export interface ConnectionLimits {
   /** The maximum size of the frames of these requests together. */
   readonly maxPipelinedBytes: number
   /**
-   * `queued.max.request.bytes`: if the frames of all connections together have more bytes, connections do not read new frames. In Kafka, there is no
-   * limit by default.
+   * `queued.max.request.bytes`: if the frames of all connections together have more bytes, connections do not read new
+   * frames. In Kafka, there is no limit by default.
    */
   readonly maxFrameBytesTotal: number
   /** If more than this number of bytes waits to be sent, no further request is handled. */

@@ -55,8 +55,9 @@ export interface Exchange {
 }
 
 /**
- * A client's connection. It can have any number of unanswered requests. The responses come in the same order. If a request times
- * out, the connection is closed, as in Kafka's clients, because the responses to later requests would be late too.
+ * A client's connection. It can have any number of unanswered requests. The responses come in the same order. If a
+ * request times out, the connection is closed, as in Kafka's clients, because the responses to later requests would be
+ * late too.
  */
 export class PeerConnection implements TransportOwner, FrameSink {
   readonly transport: Transport
@@ -118,11 +119,11 @@ export class PeerConnection implements TransportOwner, FrameSink {
   }
 
   /**
-   * Sends a request and resolves to its response. Rejects with a NetworkError (ETIMEDOUT, ECONNRESET, EPIPE) if it is unknown
-   * whether the request was executed, and with a ProtocolError if the response cannot be read.
+   * Sends a request and resolves to its response. Rejects with a NetworkError (ETIMEDOUT, ECONNRESET, EPIPE) if it is
+   * unknown whether the request was executed, and with a ProtocolError if the response cannot be read.
    *
-   * The bytes in the response belong to the caller. With `borrow`, a large response stays in a pooled buffer. `borrow` gets this
-   * buffer before the promise resolves, and the caller must release it when the bytes are no longer needed.
+   * The bytes in the response belong to the caller. With `borrow`, a large response stays in a pooled buffer. `borrow`
+   * gets this buffer before the promise resolves, and the caller must release it when the bytes are no longer needed.
    */
   request<Q, R>(
     requestType: MessageType<Q>,
@@ -147,8 +148,8 @@ export class PeerConnection implements TransportOwner, FrameSink {
   }
 
   /**
-   * Asks for the supported APIs and remembers them for `versionFor`. A server that does not support this version of the request
-   * answers in version 0 (KIP-511). Then the request is sent again in a supported version.
+   * Asks for the supported APIs and remembers them for `versionFor`. A server that does not support this version of the
+   * request answers in version 0 (KIP-511). Then the request is sent again in a supported version.
    */
   async apiVersions(softwareName: string, softwareVersion: string): Promise<ApiVersionsResponse> {
     const body = ApiVersionsRequestType.create({
@@ -172,7 +173,10 @@ export class PeerConnection implements TransportOwner, FrameSink {
     return this.#features.get(name) ?? 0
   }
 
-  /** The highest version of a request that both sides support. null if there is none, or before `apiVersions` was called. */
+  /**
+   * The highest version of a request that both sides support. null if there is none, or before `apiVersions` was
+   * called.
+   */
   versionFor(requestType: Pick<MessageType<unknown>, 'key' | 'minVersion' | 'maxVersion'>): number | null {
     const theirs = this.#ranges?.get(requestType.key)
     if (theirs === undefined) return null
@@ -241,8 +245,8 @@ export class PeerConnection implements TransportOwner, FrameSink {
   }
 
   /**
-   * If the other side has never answered, this port is probably not one of Kafka (`EPROTO`). Otherwise bytes were damaged on the way, and a new
-   * connection helps (`EBADMSG`).
+   * If the other side has never answered, this port is probably not one of Kafka (`EPROTO`). Otherwise bytes were
+   * damaged on the way, and a new connection helps (`EBADMSG`).
    */
   #unreadable(message: string): NetworkError {
     return new NetworkError(message, this.#ranges === null ? 'EPROTO' : 'EBADMSG')
@@ -330,8 +334,8 @@ export class PeerConnection implements TransportOwner, FrameSink {
   }
 
   /**
-   * Sets one timer for the earliest deadline. When it fires, it checks all deadlines again. A response does not cancel it, because that would cost more
-   * for each request than a useless check once in a while.
+   * Sets one timer for the earliest deadline. When it fires, it checks all deadlines again. A response does not cancel
+   * it, because that would cost more for each request than a useless check once in a while.
    */
   #arm(deadline: number): void {
     if (deadline >= this.#timerAt) return

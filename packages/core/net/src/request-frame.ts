@@ -3,8 +3,8 @@ import type { BufferPool, FrameBuffer } from './buffer-pool.ts'
 import type { ServerConnection } from './server-connection.ts'
 
 /**
- * One request of a connection, from its frame to its response. The handler must call `respond` exactly once, even if the connection is closed, because
- * this call releases the memory of the frame.
+ * One request of a connection, from its frame to its response. The handler must call `respond` exactly once, even if
+ * the connection is closed, because this call releases the memory of the frame.
  */
 export class RequestFrame<C> {
   readonly connection: ServerConnection<C>
@@ -47,8 +47,8 @@ export class RequestFrame<C> {
   }
 
   /**
-   * The frame: header and body, without the length. With `borrow` the bytes are valid until the request is answered, or, if `buffer` is null,
-   * until `handle` returns.
+   * The frame: header and body, without the length. With `borrow` the bytes are valid until the request is answered,
+   * or, if `buffer` is null, until `handle` returns.
    */
   get bytes(): Buffer {
     return this.#bytes
@@ -60,8 +60,8 @@ export class RequestFrame<C> {
   }
 
   /**
-   * Copies a borrowed frame from the shared read buffer to its own buffer, which is valid until the response. Call it inside `handle`, and before you
-   * decode anything, because decoded values would still refer to the shared buffer.
+   * Copies a borrowed frame from the shared read buffer to its own buffer, which is valid until the response. Call it
+   * inside `handle`, and before you decode anything, because decoded values would still refer to the shared buffer.
    */
   own(): void {
     if (!this.#borrowed) return
@@ -73,8 +73,8 @@ export class RequestFrame<C> {
   }
 
   /**
-   * Allows the next request of the connection to start before this one is answered, if the API of the next one also allows it. Produce calls this when
-   * its batches are in the log.
+   * Allows the next request of the connection to start before this one is answered, if the API of the next one also
+   * allows it. Produce calls this when its batches are in the log.
    */
   allowNext(): void {
     this.nextAllowed = true
@@ -82,8 +82,9 @@ export class RequestFrame<C> {
   }
 
   /**
-   * Sends the response, a whole frame with length, header and body. null is for a request without a response (`acks=0`). Do not change the chunks
-   * before `onSent` is called. It is called once, when the kernel has them or when the connection is gone.
+   * Sends the response, a whole frame with length, header and body. null is for a request without a response
+   * (`acks=0`). Do not change the chunks before `onSent` is called. It is called once, when the kernel has them or when
+   * the connection is gone.
    */
   respond(chunks: readonly Uint8Array[] | null, onSent?: () => void): void {
     assert(this.answer === null, 'a request is answered once')

@@ -116,7 +116,8 @@ describe('memory of frames', () => {
       const expected: number[] = []
       const seen: boolean[] = []
       server.handler.onRequest = (each) => {
-        // Every byte of the body is the low byte of the id. This is checked now, and again at the response if the frame is kept.
+        // Every byte of the body is the low byte of the id. This is checked now, and again at the response if the frame
+        // is kept.
         const intact = (): boolean => each.bytes.subarray(8).every((byte) => byte === (each.correlationId & 0xff))
         seen.push(intact())
         if (random.chance(0.3)) {
@@ -223,7 +224,10 @@ describe('memory of frames', () => {
 })
 
 describe('bad input', () => {
-  /** Sends bytes. Returns the server, which has the reason for the end of the connection, and the maximum memory that was used. */
+  /**
+   * Sends bytes. Returns the server, which has the reason for the end of the connection, and the maximum memory that
+   * was used.
+   */
   async function sent(bytes: Uint8Array): Promise<{ server: TestServer; closed: boolean }> {
     const server = await TestServer.start()
     const healthy = await server.connect('healthy')

@@ -9,8 +9,8 @@ export interface ConnectionHandler<C> {
   /** Creates the context of a new connection. */
   open(connection: ServerConnection<C>): C
   /**
-   * Decides by API key and version how to read a request, before its frame is read. null means that this listener does not have the API, and the
-   * connection is closed. `connection.context` has information about the client.
+   * Decides by API key and version how to read a request, before its frame is read. null means that this listener does
+   * not have the API, and the connection is closed. `connection.context` has information about the client.
    */
   policy(apiKey: number, apiVersion: number, connection: ServerConnection<C>): RequestPolicy | null
   /** Handles a request. It responds with `request.respond`, at once or later. */
@@ -22,9 +22,14 @@ export interface ConnectionHandler<C> {
 export interface RequestPolicy {
   /** The largest frame. A longer one closes the connection before it is read. */
   readonly maxBytes: number
-  /** True if the request can be handled before earlier ones are answered, if they also allow it. Only Produce has this. */
+  /**
+   * True if the request can be handled before earlier ones are answered, if they also allow it. Only Produce has this.
+   */
   readonly pipelined: boolean
-  /** True if the handler releases the memory of the frame (see RequestFrame). Otherwise it gets a frame that it can keep for ever. */
+  /**
+   * True if the handler releases the memory of the frame (see RequestFrame). Otherwise it gets a frame that it can keep
+   * for ever.
+   */
   readonly borrow: boolean
   /** True if the client is authenticated. Then its frames get memory for their whole length at once, up to a limit. */
   readonly trusted: boolean
@@ -56,8 +61,9 @@ export interface ConnectionHost<C> {
 }
 
 /**
- * One connection on the server. It sends answers in the order of the requests. Like Kafka, it handles one request at a time. Only Produce can have
- * several open requests, up to the limits. If the connection cannot accept another request, it stops reading, so that the client has to wait.
+ * One connection on the server. It sends answers in the order of the requests. Like Kafka, it handles one request at a
+ * time. Only Produce can have several open requests, up to the limits. If the connection cannot accept another request,
+ * it stops reading, so that the client has to wait.
  */
 export class ServerConnection<C> implements TransportOwner, FrameSink {
   readonly id: number
@@ -148,7 +154,8 @@ export class ServerConnection<C> implements TransportOwner, FrameSink {
   }
 
   /**
-   * Accepts no more requests, answers the earlier ones, and closes. The earlier requests were valid, and the client must not think that they are lost.
+   * Accepts no more requests, answers the earlier ones, and closes. The earlier requests were valid, and the client
+   * must not think that they are lost.
    */
   closeInOrder(reason: CloseReason): void {
     if (this.#closeReason !== null || this.#endsBy !== null) return
@@ -166,7 +173,9 @@ export class ServerConnection<C> implements TransportOwner, FrameSink {
     this.#goOn()
   }
 
-  /** Accepts no request for this time. The response asks a client above its quota to wait, but not every client does. */
+  /**
+   * Accepts no request for this time. The response asks a client above its quota to wait, but not every client does.
+   */
   mute(durationMs: number): void {
     this.#mutedUntil = Math.max(this.#mutedUntil, this.#host.clock.monotonic() + durationMs)
     this.#arm(this.#mutedUntil)
@@ -271,7 +280,10 @@ export class ServerConnection<C> implements TransportOwner, FrameSink {
 
   // --- The pump ---
 
-  /** Sends finished answers, handles requests if possible, and then starts or stops reading. You can call it at any time. */
+  /**
+   * Sends finished answers, handles requests if possible, and then starts or stops reading. You can call it at any
+   * time.
+   */
   #goOn(): void {
     this.#sendResponses()
     if (this.#reading) return
@@ -295,7 +307,10 @@ export class ServerConnection<C> implements TransportOwner, FrameSink {
     this.#pauseOrResume()
   }
 
-  /** Pauses only if there are bytes that must wait, because a paused connection does not notice that its client has disconnected. */
+  /**
+   * Pauses only if there are bytes that must wait, because a paused connection does not notice that its client has
+   * disconnected.
+   */
   #pauseOrResume(): void {
     const { pool, clock, limits } = this.#host
     this.#starved = !this.#reader.midFrame && pool.lentBytes > limits.maxFrameBytesTotal

@@ -110,8 +110,8 @@ export class ServerListener<C> implements ConnectionHost<C> {
   }
 
   /**
-   * Accepts no more connections, waits at most `timeoutMs` for the responses of open requests, and closes all connections. Resolves when all
-   * are closed.
+   * Accepts no more connections, waits at most `timeoutMs` for the responses of open requests, and closes all
+   * connections. Resolves when all are closed.
    */
   async drain(timeoutMs: number): Promise<void> {
     await this.stopAccepting()

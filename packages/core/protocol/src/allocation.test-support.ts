@@ -1,9 +1,10 @@
 /**
- * Measures the memory that decoding allocates, including garbage, as the growth of this thread's heap in V8. A garbage collection
- * or a compilation disturbs the result. So a result above the limit is measured again, up to twenty times, and the lowest counts.
+ * Measures the memory that decoding allocates, including garbage, as the growth of this thread's heap in V8. A garbage
+ * collection or a compilation disturbs the result. So a result above the limit is measured again, up to twenty times,
+ * and the lowest counts.
  *
- * The reader gets a small allowance here. The default allowance is so large that small inputs would never show a mistake in the
- * reader's count.
+ * The reader gets a small allowance here. The default allowance is so large that small inputs would never show a
+ * mistake in the reader's count.
  */
 
 import { getHeapStatistics } from 'node:v8'

@@ -15,8 +15,8 @@ export interface ApiInfo {
   readonly request: AnyMessageType | null
   readonly response: AnyMessageType | null
   /**
-   * The versions that ApiVersions announces on a broker's listener. null: the API is not announced. Produce is announced from
-   * version 0, but versions 0-2 are refused.
+   * The versions that ApiVersions announces on a broker's listener. null: the API is not announced. Produce is
+   * announced from version 0, but versions 0-2 are refused.
    */
   readonly broker: VersionRange | null
   /** The same if unstable versions are enabled. */

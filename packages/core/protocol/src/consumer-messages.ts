@@ -1,6 +1,7 @@
 /**
- * Subscriptions and assignments, which consumers with the classic protocol send inside JoinGroup and SyncGroup. They begin with an int16 version. Later versions
- * only add fields at the end, so a reader can use the newest version that it knows.
+ * Subscriptions and assignments, which consumers with the classic protocol send inside JoinGroup and SyncGroup. They
+ * begin with an int16 version. Later versions only add fields at the end, so a reader can use the newest version that
+ * it knows.
  */
 import { ProtocolError } from './bytes/protocol-error.ts'
 import { Reader } from './bytes/reader.ts'

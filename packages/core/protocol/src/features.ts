@@ -1,9 +1,13 @@
-/** Feature levels: each `metadata.version` with its record versions, the other features, and the defaults of each release. */
+/**
+ * Feature levels: each `metadata.version` with its record versions, the other features, and the defaults of each
+ * release.
+ */
 
 import { defaultFeatureLevels, metadataVersions } from './generated/features.ts'
 
 /**
- * A `metadata.version` with the versions of records and requests that it allows. null: the record or request does not exist yet.
+ * A `metadata.version` with the versions of records and requests that it allows. null: the record or request does not
+ * exist yet.
  */
 export interface MetadataVersion {
   readonly level: number
@@ -52,7 +56,9 @@ export function metadataVersionNamed(name: string): MetadataVersion | null {
   return metadataVersions.findLast((version) => version.production && version.name.startsWith(`${name}-`)) ?? null
 }
 
-/** The levels of all other features that `storage format` sets for this metadata version. null if the name is unknown. */
+/**
+ * The levels of all other features that `storage format` sets for this metadata version. null if the name is unknown.
+ */
 export function defaultLevelsOf(metadataVersionName: string): ReadonlyMap<string, number> | null {
   return defaultFeatureLevels.get(metadataVersionName) ?? null
 }

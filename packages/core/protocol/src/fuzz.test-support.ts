@@ -1,7 +1,7 @@
 /**
- * Changes test vectors at random and checks each result. The generated reader must throw only ProtocolError. A decoded message
- * must encode again, or fail with ProtocolError. The interpreter must accept the same inputs. Decoding may allocate at most 8
- * times the input plus 64 KiB (`allocation.test-support.ts`).
+ * Changes test vectors at random and checks each result. The generated reader must throw only ProtocolError. A decoded
+ * message must encode again, or fail with ProtocolError. The interpreter must accept the same inputs. Decoding may
+ * allocate at most 8 times the input plus 64 KiB (`allocation.test-support.ts`).
  */
 
 import { allocation, mayAllocate } from './allocation.test-support.ts'

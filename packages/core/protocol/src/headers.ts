@@ -13,8 +13,8 @@ export function requestHeaderVersion(apiKey: number, apiVersion: number): number
 }
 
 /**
- * 1 if this version of the API is flexible, else 0. Always 0 for ApiVersions (KIP-511), because every client must be able to read
- * it.
+ * 1 if this version of the API is flexible, else 0. Always 0 for ApiVersions (KIP-511), because every client must be
+ * able to read it.
  */
 export function responseHeaderVersion(apiKey: number, apiVersion: number): number {
   if (apiKey === ApiKey.ApiVersions) return 0
@@ -41,8 +41,8 @@ export function peekRequest(reader: Reader): RequestPrelude {
 }
 
 /**
- * Reads the header and leaves the reader at the start of the body. The key and version in the header decide its format. An
- * unknown key or version is read in the old format, except for a version above the API's first flexible one.
+ * Reads the header and leaves the reader at the start of the body. The key and version in the header decide its format.
+ * An unknown key or version is read in the old format, except for a version above the API's first flexible one.
  */
 export function readRequestHeader(reader: Reader): RequestHeader {
   const { apiKey, apiVersion } = peekRequest(reader)

@@ -1,6 +1,6 @@
 /**
- * Makes the messages that take the most memory for their size: one array has as many elements as fit, and each element is as
- * short as possible. Strings and arrays in it are empty, not null, because an empty value may need an object.
+ * Makes the messages that take the most memory for their size: one array has as many elements as fit, and each element
+ * is as short as possible. Strings and arrays in it are empty, not null, because an empty value may need an object.
  */
 
 import { encodeJson } from './interpreter/encode.ts'

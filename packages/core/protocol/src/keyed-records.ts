@@ -1,6 +1,6 @@
 /**
- * Records of __consumer_offsets, __transaction_state and __share_group_state. The key is an int16 record type and a body, the
- * value an int16 version and a body. A null value deletes the key.
+ * Records of __consumer_offsets, __transaction_state and __share_group_state. The key is an int16 record type and a
+ * body, the value an int16 version and a body. A null value deletes the key.
  */
 
 import { ProtocolError } from './bytes/protocol-error.ts'
@@ -38,7 +38,9 @@ export function encodeGroupRecord(record: GroupRecord): KeyValue {
   return encode(groupRecordTypes[record.type], record)
 }
 
-/** Returns null for an unknown record type: such records must be ignored. Throws ProtocolError for malformed records. */
+/**
+ * Returns null for an unknown record type: such records must be ignored. Throws ProtocolError for malformed records.
+ */
 export function decodeGroupRecord(key: Buffer, value: Buffer | null): GroupRecord | null {
   const name = groupRecordTypesById.get(recordId(key))
   return name === undefined ? null : (decode(name, groupRecordTypes[name], key, value) as GroupRecord)

@@ -2,7 +2,10 @@
 
 import type { SeededNumbers } from './vectors.test-support.ts'
 
-/** The worst values for lengths, counts and flags: the limits of each integer size, in the compact and the non-compact form. */
+/**
+ * The worst values for lengths, counts and flags: the limits of each integer size, in the compact and the non-compact
+ * form.
+ */
 const EVIL: readonly Buffer[] = [
   '00',
   '01',

@@ -1,4 +1,7 @@
-/** Messages that Kafka wrote. The interpreter reads all of them, the generated code those whose int64 values are safe numbers. */
+/**
+ * Messages that Kafka wrote. The interpreter reads all of them, the generated code those whose int64 values are safe
+ * numbers.
+ */
 
 import { parseUuid, uuidToBytes } from '@ottla/base'
 import { describe, expect, it } from 'vitest'

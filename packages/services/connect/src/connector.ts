@@ -4,7 +4,10 @@ import type { Config, ConfigDef, Props } from './config/read.ts'
 import type { Schema } from './data/schema.ts'
 import type { Fields } from './data/values.ts'
 
-/** A record that a source has read. Values without a schema are JSON: objects, arrays, strings, numbers, booleans and null. */
+/**
+ * A record that a source has read. Values without a schema are JSON: objects, arrays, strings, numbers, booleans and
+ * null.
+ */
 export interface SourceRecord {
   readonly topic: string
   /** The partition of the topic. By default, it depends on the key. */
@@ -22,7 +25,9 @@ export interface SourceRecord {
   readonly offset: Fields
 }
 
-/** How far a source has read, without a record. It keeps the stored offset new while the source finds nothing to send. */
+/**
+ * How far a source has read, without a record. It keeps the stored offset new while the source finds nothing to send.
+ */
 export type SourceProgress = Pick<SourceRecord, 'source' | 'offset'>
 
 export interface TaskContext<D extends ConfigDef> {
@@ -62,8 +67,8 @@ export interface SourceConnector<D extends ConfigDef = ConfigDef> extends Connec
   /** Divides the work. Each result replaces settings of one task. Default: one task. */
   readonly taskConfigs?: (config: Config<D>, maxTasks: number) => readonly Props[] | Promise<readonly Props[]>
   /**
-   * Reads records, one at a time or many. The worker asks for the next ones when it has sent most of the earlier ones. The task ends without an
-   * error if this function returns.
+   * Reads records, one at a time or many. The worker asks for the next ones when it has sent most of the earlier ones.
+   * The task ends without an error if this function returns.
    */
   readonly read: (context: SourceContext<D>) => AsyncIterable<SourceRecord | readonly (SourceRecord | SourceProgress)[]>
 }
@@ -99,12 +104,13 @@ export interface SinkTask {
   /** Throws a RetriableError if the same records should be written again later. Any other error ends the task. */
   write(records: readonly SinkRecord[]): void | Promise<void>
   /**
-   * Called before the worker commits offsets. When it resolves, all records must be stored. A sink that stores them later returns how far it is: the
-   * offsets of the next records.
+   * Called before the worker commits offsets. When it resolves, all records must be stored. A sink that stores them
+   * later returns how far it is: the offsets of the next records.
    */
   flush?(): void | readonly TopicOffset[] | Promise<void | readonly TopicOffset[]>
   /**
-   * Another task gets these partitions, and reads them from the committed offsets on. A sink that stores records later must drop those that it still has.
+   * Another task gets these partitions, and reads them from the committed offsets on. A sink that stores records later
+   * must drop those that it still has.
    */
   onPartitionsRevoked?(partitions: readonly Omit<TopicOffset, 'offset'>[]): void
   /** Called once when the task stops. Close connections here. */

@@ -22,7 +22,10 @@ export function hexOf(bytes: Uint8Array): string {
   return Array.from(bytes, (byte) => byte.toString(16).padStart(2, '0')).join('')
 }
 
-/** What the bytes mean in each format that has their length. Numbers begin with their highest byte, as Kafka's serializers write them. */
+/**
+ * What the bytes mean in each format that has their length. Numbers begin with their highest byte, as Kafka's
+ * serializers write them.
+ */
 export function fixedFormats(bytes: Uint8Array): Readonly<Record<string, string>> {
   const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.length)
   if (bytes.length === 4) return { Int32: String(view.getInt32(0)), Float: String(view.getFloat32(0)) }

@@ -41,7 +41,10 @@ export function parseJson(text: string): Json | null {
   return whole
 }
 
-/** The beginning of an object as `id:7 status:"failed"`, which is shorter and easier to read. Other texts stay as they are. */
+/**
+ * The beginning of an object as `id:7 status:"failed"`, which is shorter and easier to read. Other texts stay as they
+ * are.
+ */
 export function inOneLine(text: string): string {
   if (!/^\s*\{/.test(text)) return text
   return text

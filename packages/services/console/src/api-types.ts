@@ -26,7 +26,10 @@ export interface Overview {
   /** The newest event is the first. */
   readonly events: readonly ClusterEvent[]
   readonly load: Load
-  /** Ids of brokers that do not respond, although the controller has not fenced them. The numbers leave out what only they know. */
+  /**
+   * Ids of brokers that do not respond, although the controller has not fenced them. The numbers leave out what only
+   * they know.
+   */
   readonly silent: readonly number[]
   /** null if the brokers answer. Otherwise everything else is as old as `since`. */
   readonly outage: Outage | null
@@ -80,7 +83,10 @@ export interface TopicRow {
   readonly isDeadLetter: boolean
   readonly partitions: number
   readonly replicas: number
-  /** Offsets between the start and the end. Compaction and transactions leave gaps, so there may be fewer records. null if unknown. */
+  /**
+   * Offsets between the start and the end. Compaction and transactions leave gaps, so there may be fewer records. null
+   * if unknown.
+   */
   readonly records: Int64 | null
   /** The size of one copy of each partition. */
   readonly bytes: Int64 | null
@@ -117,7 +123,9 @@ export interface GroupRow {
   readonly unread: Int64 | null
   /** The age of the oldest unread record. null if unknown. */
   readonly lagMs: number | null
-  /** The group counts as behind from this age of its oldest unread record on. Groups that commit seldom get more time. */
+  /**
+   * The group counts as behind from this age of its oldest unread record on. Groups that commit seldom get more time.
+   */
   readonly lateMs: number
   /** How the number of unread records changes. null while the console has too few values. */
   readonly trend: 'grows' | 'shrinks' | 'steady' | null
@@ -230,7 +238,10 @@ export interface Step {
   readonly rate: number
   /** Late or failed records. */
   readonly dropped: number
-  /** For a source, the records in its topics that are not processed. For other steps, the records that wait for an async function. */
+  /**
+   * For a source, the records in its topics that are not processed. For other steps, the records that wait for an async
+   * function.
+   */
   readonly lag: number
 }
 
@@ -262,7 +273,10 @@ export interface Rebalance {
   /** When the console saw it first. */
   readonly time: number
   readonly isOver: boolean
-  /** The console looks only now and then, so it knows only limits for the duration. `atMostMs` is null if it has not seen both ends. */
+  /**
+   * The console looks only now and then, so it knows only limits for the duration. `atMostMs` is null if it has not
+   * seen both ends.
+   */
   readonly atLeastMs: number
   readonly atMostMs: number | null
   readonly joined: SomeMembers
@@ -330,7 +344,10 @@ export interface BrokerRow {
   readonly replicas: number
   /** null if unknown. */
   readonly bytes: Int64 | null
-  /** How much more it stores than the average broker: 0.2 is 20 % more, and -0.2 is 20 % less. null if there is nothing to compare. */
+  /**
+   * How much more it stores than the average broker: 0.2 is 20 % more, and -0.2 is 20 % less. null if there is nothing
+   * to compare.
+   */
   readonly skew: number | null
   /** How full its fullest disk is, from 0 to 1. */
   readonly disk: number | null
@@ -500,7 +517,10 @@ export interface FormField {
 /** The clients that are connected to the brokers. */
 export interface ClientList {
   readonly time: number
-  /** null if the console is not inside a broker, or if the user may not see them. Kafka's brokers tell nobody who is connected. */
+  /**
+   * null if the console is not inside a broker, or if the user may not see them. Kafka's brokers tell nobody who is
+   * connected.
+   */
   readonly clients: readonly ClientRow[] | null
   /** Ids of brokers that did not tell their clients. */
   readonly silent: readonly number[]

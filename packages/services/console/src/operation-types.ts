@@ -1,11 +1,17 @@
-/** What the API answers about charts, alerts and the audit log. This file must not import anything except other types of the API. */
+/**
+ * What the API answers about charts, alerts and the audit log. This file must not import anything except other types of
+ * the API.
+ */
 import type { Recent } from './api-types.ts'
 
 /** Metrics over time. Each series has equal parts of `spanMs`, the newest last. */
 export interface Charts {
   readonly time: number
   readonly spanMs: number
-  /** The metrics of the chosen broker, or of all together. null if the console is not inside a broker, or if the user may not see them. */
+  /**
+   * The metrics of the chosen broker, or of all together. null if the console is not inside a broker, or if the user
+   * may not see them.
+   */
   readonly series: BrokerSeries | null
   /** Ids of all brokers. */
   readonly brokers: readonly number[]
@@ -99,7 +105,9 @@ export interface AuditEntry {
   readonly broker: number
   /** Unique for one broker until it starts again. */
   readonly id: number
-  /** Equal requests that did not change anything are one entry. These are the times of the last and of the first one. */
+  /**
+   * Equal requests that did not change anything are one entry. These are the times of the last and of the first one.
+   */
   readonly time: number
   readonly firstTime: number
   readonly count: number

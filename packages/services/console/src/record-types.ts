@@ -42,13 +42,19 @@ export interface FoundRecords {
   /** A search that continues at `next` does not count these records again. */
   readonly searched: number
   readonly bytes: number
-  /** All records from the start of the search up to this time were searched. null if nothing was searched yet, or if everything was. */
+  /**
+   * All records from the start of the search up to this time were searched. null if nothing was searched yet, or if
+   * everything was.
+   */
   readonly reached: number | null
   /** Records that a live search left out, because there were too many. */
   readonly skipped: number
   /** Partitions that could not be read, or not to their end. `next` does not have them. */
   readonly leftOut: readonly LeftOut[]
-  /** Not null if the filter saw only the bytes of values that name a schema, so that matches may be missing. The text gives the reason for one of them. */
+  /**
+   * Not null if the filter saw only the bytes of values that name a schema, so that matches may be missing. The text
+   * gives the reason for one of them.
+   */
   readonly undecoded: string | null
   /** A search with `after` and this text continues here. '' if nothing is left. */
   readonly next: string
@@ -93,7 +99,10 @@ export interface WholeRecord {
 /** A group that reads the partition of a record. */
 export interface RecordReader {
   readonly group: string
-  /** Records that the group must read before this one. null if its position is after this one: it has read or skipped the record. */
+  /**
+   * Records that the group must read before this one. null if its position is after this one: it has read or skipped
+   * the record.
+   */
   readonly before: Int64 | null
 }
 

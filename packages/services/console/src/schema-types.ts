@@ -1,4 +1,7 @@
-/** What the API answers about the schemas in a registry. This file must not import anything except other types of the API. */
+/**
+ * What the API answers about the schemas in a registry. This file must not import anything except other types of the
+ * API.
+ */
 
 export type SchemaType = 'AVRO' | 'JSON' | 'PROTOBUF'
 

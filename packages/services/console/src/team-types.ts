@@ -1,4 +1,7 @@
-/** The responses of the API about shared filters and redrives. This file must not import anything except other types of the API. */
+/**
+ * The responses of the API about shared filters and redrives. This file must not import anything except other types of
+ * the API.
+ */
 
 export interface NamedFilter {
   readonly name: string
@@ -25,7 +28,10 @@ export interface Redrive {
   readonly sent: number
   /** The choice of the user, in whole sentences. */
   readonly what: string
-  /** The origin and the reason of the records, each pair as a JSON list. null if they can have any reason. Empty for a single record. */
+  /**
+   * The origin and the reason of the records, each pair as a JSON list. null if they can have any reason. Empty for a
+   * single record.
+   */
   readonly reasons: readonly string[] | null
   /** True if the dead letter topic can still have some of the records. */
   readonly isStillHere: boolean

@@ -8,7 +8,8 @@ export interface Candidate {
 }
 
 /**
- * Returns the broken rules as sentences. `versions` are sorted, the newest first. Levels that are not transitive look only at the first one.
+ * Returns the broken rules as sentences. `versions` are sorted, the newest first. Levels that are not transitive look
+ * only at the first one.
  */
 export function incompatibilities(
   { schemaType, schema }: Candidate,

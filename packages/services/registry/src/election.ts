@@ -1,6 +1,6 @@
 /**
- * Chooses one registry that makes all changes. The registries of a cluster are members of a consumer group, and the messages are those of Confluent's registry, so
- * both can be in the same group.
+ * Chooses one registry that makes all changes. The registries of a cluster are members of a consumer group, and the
+ * messages are those of Confluent's registry, so both can be in the same group.
  */
 import type { Kafka } from '@ottla/client'
 import { ClassicRounds, type RebalanceHandler } from '@ottla/client/internal'
@@ -62,7 +62,10 @@ export class Election implements RebalanceHandler {
     this.#rounds.start()
   }
 
-  /** Resolves to the URL of the registry that makes changes, or to null if it is this one. Rejects if there is none for a long time. */
+  /**
+   * Resolves to the URL of the registry that makes changes, or to null if it is this one. Rejects if there is none for
+   * a long time.
+   */
   async primary(): Promise<string | null> {
     const { clock } = this.#kafka.engine.world
     const endMs = clock.monotonic() + WAIT_MS

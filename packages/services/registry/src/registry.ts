@@ -1,4 +1,7 @@
-/** Registers and deletes schemas, and changes settings. One change runs at a time, with all earlier records of the topic. */
+/**
+ * Registers and deletes schemas, and changes settings. One change runs at a time, with all earlier records of the
+ * topic.
+ */
 import { Catalog } from './catalog.ts'
 import { incompatibilities } from './compatibility.ts'
 import type { Content, Metadata, Mode, Reference, RuleSet, Settings, Version } from './entities.ts'
@@ -283,7 +286,9 @@ export class Registry {
     throw new RegistryError(42207, `the id ${wanted} belongs to another schema, of "${other.subject}"`)
   }
 
-  /** Consumers can still get a deleted version by its id. So its references must stay until it is deleted permanently. */
+  /**
+   * Consumers can still get a deleted version by its id. So its references must stay until it is deleted permanently.
+   */
   #checkUnused(version: Version, isPermanent: boolean): void {
     const [user] = this.catalog.referencing(version, { deleted: isPermanent })
     if (user === undefined) return

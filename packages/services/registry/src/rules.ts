@@ -5,7 +5,8 @@
  * - `value`: its data must fit that schema, too.
  * - `off`: no check.
  *
- * The newest version of a subject decides. A record without a value or a key is accepted, because there is nothing that a schema could describe.
+ * The newest version of a subject decides. A record without a value or a key is accepted, because there is nothing that
+ * a schema could describe.
  */
 import { framed, headerName, mismatch, namedSchema } from '@ottla/schema'
 import type { Metadata, Version } from './entities.ts'

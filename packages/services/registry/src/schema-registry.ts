@@ -8,7 +8,10 @@ import { State } from './state.ts'
 export interface SchemaRegistryOptions {
   /** The address of this registry for the other registries of the cluster. */
   readonly address: Identity
-  /** Set it if the registries of the cluster have HTTPS. `ca` has signed their certificates. Default: the authorities that Node knows. */
+  /**
+   * Set it if the registries of the cluster have HTTPS. `ca` has signed their certificates. Default: the authorities
+   * that Node knows.
+   */
   readonly tls?: { readonly ca?: string | Buffer | undefined }
   /** Default: `_schemas`, as in Confluent's registry. */
   readonly topic?: string

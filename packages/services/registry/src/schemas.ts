@@ -31,7 +31,10 @@ export class Schemas {
     }
   }
 
-  /** Remembers the result as long as the version exists. Throws RegistryError for a schema that only other registries understand. */
+  /**
+   * Remembers the result as long as the version exists. Throws RegistryError for a schema that only other registries
+   * understand.
+   */
   stored(version: Version): Schema {
     const known = this.#parsed.get(version)
     if (known !== undefined) return known

@@ -116,7 +116,10 @@ export class State {
   }
 }
 
-/** Some registries write `"subject":null` for the whole registry, others leave it out. The order of the properties may differ too. */
+/**
+ * Some registries write `"subject":null` for the whole registry, others leave it out. The order of the properties may
+ * differ too.
+ */
 function meaningOf(key: JsonObject): string {
   const { subject, ...others } = key
   return sortedJson(subject === null ? others : key)

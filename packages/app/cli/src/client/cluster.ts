@@ -67,8 +67,8 @@ export async function clusterOf(options: ClusterOptions): Promise<{ options: Kaf
 }
 
 /**
- * Tries each address once. The client would repeat this for several seconds, because a broker may be starting. But the user
- * wants to see at once that an address is wrong.
+ * Tries each address once. The client would repeat this for several seconds, because a broker may be starting. But the
+ * user wants to see at once that an address is wrong.
  */
 async function reach({ engine }: Kafka, addresses: number): Promise<void> {
   const body = MetadataRequestType.create({ topics: [] })
@@ -83,8 +83,8 @@ async function reach({ engine }: Kafka, addresses: number): Promise<void> {
 }
 
 /**
- * Collects the client properties from the profile, the environment, the file, `-X` and `-b`. If several of these set the same
- * property, the last one in this order counts.
+ * Collects the client properties from the profile, the environment, the file, `-X` and `-b`. If several of these set
+ * the same property, the last one in this order counts.
  */
 export async function propertiesOf({ brokers, config, profile, X }: ClusterOptions): Promise<Map<string, string>> {
   const fromEnvironment = process.env['OTTLA_BROKERS']
@@ -108,7 +108,10 @@ async function profileProperties(name: string | undefined): Promise<Readonly<Rec
   return chosen === null ? {} : profileNamed(chosen, all)
 }
 
-/** Adds advice if the user has named no cluster, and no local node runs. Other errors, for example of TLS, have their own advice. */
+/**
+ * Adds advice if the user has named no cluster, and no local node runs. Other errors, for example of TLS, have their
+ * own advice.
+ */
 function withoutNode(error: unknown): unknown {
   const { cause, name } = error as KafkaError
   if (name !== 'KafkaError' || (cause as NodeJS.ErrnoException | undefined)?.code !== 'ECONNREFUSED') return error

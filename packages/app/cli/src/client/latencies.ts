@@ -1,6 +1,6 @@
 /**
- * Statistics about the latencies of many calls. To save memory, it counts the latencies in buckets. The upper limit of each bucket
- * is 1 percent above the previous one, so results are at most 1 percent too high.
+ * Statistics about the latencies of many calls. To save memory, it counts the latencies in buckets. The upper limit of
+ * each bucket is 1 percent above the previous one, so results are at most 1 percent too high.
  */
 const GROWTH = 1.01
 const SMALLEST_MS = 0.001

@@ -34,8 +34,8 @@ export function print(text: string): void {
 }
 
 /**
- * Prints a hint on standard error, because programs may read standard output. Commands in backquotes appear as the user can type
- * them.
+ * Prints a hint on standard error, because programs may read standard output. Commands in backquotes appear as the user
+ * can type them.
  */
 export function note(text: string): void {
   process.stderr.write(`${asTyped(text)}\n`)

@@ -1,4 +1,7 @@
-/** Shows the progress of long work on standard error. A terminal shows a bar. Log files get a new line every ten seconds. */
+/**
+ * Shows the progress of long work on standard error. A terminal shows a bar. Log files get a new line every ten
+ * seconds.
+ */
 import { duration } from './print.ts'
 
 const WIDTH = 24

@@ -21,7 +21,9 @@ const ALIASES: Readonly<Record<string, string>> = {
 const HARMLESS =
   /^(ssl\.(truststore|keystore)\.type|ssl\.protocol|group\.id|(key|value)\.(de)?serializer|auto\..*|enable\.auto.*)$/
 
-/** Throws CliError for a property that the client does not support. Without it, a command could do something unexpected. */
+/**
+ * Throws CliError for a property that the client does not support. Without it, a command could do something unexpected.
+ */
 export async function kafkaOptionsOf(properties: ReadonlyMap<string, string>): Promise<KafkaOptions> {
   const keys = new Map(Array.from(properties, ([key, value]) => [ALIASES[key] ?? key, value]))
   const take = (key: string): string | undefined => {

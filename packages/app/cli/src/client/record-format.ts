@@ -116,7 +116,9 @@ function constant(text: string): Piece & (() => string) {
   return () => text
 }
 
-/** Returns the text between the braces that begin at `start`, or null if there are none. It may contain further braces. */
+/**
+ * Returns the text between the braces that begin at `start`, or null if there are none. It may contain further braces.
+ */
 function modifierAt(format: string, start: number): string | null {
   if (format[start] !== '{') return null
   let depth = 0

@@ -16,7 +16,9 @@ export class SchemaRecords {
     this.#options = options
   }
 
-  /** Returns the same record with JSON in place of Avro, Protobuf or JSON with a prefix. Other records stay as they are. */
+  /**
+   * Returns the same record with JSON in place of Avro, Protobuf or JSON with a prefix. Other records stay as they are.
+   */
   async readable(record: ConsumerRecord): Promise<ConsumerRecord> {
     const key = await this.#text(record, 'key')
     const value = await this.#text(record, 'value')

@@ -128,7 +128,10 @@ async function run(kafka: Kafka, moves: readonly Move[], bytes: number, bytesPer
   note(`Done: ${counted(arrived, 'partition')}.`)
 }
 
-/** The table for people shows the load of each broker before and after the moves. The output for programs lists the moves. */
+/**
+ * The table for people shows the load of each broker before and after the moves. The output for programs lists the
+ * moves.
+ */
 function showPlan(
   brokers: Brokers,
   before: readonly PlacedPartition[],

@@ -7,8 +7,8 @@ import { print } from '../client/print.ts'
 import { lazyCommands, wholeCommand } from '../lazy-commands.ts'
 
 /**
- * A script for each shell. It calls `ottla completion words` with the words that the user has typed. The last word is the one to
- * complete.
+ * A script for each shell. It calls `ottla completion words` with the words that the user has typed. The last word is
+ * the one to complete.
  */
 const SCRIPTS: Readonly<Record<string, string>> = {
   bash: `_ottla() {

@@ -28,7 +28,9 @@ interface ConfigOptions extends ClusterOptions, OutputOptions {
   readonly dryRun?: boolean
 }
 
-/** Defines a command that shows and changes configs. `ottla topic config` and `ottla config topic` are the same command. */
+/**
+ * Defines a command that shows and changes configs. `ottla topic config` and `ottla config topic` are the same command.
+ */
 export function addConfig(command: Command, type: 'topic' | 'broker' | 'group'): void {
   const name = type === 'broker' ? '<id>' : `<${type}>`
   const what = type === 'broker' ? 'an id, or "default" for all brokers that have no value of their own' : `the ${type}`

@@ -1,4 +1,7 @@
-/** `ottla connect create`: with the address of another system it finds the settings itself, otherwise the user writes them. */
+/**
+ * `ottla connect create`: with the address of another system it finds the settings itself, otherwise the user writes
+ * them.
+ */
 import { existsSync } from 'node:fs'
 import { readFile } from 'node:fs/promises'
 import { HIDDEN, hidePasswords, isSecretName } from '@ottla/base'

@@ -42,7 +42,10 @@ Example:
     .action(show)
 }
 
-/** The demo uses its topics at once. For a moment after their creation, Apache Kafka can still answer that they do not exist. */
+/**
+ * The demo uses its topics at once. For a moment after their creation, Apache Kafka can still answer that they do not
+ * exist.
+ */
 const FOR_DEMO = { missingTopicTimeoutMs: 10_000 }
 
 async function show(options: ConsoleOptions): Promise<void> {

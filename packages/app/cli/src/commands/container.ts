@@ -11,7 +11,10 @@ import { storageFormat } from './storage-format.ts'
 
 const MOUNTED = '/mnt/shared/config/server.properties'
 const CONFIG = '/opt/kafka/config/server.properties'
-/** The cluster of all containers without CLUSTER_ID. Apache Kafka's image has the same one, so both can use the same volume. */
+/**
+ * The cluster of all containers without CLUSTER_ID. Apache Kafka's image has the same one, so both can use the same
+ * volume.
+ */
 const DEFAULT_CLUSTER_ID = '5L6g3nShT-eMCtK--X86sw'
 
 export function container(command: Command): void {

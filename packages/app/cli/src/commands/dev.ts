@@ -1,4 +1,6 @@
-/** `ottla dev`: a node for development. It formats its directory itself, and prints a banner and a line for each event. */
+/**
+ * `ottla dev`: a node for development. It formats its directory itself, and prints a banner and a line for each event.
+ */
 import { join, resolve } from 'node:path'
 import { type Disk, DiskError, formatAddress, MetricRegistry } from '@ottla/base'
 import { CONNECTORS_TOPIC, type DevServices, RunningNode, runConnectors, startDevServices } from '@ottla/host'

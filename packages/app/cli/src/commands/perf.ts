@@ -83,8 +83,8 @@ function addProduce(command: Command): void {
 }
 
 /**
- * The maximum number of unanswered records. It is high enough for full batches. If it were higher, the latencies would mostly show
- * how long records wait inside this client.
+ * The maximum number of unanswered records. It is high enough for full batches. If it were higher, the latencies would
+ * mostly show how long records wait inside this client.
  */
 const IN_FLIGHT = 10_000
 

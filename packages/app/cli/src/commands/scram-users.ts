@@ -1,4 +1,7 @@
-/** Parses `--add-scram 'SCRAM-SHA-256=[name=alice,password=...]'` of `ottla storage format`, like `kafka-storage format`. */
+/**
+ * Parses `--add-scram 'SCRAM-SHA-256=[name=alice,password=...]'` of `ottla storage format`, like `kafka-storage
+ * format`.
+ */
 import { scramKeys } from '@ottla/dispatch'
 import { CliError } from '@ottla/host/process'
 import { createUserScramCredentialRecord, type MetadataRecord, metadataRecord } from '@ottla/protocol'

@@ -1,4 +1,7 @@
-/** `ottla secure init`: makes the files of a new cluster whose clients need a password and see only encrypted connections. */
+/**
+ * `ottla secure init`: makes the files of a new cluster whose clients need a password and see only encrypted
+ * connections.
+ */
 import { mkdir, rm, writeFile } from 'node:fs/promises'
 import { join, resolve } from 'node:path'
 import { parseProperties, randomUuid } from '@ottla/base'

@@ -1,4 +1,7 @@
-/** `ottla storage info`: shows which cluster and node the directories belong to. The output is the same as from kafka-storage. */
+/**
+ * `ottla storage info`: shows which cluster and node the directories belong to. The output is the same as from
+ * kafka-storage.
+ */
 import { type Disk, DiskError } from '@ottla/base'
 import { type MetaProperties, readMetaProperties } from '@ottla/log'
 import { directoriesOf, NodeDisk } from '@ottla/server'

@@ -1,6 +1,6 @@
 /**
- * Turns the environment variables of the container image `apache/kafka` into the lines of a server.properties. KAFKA_LOG_DIRS becomes `log.dirs`,
- * two underscores become one, and three become a hyphen.
+ * Turns the environment variables of the container image `apache/kafka` into the lines of a server.properties.
+ * KAFKA_LOG_DIRS becomes `log.dirs`, two underscores become one, and three become a hyphen.
  */
 import { CliError } from '@ottla/host/process'
 
@@ -27,7 +27,10 @@ const NOT_KEYS: ReadonlySet<string> = new Set([
   'KAFKA_TOOLS_LOG4J_LOGLEVEL',
 ])
 
-/** If the user gives no settings at all, the container is a cluster of one node, which clients on the same machine can use. */
+/**
+ * If the user gives no settings at all, the container is a cluster of one node, which clients on the same machine can
+ * use.
+ */
 const SINGLE_NODE: readonly (readonly [string, string])[] = [
   ['process.roles', 'broker,controller'],
   ['node.id', '1'],
@@ -49,7 +52,9 @@ const OPEN_PORTS: readonly (readonly [string, string])[] = [
   ['ottla.http.address', '0.0.0.0:8080'],
 ]
 
-/** `mounted` is the text of the user's own server.properties, or null. The variables replace its keys. Throws CliError. */
+/**
+ * `mounted` is the text of the user's own server.properties, or null. The variables replace its keys. Throws CliError.
+ */
 export function serverProperties(environment: Environment, mounted: string | null, readSecret: ReadSecret): string {
   const given = [...keysOf(withListeners(environment)), ...secretsOf(environment, readSecret)]
   const isEmpty = given.length === 0 && (mounted ?? '').trim() === ''
@@ -88,7 +93,10 @@ function withListeners(environment: Environment): Environment {
 
 const SECRET = /^KAFKA_SSL_(KEYSTORE|TRUSTSTORE|KEY)_(FILENAME|CREDENTIALS)$/
 
-/** KAFKA_SSL_KEYSTORE_FILENAME names a file in the directory for secrets, KAFKA_SSL_KEYSTORE_CREDENTIALS a file with its password. */
+/**
+ * KAFKA_SSL_KEYSTORE_FILENAME names a file in the directory for secrets, KAFKA_SSL_KEYSTORE_CREDENTIALS a file with its
+ * password.
+ */
 function secretsOf(environment: Environment, readSecret: ReadSecret): [string, string][] {
   return Object.entries(environment).flatMap(([name, value = '']): [string, string][] => {
     const [, what, kind] = SECRET.exec(name) ?? []

@@ -1,7 +1,7 @@
 /**
- * `ottla debug batches`: reads lines `{"hex"}` with record batches from a segment or a Fetch response. Prints each batch with its
- * content, and the bytes that Ottla's own writer makes for it. Prints `{"error"}` for invalid lines and damaged batches. Other
- * keys of the line, such as a name, come first in the output.
+ * `ottla debug batches`: reads lines `{"hex"}` with record batches from a segment or a Fetch response. Prints each
+ * batch with its content, and the bytes that Ottla's own writer makes for it. Prints `{"error"}` for invalid lines and
+ * damaged batches. Other keys of the line, such as a name, come first in the output.
  */
 
 import {
@@ -18,9 +18,13 @@ import { describeBatch } from './describe-batch.ts'
 
 /** The maximum number of characters in a line: enough for 64 MiB in hex. */
 const MAX_LINE = 130 * 1024 * 1024
-/** The maximum number of characters in a line without its hex. In the output, escaping can make them six times as long. */
+/**
+ * The maximum number of characters in a line without its hex. In the output, escaping can make them six times as long.
+ */
 const MAX_BESIDE_HEX = 16 * 1024 * 1024
-/** The maximum number of characters in an output line, without the copied keys. Together they must fit into a string. */
+/**
+ * The maximum number of characters in an output line, without the copied keys. Together they must fit into a string.
+ */
 const MAX_ANSWER = 400 * 1024 * 1024
 /** The maximum decompressed size of all batches in a line. */
 const MAX_DECOMPRESSED = 64 * 1024 * 1024
@@ -68,7 +72,10 @@ function printOpen(extra: JsonObject): string {
   return extra.size === 0 ? '{' : `${printJson(extra).slice(0, -1)},`
 }
 
-/** Finds, checks and reads each batch, and returns the rest of the output line. Copies an incomplete last batch unchanged. */
+/**
+ * Finds, checks and reads each batch, and returns the rest of the output line. Copies an incomplete last batch
+ * unchanged.
+ */
 function explain(bytes: Buffer): string {
   const batches: string[] = []
   const written: Buffer[] = []

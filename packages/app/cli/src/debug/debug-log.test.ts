@@ -64,8 +64,8 @@ const ERROR_BLOCK =
   /^(?:Mismatches in :|Found timestamp mismatch in :|Found out of order timestamp in :|The following indexed offsets are not found in :|Non-consecutive offsets in )(.+)$/
 
 /**
- * Kafka's output for each file. `dumped` has the content of a file and the problems found in it, which Kafka prints after the last
- * file. `checked` has the output of the index check.
+ * Kafka's output for each file. `dumped` has the content of a file and the problems found in it, which Kafka prints
+ * after the last file. `checked` has the output of the index check.
  */
 function expectedOf(name: string): Expected {
   const dumped = new Map<string, string[]>()

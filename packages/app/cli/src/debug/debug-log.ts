@@ -1,7 +1,8 @@
 /**
- * `ottla debug log FILE`: prints a segment (.log), its indexes (.index, .timeindex, .txnindex), a producer snapshot (.snapshot)
- * or a KRaft snapshot (.checkpoint). The output is that of Kafka's `kafka-dump-log --deep-iteration --print-data-log`. The name
- * of the directory decides how records are decoded. Text files are printed unchanged.
+ * `ottla debug log FILE`: prints a segment (.log), its indexes (.index, .timeindex, .txnindex), a producer snapshot
+ * (.snapshot) or a KRaft snapshot (.checkpoint). The output is that of Kafka's
+ * `kafka-dump-log --deep-iteration --print-data-log`. The name of the directory decides how records are decoded. Text
+ * files are printed unchanged.
  */
 
 import { readFile, stat } from 'node:fs/promises'
@@ -33,8 +34,8 @@ const TEXT_FILES =
   /^(?:leader-epoch-checkpoint|.+-offset-checkpoint|partition\.metadata|quorum-state|.+\.properties|\.kafka_cleanshutdown)$/
 
 /**
- * Prints the file at `path`. Throws DebugLogError with a message for the user if the file cannot be read or does not match its
- * name. Output that was written before that is kept.
+ * Prints the file at `path`. Throws DebugLogError with a message for the user if the file cannot be read or does not
+ * match its name. Output that was written before that is kept.
  */
 export async function debugLog(
   path: string,

@@ -1,6 +1,6 @@
 /**
- * `ottla debug message`: reads lines `{"type","version","hex"}`. Prints each message in Kafka's JSON form, and the bytes that
- * Ottla's own encoder writes for it. Prints `{"error"}` for an invalid line.
+ * `ottla debug message`: reads lines `{"type","version","hex"}`. Prints each message in Kafka's JSON form, and the
+ * bytes that Ottla's own encoder writes for it. Prints `{"error"}` for an invalid line.
  */
 
 import {

@@ -59,8 +59,8 @@ export type DescribedBatch =
     }
 
 /**
- * Describes the batch at `position`. Check it with `nextBatch` and `batchError` first. Decompresses at most `maxDecompressed`
- * bytes.
+ * Describes the batch at `position`. Check it with `nextBatch` and `batchError` first. Decompresses at most
+ * `maxDecompressed` bytes.
  */
 export function describeBatch(buffer: Buffer, position: number, size: number, maxDecompressed: number): DescribedBatch {
   return batchMagic(buffer, position) < 2

@@ -96,7 +96,8 @@ interface FoundBatch {
 }
 
 /**
- * The first batch from `position` on that reaches `offset`. Its largest timestamp is only included if the batch ends at `offset`.
+ * The first batch from `position` on that reaches `offset`. Its largest timestamp is only included if the batch ends at
+ * `offset`.
  */
 async function batchUpTo(log: FileWindow, position: number, offset: bigint, name: string): Promise<FoundBatch | null> {
   for await (const batch of fileBatches(log, position, name)) {
@@ -120,8 +121,8 @@ class TimeIndexErrors {
   readonly notFound: (readonly [bigint, bigint])[] = []
 
   /**
-   * Compares an entry with the batch that reaches its offset (null if there is none). `previous` is the timestamp of the previous
-   * entry.
+   * Compares an entry with the batch that reaches its offset (null if there is none). `previous` is the timestamp of
+   * the previous entry.
    */
   compare(
     entry: { readonly timestamp: bigint; readonly offset: bigint },
@@ -185,8 +186,8 @@ class OffsetIndexFile {
   }
 
   /**
-   * The position at which the search for `offset` begins. If the index ends with zeros, Kafka's search finds a wrong position. This
-   * search repeats Kafka's steps to find the same one.
+   * The position at which the search for `offset` begins. If the index ends with zeros, Kafka's search finds a wrong
+   * position. This search repeats Kafka's steps to find the same one.
    */
   lookup(offset: bigint): number {
     if (this.entries === 0) return 0

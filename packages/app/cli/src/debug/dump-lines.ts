@@ -33,7 +33,10 @@ import {
 import { type ControlRecordForm, controlRecordForm } from './control-record-json.ts'
 import { DebugLogError } from './debug-log-error.ts'
 
-/** The data for a record's line. `legacy` is true for messages of magic 0 and 1, whose lines have no sequence and no headers. */
+/**
+ * The data for a record's line. `legacy` is true for messages of magic 0 and 1, whose lines have no sequence and no
+ * headers.
+ */
 export interface DumpedRecord {
   readonly offset: bigint
   readonly timestamp: bigint

@@ -48,7 +48,9 @@ export function offsetInName(name: string): bigint {
 }
 
 class Dumper {
-  /** The gaps between offsets: the last offset before the gap, and the first one after it. Kafka begins to count at -1. */
+  /**
+   * The gaps between offsets: the last offset before the gap, and the first one after it. Kafka begins to count at -1.
+   */
   readonly gaps: Map<bigint, bigint> = new Map()
   private lastOffset = -1n
   private readonly write: (line: string) => void

@@ -13,7 +13,10 @@ export interface FileBatch {
   readonly magic: number
 }
 
-/** Returns the batch at `position`, or null if the file ends before the end of the batch. Throws DebugLogError for invalid bytes. */
+/**
+ * Returns the batch at `position`, or null if the file ends before the end of the batch. Throws DebugLogError for
+ * invalid bytes.
+ */
 export async function fileBatchAt(file: FileWindow, position: number, name: string): Promise<FileBatch | null> {
   if (position >= file.size - HEADER_SIZE_UP_TO_MAGIC) return null
   const header = await file.read(position, HEADER_SIZE)

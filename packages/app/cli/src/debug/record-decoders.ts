@@ -1,4 +1,7 @@
-/** Decodes keys and values of records to text. Records of Kafka's internal topics become JSON, all others are read as UTF-8. */
+/**
+ * Decodes keys and values of records to text. Records of Kafka's internal topics become JSON, all others are read as
+ * UTF-8.
+ */
 
 import { type Position, readUnsignedVarint } from '@ottla/base'
 import {

@@ -19,7 +19,9 @@ const PROVIDERS = {
 }
 const reference = (text: string): string => `$\{${text}}`
 
-/** Starts a worker, and a web server for its connector. `untilAsked` waits for a request with this path and this header. */
+/**
+ * Starts a worker, and a web server for its connector. `untilAsked` waits for a request with this path and this header.
+ */
 async function start(props: Record<string, string> = {}) {
   const broker = await startKafka()
   const requests: string[] = []

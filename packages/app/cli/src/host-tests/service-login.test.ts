@@ -20,7 +20,10 @@ const pemFile = (name: string): string =>
 const pem = (name: string): string => readFileSync(pemFile(name), 'utf8')
 const ca = pem('ca')
 
-/** Starts a broker that knows its clients by their certificates. Resolves to its address, and to the arguments of a command that uses it. */
+/**
+ * Starts a broker that knows its clients by their certificates. Resolves to its address, and to the arguments of a
+ * command that uses it.
+ */
 async function startWithCertificates(): Promise<{ address: string; args: string[] }> {
   const stores = {
     'ssl.keystore.type': 'PEM',

@@ -1,9 +1,12 @@
 /**
- * Splits a byte stream into lines. node:readline is not used for two reasons. It also ends lines at U+2028 and U+2029, which are
- * allowed in a JSON string. And a line that never ends would fill the memory.
+ * Splits a byte stream into lines. node:readline is not used for two reasons. It also ends lines at U+2028 and U+2029,
+ * which are allowed in a JSON string. And a line that never ends would fill the memory.
  */
 
-/** Longer lines are cut to this number of bytes. It is above the limits of all readers, so they still see that the line is too long. */
+/**
+ * Longer lines are cut to this number of bytes. It is above the limits of all readers, so they still see that the line
+ * is too long.
+ */
 const MAX_LINE_BYTES: number = 256 * 1024 * 1024 + 1
 const NEWLINE = 0x0a
 const RETURN = 0x0d

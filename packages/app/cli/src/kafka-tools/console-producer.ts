@@ -62,7 +62,9 @@ function acksOf(text: string): 'all' | 1 | 0 {
   throw new CliError(`acks ${text}: write all, 1 or 0`)
 }
 
-/** Returns a function that makes a record from a line: `headers<TAB>key<TAB>value`, where headers and key are optional. */
+/**
+ * Returns a function that makes a record from a line: `headers<TAB>key<TAB>value`, where headers and key are optional.
+ */
 export function lineReader(properties: ReadonlyMap<string, string>): (line: string, number: number) => ProducerRecord {
   const get = (key: string, fallback: string): string => properties.get(key) ?? fallback
   const isSet = (key: string): boolean => get(key, 'false').trim().toLowerCase() === 'true'

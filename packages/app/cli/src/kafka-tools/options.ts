@@ -1,4 +1,7 @@
-/** Reads the options of Apache Kafka's tools: `--topic orders`, `--topic=orders`, and the beginning of a name if it fits only one option. */
+/**
+ * Reads the options of Apache Kafka's tools: `--topic orders`, `--topic=orders`, and the beginning of a name if it fits
+ * only one option.
+ */
 import { CliError } from '@ottla/host/process'
 
 export interface OptionNames {

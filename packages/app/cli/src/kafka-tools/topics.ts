@@ -164,7 +164,9 @@ async function describe(kafka: Kafka, options: ToolOptions): Promise<void> {
   }
 }
 
-/** The replicas that may become leader after all others have failed (KIP-966). null if the cluster does not know them. */
+/**
+ * The replicas that may become leader after all others have failed (KIP-966). null if the cluster does not know them.
+ */
 async function eligibleLeaders(
   kafka: Kafka,
   names: readonly string[],

@@ -1,4 +1,6 @@
-/** Tests with real processes and signals: the terminal of a node is closed, or the program that reads its output ends. */
+/**
+ * Tests with real processes and signals: the terminal of a node is closed, or the program that reads its output ends.
+ */
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { afterEach, describe, expect, it } from 'vitest'

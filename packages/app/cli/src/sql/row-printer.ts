@@ -12,7 +12,10 @@ export class RowPrinter {
   #names: readonly string[] = []
   #widths: number[] = []
 
-  /** Returns the lines for these rows. The names of the columns come first, and again if they change or if `hasHeader` is true. */
+  /**
+   * Returns the lines for these rows. The names of the columns come first, and again if they change or if `hasHeader`
+   * is true.
+   */
   lines(rows: readonly Row[], hasHeader = false): string {
     const names = [...new Set(rows.flatMap((row) => Object.keys(row)))]
     const isNew = names.some((name) => !this.#names.includes(name))

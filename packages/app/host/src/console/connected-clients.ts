@@ -3,7 +3,10 @@ import type { Clock } from '@ottla/base'
 import type { OpenConnection } from '@ottla/console'
 import type { ConnectedClient } from '@ottla/dispatch'
 
-/** A speed is the average since the last question, so the broker has no work while nobody looks. This time must be in these limits. */
+/**
+ * A speed is the average since the last question, so the broker has no work while nobody looks. This time must be in
+ * these limits.
+ */
 const SHORTEST_MS = 1000
 const LONGEST_MS = 30_000
 

@@ -53,8 +53,8 @@ export class LazyConsole {
   readonly #audit = new RecentAudit()
   readonly #history: MetricHistory
   /**
-   * By `keyOf`. Each user has a console of their own, whose client logs in as this user. All sessions of the user share it, because it has a thread.
-   * Without a login, there is one for null.
+   * By `keyOf`. Each user has a console of their own, whose client logs in as this user. All sessions of the user share
+   * it, because it has a thread. Without a login, there is one for null.
    */
   readonly #consoles = new Map<string, UsersConsole>()
   /** The consoles of all users share it. */
@@ -74,7 +74,10 @@ export class LazyConsole {
     this.#history.start()
   }
 
-  /** Returns the same events. The console also gets those about clients and the audit log, which nobody can ask a broker for. */
+  /**
+   * Returns the same events. The console also gets those about clients and the audit log, which nobody can ask a broker
+   * for.
+   */
   watch(events: BrokerEvents): BrokerEvents {
     return {
       ...events,
@@ -153,7 +156,8 @@ export class LazyConsole {
       command: ottlaCommand(),
       searchLimit: this.#searchLimit,
       registry: isNamed('OTTLA_REGISTRY') ? withLogin(this.registry, user) : this.registry,
-      // A worker may have no login, and can read the files of its machine. So with a login, the operator must name the worker.
+      // A worker may have no login, and can read the files of its machine. So with a login, the operator must name the
+      // worker.
       worker: user === null || isNamed('OTTLA_CONNECT') ? withLogin(this.worker, user) : null,
       ...(user === null ? {} : { user: user.principal }),
       authorizer: authorizerSettings(node.config),
@@ -179,12 +183,18 @@ function basicHeader({ sasl }: KnownUser): string {
   return `Basic ${Buffer.from(`${username}:${password}`).toString('base64')}`
 }
 
-/** Any program of this machine could listen at a default address, so only an address that the operator has named gets passwords. */
+/**
+ * Any program of this machine could listen at a default address, so only an address that the operator has named gets
+ * passwords.
+ */
 function isNamed(variable: string): boolean {
   return process.env[variable] !== undefined
 }
 
-/** The address of a service, with the login of the user. It stays as it is if it has a login, or if the password would cross the network without TLS. */
+/**
+ * The address of a service, with the login of the user. It stays as it is if it has a login, or if the password would
+ * cross the network without TLS.
+ */
 function withLogin(address: string, user: KnownUser | null): string {
   const url = URL.parse(address)
   if (user === null || url === null || url.username !== '' || !('password' in user.sasl)) return address

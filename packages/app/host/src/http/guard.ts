@@ -1,11 +1,14 @@
 /**
- * Finds requests that another website has made. A page on the internet can send requests to this machine, and can give its own name the
- * address 127.0.0.1.
+ * Finds requests that another website has made. A page on the internet can send requests to this machine, and can give
+ * its own name the address 127.0.0.1.
  */
 import type { IncomingMessage } from 'node:http'
 
 const LOOPBACK = /^(?:127(?:\.\d{1,3}){3}|localhost|\[::1\])(?::\d+)?$/
-/** An address, a name without a dot, or a name that only private networks have. No website on the internet can own one of them. */
+/**
+ * An address, a name without a dot, or a name that only private networks have. No website on the internet can own one
+ * of them.
+ */
 const PRIVATE_HOST =
   /^(?:\d+(?:\.\d+){3}|\[[\da-f:.]+\]|[\w-]*|[\w.-]+\.(?:localhost|local|internal|svc)\.?)(?::\d+)?$/i
 
@@ -18,7 +21,10 @@ export function refusal({ headers }: IncomingMessage, isOnlyHere: boolean): stri
   return isFromOtherSite({ headers }) ? 'Another website has sent this request' : null
 }
 
-/** Like `refusal`, for the metrics of a port that is only for this machine. Prometheus may use the name of the machine or of a container. */
+/**
+ * Like `refusal`, for the metrics of a port that is only for this machine. Prometheus may use the name of the machine
+ * or of a container.
+ */
 export function metricsRefusal({ headers: { host = '' } }: IncomingMessage): string | null {
   if (PRIVATE_HOST.test(host)) return null
   return `The metrics are for this machine only. Ask for them at http://127.0.0.1 and not at http://${host.slice(0, 100)}`

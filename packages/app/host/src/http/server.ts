@@ -1,6 +1,6 @@
 /**
- * The HTTP server: `/metrics` for Prometheus, `/healthz` (the process is alive), `/readyz` (the node serves clients). Another handler can answer
- * all other paths.
+ * The HTTP server: `/metrics` for Prometheus, `/healthz` (the process is alive), `/readyz` (the node serves clients).
+ * Another handler can answer all other paths.
  */
 import { createServer, type IncomingMessage, type RequestListener, type Server } from 'node:http'
 import { createServer as createSecureServer } from 'node:https'
@@ -11,7 +11,10 @@ import type { App } from '@ottla/http'
 const MAX_HEADER_BYTES = 16 * 1024
 const REQUEST_TIMEOUT_MS = 10_000
 const MAX_CONNECTIONS = 100
-/** If the port is in use, the search for a free one begins here. 8081 and 8083 belong to the Schema Registry and Connect. */
+/**
+ * If the port is in use, the search for a free one begins here. 8081 and 8083 belong to the Schema Registry and
+ * Connect.
+ */
 const FIRST_OTHER_PORT = 8090
 const OTHER_PORTS = 100
 

@@ -1,4 +1,7 @@
-/** The login of `ottla console`. It acts with the credentials of the person who has started it, so other people on the machine must stay out. */
+/**
+ * The login of `ottla console`. It acts with the credentials of the person who has started it, so other people on the
+ * machine must stay out.
+ */
 
 import type { Clock } from '@ottla/base'
 import type { KafkaOptions } from '@ottla/client'

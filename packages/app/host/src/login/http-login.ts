@@ -1,6 +1,6 @@
 /**
- * Logins for an HTTP port. A person logs in at `/api/session` and gets a cookie. A program sends the name and the password with each request (HTTP
- * Basic).
+ * Logins for an HTTP port. A person logs in at `/api/session` and gets a cookie. A program sends the name and the
+ * password with each request (HTTP Basic).
  */
 
 import { createHash } from 'node:crypto'
@@ -27,7 +27,10 @@ export interface HttpUser {
 export interface HttpLoginOptions<U extends HttpUser> {
   /** Resolves to null if the password is wrong. That answer must come late, so that guessing passwords takes long. */
   readonly find: (name: string, password: string, clientHost: string) => Promise<U | null>
-  /** Called when the session of a user ends, and when a check has found other rights. Then the session goes on with a new user object. */
+  /**
+   * Called when the session of a user ends, and when a check has found other rights. Then the session goes on with a
+   * new user object.
+   */
   readonly ended?: (user: U) => void
   readonly clock: Clock
   readonly random: Random
@@ -138,7 +141,9 @@ export class HttpLogin<U extends HttpUser> {
     return session.user
   }
 
-  /** The check does not wait for a request, because one answer can go on for long. If it fails, the next one decides. */
+  /**
+   * The check does not wait for a request, because one answer can go on for long. If it fails, the next one decides.
+   */
   #checkLater(key: string, session: Session<U>): void {
     session.check = this.#options.clock.schedule(CHECK_MS, () => {
       this.#checkLater(key, session)
@@ -151,7 +156,8 @@ export class HttpLogin<U extends HttpUser> {
     const user = await find(session.name, session.password, session.host)
     if (this.#sessions.get(key) !== session) return
     if (user === null) this.#end(key)
-    // The rights of the user may have changed. An equal user stays the same object, because `ended` closes what belongs to it.
+    // The rights of the user may have changed. An equal user stays the same object, because `ended` closes what belongs
+    // to it.
     else if (!isDeepStrictEqual(user, session.user)) {
       ended?.(session.user)
       session.user = user
@@ -177,7 +183,10 @@ function cookieKey(token: string): string {
   return `cookie ${token}`
 }
 
-/** A request that finds a session skips the slow check of its password. So other addresses must not find it, or they could guess passwords quickly. */
+/**
+ * A request that finds a session skips the slow check of its password. So other addresses must not find it, or they
+ * could guess passwords quickly.
+ */
 function basicKey(authorization: string, request: IncomingMessage): string {
   return `basic ${clientHostOf(request)} ${createHash('sha256').update(authorization).digest('base64url')}`
 }

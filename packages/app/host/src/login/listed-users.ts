@@ -1,4 +1,7 @@
-/** Users that only one HTTP port knows. A service needs them if its cluster cannot check passwords, because clients log in with certificates. */
+/**
+ * Users that only one HTTP port knows. A service needs them if its cluster cannot check passwords, because clients log
+ * in with certificates.
+ */
 import { createHash, timingSafeEqual } from 'node:crypto'
 import { readFile } from 'node:fs/promises'
 import { type Clock, parseProperties, sleep } from '@ottla/base'

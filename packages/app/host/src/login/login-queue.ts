@@ -1,4 +1,6 @@
-/** The HTTP logins that wait for their check. Without a limit, one client could keep the processor busy with guesses. */
+/**
+ * The HTTP logins that wait for their check. Without a limit, one client could keep the processor busy with guesses.
+ */
 
 /** A wrong password has a delay. The next login from this address waits for it. */
 const MAX_PER_ADDRESS = 5

@@ -1,7 +1,8 @@
 /**
- * Logins for `ottla registry` and `ottla connect start`. Their users are those of the cluster: the service logs in to the cluster with their name and password.
- * Who may read the topic of the service may read from the service, and who may write the topic may change things.
- * A cluster that knows its clients by their certificates cannot check passwords. Then the users are in a file.
+ * Logins for `ottla registry` and `ottla connect start`. Their users are those of the cluster: the service logs in to
+ * the cluster with their name and password. Who may read the topic of the service may read from the service, and who
+ * may write the topic may change things. A cluster that knows its clients by their certificates cannot check passwords.
+ * Then the users are in a file.
  */
 import type { IncomingMessage } from 'node:http'
 import { Kafka, KafkaError, type KafkaOptions } from '@ottla/client'
@@ -21,7 +22,10 @@ export class ServiceLogin {
     this.#login = new HttpLogin({ find, clock: new NodeClock(), random: new NodeRandom() })
   }
 
-  /** Resolves to null if the service itself needs no credentials. Rejects with CliError if it has some, and cannot check those of its users. */
+  /**
+   * Resolves to null if the service itself needs no credentials. Rejects with CliError if it has some, and cannot check
+   * those of its users.
+   */
   static async for(options: KafkaOptions, topic: string, usersFile?: string): Promise<ServiceLogin | null> {
     if (usersFile !== undefined) return new ServiceLogin(findAmong(await readUsers(usersFile), new NodeClock()), null)
     if (!hasCredentials(options)) return null

@@ -178,9 +178,10 @@ export class RunningNode {
 }
 
 /**
- * If many fetches wait, V8 begins to create their objects in its old generation. There they keep their whole request alive long after the response, and
- * each collection of young objects must copy it. With 1,000 waiting fetches, its pauses were four times as long.
- * Call this after the start, because V8 does not use cached code that was compiled with other flags.
+ * If many fetches wait, V8 begins to create their objects in its old generation. There they keep their whole request
+ * alive long after the response, and each collection of young objects must copy it. With 1,000 waiting fetches, its
+ * pauses were four times as long. Call this after the start, because V8 does not use cached code that was compiled with
+ * other flags.
  */
 function keepRequestsYoung(): void {
   setFlagsFromString('--no-allocation-site-pretenuring')
@@ -209,8 +210,8 @@ function withRemedy(error: unknown, { remedies }: RunOptions): unknown {
 }
 
 /**
- * If the HTTP port is in use, the HTTP server uses another one. This must not stop the broker: Kafka clients do not need the HTTP
- * port, and users see the new address on the screen.
+ * If the HTTP port is in use, the HTTP server uses another one. This must not stop the broker: Kafka clients do not
+ * need the HTTP port, and users see the new address on the screen.
  */
 async function openHttp(
   options: RunOptions,

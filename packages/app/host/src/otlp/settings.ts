@@ -1,4 +1,7 @@
-/** OpenTelemetry's variables that say whether a node sends its metrics. The library reads all others, and it is loaded only if the response is yes. */
+/**
+ * OpenTelemetry's variables that say whether a node sends its metrics. The library reads all others, and it is loaded
+ * only if the response is yes.
+ */
 
 export interface OtlpSettings {
   readonly protocol: 'http/protobuf' | 'http/json'
@@ -9,7 +12,10 @@ export interface OtlpSettings {
 const DEFAULT_INTERVAL_MS = 60_000
 const LONGEST_INTERVAL_MS = 2 ** 31 - 1
 
-/** Returns null if the node sends no metrics. Returns a text with advice if the variables ask for something that it cannot do. */
+/**
+ * Returns null if the node sends no metrics. Returns a text with advice if the variables ask for something that it
+ * cannot do.
+ */
 export function otlpSettings(env: NodeJS.ProcessEnv): OtlpSettings | string | null {
   const read = (name: string): string | undefined => env[`OTEL_${name}`]?.trim() || undefined
   const ofMetrics = (name: string): string | undefined =>

@@ -13,8 +13,8 @@ export class CliError extends Error {
 }
 
 /**
- * Errors whose message says what is wrong and what to do. They are listed by name, because importing their classes would
- * load packages that the command may not need.
+ * Errors whose message says what is wrong and what to do. They are listed by name, because importing their classes
+ * would load packages that the command may not need.
  */
 const EXPECTED: ReadonlySet<string> = new Set([
   'AuthenticationError',

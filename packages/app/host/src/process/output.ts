@@ -3,8 +3,8 @@
 let runsServer = false
 
 /**
- * Watches both streams. In `ottla debug log FILE | head`, the command ends when `head` has ended, because nobody reads its output. A
- * server continues without a log.
+ * Watches both streams. In `ottla debug log FILE | head`, the command ends when `head` has ended, because nobody reads
+ * its output. A server continues without a log.
  */
 export function watchOutput(): void {
   process.stdout.on('error', (error: NodeJS.ErrnoException) => {
@@ -15,7 +15,10 @@ export function watchOutput(): void {
   process.stderr.on('error', () => {})
 }
 
-/** From now on this process is a server. It must continue after a closed pipe, a closed terminal or a full disk for its log. */
+/**
+ * From now on this process is a server. It must continue after a closed pipe, a closed terminal or a full disk for its
+ * log.
+ */
 export function outliveOutput(): void {
   runsServer = true
 }

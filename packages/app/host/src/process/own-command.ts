@@ -1,4 +1,6 @@
-/** The command that the user typed to start this program. Messages contain it, so that users can copy their commands. */
+/**
+ * The command that the user typed to start this program. Messages contain it, so that users can copy their commands.
+ */
 import { sep } from 'node:path'
 
 type Environment = Readonly<Record<string, string | undefined>>
@@ -18,7 +20,10 @@ export function asTyped(message: string): string {
   return message.replace(/(`|\$\()ottla /g, `$1${ottlaCommand()} `)
 }
 
-/** Does the same for a help text. There, commands also stand at the beginning of a line, and after `Usage: `, `|` and `<(`. */
+/**
+ * Does the same for a help text. There, commands also stand at the beginning of a line, and after `Usage: `, `|` and
+ * `<(`.
+ */
 export function helpAsTyped(help: string): string {
   return help.replace(/(Usage: |^ {2}|\| |[`(])ottla (dev\b)?/gm, (_, before: string, dev?: string) =>
     dev === undefined ? `${before}${ottlaCommand()} ` : `${before}${devCommand()}`,

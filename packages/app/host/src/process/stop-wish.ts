@@ -1,7 +1,9 @@
 /** Waits for the reasons to stop a command: a signal, or the end of the parent process. */
 import { isatty } from 'node:tty'
 
-/** After Ctrl-C, both the terminal and the parent process send a signal. Signals within this time in ms count as one. */
+/**
+ * After Ctrl-C, both the terminal and the parent process send a signal. Signals within this time in ms count as one.
+ */
 const SAME_SIGNAL_MS = 500
 /** How often to check in ms whether the parent process still runs. */
 const PARENT_POLL_MS = 250
@@ -63,20 +65,24 @@ export class StopWish {
 }
 
 /**
- * SIGHUP means that the terminal was closed, so a process without a terminal ignores it. `nohup ottla start &` needs this: `nohup`
- * tells the system to ignore SIGHUP, but Node takes that back when it starts, and a program cannot see that it happened.
+ * SIGHUP means that the terminal was closed, so a process without a terminal ignores it. `nohup ottla start &` needs
+ * this: `nohup` tells the system to ignore SIGHUP, but Node takes that back when it starts, and a program cannot see
+ * that it happened.
  */
 function hasTerminal(): boolean {
   return [0, 1, 2].some((fd) => isatty(fd))
 }
 
-/** Returns a function that is true after the process in `OTTLA_STOP_WITH_PARENT=<pid>` has ended. null if the variable is not set. */
+/**
+ * Returns a function that is true after the process in `OTTLA_STOP_WITH_PARENT=<pid>` has ended. null if the variable
+ * is not set.
+ */
 function parentWatch(): (() => boolean) | null {
   const text = process.env['OTTLA_STOP_WITH_PARENT']
   if (text === undefined || !/^\d+$/.test(text)) return null
   const parent = Number(text)
-  // When the parent ends, the system gives this process a new one. This check is safer than looking for the old pid, because the
-  // system may give that pid to another program.
+  // When the parent ends, the system gives this process a new one. This check is safer than looking for the old pid,
+  // because the system may give that pid to another program.
   if (process.ppid === parent) return () => process.ppid !== parent
   return () => {
     try {

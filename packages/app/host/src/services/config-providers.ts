@@ -1,6 +1,6 @@
 /**
- * Kafka's config providers. A setting of a connector can say where its value is, so that the topic of the connectors has no password. The settings come
- * over the network, so a provider reads only what the settings of the worker allow.
+ * Kafka's config providers. A setting of a connector can say where its value is, so that the topic of the connectors
+ * has no password. The settings come over the network, so a provider reads only what the settings of the worker allow.
  */
 
 import { readFile, realpath } from 'node:fs/promises'
@@ -25,7 +25,10 @@ const PROVIDERS: Readonly<Record<string, Provider>> = {
     new RegExp(`^(?:${param('allowlist.pattern')})$`).test(key) ? process.env[key] : undefined,
 }
 
-/** Puts the values in place of the references. As in Apache Kafka, a reference stays if `config.providers` does not have its name. Throws a ConfigError. */
+/**
+ * Puts the values in place of the references. As in Apache Kafka, a reference stays if `config.providers` does not have
+ * its name. Throws a ConfigError.
+ */
 export async function resolveReferences(worker: Props, props: Props): Promise<Props> {
   const names = LIST.read(worker['config.providers'] ?? '')
   const resolved = { ...props }

@@ -1,4 +1,7 @@
-/** A service with an HTTP port of its own. Its code is loaded with the first request, so that it does not delay the start of a broker. */
+/**
+ * A service with an HTTP port of its own. Its code is loaded with the first request, so that it does not delay the
+ * start of a broker.
+ */
 
 import { type Address, formatAddress, MetricRegistry } from '@ottla/base'
 import { respond } from '@ottla/http/light'

@@ -55,8 +55,8 @@ export function deletableBelow(
 }
 
 /**
- * True if the response may lack the newest changes. A leader or coordinator that is cut off does not know that another one has taken
- * over, and answers reads until it does. At the end of a run, everybody knows the leader.
+ * True if the response may lack the newest changes. A leader or coordinator that is cut off does not know that another
+ * one has taken over, and answers reads until it does. At the end of a run, everybody knows the leader.
  */
 export function mayBeStale(history: History, { client }: Op): boolean {
   return history.isReplicated && client !== LAST_READER
@@ -98,8 +98,8 @@ export function placeOf({ at }: Pick<Observation, 'at'>): string {
 }
 
 /**
- * Finds values that are lower than an earlier value of the same subject. The earlier operation must have ended before the later
- * one began.
+ * Finds values that are lower than an earlier value of the same subject. The earlier operation must have ended before
+ * the later one began.
  */
 export function setbacks<O extends Observed>(
   observations: readonly O[],

@@ -1,9 +1,9 @@
 /**
- * OffsetFetch returns the last offset whose commit was acknowledged. It may also return the offset of a commit that ran at the
- * same time or whose outcome is unknown. Commits of an old generation have no effect.
+ * OffsetFetch returns the last offset whose commit was acknowledged. It may also return the offset of a commit that ran
+ * at the same time or whose outcome is unknown. Commits of an old generation have no effect.
  *
- * The offsets of a deleted topic are deleted soon after it. If the coordinator dies or is cut off in between, they stay, as in Kafka. Then a request
- * by name gets them for the next topic with that name.
+ * The offsets of a deleted topic are deleted soon after it. If the coordinator dies or is cut off in between, they
+ * stay, as in Kafka. Then a request by name gets them for the next topic with that name.
  */
 import { type CommitOp, type CommittedOp, type History, nameOf, type Op } from '../history.ts'
 import { certain, topicsOf } from '../names.ts'
@@ -65,8 +65,8 @@ function mayBeLeft(history: History, read: Op<CommittedOp>, commit: Op<CommitOp>
   if (deletion === undefined || deletion.outcome !== 'ok') return true
   const forgottenMs = deletion.completedMs + GRACE_MS
   if (read.invokedMs < forgottenMs) return true
-  // A coordinator that is cut off does not learn of the deletion, and the next one does not look for it. Include a fault that just ended: a log
-  // notices up to a second later that the disk has room again.
+  // A coordinator that is cut off does not learn of the deletion, and the next one does not look for it. Include a
+  // fault that just ended: a log notices up to a second later that the disk has room again.
   const cuts = history
     .of('fault')
     .filter(({ fault }) => fault === 'cut-off' || (history.isReplicated && CUTS.has(fault)))

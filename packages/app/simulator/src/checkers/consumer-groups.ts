@@ -75,7 +75,10 @@ function wasThere(before: readonly Op<ConsumerHeartbeatOp>[], { completedMs }: O
   )
 }
 
-/** A coordinator whose disk fails can forget a removal that its followers have stored. The removal then takes effect with the next coordinator. */
+/**
+ * A coordinator whose disk fails can forget a removal that its followers have stored. The removal then takes effect
+ * with the next coordinator.
+ */
 function wasSilentBefore(ops: readonly Op<ConsumerHeartbeatOp>[], refused: Op<ConsumerHeartbeatOp>): boolean {
   const earlier = ops.filter(({ invoked }) => invoked < refused.invoked)
   const sinceJoin = earlier.slice(earlier.findLastIndex(({ epoch }) => epoch === 0))

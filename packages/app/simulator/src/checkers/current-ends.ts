@@ -1,6 +1,7 @@
 /**
- * The response of ListOffsets is never older than what consumers have read. A new leader knows its high watermark only after some time, and must
- * refuse the question until then. Only leaders that do not know of a newer one may lack its records.
+ * The response of ListOffsets is never older than what consumers have read. A new leader knows its high watermark only
+ * after some time, and must refuse the question until then. Only leaders that do not know of a newer one may lack its
+ * records.
  */
 import { nameOf } from '../history.ts'
 import { certain } from '../names.ts'

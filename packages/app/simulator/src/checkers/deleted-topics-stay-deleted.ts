@@ -1,6 +1,6 @@
 /**
- * The id of a deleted topic stays unknown, even if another topic has its name: clients cannot read from it or write to it. In a
- * cluster, this holds for the broker that acknowledged the deletion. Others learn of it later.
+ * The id of a deleted topic stays unknown, even if another topic has its name: clients cannot read from it or write to
+ * it. In a cluster, this holds for the broker that acknowledged the deletion. Others learn of it later.
  */
 import { type History, nameOf, type Op, type PartitionRef } from '../history.ts'
 import type { Checker } from './checker.ts'

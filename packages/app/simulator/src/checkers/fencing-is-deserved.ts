@@ -1,6 +1,6 @@
 /**
- * A member of a generation that sends its requests in time and does not leave must not be removed. A group can only continue
- * without a member if its session or a rebalance timed out.
+ * A member of a generation that sends its requests in time and does not leave must not be removed. A group can only
+ * continue without a member if its session or a rebalance timed out.
  */
 import type { HeartbeatOp, JoinOp, SyncOp } from '../group-ops.ts'
 import type { CommitOp, History, Op } from '../history.ts'

@@ -1,6 +1,7 @@
 /**
  * The generation of a group never decreases, and requests with an old generation are refused. A generation that got its
- * assignment is never repeated. Without an assignment, its number may be used again after the node died or the group moved.
+ * assignment is never repeated. Without an assignment, its number may be used again after the node died or the group
+ * moved.
  */
 import type { GroupOp } from '../group-ops.ts'
 import type { CommitOp, History, Op } from '../history.ts'

@@ -1,7 +1,7 @@
 /**
- * Heartbeats that a group has really answered. A coordinator that is still loading accepts every heartbeat, as in Kafka. So an
- * accepted heartbeat counts only if the group gave another response since the last fault. With several brokers, a group can move and
- * load again long after a fault, so there accepted heartbeats never count.
+ * Heartbeats that a group has really answered. A coordinator that is still loading accepts every heartbeat, as in
+ * Kafka. So an accepted heartbeat counts only if the group gave another response since the last fault. With several
+ * brokers, a group can move and load again long after a fault, so there accepted heartbeats never count.
  */
 import type { HeartbeatOp } from '../group-ops.ts'
 import type { History, Op } from '../history.ts'

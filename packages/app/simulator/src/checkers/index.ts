@@ -1,4 +1,7 @@
-/** The invariants by name. To add one, write a file in this directory, a line here, and a broken history in checkers.test.ts. */
+/**
+ * The invariants by name. To add one, write a file in this directory, a line here, and a broken history in
+ * checkers.test.ts.
+ */
 
 import type { History } from '../history.ts'
 import { acknowledgedIsDurable } from './acknowledged-is-durable.ts'

@@ -1,4 +1,7 @@
-/** The leader epoch that clients see from one broker never decreases, and neither does the leader epoch of the records in a partition. */
+/**
+ * The leader epoch that clients see from one broker never decreases, and neither does the leader epoch of the records
+ * in a partition.
+ */
 import { type History, keyOf, nameOf } from '../history.ts'
 import { type Checker, groupBy, type Observation, placeOf, setbacks } from './checker.ts'
 

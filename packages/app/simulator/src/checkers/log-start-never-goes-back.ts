@@ -1,7 +1,7 @@
 /**
- * Deleted records do not come back, and no other records disappear. The log start is never below an acknowledged deletion, and
- * never above the requested offset. If a client only saw a new log start, it may go back when the node dies before it
- * acknowledged the deletion.
+ * Deleted records do not come back, and no other records disappear. The log start is never below an acknowledged
+ * deletion, and never above the requested offset. If a client only saw a new log start, it may go back when the node
+ * dies before it acknowledged the deletion.
  */
 import { type History, keyOf, nameOf, type Op } from '../history.ts'
 import { certain } from '../names.ts'

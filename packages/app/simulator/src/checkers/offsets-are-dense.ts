@@ -1,6 +1,6 @@
 /**
- * The offsets of a partition have no gaps, because this workload has no compaction and no transactions. Acknowledged batches do
- * not overlap. The batches of one producer are in the order in which it sent them.
+ * The offsets of a partition have no gaps, because this workload has no compaction and no transactions. Acknowledged
+ * batches do not overlap. The batches of one producer are in the order in which it sent them.
  */
 import { type History, keyOf, nameOf } from '../history.ts'
 import { certain } from '../names.ts'

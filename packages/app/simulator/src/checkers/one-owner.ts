@@ -1,6 +1,6 @@
 /**
- * In one generation of a group, each partition has one owner, and each member owns the partitions that the leader assigned to it.
- * A static member that comes back with another member id is the same owner.
+ * In one generation of a group, each partition has one owner, and each member owns the partitions that the leader
+ * assigned to it. A static member that comes back with another member id is the same owner.
  */
 import type { SyncOp } from '../group-ops.ts'
 import type { History, Op } from '../history.ts'
@@ -49,7 +49,10 @@ function* notAsGiven(history: History, [name, syncs]: Generation): Generator<str
   }
 }
 
-/** All member ids that this member had. If the response to its JoinGroup was lost, only the leader of the group knows the id. */
+/**
+ * All member ids that this member had. If the response to its JoinGroup was lost, only the leader of the group knows
+ * the id.
+ */
 function idsOf(history: History, { group, memberId, instanceId }: SyncOp): string[] {
   if (instanceId === null) return [memberId]
   const joins = history.of('join').filter((op) => op.group === group)

@@ -1,6 +1,6 @@
 /**
- * Rules about single requests to the coordinators. A coordinator that is cut off responds with old state. So these checkers compare a response only with
- * earlier responses of the same broker.
+ * Rules about single requests to the coordinators. A coordinator that is cut off responds with old state. So these
+ * checkers compare a response only with earlier responses of the same broker.
  */
 import type { Op } from '../history.ts'
 import type { ProbeOp, ProbeStep } from '../probe-op.ts'

@@ -1,9 +1,10 @@
 /**
- * No two producers get the same id. A producer that follows the protocol never gets a sequence error, even after a crash.
+ * No two producers get the same id. A producer that follows the protocol never gets a sequence error, even after a
+ * crash.
  *
- * There is one exception: Kafka's snapshot of producers keeps only the last batch of each producer. After a restart, the broker
- * cannot recognize a repetition of an earlier batch and answers that it is out of order. This is only allowed if the batch is in
- * the log.
+ * There is one exception: Kafka's snapshot of producers keeps only the last batch of each producer. After a restart,
+ * the broker cannot recognize a repetition of an earlier batch and answers that it is out of order. This is only
+ * allowed if the batch is in the log.
  */
 import { type History, keyOf, nameOf } from '../history.ts'
 import { type Checker, deletedBefore, deletionsOf, expiringSince, interruptions } from './checker.ts'
@@ -21,7 +22,10 @@ export const producersAreKnown: Checker = {
   check: (history) => [...sharedIds(history), ...refusedSequences(history)],
 }
 
-/** A broker that has not loaded its log again knows the last five batches of each producer. A follower loads it after a truncation. */
+/**
+ * A broker that has not loaded its log again knows the last five batches of each producer. A follower loads it after a
+ * truncation.
+ */
 export const repetitionsAreKnown: Checker = {
   name: 'T11',
   check: (history) => {

@@ -1,6 +1,6 @@
 /**
- * Every record that is read was sent to this partition, is unchanged, and was not refused. An offset always shows the same record
- * to all clients, before and after every crash.
+ * Every record that is read was sent to this partition, is unchanged, and was not refused. An offset always shows the
+ * same record to all clients, before and after every crash.
  */
 import {
   type History,

@@ -71,7 +71,8 @@ function errorOf(
 }
 
 /**
- * Like Kafka, the log searches only one segment. A deleted record with a late timestamp can hide the records after its segment.
+ * Like Kafka, the log searches only one segment. A deleted record with a late timestamp can hide the records after its
+ * segment.
  */
 function mayHide(records: ReadonlyMap<number, Known>, below: number, asked: number): boolean {
   for (let offset = 0; offset < below; offset++) {

@@ -1,7 +1,7 @@
 /**
- * A topic whose creation was acknowledged exists with all its partitions until somebody deletes it. A topic whose deletion was
- * acknowledged does not exist. In a cluster, this holds at once for the broker that acknowledged the change, and at the end for all
- * brokers.
+ * A topic whose creation was acknowledged exists with all its partitions until somebody deletes it. A topic whose
+ * deletion was acknowledged does not exist. In a cluster, this holds at once for the broker that acknowledged the
+ * change, and at the end for all brokers.
  */
 import type { CreateTopicOp, History, Op, TopicsOp } from '../history.ts'
 import { type Checker, groupBy } from './checker.ts'

@@ -1,6 +1,6 @@
 /**
- * After a client saw the end of a partition, no client sees a lower end later. The end is also never below an acknowledged
- * offset.
+ * After a client saw the end of a partition, no client sees a lower end later. The end is also never below an
+ * acknowledged offset.
  */
 import { type History, keyOf, nameOf, type Op, type ReadOp } from '../history.ts'
 import { certain } from '../names.ts'
@@ -57,7 +57,10 @@ function* takenAway(history: History): Generator<string> {
   }
 }
 
-/** ListOffsets names its topic. So a slow broker can answer with an offset of the deleted topic that had this name before. */
+/**
+ * ListOffsets names its topic. So a slow broker can answer with an offset of the deleted topic that had this name
+ * before.
+ */
 function mayBeOfOlderTopic(history: History, { at, fetchOffset, invoked }: Op<ReadOp>): boolean {
   if (!history.hasSeveralBrokers) return false
   if (!history.of('delete-topic').some((op) => op.topic === at.topic && op.topicId !== at.topicId)) return false

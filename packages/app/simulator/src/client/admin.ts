@@ -87,7 +87,10 @@ export class Admin {
     return this.#history.of('create-topic').every((made) => made.topicId !== topicId)
   }
 
-  /** Resolves when the topic is deleted. Use `byId` for a reused name: a repeated request by name might delete the next topic. */
+  /**
+   * Resolves when the topic is deleted. Use `byId` for a reused name: a repeated request by name might delete the next
+   * topic.
+   */
   async deleteTopic(topic: string, topicId: string, byId: boolean): Promise<void> {
     const op = this.#history.begin(this.#client.name, { kind: 'delete-topic', topic, topicId })
     await this.#untilKnown(op, async () => {
@@ -124,7 +127,8 @@ export class Admin {
       )
       op.broker = broker
       const { errorCode } = answer.results[0]!
-      // An earlier attempt has already added the partitions. Brokers also repeat a request that the controller did not respond.
+      // An earlier attempt has already added the partitions. Brokers also repeat a request that the controller did not
+      // respond.
       const isRepeated = attempts > 1 || this.#history.hasSeveralBrokers
       return errorCode === ErrorCode.INVALID_PARTITIONS && isRepeated ? ErrorCode.NONE : errorCode
     })

@@ -1,6 +1,6 @@
 /**
- * The machine of a client, with a connection to each broker that it needs. It finds leaders through Metadata and coordinators
- * through FindCoordinator, like a real client. Producer, consumer and admin use it.
+ * The machine of a client, with a connection to each broker that it needs. It finds leaders through Metadata and
+ * coordinators through FindCoordinator, like a real client. Producer, consumer and admin use it.
  */
 import { NetworkError, sleep } from '@ottla/base'
 import type { SimRandom } from '@ottla/io-sim'
@@ -30,7 +30,10 @@ const FIRST_FIND_WITH_KEYS = 4
 /** The kinds of coordinators in FindCoordinator. */
 export const KeyType = { GROUP: 0, TRANSACTION: 1 } as const
 
-/** After these errors, the client looks for the leader or the coordinator again, because it may have moved to another broker. */
+/**
+ * After these errors, the client looks for the leader or the coordinator again, because it may have moved to another
+ * broker.
+ */
 const STALE: ReadonlySet<number> = new Set([
   ErrorCode.NOT_LEADER_OR_FOLLOWER,
   ErrorCode.NOT_COORDINATOR,
@@ -81,8 +84,8 @@ export class Client {
   }
 
   /**
-   * A connection to the leader of the partition. If no broker knows one, for example after the topic was deleted, a connection to any
-   * broker. Throws Unreachable.
+   * A connection to the leader of the partition. If no broker knows one, for example after the topic was deleted, a
+   * connection to any broker. Throws Unreachable.
    */
   async leader(at: PartitionRef): Promise<PeerConnection> {
     return await this.#responsible(this.#leaders, keyOf(at), () => this.#findLeaders())
@@ -93,7 +96,10 @@ export class Client {
     return (this.#leaders.get(keyOf(at)) ?? broker) === broker
   }
 
-  /** A connection to the coordinator of a group or of a transactional id. Looking for it creates its internal topic. Throws Unreachable. */
+  /**
+   * A connection to the coordinator of a group or of a transactional id. Looking for it creates its internal topic.
+   * Throws Unreachable.
+   */
   async coordinator(key: string, keyType: number = KeyType.GROUP): Promise<PeerConnection> {
     const name = `${keyType} ${key}`
     for (;;) {
@@ -108,14 +114,18 @@ export class Client {
     if (STALE.has(errorCode)) this.#forget()
   }
 
-  /** A random version that both sides support, not below `least`. Old versions are used too, because old clients exist. */
+  /**
+   * A random version that both sides support, not below `least`. Old versions are used too, because old clients exist.
+   */
   versionFor(peer: PeerConnection, type: MessageType<unknown>, least: number): number {
     const highest = peer.versionFor(type)
     if (highest === null || highest < least) throw new ProtocolError(`no version of ${type.name} at or above ${least}`)
     return this.random.chance(0.5) ? highest : least + this.random.below(highest - least + 1)
   }
 
-  /** Sends one request once, to any broker by default. Throws NetworkError if its outcome is unknown, and Unreachable. */
+  /**
+   * Sends one request once, to any broker by default. Throws NetworkError if its outcome is unknown, and Unreachable.
+   */
   async call<Q, R>(
     types: { readonly request: MessageType<Q>; readonly response: MessageType<R> },
     least: number,

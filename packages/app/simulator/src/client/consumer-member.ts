@@ -1,6 +1,7 @@
 /**
- * A member of a group with the consumer protocol (KIP-848), one heartbeat at a time. It takes and gives up partitions as the coordinator says, and commits
- * offsets for them. It may vanish without leaving, and its old process may commit once more.
+ * A member of a group with the consumer protocol (KIP-848), one heartbeat at a time. It takes and gives up partitions
+ * as the coordinator says, and commits offsets for them. It may vanish without leaving, and its old process may commit
+ * once more.
  */
 import { randomUuid } from '@ottla/base'
 import {
@@ -62,7 +63,9 @@ export class ConsumerMember {
   #epoch = 0
   /** True if the coordinator may not know which partitions the member has. */
   #mustReport = false
-  /** True after a request without a response. The next request has all fields, so that the response has the partitions. */
+  /**
+   * True after a request without a response. The next request has all fields, so that the response has the partitions.
+   */
   #isUnsure = false
   #former: { readonly at: PartitionRef; readonly committer: Committer } | null = null
 
@@ -166,7 +169,8 @@ export class ConsumerMember {
     this.#epoch = answer.memberEpoch
     if (answer.assignment !== null) this.#hold(this.#partitionsOf(answer.assignment))
     this.#mustReport ||= this.owned.join() !== before
-    // A coordinator that is cut off does not know that another one has taken over. So with several replicas, only a response with a change counts.
+    // A coordinator that is cut off does not know that another one has taken over. So with several replicas, only a
+    // response with a change counts.
     const counts = !this.#history.isReplicated || (!wasUnsure && (isNew || this.owned.join() !== before))
     if (counts) for (const { op } of this.#held.values()) op.untilMs = invokedMs + CONSUMER_SESSION_MS
   }

@@ -133,7 +133,9 @@ export class Consumer {
     return { peer, led }
   }
 
-  /** Sessions exist since version 7, and topic ids since version 13. A session must not switch between names and ids. */
+  /**
+   * Sessions exist since version 7, and topic ids since version 13. A session must not switch between names and ids.
+   */
   #sessionWith(peer: PeerConnection): Session {
     const known = this.#sessions.get(peer.address.host)
     if (known !== undefined) return known
@@ -239,8 +241,8 @@ function requestOf(
 }
 
 /**
- * Adds the records from offset `from` on. Returns a description of damaged bytes, or null. An incomplete last batch is not
- * damage.
+ * Adds the records from offset `from` on. Returns a description of damaged bytes, or null. An incomplete last batch is
+ * not damage.
  */
 export function readInto(records: SeenRecord[], bytes: Buffer, from: number): string | null {
   for (let position = 0; position < bytes.length; ) {

@@ -1,7 +1,7 @@
 /**
- * A member of a group in the classic protocol, one request at a time. It joins, syncs, assigns partitions if it is the leader,
- * sends heartbeats, and commits offsets for its partitions. It may vanish without leaving, and its old process may send another
- * request later.
+ * A member of a group in the classic protocol, one request at a time. It joins, syncs, assigns partitions if it is the
+ * leader, sends heartbeats, and commits offsets for its partitions. It may vanish without leaving, and its old process
+ * may send another request later.
  */
 import {
   createHeartbeatRequest,
@@ -304,7 +304,9 @@ export class Member {
   }
 }
 
-/** A leader's assignment may be stored even if the response says that a rebalance came first or the coordinator stopped. */
+/**
+ * A leader's assignment may be stored even if the response says that a rebalance came first or the coordinator stopped.
+ */
 function isRefusal(kind: string, code: number): boolean {
   return REFUSALS.has(code) && !(kind === 'sync' && code === ErrorCode.REBALANCE_IN_PROGRESS)
 }

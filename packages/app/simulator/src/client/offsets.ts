@@ -1,4 +1,7 @@
-/** ListOffsets, DeleteRecords, and the offsets of groups without members. Each request is for one partition and is sent once. */
+/**
+ * ListOffsets, DeleteRecords, and the offsets of groups without members. Each request is for one partition and is sent
+ * once.
+ */
 import {
   createDeleteRecordsRequest,
   createDeleteRecordsRequestDeleteRecordsPartition,
@@ -53,7 +56,9 @@ export interface Committer {
   readonly generation: number
   readonly memberId: string
   readonly instanceId: string | null
-  /** True for members with the consumer protocol (KIP-848). The coordinator refuses their requests in older versions. */
+  /**
+   * True for members with the consumer protocol (KIP-848). The coordinator refuses their requests in older versions.
+   */
   readonly isConsumer?: boolean
 }
 

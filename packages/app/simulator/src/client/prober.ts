@@ -44,8 +44,8 @@ export class Prober {
   }
 
   /**
-   * Resolves to the response, or to null if the request has failed. Repeats the request a few times after an error that allows this. It never
-   * repeats a request without a response, because that request may still arrive.
+   * Resolves to the response, or to null if the request has failed. Repeats the request a few times after an error that
+   * allows this. It never repeats a request without a response, because that request may still arrive.
    */
   async send<Q, R>(probe: Probe<Q, R>): Promise<R | null> {
     for (let attempt = 0; attempt < MOST_ATTEMPTS; attempt++) {

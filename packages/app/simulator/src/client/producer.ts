@@ -1,6 +1,6 @@
 /**
- * A producer. It sends up to five batches of one partition at once. An idempotent producer repeats them in order until they are
- * answered. Other producers send each batch once and accept the result.
+ * A producer. It sends up to five batches of one partition at once. An idempotent producer repeats them in order until
+ * they are answered. Other producers send each batch once and accept the result.
  */
 import {
   BatchBuilder,
@@ -74,8 +74,8 @@ export class Producer {
   }
 
   /**
-   * Sends this number of batches. Resolves when each one is acknowledged, refused or given up. `gone` returns true when the topic
-   * is being deleted.
+   * Sends this number of batches. Resolves when each one is acknowledged, refused or given up. `gone` returns true when
+   * the topic is being deleted.
    */
   async produce(at: PartitionRef, batches: number, gone: () => boolean): Promise<void> {
     if (this.#options.idempotent) await this.#ensureId()
@@ -83,8 +83,8 @@ export class Producer {
     const { clock } = this.#client.world
     const deadline = clock.monotonic() + DELIVERY_TIMEOUT_MS
     while (open.length > 0) {
-      // A broker that does not know the producer accepts any sequence number. If the first batch were refused, the second would
-      // take its place. So send the first batch alone.
+      // A broker that does not know the producer accepts any sequence number. If the first batch were refused, the
+      // second would take its place. So send the first batch alone.
       const sent = this.#options.idempotent && !this.#known.has(keyOf(at)) ? open.slice(0, 1) : open
       const rest = [...(await this.#sendAll(at, sent, gone)), ...open.slice(sent.length)]
       if (!this.#options.idempotent) return

@@ -1,6 +1,6 @@
 /**
- * A member of a share group, one request at a time. It reads one partition, and keeps only one share session. Its process may vanish, and the next one
- * has a new member id.
+ * A member of a share group, one request at a time. It reads one partition, and keeps only one share session. Its
+ * process may vanish, and the next one has a new member id.
  */
 import { randomUuid } from '@ottla/base'
 import {
@@ -35,8 +35,8 @@ const MAX_RECORDS = 20
 const MAX_BYTES = 1_000_000
 
 /**
- * Errors after which the verdicts certainly have no effect. NOT_LEADER_OR_FOLLOWER is not one of them: if the leader and the coordinator move
- * at the same time, the verdicts may be stored although the old leader gets no response.
+ * Errors after which the verdicts certainly have no effect. NOT_LEADER_OR_FOLLOWER is not one of them: if the leader
+ * and the coordinator move at the same time, the verdicts may be stored although the old leader gets no response.
  */
 const REFUSALS: ReadonlySet<number> = new Set([
   ErrorCode.INVALID_RECORD_STATE,
@@ -90,7 +90,8 @@ export class ShareWorker {
   /** Returns the records that the worker has got. */
   async fetch(): Promise<readonly Delivery[]> {
     const { topicId, partition } = this.#at
-    // Before the first assignment, the group may initialize the state of the partition again, as in Kafka. Real clients do not fetch so early.
+    // Before the first assignment, the group may initialize the state of the partition again, as in Kafka. Real clients
+    // do not fetch so early.
     if (!this.#assigned.has(partition)) return []
     const op = this.#history.begin<DeliverOp>(this.#client.name, {
       kind: 'deliver',

@@ -1,6 +1,6 @@
 /**
- * Turns the appends of all leaders into one stream of committed batches. The logs on the disks would not do, because the cleaner removes records,
- * and because the order between partitions matters.
+ * Turns the appends of all leaders into one stream of committed batches. The logs on the disks would not do, because
+ * the cleaner removes records, and because the order between partitions matters.
  */
 import type { AppendResult, PartitionLog } from '@ottla/log'
 import { batchProducerEpoch, batchProducerId, ErrorCode, isTransactional, readRecords } from '@ottla/protocol'

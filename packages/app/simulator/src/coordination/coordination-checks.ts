@@ -1,4 +1,7 @@
-/** Watches the logs and the coordinators in the memory of all brokers, and passes what they commit and load to the rules. It changes nothing. */
+/**
+ * Watches the logs and the coordinators in the memory of all brokers, and passes what they commit and load to the
+ * rules. It changes nothing.
+ */
 import { GroupShard, groupRecordCodec } from '@ottla/coordinator'
 import { ShardHosts, TransactionShard } from '@ottla/coordinator/simulation'
 import { PartitionLog } from '@ottla/log'

@@ -1,4 +1,7 @@
-/** The rules of groups and transactions that the simulator checks on the committed logs, by name. `checkers/` has the rules about answers. */
+/**
+ * The rules of groups and transactions that the simulator checks on the committed logs, by name. `checkers/` has the
+ * rules about answers.
+ */
 import type { BrokenRules } from '../broken-rules.ts'
 
 export const COORDINATION_RULES = {

@@ -1,4 +1,7 @@
-/** Checks the committed records of the group coordinators, batch by batch. A coordinator writes all records of one decision in one batch. */
+/**
+ * Checks the committed records of the group coordinators, batch by batch. A coordinator writes all records of one
+ * decision in one batch.
+ */
 import type { GroupRecord } from '@ottla/coordinator'
 import type { GroupMetadataValue } from '@ottla/protocol'
 import type { CoordinationRules } from './coordination-rules.ts'
@@ -106,7 +109,10 @@ export class GroupRules {
     this.#rules.must('G4', twice === undefined, () => `two members of ${groupId} have ${twice}`)
   }
 
-  /** The coordinator may not know the newest topics and partitions yet. So a topic is missing as a whole, or has at least its first partitions. */
+  /**
+   * The coordinator may not know the newest topics and partitions yet. So a topic is missing as a whole, or has at
+   * least its first partitions.
+   */
   #checkTarget(groupId: string, group: ConsumerGroup): void {
     const text = (): string => `target ${group.targetEpoch} of ${groupId}`
     const all = [...group.targets.values()].flat()

@@ -1,4 +1,7 @@
-/** Compares the state of a shard that has just been loaded with a replay of all its committed batches. The cleaner has removed none of those. */
+/**
+ * Compares the state of a shard that has just been loaded with a replay of all its committed batches. The cleaner has
+ * removed none of those.
+ */
 import { type GroupShard, groupRecordCodec, transactionRecordCodec } from '@ottla/coordinator'
 import type { TransactionShard } from '@ottla/coordinator/simulation'
 import type { Batch } from './committed-batches.ts'

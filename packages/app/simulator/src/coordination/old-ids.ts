@@ -1,4 +1,7 @@
-/** No run is long enough to use up the 32767 epochs of a producer id. So every second transactional id begins shortly before its last epoch. */
+/**
+ * No run is long enough to use up the 32767 epochs of a producer id. So every second transactional id begins shortly
+ * before its last epoch.
+ */
 import { TransactionShard } from '@ottla/coordinator/simulation'
 import type { SimRandom } from '@ottla/io-sim'
 import { wrapMethod } from '../replace-method.ts'

@@ -1,4 +1,7 @@
-/** The groups and offsets in one partition of `__consumer_offsets`. This is a slow and obvious replay that shares no code with the coordinator. */
+/**
+ * The groups and offsets in one partition of `__consumer_offsets`. This is a slow and obvious replay that shares no
+ * code with the coordinator.
+ */
 import type { GroupRecord } from '@ottla/coordinator'
 import type {
   ConsumerGroupCurrentMemberAssignmentValue,

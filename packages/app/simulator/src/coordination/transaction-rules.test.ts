@@ -5,7 +5,8 @@ import { COORDINATION_RULES } from './coordination-rules.ts'
 import { type Step, TransactionRules } from './transaction-rules.ts'
 
 /**
- * Returns the names of the broken rules. Events are separated by commas. `P` is a producer id and an epoch, as in `1/0`.
+ * Returns the names of the broken rules. Events are separated by commas. `P` is a producer id and an epoch, as in
+ * `1/0`.
  *
  *   STATUS P [PARTITION ...]    records P PARTITION    commit|abort P PARTITION [COORDINATOR-EPOCH]    stable OFFSET
  */

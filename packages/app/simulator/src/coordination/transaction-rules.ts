@@ -1,6 +1,7 @@
 /**
- * Checks the committed records of the transaction coordinators against the committed batches of the partitions. All producers of the simulator use
- * transaction version 2, so each transaction has its own epoch, and its markers have the next one (KIP-890).
+ * Checks the committed records of the transaction coordinators against the committed batches of the partitions. All
+ * producers of the simulator use transaction version 2, so each transaction has its own epoch, and its markers have the
+ * next one (KIP-890).
  */
 import type { Transaction } from '@ottla/coordinator/simulation'
 import type { PartitionLog } from '@ottla/log'
@@ -48,7 +49,8 @@ export class TransactionRules {
   /** A replica has committed all batches that `written` has got for its partition. */
   shown(name: string, { lastStableOffset, highWatermark, endOffset }: Ends): void {
     const expected = this.#partitions.get(name)?.open.values().next().value?.baseOffset ?? highWatermark
-    // After a restart, a marker above the high watermark counts at once, as in Kafka. Its decision is stored, so this does no harm.
+    // After a restart, a marker above the high watermark counts at once, as in Kafka. Its decision is stored, so this
+    // does no harm.
     const highest = highWatermark < endOffset ? highWatermark : expected
     const isRight = lastStableOffset >= expected && lastStableOffset <= highest
     this.#rules.must('T1', isRight, () => `${name} has ${lastStableOffset} instead of ${expected}`)

@@ -1,4 +1,7 @@
-/** The leader epochs of the committed records of one partition. Two logs with the same epoch at an offset are equal up to this offset. */
+/**
+ * The leader epochs of the committed records of one partition. Two logs with the same epoch at an offset are equal up
+ * to this offset.
+ */
 import type { PartitionLog } from '@ottla/log'
 
 export class CommittedEpochs {
@@ -21,7 +24,9 @@ export class CommittedEpochs {
     this.#end = Math.max(this.#end, end)
   }
 
-  /** True if the record at `offset` in this log is the committed one. Also true if nothing is known about this offset. */
+  /**
+   * True if the record at `offset` in this log is the committed one. Also true if nothing is known about this offset.
+   */
   matches(log: PartitionLog, offset: number): boolean {
     if (offset >= this.#end || offset < log.logStartOffset) return true
     const known = this.#starts.findLast((start) => start.offset <= offset)

@@ -1,4 +1,7 @@
-/** Checks every committed change of the metadata: the controller's elections, and brokers that return after an unclean stop. */
+/**
+ * Checks every committed change of the metadata: the controller's elections, and brokers that return after an unclean
+ * stop.
+ */
 import { LEADER_NONE, LEADER_RECOVERING, type MetadataImage, type PartitionRegistration } from '@ottla/metadata'
 import type { Cluster } from '../cluster.ts'
 import type { ReplicaRules } from './replica-rules.ts'
@@ -56,7 +59,9 @@ export class MetadataRules {
     }
   }
 
-  /** `back` are the brokers that register in this change. A stop can fail, so each of them may have stopped uncleanly. */
+  /**
+   * `back` are the brokers that register in this change. A stop can fail, so each of them may have stopped uncleanly.
+   */
   #checkElection({ name, before, after }: Change, unclean: readonly number[], back: readonly number[]): void {
     const { leader } = after
     if (leader === before.leader || leader === LEADER_NONE) return

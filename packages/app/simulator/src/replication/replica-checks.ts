@@ -1,6 +1,7 @@
 /**
- * Compares the replicas of all partitions from time to time, on the disks of the brokers. Clients know which records are committed:
- * those that were acknowledged with acks=all, and those that a consumer could read. A broker that is down must also have them on its disk.
+ * Compares the replicas of all partitions from time to time, on the disks of the brokers. Clients know which records
+ * are committed: those that were acknowledged with acks=all, and those that a consumer could read. A broker that is
+ * down must also have them on its disk.
  */
 import { sleep } from '@ottla/base'
 import type { MetadataImage, PartitionRegistration, TopicImage } from '@ottla/metadata'
@@ -119,7 +120,10 @@ export class ReplicaChecks {
     }
   }
 
-  /** Looks at the operations that have ended since the last call. Ignores requests with only a topic name, because they may have reached another topic with this name. */
+  /**
+   * Looks at the operations that have ended since the last call. Ignores requests with only a topic name, because they
+   * may have reached another topic with this name.
+   */
   #learnCommitted(): void {
     const learn = (at: PartitionRef, end: number): void =>
       void this.#committed.set(keyOf(at), Math.max(end, this.#committed.get(keyOf(at)) ?? 0))
@@ -151,7 +155,10 @@ export class ReplicaChecks {
     )
   }
 
-  /** Ignores the records below `deletable`. The leader no longer has them, so a follower cannot notice that its own copies are different. */
+  /**
+   * Ignores the records below `deletable`. The leader no longer has them, so a follower cannot notice that its own
+   * copies are different.
+   */
   #checkRecords(
     { id, name }: TopicImage,
     partition: number,

@@ -1,6 +1,7 @@
 /**
- * Checks leaders and followers whenever a high watermark moves, a log is truncated, a follower fetches, or a client sends records. These
- * states are only in the memory of the running brokers, and a comparison from time to time would miss most violations.
+ * Checks leaders and followers whenever a high watermark moves, a log is truncated, a follower fetches, or a client
+ * sends records. These states are only in the memory of the running brokers, and a comparison from time to time would
+ * miss most violations.
  */
 import { LeaderRole, Partition } from '@ottla/broker/simulation'
 import { PartitionLog } from '@ottla/log'
@@ -94,7 +95,8 @@ export class RoleChecks {
     const committed = this.#committedOf(partition)
     const end = log.highWatermark
     if (!partition.isLeader) {
-      // A leader knows no epochs below its log start. So the follower cannot notice a difference there, as in Kafka. It deletes these records next.
+      // A leader knows no epochs below its log start. So the follower cannot notice a difference there, as in Kafka. It
+      // deletes these records next.
       if (this.#cluster.brokers.some(({ id }) => (this.#copyOn(id, partition)?.logStartOffset ?? 0) >= end)) return
       const text = (): string => `${nameOf(partition)} shows another record at ${end - 1} on broker ${node.id}`
       this.#rules.must('I10', committed.matches(log, end - 1), text)
@@ -155,7 +157,10 @@ export class RoleChecks {
     this.#rules.must('I12', isEnough, () => `${nameOf(partition)} has the ISR ${isr.join()}`)
   }
 
-  /** The controller's state of the partition. null if the controller has another leader, or if this leader knows a newer state. */
+  /**
+   * The controller's state of the partition. null if the controller has another leader, or if this leader knows a newer
+   * state.
+   */
   #registrationOf({ node, partition }: Place): Partition['registration'] | null {
     const known = this.#image().topics.partition(partition.topicId, partition.index)
     if (known === undefined || known.leader !== node.id || known.leaderEpoch !== partition.leaderEpoch) return null

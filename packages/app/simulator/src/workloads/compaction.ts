@@ -1,6 +1,6 @@
 /**
- * A compacted topic. One producer writes single records, and another one writes transactions and aborts some of them. At the end, each key must
- * have its last committed value, although the log cleaner has removed most of the older ones.
+ * A compacted topic. One producer writes single records, and another one writes transactions and aborts some of them.
+ * At the end, each key must have its last committed value, although the log cleaner has removed most of the older ones.
  */
 import { sleep } from '@ottla/base'
 import type { Producer } from '@ottla/client'
@@ -23,12 +23,16 @@ const CONFIGS: Readonly<Record<string, string>> = {
   'min.cleanable.dirty.ratio': '0.01',
 }
 /**
- * `delete.retention.ms`: after this time, the cleaner removes the records that delete a key, and the markers of transactions. A follower that was away
- * for longer never gets them. So it shows deleted values and aborted records when it becomes the leader, as in Apache Kafka. Wall clocks jump by days.
+ * `delete.retention.ms`: after this time, the cleaner removes the records that delete a key, and the markers of
+ * transactions. A follower that was away for longer never gets them. So it shows deleted values and aborted records
+ * when it becomes the leader, as in Apache Kafka. Wall clocks jump by days.
  */
 const RETENTION_MS = { oneCopy: 500, severalCopies: 90 * 86_400_000 }
 
-/** Writes values for some keys. Resolves to false if they may be stored or not, and to null if they are certainly not valid. */
+/**
+ * Writes values for some keys. Resolves to false if they may be stored or not, and to null if they are certainly not
+ * valid.
+ */
 type Write = (values: ReadonlyMap<string, CompactedValue>) => Promise<boolean | null>
 
 export class Compaction implements ExtraLoad {

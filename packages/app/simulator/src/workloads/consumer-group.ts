@@ -1,6 +1,7 @@
 /**
- * Members of a group with the consumer protocol (KIP-848) share the partitions of two topics, while one of the topics grows. Members leave, vanish, and are
- * silent for longer than their session. At the end, new members must soon have all partitions.
+ * Members of a group with the consumer protocol (KIP-848) share the partitions of two topics, while one of the topics
+ * grows. Members leave, vanish, and are silent for longer than their session. At the end, new members must soon have
+ * all partitions.
  */
 import { sleep } from '@ottla/base'
 import { LAST_READER } from '../checkers/checker.ts'

@@ -1,6 +1,6 @@
 /**
- * Members of a group move records from one topic to another, each record exactly once: the new record and the offset of the old one are
- * one transaction. Members die, or stand still until the group has given their partitions to others.
+ * Members of a group move records from one topic to another, each record exactly once: the new record and the offset of
+ * the old one are one transaction. Members die, or stand still until the group has given their partitions to others.
  */
 import { type Clock, sleep } from '@ottla/base'
 import type { Kafka } from '@ottla/client'
@@ -121,8 +121,9 @@ export class ExactlyOnce implements ExtraLoad {
     // With a long timeout, only the group can stop a member that stood still.
     const transactionTimeoutMs = random.pick([3_000, 30_000])
     await using producer = kafka.producer({ transactionalId, transactionTimeoutMs })
-    // An earlier process may have died in a transaction, and the group cannot read its offsets until this transaction ends. Its timeout could
-    // take days, because the wall clock jumps. So after the last fault, a member ends its own old transaction first.
+    // An earlier process may have died in a transaction, and the group cannot read its offsets until this transaction
+    // ends. Its timeout could take days, because the wall clock jumps. So after the last fault, a member ends its own
+    // old transaction first.
     if (this.#over) await producer.transact(async () => {})
     await using consumer = kafka.consumer({
       groupId: 'movers',

@@ -1,4 +1,6 @@
-/** Loads that only some seeds have, because they need much time. They run beside the others, and use Ottla's own client. */
+/**
+ * Loads that only some seeds have, because they need much time. They run beside the others, and use Ottla's own client.
+ */
 import type { History } from '../history.ts'
 import type { World } from '../world.ts'
 import { Compaction } from './compaction.ts'

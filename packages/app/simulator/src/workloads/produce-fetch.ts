@@ -1,6 +1,6 @@
 /**
- * The work of several clients with records and offsets: produce with and without idempotence, read from the start, the end, a
- * timestamp or a position, commit offsets, create and delete topics, delete records.
+ * The work of several clients with records and offsets: produce with and without idempotence, read from the start, the
+ * end, a timestamp or a position, commit offsets, create and delete topics, delete records.
  */
 import { Admin } from '../client/admin.ts'
 import { Client } from '../client/client.ts'

@@ -1,6 +1,6 @@
 /**
- * Workers of a share group finish records one by one. They accept, release, reject and renew them, or do nothing, so that the lock runs out. Some workers
- * vanish with their records.
+ * Workers of a share group finish records one by one. They accept, release, reject and renew them, or do nothing, so
+ * that the lock runs out. Some workers vanish with their records.
  */
 import { sleep } from '@ottla/base'
 import { Admin } from '../client/admin.ts'

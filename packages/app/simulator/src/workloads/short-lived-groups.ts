@@ -1,6 +1,6 @@
 /**
- * A group whose offsets expire soon. A client commits an offset with a short retention, and a member reads the topic for longer than that. The client
- * also tries to delete the group, with and without the member.
+ * A group whose offsets expire soon. A client commits an offset with a short retention, and a member reads the topic
+ * for longer than that. The client also tries to delete the group, with and without the member.
  */
 import { randomUuid } from '@ottla/base'
 import {
@@ -49,7 +49,8 @@ export class ShortLivedGroups {
   async prepare(): Promise<void> {
     const { topic, topicId } = await new Admin(this.#client, this.#history).createTopic(TOPIC, 1)
     this.#at = { topic, topicId, partition: 0 }
-    // The coordinator deletes a group without members and offsets, and its generations begin again. So the other groups get an offset that stays.
+    // The coordinator deletes a group without members and offsets, and its generations begin again. So the other groups
+    // get an offset that stays.
     const offsets = new OffsetsClient(this.#client, this.#history)
     for (const group of new Set([...GROUPS, GROUP])) {
       while ((await offsets.commit(this.#at, group, 0)).outcome !== 'ok') await this.#client.pause(200)

@@ -1,6 +1,7 @@
 /**
- * A producer with transactions that also sends what a good client never sends. It reads offsets while its transaction is open, ends a transaction
- * twice, ends one that has not begun, and sends markers like a former coordinator. After any failure, it takes a new transactional id.
+ * A producer with transactions that also sends what a good client never sends. It reads offsets while its transaction
+ * is open, ends a transaction twice, ends one that has not begun, and sends markers like a former coordinator. After
+ * any failure, it takes a new transactional id.
  */
 import type { ProducerIdentity } from '@ottla/coordinator'
 import {

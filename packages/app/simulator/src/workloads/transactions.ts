@@ -1,6 +1,7 @@
 /**
- * Clients with transactions. They use Ottla's own client. A client whose transaction fails starts again with the same transactional id, while
- * its old producer may still be running. One consumer reads during the whole run, and another one at the end.
+ * Clients with transactions. They use Ottla's own client. A client whose transaction fails starts again with the same
+ * transactional id, while its old producer may still be running. One consumer reads during the whole run, and another
+ * one at the end.
  */
 import { sleep } from '@ottla/base'
 import type { Kafka, KafkaError, Producer, Transaction } from '@ottla/client'

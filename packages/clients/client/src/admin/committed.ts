@@ -56,7 +56,10 @@ function groupOf(response: OffsetFetchResponse): Pick<OffsetFetchResponse, 'topi
   return response.groups[0] ?? response
 }
 
-/** The error for an offset that is too large for a number. Brokers store any offset, so a client must have committed it by mistake. */
+/**
+ * The error for an offset that is too large for a number. Brokers store any offset, so a client must have committed it
+ * by mistake.
+ */
 function impossibleOffset(offset: bigint, details: { topic: string; partition: number }): KafkaError {
   const where = `partition ${details.partition} of "${details.topic}"`
   return new KafkaError(
@@ -116,8 +119,8 @@ interface AnsweredTopic {
 }
 
 /**
- * Returns the first error about the coordinator. Such an error is only in the results of the partitions, but the engine needs it to look for
- * the coordinator again.
+ * Returns the first error about the coordinator. Such an error is only in the results of the partitions, but the engine
+ * needs it to look for the coordinator again.
  */
 function coordinatorError(topics: readonly AnsweredTopic[]): number {
   const errorCode = topics[0]?.partitions[0]?.errorCode ?? ErrorCode.NONE

@@ -13,7 +13,10 @@ import type { ChangeOptions } from './topics.ts'
 /** The types of resources with configs, and their numbers in the protocol. */
 const RESOURCE_TYPES = { topic: 2, broker: 4, 'broker-logger': 8, 'client-metrics': 16, group: 32 } as const
 
-/** `name` is the name of a topic or group, or the id of a broker. With type `broker`, the name '' means the default of all brokers. */
+/**
+ * `name` is the name of a topic or group, or the id of a broker. With type `broker`, the name '' means the default of
+ * all brokers.
+ */
 export interface ConfigResource {
   readonly type: keyof typeof RESOURCE_TYPES
   readonly name: string
@@ -163,7 +166,10 @@ interface AlterableConfig {
   unknownTags: null
 }
 
-/** Groups resources by the broker that can answer. Each broker answers for its own configs and loggers, any broker for all others. */
+/**
+ * Groups resources by the broker that can answer. Each broker answers for its own configs and loggers, any broker for
+ * all others.
+ */
 function byDestination(resources: readonly ConfigResource[], others: Destination): [Destination, ConfigResource[]][] {
   const groups = new Map<string, [Destination, ConfigResource[]]>()
   for (const resource of resources) {

@@ -1,4 +1,7 @@
-/** Describes a group. The result has the same form for the classic protocol, KIP-848, Kafka Streams (KIP-1071) and share groups (KIP-932). */
+/**
+ * Describes a group. The result has the same form for the classic protocol, KIP-848, Kafka Streams (KIP-1071) and share
+ * groups (KIP-932).
+ */
 import {
   ConsumerGroupDescribeRequestType,
   type ConsumerGroupDescribeResponse,
@@ -28,7 +31,10 @@ export interface GroupMember {
   readonly host: string
   /** Empty if the group does not assign partitions, for example in Kafka Connect. */
   readonly assignment: readonly TopicPartition[]
-  /** The data that the member has sent to the assignor. Set with the option `userData`, for consumers with the classic protocol. */
+  /**
+   * The data that the member has sent to the assignor. Set with the option `userData`, for consumers with the classic
+   * protocol.
+   */
   readonly userData?: Buffer
   /** `host:port` where a member of a streams group answers queries, if it does. */
   readonly applicationServer?: string
@@ -40,7 +46,10 @@ export interface GroupDescription {
   readonly groupId: string
   /** `consumer` means the protocol of KIP-848, `streams` the one of KIP-1071, and `share` the one of KIP-932. */
   readonly type: 'classic' | 'consumer' | 'streams' | 'share'
-  /** `consumer` for consumers, `streams` for Kafka Streams, `share` for share groups. Empty for a group that only stores offsets. */
+  /**
+   * `consumer` for consumers, `streams` for Kafka Streams, `share` for share groups. Empty for a group that only stores
+   * offsets.
+   */
   readonly protocolType: string
   /** Stable, Empty, PreparingRebalance, CompletingRebalance, NotReady, Assigning or Reconciling. */
   readonly state: string
@@ -165,7 +174,9 @@ function sourcesOf({ sourceTopics, repartitionSourceTopics }: Subtopology): stri
   return [...sourceTopics, ...repartitionSourceTopics.map(({ name }) => name)]
 }
 
-/** Returns the numbers of partitions of the topics that the application reads. Topics that do not exist are left out. */
+/**
+ * Returns the numbers of partitions of the topics that the application reads. Topics that do not exist are left out.
+ */
 async function partitionCounts(
   engine: Engine,
   { topology }: StreamsGroup,

@@ -49,7 +49,10 @@ export class Groups {
     this.#offsets = offsets
   }
 
-  /** Returns all groups that this user has permission to see, sorted by id. With `brokers`, only those that these brokers coordinate. */
+  /**
+   * Returns all groups that this user has permission to see, sorted by id. With `brokers`, only those that these
+   * brokers coordinate.
+   */
   async list({
     brokers,
     ...options
@@ -72,7 +75,10 @@ export class Groups {
     return lists.flat().sort((a, b) => (a.groupId < b.groupId ? -1 : 1))
   }
 
-  /** Returns the state and the members of groups. Throws PartialError, with GROUP_ID_NOT_FOUND for groups that do not exist. */
+  /**
+   * Returns the state and the members of groups. Throws PartialError, with GROUP_ID_NOT_FOUND for groups that do not
+   * exist.
+   */
   async describe(groupIds: OneOrMany<string>, options: DescribeGroupOptions = {}): Promise<GroupDescription[]> {
     return await each(many(groupIds), (groupId) => describeGroup(this.#engine, groupId, options))
   }
@@ -131,8 +137,8 @@ export class Groups {
   }
 
   /**
-   * Commits the offsets at which the group will continue. The group must have no members, because running consumers would overwrite the
-   * offsets. Creates a consumer group if the group does not exist. Throws PartialError.
+   * Commits the offsets at which the group will continue. The group must have no members, because running consumers
+   * would overwrite the offsets. Creates a consumer group if the group does not exist. Throws PartialError.
    */
   async commit(
     groupId: string,

@@ -20,13 +20,16 @@ import { type AdminCallOptions, Outcomes, partial } from './partial.ts'
 import { partitionName } from './partitions.ts'
 import { type ShareOffset, shareOffsets } from './share-groups.ts'
 
-/** A console asks for the lag every few seconds, and may share its thread with a broker. So it does not decompress huge batches. */
+/**
+ * A console asks for the lag every few seconds, and may share its thread with a broker. So it does not decompress huge
+ * batches.
+ */
 const MAX_OPENED_BYTES = 1024 * 1024
 
 export interface PartitionLag extends TopicPartition {
   /**
-   * The offset of the next record for the group. null if the group has committed no offset. For a share group, this is the start offset: the group has
-   * finished all records before it.
+   * The offset of the next record for the group. null if the group has committed no offset. For a share group, this is
+   * the start offset: the group has finished all records before it.
    */
   readonly committed: number | null
   readonly start: number
@@ -34,8 +37,9 @@ export interface PartitionLag extends TopicPartition {
   /** The number of records after the committed offset. If `committed` is null, all records of the partition count. */
   readonly lag: number
   /**
-   * The age of the oldest unread record, in ms. 0 if the group has read all records. null if the call did not request it, or if the record has
-   * no timestamp. In a compressed batch that grows beyond 1 MiB, the first record of the batch counts.
+   * The age of the oldest unread record, in ms. 0 if the group has read all records. null if the call did not request
+   * it, or if the record has no timestamp. In a compressed batch that grows beyond 1 MiB, the first record of the batch
+   * counts.
    */
   readonly lagMs: number | null
   /** The member that currently reads the partition. null for share groups, because several members can read it. */
@@ -113,7 +117,8 @@ async function lagOf(
 ): Promise<PartitionLag> {
   // Records before the start are deleted, so they do not count.
   const next = Math.max(committed?.offset ?? start, start)
-  // The records that a share group has finished after its start offset do not count. Most of the time, they are the first ones.
+  // The records that a share group has finished after its start offset do not count. Most of the time, they are the
+  // first ones.
   const unfinished = committed !== null && 'unfinished' in committed ? committed.unfinished : null
   const lag = Math.max(0, Math.min(end - next, unfinished ?? Infinity))
   const written = !time || lag === 0 ? null : await timestampAt(engine, { topic, partition }, end - lag, options)

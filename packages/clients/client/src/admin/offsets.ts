@@ -25,7 +25,10 @@ const POSITIONS = {
 
 export interface PartitionOffset extends TopicPartition {
   readonly offset: number
-  /** The timestamp of the record at this offset, in ms. null if the broker does not return it, for example for `start` and `end`. */
+  /**
+   * The timestamp of the record at this offset, in ms. null if the broker does not return it, for example for `start`
+   * and `end`.
+   */
   readonly timestamp: number | null
 }
 

@@ -17,8 +17,8 @@ export interface AdminCallOptions {
 }
 
 /**
- * At least one item of a call has failed. `code`, `topic` and so on describe the first failure. The changes of the other items are not
- * undone.
+ * At least one item of a call has failed. `code`, `topic` and so on describe the first failure. The changes of the
+ * other items are not undone.
  */
 export class PartialError<T = unknown> extends KafkaError {
   /** The results of the items that succeeded. */
@@ -97,8 +97,8 @@ export class Outcomes<T> {
 }
 
 /**
- * An `errorOf` for answers without an error for the whole request. If an item has the error NOT_CONTROLLER, the engine looks for the
- * controller again.
+ * An `errorOf` for answers without an error for the whole request. If an item has the error NOT_CONTROLLER, the engine
+ * looks for the controller again.
  */
 export function notController(items: readonly { readonly errorCode: number }[]): number {
   const moved = items.some(({ errorCode }) => errorCode === ErrorCode.NOT_CONTROLLER)

@@ -1,4 +1,7 @@
-/** Describes and resets share groups (KIP-932). Their members share the records of a partition, and the broker keeps the state of each record. */
+/**
+ * Describes and resets share groups (KIP-932). Their members share the records of a partition, and the broker keeps the
+ * state of each record.
+ */
 import {
   AlterShareGroupOffsetsRequestType,
   DeleteShareGroupOffsetsRequestType,
@@ -35,7 +38,10 @@ export function shareGroup(group: ShareGroupDescribeResponse['groups'][number]):
 }
 
 export interface ShareOffset extends CommittedOffset {
-  /** The number of records from the start offset on that the group has not finished. null if the broker does not know it. */
+  /**
+   * The number of records from the start offset on that the group has not finished. null if the broker does not know
+   * it.
+   */
   readonly unfinished: number | null
 }
 

@@ -10,7 +10,9 @@ import type { AdminCallOptions } from './partial.ts'
 
 export interface DelegationToken {
   readonly tokenId: string
-  /** The secret of the token. It is needed to renew and to expire the token. In base64, it is the password for SCRAM. */
+  /**
+   * The secret of the token. It is needed to renew and to expire the token. In base64, it is the password for SCRAM.
+   */
   readonly hmac: Buffer
   /** For example `User:alice`. */
   readonly owner: string

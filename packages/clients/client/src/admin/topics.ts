@@ -55,7 +55,10 @@ export class Topics {
     this.#engine = engine
   }
 
-  /** Returns all topics that this user has permission to see, sorted by name. `internal` adds internal topics, such as `__consumer_offsets`. */
+  /**
+   * Returns all topics that this user has permission to see, sorted by name. `internal` adds internal topics, such as
+   * `__consumer_offsets`.
+   */
   async list(options: AdminCallOptions & { readonly internal?: boolean } = {}): Promise<TopicInfo[]> {
     const topics = await this.#engine.allTopics(options)
     return topics

@@ -23,13 +23,18 @@ export interface NewPassword {
   readonly password: string
   /** Default `scram-sha-512`. */
   readonly mechanism?: keyof typeof MECHANISMS
-  /** Default 8192, at least 4096. A larger number makes it harder to guess the password, but connecting takes longer. */
+  /**
+   * Default 8192, at least 4096. A larger number makes it harder to guess the password, but connecting takes longer.
+   */
   readonly iterations?: number
 }
 
 const SALT_BYTES = 24
 
-/** Users for SCRAM (KIP-554). Brokers store only credentials that are computed from the passwords. Passwords are never sent. */
+/**
+ * Users for SCRAM (KIP-554). Brokers store only credentials that are computed from the passwords. Passwords are never
+ * sent.
+ */
 export class Users {
   readonly #engine: Engine
 

@@ -20,7 +20,10 @@ export class AssignedPartition {
   readonly #reader: BatchReader
   #chunks: Chunk[] = []
   #reading = false
-  /** Records that the user's code did not process, for example because the partition was paused. They are delivered again. */
+  /**
+   * Records that the user's code did not process, for example because the partition was paused. They are delivered
+   * again.
+   */
   #returned: ConsumerRecord[] = []
   #bufferedBytes = 0
   /** The place of the last damaged records, and how often they were fetched. */
@@ -29,7 +32,10 @@ export class AssignedPartition {
   /** The start, as long as its offset is unknown. null when the offset is known. */
   start: StartOffset | 'reset' | null
   fetchOffset = -1
-  /** The leader epoch of the last fetched batch. With it, the broker notices if records of this consumer were lost (KIP-320). */
+  /**
+   * The leader epoch of the last fetched batch. With it, the broker notices if records of this consumer were lost
+   * (KIP-320).
+   */
   fetchedEpoch = -1
   /** The unanswered Fetch request with this partition. */
   request: object | null = null
@@ -53,11 +59,13 @@ export class AssignedPartition {
   /** Changes when the user's code gets records, has processed some, or says that it is still working. */
   activity = 0
   /**
-   * True while no records are delivered: the partition moves to another member, the consumer stops, or the partition is new and the user's
-   * code may still call `seek`.
+   * True while no records are delivered: the partition moves to another member, the consumer stops, or the partition is
+   * new and the user's code may still call `seek`.
    */
   withheld = false
-  /** Changes after a seek, and when the partition is removed. Records that were delivered before then no longer count. */
+  /**
+   * Changes after a seek, and when the partition is removed. Records that were delivered before then no longer count.
+   */
   version = 0
 
   /** All records before this offset are processed. -1 while the start is unknown. */
@@ -148,7 +156,10 @@ export class AssignedPartition {
     this.#bufferedBytes += bytes.length
   }
 
-  /** Returns up to `limit` records. May return none, because some fetched records are not for the user. Throws CORRUPT_MESSAGE. */
+  /**
+   * Returns up to `limit` records. May return none, because some fetched records are not for the user. Throws
+   * CORRUPT_MESSAGE.
+   */
   read(limit: number): ConsumerRecord[] {
     if (this.#returned.length > 0) {
       const returned = this.#returned
@@ -179,8 +190,8 @@ export class AssignedPartition {
   }
 
   /**
-   * Returns the valid records before the damaged place, if there are any. The next call fetches the others again, from the leader, because they may
-   * have been damaged on the way. If that does not help, it throws the error.
+   * Returns the valid records before the damaged place, if there are any. The next call fetches the others again, from
+   * the leader, because they may have been damaged on the way. If that does not help, it throws the error.
    */
   #broken(records: ConsumerRecord[], error: string): ConsumerRecord[] {
     if (records.length > 0) return records

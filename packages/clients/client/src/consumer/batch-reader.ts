@@ -58,7 +58,10 @@ export class BatchReader {
     this.#aborted = chunk.aborted === null || chunk.aborted.length === 0 ? null : new AbortedBatches(chunk.aborted)
   }
 
-  /** Adds records to `records` until it has `limit` of them. Returns false at the end of the chunk, or after an error, which is in `error`. */
+  /**
+   * Adds records to `records` until it has `limit` of them. Returns false at the end of the chunk, or after an error,
+   * which is in `error`.
+   */
   read(records: ConsumerRecord[], limit: number): boolean {
     while (records.length < limit) {
       if (!this.#open && !this.#openBatch(records)) return false
@@ -101,7 +104,10 @@ export class BatchReader {
     }
   }
 
-  /** Opens the next batch with records for the user. Returns false at the end of the chunk, or after an error, which is in `error`. */
+  /**
+   * Opens the next batch with records for the user. Returns false at the end of the chunk, or after an error, which is
+   * in `error`.
+   */
   #openBatch(records: ConsumerRecord[]): boolean {
     const { bytes } = this.#chunk!
     for (;;) {
@@ -129,7 +135,9 @@ export class BatchReader {
     }
   }
 
-  /** Reads messages from before Kafka 0.11, which old topics may still have. It reads all messages of a batch at once. */
+  /**
+   * Reads messages from before Kafka 0.11, which old topics may still have. It reads all messages of a batch at once.
+   */
   #readOldBatch(bytes: Buffer, at: number, records: ConsumerRecord[]): void {
     const result = readRecords(bytes, at)
     this.error = result.error
@@ -142,7 +150,10 @@ export class BatchReader {
     return { topic, partition, offset, timestamp, key, value, headers: NO_HEADERS, leaderEpoch: -1 }
   }
 
-  /** Returns false for transaction markers. Also returns false for records of aborted transactions if the user wants only committed records. */
+  /**
+   * Returns false for transaction markers. Also returns false for records of aborted transactions if the user wants
+   * only committed records.
+   */
   #isVisible(bytes: Buffer, at: number): boolean {
     return this.#aborted?.isAborted(bytes, at) !== true && !isControlBatch(bytes, at)
   }

@@ -9,13 +9,16 @@ export interface RecordBatch<R extends ConsumerRecord<unknown, unknown> = Consum
   /** The offset after the last record of the partition that consumers can read. */
   readonly highWatermark: number
   /**
-   * True if you should not process the rest of the records. The partition moves to another member, or your code has called `seek`, `pause` or
-   * `stop`. Records that are not resolved are delivered again, here or to the other member.
+   * True if you should not process the rest of the records. The partition moves to another member, or your code has
+   * called `seek`, `pause` or `stop`. Records that are not resolved are delivered again, here or to the other member.
    */
   readonly isStale: boolean
   /** Marks this record and all records before it as processed. The next commit includes them. */
   resolve(record: ConsumerRecord<unknown, unknown>): void
-  /** Tells the consumer that the work on this batch goes on. Without `resolve` and `touch`, `maxPollIntervalMs` ends the membership. */
+  /**
+   * Tells the consumer that the work on this batch goes on. Without `resolve` and `touch`, `maxPollIntervalMs` ends the
+   * membership.
+   */
   touch(): void
 }
 
@@ -27,7 +30,10 @@ export class Batch<R extends ConsumerRecord<unknown, unknown>> implements Record
   readonly raw: readonly ConsumerRecord[]
   readonly highWatermark: number
   readonly #version: number
-  /** The offset of the next batch. Markers of transactions and deleted records may be between the last record and this offset. */
+  /**
+   * The offset of the next batch. Markers of transactions and deleted records may be between the last record and this
+   * offset.
+   */
   readonly #end: number
   /** The offset of the last resolved record. -1 if there is none. */
   resolvedOffset = -1

@@ -83,8 +83,8 @@ export class Consumer<R extends ConsumerRecord<unknown, unknown> = ConsumerRecor
   }
 
   /**
-   * Reads only these partitions. Partitions that it already reads continue at their current offset. With a `groupId`, offsets are committed for
-   * the group, but the partitions are not shared with other consumers.
+   * Reads only these partitions. Partitions that it already reads continue at their current offset. With a `groupId`,
+   * offsets are committed for the group, but the partitions are not shared with other consumers.
    */
   assign(partitions: readonly Assignment[]): void {
     const wanted = new Map<string, Assignment>()
@@ -196,12 +196,17 @@ export class Consumer<R extends ConsumerRecord<unknown, unknown> = ConsumerRecor
     await run(this.#feed, options)
   }
 
-  /** Use it as `for await (const record of consumer)`. A record counts as processed when the loop requests the next one. */
+  /**
+   * Use it as `for await (const record of consumer)`. A record counts as processed when the loop requests the next one.
+   */
   [Symbol.asyncIterator](): AsyncIterableIterator<R, undefined> {
     return new RecordIterator(this.#feed, () => this.#begin())
   }
 
-  /** Returns a web stream. For a Node stream, use `Readable.from(consumer)`. It fetches records only as fast as they are read. */
+  /**
+   * Returns a web stream. For a Node stream, use `Readable.from(consumer)`. It fetches records only as fast as they are
+   * read.
+   */
   stream(): ReadableStream<R> {
     return ReadableStream.from(this)
   }
@@ -212,9 +217,9 @@ export class Consumer<R extends ConsumerRecord<unknown, unknown> = ConsumerRecor
   }
 
   /**
-   * Stops, waits until the current records are processed, commits them, and leaves the group. Do not await it inside `eachRecord` or inside a
-   * loop over this consumer: both would wait for each other for ever. Call `stop` there. Without a group there is nothing to commit, so `close`
-   * does not wait for the record that a loop still has.
+   * Stops, waits until the current records are processed, commits them, and leaves the group. Do not await it inside
+   * `eachRecord` or inside a loop over this consumer: both would wait for each other for ever. Call `stop` there.
+   * Without a group there is nothing to commit, so `close` does not wait for the record that a loop still has.
    */
   close(): Promise<void> {
     this.#closing ??= this.#close()
@@ -245,7 +250,10 @@ export class Consumer<R extends ConsumerRecord<unknown, unknown> = ConsumerRecor
     return this.#begun
   }
 
-  /** Returns the names of all topics in the subscription, including those that match a pattern. Throws if a topic is missing. */
+  /**
+   * Returns the names of all topics in the subscription, including those that match a pattern. Throws if a topic is
+   * missing.
+   */
   async #topicsNow(): Promise<string[]> {
     const patterns = this.#topics.filter((topic) => topic instanceof RegExp)
     const names = new Set(this.#topics.flatMap((topic) => (topic instanceof RegExp ? [] : nameOf(topic))))
@@ -257,7 +265,10 @@ export class Consumer<R extends ConsumerRecord<unknown, unknown> = ConsumerRecor
     return [...names].sort()
   }
 
-  /** Without a group, this consumer reads all partitions of its topics. It reads partitions that are added later from their start. */
+  /**
+   * Without a group, this consumer reads all partitions of its topics. It reads partitions that are added later from
+   * their start.
+   */
   async #readAll(): Promise<void> {
     const names = this.#topics.map(nameOf)
     const addMissing = (start: StartOffset | 'reset'): void => {

@@ -11,7 +11,10 @@ import type { RetryPolicy } from './retry.ts'
 /** The maximum number of records in a batch for single records. */
 export const RECORDS_AT_A_TIME = 500
 
-/** Delivers fetched records, one batch of each partition at a time. `run`, loops and streams get their records from here. */
+/**
+ * Delivers fetched records, one batch of each partition at a time. `run`, loops and streams get their records from
+ * here.
+ */
 export class Feed<R extends ConsumerRecord<unknown, unknown>> {
   readonly #clock: Clock
   readonly #fetcher: Fetcher
@@ -51,9 +54,13 @@ export class Feed<R extends ConsumerRecord<unknown, unknown>> {
     this.wake()
   }
 
-  /** Waits for the next records. Returns null after `stop`, or if `isOver` is true. Throws errors that a retry cannot repair. */
+  /**
+   * Waits for the next records. Returns null after `stop`, or if `isOver` is true. Throws errors that a retry cannot
+   * repair.
+   */
   async take(limit: number, isOver: () => boolean = never): Promise<Batch<R> | null> {
-    // Let the event loop run once. Otherwise an application that never waits would stop this process from reading its connections.
+    // Let the event loop run once. Otherwise an application that never waits would stop this process from reading its
+    // connections.
     await new Promise<void>((resolve) => this.#clock.defer(resolve))
     for (;;) {
       if (this.#stopped || isOver()) return null
@@ -67,7 +74,10 @@ export class Feed<R extends ConsumerRecord<unknown, unknown>> {
     }
   }
 
-  /** Call it when the work on a batch has ended. Only its first `done` records were used, so the others are delivered again. */
+  /**
+   * Call it when the work on a batch has ended. Only its first `done` records were used, so the others are delivered
+   * again.
+   */
   release(batch: Batch<R>, done: number): void {
     const partition = batch.from
     if (!batch.isVoid && done < batch.raw.length) partition.giveBack(batch.raw.slice(done))
@@ -82,8 +92,8 @@ export class Feed<R extends ConsumerRecord<unknown, unknown>> {
   }
 
   /**
-   * Stops delivering records of these partitions, and waits until the current ones are processed, but at most `limitMs`. Returns true if some
-   * are still being processed.
+   * Stops delivering records of these partitions, and waits until the current ones are processed, but at most
+   * `limitMs`. Returns true if some are still being processed.
    */
   async settle(partitions: readonly AssignedPartition[], limitMs: number): Promise<boolean> {
     for (const partition of partitions) partition.withheld = true
@@ -103,7 +113,8 @@ export class Feed<R extends ConsumerRecord<unknown, unknown>> {
     const raw = this.#due(partition, partition.read(limit))
     this.#fetcher.wake()
     if (raw.length === 0) {
-      // For example, the marker of a transaction. Nobody processes it, and without this line the group would always lag behind by one.
+      // For example, the marker of a transaction. Nobody processes it, and without this line the group would always lag
+      // behind by one.
       if (isProcessed) partition.processed = partition.position
       return null
     }
@@ -141,8 +152,8 @@ export class Feed<R extends ConsumerRecord<unknown, unknown>> {
   }
 
   /**
-   * Returns the records that can be delivered now. In a retry topic, records must wait for their time. They may also come from different topics
-   * with different serdes, so the result has only records from the same original topic.
+   * Returns the records that can be delivered now. In a retry topic, records must wait for their time. They may also
+   * come from different topics with different serdes, so the result has only records from the same original topic.
    */
   #due(partition: AssignedPartition, raw: readonly ConsumerRecord[]): readonly ConsumerRecord[] {
     const { retry } = this

@@ -30,8 +30,8 @@ const FINAL_EPOCH = -1
 const LARGEST_EPOCH = 2 ** 31 - 1
 
 /**
- * A fetch session with one broker (KIP-227). The broker stores the list of partitions. So a request contains only changes, and a response only
- * partitions with news.
+ * A fetch session with one broker (KIP-227). The broker stores the list of partitions. So a request contains only
+ * changes, and a response only partitions with news.
  */
 export class FetchSession {
   readonly #settings: FetchSettings
@@ -76,7 +76,10 @@ export class FetchSession {
       })
   }
 
-  /** Call it with each response. Returns false if the broker does not know the session. Then the next request begins a new one. */
+  /**
+   * Call it with each response. Returns false if the broker does not know the session. Then the next request begins a
+   * new one.
+   */
   accept(response: FetchResponse): boolean {
     if (response.errorCode !== ErrorCode.NONE) {
       this.reset()
@@ -88,7 +91,10 @@ export class FetchSession {
     return true
   }
 
-  /** Call it after an error, because the state of the session on the broker is unknown then. The next request begins a new session. */
+  /**
+   * Call it after an error, because the state of the session on the broker is unknown then. The next request begins a
+   * new session.
+   */
   reset(): void {
     this.#epoch = 0
   }

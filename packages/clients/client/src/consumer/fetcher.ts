@@ -26,9 +26,10 @@ interface Source {
 /**
  * Fetches records of all assigned partitions before they are needed.
  *
- * Each broker gets one request at a time, for all of its partitions whose buffer has room. The broker may hold this request for
- * `fetchMaxWaitMs`. Meanwhile another partition may need records: after a seek, after `resume`, or because its buffer has room again. This
- * partition does not wait. A second request fetches it on another connection, and the broker responds at once.
+ * Each broker gets one request at a time, for all of its partitions whose buffer has room. The broker may hold this
+ * request for `fetchMaxWaitMs`. Meanwhile another partition may need records: after a seek, after `resume`, or because
+ * its buffer has room again. This partition does not wait. A second request fetches it on another connection, and the
+ * broker responds at once.
  */
 export class Fetcher {
   readonly #engine: Engine
@@ -64,7 +65,9 @@ export class Fetcher {
     this.#partitions.delete(partition.key)
   }
 
-  /** Throws an error that a retry cannot repair. After such an error, nothing is fetched until this call has thrown it. */
+  /**
+   * Throws an error that a retry cannot repair. After such an error, nothing is fetched until this call has thrown it.
+   */
   throwError(): void {
     const error = this.#error
     if (error === null) return
@@ -125,7 +128,8 @@ export class Fetcher {
         unknown.push(partition)
         continue
       }
-      // The second half of the memory is only for partitions without records. Otherwise partitions that are processed slowly could fill it.
+      // The second half of the memory is only for partitions without records. Otherwise partitions that are processed
+      // slowly could fill it.
       const limit = room > bufferBytes / 2 ? maxPartitionFetchBytes : 1
       if (room <= 0 || partition.bufferedBytes >= limit) continue
       const from = this.#sourceOf(partition, now)
@@ -147,7 +151,10 @@ export class Fetcher {
     this.#timer = at === Infinity ? null : this.#engine.world.clock.schedule(Math.max(0, at - now), () => this.wake())
   }
 
-  /** Returns the broker to fetch from. null if the partition has no leader. Then the metadata is refreshed, and the partition waits. */
+  /**
+   * Returns the broker to fetch from. null if the partition has no leader. Then the metadata is refreshed, and the
+   * partition waits.
+   */
   #sourceOf(partition: AssignedPartition, now: number): { id: number; target: FetchTarget } | null {
     const { metadata } = this.#engine
     const leader = metadata.leader(partition.topic, partition.partition)

@@ -3,19 +3,25 @@ import type { GroupOptions } from './group/options.ts'
 import type { ConsumerRecord } from './record.ts'
 import type { RetryOptions } from './retry.ts'
 
-/** The start in a partition: an offset, the first record, the next new record, or the first record since a time (ms since 1970). */
+/**
+ * The start in a partition: an offset, the first record, the next new record, or the first record since a time (ms
+ * since 1970).
+ */
 export type StartOffset = number | 'earliest' | 'latest' | { readonly timestamp: number }
 
 /** Options for fetching records. They have Kafka's names, for example `fetchMinBytes` for `fetch.min.bytes`. */
 export interface FetchOptions {
   /**
-   * The start if there is no committed offset, or if its record is already deleted. With `none`, this is an error. The default `latest` delivers
-   * only new records.
+   * The start if there is no committed offset, or if its record is already deleted. With `none`, this is an error. The
+   * default `latest` delivers only new records.
    */
   readonly autoOffsetReset?: 'earliest' | 'latest' | 'none' | { readonly timestamp: number }
   /** `read_committed` leaves out records of aborted and open transactions. Default `read_uncommitted`. */
   readonly isolationLevel?: 'read_committed' | 'read_uncommitted'
-  /** The rack or zone of this process. If the cluster allows it, the consumer reads from a replica in the same rack (KIP-392). */
+  /**
+   * The rack or zone of this process. If the cluster allows it, the consumer reads from a replica in the same rack
+   * (KIP-392).
+   */
   readonly clientRack?: string
   /** The broker waits until it has at least this number of bytes. Default 1. */
   readonly fetchMinBytes?: number
@@ -25,11 +31,17 @@ export interface FetchOptions {
   readonly fetchMaxBytes?: number
   /** The approximate maximum size of one partition's part of a response. Default 1 MiB. */
   readonly maxPartitionFetchBytes?: number
-  /** The memory for fetched records that are not processed yet. When it is full, the consumer stops fetching. Default 64 MiB. */
+  /**
+   * The memory for fetched records that are not processed yet. When it is full, the consumer stops fetching. Default 64
+   * MiB.
+   */
   readonly bufferBytes?: number
   /** Checks the checksums of all batches. Default true. */
   readonly checkCrcs?: boolean
-  /** A record with more headers is an error. A small compressed batch can hold enough headers to use up all memory. Default: no limit. */
+  /**
+   * A record with more headers is an error. A small compressed batch can hold enough headers to use up all memory.
+   * Default: no limit.
+   */
   readonly maxHeaders?: number
 }
 
@@ -67,8 +79,8 @@ export interface ConsumerOptions<S extends Subscription = string> extends FetchO
   /** Lets the broker create missing topics, if its configuration allows that. Default true. */
   readonly allowAutoTopicCreation?: boolean
   /**
-   * The handling of records that cannot be read or whose `eachRecord` fails. By default, `run` rejects, and the record is delivered again next
-   * time.
+   * The handling of records that cannot be read or whose `eachRecord` fails. By default, `run` rejects, and the record
+   * is delivered again next time.
    */
   readonly retry?: RetryOptions
   /** When this signal aborts, the consumer stops, as after `stop`. */

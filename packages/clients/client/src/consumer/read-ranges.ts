@@ -5,8 +5,8 @@ import type { FetchOptions } from './options.ts'
 import type { ConsumerRecord } from './record.ts'
 
 /**
- * How often to check in ms whether all records were read. The last offsets may have no record, only a transaction marker or a gap.
- * Then no batch arrives that could show the end.
+ * How often to check in ms whether all records were read. The last offsets may have no record, only a transaction
+ * marker or a gap. Then no batch arrives that could show the end.
  */
 const LOOK_MS = 50
 
@@ -21,8 +21,8 @@ export interface ReadOptions extends FetchOptions {
 }
 
 /**
- * Reads parts of partitions without a group. Calls `each` with records of one partition at a time, in order. To stop, `each` resolves to a record.
- * Resolves when all ranges are read, when `each` stops, or when the signal aborts.
+ * Reads parts of partitions without a group. Calls `each` with records of one partition at a time, in order. To stop,
+ * `each` resolves to a record. Resolves when all ranges are read, when `each` stops, or when the signal aborts.
  */
 export async function readRanges(
   kafka: Kafka,

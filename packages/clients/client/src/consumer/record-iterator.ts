@@ -3,8 +3,8 @@ import { type Feed, RECORDS_AT_A_TIME } from './feed.ts'
 import type { ConsumerRecord } from './record.ts'
 
 /**
- * The iterator for `for await`. A record counts as processed when the loop requests the next one. So the last record before `break` does not count,
- * because the iterator cannot distinguish `break` from an error.
+ * The iterator for `for await`. A record counts as processed when the loop requests the next one. So the last record
+ * before `break` does not count, because the iterator cannot distinguish `break` from an error.
  */
 export class RecordIterator<R extends ConsumerRecord<unknown, unknown>> implements AsyncIterableIterator<R, undefined> {
   readonly #feed: Feed<R>

@@ -6,13 +6,19 @@ export interface ConsumerRecord<K = Buffer, V = Buffer> {
   readonly topic: string
   readonly partition: number
   readonly offset: number
-  /** In ms since 1970. It is the time from the producer, or the time when the broker stored the record, depending on the topic. */
+  /**
+   * In ms since 1970. It is the time from the producer, or the time when the broker stored the record, depending on the
+   * topic.
+   */
   readonly timestamp: number
   readonly key: K | null
   /** null means that the record deletes its key from a compacted topic (a tombstone). */
   readonly value: V | null
   readonly headers: RecordHeaders
-  /** The epoch of the leader that stored the record. If a commit contains it, the consumer can later notice lost records (KIP-320). */
+  /**
+   * The epoch of the leader that stored the record. If a commit contains it, the consumer can later notice lost records
+   * (KIP-320).
+   */
   readonly leaderEpoch: number
 }
 

@@ -9,11 +9,15 @@ export interface RetryOptions {
   /** The number of attempts before the record is moved. The following records wait during that time. Default 1. */
   readonly attempts?: number
   /**
-   * Then the record is moved to a retry topic, and delivered again after this time in ms. The following records are processed meanwhile. After
-   * each further failure, the next time counts. There is a topic for each group and time, for example `billing.retry.60000`.
+   * Then the record is moved to a retry topic, and delivered again after this time in ms. The following records are
+   * processed meanwhile. After each further failure, the next time counts. There is a topic for each group and time,
+   * for example `billing.retry.60000`.
    */
   readonly delaysMs?: readonly number[]
-  /** After the last failure, the record is moved to this topic, with its key, value and headers. Without it, `run` rejects with the error. */
+  /**
+   * After the last failure, the record is moved to this topic, with its key, value and headers. Without it, `run`
+   * rejects with the error.
+   */
   readonly deadLetterTopic?: string
 }
 
@@ -79,8 +83,8 @@ export class RetryPolicy {
   }
 
   /**
-   * Moves a record to the next retry topic, or to the dead letter topic. If `again` is false, another attempt is useless, so the record goes to the
-   * dead letter topic. Throws the error if there is no such topic.
+   * Moves a record to the next retry topic, or to the dead letter topic. If `again` is false, another attempt is
+   * useless, so the record goes to the dead letter topic. Throws the error if there is no such topic.
    */
   async putAside(raw: ConsumerRecord, error: unknown, again: boolean): Promise<void> {
     const stages = this.topics

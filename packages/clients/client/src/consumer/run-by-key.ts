@@ -7,7 +7,9 @@ type AnyRecord = ConsumerRecord<unknown, unknown>
 /** The maximum number of started records for each possible call. Most of them wait for a record with the same key. */
 const WAITING_PER_CALL = 10
 
-/** Calls `eachRecord` for several records at the same time. Records with the same key are processed one after the other. */
+/**
+ * Calls `eachRecord` for several records at the same time. Records with the same key are processed one after the other.
+ */
 export class KeyedRun<R extends AnyRecord> {
   readonly #feed: Feed<R>
   readonly #eachRecord: (record: R) => unknown
@@ -134,7 +136,10 @@ interface Started<R extends AnyRecord> {
   done: boolean
 }
 
-/** Resolves the processed records at the beginning of the row. Later ones must wait, because a commit includes all earlier records. */
+/**
+ * Resolves the processed records at the beginning of the row. Later ones must wait, because a commit includes all
+ * earlier records.
+ */
 function resolveFirst(row: Started<AnyRecord>[]): void {
   let done = 0
   while (row[done]?.done === true) done++

@@ -10,8 +10,9 @@ export interface RunOptions<R extends AnyRecord> {
   /** Called with each record. It counts as processed when the promise resolves. */
   readonly eachRecord?: (record: R) => unknown
   /**
-   * Called with many records of one partition. When the promise resolves, all of them count as processed. If the function has called
-   * `batch.resolve(record)`, only the records up to this one count. Other records are delivered again.
+   * Called with many records of one partition. When the promise resolves, all of them count as processed. If the
+   * function has called `batch.resolve(record)`, only the records up to this one count. Other records are delivered
+   * again.
    */
   readonly eachBatch?: (batch: RecordBatch<R>) => unknown
   /** If false, only records that are resolved with `batch.resolve` count as processed. Default true. */
@@ -19,15 +20,16 @@ export interface RunOptions<R extends AnyRecord> {
   /** The maximum number of calls at the same time. Default 1. */
   readonly concurrency?: number
   /**
-   * The order of records if several calls run at the same time. With `partition`, the default, the records of a partition keep their order. With
-   * `key`, only records with the same key keep it. Then several records of one partition can be processed at the same time.
+   * The order of records if several calls run at the same time. With `partition`, the default, the records of a
+   * partition keep their order. With `key`, only records with the same key keep it. Then several records of one
+   * partition can be processed at the same time.
    */
   readonly orderedBy?: 'partition' | 'key'
 }
 
 /**
- * Resolves when the feed is stopped and all calls have ended. Rejects with the first error, also after all calls have ended. Failed records are
- * not resolved, so the next run begins with them.
+ * Resolves when the feed is stopped and all calls have ended. Rejects with the first error, also after all calls have
+ * ended. Failed records are not resolved, so the next run begins with them.
  */
 export async function run<R extends AnyRecord>(feed: Feed<R>, options: RunOptions<R>): Promise<void> {
   const { eachRecord, eachBatch, concurrency = 1, orderedBy = 'partition' } = options

@@ -19,7 +19,10 @@ export interface TopicLogOptions {
   ) => void
 }
 
-/** The last offsets of a partition may have no record that could show its end. So the positions are also checked regularly. */
+/**
+ * The last offsets of a partition may have no record that could show its end. So the positions are also checked
+ * regularly.
+ */
 const CHECK_MS = 50
 /** How often and after which time in ms a new topic is looked for again. */
 const NEW_TOPIC_TRIES = 100
@@ -27,8 +30,8 @@ const NEW_TOPIC_PAUSE_MS = 100
 const MAX_REPLICAS = 3
 
 /**
- * Keeps the state of an application in a compacted topic: follows the topic from its start, and writes to it. Several programs can share one topic, as the workers
- * of Kafka Connect do.
+ * Keeps the state of an application in a compacted topic: follows the topic from its start, and writes to it. Several
+ * programs can share one topic, as the workers of Kafka Connect do.
  */
 export class TopicLog {
   readonly #kafka: Kafka
@@ -59,7 +62,8 @@ export class TopicLog {
       () => log.#fail(new Error('this application stops')),
       (error: unknown) => log.#fail(error as Error),
     )
-    // Another application may have an open transaction. Its records are not valid yet, and it may stay open for a minute.
+    // Another application may have an open transaction. Its records are not valid yet, and it may stay open for a
+    // minute.
     await log.#catchUpWith('committed')
     return log
   }

@@ -5,8 +5,8 @@ import type { ClientWorld } from '../world.ts'
 import { DEFAULT_CLIENT_ID, type EngineOptions } from './options.ts'
 
 /**
- * The channels of a client. There is one for each address and lane. Most requests share the lane without a name. Requests that the broker may
- * answer late need their own lanes (see `Channel`).
+ * The channels of a client. There is one for each address and lane. Most requests share the lane without a name.
+ * Requests that the broker may answer late need their own lanes (see `Channel`).
  */
 export class Channels {
   readonly #options: Omit<ChannelOptions, 'address'>
@@ -58,9 +58,10 @@ export class Channels {
   }
 
   /**
-   * Chooses the channel for a request that any broker can answer. A broker with a timeout may be cut off from the others, and then its
-   * metadata is old. So it comes last for a while. Of the others, a connected broker with few open requests comes first. Addresses
-   * with fewer failed attempts come earlier. Otherwise the client would try a dead address again whenever its short pause is over.
+   * Chooses the channel for a request that any broker can answer. A broker with a timeout may be cut off from the
+   * others, and then its metadata is old. So it comes last for a while. Of the others, a connected broker with few open
+   * requests comes first. Addresses with fewer failed attempts come earlier. Otherwise the client would try a dead
+   * address again whenever its short pause is over.
    */
   best(channels: readonly Channel[]): Channel {
     const now = this.#options.clock.monotonic()

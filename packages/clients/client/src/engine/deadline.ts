@@ -23,8 +23,8 @@ export class Deadline {
   }
 
   /**
-   * Waits for work until the time limit or until the signal aborts. The work itself continues, because other calls may need it, too. After the time
-   * limit, throws the error from `cause` if there is one.
+   * Waits for work until the time limit or until the signal aborts. The work itself continues, because other calls may
+   * need it, too. After the time limit, throws the error from `cause` if there is one.
    */
   within<T>(work: Promise<T>, cause: () => Error | null = () => null): Promise<T> {
     const { signal } = this
@@ -48,8 +48,9 @@ export class Deadline {
   }
 
   /**
-   * Waits before the next attempt. The first pause is about 100 ms. It doubles with each attempt, up to 1 s, with a random difference of up to 20 %, as
-   * in Kafka's clients. Returns false at once if there is not enough time left. Throws when the signal aborts.
+   * Waits before the next attempt. The first pause is about 100 ms. It doubles with each attempt, up to 1 s, with a
+   * random difference of up to 20 %, as in Kafka's clients. Returns false at once if there is not enough time left.
+   * Throws when the signal aborts.
    */
   async backOff(): Promise<boolean> {
     const delayMs = backoffMs(this.#attempts++, BACKOFF_MS, MAX_BACKOFF_MS, this.#random)

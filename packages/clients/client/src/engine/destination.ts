@@ -10,12 +10,15 @@ export type Destination =
 export const CoordinatorType = { group: 0, transaction: 1, share: 2 } as const
 export type CoordinatorType = (typeof CoordinatorType)[keyof typeof CoordinatorType]
 
-/** Any broker, with the fewest open requests. For information that every broker has: metadata, coordinators and the cluster. */
+/**
+ * Any broker, with the fewest open requests. For information that every broker has: metadata, coordinators and the
+ * cluster.
+ */
 export const anyBroker: Destination = { kind: 'any' }
 
 /**
- * The controller, for changes of topics, configs and users. In a cluster with KRaft, the request goes to a broker, which passes it on to the
- * controller.
+ * The controller, for changes of topics, configs and users. In a cluster with KRaft, the request goes to a broker,
+ * which passes it on to the controller.
  */
 export const controller: Destination = { kind: 'controller' }
 

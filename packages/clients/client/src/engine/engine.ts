@@ -25,8 +25,8 @@ export interface CallOptions<R> extends ChannelRequestOptions {
   /** The maximum time for the call with all its retries, in ms. Default: `callTimeoutMs` of the engine. */
   readonly totalTimeoutMs?: number
   /**
-   * Returns the error code of a response. If it is not 0, the engine tries again or throws. Default: the field `errorCode` of the response. With
-   * `() => 0`, the engine returns every response.
+   * Returns the error code of a response. If it is not 0, the engine tries again or throws. Default: the field
+   * `errorCode` of the response. With `() => 0`, the engine returns every response.
    */
   readonly errorOf?: (response: R) => number
   /** A lane for requests that the broker may answer late. See `Channel`. */
@@ -41,8 +41,8 @@ const BROKEN: ReadonlySet<number> = new Set([
 ])
 
 /**
- * Producers, consumers and admins send their requests through this object. It has the metadata of the cluster and the connections, and sends
- * each request to the right broker.
+ * Producers, consumers and admins send their requests through this object. It has the metadata of the cluster and the
+ * connections, and sends each request to the right broker.
  */
 export class Engine {
   readonly world: ClientWorld
@@ -69,8 +69,9 @@ export class Engine {
   }
 
   /**
-   * Sends a request to the destination `to`, and resolves to the response. `body` can be a function. It gets the version that the broker supports.
-   * After temporary errors, refreshes the metadata or the coordinator, and tries again.
+   * Sends a request to the destination `to`, and resolves to the response. `body` can be a function. It gets the
+   * version that the broker supports. After temporary errors, refreshes the metadata or the coordinator, and tries
+   * again.
    *
    * Throws a KafkaError.
    */
@@ -86,7 +87,10 @@ export class Engine {
     )
   }
 
-  /** Returns an open connection to the destination. Its broker can tell which features it has. Tries again like `call`, and throws a KafkaError. */
+  /**
+   * Returns an open connection to the destination. Its broker can tell which features it has. Tries again like `call`,
+   * and throws a KafkaError.
+   */
   async connect(to: Destination): Promise<PeerConnection> {
     return await this.#repeat(to, this.deadline(undefined), async () => {
       let channel: Channel | null = null
@@ -112,7 +116,10 @@ export class Engine {
     }
   }
 
-  /** Like `call`, but with only one attempt. After an error, call `forget` so that the next attempt looks for the broker again. */
+  /**
+   * Like `call`, but with only one attempt. After an error, call `forget` so that the next attempt looks for the broker
+   * again.
+   */
   async attempt<Q, R>(
     type: RequestType<Q, R>,
     body: Q | ((version: number) => Q),
@@ -143,8 +150,8 @@ export class Engine {
   }
 
   /**
-   * Returns the channel to the destination `to`. This is for callers that repeat their requests themselves (Produce, Fetch). Throws a retriable
-   * KafkaError if there is currently no such broker.
+   * Returns the channel to the destination `to`. This is for callers that repeat their requests themselves (Produce,
+   * Fetch). Throws a retriable KafkaError if there is currently no such broker.
    */
   async channelTo(to: Destination, lane?: string): Promise<Channel> {
     if (this.#closed) throw new KafkaError('CLOSED', 'this client was closed')
@@ -178,7 +185,10 @@ export class Engine {
     return this.#channels.to(broker, lane)
   }
 
-  /** Call it when a broker responds with REQUEST_TIMED_OUT. It may be cut off from the others, so the engine then asks another broker for metadata. */
+  /**
+   * Call it when a broker responds with REQUEST_TIMED_OUT. It may be cut off from the others, so the engine then asks
+   * another broker for metadata.
+   */
   noteTimeout(address: Address): void {
     this.#channels.noteTimeout(address)
   }
@@ -187,7 +197,10 @@ export class Engine {
     this.#channels.closeLane(lane)
   }
 
-  /** Call it after an error. If the error means that the metadata or the coordinator is out of date, the next attempt requests it again. */
+  /**
+   * Call it after an error. If the error means that the metadata or the coordinator is out of date, the next attempt
+   * requests it again.
+   */
   forget(to: Destination, errorCode: number): void {
     const { refresh } = errorInfo(errorCode)
     const broken = BROKEN.has(errorCode)
@@ -201,8 +214,8 @@ export class Engine {
   }
 
   /**
-   * Returns the metadata of topics, and requests it if it is unknown. Throws UNKNOWN_TOPIC_OR_PARTITION if a topic is still missing after
-   * `missingTopicTimeoutMs`. Also throws other KafkaErrors about a topic.
+   * Returns the metadata of topics, and requests it if it is unknown. Throws UNKNOWN_TOPIC_OR_PARTITION if a topic is
+   * still missing after `missingTopicTimeoutMs`. Also throws other KafkaErrors about a topic.
    */
   async topics(
     names: readonly string[],
@@ -235,8 +248,8 @@ export class Engine {
   }
 
   /**
-   * Requests the metadata of these topics, or of all topics in use. Calls at the same time share a request. `create` lets the broker create missing
-   * topics, if its configuration allows that.
+   * Requests the metadata of these topics, or of all topics in use. Calls at the same time share a request. `create`
+   * lets the broker create missing topics, if its configuration allows that.
    */
   refresh(names?: readonly string[], create = false): Promise<void> {
     let wanted = this.#wanted

@@ -6,8 +6,8 @@ import type { CallOptions, Engine } from './engine.ts'
 
 export interface FetchedBatches {
   /**
-   * Complete batches, and maybe the beginning of another one. The first batch contains the wanted offset, so it may begin before it. Empty if there
-   * is no record from this offset on.
+   * Complete batches, and maybe the beginning of another one. The first batch contains the wanted offset, so it may
+   * begin before it. Empty if there is no record from this offset on.
    */
   readonly bytes: Buffer
   /** The first offset of the partition. */
@@ -25,7 +25,10 @@ export interface FetchBatchesOptions extends CallOptions<FetchResponse> {
   readonly givesUpAtQuota?: boolean
 }
 
-/** Reads about `maxBytes` of one partition, without waiting for new records. The leader always sends at least one batch, even if it is larger. */
+/**
+ * Reads about `maxBytes` of one partition, without waiting for new records. The leader always sends at least one batch,
+ * even if it is larger.
+ */
 export async function fetchBatches(
   engine: Engine,
   { topic, partition }: TopicPartition,
@@ -63,7 +66,8 @@ export async function fetchBatches(
     ...options,
     maxVersion: 12,
     errorOf: ({ errorCode, responses, throttleTimeMs }) => {
-      // Above its quota, a client gets an empty response without an error. That must not look like the end of the partition.
+      // Above its quota, a client gets an empty response without an error. That must not look like the end of the
+      // partition.
       const isHeldBack = responses.length === 0 && throttleTimeMs > 0 && !givesUpAtQuota
       return (
         errorCode || (isHeldBack ? ErrorCode.THROTTLING_QUOTA_EXCEEDED : (responses[0]?.partitions[0]?.errorCode ?? 0))

@@ -35,8 +35,9 @@ export interface NamedLeader {
 }
 
 /**
- * The client's copy of the cluster metadata: the brokers, and the topics in use. `TopicInfo` objects never change. So if `topic` returns the same
- * object again, the topic has not changed. The engine requests the metadata from the brokers.
+ * The client's copy of the cluster metadata: the brokers, and the topics in use. `TopicInfo` objects never change. So
+ * if `topic` returns the same object again, the topic has not changed. The engine requests the metadata from the
+ * brokers.
  */
 export class Metadata {
   /** null before the first response. */
@@ -109,8 +110,8 @@ export class Metadata {
   }
 
   /**
-   * Adds the new leader from the response of a broker that has refused a request (KIP-951). Returns false if this leader is not new. Then the caller
-   * must request the metadata.
+   * Adds the new leader from the response of a broker that has refused a request (KIP-951). Returns false if this
+   * leader is not new. Then the caller must request the metadata.
    */
   learnLeader(
     topic: string,
@@ -143,7 +144,8 @@ export class Metadata {
     const known = this.#topics.get(name)
     const old = known?.info ?? null
     const info = topic.errorCode === ErrorCode.NONE ? topicInfo(topic, old) : old
-    // Remove the topic only if it does not exist any more. After other errors, for example without a leader, it still exists.
+    // Remove the topic only if it does not exist any more. After other errors, for example without a leader, it still
+    // exists.
     const gone = topic.errorCode === ErrorCode.UNKNOWN_TOPIC_OR_PARTITION
     const usedInRound = known?.usedInRound ?? this.#round
     if (old !== null && (gone || old.id !== info?.id)) this.#namesById.delete(old.id)
@@ -163,7 +165,10 @@ interface KnownTopic {
   usedInRound: number
 }
 
-/** Creates a TopicInfo. The broker may have older metadata than this client. So a leader with a later epoch in `old` is kept. */
+/**
+ * Creates a TopicInfo. The broker may have older metadata than this client. So a leader with a later epoch in `old` is
+ * kept.
+ */
 export function topicInfo(topic: MetadataResponseTopic, old: TopicInfo | null = null): TopicInfo {
   const partitions: PartitionInfo[] = []
   for (const partition of [...topic.partitions].sort((a, b) => a.partitionIndex - b.partitionIndex)) {

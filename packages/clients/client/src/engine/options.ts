@@ -2,7 +2,10 @@ import type { Exchange, PeerConnection } from '@ottla/net'
 
 /** How a client reaches the cluster, and how long it waits. */
 export interface ConnectionOptions {
-  /** `host:port` of some brokers of the cluster, or a function that returns them. The client gets the other addresses from these brokers. */
+  /**
+   * `host:port` of some brokers of the cluster, or a function that returns them. The client gets the other addresses
+   * from these brokers.
+   */
   readonly brokers: readonly string[] | (() => readonly string[] | Promise<readonly string[]>)
   /** The name of this client in the logs, metrics and quotas of brokers. Default: `ottla`. */
   readonly clientId?: string
@@ -14,7 +17,10 @@ export interface ConnectionOptions {
   readonly callTimeoutMs?: number
   /** The client refreshes its metadata after this time, in ms, to find new partitions. Default 5 min. */
   readonly metadataMaxAgeMs?: number
-  /** The time in ms until a missing topic is an error. Before that, the client waits, because the topic may soon be created. Default 5 s. */
+  /**
+   * The time in ms until a missing topic is an error. Before that, the client waits, because the topic may soon be
+   * created. Default 5 s.
+   */
   readonly missingTopicTimeoutMs?: number
 }
 

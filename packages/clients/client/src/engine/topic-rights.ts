@@ -8,7 +8,10 @@ const WITH_PERMISSIONS = 8
 const READ = 1 << 3
 const WRITE = 1 << 4
 
-/** Asks a broker what the user of this client may do with a topic. Both responses are false if the topic does not exist. Rejects with a KafkaError. */
+/**
+ * Asks a broker what the user of this client may do with a topic. Both responses are false if the topic does not exist.
+ * Rejects with a KafkaError.
+ */
 export async function topicRights(engine: Engine, topic: string): Promise<{ mayRead: boolean; mayWrite: boolean }> {
   const body = MetadataRequestType.create({
     topics: [createMetadataRequestTopic({ name: topic })],

@@ -8,8 +8,9 @@ import {
 import type { ISerializer, MemberAssignment, MemberMetadata } from './types/assigner.ts'
 
 /**
- * Encodes and decodes the data of assigners about members and assignments. KafkaJS always uses the first version of Kafka's messages, even with
- * another version number. Later versions only add fields at the end, so this can also read messages of other clients.
+ * Encodes and decodes the data of assigners about members and assignments. KafkaJS always uses the first version of
+ * Kafka's messages, even with another version number. Later versions only add fields at the end, so this can also read
+ * messages of other clients.
  */
 export const AssignerProtocol: {
   MemberMetadata: ISerializer<MemberMetadata>

@@ -35,8 +35,8 @@ export interface ClientOptions<Names extends CommonEvents> {
 }
 
 /**
- * The connections, events and logger of a producer, consumer or admin. In KafkaJS, each of them has its own. It connects with `connect()`, or when
- * it is first used. After `disconnect()`, only `connect()` opens it again.
+ * The connections, events and logger of a producer, consumer or admin. In KafkaJS, each of them has its own. It
+ * connects with `connect()`, or when it is first used. After `disconnect()`, only `connect()` opens it again.
  */
 export class Client<Names extends CommonEvents> {
   readonly world: ClientWorld

@@ -2,8 +2,8 @@ import { compress, decompress } from '@ottla/protocol'
 import { CompressionTypes } from './constants.ts'
 
 /**
- * In KafkaJS, programs add missing codecs to this object. This client has all codecs, and always uses its own. So programs can still add codecs here,
- * but it has no effect.
+ * In KafkaJS, programs add missing codecs to this object. This client has all codecs, and always uses its own. So
+ * programs can still add codecs here, but it has no effect.
  */
 export const CompressionCodecs: {
   [CompressionTypes.GZIP]: () => unknown

@@ -13,8 +13,8 @@ import {
 import { protocolError } from './protocol-errors.ts'
 
 /**
- * Converts an error to the one that KafkaJS would throw. This client has already repeated the request. So a retriable error becomes
- * KafkaJSNumberOfRetriesExceeded, and its `cause` is the reason.
+ * Converts an error to the one that KafkaJS would throw. This client has already repeated the request. So a retriable
+ * error becomes KafkaJSNumberOfRetriesExceeded, and its `cause` is the reason.
  */
 export function kafkaJsError(error: unknown): Error {
   const reason = reasonOf(error)

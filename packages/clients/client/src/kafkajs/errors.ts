@@ -1,6 +1,6 @@
 /**
- * The error classes of KafkaJS, with the same names, properties and constructors. Applications may check `instanceof`, `name`, `type`, `code` and
- * `retriable`. `convert-error.ts` creates them from the errors of this client.
+ * The error classes of KafkaJS, with the same names, properties and constructors. Applications may check `instanceof`,
+ * `name`, `type`, `code` and `retriable`. `convert-error.ts` creates them from the errors of this client.
  */
 import type { DeleteGroupsResult } from './types/admin.ts'
 import type { PartitionMetadata } from './types/producer.ts'

@@ -2,7 +2,9 @@ import type { Clock } from '@ottla/base'
 import { KafkaJSNonRetriableError } from './errors.ts'
 import type { InstrumentationEvent, Logger } from './types/client.ts'
 
-/** The events of a producer, consumer or admin. An error in a listener is logged, and does not affect other listeners. */
+/**
+ * The events of a producer, consumer or admin. An error in a listener is logged, and does not affect other listeners.
+ */
 export class Events<Names extends object> {
   readonly names: Names
   readonly #prefix: string

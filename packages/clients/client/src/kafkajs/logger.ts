@@ -3,7 +3,10 @@ import { logLevel } from './constants.ts'
 import { environment } from './surroundings.ts'
 import type { LogEntry, Logger, logCreator } from './types/client.ts'
 
-/** Creates the logger of a `Kafka` and its namespaces. Entries have the same fields as in KafkaJS, also `logger: 'kafkajs'`. */
+/**
+ * Creates the logger of a `Kafka` and its namespaces. Entries have the same fields as in KafkaJS, also
+ * `logger: 'kafkajs'`.
+ */
 export function createLogger(clock: Clock, level: logLevel, creator: logCreator): Logger {
   let rootLevel = fromEnvironment() ?? level
   const write = creator(rootLevel)

@@ -3,8 +3,8 @@ import { murmur2 } from '../producer/murmur2.ts'
 import type { ICustomPartitioner, Message, PartitionMetadata } from './types/producer.ts'
 
 /**
- * `DefaultPartitioner` chooses the same partition for a key as Java's producer. `LegacyPartitioner` chooses the same as KafkaJS 1. Records without a
- * key go to the partitions in turn.
+ * `DefaultPartitioner` chooses the same partition for a key as Java's producer. `LegacyPartitioner` chooses the same as
+ * KafkaJS 1. Records without a key go to the partitions in turn.
  */
 export const Partitioners: {
   DefaultPartitioner: ICustomPartitioner
@@ -54,8 +54,8 @@ function positive(number: number): number {
 }
 
 /**
- * The murmur2 hash of KafkaJS 1. It multiplies JavaScript numbers, which are rounded above 2^53. This function must have the same rounding errors, so
- * that keys stay in their partitions.
+ * The murmur2 hash of KafkaJS 1. It multiplies JavaScript numbers, which are rounded above 2^53. This function must
+ * have the same rounding errors, so that keys stay in their partitions.
  */
 export function legacyMurmur2(key: Buffer): number {
   const { length } = key

@@ -68,8 +68,8 @@ interface Target {
 }
 
 /**
- * In KafkaJS, each call can have its own `acks` and `timeout`. In this client, a producer has fixed values. So this class creates a producer for each
- * pair of values, and one for transactions.
+ * In KafkaJS, each call can have its own `acks` and `timeout`. In this client, a producer has fixed values. So this
+ * class creates a producer for each pair of values, and one for transactions.
  */
 class Sending {
   readonly #client: Client<ProducerEvents>
@@ -167,7 +167,8 @@ class Sending {
     this.#producers = new Map()
     this.#closing = true
     try {
-      // If another producer has taken over a transaction, it cannot be aborted here. That is no error for the application.
+      // If another producer has taken over a transaction, it cannot be aborted here. That is no error for the
+      // application.
       const closed = await Promise.allSettled(producers.map((producer) => producer.close()))
       for (const one of closed) {
         if (one.status === 'rejected') this.#client.logger.warn(`Error while disconnecting: ${String(one.reason)}`)

@@ -25,8 +25,8 @@ export function retryOf(...options: readonly (RetryOptions | undefined)[]): Retr
 }
 
 /**
- * Converts `retry` to a time limit in ms. KafkaJS limits the number of attempts, but this client limits the total time. The result is the sum of all
- * pauses and the time for one request.
+ * Converts `retry` to a time limit in ms. KafkaJS limits the number of attempts, but this client limits the total time.
+ * The result is the sum of all pauses and the time for one request.
  */
 export function totalTimeMs(retry: Retry, requestTimeoutMs: number): number {
   let total = requestTimeoutMs

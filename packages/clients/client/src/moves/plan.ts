@@ -1,6 +1,7 @@
 /**
- * Decides which partitions move to which brokers. Brokers get the same number of replicas, about the same number of bytes and the same number of
- * preferred leaders. The replicas of a partition stay on as many racks as before, or get more.
+ * Decides which partitions move to which brokers. Brokers get the same number of replicas, about the same number of
+ * bytes and the same number of preferred leaders. The replicas of a partition stay on as many racks as before, or get
+ * more.
  */
 import { KafkaError } from '../errors.ts'
 
@@ -199,8 +200,9 @@ class Plan {
   }
 
   /**
-   * Finds a chain of partitions from a broker with many leaders to a broker with at most `limit`. Each partition in the chain gets the next broker
-   * as its leader. So only the first and the last broker have a different number of leaders after this.
+   * Finds a chain of partitions from a broker with many leaders to a broker with at most `limit`. Each partition in the
+   * chain gets the next broker as its leader. So only the first and the last broker have a different number of leaders
+   * after this.
    */
   #pathToFewer(
     led: ReadonlyMap<number, ReadonlySet<Entry>>,

@@ -1,4 +1,7 @@
-/** The hash with which Kafka's clients choose the partition of a key: murmur2 with the seed of the Java client. It is a signed 32-bit number. */
+/**
+ * The hash with which Kafka's clients choose the partition of a key: murmur2 with the seed of the Java client. It is a
+ * signed 32-bit number.
+ */
 export function murmur2(bytes: Uint8Array, start = 0, end: number = bytes.length): number {
   const length = end - start
   let hash = SEED ^ length

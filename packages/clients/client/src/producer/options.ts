@@ -2,20 +2,20 @@ import type { CompressionCodec } from '@ottla/protocol'
 
 export interface ProducerOptions {
   /**
-   * The replicas that must store a record before `send` resolves: `all` in-sync replicas (the default), or only the leader (1). With 0, the producer
-   * does not wait for a response. Then there are no errors, no offsets and no retries.
+   * The replicas that must store a record before `send` resolves: `all` in-sync replicas (the default), or only the
+   * leader (1). With 0, the producer does not wait for a response. Then there are no errors, no offsets and no retries.
    */
   readonly acks?: 'all' | 1 | 0
   /**
-   * Lets the broker recognise repeated records. Then a failure never leads to duplicate records or a wrong order. It needs `acks: 'all'`, and is true
-   * by default then.
+   * Lets the broker recognise repeated records. Then a failure never leads to duplicate records or a wrong order. It
+   * needs `acks: 'all'`, and is true by default then.
    */
   readonly idempotent?: boolean
   /** Default `none`. */
   readonly compression?: CompressionName
   /**
-   * The time that a batch waits for more records, in ms. With the default 0, it waits until the end of this turn of the event loop. Under load, batches
-   * also become larger while the producer waits for answers.
+   * The time that a batch waits for more records, in ms. With the default 0, it waits until the end of this turn of the
+   * event loop. Under load, batches also become larger while the producer waits for answers.
    */
   readonly lingerMs?: number
   /** The size at which a batch is sent, before compression. Default 128 KiB. */
@@ -25,7 +25,8 @@ export interface ProducerOptions {
   /** A record fails if it is not confirmed within this time, in ms. Default 2 min. */
   readonly deliveryTimeoutMs?: number
   /**
-   * The id for transactions. Use the same id after a restart. Only one producer at a time can use it: when a new one starts, the old one gets errors.
+   * The id for transactions. Use the same id after a restart. Only one producer at a time can use it: when a new one
+   * starts, the old one gets errors.
    */
   readonly transactionalId?: string
   /** The broker aborts a transaction that is open for longer than this time, in ms. Default 1 min. */

@@ -12,14 +12,16 @@ export interface BatchOutcome {
 }
 
 /**
- * The unconfirmed batches of one partition, with the oldest one first. These rules ensure that every record is stored once and in order:
+ * The unconfirmed batches of one partition, with the oldest one first. These rules ensure that every record is stored
+ * once and in order:
  *
- * - Each batch has a sequence number, and the producer's id and epoch. The broker recognises a repeated batch, and refuses a batch if one before it is
- *   missing.
- * - After a failure, the producer waits for all responses of this partition. Then it sends the batches again, in the same order, and one at a time until
- *   one succeeds. The first batch of an epoch is also sent alone, because a broker that does not know the producer accepts any sequence number.
- * - If the broker refuses the oldest batch as out of order, it has never stored the batch before it. Then it has not stored the following ones
- *   either. So the producer begins a new epoch with new sequence numbers (KIP-360).
+ * - Each batch has a sequence number, and the producer's id and epoch. The broker recognises a repeated batch, and
+ *   refuses a batch if one before it is missing.
+ * - After a failure, the producer waits for all responses of this partition. Then it sends the batches again, in the
+ *   same order, and one at a time until one succeeds. The first batch of an epoch is also sent alone, because a broker
+ *   that does not know the producer accepts any sequence number.
+ * - If the broker refuses the oldest batch as out of order, it has never stored the batch before it. Then it has not
+ *   stored the following ones either. So the producer begins a new epoch with new sequence numbers (KIP-360).
  */
 export class PartitionQueue {
   readonly topic: string
@@ -81,8 +83,8 @@ export class PartitionQueue {
   }
 
   /**
-   * Returns true if `next` can be sent to this broker. While another broker has not answered, it cannot: the new leader might store the later batch
-   * first.
+   * Returns true if `next` can be sent to this broker. While another broker has not answered, it cannot: the new leader
+   * might store the later batch first.
    */
   maySendTo(leader: number): boolean {
     return this.#inFlight === 0 || this.#sentTo === leader
@@ -150,7 +152,8 @@ export class PartitionQueue {
       this.batches.splice(this.batches.indexOf(batch), 1, ...batch.split())
       return null
     }
-    // In a transaction, only the coordinator can change the epoch. So the transaction fails, and the next one gets a new epoch.
+    // In a transaction, only the coordinator can change the epoch. So the transaction fails, and the next one gets a
+    // new epoch.
     const isOldest = this.batches[0] === batch
     if (batch.identity.baseSequence >= 0 && UNKNOWN_SEQUENCE.has(errorCode) && !(this.#transactional && isOldest)) {
       this.#renumber ||= isOldest

@@ -5,9 +5,9 @@ import { partitionOfKey } from './murmur2.ts'
 import type { PartitionQueue } from './partition-queue.ts'
 
 /**
- * Chooses partitions like Java's producer (KIP-794). Records with a key go to a partition by the murmur2 hash of the key. Records without a key go to
- * the same partition until a batch is full, and then to another one. Partitions with long queues are chosen less often, and partitions without a
- * leader are not chosen.
+ * Chooses partitions like Java's producer (KIP-794). Records with a key go to a partition by the murmur2 hash of the
+ * key. Records without a key go to the same partition until a batch is full, and then to another one. Partitions with
+ * long queues are chosen less often, and partitions without a leader are not chosen.
  */
 export class Partitioner {
   readonly #random: Random

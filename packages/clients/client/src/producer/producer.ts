@@ -12,8 +12,8 @@ import { type Pending, type PlacedRecord, TopicQueue } from './topic-queue.ts'
 import { Transaction } from './transaction.ts'
 
 /**
- * Sends records. You do not have to wait for one call before the next. The records of a partition are stored in the order of the calls. After a call
- * has resolved, its record is stored exactly once, even if brokers failed meanwhile.
+ * Sends records. You do not have to wait for one call before the next. The records of a partition are stored in the
+ * order of the calls. After a call has resolved, its record is stored exactly once, even if brokers failed meanwhile.
  *
  *     const producer = kafka.producer()
  *     await producer.send('orders', { key: 'a', value: 'hello' })
@@ -132,8 +132,8 @@ export class Producer {
   }
 
   /**
-   * Sends all waiting records, and accepts no more. Records that are not stored after `timeoutMs` (default 30 s) fail with CLOSED. Does not close the
-   * connections, because they belong to the `Kafka` object.
+   * Sends all waiting records, and accepts no more. Records that are not stored after `timeoutMs` (default 30 s) fail
+   * with CLOSED. Does not close the connections, because they belong to the `Kafka` object.
    */
   async close(options: { readonly timeoutMs?: number } = {}): Promise<void> {
     if (this.#closed) return
@@ -202,7 +202,10 @@ export class Producer {
     return ticket.promise
   }
 
-  /** Adds records whose serializer is asynchronous, for example because it uses a schema registry. They keep their place in the order. */
+  /**
+   * Adds records whose serializer is asynchronous, for example because it uses a schema registry. They keep their place
+   * in the order.
+   */
   #addLater(queue: TopicQueue, encoded: Promise<PlacedRecord[]>, ticket: Ticket): void {
     const pending: Pending = { records: null, ticket }
     queue.add(pending)

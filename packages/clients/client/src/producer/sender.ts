@@ -22,7 +22,9 @@ interface Sent {
   readonly batch: Batch
 }
 
-/** Sends the batches in the queues of partitions. Each request goes to one leader, and has one batch of each partition. */
+/**
+ * Sends the batches in the queues of partitions. Each request goes to one leader, and has one batch of each partition.
+ */
 export class Sender {
   readonly #engine: Engine
   readonly #settings: ProducerSettings
@@ -37,7 +39,10 @@ export class Sender {
   /** The number of running `flush` calls. During a flush, no batch waits for more records. */
   flushing = 0
 
-  /** If this is not null, all batches fail with this error, because the transaction is being aborted or the producer closed. */
+  /**
+   * If this is not null, all batches fail with this error, because the transaction is being aborted or the producer
+   * closed.
+   */
   discarding: Error | null = null
   readonly transactions: Transactions | null
 
@@ -216,7 +221,10 @@ export class Sender {
     this.schedule()
   }
 
-  /** Builds a request. Also returns its maximum version: after version 12 topics need an id, which old clusters do not have. */
+  /**
+   * Builds a request. Also returns its maximum version: after version 12 topics need an id, which old clusters do not
+   * have.
+   */
   #requestOf(batches: readonly Sent[]): [ProduceRequest, number] {
     const topics = new Map<string, ProduceRequest['topicData'][number]>()
     const { acks, transactionalId } = this.#settings
@@ -245,14 +253,16 @@ export class Sender {
         const at = left.findIndex(({ queue }) => queue.index === result.index && queue.topic === topic)
         if (at < 0) continue
         if (result.errorCode === ErrorCode.REQUEST_TIMED_OUT) {
-          // A leader that is cut off from the others does not learn that it was replaced. Another broker knows the new leader.
+          // A leader that is cut off from the others does not learn that it was replaced. Another broker knows the new
+          // leader.
           this.#engine.noteTimeout(from)
           this.#refresh(topic!)
         }
         this.#settle(left.splice(at, 1)[0]!, result, response)
       }
     }
-    // If a topic was created again in the meantime, its old id in the response is unknown. So there is no result for its batches.
+    // If a topic was created again in the meantime, its old id in the response is unknown. So there is no result for
+    // its batches.
     for (const { queue, batch } of left)
       queue.unanswered(batch, new KafkaError('UNKNOWN_SERVER_ERROR', 'the response left a batch out'))
   }
@@ -304,7 +314,10 @@ export class Sender {
   }
 }
 
-/** Like `max.in.flight.requests.per.connection`. A broker can only recognise repeats of the last five batches of a producer. */
+/**
+ * Like `max.in.flight.requests.per.connection`. A broker can only recognise repeats of the last five batches of a
+ * producer.
+ */
 export const MAX_REQUESTS_IN_FLIGHT = 5
 const RETRY_MS = 100
 const MAX_RETRY_MS = 1000

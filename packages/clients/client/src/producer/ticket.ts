@@ -6,7 +6,10 @@ export interface RecordMetadata {
   readonly partition: number
   /** null if the broker does not return it: with `acks: 0`, and if it had already stored the record before a retry. */
   readonly offset: number | null
-  /** The time in ms when the broker stored the record, if the topic uses it (`message.timestamp.type=LogAppendTime`). Otherwise null. */
+  /**
+   * The time in ms when the broker stored the record, if the topic uses it (`message.timestamp.type=LogAppendTime`).
+   * Otherwise null.
+   */
   readonly appendTimeMs: number | null
   /** The first offset that the partition still has. null if the broker does not return it. */
   readonly logStartOffset: number | null

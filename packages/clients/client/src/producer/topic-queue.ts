@@ -51,7 +51,10 @@ export class TopicQueue {
     this.pump()
   }
 
-  /** Moves waiting records to batches. It stops when metadata or memory is missing, or when a serializer has not finished. */
+  /**
+   * Moves waiting records to batches. It stops when metadata or memory is missing, or when a serializer has not
+   * finished.
+   */
   pump(): void {
     for (let next = this.#waiting[0]; next !== undefined; next = this.#waiting[0]) {
       if (next.records === null) return

@@ -12,7 +12,10 @@ interface Host {
     options?: RecordOptions,
   ): Promise<RecordMetadata[]>
   flush(): Promise<void>
-  /** Fails all unconfirmed records. Resolves when no request is unanswered. The result is true if there were such records. */
+  /**
+   * Fails all unconfirmed records. Resolves when no request is unanswered. The result is true if there were such
+   * records.
+   */
   discard(error: Error): Promise<boolean>
 }
 

@@ -13,7 +13,10 @@ import { groupCoordinator, transactionCoordinator } from '../engine/destination.
 import type { Engine } from '../engine/engine.ts'
 import type { PartitionQueue } from './partition-queue.ts'
 
-/** The identity of a producer. Each start of a transactional producer gets a higher epoch. Brokers refuse producers with a lower one. */
+/**
+ * The identity of a producer. Each start of a transactional producer gets a higher epoch. Brokers refuse producers with
+ * a lower one.
+ */
 export interface ProducerId {
   readonly producerId: number
   readonly producerEpoch: number
@@ -28,8 +31,8 @@ export interface OffsetToCommit {
 }
 
 /**
- * The consumer whose offsets are committed. If its member id and generation are set, the broker refuses the commit when the consumer has lost its
- * partitions (KIP-447).
+ * The consumer whose offsets are committed. If its member id and generation are set, the broker refuses the commit when
+ * the consumer has lost its partitions (KIP-447).
  */
 export interface CommittingGroup {
   readonly groupId: string
@@ -39,9 +42,10 @@ export interface CommittingGroup {
 }
 
 /**
- * The requests to the transaction coordinator (KIP-98). The coordinator must know all partitions and groups of a transaction. In older clusters, the
- * producer adds each partition before it sends the first record. With `transaction.version` 2 (KIP-890), the brokers do that. Then each transaction
- * also has its own epoch, so that a late request cannot become part of the next transaction.
+ * The requests to the transaction coordinator (KIP-98). The coordinator must know all partitions and groups of a
+ * transaction. In older clusters, the producer adds each partition before it sends the first record. With
+ * `transaction.version` 2 (KIP-890), the brokers do that. Then each transaction also has its own epoch, so that a late
+ * request cannot become part of the next transaction.
  */
 export class Transactions {
   readonly transactionalId: string
@@ -66,7 +70,10 @@ export class Transactions {
     this.#onJoined = onJoined
   }
 
-  /** Gets an epoch if there is none. Then the broker also aborts an open transaction of an earlier producer with the same id. */
+  /**
+   * Gets an epoch if there is none. Then the broker also aborts an open transaction of an earlier producer with the
+   * same id.
+   */
   async begin(): Promise<void> {
     if (this.#id === null) await this.#newEpoch()
     const coordinator = await this.#engine.connect(transactionCoordinator(this.transactionalId))
@@ -79,7 +86,10 @@ export class Transactions {
     return this.#announcedByBrokers ? ProduceRequestType.maxVersion : LAST_PRODUCE_WITH_ANNOUNCED_PARTITIONS
   }
 
-  /** Returns true if batches of this partition can be sent. Otherwise adds the partition to the transaction, and then calls `onJoined`. */
+  /**
+   * Returns true if batches of this partition can be sent. Otherwise adds the partition to the transaction, and then
+   * calls `onJoined`.
+   */
   admits(queue: PartitionQueue): boolean {
     if (this.#id === null || this.error !== null) return false
     if (this.#joined.has(queue)) return true
@@ -136,8 +146,9 @@ export class Transactions {
   }
 
   /**
-   * Aborts the transaction. All its requests must be answered. `dropped` is true if batches were removed, so that their sequence numbers are missing.
-   * Then the producer gets a new epoch. This also aborts the transaction, and the sequence numbers begin again.
+   * Aborts the transaction. All its requests must be answered. `dropped` is true if batches were removed, so that their
+   * sequence numbers are missing. Then the producer gets a new epoch. This also aborts the transaction, and the
+   * sequence numbers begin again.
    */
   async abort(dropped: boolean): Promise<void> {
     const failed = this.error !== null
@@ -223,7 +234,10 @@ const LAST_COMMIT_WITH_ANNOUNCED_GROUPS = 4
 const LAST_COMMIT_WITH_NAMES = 5
 const LAST_END_THAT_KEEPS_THE_EPOCH = 4
 
-/** Returns the most useful error. OPERATION_NOT_ATTEMPTED only means that another partition has failed, so it comes last. */
+/**
+ * Returns the most useful error. OPERATION_NOT_ATTEMPTED only means that another partition has failed, so it comes
+ * last.
+ */
 function firstError(codes: readonly number[]): number {
   const real = codes.find((code) => code !== ErrorCode.NONE && code !== ErrorCode.OPERATION_NOT_ATTEMPTED)
   return real ?? codes.find((code) => code !== ErrorCode.NONE) ?? ErrorCode.NONE

@@ -14,18 +14,25 @@ export interface ShareConsumerOptions<S extends Exclude<Subscription, RegExp> = 
   /** The maximum number of records to fetch at a time. Other consumers cannot get them meanwhile. Default 100. */
   readonly maxRecords?: number
   /**
-   * The maximum time to keep a record, in ms. Default 5 min. After it, another consumer may get the record, too. Until then, this consumer renews the lock of the
-   * record while your code is busy. Brokers before Apache Kafka 4.2, and groups with `share.renew.acknowledge.enable=false`, give records to others after
-   * `share.record.lock.duration.ms` (30 s).
+   * The maximum time to keep a record, in ms. Default 5 min. After it, another consumer may get the record, too. Until
+   * then, this consumer renews the lock of the record while your code is busy. Brokers before Apache Kafka 4.2, and
+   * groups with `share.renew.acknowledge.enable=false`, give records to others after `share.record.lock.duration.ms`
+   * (30 s).
    */
   readonly maxPollIntervalMs?: number
 }
 
-/** `accept`: the record is processed. `release`: the broker delivers it again. `reject`: the broker does not deliver it again. */
+/**
+ * `accept`: the record is processed. `release`: the broker delivers it again. `reject`: the broker does not deliver it
+ * again.
+ */
 export type AcknowledgeType = 'accept' | 'release' | 'reject'
 
 export type SharedRecord<R> = R & {
-  /** The number of this attempt, beginning with 1. After `share.delivery.count.limit` attempts (5), the broker does not deliver the record again. */
+  /**
+   * The number of this attempt, beginning with 1. After `share.delivery.count.limit` attempts (5), the broker does not
+   * deliver the record again.
+   */
   readonly deliveryCount: number
 }
 
@@ -38,8 +45,8 @@ export interface ShareRunOptions<R> {
 }
 
 /**
- * Reads records from a share group, which works like a queue (KIP-932, Apache Kafka 4.2 and later). Any number of consumers can read the same
- * partition. Each record is acknowledged separately, and there is no fixed order.
+ * Reads records from a share group, which works like a queue (KIP-932, Apache Kafka 4.2 and later). Any number of
+ * consumers can read the same partition. Each record is acknowledged separately, and there is no fixed order.
  */
 export class ShareConsumer<R extends ConsumerRecord<unknown, unknown> = ConsumerRecord> {
   readonly #engine: Engine
@@ -188,7 +195,10 @@ export class ShareConsumer<R extends ConsumerRecord<unknown, unknown> = Consumer
     this.stop()
   }
 
-  /** Waits until there may be room for records, but at most `ACKNOWLEDGE_MS`, because processed records must be acknowledged. */
+  /**
+   * Waits until there may be room for records, but at most `ACKNOWLEDGE_MS`, because processed records must be
+   * acknowledged.
+   */
   #untilRoom(): Promise<void> {
     return new Promise((resolve) => {
       const timer = this.#engine.world.clock.schedule(ACKNOWLEDGE_MS, resolve)
@@ -210,5 +220,7 @@ function wake(waiting: (() => void)[]): void {
 }
 
 let consumers = 0
-/** Processed records are acknowledged after this time in ms at the latest, also while others are still being processed. */
+/**
+ * Processed records are acknowledged after this time in ms at the latest, also while others are still being processed.
+ */
 const ACKNOWLEDGE_MS = 500

@@ -9,15 +9,18 @@ interface Lock {
 }
 
 /**
- * The records that this member has got and not acknowledged yet. After some time the broker would give them to other members, too. So their locks must be
- * renewed before that (KIP-1222).
+ * The records that this member has got and not acknowledged yet. After some time the broker would give them to other
+ * members, too. So their locks must be renewed before that (KIP-1222).
  */
 export class ShareLocks {
   readonly #maxMs: number
   readonly #locks = new Set<Lock>()
   #durationMs = 0
 
-  /** `maxMs` is the maximum time for one record. After it, another member may get the record, because the code here may hang. */
+  /**
+   * `maxMs` is the maximum time for one record. After it, another member may get the record, because the code here may
+   * hang.
+   */
   constructor(maxMs: number) {
     this.#maxMs = maxMs
   }

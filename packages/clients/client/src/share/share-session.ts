@@ -52,8 +52,8 @@ export interface ShareSessionOptions {
 }
 
 /**
- * Reads from one broker for a share group. A session belongs to a connection, and a broker handles one request of a connection at a time. So fetches
- * and acknowledgements are sent one after the other.
+ * Reads from one broker for a share group. A session belongs to a connection, and a broker handles one request of a
+ * connection at a time. So fetches and acknowledgements are sent one after the other.
  */
 export class ShareSession {
   readonly #engine: Engine
@@ -151,7 +151,8 @@ export class ShareSession {
         const partition = wanted.get(`${topicId}/${data.partitionIndex}`)
         if (partition === undefined) continue
         if (data.errorCode === ErrorCode.NONE) this.#take(partition, data)
-        // Another broker is the leader now. Refresh the metadata, so that the partition moves to the session with that broker.
+        // Another broker is the leader now. Refresh the metadata, so that the partition moves to the session with that
+        // broker.
         else await this.#engine.refresh([partition.topic])
       }
     }
@@ -199,7 +200,9 @@ export class ShareSession {
     return taken
   }
 
-  /** This has its own request, because the broker refuses all acknowledgements of a partition if it refuses one of them. */
+  /**
+   * This has its own request, because the broker refuses all acknowledgements of a partition if it refuses one of them.
+   */
   async #renew(due: ReadonlyMap<SharePartition, readonly number[]>): Promise<void> {
     const renewals = new Map(
       Array.from(due, ([partition, offsets]) => [

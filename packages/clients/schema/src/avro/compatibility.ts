@@ -17,7 +17,10 @@ export function avroProblems(reader: Avro, writer: Avro): Problem[] {
 }
 
 class Comparison {
-  /** The problems of each pair of named types. While a pair is compared, its list is empty: a recursive type meets itself again. */
+  /**
+   * The problems of each pair of named types. While a pair is compared, its list is empty: a recursive type meets
+   * itself again.
+   */
   readonly #known = new Map<NamedType, Map<NamedType, readonly Problem[]>>()
 
   compare(reader: Avro, writer: Avro, path: string): Problem[] {

@@ -1,11 +1,17 @@
-/** Reads values in Avro's binary format. The schema of the writer says what the bytes are, and the one of the reader says what the application wants. */
+/**
+ * Reads values in Avro's binary format. The schema of the writer says what the bytes are, and the one of the reader
+ * says what the application wants.
+ */
 import { ByteReader } from '../bytes.ts'
 import { avroProblems } from './compatibility.ts'
 import { fromDefault } from './defaults.ts'
 import type { ArrayType, Avro, Enum, MapType, RecordType } from './types.ts'
 
 const MAX_DEPTH = 1000
-/** Values without bytes, for example of the type null, need a limit of their own. It is for the whole data, because an array may have many blocks. */
+/**
+ * Values without bytes, for example of the type null, need a limit of their own. It is for the whole data, because an
+ * array may have many blocks.
+ */
 const MAX_EMPTY_VALUES = 1_000_000
 /** A check reads only one item of an array without bytes, so it needs less. */
 const MAX_EMPTY_CHECKED = 10_000

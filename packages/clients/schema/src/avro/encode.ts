@@ -91,8 +91,8 @@ function writeUnion(type: Union, value: unknown, out: ByteWriter, path: string):
 }
 
 /**
- * A value has no name of its type, so the first type that fits is taken. But a record must not add defaults if another one has exactly these fields,
- * and a `float` must not take the digits of a `double`.
+ * A value has no name of its type, so the first type that fits is taken. But a record must not add defaults if another
+ * one has exactly these fields, and a `float` must not take the digits of a `double`.
  */
 export function branchOf(type: Union, value: unknown, path = ''): Avro {
   const { branches } = type

@@ -10,8 +10,8 @@ const known = new Map<string, RE2JS>()
 let knownSteps = 0
 
 /**
- * True if a part of the text matches. RE2 needs linear time. With the patterns of JavaScript, a schema could stop the process. Throws SchemaError for patterns that
- * RE2 does not have, for example with `(?=`.
+ * True if a part of the text matches. RE2 needs linear time. With the patterns of JavaScript, a schema could stop the
+ * process. Throws SchemaError for patterns that RE2 does not have, for example with `(?=`.
  */
 export function matches(pattern: string, text: string): boolean {
   let compiled = known.get(pattern)

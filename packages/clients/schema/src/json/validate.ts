@@ -1,10 +1,16 @@
-/** Checks values against a JSON Schema. It interprets the schema, because a registry may contain schemas of anybody, and those must not become code. */
+/**
+ * Checks values against a JSON Schema. It interprets the schema, because a registry may contain schemas of anybody, and
+ * those must not become code.
+ */
 import { isObject, type JsonObject, numberOf, sortedJson } from '../json-text.ts'
 import { itemsOf, restFor } from './content.ts'
 import { matches } from './pattern.ts'
 import { isTyped, type Typed, type View } from './view.ts'
 
-/** With `anyOf` inside `anyOf`, each level can double the time of a check. Brokers check the records of others, so they limit the work. */
+/**
+ * With `anyOf` inside `anyOf`, each level can double the time of a check. Brokers check the records of others, so they
+ * limit the work.
+ */
 interface Work {
   /** The number of conditions that may still be checked. */
   left: number

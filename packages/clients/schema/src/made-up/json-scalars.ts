@@ -1,4 +1,7 @@
-/** Makes up texts and numbers within the limits of a JSON Schema. Several schemas can apply to one value, for example with `allOf`. */
+/**
+ * Makes up texts and numbers within the limits of a JSON Schema. Several schemas can apply to one value, for example
+ * with `allOf`.
+ */
 import { matches } from '../json/pattern.ts'
 import type { Typed } from '../json/view.ts'
 import { numberOf } from '../json-text.ts'

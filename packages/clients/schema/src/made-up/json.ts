@@ -1,4 +1,7 @@
-/** Makes up values for a JSON Schema. It cannot solve conditions such as `not` and `oneOf`. So it checks each part, and tries again. */
+/**
+ * Makes up values for a JSON Schema. It cannot solve conditions such as `not` and `oneOf`. So it checks each part, and
+ * tries again.
+ */
 import { SchemaError } from '../format.ts'
 import { itemsOf } from '../json/content.ts'
 import { propertyView, violation } from '../json/validate.ts'

@@ -11,7 +11,10 @@ const NOW = Date.UTC(2026, 1, 14)
 type Type = 'AVRO' | 'JSON' | 'PROTOBUF'
 type Fields = Record<string, unknown>
 
-/** Makes up values, writes their texts, checks the bytes as a broker does, and reads them again. The first value is a complete example. */
+/**
+ * Makes up values, writes their texts, checks the bytes as a broker does, and reads them again. The first value is a
+ * complete example.
+ */
 function valuesOf(schemaType: Type, schema: unknown, references: NamedSchema[] = [], count = 100): Fields[] {
   const source = schemaType === 'PROTOBUF' ? String(schema) : JSON.stringify(schema)
   const known = { schemaType, schema: formats[schemaType]!.parse(source, references) }

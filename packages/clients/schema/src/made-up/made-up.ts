@@ -19,7 +19,10 @@ export interface MadeUpValue {
   readonly bytes: Buffer
 }
 
-/** The returned function makes another value with each call. It throws MadeUpError, which names the field that it cannot fill. */
+/**
+ * The returned function makes another value with each call. It throws MadeUpError, which names the field that it cannot
+ * fill.
+ */
 export function valueMaker(id: number, known: KnownSchema): (options: MadeUpOptions) => MadeUpValue {
   const { schema } = known
   const make = isAvro(schema)

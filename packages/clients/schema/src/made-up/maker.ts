@@ -17,7 +17,9 @@ export interface Place {
   readonly words: string
   /** The words of the field or the type around this field. */
   readonly owner: string
-  /** The fields of one object have the same number. It chooses the person and the town, so that a name fits its email. */
+  /**
+   * The fields of one object have the same number. It chooses the person and the town, so that a name fits its email.
+   */
   readonly story: number
   readonly depth: number
   /** The types of the objects around this place. */
@@ -71,7 +73,10 @@ export class Maker {
     if (this.isExhausted) throw new MadeUpError(place, 'makes the value too large')
   }
 
-  /** Counts something that the value takes from the schema, and returns it. Throws MadeUpError if the value gets too large. */
+  /**
+   * Counts something that the value takes from the schema, and returns it. Throws MadeUpError if the value gets too
+   * large.
+   */
   copy<T>(place: Place, part: T): T {
     this.#copied += JSON.stringify(part, null, 2).length
     if (this.isExhausted) throw new MadeUpError(place, 'makes the value too large')

@@ -1,4 +1,7 @@
-/** Makes up a string for a regular expression. The caller must check the text, because this ignores conditions such as `\b`. */
+/**
+ * Makes up a string for a regular expression. The caller must check the text, because this ignores conditions such as
+ * `\b`.
+ */
 import { matches } from '../json/pattern.ts'
 import type { Maker, Place } from './maker.ts'
 

@@ -135,7 +135,9 @@ export function plausibleLong(maker: Maker, place: Place): number {
   return isTime ? plausibleTime(maker, place) : plausibleNumber(maker, place, true)
 }
 
-/** In ms since 1970. Most times are in the last minute, so that applications with windows of time accept the records. */
+/**
+ * In ms since 1970. Most times are in the last minute, so that applications with windows of time accept the records.
+ */
 export function plausibleTime(maker: Maker, { words }: Place): number {
   if (BIRTH.test(words)) return maker.now - maker.between(18 * 365, 50 * 365) * DAY_MS
   const isLater = /\b(expires|expiry|expiration|due|until|end)\b/.test(words)

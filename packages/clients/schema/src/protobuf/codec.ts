@@ -178,7 +178,9 @@ function wireTypeOf({ type }: ProtoField): number {
   return type === MESSAGE ? LENGTH : (WIRE_TYPES[TYPES[type]!] ?? 0)
 }
 
-/** Writers leave out empty values. Only fields with `optional`, messages and members of a oneof can really be missing. */
+/**
+ * Writers leave out empty values. Only fields with `optional`, messages and members of a oneof can really be missing.
+ */
 function emptyOf(parsed: ParsedProto, message: ProtoMessage, field: ProtoField): unknown {
   if (field.label === LABEL.repeated) return mapEntry(message, field) === null ? [] : {}
   const canBeMissing = field.proto3Optional === true || field.type === MESSAGE || oneofOf(message, field) !== null

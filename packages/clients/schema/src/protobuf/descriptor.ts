@@ -1,4 +1,7 @@
-/** A `.proto` file in the form of its descriptor. The names of the fields are those of `google/protobuf/descriptor.proto`. */
+/**
+ * A `.proto` file in the form of its descriptor. The names of the fields are those of
+ * `google/protobuf/descriptor.proto`.
+ */
 export interface ProtoFile {
   readonly package: string
   readonly syntax: string
@@ -64,7 +67,10 @@ export const TYPES: readonly string[] =
 export const MESSAGE: number = TYPES.indexOf('message')
 export const ENUM: number = TYPES.indexOf('enum')
 
-/** Returns the name of the oneof of a field, or null. An optional field of proto3 has one that only exists in the descriptor. */
+/**
+ * Returns the name of the oneof of a field, or null. An optional field of proto3 has one that only exists in the
+ * descriptor.
+ */
 export function oneofOf(message: ProtoMessage, field: ProtoField): string | null {
   if (!Object.hasOwn(field, 'oneofIndex') || field.proto3Optional === true) return null
   return message.oneofDecl[field.oneofIndex!]?.name ?? null

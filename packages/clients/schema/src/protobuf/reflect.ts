@@ -1,4 +1,7 @@
-/** Makes descriptors of what protobufjs has parsed. Its own descriptors have short names of types, which other libraries do not accept. */
+/**
+ * Makes descriptors of what protobufjs has parsed. Its own descriptors have short names of types, which other libraries
+ * do not accept.
+ */
 import protobuf from 'protobufjs'
 import {
   ENUM,

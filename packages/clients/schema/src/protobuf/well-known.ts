@@ -1,6 +1,6 @@
 /**
- * Types that every registry knows besides those of `google/protobuf`. Clients do not register the files with these types, because the libraries for Protobuf have
- * them.
+ * Types that every registry knows besides those of `google/protobuf`. Clients do not register the files with these
+ * types, because the libraries for Protobuf have them.
  */
 const enumeration = (name: string, first: string, others: string): string =>
   `enum ${name} { ${[first, ...others.split(' ')].map((value, number) => `${value} = ${number};`).join(' ')} }`

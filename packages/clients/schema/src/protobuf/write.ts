@@ -115,7 +115,10 @@ function optionLines(options: Options): string[] {
   return optionPairs(options).map(([name, value]) => `option ${name} = ${value};`)
 }
 
-/** Sorted by name, so that their order does not make a new schema. Leaves out options that are messages: only the application that defined them knows their meaning. */
+/**
+ * Sorted by name, so that their order does not make a new schema. Leaves out options that are messages: only the
+ * application that defined them knows their meaning.
+ */
 function optionPairs(options: Options): [string, string][] {
   const pairs = Object.entries(options ?? {}).flatMap(([key, value]): [string, string][] => {
     const name = key.replaceAll(/[A-Z]/g, (letter) => `_${letter.toLowerCase()}`)

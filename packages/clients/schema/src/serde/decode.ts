@@ -36,7 +36,8 @@ export function namedSchema(bytes: Buffer, header: unknown): Named | null {
 
 /** Throws RangeError if the schema does not fit the record. */
 export function framed({ frame, isInHeader, bytes }: Named, known: KnownSchema): Framed {
-  // The path to the message follows the name of the schema, so it must be read before the position of the data is known.
+  // The path to the message follows the name of the schema, so it must be read before the position of the data is
+  // known.
   const rest = frame.rest()
   const message = isProtobuf(known.schema) ? messageAt(known.schema, readIndexes(rest)) : null
   return { known, message, data: isInHeader ? bytes : bytes.subarray(rest.position) }
@@ -84,7 +85,10 @@ export function mismatch(value: Framed): string | null {
   }
 }
 
-/** The decoded value as text for people. It is JSON, except for a single text. `large` writes integers beyond 2^53, by default as numbers with all digits. */
+/**
+ * The decoded value as text for people. It is JSON, except for a single text. `large` writes integers beyond 2^53, by
+ * default as numbers with all digits.
+ */
 export function readableText(
   value: unknown,
   large: (number: bigint) => unknown = (number) => jsonNumber(String(number)),

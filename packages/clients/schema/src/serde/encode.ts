@@ -10,8 +10,9 @@ import { prefix } from './frame.ts'
 import type { KnownSchema } from './registry-client.ts'
 
 /**
- * Returns the bytes with the id of the schema before them. Bytes in the text look like `{"base64":"AP8="}`. Protobuf uses the first message
- * of its file. Throws SyntaxError if the text is not JSON, and TypeError or RangeError if it does not fit the schema.
+ * Returns the bytes with the id of the schema before them. Bytes in the text look like `{"base64":"AP8="}`. Protobuf
+ * uses the first message of its file. Throws SyntaxError if the text is not JSON, and TypeError or RangeError if it
+ * does not fit the schema.
  */
 export function encodedText(text: string, id: number, known: KnownSchema): Buffer {
   const { schema } = known

@@ -1,4 +1,7 @@
-/** How a record names its schema: with the id before the data, or with the GUID in a header. These are the formats of Confluent's serializers. */
+/**
+ * How a record names its schema: with the id before the data, or with the GUID in a header. These are the formats of
+ * Confluent's serializers.
+ */
 import { ByteReader, ByteWriter } from '../bytes.ts'
 
 const WITH_ID = 0

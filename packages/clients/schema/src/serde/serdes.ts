@@ -20,7 +20,10 @@ export interface SerdeOptions {
   readonly subject?: string
   /** If false, the subject must already have the schema. Default true. */
   readonly register?: boolean
-  /** The place of the schema's name in a record. All clients understand `payload`, the default. Applications without a registry can read the data with `header`. */
+  /**
+   * The place of the schema's name in a record. All clients understand `payload`, the default. Applications without a
+   * registry can read the data with `header`.
+   */
   readonly schemaIdLocation?: 'payload' | 'header'
 }
 
@@ -56,7 +59,8 @@ interface Kind {
 }
 
 /**
- * Avro. If the schema is an object, TypeScript knows the type of the values. Older and newer records arrive in the form of this schema.
+ * Avro. If the schema is an object, TypeScript knows the type of the values. Older and newer records arrive in the form
+ * of this schema.
  *
  *     const orders = topic('orders', { value: avro({ type: 'record', name: 'Order', fields: [{ name: 'id', type: 'string' }] }) })
  */

@@ -2,7 +2,9 @@ import { SqlError } from '../errors.ts'
 import { unitMs } from '../language/durations.ts'
 import { define, type SqlFunction } from './define.ts'
 
-/** Times are strings such as `2026-02-14T08:00:00.000Z`, as in JSON. So they can be compared and stored like all others. */
+/**
+ * Times are strings such as `2026-02-14T08:00:00.000Z`, as in JSON. So they can be compared and stored like all others.
+ */
 export const timeFunctions: Readonly<Record<string, SqlFunction>> = {
   'add time': define(['time', 'number'], (time, ms) => isoTime(Number(time) + Number(ms))),
   date_trunc: define(['text', 'time'], truncated),

@@ -13,7 +13,8 @@ import { Scope, type Source } from './scope.ts'
 export interface Planned {
   readonly builder: StreamsBuilder
   /**
-   * If `isTable` is true, a result replaces the last one with the same key, and null removes it. Otherwise, each result is a new row.
+   * If `isTable` is true, a result replaces the last one with the same key, and null removes it. Otherwise, each result
+   * is a new row.
    */
   readonly results: KStream<string, Result | null>
 }

@@ -33,7 +33,8 @@ export function localRows(builder: StreamsBuilder, { alias }: Source): KStream<s
 }
 
 /**
- * Runs a topology inside this process, with its state in memory. So a query creates no topics and no group, and leaves nothing behind.
+ * Runs a topology inside this process, with its state in memory. So a query creates no topics and no group, and leaves
+ * nothing behind.
  */
 export class LocalTopology {
   readonly #runner: TopologyRunner

@@ -22,8 +22,8 @@ interface CreateOptions {
 }
 
 /**
- * Runs `create ... as select` until the signal. Its progress and state are in the cluster, so the same statement continues where it stopped, also on another
- * machine.
+ * Runs `create ... as select` until the signal. Its progress and state are in the cluster, so the same statement
+ * continues where it stopped, also on another machine.
  */
 export async function runCreate(kafka: Kafka, text: string, create: Create, options: CreateOptions): Promise<void> {
   const { name, kind, select } = create

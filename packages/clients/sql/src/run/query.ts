@@ -24,7 +24,9 @@ export interface Progress {
 
 /** Shows the results of a query. */
 export interface View {
-  /** Gets new rows. With groups, it gets rows that have changed, and those of removed groups have the field `_deleted`. */
+  /**
+   * Gets new rows. With groups, it gets rows that have changed, and those of removed groups have the field `_deleted`.
+   */
   readonly add: (rows: readonly JsonObject[], isCaughtUp: boolean) => Promise<void>
   /** Called when all records that existed at the start are processed. */
   readonly caughtUp: (progress: Progress) => Promise<void>

@@ -13,8 +13,8 @@ interface Queue {
 }
 
 /**
- * Puts existing records of several partitions into the order of their times. Otherwise a query would first see all records of one partition, and drop the
- * others, because their windows seem to be over.
+ * Puts existing records of several partitions into the order of their times. Otherwise a query would first see all
+ * records of one partition, and drop the others, because their windows seem to be over.
  */
 export class TimeOrder {
   readonly #queues: ReadonlyMap<number, Queue>

@@ -8,7 +8,10 @@ const MAX_OPEN = 1000
 /** A task waits for this time at most for a partition whose next records are on their way, in ms. */
 const MAX_IDLE_MS = 1000
 
-/** A task with its input partitions. It processes the record with the lowest time first, so that joins and windows see the right order. */
+/**
+ * A task with its input partitions. It processes the record with the lowest time first, so that joins and windows see
+ * the right order.
+ */
 export class ActiveTask {
   /** The sub-topology and the partition, for example `0_2`. */
   readonly id: string
@@ -39,7 +42,10 @@ export class ActiveTask {
     return count
   }
 
-  /** Returns the offsets that have changed since the last commit. Throws if the group has just taken the task away. The application then continues at this commit. */
+  /**
+   * Returns the offsets that have changed since the last commit. Throws if the group has just taken the task away. The
+   * application then continues at this commit.
+   */
   uncommitted(consumer: Consumer): OffsetAndMetadata[] {
     const { assignment } = consumer
     const changed: OffsetAndMetadata[] = []

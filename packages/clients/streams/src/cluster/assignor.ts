@@ -22,7 +22,10 @@ const PROBLEMS: ReadonlyMap<number, string> = new Map([
   [SHUTDOWN_REQUESTED, 'a Java member of the group has failed, and has asked all members to stop: look at its log'],
 ])
 
-/** The assignor for classic groups. It has the name and the messages of Java's, so Java's applications can be in the same group. */
+/**
+ * The assignor for classic groups. It has the name and the messages of Java's, so Java's applications can be in the
+ * same group.
+ */
 export function taskAssignor(options: AssignorOptions): PartitionAssignor {
   const { processId, applicationServer } = options
   let unique = 0

@@ -83,7 +83,8 @@ test.each(['a restart', 'a standby replica'])(
       patience,
     )
 
-    // The application has read a click after a weekend. It crashes when its changelog record is stored, but not the result of the old window.
+    // The application has read a click after a weekend. It crashes when its changelog record is stored, but not the
+    // result of the old window.
     const key = windowKey(Buffer.from('a'), WEEKEND_MS, 0)
     await producer.send(changelog.topic, { key, value: Buffer.from('0000000000000001', 'hex'), timestamp: WEEKEND_MS })
     await untilCopied(4)

@@ -25,8 +25,8 @@ export function changelogConfigs({ topicConfigs }: StoreBuilder): Record<string,
 }
 
 /**
- * Creates the repartition and changelog topics that are missing. Input and output topics and the dead letter topic must exist, or the broker must create them
- * itself.
+ * Creates the repartition and changelog topics that are missing. Input and output topics and the dead letter topic must
+ * exist, or the broker must create them itself.
  */
 export async function createInternalTopics(
   kafka: Kafka,
@@ -57,8 +57,8 @@ export async function createInternalTopics(
 }
 
 /**
- * A repartition topic has as many partitions as the largest input of the part that writes to it. This can depend on other repartition topics. But for a
- * join, it has as many as the other side.
+ * A repartition topic has as many partitions as the largest input of the part that writes to it. This can depend on
+ * other repartition topics. But for a join, it has as many as the other side.
  */
 function countRepartitions(topology: Topology, parts: readonly SubTopology[], counts: Map<string, number>): void {
   const joins = copartitionedTopics(topology)

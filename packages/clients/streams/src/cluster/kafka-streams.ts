@@ -82,7 +82,10 @@ export class KafkaStreams {
     return this.#running
   }
 
-  /** Finishes the current records, commits, and lets other processes take over. It does not close `kafka`, which keeps the process alive. */
+  /**
+   * Finishes the current records, commits, and lets other processes take over. It does not close `kafka`, which keeps
+   * the process alive.
+   */
   async close(): Promise<void> {
     await this.#stop()
     // The caller of `run` gets its error.

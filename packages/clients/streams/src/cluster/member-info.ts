@@ -1,10 +1,14 @@
-// What the members of a classic group tell each other. The bytes are those of Java's `SubscriptionInfo` and `AssignmentInfo`.
+// What the members of a classic group tell each other. The bytes are those of Java's `SubscriptionInfo` and
+// `AssignmentInfo`.
 import type { Uuid } from '@ottla/base'
 import type { TopicPartition } from '@ottla/client'
 import { Reader, Writer } from '@ottla/protocol'
 import { StreamsError } from '../errors.ts'
 
-/** Kafka Streams has this version since 3.2. A member with a later one gets a response in this version, and then uses it too. */
+/**
+ * Kafka Streams has this version since 3.2. A member with a later one gets a response in this version, and then uses it
+ * too.
+ */
 const VERSION = 11
 /** Java's largest number. As a time, it means never. */
 const NEVER = 2n ** 63n - 1n
@@ -138,7 +142,10 @@ export function decodeAssignmentInfo(bytes: Buffer): Assigned {
   return { standbyTasks, errorCode, nextRebalance: next === NEVER ? null : Number(next) }
 }
 
-/** Each topic gets a number first. Then come the active partitions of all hosts, and then those of their standby replicas. */
+/**
+ * Each topic gets a number first. Then come the active partitions of all hosts, and then those of their standby
+ * replicas.
+ */
 function writeHosts(writer: Writer, hosts: readonly HostTasks[]): void {
   const partitionsOf = (tasks: readonly TaskPartitions[]): TopicPartition[] => tasks.flatMap((one) => one.partitions)
   const all = hosts.flatMap(({ active, standby }) => partitionsOf([...active, ...standby]))

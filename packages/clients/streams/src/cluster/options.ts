@@ -5,46 +5,56 @@ import type { Topology } from '../topology/topology.ts'
 
 export interface KafkaStreamsOptions extends ExceptionHandlers {
   readonly kafka: Kafka
-  /** The name of the application. All processes with the same id share the work. The names of internal topics begin with it. */
+  /**
+   * The name of the application. All processes with the same id share the work. The names of internal topics begin with
+   * it.
+   */
   readonly applicationId: string
   /**
-   * With `exactly_once_v2`, results, state and progress are stored together: after a failure, no record is missing or counted twice. Read the results
-   * with `isolationLevel: 'read_committed'`. The default is `at_least_once`, which is faster.
+   * With `exactly_once_v2`, results, state and progress are stored together: after a failure, no record is missing or
+   * counted twice. Read the results with `isolationLevel: 'read_committed'`. The default is `at_least_once`, which is
+   * faster.
    */
   readonly processingGuarantee?: 'at_least_once' | 'exactly_once_v2'
   /** The time between commits, in ms. Default 30 s, and 100 ms with `exactly_once_v2`. */
   readonly commitIntervalMs?: number
   /**
-   * A directory for the state. After a restart, the application reads only the changes that it does not have. Without a directory, the state is in memory, and the
-   * application reads all of it from the changelog topics.
+   * A directory for the state. After a restart, the application reads only the changes that it does not have. Without a
+   * directory, the state is in memory, and the application reads all of it from the changelog topics.
    */
   readonly stateDir?: string
   /**
-   * `host:port` where the other processes of the application reach the `queryHandler` of this one. They need it to answer queries about the keys of this process.
+   * `host:port` where the other processes of the application reach the `queryHandler` of this one. They need it to
+   * answer queries about the keys of this process.
    */
   readonly applicationServer?: string
   /**
-   * In a `streams` group (KIP-1071), the broker assigns the tasks. In a `classic` group, one of the processes does. The default `auto` uses a streams group if the
-   * broker offers them, and if the application has no pattern and sets neither `numStandbyReplicas` nor `sessionTimeoutMs`. In a streams group, these two are
-   * settings of the group: `streams.num.standby.replicas` and `streams.session.timeout.ms`.
+   * In a `streams` group (KIP-1071), the broker assigns the tasks. In a `classic` group, one of the processes does. The
+   * default `auto` uses a streams group if the broker offers them, and if the application has no pattern and sets
+   * neither `numStandbyReplicas` nor `sessionTimeoutMs`. In a streams group, these two are settings of the group:
+   * `streams.num.standby.replicas` and `streams.session.timeout.ms`.
    */
   readonly groupProtocol?: 'auto' | 'streams' | 'classic'
   /** The number of threads in this process that work on tasks. Default 1. More need `threadModule`. */
   readonly numStreamThreads?: number
   /**
-   * The path or `file:` URL of a module, for example `import.meta.url`. Each further thread loads it, and calls its default export. This function must return
-   * a new `KafkaStreams` with the same topology and options, and must not run it.
+   * The path or `file:` URL of a module, for example `import.meta.url`. Each further thread loads it, and calls its
+   * default export. This function must return a new `KafkaStreams` with the same topology and options, and must not run
+   * it.
    */
   readonly threadModule?: string | URL
-  /** The number of other processes that keep a copy of each task's state. If a process ends, one of them continues its tasks at once. Default 0. */
+  /**
+   * The number of other processes that keep a copy of each task's state. If a process ends, one of them continues its
+   * tasks at once. Default 0.
+   */
   readonly numStandbyReplicas?: number
   /** If a process dies, the others take over its work after this time, in ms. Default 45 s. */
   readonly sessionTimeoutMs?: number
   /** The time after which processed records are deleted from repartition topics, in ms. Default 30 s. */
   readonly repartitionPurgeIntervalMs?: number
   /**
-   * The time between reports for the console, in ms. They have the topology with the numbers of each step, and go to the topic
-   * `<applicationId>-topology-reports`. Default 5 s. With 0, there are no reports and no such topic.
+   * The time between reports for the console, in ms. They have the topology with the numbers of each step, and go to
+   * the topic `<applicationId>-topology-reports`. Default 5 s. With 0, there are no reports and no such topic.
    */
   readonly reportIntervalMs?: number
 }

@@ -33,7 +33,8 @@ export class Outbox {
   /** Sends all records. Throws if earlier ones could not be stored. */
   async send(transaction: Transaction | null): Promise<void> {
     for (const [topic, waiting] of this.#records) {
-      // An error of the producer does not say which record of a call has failed. So records that may be skipped get a call for each.
+      // An error of the producer does not say which record of a call has failed. So records that may be skipped get a
+      // call for each.
       const canSkip = transaction === null && waiting.some(({ refused }) => refused !== undefined)
       for (const group of canSkip ? waiting.map((one) => [one]) : [waiting]) this.#send(transaction, topic, group)
     }

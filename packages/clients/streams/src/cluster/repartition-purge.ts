@@ -1,6 +1,9 @@
 import type { Kafka, OffsetAndMetadata } from '@ottla/client'
 
-/** Deletes the records of repartition topics that are processed. Nobody needs them again, and these topics have no other limit. */
+/**
+ * Deletes the records of repartition topics that are processed. Nobody needs them again, and these topics have no other
+ * limit.
+ */
 export class RepartitionPurge {
   readonly #kafka: Kafka
   readonly #topics: ReadonlySet<string>

@@ -1,4 +1,5 @@
-// Each thread writes the topology with its numbers to a topic. The console reads them there, so it needs no connection to the application.
+// Each thread writes the topology with its numbers to a topic. The console reads them there, so it needs no connection
+// to the application.
 import type { Timer } from '@ottla/base'
 import type { ConsumerLag, Kafka, Producer } from '@ottla/client'
 import type { StepCounts } from '../runtime/task.ts'
@@ -28,11 +29,17 @@ interface StepReport {
   /** Records a second since the report before. */
   readonly rate: number
   readonly dropped: number
-  /** For a source, the records in its topics that are not processed. For other steps, the records that wait for an async function. */
+  /**
+   * For a source, the records in its topics that are not processed. For other steps, the records that wait for an async
+   * function.
+   */
   readonly lag: number
 }
 
-/** The value of a record in the topic, as JSON. The key is the id of the thread. When a thread stops, it writes the value null. */
+/**
+ * The value of a record in the topic, as JSON. The key is the id of the thread. When a thread stops, it writes the
+ * value null.
+ */
 export interface TopologyReport {
   readonly version: 1
   readonly intervalMs: number

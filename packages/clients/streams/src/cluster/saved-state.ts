@@ -8,7 +8,10 @@ import { taskId } from './member-info.ts'
 
 /** A write to the disk takes some milliseconds, so it does not happen at each commit. */
 const INTERVAL_MS = 1000
-/** Brokers may delete the records of deleted keys after a day. A table that is older does not learn that these keys are deleted. */
+/**
+ * Brokers may delete the records of deleted keys after a day. A table that is older does not learn that these keys are
+ * deleted.
+ */
 const MAX_AGE_MS = 24 * 60 * 60 * 1000
 
 /** If the changes of the tables need more memory than this, they are written before their time. */
@@ -58,7 +61,10 @@ export class SavedState {
     })
   }
 
-  /** Returns the part of the changelog that the table does not have. If the table does not fit the changelog, it starts again with all records. */
+  /**
+   * Returns the part of the changelog that the table does not have. If the table does not fit the changelog, it starts
+   * again with all records.
+   */
   missing(table: StateTable, topic: string, { from, to }: Range): number {
     const { mark } = table
     const { clock } = this.#kafka.engine.world
@@ -93,7 +99,10 @@ export class SavedState {
     return bytes > MAX_CHANGED_BYTES
   }
 
-  /** Writes the changes of a task that reads its changelogs, if they need too much memory. Kafka has committed them already. */
+  /**
+   * Writes the changes of a task that reads its changelogs, if they need too much memory. Kafka has committed them
+   * already.
+   */
   async saveRestored(task: SavedTask): Promise<void> {
     if (this.isFull([task])) await this.#write([task])
   }
@@ -108,7 +117,10 @@ export class SavedState {
     for (const table of tables.values()) this.#dir.dropLoad(table)
   }
 
-  /** Writes the changes since the last time. Call it when everything is committed. `isLast`: the tasks go to another member. */
+  /**
+   * Writes the changes since the last time. Call it when everything is committed. `isLast`: the tasks go to another
+   * member.
+   */
   async save(active: readonly Task[], standby: readonly Task[], isLast: boolean): Promise<void> {
     const { clock } = this.#kafka.engine.world
     if (!isLast && clock.monotonic() < this.#next && !this.isFull(active)) return

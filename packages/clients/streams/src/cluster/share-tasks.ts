@@ -35,8 +35,9 @@ interface Member extends GroupMemberInfo {
 }
 
 /**
- * Gives each task to one member, and its `replicas` standby replicas to members in other processes. Tasks stay at their member if possible, because it has their
- * state. If its member is gone, a task goes to the member with the newest copy. `counts` has the number of partitions of each topic.
+ * Gives each task to one member, and its `replicas` standby replicas to members in other processes. Tasks stay at their
+ * member if possible, because it has their state. If its member is gone, a task goes to the member with the newest
+ * copy. `counts` has the number of partitions of each topic.
  */
 export function shareTasks(
   parts: readonly Part[],
@@ -64,7 +65,8 @@ export function shareTasks(
 /** `shareOut` moves the last tasks first. So those without an owner come last, and the parts take turns. */
 function tasksOf(parts: readonly Part[], counts: ReadonlyMap<string, number>, members: readonly Member[]): Task[] {
   const owners = new Map<string, Member>()
-  // A member that missed a rebalance may name partitions that others have now. So the member with the latest generation counts.
+  // A member that missed a rebalance may name partitions that others have now. So the member with the latest generation
+  // counts.
   for (const member of members.toSorted((a, b) => a.generation - b.generation)) {
     for (const { topic, partition } of member.owned) owners.set(`${topic}/${partition}`, member)
   }

@@ -5,7 +5,10 @@ import { follow, type RestoreOptions, restore } from './restore.ts'
 /** The time between looks at the assigned replicas, in ms. */
 const INTERVAL_MS = 1000
 
-/** A group takes a copy away shortly before it gives its task to the member. So the member keeps the copy for this time, in ms. */
+/**
+ * A group takes a copy away shortly before it gives its task to the member. So the member keeps the copy for this time,
+ * in ms.
+ */
 const KEEP_MS = 15_000
 
 interface StandbyOptions extends RestoreOptions {
@@ -59,7 +62,10 @@ class Copy {
   }
 }
 
-/** Copies of the state of other members' tasks. They follow the changelogs. If a member leaves, another one can continue its tasks at once. */
+/**
+ * Copies of the state of other members' tasks. They follow the changelogs. If a member leaves, another one can continue
+ * its tasks at once.
+ */
 export class Standbys {
   readonly #options: StandbyOptions
   readonly #copies = new Map<string, Copy>()

@@ -52,7 +52,8 @@ const RECORDS_AT_A_TIME = 500
 const LOOK_MS = 20
 
 /**
- * One member of the group, with its tasks. Rounds of processing, commits, and changes of the assignment never happen at the same time: see `#alone`.
+ * One member of the group, with its tasks. Rounds of processing, commits, and changes of the assignment never happen at
+ * the same time: see `#alone`.
  */
 export class StreamThread {
   readonly tasks: Map<string, ActiveTask> = new Map()
@@ -253,7 +254,8 @@ export class StreamThread {
   /** Stores the offsets of all tasks. Before that, all their output must be stored. */
   async #commit(isLast = false): Promise<void> {
     for (const { task } of this.tasks.values()) await task.finishCalls()
-    // `suppress` deletes its results from the changelog next. Without a transaction, a crash would lose those that are not stored before.
+    // `suppress` deletes its results from the changelog next. Without a transaction, a crash would lose those that are
+    // not stored before.
     if (this.#transaction === null) await this.#outbox.flush(null)
     for (const { task } of this.tasks.values()) await task.settle()
     await this.#outbox.flush(this.#transaction)
@@ -282,7 +284,8 @@ export class StreamThread {
   }
 
   async #open(partitions: readonly TopicPartition[]): Promise<void> {
-    // This ends a transaction that an earlier process with the same id has left open. Otherwise, reading the changelogs would wait for its timeout.
+    // This ends a transaction that an earlier process with the same id has left open. Otherwise, reading the changelogs
+    // would wait for its timeout.
     await this.#alone(() => this.#begin())
     const opened = this.#parts.flatMap((part) => {
       const own = partitions.filter(({ topic }) => part.topics.includes(topic))

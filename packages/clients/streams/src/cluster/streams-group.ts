@@ -1,4 +1,5 @@
-// The topology as the broker needs it for a streams group (KIP-1071). The order of all lists is Java's, because all members must send the same topology.
+// The topology as the broker needs it for a streams group (KIP-1071). The order of all lists is Java's, because all
+// members must send the same topology.
 import type { StreamsSubtopology } from '@ottla/client/internal'
 import { StreamsError } from '../errors.ts'
 import { changelogTopic, topicName } from '../runtime/topic-names.ts'

@@ -1,4 +1,7 @@
-/** An application that a test can kill. It adds up numbers by key. It begins when its input ends. At the first record, it prints how much of the changelog it has read. */
+/**
+ * An application that a test can kill. It adds up numbers by key. It begins when its input ends. At the first record,
+ * it prints how much of the changelog it has read.
+ */
 import { json, Kafka, string, topic } from '@ottla/client'
 import { KafkaStreams, StreamsBuilder } from '../index.ts'
 

@@ -1,4 +1,5 @@
-// The other threads of a process. Functions cannot move between threads, so each thread loads the module of the application and builds its own topology.
+// The other threads of a process. Functions cannot move between threads, so each thread loads the module of the
+// application and builds its own topology.
 import { pathToFileURL } from 'node:url'
 import { parentPort, Worker, workerData } from 'node:worker_threads'
 import { StreamsError } from '../errors.ts'
@@ -107,7 +108,10 @@ export interface ThreadRole extends Pick<Setup, 'processId' | 'number'> {
   readonly metrics: StreamsMetrics
 }
 
-/** If an `OtherThread` has started this thread, the application takes its requests from now on. Otherwise the result is null. */
+/**
+ * If an `OtherThread` has started this thread, the application takes its requests from now on. Otherwise the result is
+ * null.
+ */
 export function joinFirstThread({ applicationId, answer, close }: Program): ThreadRole | null {
   const setup = (workerData as { readonly streamsThread?: Setup } | null)?.streamsThread
   if (setup === undefined) return null

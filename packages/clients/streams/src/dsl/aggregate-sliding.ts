@@ -17,8 +17,8 @@ interface Change<A> {
 }
 
 /**
- * Each record ends one window and begins another one, so there is a window for each set of records that are close to each other. The changes and their order
- * are those of Java.
+ * Each record ends one window and begins another one, so there is a window for each set of records that are close to
+ * each other. The changes and their order are those of Java.
  */
 export function aggregateSliding<K, V, A>(
   storeName: string,

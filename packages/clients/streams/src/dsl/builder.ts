@@ -24,7 +24,9 @@ type Source<K, V> = string | Topic<K, V>
 export class StreamsBuilder {
   readonly #graph: Graph
 
-  /** `key` and `value` are the serdes for which a step does not choose one. Default: strings for keys, JSON for values. */
+  /**
+   * `key` and `value` are the serdes for which a step does not choose one. Default: strings for keys, JSON for values.
+   */
   constructor(defaults: Partial<KeyValueSerdes<unknown, unknown>> = {}) {
     this.#graph = new Graph(defaults, (graph, node, form) => new KStream(graph, node, form))
   }
@@ -56,7 +58,9 @@ export class StreamsBuilder {
     return new KStream(this.#graph, node, form)
   }
 
-  /** Reads a topic as a table: each record replaces the last one with the same key, and a null value deletes the key. */
+  /**
+   * Reads a topic as a table: each record replaces the last one with the same key, and a null value deletes the key.
+   */
   table<K = string, V = unknown>(
     topic: Source<K, V>,
     options: TableOptions<V> & SourceOptions<K, V> = {},
@@ -71,7 +75,10 @@ export class StreamsBuilder {
     return new KTable(this.#graph, ...parts)
   }
 
-  /** Reads a whole topic as a table in each process. Streams can join it by any value, and its topic can have any number of partitions. */
+  /**
+   * Reads a whole topic as a table in each process. Streams can join it by any value, and its topic can have any number
+   * of partitions.
+   */
   globalTable<K = string, V = unknown>(topic: Source<K, V>, options: GlobalTableOptions = {}): GlobalKTable<K, V> {
     const { store, source, name, form } = this.#tableOf(topic, options)
     const supplier = tableSource({ store, oldValues: false })
@@ -86,7 +93,10 @@ export class StreamsBuilder {
     return this.#write(store.name, (topology) => topology.addStateStore(store))
   }
 
-  /** Adds a store that each process has as a whole. The processor fills it with the records of the topic. All other processors can read it. */
+  /**
+   * Adds a store that each process has as a whole. The processor fills it with the records of the topic. All other
+   * processors can read it.
+   */
   addGlobalStore<K = string, V = unknown>(
     store: StoreBuilder,
     topic: Source<K, V>,

@@ -132,7 +132,9 @@ export interface TimeWindowedCogroupedKStream<K, A> {
 
 /** Groups of several streams, divided into sessions. */
 export interface SessionWindowedCogroupedKStream<K, A> {
-  /** Combines the values of all streams in each session. `merger` combines the results of two sessions that become one. */
+  /**
+   * Combines the values of all streams in each session. `merger` combines the results of two sessions that become one.
+   */
   aggregate(
     initializer: () => A,
     merger: (key: K, one: A, other: A) => Awaitable<A>,

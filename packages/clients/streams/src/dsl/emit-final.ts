@@ -17,7 +17,10 @@ export interface Closing {
   readonly counts: (record: StreamRecord) => boolean
   /** Returns the results of the windows that closed after `from`, up to `to`. The first one to close comes first. */
   readonly find: (store: StateStore, from: number, to: number) => Iterable<FinalResult>
-  /** Lets the store forget the windows that closed at this time or earlier. It keeps the others, also after their retention. */
+  /**
+   * Lets the store forget the windows that closed at this time or earlier. It keeps the others, also after their
+   * retention.
+   */
   readonly forget: (store: StateStore, closed: number) => void
 }
 
@@ -31,7 +34,8 @@ export function emitFinal(
     const step = aggregate({ ...context, forward: () => {} })
     const store = context.store(storeName)
     let newestTime = -1
-    // After a failure, the results since the last commit are passed on again. So their windows must stay, also while the store is restored.
+    // After a failure, the results since the last commit are passed on again. So their windows must stay, also while
+    // the store is restored.
     forget(store, -1)
     context.offsetMetadata.onCommit(() => forget(store, context.offsetMetadata.get(storeName) ?? -1))
     return (record) => {

@@ -20,8 +20,8 @@ interface Side<K, V> {
 const PREFIX = 'KTABLE-FK-JOIN-'
 
 /**
- * Joins the rows of one table with those of another by a foreign key. Rows subscribe to their foreign key through one internal topic, and get the responses
- * through another one. Names, order and bytes are those of Java.
+ * Joins the rows of one table with those of another by a foreign key. Rows subscribe to their foreign key through one
+ * internal topic, and get the responses through another one. Names, order and bytes are those of Java.
  */
 export function joinForeignKey<K, V, F, O, R>(
   graph: Graph,

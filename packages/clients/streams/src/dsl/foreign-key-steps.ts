@@ -1,4 +1,5 @@
-// The steps of a join of two tables by a foreign key. The tables can be at different members, so they send each other messages.
+// The steps of a join of two tables by a foreign key. The tables can be at different members, so they send each other
+// messages.
 import type { Serde } from '@ottla/client'
 import { murmur3 } from '../murmur3.ts'
 import type { StreamRecord } from '../record.ts'

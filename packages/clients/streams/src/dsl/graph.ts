@@ -24,8 +24,9 @@ export interface GraphNode {
 type NewStream = (graph: Graph, node: GraphNode, form: KeyValueSerdes<unknown, unknown>) => KStream<unknown, unknown>
 
 /**
- * All operations of an application. The topology is written at the end, because later operations can change earlier ones: a table gets a store only when a join
- * needs it. Names, numbers and order are Java's, so that both find the same internal topics.
+ * All operations of an application. The topology is written at the end, because later operations can change earlier
+ * ones: a table gets a store only when a join needs it. Names, numbers and order are Java's, so that both find the same
+ * internal topics.
  */
 export class Graph {
   /** The serdes of keys and values for which the application does not choose one. */
@@ -40,7 +41,10 @@ export class Graph {
     this.#newStream = newStream
   }
 
-  /** Returns a generated name with this prefix, or the name that the application has chosen. Both use up a number, as in Java. */
+  /**
+   * Returns a generated name with this prefix, or the name that the application has chosen. Both use up a number, as in
+   * Java.
+   */
   name(prefix: string, chosen?: string): string {
     const generated = prefix + String(this.#names++).padStart(10, '0')
     return chosen ?? generated
@@ -60,7 +64,10 @@ export class Graph {
     return node
   }
 
-  /** Moves an operation to the end, because another one uses it again. Java does this too, and it decides the order of the topology. */
+  /**
+   * Moves an operation to the end, because another one uses it again. Java does this too, and it decides the order of
+   * the topology.
+   */
   addAgain(node: GraphNode): void {
     this.#nodes = [...this.#nodes.filter((other) => other !== node), node]
   }

@@ -34,7 +34,10 @@ export class KGroupedStream<K, V> {
     return this.#table('KSTREAM-REDUCE-', reducing<K, V>(reducer), { ...options, value })
   }
 
-  /** Combines the values of each key into a result of another type. `initializer` returns the result before the first value. */
+  /**
+   * Combines the values of each key into a result of another type. `initializer` returns the result before the first
+   * value.
+   */
   aggregate<A>(
     initializer: () => A,
     aggregator: (key: K, value: V, aggregate: A) => Awaitable<A>,

@@ -21,8 +21,8 @@ interface JoinOptions {
 type Joiner<L, R, K> = (left: L | null, right: R | null, key: K) => unknown
 
 /**
- * Joins the records of two streams. Each record is kept for some time, and each new record looks for those of the other side. Returns the last of the new
- * operations.
+ * Joins the records of two streams. Each record is kept for some time, and each new record looks for those of the other
+ * side. Returns the last of the new operations.
  */
 export function joinStreams<K, L, R>(
   graph: Graph,

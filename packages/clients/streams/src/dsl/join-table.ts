@@ -6,8 +6,8 @@ import { type Awaitable, after } from './stream-steps.ts'
 import type { TableView } from './table-view.ts'
 
 /**
- * Adds the current value of a table to each record. With `isLeft`, records without a value in the table stay, too. `selector` returns the key in the table.
- * `bufferName` is the store in which records wait for the grace period.
+ * Adds the current value of a table to each record. With `isLeft`, records without a value in the table stay, too.
+ * `selector` returns the key in the table. `bufferName` is the store in which records wait for the grace period.
  */
 export function joinTable<K, V, G, T>(
   view: TableView<G, T>,

@@ -13,7 +13,9 @@ export interface Needs {
 
 type Joiner<K, V, O> = (value: V | null, other: O | null, key: K) => unknown
 
-/** Joins each change of one table with the current value of the other. `needs.left` is about the table that has changed. */
+/**
+ * Joins each change of one table with the current value of the other. `needs.left` is about the table that has changed.
+ */
 export function joinChanges<K, V, O>(
   other: TableView<K, O>,
   joiner: Joiner<K, V, O>,

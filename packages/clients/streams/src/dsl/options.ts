@@ -33,8 +33,9 @@ export interface ProcessorOptions {
 /** Options for steps that keep state. */
 export interface StoreOptions<V> extends ValueOptions<V> {
   /**
-   * The name of the store and of its changelog topic: `<application id>-<store>-changelog`. Without a name, the store gets a number. If the application changes,
-   * another store can get this number, and would read the wrong data. So choose a name before you run the application with real data.
+   * The name of the store and of its changelog topic: `<application id>-<store>-changelog`. Without a name, the store
+   * gets a number. If the application changes, another store can get this number, and would read the wrong data. So
+   * choose a name before you run the application with real data.
    */
   readonly store?: string
 }
@@ -42,8 +43,9 @@ export interface StoreOptions<V> extends ValueOptions<V> {
 /** Options for results by window or session. */
 export interface WindowStoreOptions<V> extends StoreOptions<V> {
   /**
-   * How long the store keeps a window for queries, in ms. The time counts from the start of a window, or from the end of a session, to that of the newest one.
-   * By default, the store forgets a window when it is closed. A shorter time than that is an error.
+   * How long the store keeps a window for queries, in ms. The time counts from the start of a window, or from the end
+   * of a session, to that of the newest one. By default, the store forgets a window when it is closed. A shorter time
+   * than that is an error.
    */
   readonly retentionMs?: number
 }
@@ -55,8 +57,8 @@ export type TableOptions<V> = StoreOptions<V> &
     | {
         readonly store: string
         /**
-         * The table keeps the values that its keys had in this last time span, in ms. A stream is joined with the value at the time of its record. A change that
-         * is older than the span is dropped.
+         * The table keeps the values that its keys had in this last time span, in ms. A stream is joined with the value
+         * at the time of its record. A change that is older than the span is dropped.
          */
         readonly historyRetentionMs: number
       }
@@ -77,7 +79,10 @@ export interface RepartitionOptions<K, V> extends SinkOptions<K, V> {
 }
 
 export interface TableJoinOptions<V> extends ValueOptions<V> {
-  /** Each record waits for this time, in ms, so that late changes of the table count. The time is that of the records. The table must be versioned. */
+  /**
+   * Each record waits for this time, in ms, so that late changes of the table count. The time is that of the records.
+   * The table must be versioned.
+   */
   readonly gracePeriodMs?: number
 }
 

@@ -8,8 +8,8 @@ import { passThrough } from './stream-steps.ts'
 const SUFFIX = '-repartition'
 
 /**
- * Writes the records to an internal topic and reads them back. Afterwards all records with the same key are in one partition. `base` is the beginning of the
- * topic's name. Does not add the node to the graph yet.
+ * Writes the records to an internal topic and reads them back. Afterwards all records with the same key are in one
+ * partition. `base` is the beginning of the topic's name. Does not add the node to the graph yet.
  */
 export function repartitionNode<K, V>(
   graph: Graph,

@@ -8,7 +8,10 @@ import type { Awaitable } from './stream-steps.ts'
 import type { KTable } from './table.ts'
 import { sessionParts } from './window-parts.ts'
 
-/** The records of each key and session. If two sessions become one, both are deleted from the table, and the new one is added. */
+/**
+ * The records of each key and session. If two sessions become one, both are deleted from the table, and the new one is
+ * added.
+ */
 export class SessionWindowedKStream<K, V> {
   readonly #aggregates: Aggregates<K, V>
   readonly #windows: SessionWindows
@@ -22,8 +25,8 @@ export class SessionWindowedKStream<K, V> {
   }
 
   /**
-   * With `onWindowClose`, each window has only one result, after its grace has ended. This needs no second store, as `suppress` does. The time is that of the records:
-   * without new records, no window closes.
+   * With `onWindowClose`, each window has only one result, after its grace has ended. This needs no second store, as
+   * `suppress` does. The time is that of the records: without new records, no window closes.
    */
   emitStrategy(strategy: EmitStrategy): SessionWindowedKStream<K, V> {
     return new SessionWindowedKStream(this.#aggregates, this.#windows, strategy)
@@ -46,7 +49,10 @@ export class SessionWindowedKStream<K, V> {
     return this.#table('KSTREAM-REDUCE-', { ...reduction, merge }, { ...options, value })
   }
 
-  /** Combines the values of each session into a result of another type. `merger` combines the results of two sessions that become one. */
+  /**
+   * Combines the values of each session into a result of another type. `merger` combines the results of two sessions
+   * that become one.
+   */
   aggregate<A>(
     initializer: () => A,
     aggregator: (key: K, value: V, aggregate: A) => Awaitable<A>,

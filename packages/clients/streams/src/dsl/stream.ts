@@ -47,7 +47,10 @@ export class KStream<K, V> {
   readonly #graph: Graph
   readonly #node: GraphNode
   readonly #form: KeyValueSerdes<K, V>
-  /** True if the key may have changed since the last topic. Then records with the same key can be in different partitions. */
+  /**
+   * True if the key may have changed since the last topic. Then records with the same key can be in different
+   * partitions.
+   */
   readonly #isRekeyed: boolean
   #repartition: GraphNode | null = null
 
@@ -129,7 +132,8 @@ export class KStream<K, V> {
   }
 
   /**
-   * Divides the stream. Each record goes to the first branch whose function returns true. `true` takes all records that are left.
+   * Divides the stream. Each record goes to the first branch whose function returns true. `true` takes all records that
+   * are left.
    *
    *     const { large, small } = orders.split({ large: (key, order) => order.total > 100, small: true })
    */
@@ -148,7 +152,10 @@ export class KStream<K, V> {
     return Object.fromEntries(streams) as Record<N, KStream<K, V>>
   }
 
-  /** Writes the records to a topic. With a typed topic, its serdes are used. A function chooses the topic for each record. */
+  /**
+   * Writes the records to a topic. With a typed topic, its serdes are used. A function chooses the topic for each
+   * record.
+   */
   to(topic: string | Topic<K, V> | TopicNameExtractor<K, V>, options: SinkOptions<K, V> = {}): void {
     const name = this.#graph.name('KSTREAM-SINK-', options.name)
     const isTyped = typeof topic === 'object'
@@ -200,7 +207,9 @@ export class KStream<K, V> {
     return new KTable(this.#graph, ...parts)
   }
 
-  /** Adds the table's current value of the same key to each record. Leaves out records whose key is not in the table. */
+  /**
+   * Adds the table's current value of the same key to each record. Leaves out records whose key is not in the table.
+   */
   join<T, V2>(
     table: KTable<K, T>,
     joiner: (value: V, tableValue: T, key: K) => Awaitable<V2>,
@@ -238,8 +247,8 @@ export class KStream<K, V> {
     options?: ValueOptions<V2>,
   ): KStream<K, V2>
   /**
-   * Like `join`, but keeps all records of this stream. A record without a match follows with null when its match can no longer come: when a newer record shows
-   * that the time of the windows and their grace is over.
+   * Like `join`, but keeps all records of this stream. A record without a match follows with null when its match can no
+   * longer come: when a newer record shows that the time of the windows and their grace is over.
    */
   leftJoin<O, V2>(
     other: KStream<K, O>,

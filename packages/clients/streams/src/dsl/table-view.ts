@@ -7,7 +7,10 @@ import type { WindowStore } from '../state/window-store.ts'
 import type { Windowed } from '../windows.ts'
 import type { Awaitable } from './stream-steps.ts'
 
-/** Reads the current value of a key, and its time. A versioned table reads the value that the key had at the time `asOf`. */
+/**
+ * Reads the current value of a key, and its time. A versioned table reads the value that the key had at the time
+ * `asOf`.
+ */
 export type ValueGetter<K, V> = (key: K, asOf?: number) => Awaitable<ValueAndTimestamp<V> | null>
 
 /** The current values of a table, for joins. */

@@ -80,7 +80,8 @@ export class KTable<K, V> {
   }
 
   /**
-   * Like `mapValues`, but the function can use the stores of the option `stores`. Without the option `store`, later steps can call it again for the same value.
+   * Like `mapValues`, but the function can use the stores of the option `stores`. Without the option `store`, later
+   * steps can call it again for the same value.
    *
    *     prices.transformValues(({ getStateStore }) => (id, price) => ..., { stores: [history] })
    */
@@ -144,7 +145,10 @@ export class KTable<K, V> {
     return new KTable(graph, node, this.#form, { sendOldValues: () => true, view })
   }
 
-  /** Groups the values by a new key: the function returns `[key, value]`. The name is also that of the repartition topic. */
+  /**
+   * Groups the values by a new key: the function returns `[key, value]`. The name is also that of the repartition
+   * topic.
+   */
   groupBy<K2, V2>(
     selector: (key: K, value: V) => Awaitable<readonly [K2, V2]>,
     options: KeyValueOptions<K2, V2> = {},

@@ -28,7 +28,10 @@ export interface QueryOptions {
   readonly threads: () => readonly OtherThread[]
 }
 
-/** Finds values in the processes of an application. Each process has some partitions of a store. The processes ask each other over HTTP. */
+/**
+ * Finds values in the processes of an application. Each process has some partitions of a store. The processes ask each
+ * other over HTTP.
+ */
 export class Queries {
   readonly #options: QueryOptions
   #members: GroupDescription['members'] | null = null
@@ -68,7 +71,10 @@ export class Queries {
     return responses.find((response) => response !== undefined)
   }
 
-  /** Resolves to the first `limit` entries of a key, or with null to those of all keys in all processes. Windows are sorted by their starts. */
+  /**
+   * Resolves to the first `limit` entries of a key, or with null to those of all keys in all processes. Windows are
+   * sorted by their starts.
+   */
   async find(store: string, key: Buffer | null, limit: number, range: WindowRange = {}): Promise<Entry[]> {
     const { fromMs = Number.NEGATIVE_INFINITY, toMs = Number.POSITIVE_INFINITY } = range
     const count = await this.#countOf(store)

@@ -3,7 +3,10 @@ import type { ProcessingError } from '../errors.ts'
 import type { Origin, OutputRecord } from '../record.ts'
 import type { TopologyNode } from '../topology/topology.ts'
 
-/** `continue` skips the record, and `fail` stops the application. A function can decide for each error. `error.cause` is the first error. */
+/**
+ * `continue` skips the record, and `fail` stops the application. A function can decide for each error. `error.cause` is
+ * the first error.
+ */
 export type ExceptionHandler = 'fail' | 'continue' | ((error: ProcessingError) => 'fail' | 'continue')
 
 /** Say what happens after an error. Each default is `fail`. */
@@ -13,11 +16,14 @@ export interface ExceptionHandlers {
   /** For records at which a function of the application fails. */
   readonly processingExceptionHandler?: ExceptionHandler | undefined
   /**
-   * For output that cannot be stored, for example because it is too large. With `exactly_once_v2`, the application always stops if a broker refuses a record,
-   * because that ends the transaction.
+   * For output that cannot be stored, for example because it is too large. With `exactly_once_v2`, the application
+   * always stops if a broker refuses a record, because that ends the transaction.
    */
   readonly productionExceptionHandler?: ExceptionHandler | undefined
-  /** The dead letter topic. For each record that is skipped after an error, it gets the input record, with the error in the headers. */
+  /**
+   * The dead letter topic. For each record that is skipped after an error, it gets the input record, with the error in
+   * the headers.
+   */
   readonly errorsDeadLetterQueueTopicName?: string | undefined
 }
 

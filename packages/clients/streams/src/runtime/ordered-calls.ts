@@ -17,8 +17,9 @@ export interface CallOwner {
 }
 
 /**
- * Runs functions that may be async. Calls with different keys run at the same time, and calls with the same key one after the other. The results are used in
- * the order of the calls. So the steps behind an async function always see the same order, and state changes only in that order.
+ * Runs functions that may be async. Calls with different keys run at the same time, and calls with the same key one
+ * after the other. The results are used in the order of the calls. So the steps behind an async function always see the
+ * same order, and state changes only in that order.
  */
 export class OrderedCalls {
   readonly #owner: CallOwner

@@ -13,8 +13,9 @@ export interface ProcessorContext {
   /** Passes a record to all next steps, or to the one with this name. */
   readonly forward: (record: StreamRecord, to?: string) => void
   /**
-   * Calls a function of the user for a record, and then `use` with its result. The function may be async. Then calls for different keys run at the same
-   * time. Calls for one key run one after the other, and `use` gets all results in the order of the records.
+   * Calls a function of the user for a record, and then `use` with its result. The function may be async. Then calls
+   * for different keys run at the same time. Calls for one key run one after the other, and `use` gets all results in
+   * the order of the records.
    */
   readonly call: <T>(
     record: Pick<StreamRecord, 'key' | 'origin'>,

@@ -122,7 +122,10 @@ export class Task {
     return true
   }
 
-  /** Returns the time that decides which input has its turn. If the source cannot choose it at once, this is the time in the topic. */
+  /**
+   * Returns the time that decides which input has its turn. If the source cannot choose it at once, this is the time in
+   * the topic.
+   */
   timeOf(input: InputRecord): number {
     const { read } = this.#sources.get(input.topic)!
     try {
@@ -145,13 +148,19 @@ export class Task {
     this.#byStreamTime.run(this.#streamTime)
   }
 
-  /** Calls the functions whose time on the wall clock has come. Returns the time of the next ones, or null if there are none. */
+  /**
+   * Calls the functions whose time on the wall clock has come. Returns the time of the next ones, or null if there are
+   * none.
+   */
   punctuate(): number | null {
     this.#byWallClock.run(this.#options.now())
     return this.#byWallClock.next
   }
 
-  /** Call it before a commit. Resolves when no async function runs any more, and all output was sent. Rejects if a function has failed. */
+  /**
+   * Call it before a commit. Resolves when no async function runs any more, and all output was sent. Rejects if a
+   * function has failed.
+   */
   async settle(): Promise<void> {
     await this.finishCalls()
     for (const store of this.stores.values()) store.flush?.()
@@ -263,7 +272,10 @@ export class Task {
     }
   }
 
-  /** Skips a record that has failed, or throws an error with the name of the step and the input record. The application has chosen that. */
+  /**
+   * Skips a record that has failed, or throws an error with the name of the step and the input record. The application
+   * has chosen that.
+   */
   #skip(node: TopologyNode, origin: Origin, cause: unknown): void {
     // A later step has decided already.
     if (cause instanceof ProcessingError) throw cause

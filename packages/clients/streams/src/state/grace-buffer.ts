@@ -5,7 +5,10 @@ import type { Changelog, StateStore, StoreBuilder } from './store.ts'
 import { StoreCodec } from './store-codec.ts'
 import { KeptNumber, type Table } from './table.ts'
 
-/** A key of the changelog has a zero (1), the time (8), the key of the record, and a running number (4). The table has the same keys. */
+/**
+ * A key of the changelog has a zero (1), the time (8), the key of the record, and a running number (4). The table has
+ * the same keys.
+ */
 const PREFIX = 9
 const SUFFIX = 4
 

@@ -29,13 +29,19 @@ export class SessionStore<K, V> implements StateStore {
     this.#log = log
   }
 
-  /** Returns the sessions that end at `earliestEnd` or later and start at `latestStart` or earlier, in the order of their ends. */
+  /**
+   * Returns the sessions that end at `earliestEnd` or later and start at `latestStart` or earlier, in the order of
+   * their ends.
+   */
   findSessions(key: K, earliestEnd: number, latestStart: number): Session<V>[] {
     const rows = this.rows.ofKey(this.#codec.idOf(key), earliestEnd, Number.POSITIVE_INFINITY)
     return rows.filter(({ extra }) => extra <= latestStart).map((row) => this.#read(row))
   }
 
-  /** Returns the sessions of all keys that end between two times, both included, in the order of their ends. Needs `byTime`. */
+  /**
+   * Returns the sessions of all keys that end between two times, both included, in the order of their ends. Needs
+   * `byTime`.
+   */
   findEnded(from: number, to: number): (Session<V> & { readonly key: K })[] {
     return this.rows.between(from, to).map((row) => ({ key: this.#codec.keyOf(row.key), ...this.#read(row) }))
   }

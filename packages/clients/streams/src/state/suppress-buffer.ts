@@ -15,7 +15,9 @@ interface Entry {
 /** Java marks records in this format with a header. */
 const HEADERS = { v: Buffer.from([3]) }
 
-/** The newest result of each key, until its time has come. They are all in memory, as in Java, and the table has a copy. */
+/**
+ * The newest result of each key, until its time has come. They are all in memory, as in Java, and the table has a copy.
+ */
 export class SuppressBuffer<K, V> implements StateStore {
   readonly #values = new Map<string, BufferedValue>()
   /** Also has entries of keys that are deleted or have another time now. */

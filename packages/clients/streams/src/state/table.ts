@@ -5,7 +5,10 @@ export interface Row extends Stored {
   readonly id: string
 }
 
-/** Keys with their newest values, in the order of the keys. A key has one character for each byte (`latin1`). Stores keep their state in a table. */
+/**
+ * Keys with their newest values, in the order of the keys. A key has one character for each byte (`latin1`). Stores
+ * keep their state in a table.
+ */
 export interface Table {
   /** Returns the value of a key with its timestamp, or null. */
   get(id: string): Stored | null
@@ -56,7 +59,10 @@ export function afterPrefix(prefix: string): string {
   return prefix.slice(0, last) + String.fromCharCode(prefix.charCodeAt(last) + 1)
 }
 
-/** A number that a store keeps in its table, so that it is saved together with the rows. The keys of these rows must not begin with the byte 255. */
+/**
+ * A number that a store keeps in its table, so that it is saved together with the rows. The keys of these rows must not
+ * begin with the byte 255.
+ */
 export class KeptNumber {
   readonly #table: Table
   readonly #id: string

@@ -39,8 +39,8 @@ export function layoutOf(kind: string, { retentionMs, byTime = false }: TimedOpt
 }
 
 /**
- * Rows with a key and a time, for windows, sessions and joins. The keys of the table begin with a segment: a span of time as long as the retention. So old
- * rows are at the beginning of the table, and are deleted together.
+ * Rows with a key and a time, for windows, sessions and joins. The keys of the table begin with a segment: a span of
+ * time as long as the retention. So old rows are at the beginning of the table, and are deleted together.
  *
  *     segment "k" key time extra    has the value
  *     segment "t" time extra key    is empty, and exists only with `byTime`
@@ -87,7 +87,10 @@ export class TimedTable {
     if (this.#byTime) this.#table.set(timeId(segment) + BY_TIME + times + key, value && NO_BYTES, 0)
   }
 
-  /** Returns the rows of a key between two times, both included, without old ones. They are sorted by `time` and `extra`. */
+  /**
+   * Returns the rows of a key between two times, both included, without old ones. They are sorted by `time` and
+   * `extra`.
+   */
   ofKey(key: string, from: number, to: number): TimedRow[] {
     const first = Math.max(from, this.#newest.value - this.#retentionMs + 1)
     const last = Math.min(to, this.#newest.value)
@@ -102,7 +105,10 @@ export class TimedTable {
     return rows
   }
 
-  /** Returns the rows of all keys between two times, both included, sorted by `time`, `extra` and `key`. Old ones are there only if `keep` says so. */
+  /**
+   * Returns the rows of all keys between two times, both included, sorted by `time`, `extra` and `key`. Old ones are
+   * there only if `keep` says so.
+   */
   between(from: number, to: number): TimedRow[] {
     const rows: TimedRow[] = []
     const end = Math.min(to, this.#newest.value) + 1

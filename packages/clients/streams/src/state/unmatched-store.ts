@@ -68,7 +68,10 @@ export class UnmatchedStore<K, L, R> implements StateStore {
     if (this.#table.get(id) !== null) this.#set(id, null, now)
   }
 
-  /** Removes and returns the records that cannot find a match any more. `isLeft` is the side of the record that is processed. */
+  /**
+   * Removes and returns the records that cannot find a match any more. `isLeft` is the side of the record that is
+   * processed.
+   */
   takeClosed(isLeft: boolean, now: number): Unmatched<K>[] {
     const ownWait = isLeft ? this.#waitMs.left : this.#waitMs.right
     if (this.#lookAfter !== null && this.#lookAfter + ownWait >= this.newestTime) return []

@@ -9,7 +9,10 @@ import { DAY_MS } from './timed-table.ts'
 const DELETED = Buffer.of(0)
 const PRESENT = Buffer.of(1)
 
-/** The values that each key has had. The table has a row for each key and time. The newest one comes first, because the time in its key is negative. */
+/**
+ * The values that each key has had. The table has a row for each key and time. The newest one comes first, because the
+ * time in its key is negative.
+ */
 class VersionedStore<K, V> extends KeyValueStore<K, V> {
   readonly #historyMs: number
   readonly #newest: KeptNumber

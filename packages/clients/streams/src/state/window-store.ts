@@ -5,7 +5,10 @@ import { StoreCodec } from './store-codec.ts'
 import type { Table } from './table.ts'
 import { DAY_MS, layoutOf, type TimedOptions, TimedTable } from './timed-table.ts'
 
-/** The bytes after the key in the changelog: the start of the window (8), and a number for several values of one window (4). */
+/**
+ * The bytes after the key in the changelog: the start of the window (8), and a number for several values of one window
+ * (4).
+ */
 export const WINDOW_SUFFIX = 12
 /** Java's largest number. Its changelogs have this retention if their windows never end. */
 const FOR_EVER = '9223372036854775807'

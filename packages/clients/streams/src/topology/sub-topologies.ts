@@ -8,7 +8,10 @@ export interface SubTopology {
   readonly isGlobal: boolean
 }
 
-/** Groups nodes that are connected by an edge or by a common store. Java counts the groups in the same order, and tasks have these numbers. */
+/**
+ * Groups nodes that are connected by an edge or by a common store. Java counts the groups in the same order, and tasks
+ * have these numbers.
+ */
 export function subTopologiesOf(topology: Topology): SubTopology[] {
   const groups = new Map<string, Set<string>>()
   const join = (one: string, other: string): void => {

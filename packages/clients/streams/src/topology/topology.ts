@@ -19,18 +19,27 @@ interface NodeOptions {
   readonly name: string
 }
 
-/** The start in a partition without a committed offset: its first record, the next new one, an error, or the records of this last time span. */
+/**
+ * The start in a partition without a committed offset: its first record, the next new one, an error, or the records of
+ * this last time span.
+ */
 export type OffsetResetPolicy = 'earliest' | 'latest' | 'none' | { readonly byDurationMs: number }
 
 /** Says how a topic is read. */
 export interface ConsumedOptions<K = unknown, V = unknown> {
-  /** Returns the time of a record in ms since 1970, for example from its value. A negative time drops the record. Default: its time in the topic. */
+  /**
+   * Returns the time of a record in ms since 1970, for example from its value. A negative time drops the record.
+   * Default: its time in the topic.
+   */
   readonly timestampExtractor?: ((record: StreamRecord<K, V>) => number) | undefined
   /** Default `earliest`. */
   readonly offsetResetPolicy?: OffsetResetPolicy | undefined
 }
 
-/** Returns the partition of a record. With a list, each of these partitions gets the record. With undefined, the key chooses the partition. */
+/**
+ * Returns the partition of a record. With a list, each of these partitions gets the record. With undefined, the key
+ * chooses the partition.
+ */
 export type Partitioner<K = unknown, V = unknown> = (
   key: K,
   value: V,

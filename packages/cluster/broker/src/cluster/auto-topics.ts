@@ -1,7 +1,7 @@
 /**
- * Creates topics that clients use without creating them. Metadata requests create topics if `auto.create.topics.enable` allows it.
- * FindCoordinator requests create internal topics. These requests wait a short time until the topic exists. Heartbeats of Streams applications create the internal
- * topics of the application, and do not wait.
+ * Creates topics that clients use without creating them. Metadata requests create topics if `auto.create.topics.enable`
+ * allows it. FindCoordinator requests create internal topics. These requests wait a short time until the topic exists.
+ * Heartbeats of Streams applications create the internal topics of the application, and do not wait.
  */
 import { type Clock, type Logger, settledWithin } from '@ottla/base'
 import type { ActiveController } from '@ottla/controller'
@@ -70,7 +70,10 @@ export class AutoTopics {
     )
   }
 
-  /** Begins to create the topics, and does not wait. Returns texts about topics that could not be created a short time ago. */
+  /**
+   * Begins to create the topics, and does not wait. Returns texts about topics that could not be created a short time
+   * ago.
+   */
   begin(topics: readonly NewTopic[], cause: Cause): string[] {
     const now = this.#options.clock.monotonic()
     const failed = topics.flatMap(({ name }) => {
@@ -95,8 +98,8 @@ export class AutoTopics {
   }
 
   /**
-   * Creates the topics in several parts, so that other requests are served in between. A small request can contain thousands of
-   * topics.
+   * Creates the topics in several parts, so that other requests are served in between. A small request can contain
+   * thousands of topics.
    */
   async #makeAll(names: readonly string[], describe: (name: string) => NewTopic, cause: Cause): Promise<void> {
     for (let at = 0; at < names.length; at += MAX_AT_ONCE) {

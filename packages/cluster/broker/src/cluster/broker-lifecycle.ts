@@ -5,8 +5,8 @@
  *                ^                                                  |
  *                +--------------(the session has expired)-----------+
  *
- * If the process is suspended for too long, the broker is fenced. When the process continues, the broker sends heartbeats again and is
- * unfenced with the same epoch.
+ * If the process is suspended for too long, the broker is fenced. When the process continues, the broker sends
+ * heartbeats again and is unfenced with the same epoch.
  */
 import { type Random, randomUuid, settledWithin, sleep, type Timer, type Uuid } from '@ottla/base'
 import {
@@ -92,7 +92,10 @@ export class BrokerLifecycle {
     return this.#fenced
   }
 
-  /** Registers the broker, waits until it has read its registration, and then until it is unfenced. Throws RegistrationError. */
+  /**
+   * Registers the broker, waits until it has read its registration, and then until it is unfenced. Throws
+   * RegistrationError.
+   */
   async start(): Promise<void> {
     const { broker } = this.#options
     const deadline = broker.clock.monotonic() + broker.config.number('initial.broker.registration.timeout.ms')
@@ -112,8 +115,8 @@ export class BrokerLifecycle {
   }
 
   /**
-   * Controlled shutdown: the controller chooses other leaders and then allows the broker to stop. Never throws, and ends after
-   * SHUTDOWN_TIMEOUT_MS at the latest.
+   * Controlled shutdown: the controller chooses other leaders and then allows the broker to stop. Never throws, and
+   * ends after SHUTDOWN_TIMEOUT_MS at the latest.
    */
   async shutDown(): Promise<void> {
     const { broker, isQuorumLost } = this.#options
@@ -201,8 +204,8 @@ export class BrokerLifecycle {
   }
 
   /**
-   * Sends one heartbeat. Returns true if the controller lets the broker stop. Errors are logged, and the next heartbeat tries
-   * again.
+   * Sends one heartbeat. Returns true if the controller lets the broker stop. Errors are logged, and the next heartbeat
+   * tries again.
    */
   async #beat(wantShutDown: boolean): Promise<boolean> {
     const { broker, offlineLogDirs, cordonedLogDirs } = this.#options

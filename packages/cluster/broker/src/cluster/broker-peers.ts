@@ -17,7 +17,10 @@ export interface BrokerPeersOptions {
 
 export class BrokerPeers {
   readonly #options: BrokerPeersOptions
-  /** The key is the broker and the API. A broker handles the requests of a connection one at a time, so each API has its own connection. */
+  /**
+   * The key is the broker and the API. A broker handles the requests of a connection one at a time, so each API has its
+   * own connection.
+   */
   readonly #channels = new Map<string, Channel>()
   #closed = false
 

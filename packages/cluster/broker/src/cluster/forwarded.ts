@@ -8,8 +8,8 @@ interface ForwardedOptions<S> {
 }
 
 /**
- * A handler that passes requests on to the active controller. With `changesMetadata`, the response waits until this broker shows the change to
- * its clients.
+ * A handler that passes requests on to the active controller. With `changesMetadata`, the response waits until this
+ * broker shows the change to its clients.
  */
 export function forwarded<Q extends object, S extends object>(
   type: RequestType<Q, S>,

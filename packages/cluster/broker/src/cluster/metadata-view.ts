@@ -2,8 +2,8 @@
  * The cluster metadata as this broker sees it. There are two images:
  *
  * - `newest` is the last image from the metadata log. Configs come from it.
- * - `image` is the one that clients see. A new image appears here after this broker's partitions have applied it. So clients never see a
- *   leader that cannot answer yet.
+ * - `image` is the one that clients see. A new image appears here after this broker's partitions have applied it. So
+ *   clients never see a leader that cannot answer yet.
  */
 import type { Clock } from '@ottla/base'
 import type { Durability } from '@ottla/log'
@@ -21,8 +21,8 @@ export interface MetadataViewOptions {
   readonly durability: Durability
   readonly clock: Clock
   /**
-   * The committed end of the metadata log after this call. If this node is the leader of the quorum, it knows the offset.
-   * Otherwise it has to ask the leader. 0 if no leader answers.
+   * The committed end of the metadata log after this call. If this node is the leader of the quorum, it knows the
+   * offset. Otherwise it has to ask the leader. 0 if no leader answers.
    */
   readonly committedMetadataOffset: () => number | Promise<number>
 }
@@ -105,9 +105,9 @@ export class MetadataView {
   }
 
   /**
-   * Resolves when clients can see everything that the controller had committed before this call. Wait for this before you return
-   * a result from the controller, so that the client's next request sees the change. Kafka's brokers do not wait, and clients try
-   * again. So the wait always ends after half a minute.
+   * Resolves when clients can see everything that the controller had committed before this call. Wait for this before
+   * you return a result from the controller, so that the client's next request sees the change. Kafka's brokers do not
+   * wait, and clients try again. So the wait always ends after half a minute.
    */
   async caughtUp(): Promise<void> {
     await this.reached((await this.#options.committedMetadataOffset()) - 1)

@@ -12,15 +12,16 @@ import {
 import { ErrorCode } from '@ottla/protocol'
 
 /**
- * True if the broker is registered and has the listener. A fenced broker counts too, because its partitions soon get new leaders.
+ * True if the broker is registered and has the listener. A fenced broker counts too, because its partitions soon get
+ * new leaders.
  */
 export function hasListener(cluster: ClusterImage, brokerId: number, listener: string): boolean {
   return cluster.broker(brokerId)?.listeners.has(listener) === true
 }
 
 /**
- * Returns the replicas that clients of this listener cannot use. Their broker has stopped, is fenced, does not have the listener, or has lost
- * the directory.
+ * Returns the replicas that clients of this listener cannot use. Their broker has stopped, is fenced, does not have the
+ * listener, or has lost the directory.
  */
 export function offlineReplicas(cluster: ClusterImage, partition: PartitionRegistration, listener: string): number[] {
   return partition.replicas.filter((id, at) => {

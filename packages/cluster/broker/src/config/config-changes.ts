@@ -1,6 +1,6 @@
 /**
- * Checks IncrementalAlterConfigs and AlterConfigs before the controller gets them, and combines both results. Only the broker
- * itself can check its own configs, because only it knows its listeners and files.
+ * Checks IncrementalAlterConfigs and AlterConfigs before the controller gets them, and combines both results. Only the
+ * broker itself can check its own configs, because only it knows its listeners and files.
  */
 
 import { ConfigOperation } from '@ottla/controller'
@@ -47,8 +47,8 @@ export function foreignBroker(broker: Broker, name: string): string | null {
 }
 
 /**
- * Forwards the resources that `refusalOf` accepts to the controller. Answers every resource in the order of the request. A
- * resource that appears twice is refused both times.
+ * Forwards the resources that `refusalOf` accepts to the controller. Answers every resource in the order of the
+ * request. A resource that appears twice is refused both times.
  */
 export async function changeResources<R extends ConfigResourceKey>(
   resources: readonly R[],

@@ -1,7 +1,7 @@
 /**
- * Checks a broker's configs that depend on more than one value: the size of a thread pool can at most double or halve, limits
- * must match each other, and directories must exist. Kafka refuses the same changes with the same error code. The messages are
- * Ottla's own and say what to do.
+ * Checks a broker's configs that depend on more than one value: the size of a thread pool can at most double or halve,
+ * limits must match each other, and directories must exist. Kafka refuses the same changes with the same error code.
+ * The messages are Ottla's own and say what to do.
  */
 import {
   BrokerConfig,
@@ -35,8 +35,8 @@ const UNLIMITED = -1
 const AS_A_WHOLE = -2
 
 /**
- * Throws ConfigError if the change from `before` to `after` is not allowed. The types and ranges of single values were checked
- * before.
+ * Throws ConfigError if the change from `before` to `after` is not allowed. The types and ranges of single values were
+ * checked before.
  */
 export function checkDynamicChange(before: Values, after: Values, logDirs: readonly string[]): void {
   const changed = (name: string): string | null => {
@@ -61,8 +61,8 @@ export function checkDynamicChange(before: Values, after: Values, logDirs: reado
 }
 
 /**
- * Throws ConfigError if the listeners do not match each other, or if they would change: the broker opens the listeners of
- * server.properties at its start. `after` has the configs after the change.
+ * Throws ConfigError if the listeners do not match each other, or if they would change: the broker opens the listeners
+ * of server.properties at its start. `after` has the configs after the change.
  */
 export function checkDynamicListeners(before: Values, after: BrokerConfigLayers): void {
   const properties = new Map(after.staticBroker)

@@ -1,4 +1,7 @@
-/** Changes log levels of this broker (resources of the type BROKER_LOGGER). They are not stored: after a restart, the levels are the usual ones. */
+/**
+ * Changes log levels of this broker (resources of the type BROKER_LOGGER). They are not stored: after a restart, the
+ * levels are the usual ones.
+ */
 import { LogLevels } from '@ottla/base'
 import { ConfigOperation } from '@ottla/controller'
 import { ErrorCode } from '@ottla/protocol'

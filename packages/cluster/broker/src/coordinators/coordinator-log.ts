@@ -1,9 +1,9 @@
 /**
- * Uses a partition of an internal topic as the log of a coordinator's shard. One append is one batch. A batch is committed when
- * the high watermark has passed it.
+ * Uses a partition of an internal topic as the log of a coordinator's shard. One append is one batch. A batch is
+ * committed when the high watermark has passed it.
  *
- * The bytes are equal to those of Kafka's coordinators. The records of a producer's transaction are a transactional batch with
- * the producer's id and epoch. A marker ends the transaction. The sequence number is 0 in every batch.
+ * The bytes are equal to those of Kafka's coordinators. The records of a producer's transaction are a transactional
+ * batch with the producer's id and epoch. A marker ends the transaction. The sequence number is 0 in every batch.
  */
 import type { RecordCodec } from '@ottla/coordinator'
 import type { AppendResult, PartitionLog } from '@ottla/log'
@@ -48,7 +48,10 @@ export class CoordinatorLog<R> implements ReplicatedLog<R> {
   readonly #codec: RecordCodec<R>
   readonly #listeners = new Set<ReplicatedLogListener>()
   #ended: AppendError | null = null
-  /** The number of times that the partition lost records. One loss may affect many appends, but listeners are called once. */
+  /**
+   * The number of times that the partition lost records. One loss may affect many appends, but listeners are called
+   * once.
+   */
   #losses = 0
   /** A log that has failed permanently keeps its unwritten records. For the shard, the log ends here. */
   #lostFrom = Infinity

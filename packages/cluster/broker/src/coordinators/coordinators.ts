@@ -1,6 +1,7 @@
 /**
- * The coordinators of this broker. Each one stores its state in an internal topic. When this broker becomes the leader of a partition of
- * that topic, the coordinator gets the partition as a `ReplicatedLog`. The coordinator is also told when the leadership ends.
+ * The coordinators of this broker. Each one stores its state in an internal topic. When this broker becomes the leader
+ * of a partition of that topic, the coordinator gets the partition as a `ReplicatedLog`. The coordinator is also told
+ * when the leadership ends.
  *
  * A new coordinator needs one line here: `register`.
  */

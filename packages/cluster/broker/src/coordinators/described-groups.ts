@@ -18,7 +18,10 @@ export interface DescribedKind<G extends Described> {
   readonly topicsOf: (group: G) => readonly string[]
 }
 
-/** The client needs DESCRIBE on each group, and on all topics of its members. Otherwise the response for the group is an error. */
+/**
+ * The client needs DESCRIBE on each group, and on all topics of its members. Otherwise the response for the group is an
+ * error.
+ */
 export async function describedGroups<G extends Described>(
   request: { readonly groupIds: readonly string[]; readonly includeAuthorizedOperations: boolean },
   call: Call,

@@ -8,7 +8,8 @@ export function groupContext(call: Call): GroupRequestContext {
 }
 
 /**
- * The address in Java's format: `/1.2.3.4`, or for IPv6 all eight groups, `/0:0:0:0:0:0:0:1`. Tools compare and parse it.
+ * The address in Java's format: `/1.2.3.4`, or for IPv6 all eight groups, `/0:0:0:0:0:0:0:1`. Tools compare and parse
+ * it.
  */
 export function javaHost(address: string): string {
   const [text = '', zone] = address.split('%')

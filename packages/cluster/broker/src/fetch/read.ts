@@ -1,13 +1,13 @@
 /**
- * Reads the partitions of a fetch once and collects everything that can be answered now. A fetch that waits calls this again when
- * it wakes up.
+ * Reads the partitions of a fetch once and collects everything that can be answered now. A fetch that waits calls this
+ * again when it wakes up.
  *
- * The limits are counted like in Kafka. Partitions are read in the order of the request. The first batch of the first partition
- * with data is always returned completely. Every other batch must fit into the rest of the request's limit and into the limit of
- * its partition.
+ * The limits are counted like in Kafka. Partitions are read in the order of the request. The first batch of the first
+ * partition with data is always returned completely. Every other batch must fit into the rest of the request's limit
+ * and into the limit of its partition.
  *
- * Kafka also sends the beginning of the next batch. Ottla does not, because clients cannot use it and some fail on it. But these
- * bytes are counted as if they had been sent, for `minBytes` and for the limits of other partitions.
+ * Kafka also sends the beginning of the next batch. Ottla does not, because clients cannot use it and some fail on it.
+ * But these bytes are counted as if they had been sent, for `minBytes` and for the limits of other partitions.
  */
 import type { AbortedTransaction, PartitionLog, ReadResult } from '@ottla/log'
 import { ErrorCode } from '@ottla/protocol'
@@ -19,7 +19,8 @@ export interface FetchLimits {
   readonly maxBytes: number
   readonly readCommitted: boolean
   /**
-   * True for the debugging consumer (replica id -2), which reads up to the end of the log. Others read up to the high watermark.
+   * True for the debugging consumer (replica id -2), which reads up to the end of the log. Others read up to the high
+   * watermark.
    */
   readonly toLogEnd: boolean
   /** True for consumers that know that they may read from followers (KIP-392). */
@@ -60,8 +61,8 @@ export class FetchRead {
   /** True if there is an error or a diverging epoch. Then the fetch must be answered at once. */
   urgent = false
   /**
-   * The number of targets that do not exist. They are not a reason to answer at once, because the client would ask again without
-   * a pause.
+   * The number of targets that do not exist. They are not a reason to answer at once, because the client would ask
+   * again without a pause.
    */
   absent = 0
 
@@ -76,7 +77,9 @@ export class FetchRead {
     else if (outcome.errorCode !== ErrorCode.NONE || outcome.hasNotice) this.urgent = true
   }
 
-  /** The rest of the request's limit. It can be negative only for the first partition. For the others it is at least 0. */
+  /**
+   * The rest of the request's limit. It can be negative only for the first partition. For the others it is at least 0.
+   */
   left({ maxBytes }: FetchLimits): number {
     return this.outcomes.length === 0 ? maxBytes : Math.max(0, maxBytes - this.bytes)
   }
@@ -140,7 +143,8 @@ function readTarget(
   const error = limits.fromFollowers ? partition.checkReplica(epoch) : partition.checkLeader(epoch)
   if (error !== ErrorCode.NONE) return failed(error, partition)
   const log = partition.log!
-  // A new leader may still be writing records of the last epoch to its file. A follower that has them must not remove them.
+  // A new leader may still be writing records of the last epoch to its file. A follower that has them must not remove
+  // them.
   if (limits.toLogEnd && log.writtenOffset < partition.epochStartOffset) {
     return failed(ErrorCode.NOT_LEADER_OR_FOLLOWER, partition)
   }
@@ -221,8 +225,8 @@ function failed(errorCode: number, partition: Partition | null): PartitionOutcom
 }
 
 /**
- * Compares the client's last epoch with the log. If the log already left that epoch at a lower offset, the client must truncate
- * its records. An unknown epoch cannot be compared and is an error.
+ * Compares the client's last epoch with the log. If the log already left that epoch at a lower offset, the client must
+ * truncate its records. An unknown epoch cannot be compared and is an error.
  */
 function divergence(log: PartitionLog, target: FetchTarget): PartitionOutcome['diverging'] | number {
   if (target.lastFetchedEpoch < 0) return null

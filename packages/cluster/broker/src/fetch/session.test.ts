@@ -121,7 +121,8 @@ describe('a fetch session', () => {
     ]
     expect(open(cache, id, 1).answer(outcomes, 0)).toEqual({ errorCode: 0, sessionId: id, include: [1, 2, 3, 4, 5] })
     const next = open(cache, id, 2)
-    // An error is repeated until it is gone. After a notice, the client gets the high watermark again. Other values are sent only once.
+    // An error is repeated until it is gone. After a notice, the client gets the high watermark again. Other values are
+    // sent only once.
     const later = new Map(outcomes.map((outcome, at) => [at, { ...outcome, hasRecords: false, hasNotice: false }]))
     const response = next.answer(
       next.targets.map(({ partition }) => later.get(partition)!),

@@ -1,6 +1,6 @@
 /**
- * Incremental fetch sessions (KIP-227). A client lists its partitions once. Later requests contain only changes, and responses
- * only partitions with data, an error, or a new high watermark or log start.
+ * Incremental fetch sessions (KIP-227). A client lists its partitions once. Later requests contain only changes, and
+ * responses only partitions with data, an error, or a new high watermark or log start.
  *
  * | session id, epoch in the request | meaning |
  * | --- | --- |
@@ -20,7 +20,10 @@ const SHARD_IDS = Math.floor(0x7fffffff / SHARDS)
 /** Sessions that are unused for this many ms may be evicted. */
 const EVICTION_AFTER_MS = 120_000
 
-/** One partition in a fetch. In a session with topic ids, the name is the one that the topic had when the partition was added. */
+/**
+ * One partition in a fetch. In a session with topic ids, the name is the one that the topic had when the partition was
+ * added.
+ */
 export interface FetchTarget {
   readonly topicId: Uuid
   /** null if the topic id is unknown. */
@@ -87,8 +90,8 @@ export interface SessionRequest {
 export interface FetchContext {
   readonly targets: readonly FetchTarget[]
   /**
-   * Call this once with the outcomes in the order of `targets`. Returns the session id and the outcomes for the response. If
-   * another request has used the session in the meantime, the result is an error.
+   * Call this once with the outcomes in the order of `targets`. Returns the session id and the outcomes for the
+   * response. If another request has used the session in the meantime, the result is an error.
    */
   answer(outcomes: readonly TargetOutcome[], now: number): FetchAnswer
   /** Call this instead of `answer` if the client gets nothing now, because it is above its quota. */
@@ -103,9 +106,9 @@ export interface FetchAnswer {
 }
 
 /**
- * The maximum number of partitions in all sessions together. Each takes about half a kilobyte. Kafka limits only the number of
- * sessions, so each can grow without a limit. Above this limit, a client gets no session or its session ends. Then it sends
- * fetches with all partitions.
+ * The maximum number of partitions in all sessions together. Each takes about half a kilobyte. Kafka limits only the
+ * number of sessions, so each can grow without a limit. Above this limit, a client gets no session or its session ends.
+ * Then it sends fetches with all partitions.
  */
 export const MAX_CACHED_PARTITIONS = 500_000
 
@@ -227,8 +230,8 @@ export class FetchSessionCache {
   }
 
   /**
-   * Evicts the session that was idle for the longest time, or a less valuable one than the new session. Returns false if there is
-   * none.
+   * Evicts the session that was idle for the longest time, or a less valuable one than the new session. Returns false
+   * if there is none.
    */
   #evictFor(request: SessionRequest, now: number): boolean {
     const sessions = [...this.#sessions.values()]
@@ -263,8 +266,8 @@ export class FetchSessionCache {
 }
 
 /**
- * Kafka divides sessions into eight groups by ranges of ids, and fails for an id outside of them. A fetch without partitions and
- * without a session is answered before that.
+ * Kafka divides sessions into eight groups by ranges of ids, and fails for an id outside of them. A fetch without
+ * partitions and without a session is answered before that.
  */
 function isInShards(id: number): boolean {
   return id > -SHARD_IDS && id < SHARDS * SHARD_IDS
@@ -312,7 +315,8 @@ function remember(cached: CachedPartition, outcome: TargetOutcome): boolean {
     cached.highWatermark = -1
     tell = true
   }
-  // A follower that must truncate ignores the rest of this answer. So it gets the high watermark and the log start again.
+  // A follower that must truncate ignores the rest of this answer. So it gets the high watermark and the log start
+  // again.
   if (outcome.hasNotice) cached.highWatermark = -1
   return tell
 }

@@ -1,11 +1,17 @@
-/** Reads the partitions of a fetch repeatedly until there is enough data, the time is over, or the client has disconnected. */
+/**
+ * Reads the partitions of a fetch repeatedly until there is enough data, the time is over, or the client has
+ * disconnected.
+ */
 
 import type { Partition } from '../replication/partition.ts'
 import type { FetchRead } from './read.ts'
 import type { Parked, Waiter } from './waiters.ts'
 
 export interface FetchWork<R> {
-  /** Reads the partitions once. Returns a promise if it has to read files. Call `release` on a result that you do not use. */
+  /**
+   * Reads the partitions once. Returns a promise if it has to read files. Call `release` on a result that you do not
+   * use.
+   */
   look(): FetchRead | Promise<FetchRead>
   isEnough(look: FetchRead): boolean
   /** Builds the response from the result. */

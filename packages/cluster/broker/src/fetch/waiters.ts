@@ -1,12 +1,13 @@
 /**
- * Requests that wait for partitions, for example a fetch until there are enough bytes. A waiter checks again when one of its
- * partitions changes or when its time is over.
+ * Requests that wait for partitions, for example a fetch until there are enough bytes. A waiter checks again when one
+ * of its partitions changes or when its time is over.
  */
 import type { Clock, Metrics, Timer } from '@ottla/base'
 
 export interface Waiter {
   /**
-   * Checks again. Returns true when the request is answered. If `expired`, the time is over and the waiter must answer now.
+   * Checks again. Returns true when the request is answered. If `expired`, the time is over and the waiter must answer
+   * now.
    */
   attempt(expired: boolean): boolean
 }
@@ -52,8 +53,8 @@ export class Waiters<K> {
   }
 
   /**
-   * Call this when something changed at `key`. Its waiters check again after the current work. Many appends in one turn cause one
-   * check.
+   * Call this when something changed at `key`. Its waiters check again after the current work. Many appends in one turn
+   * cause one check.
    */
   wake(key: K): void {
     const set = this.#byKey.get(key)

@@ -30,7 +30,9 @@ function topicAt(node: TestNode, name: string, fetchOffset: number, version: num
   return createFetchRequestFetchTopic(version >= BY_ID ? { topicId, partitions } : { topic: name, partitions })
 }
 
-/** Fetches from each topic at an offset. Compare `node.clock.monotonic()` before and after to get the time that it took. */
+/**
+ * Fetches from each topic at an offset. Compare `node.clock.monotonic()` before and after to get the time that it took.
+ */
 function ask(
   node: TestNode,
   offsets: Readonly<Record<string, number>>,

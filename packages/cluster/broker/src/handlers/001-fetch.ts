@@ -1,14 +1,16 @@
 /**
  * Fetch, versions 4-18, for consumers and for followers.
  *
- * - A follower gets all records that the leader has written, a consumer gets those below the high watermark. The offset that a
- *   follower asks for tells the leader what it has stored. A broker that has no replica of the partition gets NOT_LEADER_OR_FOLLOWER.
- * - The client needs READ on each topic, a follower needs CLUSTER_ACTION. Partitions of other topics are TOPIC_AUTHORIZATION_FAILED.
- * - The response waits until there are `minBytes`, a partition has an error, the client's history differs from the log, or `maxWaitMs` is
- *   over.
- * - v7: sessions (KIP-227). v9: leader epochs. v11: the leader may send a consumer to a follower in its rack (KIP-392). v12: the client
- *   sends its last epoch, and the response says where its history differs (KIP-595). v13: topic ids. v16: the response has the new leader of a
- *   partition that has moved (KIP-951).
+ * - A follower gets all records that the leader has written, a consumer gets those below the high watermark. The offset
+ *   that a follower asks for tells the leader what it has stored. A broker that has no replica of the partition gets
+ *   NOT_LEADER_OR_FOLLOWER.
+ * - The client needs READ on each topic, a follower needs CLUSTER_ACTION. Partitions of other topics are
+ *   TOPIC_AUTHORIZATION_FAILED.
+ * - The response waits until there are `minBytes`, a partition has an error, the client's history differs from the log,
+ *   or `maxWaitMs` is over.
+ * - v7: sessions (KIP-227). v9: leader epochs. v11: the leader may send a consumer to a follower in its rack (KIP-392).
+ *   v12: the client sends its last epoch, and the response says where its history differs (KIP-595). v13: topic ids.
+ *   v16: the response has the new leader of a partition that has moved (KIP-951).
  * - A consumer above its quota gets an empty response, and the time to wait.
  * - Clients of old versions get zstd too, although they cannot read it. Kafka does the same.
  */
@@ -55,7 +57,10 @@ const READ_UNCOMMITTED = 0
 const READ_COMMITTED = 1
 /** `replicaId` of Kafka's debugging consumer. */
 const DEBUGGING_CONSUMER = -2
-/** The maximum time in ms that a fetch waits. It frees the memory of clients that disappeared without closing their connection. */
+/**
+ * The maximum time in ms that a fetch waits. It frees the memory of clients that disappeared without closing their
+ * connection.
+ */
 const MAX_WAIT_MS = 300_000
 
 export const fetchHandler: AnyHandler = handler<FetchRequest, FetchResponse>({
@@ -161,8 +166,8 @@ function followedBy(replicaId: number, { topic, topicId, partition }: FetchTarge
 }
 
 /**
- * Returns the partitions in the request. Their topic names are the current names of the topic ids, and a session keeps these names. If the
- * request contains a partition twice, the last entry counts, but at the position of the first one.
+ * Returns the partitions in the request. Their topic names are the current names of the topic ids, and a session keeps
+ * these names. If the request contains a partition twice, the last entry counts, but at the position of the first one.
  */
 function targetsOf(request: FetchRequest, { broker, apiVersion }: Call): FetchTarget[] {
   const { topics } = broker.metadata.image
@@ -234,7 +239,10 @@ class FetchAnswering implements FetchWork<FetchResponse> {
     return look instanceof Promise ? look.then((late) => this.#noteFollower(late)) : this.#noteFollower(look)
   }
 
-  /** Tells the partitions how far a follower has stored their records. An offset does not count if the follower's log differs. */
+  /**
+   * Tells the partitions how far a follower has stored their records. An offset does not count if the follower's log
+   * differs.
+   */
   #noteFollower(look: FetchRead): FetchRead {
     const { replicaId, replicaEpoch } = this.#request.replicaState
     const brokerEpoch = replicaId === this.#replicaId ? replicaEpoch : -1
@@ -249,7 +257,8 @@ class FetchAnswering implements FetchWork<FetchResponse> {
 
   isEnough(look: FetchRead): boolean {
     if (look.urgent || this.#request.maxWaitMs <= 0) return true
-    // If a target did not exist from the start, the fetch waits. If a target was deleted since then, it is answered at once.
+    // If a target did not exist from the start, the fetch waits. If a target was deleted since then, it is answered at
+    // once.
     this.#absentAtFirst ??= look.absent
     if (look.absent === look.outcomes.length || look.absent > this.#absentAtFirst) return true
     return look.bytes >= Math.min(this.#request.minBytes, this.#limits.maxBytes)

@@ -15,8 +15,8 @@
  * - The partition is UNSUPPORTED_VERSION for other negative timestamps, and for one of the table in an older version.
  * - If clients cannot fetch the record yet, the response is -1 without an error.
  * - If the request names a partition twice, the response has it once, with INVALID_REQUEST.
- * - v4: leader epochs. A new leader may not know yet which records are committed, so its latest offset could be too low. Until it knows,
- *   the error is OFFSET_NOT_AVAILABLE, or LEADER_NOT_AVAILABLE below v5.
+ * - v4: leader epochs. A new leader may not know yet which records are committed, so its latest offset could be too
+ *   low. Until it knows, the error is OFFSET_NOT_AVAILABLE, or LEADER_NOT_AVAILABLE below v5.
  * - v10: a timeout, which is only for tiered storage.
  */
 import { DiskError } from '@ottla/base'

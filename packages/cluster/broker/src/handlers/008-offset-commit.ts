@@ -3,12 +3,12 @@
  *
  * - The client needs READ on the group and on each topic.
  * - The response waits until the offsets are committed in the group's partition of `__consumer_offsets`.
- * - A partition that does not exist, or metadata longer than `offset.metadata.max.bytes`, is an error of that partition. The
- *   offsets of the other partitions are stored.
+ * - A partition that does not exist, or metadata longer than `offset.metadata.max.bytes`, is an error of that
+ *   partition. The offsets of the other partitions are stored.
  * - Generation -1 with an empty member id commits for a group without members.
  * - v5: the retention time is removed. v6: leader epochs. v7: group.instance.id.
- * - v9: the generation may be the member epoch of KIP-848. If the request has one but the group does not exist, the error is
- *   GROUP_ID_NOT_FOUND.
+ * - v9: the generation may be the member epoch of KIP-848. If the request has one but the group does not exist, the
+ *   error is GROUP_ID_NOT_FOUND.
  * - v10: topics by id. An unknown id is UNKNOWN_TOPIC_ID.
  */
 import { isAllowed } from '@ottla/dispatch'

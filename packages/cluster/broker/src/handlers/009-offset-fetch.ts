@@ -1,7 +1,8 @@
 /**
  * OffsetFetch, versions 1-10 (KIP-88, KIP-320, KIP-447, KIP-709, KIP-848, KIP-1166).
  *
- * - The client needs DESCRIBE on the group and on each topic. If it asks for all topics, the response leaves out the others.
+ * - The client needs DESCRIBE on the group and on each topic. If it asks for all topics, the response leaves out the
+ *   others.
  * - An unknown group, topic or partition has offset -1 without an error.
  * - v2: null topics mean all topics of the group, and the whole response has an error code. v5: leader epochs.
  * - v7: with `requireStable` the response is UNSTABLE_OFFSET_COMMIT while a transaction that commits offsets is open.
@@ -37,7 +38,9 @@ export const offsetFetchHandler: AnyHandler = handler<OffsetFetchRequest, Offset
   handle: offsetFetch,
 })
 
-/** Reading offsets changes nothing. So read everything first, and then remove the parts that the client must not see. */
+/**
+ * Reading offsets changes nothing. So read everything first, and then remove the parts that the client must not see.
+ */
 async function offsetFetch(request: OffsetFetchRequest, call: Call): Promise<OffsetFetchResponse> {
   const response = await call.broker.coordinators.groups.offsetFetch(request, groupContext(call))
   if (call.apiVersion < SEVERAL_GROUPS) {
@@ -82,8 +85,8 @@ interface AnsweredTopic {
 }
 
 /**
- * If the client asked for all topics, topics without permission are left out. If it asked for them by name, their partitions get
- * an error.
+ * If the client asked for all topics, topics without permission are left out. If it asked for them by name, their
+ * partitions get an error.
  */
 function visible<T extends AnsweredTopic>(answered: T[], all: boolean, call: Call): T[] {
   const { topics } = call.broker.metadata.image

@@ -3,13 +3,14 @@
  *
  * - v0: only groups. v1: a key type. v4: several keys, each with its own result. v6: key type 2, share groups.
  * - The client needs DESCRIBE on the group or the transactional id, and CLUSTER_ACTION for share groups.
- * - The group's id decides on a partition of `__consumer_offsets`. The leader of this partition is the group's coordinator. The
- *   first request creates the topic. In the same way, transactional ids belong to `__transaction_state`.
- * - The response waits up to a few seconds until the coordinator is ready. After that it is COORDINATOR_NOT_AVAILABLE. Apache Kafka
- *   answers this error at once, and clients print it although nothing is wrong.
+ * - The group's id decides on a partition of `__consumer_offsets`. The leader of this partition is the group's
+ *   coordinator. The first request creates the topic. In the same way, transactional ids belong to
+ *   `__transaction_state`.
+ * - The response waits up to a few seconds until the coordinator is ready. After that it is COORDINATOR_NOT_AVAILABLE.
+ *   Apache Kafka answers this error at once, and clients print it although nothing is wrong.
  * - Below v4 the message of a success is `NONE`, since v4 it is empty, as in Kafka.
- * - Brokers ask for the share coordinator of a partition in a share group. The key is `group:topic id:partition`, and the topic is
- *   `__share_group_state`.
+ * - Brokers ask for the share coordinator of a partition in a share group. The key is `group:topic id:partition`, and
+ *   the topic is `__share_group_state`.
  */
 import { settledWithin } from '@ottla/base'
 import { isShareCoordinatorKey } from '@ottla/coordinator'

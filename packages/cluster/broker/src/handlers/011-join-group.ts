@@ -3,7 +3,8 @@
  *
  * - The client needs READ on the group.
  * - The response waits until all members have joined. In a new group it waits for `group.initial.rebalance.delay.ms`.
- * - v0 has no rebalance timeout, so the session timeout is used. v4: a member without an id gets one with MEMBER_ID_REQUIRED.
+ * - v0 has no rebalance timeout, so the session timeout is used. v4: a member without an id gets one with
+ *   MEMBER_ID_REQUIRED.
  * - v5: group.instance.id. v7: protocol type, and a null protocol. v8: a reason, which goes into the log.
  * - v9: the response tells a static leader that returned to skip the assignment.
  */

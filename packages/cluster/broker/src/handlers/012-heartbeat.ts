@@ -3,7 +3,8 @@
  *
  * - The client needs READ on the group.
  * - REBALANCE_IN_PROGRESS tells the member to join again. Its session continues.
- * - While the coordinator loads the group, the response is NONE, so that members do not leave after a restart of their coordinator.
+ * - While the coordinator loads the group, the response is NONE, so that members do not leave after a restart of their
+ *   coordinator.
  * - v3: group.instance.id. If a newer member uses the same one, the response is FENCED_INSTANCE_ID.
  */
 import { isAllowed } from '@ottla/dispatch'

@@ -1,9 +1,10 @@
 /**
  * ListGroups, versions 0-5 (KIP-518, KIP-848).
  *
- * - A client that has DESCRIBE on the cluster sees all groups. Other clients see the groups on which they have DESCRIBE.
- * - The response has the groups of every partition of `__consumer_offsets` that this broker leads. While one of these partitions
- *   loads, the response is COORDINATOR_LOAD_IN_PROGRESS.
+ * - A client that has DESCRIBE on the cluster sees all groups. Other clients see the groups on which they have
+ *   DESCRIBE.
+ * - The response has the groups of every partition of `__consumer_offsets` that this broker leads. While one of these
+ *   partitions loads, the response is COORDINATOR_LOAD_IN_PROGRESS.
  * - v4: a filter by state. v5: a filter by type. Both ignore case. An unknown value matches no group.
  */
 import { isAllowedOnCluster } from '@ottla/dispatch'

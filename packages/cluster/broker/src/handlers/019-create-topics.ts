@@ -1,6 +1,6 @@
 /**
- * CreateTopics, versions 2-7. The broker passes the request on to the controller, which has the details. The response waits until this
- * broker shows the new topics, so the client finds them here at once.
+ * CreateTopics, versions 2-7. The broker passes the request on to the controller, which has the details. The response
+ * waits until this broker shows the new topics, so the client finds them here at once.
  */
 import {
   type CreateTopicsRequest,

@@ -2,11 +2,12 @@
  * DeleteRecords, versions 0-2 (KIP-107).
  *
  * - The client needs DELETE on each topic.
- * - Offset -1 means the high watermark. An offset above it, or another negative one, is OFFSET_OUT_OF_RANGE. An offset below the
- *   start of the log changes nothing, and the response is the current start.
+ * - Offset -1 means the high watermark. An offset above it, or another negative one, is OFFSET_OUT_OF_RANGE. An offset
+ *   below the start of the log changes nothing, and the response is the current start.
  * - A topic that is only compacted is POLICY_VIOLATION, an internal one INVALID_TOPIC_EXCEPTION.
- * - The new start is on disk before the client gets its response. The low watermark is the smallest log start of the replicas. The response waits until
- *   the followers that are alive have deleted the records, too. If that takes longer than the request's timeout, it is REQUEST_TIMED_OUT.
+ * - The new start is on disk before the client gets its response. The low watermark is the smallest log start of the
+ *   replicas. The response waits until the followers that are alive have deleted the records, too. If that takes longer
+ *   than the request's timeout, it is REQUEST_TIMED_OUT.
  * - If the request names a partition twice, the last offset counts.
  */
 import {
@@ -80,7 +81,10 @@ async function deleteTo(
   return answer(followed, partition.leaderRole?.lowWatermark ?? -1)
 }
 
-/** Resolves to NONE when no replica on a broker that is alive has records below `offset`, and to an error code if that does not come true. */
+/**
+ * Resolves to NONE when no replica on a broker that is alive has records below `offset`, and to an error code if that
+ * does not come true.
+ */
 function whenFollowed(broker: Broker, partition: Partition, offset: number, timeoutMs: number): Promise<number> {
   return new Promise((resolve) => {
     const attempt = (expired: boolean): boolean => {

@@ -1,13 +1,14 @@
 /**
  * InitProducerId, versions 0-6 (KIP-98, KIP-360, KIP-939).
  *
- * - The client needs WRITE on the transactional id. Without one it needs IDEMPOTENT_WRITE on the cluster or WRITE on any topic.
+ * - The client needs WRITE on the transactional id. Without one it needs IDEMPOTENT_WRITE on the cluster or WRITE on
+ *   any topic.
  * - Without a transactional id the response is always a new producer id with epoch 0.
  * - v3: the client may send its id and epoch. If only one of them is set, the error is INVALID_REQUEST.
  * - With a transactional id, the producer gets a new epoch, and older producers with this id are fenced. Their error is
  *   INVALID_PRODUCER_EPOCH below v4, and PRODUCER_FENCED since v4.
- * - v6: two-phase commit (KIP-939) is not supported. The error is TRANSACTIONAL_ID_AUTHORIZATION_FAILED, as in a cluster without
- *   `transaction.two.phase.commit.enable`.
+ * - v6: two-phase commit (KIP-939) is not supported. The error is TRANSACTIONAL_ID_AUTHORIZATION_FAILED, as in a
+ *   cluster without `transaction.two.phase.commit.enable`.
  */
 import { isAllowed, isAllowedOnCluster } from '@ottla/dispatch'
 import {

@@ -1,6 +1,6 @@
 /**
- * OffsetForLeaderEpoch, versions 2-4 (KIP-101, KIP-279, KIP-320): returns the offset at which the records of a leader epoch end. With it, a
- * client or follower finds out from where on its records differ from the log.
+ * OffsetForLeaderEpoch, versions 2-4 (KIP-101, KIP-279, KIP-320): returns the offset at which the records of a leader
+ * epoch end. With it, a client or follower finds out from where on its records differ from the log.
  *
  * | asked epoch | answer: epoch, end |
  * | --- | --- |

@@ -1,6 +1,6 @@
 /**
- * AddOffsetsToTxn, versions 0-4 (KIP-98): the offsets of a group become part of a transaction. This adds the group's partition of
- * `__consumer_offsets`. Clients with `transaction.version` 2 do not send it.
+ * AddOffsetsToTxn, versions 0-4 (KIP-98): the offsets of a group become part of a transaction. This adds the group's
+ * partition of `__consumer_offsets`. Clients with `transaction.version` 2 do not send it.
  *
  * - The client needs WRITE on the transactional id and READ on the group.
  * - A producer with an old epoch gets PRODUCER_FENCED. Below v2 it gets INVALID_PRODUCER_EPOCH instead.

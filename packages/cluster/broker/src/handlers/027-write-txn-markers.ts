@@ -1,6 +1,6 @@
 /**
- * WriteTxnMarkers, versions 1-2 (KIP-98, KIP-664, KIP-1228): ends transactions in partitions that this broker leads. Transaction coordinators
- * send it. Administrators can also send it, to abort a transaction that hangs.
+ * WriteTxnMarkers, versions 1-2 (KIP-98, KIP-664, KIP-1228): ends transactions in partitions that this broker leads.
+ * Transaction coordinators send it. Administrators can also send it, to abort a transaction that hangs.
  *
  * - The client needs ALTER or CLUSTER_ACTION on the cluster.
  * - The response comes when the markers are committed. Each partition has its own result.

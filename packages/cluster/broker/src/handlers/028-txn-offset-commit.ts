@@ -1,6 +1,6 @@
 /**
- * TxnOffsetCommit, versions 0-6 (KIP-98, KIP-447, KIP-890): commits offsets of a group as part of a transaction. Nobody sees them until the
- * transaction is committed.
+ * TxnOffsetCommit, versions 0-6 (KIP-98, KIP-447, KIP-890): commits offsets of a group as part of a transaction. Nobody
+ * sees them until the transaction is committed.
  *
  * - The client needs WRITE on the transactional id, READ on the group and READ on each topic.
  * - v3: the member of the group and its generation, so that a member which has lost its partitions cannot commit.
@@ -68,8 +68,8 @@ async function txnOffsetCommit(request: TxnOffsetCommitRequest, call: Call): Pro
 }
 
 /**
- * Makes sure that the group's partition belongs to the transaction. Call the returned function directly before the commit. It returns NONE or
- * an error code.
+ * Makes sure that the group's partition belongs to the transaction. Call the returned function directly before the
+ * commit. It returns NONE or an error code.
  */
 async function joinTransaction(request: TxnOffsetCommitRequest, { broker, apiVersion }: Call): Promise<() => number> {
   const { transactionalId, groupId, producerId, producerEpoch } = request

@@ -1,4 +1,7 @@
-/** DescribeAcls, versions 1-3 (KIP-140, KIP-290). The client needs DESCRIBE on the cluster. Without an authorizer, the error is SECURITY_DISABLED. */
+/**
+ * DescribeAcls, versions 1-3 (KIP-140, KIP-290). The client needs DESCRIBE on the cluster. Without an authorizer, the
+ * error is SECURITY_DISABLED.
+ */
 import { describeAcls } from '@ottla/controller'
 import {
   type DescribeAclsRequest,

@@ -1,4 +1,7 @@
-/** DescribeConfigs, versions 1-4. Controllers answer it, too, so the details are in `describe-configs.ts` of `@ottla/controller`. */
+/**
+ * DescribeConfigs, versions 1-4. Controllers answer it, too, so the details are in `describe-configs.ts` of
+ * `@ottla/controller`.
+ */
 import { describeConfigs } from '@ottla/controller'
 import {
   type DescribeConfigsRequest,

@@ -1,6 +1,6 @@
 /**
- * AlterConfigs, versions 0-2 (KIP-133): replaces all configs of a resource. Configs that are not in the request get their defaults again. New
- * clients use IncrementalAlterConfigs instead.
+ * AlterConfigs, versions 0-2 (KIP-133): replaces all configs of a resource. Configs that are not in the request get
+ * their defaults again. New clients use IncrementalAlterConfigs instead.
  *
  * A client must send a broker's configs to that broker. The empty name means all brokers.
  */

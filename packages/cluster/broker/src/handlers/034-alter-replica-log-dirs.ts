@@ -2,9 +2,10 @@
  * AlterReplicaLogDirs, versions 1-2 (KIP-113).
  *
  * - The client needs ALTER on the cluster.
- * - The partition is copied to another log directory of this broker while it is used. The response does not wait for that. DescribeLogDirs shows
- *   the copy.
- * - If this broker does not have the partition yet, the response is REPLICA_NOT_AVAILABLE. When the broker gets the partition, it uses the directory.
+ * - The partition is copied to another log directory of this broker while it is used. The response does not wait for
+ *   that. DescribeLogDirs shows the copy.
+ * - If this broker does not have the partition yet, the response is REPLICA_NOT_AVAILABLE. When the broker gets the
+ *   partition, it uses the directory.
  * - For an unknown directory the response is LOG_DIR_NOT_FOUND. For an offline directory it is KAFKA_STORAGE_ERROR.
  * - If the name of the copy would be too long for a directory, the response is INVALID_TOPIC_EXCEPTION.
  * - If the request names a partition twice, the last directory counts.

@@ -1,6 +1,6 @@
 /**
- * CreatePartitions, versions 0-3. The broker passes the request on to the controller, which has the details. The response waits until
- * this broker shows the new partitions.
+ * CreatePartitions, versions 0-3. The broker passes the request on to the controller, which has the details. The
+ * response waits until this broker shows the new partitions.
  */
 import {
   type CreatePartitionsRequest,

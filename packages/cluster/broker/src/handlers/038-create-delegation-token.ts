@@ -1,4 +1,7 @@
-/** CreateDelegationToken, versions 1-3. The controller has the details. Only this broker knows if the client has authenticated with a token. */
+/**
+ * CreateDelegationToken, versions 1-3. The controller has the details. Only this broker knows if the client has
+ * authenticated with a token.
+ */
 import { type Call, mayManageTokens } from '@ottla/dispatch'
 import {
   CreateDelegationTokenRequestType,

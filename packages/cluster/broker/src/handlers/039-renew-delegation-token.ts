@@ -1,4 +1,7 @@
-/** RenewDelegationToken, versions 1-2. The controller has the details. Only this broker knows if the client has authenticated with a token. */
+/**
+ * RenewDelegationToken, versions 1-2. The controller has the details. Only this broker knows if the client has
+ * authenticated with a token.
+ */
 import { mayManageTokens } from '@ottla/dispatch'
 import { createRenewDelegationTokenResponse, ErrorCode, RenewDelegationTokenRequestType } from '@ottla/protocol'
 import { forwarded } from '../cluster/forwarded.ts'

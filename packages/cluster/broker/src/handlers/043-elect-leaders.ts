@@ -1,6 +1,6 @@
 /**
- * ElectLeaders, versions 0-2. The broker passes the request on to the controller, which has the details. The response waits until this
- * broker shows the new leaders.
+ * ElectLeaders, versions 0-2. The broker passes the request on to the controller, which has the details. The response
+ * waits until this broker shows the new leaders.
  */
 import {
   type ElectLeadersRequest,

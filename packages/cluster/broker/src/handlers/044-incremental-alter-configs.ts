@@ -1,9 +1,10 @@
 /**
- * IncrementalAlterConfigs, versions 0-1 (KIP-339): sets, deletes, appends to and subtracts from single configs of topics,
- * brokers, client metrics and groups. Either all changes of a resource are made or none. An error in one resource does not affect the others.
+ * IncrementalAlterConfigs, versions 0-1 (KIP-339): sets, deletes, appends to and subtracts from single configs of
+ * topics, brokers, client metrics and groups. Either all changes of a resource are made or none. An error in one
+ * resource does not affect the others.
  *
- * - A client must send a broker's configs to that broker, which checks them. The empty name means all brokers. The controller checks the
- *   configs of the other resources.
+ * - A client must send a broker's configs to that broker, which checks them. The empty name means all brokers. The
+ *   controller checks the configs of the other resources.
  * - The broker changes its log levels (broker loggers) itself, and does not store them.
  */
 import { ConfigOperation, configRefusals } from '@ottla/controller'

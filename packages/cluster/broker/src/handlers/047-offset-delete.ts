@@ -2,8 +2,8 @@
  * OffsetDelete, version 0 (KIP-496).
  *
  * - The client needs DELETE on the group and READ on each topic.
- * - If members of a consumer group read a topic, its offsets are kept, and the error is GROUP_SUBSCRIBED_TO_TOPIC. If a group of another
- *   type has members, the error is NON_EMPTY_GROUP.
+ * - If members of a consumer group read a topic, its offsets are kept, and the error is GROUP_SUBSCRIBED_TO_TOPIC. If a
+ *   group of another type has members, the error is NON_EMPTY_GROUP.
  * - A partition that does not exist gets an error. A partition without an offset does not.
  */
 import { isAllowed } from '@ottla/dispatch'

@@ -1,7 +1,9 @@
 /**
- * DescribeClientQuotas, versions 0-1 (KIP-546): lists the limits of users, client ids and addresses. The client needs DESCRIBE_CONFIGS on the cluster.
+ * DescribeClientQuotas, versions 0-1 (KIP-546): lists the limits of users, client ids and addresses. The client needs
+ * DESCRIBE_CONFIGS on the cluster.
  *
- * - Each component of the filter asks for one name, for the default, or for any name of a type. An entity must match all of them.
+ * - Each component of the filter asks for one name, for the default, or for any name of a type. An entity must match
+ *   all of them.
  * - With `strict`, the entity must have no other types. v1 is flexible.
  */
 import { isAllowedOnCluster } from '@ottla/dispatch'

@@ -3,7 +3,8 @@
  *
  * - Every client may ask. Without DESCRIBE on the cluster, the response has no authorized operations.
  * - v1: the request says whether it is meant for a broker or a controller. This is a broker's listener, so the error is
- *   MISMATCHED_ENDPOINT_TYPE if the request is meant for a controller. For an unknown type it is UNSUPPORTED_ENDPOINT_TYPE.
+ *   MISMATCHED_ENDPOINT_TYPE if the request is meant for a controller. For an unknown type it is
+ *   UNSUPPORTED_ENDPOINT_TYPE.
  * - v2: on request, the response also lists fenced brokers.
  */
 import { allowedOperations, CLUSTER_NAME, isAllowedOnCluster, OPERATIONS_NOT_REQUESTED } from '@ottla/dispatch'

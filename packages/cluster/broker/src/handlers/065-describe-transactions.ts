@@ -1,6 +1,6 @@
 /**
- * DescribeTransactions, version 0 (KIP-664): the state of transactional ids whose coordinator is this broker. The client needs DESCRIBE on each
- * id. The response names only topics that the client may describe.
+ * DescribeTransactions, version 0 (KIP-664): the state of transactional ids whose coordinator is this broker. The
+ * client needs DESCRIBE on each id. The response names only topics that the client may describe.
  */
 import {
   createDescribeTransactionsResponse,

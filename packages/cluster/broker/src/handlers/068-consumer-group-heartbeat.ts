@@ -3,7 +3,8 @@
  *
  * - The client needs READ on the group, and DESCRIBE on all topics that it names.
  * - The cluster's feature group.version must be 1. Otherwise the response is UNSUPPORTED_VERSION.
- * - v1: a pattern for topic names. It matches only topics that the client may describe. The client creates the member id.
+ * - v1: a pattern for topic names. It matches only topics that the client may describe. The client creates the member
+ *   id.
  */
 import { isAllowed } from '@ottla/dispatch'
 import {

@@ -1,7 +1,8 @@
 /**
  * ConsumerGroupDescribe, versions 0-1 (KIP-848).
  *
- * - The client needs DESCRIBE on each group, and on all topics of its members. Otherwise the response for the group is an error.
+ * - The client needs DESCRIBE on each group, and on all topics of its members. Otherwise the response for the group is
+ *   an error.
  * - An unknown group and a group with another protocol are GROUP_ID_NOT_FOUND.
  * - v1: the type of each member.
  */

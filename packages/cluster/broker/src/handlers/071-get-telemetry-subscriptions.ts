@@ -1,5 +1,6 @@
 /**
- * GetTelemetrySubscriptions, version 0 (KIP-714): tells a client which of its metrics it should send, and how often. Everybody may ask.
+ * GetTelemetrySubscriptions, version 0 (KIP-714): tells a client which of its metrics it should send, and how often.
+ * Everybody may ask.
  *
  * - The configs of the type `client-metrics` decide it. Without them, the client sends nothing and asks again later.
  * - A new client gets its instance id here.

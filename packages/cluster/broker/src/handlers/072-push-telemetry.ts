@@ -1,7 +1,9 @@
 /**
- * PushTelemetry, version 0 (KIP-714): a client reports its metrics. The broker shows them with its own. Everybody may report.
+ * PushTelemetry, version 0 (KIP-714): a client reports its metrics. The broker shows them with its own. Everybody may
+ * report.
  *
- * - UNKNOWN_SUBSCRIPTION_ID: the configs have changed, and the client asks again. THROTTLING_QUOTA_EXCEEDED: it reports too often.
+ * - UNKNOWN_SUBSCRIPTION_ID: the configs have changed, and the client asks again. THROTTLING_QUOTA_EXCEEDED: it reports
+ *   too often.
  * - A client that ends sends a last report with `terminating`.
  */
 import {

@@ -2,7 +2,8 @@
  * ListConfigResources, versions 0-1 (KIP-1000, KIP-1142): the resources that may have configs.
  *
  * - The client needs DESCRIBE_CONFIGS on the cluster.
- * - v0 was called ListClientMetricsResources, and lists only client metrics. v1: the client chooses the types. An empty list means all types.
+ * - v0 was called ListClientMetricsResources, and lists only client metrics. v1: the client chooses the types. An empty
+ *   list means all types.
  * - The response has all topics and brokers that exist, and the groups and client metrics that have configs.
  */
 import { isAllowedOnCluster } from '@ottla/dispatch'

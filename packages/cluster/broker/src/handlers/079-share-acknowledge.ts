@@ -3,7 +3,8 @@
  *
  * - The client needs READ on the group and on each topic.
  * - It needs a session, which it has begun with ShareFetch. Epoch -1 ends the session.
- * - An acknowledgement is valid only as long as the member has the lock. Otherwise the partition gets INVALID_RECORD_STATE.
+ * - An acknowledgement is valid only as long as the member has the lock. Otherwise the partition gets
+ *   INVALID_RECORD_STATE.
  * - v2: the member can renew locks (KIP-1222).
  */
 import {

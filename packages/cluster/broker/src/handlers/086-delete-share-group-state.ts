@@ -1,6 +1,6 @@
 /**
- * DeleteShareGroupState, version 0 (KIP-932): a share group, or its offsets for some topics, are deleted. The group coordinator sends it to the share
- * coordinator.
+ * DeleteShareGroupState, version 0 (KIP-932): a share group, or its offsets for some topics, are deleted. The group
+ * coordinator sends it to the share coordinator.
  */
 import type { AnyHandler } from '../handler.ts'
 import { deleteShareState } from '../share/share-state-apis.ts'

@@ -3,9 +3,10 @@
  *
  * - The client needs READ on the group, and DESCRIBE on all topics of its topology.
  * - The cluster's feature streams.version must be 1. Otherwise the response is UNSUPPORTED_VERSION.
- * - The broker creates the internal topics of the application. The client needs CREATE on the cluster or on these topics. The response does not wait for the
- *   topics. It has a status that names them, and the client asks again.
- * - v1: the recovery lag is an int64. Both versions have the same meaning here, because the broker does not use the lag.
+ * - The broker creates the internal topics of the application. The client needs CREATE on the cluster or on these
+ *   topics. The response does not wait for the topics. It has a status that names them, and the client asks again.
+ * - v1: the recovery lag is an int64. Both versions have the same meaning here, because the broker does not use the
+ *   lag.
  */
 import { TopologyStatus } from '@ottla/coordinator'
 import { isAllowed, isAllowedOnCluster } from '@ottla/dispatch'

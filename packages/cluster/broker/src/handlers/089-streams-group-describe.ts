@@ -1,9 +1,11 @@
 /**
  * StreamsGroupDescribe, versions 0-1 (KIP-1071).
  *
- * - The client needs DESCRIBE on each group, and on all topics of its topology. Otherwise the response for the group is an error.
+ * - The client needs DESCRIBE on each group, and on all topics of its topology. Otherwise the response for the group is
+ *   an error.
  * - An unknown group and a group with another protocol are GROUP_ID_NOT_FOUND.
- * - v1: the client may ask for a description of the topology. A broker has one only with a plugin, and Ottla runs no Java classes.
+ * - v1: the client may ask for a description of the topology. A broker has one only with a plugin, and Ottla runs no
+ *   Java classes.
  */
 import {
   createStreamsGroupDescribeResponse,

@@ -15,7 +15,10 @@ const GROUP = ErrorCode.GROUP_AUTHORIZATION_FAILED
 const CLUSTER = ErrorCode.CLUSTER_AUTHORIZATION_FAILED
 const TRANSACTIONAL_ID = ErrorCode.TRANSACTIONAL_ID_AUTHORIZATION_FAILED
 
-/** `orders` exists and `ghost` does not. The responses must be the same for both, so that the client does not learn which topics exist. */
+/**
+ * `orders` exists and `ghost` does not. The responses must be the same for both, so that the client does not learn
+ * which topics exist.
+ */
 const NAMES = ['orders', 'ghost']
 const NODE = 'kafka-cluster'
 

@@ -1,4 +1,6 @@
-/** Tests DescribeConfigs, IncrementalAlterConfigs, AlterConfigs and ListConfigResources together: changes are read back. */
+/**
+ * Tests DescribeConfigs, IncrementalAlterConfigs, AlterConfigs and ListConfigResources together: changes are read back.
+ */
 import { ConfigOperation } from '@ottla/controller'
 import { ConfigResourceType, ConfigSource, loadConfigDocumentation } from '@ottla/metadata'
 import {

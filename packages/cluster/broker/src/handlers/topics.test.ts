@@ -1,6 +1,6 @@
 /**
- * Tests CreateTopics, CreatePartitions, DeleteTopics and DescribeTopicPartitions together: after the response the change is
- * visible.
+ * Tests CreateTopics, CreatePartitions, DeleteTopics and DescribeTopicPartitions together: after the response the
+ * change is visible.
  */
 import { ZERO_UUID } from '@ottla/base'
 import {

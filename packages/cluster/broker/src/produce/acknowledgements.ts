@@ -20,7 +20,9 @@ export class Acknowledgements {
     this.#waiting.set(response, { partition, lastOffset })
   }
 
-  /** For acks=0: resolves when the leader has stored the records. The client gets no response, so errors are ignored. */
+  /**
+   * For acks=0: resolves when the leader has stored the records. The client gets no response, so errors are ignored.
+   */
   whenStored(): Promise<void> {
     return new Promise((resolve) => {
       let open = this.#waiting.size

@@ -1,6 +1,7 @@
 /**
- * Decides who reads a compressed batch. The event loop is faster for a small one. But a batch of 3 KB can grow to 100 MiB, and a client can send many. So
- * the event loop decompresses only a limited number of bytes before timers and other connections get their turn. Other threads read the rest.
+ * Decides who reads a compressed batch. The event loop is faster for a small one. But a batch of 3 KB can grow to 100
+ * MiB, and a client can send many. So the event loop decompresses only a limited number of bytes before timers and
+ * other connections get their turn. Other threads read the rest.
  */
 import type { Clock } from '@ottla/base'
 import {

@@ -1,6 +1,6 @@
 /**
- * Checks a Produce request before its partitions get it. Kafka first reads the first batch of every partition. If one of them is
- * unreadable, the whole request fails. After that each partition has its own result.
+ * Checks a Produce request before its partitions get it. Kafka first reads the first batch of every partition. If one
+ * of them is unreadable, the whole request fails. After that each partition has its own result.
  */
 import {
   batchCodec,
@@ -29,7 +29,9 @@ export interface ProduceProblem {
   readonly errorMessage: string | null
 }
 
-/** The error that fails the whole request, or null. `mayWrite` returns true if the client may use a transactional id. */
+/**
+ * The error that fails the whole request, or null. `mayWrite` returns true if the client may use a transactional id.
+ */
 export function requestProblem(
   request: ProduceRequest,
   apiVersion: number,

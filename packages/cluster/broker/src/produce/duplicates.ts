@@ -1,6 +1,6 @@
 /**
- * A Produce request may contain a topic or partition several times. Like Kafka, combine topics with the same name. For a repeated
- * partition, store the last readable records, and return the last error if some are unreadable.
+ * A Produce request may contain a topic or partition several times. Like Kafka, combine topics with the same name. For
+ * a repeated partition, store the last readable records, and return the last error if some are unreadable.
  */
 import {
   ErrorCode,

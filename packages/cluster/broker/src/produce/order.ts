@@ -1,6 +1,7 @@
 /**
- * To check a compressed batch, somebody must decompress it. Often another thread does that, so that other clients need not wait. Meanwhile the connection may
- * begin its next Produce requests, but their batches enter the logs in the order of the requests.
+ * To check a compressed batch, somebody must decompress it. Often another thread does that, so that other clients need
+ * not wait. Meanwhile the connection may begin its next Produce requests, but their batches enter the logs in the order
+ * of the requests.
  */
 import type { PartitionLog } from '@ottla/log'
 import type { ProduceRequestPartitionProduceData, ProduceRequestTopicProduceData, RecordSummary } from '@ottla/protocol'
@@ -37,8 +38,8 @@ export const summarizeInOrder: Stage = (work) => {
 }
 
 /**
- * The batch that each log gets. Nobody reads the others, or a client without any rights could keep the threads busy. If a request repeats a partition, the
- * last readable batch counts (`duplicates.ts`).
+ * The batch that each log gets. Nobody reads the others, or a client without any rights could keep the threads busy. If
+ * a request repeats a partition, the last readable batch counts (`duplicates.ts`).
  */
 function batchesToStore(work: ProduceWork): Map<PartitionLog, ProduceRequestPartitionProduceData> {
   const batches = new Map<PartitionLog, ProduceRequestPartitionProduceData>()

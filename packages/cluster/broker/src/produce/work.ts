@@ -24,8 +24,8 @@ export type Stage = (work: ProduceWork) => Wait | null
 type Wait = <T>(next: () => T | Promise<T>) => Promise<T>
 
 /**
- * Call this once, directly before the appends. The result is NONE for each partition, or the reason why it does not take the records.
- * It is undefined for partitions in which the transaction does not begin with this request.
+ * Call this once, directly before the appends. The result is NONE for each partition, or the reason why it does not
+ * take the records. It is undefined for partitions in which the transaction does not begin with this request.
  */
 export type JoinedTransaction = () => (topic: string, index: number) => number | undefined
 

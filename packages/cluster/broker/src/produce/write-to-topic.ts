@@ -36,8 +36,8 @@ export interface TopicWriter {
 }
 
 /**
- * Writes a batch to a partition of the topic, on this broker or on another one. `hint` chooses the partition. Resolves when all in-sync replicas have the batch. Throws
- * an error with the reason if that fails several times.
+ * Writes a batch to a partition of the topic, on this broker or on another one. `hint` chooses the partition. Resolves
+ * when all in-sync replicas have the batch. Throws an error with the reason if that fails several times.
  */
 export async function writeToTopic(options: TopicWriter, topic: string, hint: number, batch: Buffer): Promise<void> {
   for (let attempt = 1; ; attempt++) {

@@ -1,6 +1,6 @@
 /**
- * Quotas of users and client ids: `producer_byte_rate`, `consumer_byte_rate` and `request_percentage`. A client above its quota gets its response at once,
- * with the time that it has to wait. The connection reads no request before that.
+ * Quotas of users and client ids: `producer_byte_rate`, `consumer_byte_rate` and `request_percentage`. A client above
+ * its quota gets its response at once, with the time that it has to wait. The connection reads no request before that.
  */
 import { type Clock, WindowedRate } from '@ottla/base'
 import type { RequestCost } from '@ottla/dispatch'
@@ -40,7 +40,8 @@ export class ClientQuotas {
   answered(client: QuotaClient, { apiKey, request, bytes, busyMs }: RequestCost): number {
     const forBytes = apiKey === ApiKey.Produce ? this.#produce.count(client, bytes) : 0
     if (isFromBroker(apiKey, request)) return forBytes
-    // All the time of the process is 100 %. One request never costs more than one window, so that heartbeats still come in time.
+    // All the time of the process is 100 %. One request never costs more than one window, so that heartbeats still come
+    // in time.
     const forTime = this.#request.count(client, busyMs / 10)
     return Math.max(forBytes, Math.min(forTime, this.#request.windowMs))
   }

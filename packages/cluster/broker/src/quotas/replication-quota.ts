@@ -1,6 +1,7 @@
 /**
- * Limits how fast throttled replicas are copied, so that clients keep their bandwidth while partitions move (KIP-73). Replicas in the ISR are
- * never held back. `leader.replication.throttled.rate` counts what this broker sends, `follower.replication.throttled.rate` what it copies.
+ * Limits how fast throttled replicas are copied, so that clients keep their bandwidth while partitions move (KIP-73).
+ * Replicas in the ISR are never held back. `leader.replication.throttled.rate` counts what this broker sends,
+ * `follower.replication.throttled.rate` what it copies.
  */
 import type { Clock } from '@ottla/base'
 import type { MetadataView } from '../cluster/metadata-view.ts'

@@ -1,8 +1,11 @@
 /**
- * Refuses records that break a rule of their topic. The rules are in the topic of the schema registry, and every broker follows that topic.
+ * Refuses records that break a rule of their topic. The rules are in the topic of the schema registry, and every broker
+ * follows that topic.
  *
- * - The broker may know less than the client, which has just registered a schema. So it reads the topic to its end before it refuses anything.
- * - After a start, all records wait until the rules are known, but not for long: one topic without a leader must not stop all others.
+ * - The broker may know less than the client, which has just registered a schema. So it reads the topic to its end
+ *   before it refuses anything.
+ * - After a start, all records wait until the rules are known, but not for long: one topic without a leader must not
+ *   stop all others.
  */
 import { backoffMs, type Clock, type Logger, settledWithin, sleep } from '@ottla/base'
 import type { RecordError } from '@ottla/log'

@@ -1,6 +1,6 @@
 /**
- * Reports facts about partitions of this broker to the controller. Repeats the report every second until the controller accepts it.
- * `RecoveredPartitions` and `DirectoryAssignments` use this class.
+ * Reports facts about partitions of this broker to the controller. Repeats the report every second until the controller
+ * accepts it. `RecoveredPartitions` and `DirectoryAssignments` use this class.
  */
 import type { Timer } from '@ottla/base'
 import type { LocalPartition } from '@ottla/metadata'
@@ -16,8 +16,8 @@ export interface ControllerReportOptions {
   /** The subject of the report, for log lines: "the directories of replicas". */
   readonly subject: string
   /**
-   * Sends the report for the partitions for which it is still true. Resolves to the response. null if there is nothing left to
-   * report.
+   * Sends the report for the partitions for which it is still true. Resolves to the response. null if there is nothing
+   * left to report.
    */
   readonly send: (partitions: readonly LocalPartition[]) => Promise<{ readonly errorCode: number }> | null
 }

@@ -1,6 +1,6 @@
 /**
- * A broker with several log directories chooses the directory of each new replica and reports it to the controller (KIP-858). If
- * a directory fails later, the controller knows which partitions are affected.
+ * A broker with several log directories chooses the directory of each new replica and reports it to the controller
+ * (KIP-858). If a directory fails later, the controller knows which partitions are affected.
  */
 import type { Uuid } from '@ottla/base'
 import type { LogDir } from '@ottla/log'

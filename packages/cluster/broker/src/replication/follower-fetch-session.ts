@@ -1,6 +1,6 @@
 /**
- * The state of an incremental fetch session (KIP-227) on the follower. A request contains only the partitions that have changed since the
- * previous request. `FetchSessionCache` has the state on the leader.
+ * The state of an incremental fetch session (KIP-227) on the follower. A request contains only the partitions that have
+ * changed since the previous request. `FetchSessionCache` has the state on the leader.
  */
 import type { Uuid } from '@ottla/base'
 import {
@@ -67,15 +67,17 @@ export class FollowerFetchSession {
     }
   }
 
-  /** Call it when the leader has answered without an error. `sessionId` is 0 if the leader has no room for a session. */
+  /**
+   * Call it when the leader has answered without an error. `sessionId` is 0 if the leader has no room for a session.
+   */
   answered(sessionId: number): void {
     this.#id = sessionId
     this.#epoch = sessionId === 0 ? INITIAL_EPOCH : nextEpoch(this.#epoch)
   }
 
   /**
-   * Call it after an error, because the leader may have missed a request. The next request contains all partitions and replaces the old
-   * session.
+   * Call it after an error, because the leader may have missed a request. The next request contains all partitions and
+   * replaces the old session.
    */
   reset(): void {
     this.#epoch = INITIAL_EPOCH

@@ -1,6 +1,6 @@
 /**
- * The work of a partition's follower: it keeps its log equal to the leader's. `ReplicaFetcher` passes the leader's responses to this
- * object. After `end` it ignores everything, because a response of an old leader may still arrive.
+ * The work of a partition's follower: it keeps its log equal to the leader's. `ReplicaFetcher` passes the leader's
+ * responses to this object. After `end` it ignores everything, because a response of an old leader may still arrive.
  */
 import type { PartitionLog } from '@ottla/log'
 import { batchBaseOffset, ErrorCode } from '@ottla/protocol'
@@ -11,7 +11,10 @@ export class FollowerRole {
   readonly #moved: () => void
   #ended = false
   #truncating: Promise<void> = Promise.resolve()
-  /** One function for each caller that waits in `stored`. It ends the wait if the records are stored, or if the role has ended. */
+  /**
+   * One function for each caller that waits in `stored`. It ends the wait if the records are stored, or if the role has
+   * ended.
+   */
   readonly #waiting = new Set<() => void>()
 
   /** `moved` is called when the high watermark has moved. */
@@ -25,8 +28,8 @@ export class FollowerRole {
   }
 
   /**
-   * Appends the records of a response unchanged, and takes over the leader's high watermark. Returns NONE or an error code.
-   * `records` must not change afterwards.
+   * Appends the records of a response unchanged, and takes over the leader's high watermark. Returns NONE or an error
+   * code. `records` must not change afterwards.
    */
   append(records: Buffer, leaderEpoch: number, leaderHighWatermark: number): number {
     if (this.#ended) return ErrorCode.NOT_LEADER_OR_FOLLOWER
@@ -41,8 +44,8 @@ export class FollowerRole {
   }
 
   /**
-   * Resolves when all appended records are stored, or when the log has failed. The next fetch must wait for this, because its offset
-   * tells the leader that this broker has the records.
+   * Resolves when all appended records are stored, or when the log has failed. The next fetch must wait for this,
+   * because its offset tells the leader that this broker has the records.
    */
   stored(): Promise<void> {
     const log = this.#log
@@ -61,8 +64,9 @@ export class FollowerRole {
   }
 
   /**
-   * Removes records that differ from the leader's log. `diverging` comes from the leader's response. It has the leader's last epoch that is
-   * not above the follower's epoch, and the end of this epoch in the leader's log. If older records differ too, the next response says so.
+   * Removes records that differ from the leader's log. `diverging` comes from the leader's response. It has the
+   * leader's last epoch that is not above the follower's epoch, and the end of this epoch in the leader's log. If older
+   * records differ too, the next response says so.
    */
   truncate(diverging: { readonly epoch: number; readonly endOffset: number }): Promise<void> {
     const log = this.#log
@@ -84,8 +88,9 @@ export class FollowerRole {
   }
 
   /**
-   * The leader's log can start in the middle of a batch, and the leader sends the whole batch. An empty log must then start at the first
-   * offset of this batch, or it would refuse the batch for ever. `followLogStart` hides the deleted records afterwards.
+   * The leader's log can start in the middle of a batch, and the leader sends the whole batch. An empty log must then
+   * start at the first offset of this batch, or it would refuse the batch for ever. `followLogStart` hides the deleted
+   * records afterwards.
    */
   startsTooLateFor(records: Buffer): boolean {
     const { logStartOffset, endOffset } = this.#log
@@ -101,7 +106,8 @@ export class FollowerRole {
   /** Ends the role. Resolves when no truncation is running. */
   end(): Promise<void> {
     this.#ended = true
-    // The log may be deleted before it has stored the last records. The fetcher of many partitions must not wait for them.
+    // The log may be deleted before it has stored the last records. The fetcher of many partitions must not wait for
+    // them.
     for (const check of this.#waiting) check()
     return this.#truncating
   }

@@ -1,9 +1,10 @@
 /**
  * The leader's information about the other replicas of its partition, and about the ISR: the replicas that are in sync.
  *
- * Only the controller changes the ISR. The leader proposes a change. It learns the result when the metadata has a new partition epoch. Until
- * then, the leader does not know whether the old ISR or the proposed one is valid, and the controller may elect a new leader from either of
- * them. So a record is committed only when all replicas of both have it.
+ * Only the controller changes the ISR. The leader proposes a change. It learns the result when the metadata has a new
+ * partition epoch. Until then, the leader does not know whether the old ISR or the proposed one is valid, and the
+ * controller may elect a new leader from either of them. So a record is committed only when all replicas of both have
+ * it.
  */
 import type { PartitionRegistration } from '@ottla/metadata'
 
@@ -14,8 +15,8 @@ export interface ReplicationRules {
   /** `replica.lag.time.max.ms`. */
   readonly lagTimeMaxMs: number
   /**
-   * True if the broker runs, is not stopping, and has this epoch (-1 if the epoch is unknown). The controller does not accept other brokers in
-   * an ISR.
+   * True if the broker runs, is not stopping, and has this epoch (-1 if the epoch is unknown). The controller does not
+   * accept other brokers in an ISR.
    */
   isEligible(brokerId: number, brokerEpoch: number): boolean
 }
@@ -68,7 +69,8 @@ export class InSyncReplicas {
     // The broker has restarted after it sent this request. It may have lost its last records, so ignore the request.
     if (brokerEpoch < follower.brokerEpoch) return
     this.#followers.set(brokerId, follower)
-    // If new records arrive all the time, no follower ever has all of them. It is enough to have those of its previous fetch.
+    // If new records arrive all the time, no follower ever has all of them. It is enough to have those of its previous
+    // fetch.
     follower.keepsUp = endOffset >= Math.min(leaderEnd, follower.leaderEndAtFetch)
     if (endOffset >= leaderEnd) follower.caughtUpMs = now
     else if (follower.keepsUp) follower.caughtUpMs = Math.max(follower.caughtUpMs, follower.lastFetchMs)
@@ -100,8 +102,9 @@ export class InSyncReplicas {
   }
 
   /**
-   * Proposes to add a follower to the ISR. It must have all records below `requiredEnd`. With `mustKeepUp`, it must also have all records that
-   * the leader had at the follower's previous fetch. Returns true if there is a new proposal.
+   * Proposes to add a follower to the ISR. It must have all records below `requiredEnd`. With `mustKeepUp`, it must
+   * also have all records that the leader had at the follower's previous fetch. Returns true if there is a new
+   * proposal.
    */
   proposeJoin(brokerId: number, requiredEnd: number, mustKeepUp: boolean): boolean {
     const { isr, replicas } = this.#registration
@@ -114,7 +117,10 @@ export class InSyncReplicas {
     return true
   }
 
-  /** Proposes to remove followers that have been behind for `replica.lag.time.max.ms`. Returns true if there is a new proposal. */
+  /**
+   * Proposes to remove followers that have been behind for `replica.lag.time.max.ms`. Returns true if there is a new
+   * proposal.
+   */
   proposeLeave(leaderEnd: number): boolean {
     const { isr } = this.#registration
     if (this.#proposed !== null || isr.length < 2) return false
@@ -139,7 +145,10 @@ export class InSyncReplicas {
     return this.#followers.get(brokerId)?.brokerEpoch ?? -1
   }
 
-  /** Forgets the fetches of earlier leader epochs, because followers may have to remove records before they follow this leader. */
+  /**
+   * Forgets the fetches of earlier leader epochs, because followers may have to remove records before they follow this
+   * leader.
+   */
   #beginEpoch(): void {
     const now = this.#rules.now()
     this.#proposed = null

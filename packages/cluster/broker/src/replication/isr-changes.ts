@@ -1,6 +1,6 @@
 /**
- * Sends the ISRs that this broker's leaders propose to the controller (AlterPartition). It sends one request at a time, with all waiting
- * partitions. A new ISR arrives with the metadata, so this class only handles refusals.
+ * Sends the ISRs that this broker's leaders propose to the controller (AlterPartition). It sends one request at a time,
+ * with all waiting partitions. A new ISR arrives with the metadata, so this class only handles refusals.
  */
 import type { Clock, Logger, Timer } from '@ottla/base'
 import type { ActiveController } from '@ottla/controller'
@@ -31,8 +31,8 @@ const RETRY_MS = 50
 const REFUSED: ReadonlySet<number> = new Set([ErrorCode.INELIGIBLE_REPLICA, ErrorCode.OPERATION_NOT_ATTEMPTED])
 
 /**
- * After these errors, this broker has old metadata. An earlier attempt may have succeeded although its response was lost. So the proposal stays
- * open until newer metadata arrives.
+ * After these errors, this broker has old metadata. An earlier attempt may have succeeded although its response was
+ * lost. So the proposal stays open until newer metadata arrives.
  */
 const OUTDATED: ReadonlySet<number> = new Set([
   ErrorCode.FENCED_LEADER_EPOCH,
@@ -80,7 +80,8 @@ export class IsrChanges {
     const partitions = [...this.#waiting].filter(({ leaderRole }) => leaderRole?.isr.proposed != null)
     this.#waiting = new Set()
     if (partitions.length === 0) return
-    // A partition may get a new role or a new proposal before the response arrives. The response is only about the proposals that were sent.
+    // A partition may get a new role or a new proposal before the response arrives. The response is only about the
+    // proposals that were sent.
     const sent = new Map(partitions.map((partition) => [partition, partition.leaderRole!.isr.proposed]))
     this.#isSending = true
     let again: readonly Partition[] = partitions

@@ -1,9 +1,10 @@
 /**
- * The work of a partition's leader: it appends batches, moves the high watermark, and acknowledges records. The object exists
- * while this broker is the leader, also over several leader epochs. When `end` is called, all waiting requests get an error.
+ * The work of a partition's leader: it appends batches, moves the high watermark, and acknowledges records. The object
+ * exists while this broker is the leader, also over several leader epochs. When `end` is called, all waiting requests
+ * get an error.
  *
- * The high watermark is the smallest log end of all replicas in the ISR. For this broker's own log, only stored records count. While
- * the ISR is smaller than `min.insync.replicas`, the high watermark does not move.
+ * The high watermark is the smallest log end of all replicas in the ISR. For this broker's own log, only stored records
+ * count. While the ISR is smaller than `min.insync.replicas`, the high watermark does not move.
  */
 import { DeferredQueue } from '@ottla/base'
 import type { AppendResult, PartitionLog, Retainer } from '@ottla/log'
@@ -61,14 +62,17 @@ export class LeaderRole {
   }
 
   /**
-   * The end of the log when this leader epoch began. Until the high watermark reaches it, it may be lower than the one that
-   * clients saw from the previous leader.
+   * The end of the log when this leader epoch began. Until the high watermark reaches it, it may be lower than the one
+   * that clients saw from the previous leader.
    */
   get epochStartOffset(): number {
     return this.#epochStartOffset
   }
 
-  /** Call this when the controller has changed the ISR, the replicas or the leader epoch, and this broker is still the leader. */
+  /**
+   * Call this when the controller has changed the ISR, the replicas or the leader epoch, and this broker is still the
+   * leader.
+   */
   update(registration: PartitionRegistration): void {
     const isNewEpoch = registration.leaderEpoch > this.#registration.leaderEpoch
     this.#registration = registration
@@ -77,12 +81,14 @@ export class LeaderRole {
     this.#advance()
   }
 
-  /** A follower fetches from `endOffset`, so it has stored all records below it. `brokerEpoch` is -1 if it is unknown. */
+  /**
+   * A follower fetches from `endOffset`, so it has stored all records below it. `brokerEpoch` is -1 if it is unknown.
+   */
   followerFetched(brokerId: number, endOffset: number, brokerEpoch = -1): void {
     const { highWatermark, writtenOffset } = this.#log
     this.isr.fetched(brokerId, endOffset, brokerEpoch, writtenOffset)
-    // The high watermark of a new leader may be too low. All records that clients have read are below the start of its epoch. So a follower
-    // must have all records below that start before it joins the ISR.
+    // The high watermark of a new leader may be too low. All records that clients have read are below the start of its
+    // epoch. So a follower must have all records below that start before it joins the ISR.
     const requiredEnd = Math.max(highWatermark, this.#epochStartOffset)
     const mayJoin = !this.#hasUncheckedRecords(brokerId, endOffset)
     if (mayJoin && this.isr.proposeJoin(brokerId, requiredEnd, !this.#hasEnoughReplicas())) this.#options.isrProposed()
@@ -90,8 +96,9 @@ export class LeaderRole {
   }
 
   /**
-   * The leader knows no epochs below the start of its log. So it cannot check a follower whose records are all below this start. They may be
-   * records that were never committed, and as a leader the follower would show them. It deletes them when it gets the response to this fetch.
+   * The leader knows no epochs below the start of its log. So it cannot check a follower whose records are all below
+   * this start. They may be records that were never committed, and as a leader the follower would show them. It deletes
+   * them when it gets the response to this fetch.
    */
   #hasUncheckedRecords(brokerId: number, endOffset: number): boolean {
     const start = this.#followerStarts.get(brokerId) ?? -1
@@ -105,7 +112,10 @@ export class LeaderRole {
     this.#options.moved()
   }
 
-  /** No replica on a broker that is alive has records below this offset. -1 while a follower has not told where it starts. */
+  /**
+   * No replica on a broker that is alive has records below this offset. -1 while a follower has not told where it
+   * starts.
+   */
   get lowWatermark(): number {
     const { brokerId, rules } = this.#options
     const others = this.#registration.replicas.filter((id) => id !== brokerId && rules.isEligible(id, -1))
@@ -136,9 +146,9 @@ export class LeaderRole {
   }
 
   /**
-   * Calls `done` with NONE when the records up to and including `lastOffset` are acknowledged: stored here (acks=1), or below
-   * the high watermark with enough replicas in the ISR (acks=all). If the ISR has become too small since the append, the
-   * records stay in the log and the producer gets NOT_ENOUGH_REPLICAS_AFTER_APPEND.
+   * Calls `done` with NONE when the records up to and including `lastOffset` are acknowledged: stored here (acks=1), or
+   * below the high watermark with enough replicas in the ISR (acks=all). If the ISR has become too small since the
+   * append, the records stay in the log and the producer gets NOT_ENOUGH_REPLICAS_AFTER_APPEND.
    */
   whenAcknowledged(lastOffset: number, acks: number, done: (errorCode: number) => void): void {
     if (acks !== ACKS_ALL) {
@@ -168,8 +178,8 @@ export class LeaderRole {
       done(ErrorCode.NONE)
       return
     }
-    // The queue needs increasing offsets, but a repeated batch has an old one. So every request waits for the current end of the
-    // log.
+    // The queue needs increasing offsets, but a repeated batch has an old one. So every request waits for the current
+    // end of the log.
     const { endOffset } = this.#log
     this.#awaitedEnd = Math.max(this.#awaitedEnd, endOffset)
     queue.add(endOffset - 1, (failure) => done(failure === null ? ErrorCode.NONE : codeOf(failure)))

@@ -7,7 +7,8 @@
  * | follower (`FollowerRole`) | NOT_LEADER_OR_FOLLOWER | only consumers, up to its high watermark (KIP-392) |
  * | none, because there is no log | KAFKA_STORAGE_ERROR | KAFKA_STORAGE_ERROR |
  *
- * Only `becomeLeader`, `becomeFollower` and `close` change the role. `ReplicaManager` calls them when it applies an image.
+ * Only `becomeLeader`, `becomeFollower` and `close` change the role. `ReplicaManager` calls them when it applies an
+ * image.
  */
 import type { Uuid } from '@ottla/base'
 import type { AppendResult, PartitionLog, Retainer } from '@ottla/log'
@@ -161,8 +162,9 @@ export class Partition {
   }
 
   /**
-   * Appends a client's batch. Returns the result of the log, or an error code if this broker cannot accept it. With acks=all it
-   * returns NOT_ENOUGH_REPLICAS if the ISR is smaller than `min.insync.replicas`. For `summary` see `AppendOptions`.
+   * Appends a client's batch. Returns the result of the log, or an error code if this broker cannot accept it. With
+   * acks=all it returns NOT_ENOUGH_REPLICAS if the ISR is smaller than `min.insync.replicas`. For `summary` see
+   * `AppendOptions`.
    */
   append(batch: Buffer, acks: number, retainer: Retainer | null, summary?: RecordSummary): AppendResult | number {
     const error = this.checkLeader(ANY_EPOCH)

@@ -1,6 +1,7 @@
 /**
- * After an unclean election, a partition is marked as recovering until its leader reports that its log is valid (KIP-704). Here
- * the log is always valid when the broker becomes leader, because opening it has already checked all unflushed data.
+ * After an unclean election, a partition is marked as recovering until its leader reports that its log is valid
+ * (KIP-704). Here the log is always valid when the broker becomes leader, because opening it has already checked all
+ * unflushed data.
  */
 import type { LocalPartition, MetadataDelta, MetadataPublisher } from '@ottla/metadata'
 import {

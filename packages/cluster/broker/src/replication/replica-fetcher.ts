@@ -2,9 +2,10 @@
  * Copies partitions from one leader broker. It sends one request at a time:
  *
  * 1. The request contains the end of each log, and the epoch of the last record.
- * 2. The leader responds with the next records. If the logs differ, it responds with the offset where the difference begins (KIP-595). Then
- *    this broker removes its records from there on.
- * 3. When the new records are stored, the next request begins after them. So the leader knows that this broker has them.
+ * 2. The leader responds with the next records. If the logs differ, it responds with the offset where the difference
+ *    begins (KIP-595). Then this broker removes its records from there on.
+ * 3. When the new records are stored, the next request begins after them. So the leader knows that this broker has
+ *    them.
  */
 import {
   type Address,
@@ -135,14 +136,16 @@ export class ReplicaFetcher {
 
   #wanted(): Asked[] {
     const { clock, quota, brokerId, brokerEpoch } = this.#options
-    // Without the epoch, the controller cannot notice that this broker has restarted, and could add it to the ISR although it lost records.
+    // Without the epoch, the controller cannot notice that this broker has restarted, and could add it to the ISR
+    // although it lost records.
     if (brokerEpoch() < 0) return []
     const now = clock.monotonic()
     return [...this.#followed.values()].flatMap((followed) => {
       const { partition, notBeforeMs } = followed
       const { log, followerRole: role } = partition
       if (log === null || role === null || notBeforeMs > now || log.state !== 'online') return []
-      // After a change of the leader, the last records of the old one may not be stored yet. The new leader must not count them.
+      // After a change of the leader, the last records of the old one may not be stored yet. The new leader must not
+      // count them.
       if (log.flushedOffset < log.endOffset || quota.holdsBack(partition, brokerId)) return []
       return {
         followed,
@@ -232,8 +235,8 @@ export class ReplicaFetcher {
   }
 
   /**
-   * The leader cannot read from the end of this log. Either it has deleted the records that would come next, or its log is shorter, as after an
-   * unclean election.
+   * The leader cannot read from the end of this log. Either it has deleted the records that would come next, or its log
+   * is shorter, as after an unclean election.
    */
   async #startAgain(asked: Asked): Promise<number> {
     const { followed, role, fetchOffset } = asked

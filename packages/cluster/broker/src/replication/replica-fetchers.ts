@@ -1,4 +1,7 @@
-/** Divides the partitions that this broker follows among fetchers. There are `num.replica.fetchers` of them for each leader broker. */
+/**
+ * Divides the partitions that this broker follows among fetchers. There are `num.replica.fetchers` of them for each
+ * leader broker.
+ */
 import type { MetadataView } from '../cluster/metadata-view.ts'
 import type { Partition } from './partition.ts'
 import { ReplicaFetcher, type ReplicaFetcherOptions } from './replica-fetcher.ts'
@@ -11,7 +14,10 @@ export class ReplicaFetchers {
   readonly #options: ReplicaFetchersOptions
   /** The key consists of the leader's id and the number of the fetcher. */
   readonly #fetchers = new Map<string, ReplicaFetcher>()
-  /** The fetcher of each partition that this broker follows. null while the partition has no leader or its address is unknown. */
+  /**
+   * The fetcher of each partition that this broker follows. null while the partition has no leader or its address is
+   * unknown.
+   */
   readonly #fetcherOf = new Map<Partition, ReplicaFetcher | null>()
   readonly #closing = new Set<Promise<void>>()
 

@@ -1,6 +1,6 @@
 /**
- * Creates, opens and deletes this broker's replicas, and sets their roles, as the metadata image requires. When `apply` resolves,
- * all partitions that the image assigns to this broker can answer requests.
+ * Creates, opens and deletes this broker's replicas, and sets their roles, as the metadata image requires. When `apply`
+ * resolves, all partitions that the image assigns to this broker can answer requests.
  */
 import type { Clock, Logger, Metrics, Timer, Uuid } from '@ottla/base'
 import { DiskError } from '@ottla/base'
@@ -79,7 +79,10 @@ export class ReplicaManager {
     await Promise.all(followers.map((local) => this.#follow(local)))
   }
 
-  /** Call this when the broker stops. Waiting requests are answered. The logs stay open. Their owner closes them after `whenClosed`. */
+  /**
+   * Call this when the broker stops. Waiting requests are answered. The logs stay open. Their owner closes them after
+   * `whenClosed`.
+   */
   close(): void {
     this.#lagCheck?.cancel()
     const ended = [...this.all()].map((partition) => this.#end(partition, ErrorCode.NOT_LEADER_OR_FOLLOWER))

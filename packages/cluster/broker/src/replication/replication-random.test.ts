@@ -1,4 +1,7 @@
-/** Three brokers have a partition with three replicas, and random faults happen. At the end, no acknowledged record may be missing. */
+/**
+ * Three brokers have a partition with three replicas, and random faults happen. At the end, no acknowledged record may
+ * be missing.
+ */
 import { SimRandom } from '@ottla/io-sim'
 import { describe, expect, it } from 'vitest'
 import { TestCluster } from '../cluster.test-support.ts'

@@ -1,6 +1,6 @@
 /**
- * Sequences of failures that made Apache Kafka lose records or left different logs, before the proposal in the title changed it. Each script
- * also runs with the old behavior, to prove that it finds it.
+ * Sequences of failures that made Apache Kafka lose records or left different logs, before the proposal in the title
+ * changed it. Each script also runs with the old behavior, to prove that it finds it.
  */
 import { PartitionControl } from '@ottla/controller/simulation'
 import { PartitionLog } from '@ottla/log'
@@ -62,8 +62,8 @@ async function untilInSync(cluster: TestCluster, replicas: number): Promise<void
 }
 
 /**
- * Broker 1 led at first, and broker 2 leads now. Each has written a record at offset 1 that the other one lacks. Returns the function that
- * lets them copy records again.
+ * Broker 1 led at first, and broker 2 leads now. Each has written a record at offset 1 that the other one lacks.
+ * Returns the function that lets them copy records again.
  */
 async function differentTails(cluster: TestCluster): Promise<() => void> {
   await cluster.createTopic(TOPIC, [2, 1])

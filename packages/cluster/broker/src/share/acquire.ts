@@ -5,7 +5,10 @@ import { RecordState } from './record-state.ts'
 import type { ShareLimits } from './share-partition-state.ts'
 
 export interface LogBatch extends OffsetRange {
-  /** True if the group must not see the records, because their transaction was aborted, or because they are markers of transactions. */
+  /**
+   * True if the group must not see the records, because their transaction was aborted, or because they are markers of
+   * transactions.
+   */
   readonly isHidden: boolean
 }
 

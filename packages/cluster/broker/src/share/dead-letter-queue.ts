@@ -1,8 +1,9 @@
 /**
- * Copies records that a share group has given up to its dead letter queue (KIP-1191). This is an ordinary topic, which the group's config names.
- * The headers of a copy say where the record came from, and why the group has given it up.
+ * Copies records that a share group has given up to its dead letter queue (KIP-1191). This is an ordinary topic, which
+ * the group's config names. The headers of a copy say where the record came from, and why the group has given it up.
  *
- * If copying is impossible, the log says why, and the group goes on without the copy, like in Apache Kafka. The record itself stays in its topic.
+ * If copying is impossible, the log says why, and the group goes on without the copy, like in Apache Kafka. The record
+ * itself stays in its topic.
  */
 
 import type { ActiveController } from '@ottla/controller'
@@ -59,7 +60,9 @@ export class DeadLetterQueue {
     }
   }
 
-  /** Creates the topic if it is missing and the config allows that. Resolves to the reason if the topic cannot be used. */
+  /**
+   * Creates the topic if it is missing and the config allows that. Resolves to the reason if the topic cannot be used.
+   */
   async #prepare(topic: string): Promise<string | null> {
     const { metadata, controller } = this.#options
     const brokerValue = (name: string): string | null => metadata.configs.brokerValue(name)

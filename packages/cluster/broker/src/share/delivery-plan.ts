@@ -1,8 +1,8 @@
 /**
  * How many records a member gets in one response.
  *
- * A record that makes its consumer crash would also use up the attempts of all records that are delivered with it. So records that have
- * failed often are delivered in smaller and smaller groups, and alone at their last attempt.
+ * A record that makes its consumer crash would also use up the attempts of all records that are delivered with it. So
+ * records that have failed often are delivered in smaller and smaller groups, and alone at their last attempt.
  */
 import type { AcquireRequest } from './acquire.ts'
 import type { InFlightRange } from './in-flight-records.ts'
@@ -32,8 +32,8 @@ export class DeliveryPlan {
   }
 
   /**
-   * The last offset of the next range, which begins at `offset` and must not go beyond `limit`. null if the response is complete.
-   * `known` is null if no member has had the records yet.
+   * The last offset of the next range, which begins at `offset` and must not go beyond `limit`. null if the response is
+   * complete. `known` is null if no member has had the records yet.
    */
   next(known: InFlightRange | null, offset: number, limit: number): number | null {
     if (known !== null && known.deliveryCount >= this.#failures && !this.#beginSmallGroup(known)) return null

@@ -1,6 +1,6 @@
 /**
- * The records that a share group has begun and not finished. They are ranges of offsets without holes: each range ends where the next one
- * begins. All records of a range have the same state. Operations split ranges where they need it.
+ * The records that a share group has begun and not finished. They are ranges of offsets without holes: each range ends
+ * where the next one begins. All records of a range have the same state. Operations split ranges where they need it.
  */
 import type { RecordState } from './record-state.ts'
 
@@ -9,7 +9,10 @@ export interface OffsetRange {
   readonly last: number
 }
 
-/** A change that becomes valid when the share coordinator has stored it. Until then, nobody else can change these records. */
+/**
+ * A change that becomes valid when the share coordinator has stored it. Until then, nobody else can change these
+ * records.
+ */
 export interface Pending {
   /** Identifies the operation. */
   readonly change: object

@@ -6,8 +6,8 @@ import { AcknowledgeType, isTerminal } from './record-state.ts'
 import { type Change, type ShareLimits, SharePartitionState, type StateBatch } from './share-partition-state.ts'
 
 /**
- * A slow and obvious model of a share partition: one object for each record. Random members fetch, acknowledge and leave. Locks end, the
- * coordinator answers late or refuses, and the leader moves.
+ * A slow and obvious model of a share partition: one object for each record. Random members fetch, acknowledge and
+ * leave. Locks end, the coordinator answers late or refuses, and the leader moves.
  */
 const MEMBERS = ['a', 'b', 'c']
 const RECORDS = 120

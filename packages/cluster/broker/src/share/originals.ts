@@ -11,8 +11,8 @@ export interface Original {
 }
 
 /**
- * Reads the records from `first` to `last`, or as many as fit into memory. All offsets up to `end` are read. Those without a record were deleted, or
- * their batch is damaged.
+ * Reads the records from `first` to `last`, or as many as fit into memory. All offsets up to `end` are read. Those
+ * without a record were deleted, or their batch is damaged.
  */
 export async function originalsOf(
   log: PartitionLog,

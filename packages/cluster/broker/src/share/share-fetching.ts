@@ -45,7 +45,8 @@ export class ShareFetching implements FetchWork<readonly SharedRecords[]> {
     this.#request = request
     this.#call = call
     this.#find = find
-    // Each fetch begins with another partition, so that all partitions get their turn if there are more records than `maxRecords`.
+    // Each fetch begins with another partition, so that all partitions get their turn if there are more records than
+    // `maxRecords`.
     const first = partitions.length === 0 ? 0 : request.shareSessionEpoch % partitions.length
     this.#partitions = [...partitions.slice(first), ...partitions.slice(0, first)]
     this.#beganMs = call.clock.monotonic()
@@ -73,7 +74,8 @@ export class ShareFetching implements FetchWork<readonly SharedRecords[]> {
     if (isAlone || this.#failed.some(({ errorCode }) => !isAbsent(errorCode))) return true
     if (look.bytes < Math.min(this.#request.minBytes, this.#limits.maxBytes)) return false
     if (this.#give(look).some(({ acquired }) => acquired.length > 0)) return true
-    // The group must not see any of these records. There may be more behind them, so look again as soon as this fetch is parked.
+    // The group must not see any of these records. There may be more behind them, so look again as soon as this fetch
+    // is parked.
     if (look.bytes > 0) void Promise.resolve().then(() => this.#wake())
     return false
   }

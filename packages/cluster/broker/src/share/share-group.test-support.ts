@@ -1,4 +1,6 @@
-/** For tests of ShareFetch and ShareAcknowledge: a broker with the topic `orders`, and members of the group `workers`. */
+/**
+ * For tests of ShareFetch and ShareAcknowledge: a broker with the topic `orders`, and members of the group `workers`.
+ */
 import type { ConnectionContext } from '@ottla/dispatch'
 import * as protocol from '@ottla/protocol'
 import { CONNECTION, TestNode } from '../handler.test-support.ts'

@@ -1,9 +1,9 @@
 /**
- * Which member of a share group has which records of one partition (KIP-932). This class only decides. Its host reads the log, stores the
- * changes with the share coordinator, and calls `expire` when a lock ends.
+ * Which member of a share group has which records of one partition (KIP-932). This class only decides. Its host reads
+ * the log, stores the changes with the share coordinator, and calls `expire` when a lock ends.
  *
- * Operations that need storing return a `Change`. The host must call `settle` when the coordinator has answered. Until then, the records stay
- * locked, so no member gets a record that another one has already finished.
+ * Operations that need storing return a `Change`. The host must call `settle` when the coordinator has answered. Until
+ * then, the records stay locked, so no member gets a record that another one has already finished.
  */
 import { ErrorCode } from '@ottla/protocol'
 import { type AcquireRequest, acquire } from './acquire.ts'
@@ -41,7 +41,10 @@ export class SharePartitionState {
   readonly #records: InFlightRecords
   readonly #limits: () => ShareLimits
 
-  /** `stored` is the state from the share coordinator, in ascending order. Records that are missing there were never finished. */
+  /**
+   * `stored` is the state from the share coordinator, in ascending order. Records that are missing there were never
+   * finished.
+   */
   constructor(startOffset: number, stored: readonly StateBatch[], limits: () => ShareLimits) {
     this.#records = new InFlightRecords(startOffset)
     this.#limits = limits
@@ -78,7 +81,9 @@ export class SharePartitionState {
     return this.#records.ranges.length
   }
 
-  /** The offset from which the host must read the log for the next member. null if no member can get more records now. */
+  /**
+   * The offset from which the host must read the log for the next member. null if no member can get more records now.
+   */
   get nextFetchOffset(): number | null {
     const available = this.#records.ranges.find(isAvailable)
     if (available !== undefined) return available.first
@@ -101,7 +106,10 @@ export class SharePartitionState {
     return acquired.map(batchOf)
   }
 
-  /** Returns an error code if the member does not have one of the records. Then nothing changes, except that renewed locks stay renewed. */
+  /**
+   * Returns an error code if the member does not have one of the records. Then nothing changes, except that renewed
+   * locks stay renewed.
+   */
   acknowledge(memberId: string, acknowledgements: readonly Acknowledgement[], now: number): Change | number {
     const change = { batches: [] }
     for (const acknowledgement of acknowledgements) {
@@ -122,7 +130,10 @@ export class SharePartitionState {
     return change
   }
 
-  /** Call this when the coordinator has stored the change, or has refused it. After a refusal, the member still has its records. */
+  /**
+   * Call this when the coordinator has stored the change, or has refused it. After a refusal, the member still has its
+   * records.
+   */
   settle(change: Change, isStored: boolean): void {
     for (const range of this.#records.ranges) {
       if (range.pending?.change !== change) continue
@@ -142,8 +153,8 @@ export class SharePartitionState {
   }
 
   /**
-   * The records that must be copied to the dead letter queue now. When that is done, the host must store the change and call `settle`. A second call
-   * does not return them again.
+   * The records that must be copied to the dead letter queue now. When that is done, the host must store the change and
+   * call `settle`. A second call does not return them again.
    */
   buryDeadLetters(): Change {
     const change = { batches: [] }

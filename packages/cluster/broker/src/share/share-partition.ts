@@ -1,6 +1,6 @@
 /**
- * One partition that this broker leads, for one share group. It keeps the state in memory, stores its changes, and ends the locks in time. The
- * object belongs to one term of leadership.
+ * One partition that this broker leads, for one share group. It keeps the state in memory, stores its changes, and ends
+ * the locks in time. The object belongs to one term of leadership.
  */
 import type { Clock, Logger, Timer } from '@ottla/base'
 import { ErrorCode } from '@ottla/protocol'
@@ -142,7 +142,10 @@ export class SharePartition {
     return errorCode
   }
 
-  /** Copies records that the group has given up. Only then are they finished, so the next leader continues if this one dies. */
+  /**
+   * Copies records that the group has given up. Only then are they finished, so the next leader continues if this one
+   * dies.
+   */
   #buryDeadLetters(): void {
     const state = this.#state
     const change = state?.buryDeadLetters() ?? NOTHING

@@ -1,6 +1,6 @@
 /**
- * Sessions of members with this broker (KIP-932). A member lists its partitions once, and later requests only have changes. A session belongs to a
- * connection. When the connection closes, other members get the records of this one.
+ * Sessions of members with this broker (KIP-932). A member lists its partitions once, and later requests only have
+ * changes. A session belongs to a connection. When the connection closes, other members get the records of this one.
  */
 import type { Metrics, Uuid } from '@ottla/base'
 import { ErrorCode } from '@ottla/protocol'

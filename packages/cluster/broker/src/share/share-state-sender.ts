@@ -1,6 +1,6 @@
 /**
- * Sends the state of share groups to their coordinator. This is the leader of a partition of `__share_group_state`, and may be this broker itself.
- * If the coordinator is moving or loading, the request is repeated for some time.
+ * Sends the state of share groups to their coordinator. This is the leader of a partition of `__share_group_state`, and
+ * may be this broker itself. If the coordinator is moving or loading, the request is repeated for some time.
  */
 import { type Clock, type Logger, sleep } from '@ottla/base'
 import { type FailedPartition, type ShareCoordinator, shareCoordinatorKey } from '@ottla/coordinator'
@@ -56,7 +56,10 @@ export class ShareStateSender implements ShareStatePersister {
     return this.send(writeShareState, request)
   }
 
-  /** The request must be about one partition, because each partition of a group may have another coordinator. Never rejects. */
+  /**
+   * The request must be about one partition, because each partition of a group may have another coordinator. Never
+   * rejects.
+   */
   async send<Q extends AnyRequest, P extends FailedPartition, S extends AnyResponse>(
     api: ShareStateApi<Q, P, S>,
     request: Q,

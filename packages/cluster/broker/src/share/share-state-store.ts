@@ -1,4 +1,7 @@
-/** The share coordinator and the leaders of partitions, for the group coordinator of this broker. Each of them may be another broker. */
+/**
+ * The share coordinator and the leaders of partitions, for the group coordinator of this broker. Each of them may be
+ * another broker.
+ */
 import type { Uuid } from '@ottla/base'
 import type { ShareOutcome, SharePartitionKey, ShareStateStore, ShareSummary } from '@ottla/coordinator'
 import {

@@ -1,6 +1,9 @@
 import type { PartitionLog } from '@ottla/log'
 
-/** Where a new share group begins to read. `reset` is its `share.auto.offset.reset`: `latest`, `earliest`, or `by_duration:PT1H`. */
+/**
+ * Where a new share group begins to read. `reset` is its `share.auto.offset.reset`: `latest`, `earliest`, or
+ * `by_duration:PT1H`.
+ */
 export async function firstOffsetOf(log: PartitionLog, reset: string, nowMs: number): Promise<number> {
   if (reset === 'earliest') return log.logStartOffset
   if (reset === 'latest') return log.highWatermark

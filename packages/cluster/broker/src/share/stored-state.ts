@@ -108,7 +108,8 @@ function forMembers(errorCode: number): number {
     case ErrorCode.FENCED_STATE_EPOCH:
       return ErrorCode.NOT_LEADER_OR_FOLLOWER
     default:
-      // Java's consumer fails for ever after COORDINATOR_NOT_AVAILABLE in a ShareFetch. After this error it tries again.
+      // Java's consumer fails for ever after COORDINATOR_NOT_AVAILABLE in a ShareFetch. After this error it tries
+      // again.
       return ErrorCode.UNKNOWN_SERVER_ERROR
   }
 }

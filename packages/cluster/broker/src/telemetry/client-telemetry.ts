@@ -37,7 +37,10 @@ interface Report {
   readonly metrics: Buffer
 }
 
-/** Anybody may report. So the number of clients, and of all their values together, has a limit. The oldest client makes room for a new one. */
+/**
+ * Anybody may report. So the number of clients, and of all their values together, has a limit. The oldest client makes
+ * room for a new one.
+ */
 const MAX_INSTANCES = 2000
 const MAX_SERIES = 20_000
 /** Names and labels come from clients, and use memory. */
@@ -177,7 +180,10 @@ export class ClientTelemetry {
   }
 }
 
-/** All metrics of Kafka's clients begin with `org`. The prefix of others keeps them apart from the metrics of the broker. */
+/**
+ * All metrics of Kafka's clients begin with `org`. The prefix of others keeps them apart from the metrics of the
+ * broker.
+ */
 function shownName(name: string): string {
   return safeName(name.startsWith('org.') ? name : `client.${name}`).toLowerCase()
 }

@@ -1,6 +1,7 @@
 /**
- * How far consumer groups are behind, under the names of kafka_exporter. A broker shows the partitions that it leads, because it has their records. It asks
- * all coordinators for the committed offsets, but only while somebody reads the metrics.
+ * How far consumer groups are behind, under the names of kafka_exporter. A broker shows the partitions that it leads,
+ * because it has their records. It asks all coordinators for the committed offsets, but only while somebody reads the
+ * metrics.
  */
 import { type Clock, type Logger, type MetricSample, type Metrics, type Timer } from '@ottla/base'
 import type { PartitionLog } from '@ottla/log'

@@ -1,6 +1,6 @@
 /**
- * Reads the metrics of a client from OpenTelemetry's MetricsData, a protobuf message. Only numbers are read: gauges and sums. Kafka's clients send
- * nothing else.
+ * Reads the metrics of a client from OpenTelemetry's MetricsData, a protobuf message. Only numbers are read: gauges and
+ * sums. Kafka's clients send nothing else.
  */
 
 export interface ClientMetric {

@@ -1,4 +1,7 @@
-/** Finds out which metrics a client should send. Every `client-metrics` resource whose patterns match the client adds its metrics. */
+/**
+ * Finds out which metrics a client should send. Every `client-metrics` resource whose patterns match the client adds
+ * its metrics.
+ */
 import { crc32c, type Uuid } from '@ottla/base'
 import { type ConfigResolver, ConfigResourceType, type MetadataImage } from '@ottla/metadata'
 

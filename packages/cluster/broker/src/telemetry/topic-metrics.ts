@@ -1,5 +1,6 @@
 /**
- * Kafka's BrokerTopicMetrics: each meter exists for all topics together and for each topic. Meters are looked up once and kept.
+ * Kafka's BrokerTopicMetrics: each meter exists for all topics together and for each topic. Meters are looked up once
+ * and kept.
  */
 import type { Meter, Metrics } from '@ottla/base'
 

@@ -8,12 +8,14 @@ export function fencedError(errorCode: number, isKnown: boolean): number {
 
 /** First version of Produce whose clients know TRANSACTION_ABORTABLE. */
 const PRODUCE_WITH_ABORTABLE = 11
-/** First version of Produce whose clients expect CONCURRENT_TRANSACTIONS, because they do not add partitions themselves. */
+/**
+ * First version of Produce whose clients expect CONCURRENT_TRANSACTIONS, because they do not add partitions themselves.
+ */
 const PRODUCE_WITH_CONCURRENT = 12
 
 /**
- * For Produce. After NOT_ENOUGH_REPLICAS, a producer sends the batch again and does not ask for new metadata. So this error replaces the errors
- * after which old producers give up.
+ * For Produce. After NOT_ENOUGH_REPLICAS, a producer sends the batch again and does not ask for new metadata. So this
+ * error replaces the errors after which old producers give up.
  */
 export function produceError(errorCode: number, apiVersion: number): number {
   switch (errorCode) {
@@ -36,7 +38,10 @@ export function produceError(errorCode: number, apiVersion: number): number {
 /** First version of TxnOffsetCommit whose clients know TRANSACTION_ABORTABLE. */
 const COMMIT_WITH_ABORTABLE = 4
 
-/** For TxnOffsetCommit. COORDINATOR_LOAD_IN_PROGRESS makes a producer repeat the commit without looking for another coordinator. */
+/**
+ * For TxnOffsetCommit. COORDINATOR_LOAD_IN_PROGRESS makes a producer repeat the commit without looking for another
+ * coordinator.
+ */
 export function txnOffsetCommitError(errorCode: number, apiVersion: number): number {
   switch (errorCode) {
     case ErrorCode.PRODUCER_FENCED:

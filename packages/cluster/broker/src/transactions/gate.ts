@@ -1,8 +1,9 @@
 /**
- * A partition takes the first record of a transaction only if the coordinator knows that the partition belongs to it (KIP-890). Otherwise the
- * partition would get no marker, and consumers with read_committed would wait for ever.
+ * A partition takes the first record of a transaction only if the coordinator knows that the partition belongs to it
+ * (KIP-890). Otherwise the partition would get no marker, and consumers with read_committed would wait for ever.
  *
- * Newer clients let the leader tell the coordinator (`adds`). Older clients tell it themselves, and the leader only checks.
+ * Newer clients let the leader tell the coordinator (`adds`). Older clients tell it themselves, and the leader only
+ * checks.
  */
 import { type Clock, sleep } from '@ottla/base'
 import { contains, type ProducerIdentity, type TopicPartitions, type TransactionCoordinator } from '@ottla/coordinator'
@@ -66,7 +67,9 @@ export class TransactionGate {
     return coordinator === id ? await this.#askHere(request) : await this.#askUntilReady(coordinator, request)
   }
 
-  /** Asks again while the last transaction of the producer is being completed. This usually takes a few milliseconds. */
+  /**
+   * Asks again while the last transaction of the producer is being completed. This usually takes a few milliseconds.
+   */
   async #askUntilReady(coordinator: number, request: JoinRequest): Promise<JoinResult> {
     const { clock, config } = this.#options
     const deadline = clock.monotonic() + config.number('add.partitions.to.txn.retry.backoff.max.ms')
@@ -125,7 +128,10 @@ export class TransactionGate {
     return batched
   }
 
-  /** A request may name each transactional id only once. The response is null for the others, and the caller must ask again. */
+  /**
+   * A request may name each transactional id only once. The response is null for the others, and the caller must ask
+   * again.
+   */
   async #send(coordinator: number, transactions: readonly Asked[]): Promise<(Answer | null)[]> {
     const once = new Map(transactions.toReversed().map((asked) => [asked.transactionalId, asked]))
     const request = createAddPartitionsToTxnRequest({ transactions: [...once.values()] })

@@ -1,7 +1,7 @@
 /**
- * Before the first record of a transaction, the broker asks the coordinator whether the partition belongs to it. The transaction may end while
- * the broker waits for the response. Then the record must not be appended: no marker would ever come for it, and consumers with
- * read_committed would wait for ever.
+ * Before the first record of a transaction, the broker asks the coordinator whether the partition belongs to it. The
+ * transaction may end while the broker waits for the response. Then the record must not be appended: no marker would
+ * ever come for it, and consumers with read_committed would wait for ever.
  */
 import type { ProducerIdentity } from '@ottla/coordinator'
 
@@ -33,8 +33,8 @@ export class TransactionJoins {
   }
 
   /**
-   * Call this before you ask the coordinator. Call the returned function once, directly before the append. It returns false if the transaction
-   * has ended.
+   * Call this before you ask the coordinator. Call the returned function once, directly before the append. It returns
+   * false if the transaction has ended.
    * `hasOwnEpoch` is true if each transaction of this producer has its own epoch (KIP-890).
    */
   begin(producer: ProducerIdentity, hasOwnEpoch: boolean): () => boolean {
@@ -47,8 +47,9 @@ export class TransactionJoins {
   }
 
   /**
-   * Call this when the partition gets a marker of this producer. If each transaction has its own epoch, the epoch of its marker is higher by one.
-   * So a marker with the same epoch as the waiting records ends the previous transaction, not theirs.
+   * Call this when the partition gets a marker of this producer. If each transaction has its own epoch, the epoch of
+   * its marker is higher by one. So a marker with the same epoch as the waiting records ends the previous transaction,
+   * not theirs.
    */
   ended({ producerId, producerEpoch }: ProducerIdentity): void {
     this.#postponed.delete(producerId)

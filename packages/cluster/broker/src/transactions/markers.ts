@@ -1,6 +1,6 @@
 /**
- * Markers tell a partition that a producer's transaction is committed or aborted. The transaction coordinator sends them to the leaders.
- * Markers for this broker itself go the same way, without the network.
+ * Markers tell a partition that a producer's transaction is committed or aborted. The transaction coordinator sends
+ * them to the leaders. Markers for this broker itself go the same way, without the network.
  */
 
 import type { Logger } from '@ottla/base'
@@ -163,7 +163,8 @@ export class MarkerSender {
     if (errorCode !== ErrorCode.INVALID_PRODUCER_EPOCH && errorCode !== ErrorCode.TRANSACTION_COORDINATOR_FENCED) {
       return false
     }
-    // The partition already has a marker with a newer epoch, for example from an administrator. So the transaction has ended there.
+    // The partition already has a marker with a newer epoch, for example from an administrator. So the transaction has
+    // ended there.
     const fields = { topic, producerId, producerEpoch, errorCode }
     this.#options.logger.log(
       'warn',

@@ -1,4 +1,7 @@
-/** Writes an IPv6 address like Java, with all eight groups, because ACLs for Apache Kafka contain it in this form. Other addresses stay unchanged. */
+/**
+ * Writes an IPv6 address like Java, with all eight groups, because ACLs for Apache Kafka contain it in this form. Other
+ * addresses stay unchanged.
+ */
 export function javaAddress(host: string): string {
   if (!host.includes(':')) return host
   const [head = '', tail] = host.split('%')[0]!.split('::')

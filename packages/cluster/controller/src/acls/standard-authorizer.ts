@@ -28,8 +28,8 @@ const DESCRIBING: ReadonlySet<number> = new Set([
 ])
 
 /**
- * Decides with the ACLs in the metadata log, by the rules of Kafka's StandardAuthorizer: an ACL that denies wins over all that allow, and a user
- * without a matching ACL has no permission.
+ * Decides with the ACLs in the metadata log, by the rules of Kafka's StandardAuthorizer: an ACL that denies wins over
+ * all that allow, and a user without a matching ACL has no permission.
  */
 export class StandardAuthorizer implements Authorizer {
   readonly #options: StandardAuthorizerOptions

@@ -1,6 +1,6 @@
 /**
- * CreateAcls, versions 1-3 (KIP-140, KIP-290). The client needs ALTER on the cluster. Without an authorizer, the error is SECURITY_DISABLED, because the ACLs
- * would have no effect.
+ * CreateAcls, versions 1-3 (KIP-140, KIP-290). The client needs ALTER on the cluster. Without an authorizer, the error
+ * is SECURITY_DISABLED, because the ACLs would have no effect.
  */
 import type { AnyHandler } from '@ottla/dispatch'
 import {

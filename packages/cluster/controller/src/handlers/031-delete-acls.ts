@@ -1,4 +1,7 @@
-/** DeleteAcls, versions 1-3 (KIP-140, KIP-290): deletes all ACLs that match a filter, and lists them. The client needs ALTER on the cluster. */
+/**
+ * DeleteAcls, versions 1-3 (KIP-140, KIP-290): deletes all ACLs that match a filter, and lists them. The client needs
+ * ALTER on the cluster.
+ */
 import type { AnyHandler } from '@ottla/dispatch'
 import {
   createDeleteAclsResponse,

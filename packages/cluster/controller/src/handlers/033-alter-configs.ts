@@ -1,6 +1,6 @@
 /**
- * AlterConfigs, versions 0-2 (KIP-133): replaces all configs of a resource. The client needs ALTER_CONFIGS on each topic and group, and on
- * the cluster for the other resources. v2 is flexible.
+ * AlterConfigs, versions 0-2 (KIP-133): replaces all configs of a resource. The client needs ALTER_CONFIGS on each
+ * topic and group, and on the cluster for the other resources. v2 is flexible.
  */
 import type { AnyHandler } from '@ottla/dispatch'
 import {

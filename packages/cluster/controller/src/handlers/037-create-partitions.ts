@@ -1,6 +1,6 @@
 /**
- * CreatePartitions, versions 0-3 (KIP-195, KIP-599). The client needs ALTER on each topic. v2 is flexible, and v3 has the same
- * messages.
+ * CreatePartitions, versions 0-3 (KIP-195, KIP-599). The client needs ALTER on each topic. v2 is flexible, and v3 has
+ * the same messages.
  */
 import type { AnyHandler } from '@ottla/dispatch'
 import {

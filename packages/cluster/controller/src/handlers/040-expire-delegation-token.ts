@@ -1,4 +1,7 @@
-/** ExpireDelegationToken, versions 1-2 (KIP-48): the token ends earlier, or at once. Only its owner and its renewers may do this. */
+/**
+ * ExpireDelegationToken, versions 1-2 (KIP-48): the token ends earlier, or at once. Only its owner and its renewers may
+ * do this.
+ */
 import { type AnyHandler, mayManageTokens } from '@ottla/dispatch'
 import {
   createExpireDelegationTokenResponse,

@@ -1,6 +1,6 @@
 /**
- * IncrementalAlterConfigs, versions 0-1 (KIP-339): sets, deletes, appends to and subtracts from single configs. The client needs
- * ALTER_CONFIGS on each topic and group, and on the cluster for the other resources. v1 is flexible.
+ * IncrementalAlterConfigs, versions 0-1 (KIP-339): sets, deletes, appends to and subtracts from single configs. The
+ * client needs ALTER_CONFIGS on each topic and group, and on the cluster for the other resources. v1 is flexible.
  */
 import type { AnyHandler } from '@ottla/dispatch'
 import {

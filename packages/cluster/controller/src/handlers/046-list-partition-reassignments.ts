@@ -1,6 +1,6 @@
 /**
- * ListPartitionReassignments, version 0 (KIP-455): the partitions that are being moved to other brokers. Null topics mean all of them. The
- * client needs DESCRIBE on the cluster.
+ * ListPartitionReassignments, version 0 (KIP-455): the partitions that are being moved to other brokers. Null topics
+ * mean all of them. The client needs DESCRIBE on the cluster.
  */
 import type { AnyHandler } from '@ottla/dispatch'
 import {

@@ -1,6 +1,7 @@
 /**
- * AlterUserScramCredentials, version 0 (KIP-554): sets and deletes the passwords of users for SCRAM. The client needs ALTER on the cluster. It sends the salted
- * password, and the metadata log gets only keys that cannot be used to authenticate.
+ * AlterUserScramCredentials, version 0 (KIP-554): sets and deletes the passwords of users for SCRAM. The client needs
+ * ALTER on the cluster. It sends the salted password, and the metadata log gets only keys that cannot be used to
+ * authenticate.
  */
 import type { AnyHandler } from '@ottla/dispatch'
 import {

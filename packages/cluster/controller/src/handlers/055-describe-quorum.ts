@@ -1,6 +1,7 @@
 /**
- * DescribeQuorum, versions 0-2 (KIP-595, KIP-836, KIP-853): lists the voters and observers, and how far each has copied the metadata log.
- * The client needs DESCRIBE on the cluster. Only the leader knows this, so other controllers answer NOT_LEADER_OR_FOLLOWER.
+ * DescribeQuorum, versions 0-2 (KIP-595, KIP-836, KIP-853): lists the voters and observers, and how far each has copied
+ * the metadata log. The client needs DESCRIBE on the cluster. Only the leader knows this, so other controllers answer
+ * NOT_LEADER_OR_FOLLOWER.
  */
 import { type AnyHandler, isAllowedOnCluster } from '@ottla/dispatch'
 import {

@@ -1,6 +1,6 @@
 /**
- * AlterPartition, versions 2-3 (KIP-497, KIP-841, KIP-903): a leader reports the new ISR of its partitions. It needs CLUSTER_ACTION.
- * v3: the epochs of the brokers in the ISR.
+ * AlterPartition, versions 2-3 (KIP-497, KIP-841, KIP-903): a leader reports the new ISR of its partitions. It needs
+ * CLUSTER_ACTION. v3: the epochs of the brokers in the ISR.
  */
 import type { AnyHandler } from '@ottla/dispatch'
 import {

@@ -1,6 +1,6 @@
 /**
- * DescribeCluster, versions 0-2 (KIP-700, KIP-919): lists the controllers of the cluster. Tools with `--bootstrap-controller` send this
- * request first.
+ * DescribeCluster, versions 0-2 (KIP-700, KIP-919): lists the controllers of the cluster. Tools with
+ * `--bootstrap-controller` send this request first.
  *
  * - The client needs ALTER on the cluster, which is more than a broker asks for.
  * - v1: the request says whether it is meant for a broker or a controller. If it is meant for a broker, the error is

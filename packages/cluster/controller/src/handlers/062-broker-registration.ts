@@ -1,5 +1,6 @@
 /**
- * BrokerRegistration, versions 0-4 (KIP-631, KIP-858, KIP-966): a broker registers when it starts, and gets its epoch. It needs CLUSTER_ACTION.
+ * BrokerRegistration, versions 0-4 (KIP-631, KIP-858, KIP-966): a broker registers when it starts, and gets its epoch.
+ * It needs CLUSTER_ACTION.
  */
 import type { AnyHandler } from '@ottla/dispatch'
 import {

@@ -1,6 +1,6 @@
 /**
- * BrokerHeartbeat, versions 0-2 (KIP-631, KIP-858): a broker reports that it still runs and how far it has read the metadata. The response
- * says whether the broker is fenced and whether it may shut down. It needs CLUSTER_ACTION.
+ * BrokerHeartbeat, versions 0-2 (KIP-631, KIP-858): a broker reports that it still runs and how far it has read the
+ * metadata. The response says whether the broker is fenced and whether it may shut down. It needs CLUSTER_ACTION.
  */
 import type { AnyHandler } from '@ottla/dispatch'
 import {

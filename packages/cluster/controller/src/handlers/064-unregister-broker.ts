@@ -1,5 +1,6 @@
 /**
- * UnregisterBroker, version 0 (KIP-631): removes a broker that will not come back. The client needs ALTER on the cluster.
+ * UnregisterBroker, version 0 (KIP-631): removes a broker that will not come back. The client needs ALTER on the
+ * cluster.
  */
 import type { AnyHandler } from '@ottla/dispatch'
 import {

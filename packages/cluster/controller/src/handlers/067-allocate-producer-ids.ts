@@ -1,6 +1,6 @@
 /**
- * AllocateProducerIds, version 0 (KIP-730): a broker gets a block of producer ids for its clients. No other broker gets the same ids. It
- * needs CLUSTER_ACTION.
+ * AllocateProducerIds, version 0 (KIP-730): a broker gets a block of producer ids for its clients. No other broker gets
+ * the same ids. It needs CLUSTER_ACTION.
  */
 import type { AnyHandler } from '@ottla/dispatch'
 import {

@@ -1,5 +1,6 @@
 /**
- * ControllerRegistration, version 0 (KIP-919): a controller reports its addresses for other nodes. It needs CLUSTER_ACTION.
+ * ControllerRegistration, version 0 (KIP-919): a controller reports its addresses for other nodes. It needs
+ * CLUSTER_ACTION.
  */
 import type { AnyHandler } from '@ottla/dispatch'
 import {

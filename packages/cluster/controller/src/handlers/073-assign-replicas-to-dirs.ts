@@ -1,5 +1,6 @@
 /**
- * AssignReplicasToDirs, version 0 (KIP-858): a broker reports the log directories of its replicas. It needs CLUSTER_ACTION.
+ * AssignReplicasToDirs, version 0 (KIP-858): a broker reports the log directories of its replicas. It needs
+ * CLUSTER_ACTION.
  */
 import type { AnyHandler } from '@ottla/dispatch'
 import {

@@ -1,5 +1,6 @@
 /**
- * AddRaftVoter, versions 0-1 (KIP-853): a controller that only observes becomes a voter. The client needs ALTER on the cluster.
+ * AddRaftVoter, versions 0-1 (KIP-853): a controller that only observes becomes a voter. The client needs ALTER on the
+ * cluster.
  */
 import type { AnyHandler } from '@ottla/dispatch'
 import { AddRaftVoterRequestType, AddRaftVoterResponseType } from '@ottla/protocol'

@@ -1,6 +1,6 @@
 /**
- * UnregisterController, version 0 (Kafka 4.4): removes the registration of a controller that will not come back. The client needs ALTER on
- * the cluster.
+ * UnregisterController, version 0 (Kafka 4.4): removes the registration of a controller that will not come back. The
+ * client needs ALTER on the cluster.
  */
 import type { AnyHandler } from '@ottla/dispatch'
 import {

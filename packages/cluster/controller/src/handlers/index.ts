@@ -1,4 +1,7 @@
-/** The APIs of a controller's listener. Some of them are only for other nodes, so a broker cannot pass them on in an Envelope. */
+/**
+ * The APIs of a controller's listener. Some of them are only for other nodes, so a broker cannot pass them on in an
+ * Envelope.
+ */
 import { commonHandlers, type HandlerTable } from '@ottla/dispatch'
 import { ApiKey, type BrokerHeartbeatRequest, type BrokerRegistrationRequest, type FetchRequest } from '@ottla/protocol'
 import type { ControllerServices } from '../handler.ts'

@@ -20,8 +20,8 @@ export function listedGroup(groupId: string, { type, protocolType, state }: Grou
 }
 
 /**
- * Checks the filters of ListGroups, ignoring upper and lower case. An empty list matches all groups, an unknown word matches
- * none.
+ * Checks the filters of ListGroups, ignoring upper and lower case. An empty list matches all groups, an unknown word
+ * matches none.
  */
 export function passesFilters(
   group: ListedGroup,
@@ -34,8 +34,8 @@ export function passesFilters(
 }
 
 /**
- * Describes a classic group. Metadata and assignments are included only in the state Stable, because before that they belong to
- * different generations.
+ * Describes a classic group. Metadata and assignments are included only in the state Stable, because before that they
+ * belong to different generations.
  */
 export function describeClassicGroup(group: ClassicGroup): DescribedGroup {
   const stable = group.state === 'Stable'

@@ -25,7 +25,10 @@ export interface ConsumerGroupConfig {
   readonly settings: (groupId: string) => MemberTimes
   /** `group.consumer.max.size` */
   readonly maxSize: number
-  /** `group.consumer.migration.policy`, in lower case: whether a group with members may change to this protocol, and back. */
+  /**
+   * `group.consumer.migration.policy`, in lower case: whether a group with members may change to this protocol, and
+   * back.
+   */
   readonly migrationPolicy: string
   /** `group.consumer.assignors`: names of assignors. The first one is the default. */
   readonly assignors: readonly string[]
@@ -78,7 +81,10 @@ export interface ShareGroupConfig {
   readonly settings: (groupId: string) => MemberTimes
 }
 
-/** Configs of a consumer group or a share group, after `consumer.` or `share.`. The broker's config `group.NAME` is the default of each. */
+/**
+ * Configs of a consumer group or a share group, after `consumer.` or `share.`. The broker's config `group.NAME` is the
+ * default of each.
+ */
 export interface MemberTimes {
   /** `session.timeout.ms` */
   readonly sessionTimeoutMs: number
@@ -114,7 +120,7 @@ export const defaultGroupConfig: GroupConfig = {
 }
 
 /**
- * The shortest time in ms that a new member waits for its first generation. It also applies if the session timeout is shorter,
- * because a first rebalance may take longer than a session.
+ * The shortest time in ms that a new member waits for its first generation. It also applies if the session timeout is
+ * shorter, because a first rebalance may take longer than a session.
  */
 export const NEW_MEMBER_JOIN_TIMEOUT_MS: number = 5 * 60 * 1_000

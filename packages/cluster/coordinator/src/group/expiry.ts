@@ -5,8 +5,8 @@ import type { CommittedOffset } from './offset-table.ts'
 import { type GroupRecord, NO_EXPIRY, offsetTombstone } from './records.ts'
 
 /**
- * The records that delete the expired offsets of a group. If no offsets are left and the group is unused, they also delete the
- * group.
+ * The records that delete the expired offsets of a group. If no offsets are left and the group is unused, they also
+ * delete the group.
  */
 export function expireGroup(
   state: GroupState,

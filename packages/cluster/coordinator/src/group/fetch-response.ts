@@ -1,6 +1,6 @@
 /**
- * Builds OffsetFetch responses for all versions. Up to version 7 there is one group, since version 8 several. An error of the
- * group is in each partition in version 1, at the top in versions 2 to 7, and in the group since version 8.
+ * Builds OffsetFetch responses for all versions. Up to version 7 there is one group, since version 8 several. An error
+ * of the group is in each partition in version 1, at the top in versions 2 to 7, and in the group since version 8.
  */
 import {
   createOffsetFetchRequestGroup,

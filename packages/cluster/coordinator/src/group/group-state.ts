@@ -1,6 +1,6 @@
 /**
- * The state of a shard that is stored in its log. Only `replay` and `replayMarker` change it. The timeline can undo changes whose
- * records were lost.
+ * The state of a shard that is stored in its log. Only `replay` and `replayMarker` change it. The timeline can undo
+ * changes whose records were lost.
  */
 import { Timeline, TimelineMap } from '@ottla/base'
 import type { GroupMetadataValue } from '@ottla/protocol'

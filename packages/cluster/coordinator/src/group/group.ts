@@ -1,6 +1,6 @@
 /**
- * The interface between a shard and a group of any protocol. Requests that only one protocol has, such as JoinGroup, do not use
- * it.
+ * The interface between a shard and a group of any protocol. Requests that only one protocol has, such as JoinGroup, do
+ * not use it.
  *
  * To add a protocol, implement this interface. `GroupShard` finds the group by its id.
  */
@@ -10,7 +10,9 @@ import type { GroupRecord } from './records.ts'
 
 export type GroupType = 'classic' | 'consumer' | 'share' | 'streams'
 
-/** Returns the time at which the retention of an offset begins, in ms since the epoch. null: the offsets do not expire. */
+/**
+ * Returns the time at which the retention of an offset begins, in ms since the epoch. null: the offsets do not expire.
+ */
 export type RetentionStart = ((committed: CommittedOffset) => number) | null
 
 /** Methods that begin with `check` return an error code, or NONE. */

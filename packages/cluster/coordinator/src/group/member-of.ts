@@ -7,7 +7,10 @@ interface Members<M> {
   staticMember(instanceId: string): string | null
 }
 
-/** Finds a member for a heartbeat or for leaving. Throws Refusal if it is unknown, or if another client uses its instance id. */
+/**
+ * Finds a member for a heartbeat or for leaving. Throws Refusal if it is unknown, or if another client uses its
+ * instance id.
+ */
 export function memberOf<M>(group: Members<M>, groupId: string, memberId: string, instanceId: string | null): M {
   if (instanceId !== null) {
     const known = group.staticMember(instanceId)

@@ -1,8 +1,8 @@
 /**
  * The timers that remove a member from a consumer group, a streams group or a share group.
  *
- * Nobody cancels the session timer of a member that is removed. If the log loses the records of the removal, the member is back, and its session must still
- * end. A timer does nothing if its member is gone.
+ * Nobody cancels the session timer of a member that is removed. If the log loses the records of the removal, the member
+ * is back, and its session must still end. A timer does nothing if its member is gone.
  */
 import type { Logger } from '@ottla/base'
 import type { ShardTimers } from '@ottla/state-machine'

@@ -1,5 +1,6 @@
 /**
- * OffsetCommit, OffsetFetch and OffsetDelete. These functions read the state and return records. Only `replay` changes the state.
+ * OffsetCommit, OffsetFetch and OffsetDelete. These functions read the state and return records. Only `replay` changes
+ * the state.
  */
 import { ZERO_UUID } from '@ottla/base'
 import {
@@ -77,7 +78,8 @@ type FetchedTopics = OffsetFetchResponse['groups'][number]['topics']
 type FetchedPartition = FetchedTopics[number]['partitions'][number]
 
 /**
- * If `topics` is null, returns all offsets of the group. `known` is false if the group does not exist. Then there are no offsets.
+ * If `topics` is null, returns all offsets of the group. `known` is false if the group does not exist. Then there are
+ * no offsets.
  */
 export function fetchOffsets(
   state: GroupState,

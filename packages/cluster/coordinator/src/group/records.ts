@@ -1,6 +1,7 @@
 /**
- * Records of `__consumer_offsets`. A key begins with an int16 type, and a value with the int16 version of its schema. Offsets
- * (types 0 and 1) and classic groups (type 2) have their own form here. All other types belong to consumer, share and streams groups.
+ * Records of `__consumer_offsets`. A key begins with an int16 type, and a value with the int16 version of its schema.
+ * Offsets (types 0 and 1) and classic groups (type 2) have their own form here. All other types belong to consumer,
+ * share and streams groups.
  */
 import {
   createGroupMetadataKey,
@@ -188,8 +189,8 @@ export function classicGroupTombstone(group: string): ClassicGroupRecord {
 }
 
 /**
- * The record of a group with its current generation. `assignments` are by member id. Members without an assignment get empty
- * bytes. A group without members keeps its protocol type, because it still owns offsets.
+ * The record of a group with its current generation. `assignments` are by member id. Members without an assignment get
+ * empty bytes. A group without members keeps its protocol type, because it still owns offsets.
  */
 export function classicGroupRecord(group: ClassicGroup, assignments: ReadonlyMap<string, Buffer>): ClassicGroupRecord {
   return {

@@ -1,7 +1,7 @@
 /**
- * One partition of `__consumer_offsets` as a state machine. It has the groups and committed offsets of all group ids that hash to
- * this partition. `GroupState` is stored in the log, and only replay changes it. The groups with their waiting requests and
- * timers exist only in memory. They are built from the records when the shard is loaded.
+ * One partition of `__consumer_offsets` as a state machine. It has the groups and committed offsets of all group ids
+ * that hash to this partition. `GroupState` is stored in the log, and only replay changes it. The groups with their
+ * waiting requests and timers exist only in memory. They are built from the records when the shard is loaded.
  */
 import { assert, type Logger, type Random, Timeline } from '@ottla/base'
 import {
@@ -261,7 +261,10 @@ export class GroupShard implements Shard<GroupRecord> {
     }
   }
 
-  /** If a member joins, this creates the group, or turns a classic group into a consumer group. `before` has the records for that. */
+  /**
+   * If a member joins, this creates the group, or turns a classic group into a consumer group. `before` has the records
+   * for that.
+   */
   #consumerGroupFor(
     groupId: string,
     isJoining: boolean,
@@ -315,7 +318,10 @@ export class GroupShard implements Shard<GroupRecord> {
     }
   }
 
-  /** If a member joins, this creates the group, or replaces an empty classic group. `before` has the records for that. The offsets stay. */
+  /**
+   * If a member joins, this creates the group, or replaces an empty classic group. `before` has the records for that.
+   * The offsets stay.
+   */
   #streamsGroupFor(
     groupId: string,
     isJoining: boolean,
@@ -365,8 +371,8 @@ export class GroupShard implements Shard<GroupRecord> {
   }
 
   /**
-   * The offsets become visible when the producer's transaction is committed (KIP-98, KIP-447). The reply is as in `commitOffsets`, and
-   * `apiVersion` is the version of OffsetCommit with the same errors.
+   * The offsets become visible when the producer's transaction is committed (KIP-98, KIP-447). The reply is as in
+   * `commitOffsets`, and `apiVersion` is the version of OffsetCommit with the same errors.
    */
   commitInTransaction(
     request: OffsetCommitRequest,
@@ -396,7 +402,8 @@ export class GroupShard implements Shard<GroupRecord> {
     const group = this.#group(groupId)
     const error = group?.checkFetch(memberId, memberEpoch) ?? ErrorCode.NONE
     if (error !== ErrorCode.NONE) return error
-    // An unknown group has no offsets. This is not an error, because a consumer asks for offsets before the group exists.
+    // An unknown group has no offsets. This is not an error, because a consumer asks for offsets before the group
+    // exists.
     return fetchOffsets(this.state, groupId, request.topics, requireStable, group?.hasOffsets ?? false)
   }
 
@@ -456,7 +463,10 @@ export class GroupShard implements Shard<GroupRecord> {
     return consumer === undefined ? null : new ConsumerGroup(groupId, consumer, this.#scope.topics)
   }
 
-  /** Skips `settled` if the group was deleted or the shard was unloaded, because all waiting requests were answered then. */
+  /**
+   * Skips `settled` if the group was deleted or the shard was unloaded, because all waiting requests were answered
+   * then.
+   */
   #whileLive(group: ClassicGroup, { records, settled }: Outcome): Outcome {
     if (settled === null) return { records, settled }
     return {
@@ -483,8 +493,8 @@ export class GroupShard implements Shard<GroupRecord> {
       stateTimestamp: now,
       members: [],
     })
-    // The record of the new group must be the first one. The join itself writes nothing, because a group without members begins
-    // with a delay.
+    // The record of the new group must be the first one. The join itself writes nothing, because a group without
+    // members begins with a delay.
     const record = newClassicGroupRecord(group)
     this.#live.set(request.groupId, group)
     const outcome = join(this.#scope, group, joinOperation(request, context, reply), now)
@@ -546,7 +556,10 @@ export class GroupShard implements Shard<GroupRecord> {
   }
 }
 
-/** Returns the result of `work`. If `work` throws a Refusal, calls `refused` with the error code and returns that result. */
+/**
+ * Returns the result of `work`. If `work` throws a Refusal, calls `refused` with the error code and returns that
+ * result.
+ */
 function orRefusal<T>(work: () => T, refused: (errorCode: number) => T): T {
   try {
     return work()

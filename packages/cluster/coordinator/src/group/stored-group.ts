@@ -1,4 +1,7 @@
-/** What the records of consumer groups, streams groups and share groups have in common. Only `replay` changes a stored group. */
+/**
+ * What the records of consumer groups, streams groups and share groups have in common. Only `replay` changes a stored
+ * group.
+ */
 import { type Timeline, TimelineMap, TimelineValue } from '@ottla/base'
 
 /** The epoch of a new group that has no record yet. The first record of the group has the next epoch. */
@@ -14,7 +17,10 @@ interface TargetMetadata {
   readonly assignmentTimestamp: number
 }
 
-/** `Target` is the work that the assignor wants a member to have. `Assignment` is the work that it has now, with its epoch. */
+/**
+ * `Target` is the work that the assignor wants a member to have. `Assignment` is the work that it has now, with its
+ * epoch.
+ */
 export abstract class StoredGroup<Metadata extends GroupMetadata, Member, Target, Assignment> {
   readonly members: TimelineMap<string, Member>
   readonly targets: TimelineMap<string, Target>

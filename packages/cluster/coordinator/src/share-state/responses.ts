@@ -1,5 +1,6 @@
 /**
- * The responses of the five APIs for the state of share groups. All of them have the same form: a result for each partition, by topic.
+ * The responses of the five APIs for the state of share groups. All of them have the same form: a result for each
+ * partition, by topic.
  */
 import type { Uuid } from '@ottla/base'
 import * as protocol from '@ottla/protocol'

@@ -1,8 +1,8 @@
 /**
  * One partition of `__share_group_state` as a state machine. It has the state of all share partitions that hash to it.
  *
- * The topic is not compacted. Instead, every share partition gets a new snapshot from time to time, and the records before the oldest needed
- * snapshot are deleted.
+ * The topic is not compacted. Instead, every share partition gets a new snapshot from time to time, and the records
+ * before the oldest needed snapshot are deleted.
  */
 import { Timeline, TimelineMap, TimelineValue, type Uuid } from '@ottla/base'
 import { ErrorCode, errorInfo, type ShareRecord, type ShareSnapshotValue } from '@ottla/protocol'

@@ -1,4 +1,7 @@
-/** What a share group knows about one partition: where it begins to read, and how far its members are with the records after that. */
+/**
+ * What a share group knows about one partition: where it begins to read, and how far its members are with the records
+ * after that.
+ */
 import type { Uuid } from '@ottla/base'
 import {
   createShareSnapshotKey,
@@ -36,7 +39,9 @@ export interface SharePartition {
   readonly snapshotOffset: number
   /** The number of updates after the last snapshot. */
   readonly updates: number
-  /** The highest epochs so far. Unlike those in `value`, they do not go back when the partition is initialized again. */
+  /**
+   * The highest epochs so far. Unlike those in `value`, they do not go back when the partition is initialized again.
+   */
   readonly highestLeaderEpoch: number
   readonly highestStateEpoch: number
 }
@@ -49,7 +54,10 @@ export interface ShareChange {
   readonly stateBatches: readonly StateBatch[]
 }
 
-/** A write can arrive late, after a newer one. So the start offset never goes back here. Only a new snapshot can set it back. */
+/**
+ * A write can arrive late, after a newer one. So the start offset never goes back here. Only a new snapshot can set it
+ * back.
+ */
 export function changed(before: ShareSnapshotValue, change: ShareChange): ShareSnapshotValue {
   const startOffset = Math.max(before.startOffset, change.startOffset)
   const isLate = change.startOffset !== -1 && change.startOffset < before.startOffset

@@ -4,9 +4,9 @@ import { createShareSnapshotValueStateBatch, type ShareSnapshotValueStateBatch }
 export type StateBatch = Omit<ShareSnapshotValueStateBatch, 'unknownTags'>
 
 /**
- * Merges batches that may overlap. The result is sorted, has no overlaps, and has no records below `startOffset`. If several batches have the
- * same record, the one with the highest delivery count wins, and then the one with the highest state. Both only grow while a group works on a
- * record.
+ * Merges batches that may overlap. The result is sorted, has no overlaps, and has no records below `startOffset`. If
+ * several batches have the same record, the one with the highest delivery count wins, and then the one with the highest
+ * state. Both only grow while a group works on a record.
  */
 export function mergeStateBatches(batches: readonly StateBatch[], startOffset: number): ShareSnapshotValueStateBatch[] {
   const sorted = batches

@@ -128,7 +128,10 @@ export class ClassicMember {
     })
   }
 
-  /** Each member keeps its partitions, but not more than its share. Partitions that a member gives up get a new owner in the next rebalance. */
+  /**
+   * Each member keeps its partitions, but not more than its share. Partitions that a member gives up get a new owner in
+   * the next rebalance.
+   */
   #assign(members: JoinGroupResponse['members']): ReturnType<typeof createSyncGroupRequestAssignment>[] {
     const { topics } = this.#world
     const all = this.#topics.flatMap((topic) =>

@@ -1,4 +1,7 @@
-/** The blocks of a script: commands, the line `----`, and the trace that they must produce. Empty lines stand between blocks. */
+/**
+ * The blocks of a script: commands, the line `----`, and the trace that they must produce. Empty lines stand between
+ * blocks.
+ */
 export interface ScriptBlock {
   /** The lines before `----`, with comments. For an empty line between blocks, a single empty text. */
   readonly lines: readonly string[]

@@ -1,10 +1,10 @@
 /**
- * Runs scripts for the group coordinator. A block has one or more commands, the line `----`, and the expected trace, up to an
- * empty line. `#` begins a comment. Members have names in the script, which replace their member ids. Times are written as `10s`
- * or `500ms`.
+ * Runs scripts for the group coordinator. A block has one or more commands, the line `----`, and the expected trace, up
+ * to an empty line. `#` begins a comment. Members have names in the script, which replace their member ids. Times are
+ * written as `10s` or `500ms`.
  *
- *   join GROUP NAME [v=9] [protocols=range,sticky] [meta=TEXT] [type=consumer] [instance=ID] [session=10s] [rebalance=60s] [as=ID]
- *   sync GROUP NAME gen=N [assign=NAME:TEXT;NAME:TEXT] [instance=ID]
+ *   join GROUP NAME [v=9] [protocols=range,sticky] [meta=TEXT] [type=consumer] [instance=ID] [session=10s]
+ *   [rebalance=60s] [as=ID] sync GROUP NAME gen=N [assign=NAME:TEXT;NAME:TEXT] [instance=ID]
  *   heartbeat GROUP NAME gen=N [instance=ID]        leave GROUP NAME|instance=ID ...
  *   commit-offset GROUP TOPIC-P=OFFSET [NAME gen=N] fetch-offset GROUP TOPIC-P
  *   describe GROUP      delete GROUP      list      topics-deleted TOPIC

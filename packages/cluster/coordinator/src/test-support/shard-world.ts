@@ -1,6 +1,6 @@
 /**
- * A single shard for tests, with virtual time and timers. The test decides when the log commits and when it fails. Records are
- * replayed at once, like in the real host.
+ * A single shard for tests, with virtual time and timers. The test decides when the log commits and when it fails.
+ * Records are replayed at once, like in the real host.
  */
 import { type Random, silentLogger } from '@ottla/base'
 import { ErrorCode } from '@ottla/protocol'

@@ -12,8 +12,8 @@ import { bySubtopology, hasSameTasks, NO_TASKS, perKind, type Tasks, taskSet } f
 import type { ShardWorld } from './shard-world.ts'
 
 /**
- * A word count: subtopology 0 reads `lines` and writes `words`, and subtopology 1 reads `words` and counts. The state of the counter is in `counts`. Both
- * internal topics need as many partitions as `lines`.
+ * A word count: subtopology 0 reads `lines` and writes `words`, and subtopology 1 reads `words` and counts. The state
+ * of the counter is in `counts`. Both internal topics need as many partitions as `lines`.
  */
 export function wordCount(epoch = 0): StreamsGroupHeartbeatRequestTopology {
   const topicInfo = (name: string) => createStreamsGroupHeartbeatRequestTopicInfo({ name })

@@ -38,7 +38,10 @@ export function unknownStates(stateFilters: readonly string[]): string[] {
   return stateFilters.filter((state) => !known.has(state))
 }
 
-/** An empty filter matches everything. The duration counts from the start of the last transaction, even if that transaction has ended. */
+/**
+ * An empty filter matches everything. The duration counts from the start of the last transaction, even if that
+ * transaction has ended.
+ */
 export function listed(
   transactions: Iterable<[string, Transaction]>,
   { stateFilters, producerIdFilters, durationFilter, matches }: TransactionFilter,

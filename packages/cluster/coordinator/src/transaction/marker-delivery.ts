@@ -1,13 +1,14 @@
 /**
- * Brings the decision of a transaction to its partitions. It repeats this until every partition has the marker, or until another broker
- * is the coordinator.
+ * Brings the decision of a transaction to its partitions. It repeats this until every partition has the marker, or
+ * until another broker is the coordinator.
  */
 import { backoffMs, type Clock, type Logger, sleep } from '@ottla/base'
 import type { EndTransaction } from '@ottla/state-machine'
 import type { TopicPartitions } from './topic-partitions.ts'
 
 /**
- * Writes the marker to the leaders of the partitions. Resolves to the partitions that must be tried again. Never rejects.
+ * Writes the marker to the leaders of the partitions. Resolves to the partitions that must be tried again. Never
+ * rejects.
  */
 export type WriteMarkers = (marker: EndTransaction, partitions: TopicPartitions) => Promise<TopicPartitions>
 
@@ -17,7 +18,10 @@ export interface Delivery {
   readonly partitions: TopicPartitions
   /** False if another broker is the coordinator now. That broker delivers the markers. */
   readonly isCurrent: () => boolean
-  /** Writes the last record of the transaction. The record is appended when the call returns. Resolves to false if it was lost. */
+  /**
+   * Writes the last record of the transaction. The record is appended when the call returns. Resolves to false if it
+   * was lost.
+   */
   readonly complete: () => Promise<boolean>
 }
 
@@ -81,7 +85,8 @@ export class MarkerDelivery {
   async #complete({ isCurrent, complete }: Delivery, end: () => void): Promise<void> {
     for (let pauses = 0; isCurrent(); pauses++) {
       const written = complete()
-      // The next transaction may begin before this record is committed. If the log loses this record, it also loses all later ones.
+      // The next transaction may begin before this record is committed. If the log loses this record, it also loses all
+      // later ones.
       end()
       if (await written) return
       await this.#pause(pauses)

@@ -15,7 +15,10 @@ export interface TransactionStateRecord {
   readonly value: Transaction | null
 }
 
-/** `transactionVersion` is the finalized level of `transaction.version`. With level 0, older brokers must be able to read the records. */
+/**
+ * `transactionVersion` is the finalized level of `transaction.version`. With level 0, older brokers must be able to
+ * read the records.
+ */
 export function transactionRecordCodec(transactionVersion: () => number): RecordCodec<TransactionStateRecord> {
   return {
     encode: ({ transactionalId, value }) => {

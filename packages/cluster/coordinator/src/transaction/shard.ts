@@ -1,8 +1,8 @@
 /**
  * One partition of `__transaction_state` as a state machine. It has all transactional ids that hash to this partition.
  *
- * The shard only decides. When the decision to commit or abort is stored, it calls `onPrepared`. The coordinator then writes the markers
- * and calls `complete`.
+ * The shard only decides. When the decision to commit or abort is stored, it calls `onPrepared`. The coordinator then
+ * writes the markers and calls `complete`.
  */
 import { assert, Timeline, TimelineMap } from '@ottla/base'
 import { ErrorCode } from '@ottla/protocol'
@@ -18,7 +18,10 @@ export interface TransactionShardOptions {
   readonly timers: ShardTimers<TransactionStateRecord>
   /** The finalized level of `transaction.version`. */
   readonly transactionVersion: () => number
-  /** The decision is stored. The partitions must get its markers now. Also called for each such transaction after loading. */
+  /**
+   * The decision is stored. The partitions must get its markers now. Also called for each such transaction after
+   * loading.
+   */
   readonly onPrepared: (transactionalId: string, transaction: Transaction) => void
 }
 
@@ -74,8 +77,9 @@ export class TransactionShard implements Shard<TransactionStateRecord> {
   }
 
   /**
-   * A producer starts. It gets a new epoch, and its predecessor is shut out. If a transaction is open, the shard aborts it, and the producer has to
-   * ask again. `expected` is set if a running producer wants a new epoch for itself (KIP-360).
+   * A producer starts. It gets a new epoch, and its predecessor is shut out. If a transaction is open, the shard aborts
+   * it, and the producer has to ask again. `expected` is set if a running producer wants a new epoch for itself
+   * (KIP-360).
    */
   initProducerId(
     id: string,
@@ -253,7 +257,10 @@ function checkWriter(known: Transaction | undefined, { producerId, producerEpoch
   return isPrepared(known) ? ErrorCode.CONCURRENT_TRANSACTIONS : ErrorCode.NONE
 }
 
-/** True if the producer has already ended this transaction, and now repeats the request. Only for transactions with their own epoch. */
+/**
+ * True if the producer has already ended this transaction, and now repeats the request. Only for transactions with
+ * their own epoch.
+ */
 function endedBefore(known: Transaction, { producerId, producerEpoch }: ProducerIdentity): boolean {
   if (known.status === 'Ongoing' || known.status === 'Empty') return false
   if (known.producerId === producerId) return known.producerEpoch === producerEpoch + 1
@@ -262,7 +269,8 @@ function endedBefore(known: Transaction, { producerId, producerEpoch }: Producer
 }
 
 function checkEnd(known: Transaction, producer: ProducerIdentity, hasNewEpoch: boolean): number {
-  // With version 2, the epoch of a prepared transaction belongs to the next one. The producer may abort that one at once, and must wait.
+  // With version 2, the epoch of a prepared transaction belongs to the next one. The producer may abort that one at
+  // once, and must wait.
   if (hasNewEpoch) return checkWriter(known, producer)
   if (known.producerId !== producer.producerId) return ErrorCode.INVALID_PRODUCER_ID_MAPPING
   return known.producerEpoch === producer.producerEpoch ? ErrorCode.NONE : ErrorCode.PRODUCER_FENCED

@@ -1,5 +1,6 @@
 /**
- * The steps of a transaction. Each function returns the next state and changes nothing. The shard decides whether a step is allowed.
+ * The steps of a transaction. Each function returns the next state and changes nothing. The shard decides whether a
+ * step is allowed.
  *
  *     Empty -> Ongoing -> PrepareCommit -> CompleteCommit -> Ongoing ...
  *                      \> PrepareAbort  -> CompleteAbort  -> Ongoing ...

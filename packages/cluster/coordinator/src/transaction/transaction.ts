@@ -2,8 +2,8 @@
 import type { TopicPartitions } from './topic-partitions.ts'
 
 /**
- * The names that clients see. Records store the index of a status in this list. Dead and PrepareEpochFence are never stored. They are
- * here because clients may filter by them.
+ * The names that clients see. Records store the index of a status in this list. Dead and PrepareEpochFence are never
+ * stored. They are here because clients may filter by them.
  */
 export const TRANSACTION_STATUSES = [
   'Empty',
@@ -27,8 +27,8 @@ export interface Transaction {
   /** The producer id after this transaction, if the epochs of the current one are used up. -1 otherwise. */
   readonly nextProducerId: number
   /**
-   * The epoch before the last one, if its producer may ask for the new one again. -1 otherwise. It is not stored, so after a move of the
-   * coordinator such a producer has to start again.
+   * The epoch before the last one, if its producer may ask for the new one again. -1 otherwise. It is not stored, so
+   * after a move of the coordinator such a producer has to start again.
    */
   readonly lastProducerEpoch: number
   readonly timeoutMs: number
@@ -38,7 +38,10 @@ export interface Transaction {
   readonly startMs: number
   /** In ms since 1970. */
   readonly lastUpdateMs: number
-  /** `transaction.version` as the client of this transaction knows it. With 2, each transaction has its own epoch (KIP-890). */
+  /**
+   * `transaction.version` as the client of this transaction knows it. With 2, each transaction has its own epoch
+   * (KIP-890).
+   */
   readonly clientVersion: number
 }
 

@@ -1,6 +1,6 @@
 /**
- * SaslAuthenticate, versions 0-2 (KIP-152, KIP-368): one message of the login that SaslHandshake has started. After a failed login, the connection
- * closes.
+ * SaslAuthenticate, versions 0-2 (KIP-152, KIP-368): one message of the login that SaslHandshake has started. After a
+ * failed login, the connection closes.
  *
  * - v1: the last response has the length of the session. The client must authenticate again before its end.
  * - ILLEGAL_SASL_STATE: no login has started.

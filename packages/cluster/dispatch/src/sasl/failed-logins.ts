@@ -7,8 +7,8 @@ const MAX_DOUBLINGS = 6
 const MAX_ADDRESSES = 10_000
 
 /**
- * The delay of the response to a failed login. It doubles with each failure from the same address. Correct logins have no delay, so nobody
- * can lock out other clients.
+ * The delay of the response to a failed login. It doubles with each failure from the same address. Correct logins have
+ * no delay, so nobody can lock out other clients.
  */
 export class FailedLogins {
   readonly #clock: Clock

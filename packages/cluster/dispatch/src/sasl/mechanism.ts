@@ -20,7 +20,10 @@ export type SaslMechanism = () => SaslExchange
 /** A failed login. The client gets the message, so it must not say whether the user exists. */
 export class SaslError extends Error {
   override name = 'SaslError'
-  /** For the audit log: the user whose password was wrong. null if there is no such user, because people sometimes type their password as the name. */
+  /**
+   * For the audit log: the user whose password was wrong. null if there is no such user, because people sometimes type
+   * their password as the name.
+   */
   readonly user: string | null
 
   constructor(message: string, user: string | null = null) {

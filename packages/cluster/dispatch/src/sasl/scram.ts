@@ -23,7 +23,9 @@ export interface ScramOptions {
   readonly credential: (user: string) => ScramSecret | undefined
   /** Finds a delegation token by its id. */
   readonly token: (id: string) => Promise<TokenLogin | null>
-  /** Any stored credential. Unknown users get as many iterations and as long a salt, so that they look like real users. */
+  /**
+   * Any stored credential. Unknown users get as many iterations and as long a salt, so that they look like real users.
+   */
   readonly example: () => ScramSecret | undefined
 }
 
@@ -45,7 +47,8 @@ const FIRST = /^(n,(?:a=([^,]*))?,)(n=([^,]+),r=([\x21-\x2b\x2d-\x7e]+)((?:,[a-z
 const FINAL = /^(c=([^,]+),r=([^,]+)),p=([^,]+)$/
 
 export function scramMechanism(options: ScramOptions): SaslMechanism {
-  // An unknown user gets a salt that looks real, so that nobody can find out which users exist. All brokers derive the same salt from a stored secret. Without stored users, this one is enough.
+  // An unknown user gets a salt that looks real, so that nobody can find out which users exist. All brokers derive the
+  // same salt from a stored secret. Without stored users, this one is enough.
   const secret = options.random.bytes(32)
   return () => new ScramExchange(options, secret)
 }

@@ -78,7 +78,10 @@ export class SaslSession {
     return true
   }
 
-  /** Evaluates the next message of the login. Returns null if the client has not started one. An error comes late, so that guessing passwords takes long. */
+  /**
+   * Evaluates the next message of the login. Returns null if the client has not started one. An error comes late, so
+   * that guessing passwords takes long.
+   */
   async evaluate(message: Buffer): Promise<LoginResult | null> {
     const { clock, failedLogins } = this.#server
     if (this.#exchange === null) return null

@@ -22,7 +22,10 @@ import { withHorizon, withoutRecords, withRecords } from './rewritten-batch.ts'
 export interface BatchFilterOptions {
   readonly offsets: OffsetMap
   readonly transactions: CleanedTransactions
-  /** The producers that the log remembers, by id. The last batch of a producer has its last sequence number, so at least the header stays. */
+  /**
+   * The producers that the log remembers, by id. The last batch of a producer has its last sequence number, so at least
+   * the header stays.
+   */
   readonly producers: ReadonlyMap<number, ProducerSnapshotEntry>
   readonly nowMs: number
   /** `delete.retention.ms` */

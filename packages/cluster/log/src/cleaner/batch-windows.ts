@@ -59,7 +59,10 @@ export class BatchWindows {
     this.#position += read
   }
 
-  /** Checks the batches like a start after a crash does. Otherwise a damaged key could remove the records of another key. */
+  /**
+   * Checks the batches like a start after a crash does. Otherwise a damaged key could remove the records of another
+   * key.
+   */
   #endOfBatches(): number {
     const { buffer } = this
     let at = 0

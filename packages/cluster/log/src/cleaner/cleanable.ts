@@ -31,7 +31,10 @@ export function firstDirtyOffsetOf({ cleanedOffset, logStartOffset, endOffset }:
   return isSound ? cleanedOffset : logStartOffset
 }
 
-/** Stops at the active segment, at the first segment that ends after the last stable offset, and at the first one with records that are too young. */
+/**
+ * Stops at the active segment, at the first segment that ends after the last stable offset, and at the first one with
+ * records that are too young.
+ */
 async function dirtySegments(log: LogCore, firstDirtyOffset: number): Promise<Segment[]> {
   const lagMs = log.config.minCompactionLagMs
   const dirty: Segment[] = []

@@ -1,6 +1,6 @@
 /**
- * Follows the transactions while batches are read in order. It tells which batches were aborted, and which markers are not needed any more because all
- * records of their transaction are gone.
+ * Follows the transactions while batches are read in order. It tells which batches were aborted, and which markers are
+ * not needed any more because all records of their transaction are gone.
  */
 import {
   batchLastOffset,
@@ -39,7 +39,8 @@ export class CleanedTransactions {
   }
 
   /**
-   * Call this for each control batch. `isNeeded` is false if there was no batch of its transaction. `aborted` is the entry for the transaction index, or null.
+   * Call this for each control batch. `isNeeded` is false if there was no batch of its transaction. `aborted` is the
+   * entry for the transaction index, or null.
    */
   end(buffer: Buffer, at: number): { readonly isNeeded: boolean; readonly aborted: AbortedTransaction | null } {
     this.#goTo(batchLastOffset(buffer, at))

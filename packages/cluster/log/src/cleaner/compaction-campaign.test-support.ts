@@ -1,6 +1,7 @@
 /**
- * Random work on a log that is compacted again and again, with power cuts and kills in the middle. A slow and obvious model remembers every record. The log
- * must always lead to the same last value of each key, and everything that it still has must be unchanged.
+ * Random work on a log that is compacted again and again, with power cuts and kills in the middle. A slow and obvious
+ * model remembers every record. The log must always lead to the same last value of each key, and everything that it
+ * still has must be unchanged.
  */
 import { MetricRegistry, silentLogger } from '@ottla/base'
 import { SimClock, SimDisk, SimRandom } from '@ottla/io-sim'

@@ -1,6 +1,7 @@
 /**
- * Compacts one log. First it reads the records that are new since the last compaction, and notes the last offset of each key. Then it writes new segments, from
- * the beginning of the log to the last record that it has read. It leaves out each record whose key has a later record.
+ * Compacts one log. First it reads the records that are new since the last compaction, and notes the last offset of
+ * each key. Then it writes new segments, from the beginning of the log to the last record that it has read. It leaves
+ * out each record whose key has a later record.
  */
 import { BATCH_HEADER_SIZE, batchLastOffset, batchSizeInBytes, isControlBatch, RecordCursor } from '@ottla/protocol'
 import { LOG_SUFFIX } from '../format.ts'

@@ -1,6 +1,7 @@
 /**
- * A hash of 128 bits for the keys of records, after MurmurHash3. It need not be a cryptographic hash. A client could write a key with the
- * same hash as another key, to make compaction remove the other record. But the same client can simply replace that record.
+ * A hash of 128 bits for the keys of records, after MurmurHash3. It need not be a cryptographic hash. A client could
+ * write a key with the same hash as another key, to make compaction remove the other record. But the same client can
+ * simply replace that record.
  */
 export class KeyHash {
   a = 0

@@ -1,6 +1,7 @@
 /**
- * The last offset of each key, in a fixed amount of memory: 16 bytes for each key, where Apache Kafka needs 24. It keeps 96 bits of the
- * key's hash. With a billion keys, the chance that two of them have the same 96 bits is below 10^-11.
+ * The last offset of each key, in a fixed amount of memory: 16 bytes for each key, where Apache Kafka needs 24. It
+ * keeps 96 bits of the key's hash. With a billion keys, the chance that two of them have the same 96 bits is below
+ * 10^-11.
  */
 import { KeyHash } from './key-hash.ts'
 
@@ -22,8 +23,8 @@ export class OffsetMap {
   latestOffset: number
 
   /**
-   * `maxBytes` and `loadFactor` are the configs of the cleaner. With few records (`maxRecords`), the map needs less memory. `baseOffset` is the first offset
-   * that will be added.
+   * `maxBytes` and `loadFactor` are the configs of the cleaner. With few records (`maxRecords`), the map needs less
+   * memory. `baseOffset` is the first offset that will be added.
    */
   constructor(baseOffset: number, maxRecords: number, maxBytes: number, loadFactor: number) {
     const mostSlots = Math.max(2, Math.floor(maxBytes / BYTES_PER_SLOT))

@@ -16,7 +16,10 @@ export class Pace {
     this.#freeAtMs = clock.monotonic()
   }
 
-  /** Call this after each step. It lets other work run, and waits longer if the limit for bytes requires it. Returns early if `isOver` becomes true. */
+  /**
+   * Call this after each step. It lets other work run, and waits longer if the limit for bytes requires it. Returns
+   * early if `isOver` becomes true.
+   */
   async pause(bytes: number, isOver: () => boolean): Promise<void> {
     const clock = this.#clock
     this.#freeAtMs = Math.max(this.#freeAtMs, clock.monotonic()) + (bytes / Math.max(1, this.#bytesPerSecond())) * 1000

@@ -1,4 +1,7 @@
-/** The remaining records of one batch, as positions in its bytes. Neighbors are one range, so that they are copied together. */
+/**
+ * The remaining records of one batch, as positions in its bytes. Neighbors are one range, so that they are copied
+ * together.
+ */
 export class RecordRanges {
   count = 0
   hasTombstone = false

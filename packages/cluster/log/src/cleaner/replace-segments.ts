@@ -1,9 +1,11 @@
 /**
- * Puts the output of a compaction in the place of the segments that it covers. A crash can interrupt it at any point, and names that are not flushed may be
- * lost in any order. So each step is flushed before the next one begins:
+ * Puts the output of a compaction in the place of the segments that it covers. A crash can interrupt it at any point,
+ * and names that are not flushed may be lost in any order. So each step is flushed before the next one begins:
  *
- * 1. `.cleaned` files get the suffix `.swap`. As long as one is still called `.cleaned`, a start removes all of them and keeps the old segments.
- * 2. The old files are removed. From here on, a start removes all old segments that the `.swap` files cover, and goes on with step 3.
+ * 1. `.cleaned` files get the suffix `.swap`. As long as one is still called `.cleaned`, a start removes all of them
+ *    and keeps the old segments.
+ * 2. The old files are removed. From here on, a start removes all old segments that the `.swap` files cover, and goes
+ *    on with step 3.
  * 3. The `.swap` files get their final names.
  */
 import { DiskError } from '@ottla/base'
@@ -33,7 +35,8 @@ export async function replaceSegments(
     try {
       await replaceFiles(log, old, cleaned)
       log.segments = [...log.segments.slice(0, at), cleaned, ...log.segments.slice(at + old.length)]
-      // The records in memory include removed ones. The new transaction index no longer says which of those were aborted.
+      // The records in memory include removed ones. The new transaction index no longer says which of those were
+      // aborted.
       const outdated = log.tail.chunks.findLast(({ segment }) => segment.replaced)
       if (outdated !== undefined) log.tail.dropFirst(outdated)
     } catch (error) {

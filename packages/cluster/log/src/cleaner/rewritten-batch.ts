@@ -47,8 +47,8 @@ export function withRecords(buffer: Buffer, at: number, bytes: Buffer, records: 
 }
 
 /**
- * Like `withRecords`, but also writes `horizonMs`: the time when later compactions may remove the tombstones and markers. The batch stores it in place of the
- * base timestamp. So the timestamps of the records must be written again.
+ * Like `withRecords`, but also writes `horizonMs`: the time when later compactions may remove the tombstones and
+ * markers. The batch stores it in place of the base timestamp. So the timestamps of the records must be written again.
  */
 export function withHorizon(buffer: Buffer, at: number, records: RecordRanges, horizonMs: number): Buffer {
   const parts: Buffer[] = []

@@ -1,4 +1,7 @@
-/** Compaction makes segments smaller. So it joins neighboring segments, as long as the result is not too large for one segment. */
+/**
+ * Compaction makes segments smaller. So it joins neighboring segments, as long as the result is not too large for one
+ * segment.
+ */
 import { BATCH_HEADER_SIZE } from '@ottla/protocol'
 import { MAX_RELATIVE_OFFSET, OFFSET_INDEX_ENTRY_SIZE, TIME_INDEX_ENTRY_SIZE } from '../format.ts'
 import type { Segment } from '../segment.ts'

@@ -19,8 +19,8 @@ const FREE_PREFIXES = ['ottla.', 'rsm.config.', 'rlmm.config.', 'listener.name.'
 const AUTHORIZER_KEYS = ['super.users', 'allow.everyone.if.no.acl.found']
 
 /**
- * A server.properties file, parsed and checked like Kafka's `KafkaConfig`. The values never change. Some configs may change while
- * the broker runs: ask a ConfigResolver for those. It uses these `properties` if nothing else is set.
+ * A server.properties file, parsed and checked like Kafka's `KafkaConfig`. The values never change. Some configs may
+ * change while the broker runs: ask a ConfigResolver for those. It uses these `properties` if nothing else is set.
  */
 export class BrokerConfig {
   /** The keys and values of the file, unchanged. */
@@ -34,7 +34,10 @@ export class BrokerConfig {
   readonly isController: boolean
   /** All listeners of the node, including the controller's. */
   readonly listeners: readonly ListenerConfig[]
-  /** The addresses for clients and other brokers. If `advertised.listeners` is not set, these are the listeners, also without a host. */
+  /**
+   * The addresses for clients and other brokers. If `advertised.listeners` is not set, these are the listeners, also
+   * without a host.
+   */
   readonly advertisedListeners: readonly ListenerConfig[]
   /** In upper case; the first one is what brokers use to reach controllers. */
   readonly controllerListenerNames: readonly string[]
@@ -45,7 +48,10 @@ export class BrokerConfig {
   readonly quorumBootstrapServers: readonly HostPort[]
   readonly logDirs: readonly string[]
   readonly metadataLogDir: string
-  /** `properties`, where `broker.id` and `node.id` are both present if one of them is. DescribeConfigs shows these as static configs. */
+  /**
+   * `properties`, where `broker.id` and `node.id` are both present if one of them is. DescribeConfigs shows these as
+   * static configs.
+   */
   readonly describedProperties: ReadonlyMap<string, string>
   readonly #values = new Map<string, ConfigValue>()
 
@@ -104,7 +110,10 @@ export class BrokerConfig {
     return typeof value === 'object' && value !== null ? value : []
   }
 
-  /** A config of one listener: the value with the prefix `listener.name.<name>.` if there is one, else the broker's value. */
+  /**
+   * A config of one listener: the value with the prefix `listener.name.<name>.` if there is one, else the broker's
+   * value.
+   */
   ofListener(listener: string, name: string): ConfigValue {
     const own = `listener.name.${listener.toLowerCase()}.${name}`
     const given = this.properties.get(own)

@@ -3,8 +3,9 @@ import { ConfigError } from './definition.ts'
 const KEY = 'max.connections.per.ip.overrides'
 
 /**
- * Parses `max.connections.per.ip.overrides`, for example `10.0.0.7:100,localhost:20`, to limits by IP address. `localhost` means
- * both loopback addresses. Throws ConfigError for other host names, because Ottla does not look them up.
+ * Parses `max.connections.per.ip.overrides`, for example `10.0.0.7:100,localhost:20`, to limits by IP address.
+ * `localhost` means both loopback addresses. Throws ConfigError for other host names, because Ottla does not look them
+ * up.
  */
 export function parseConnectionOverrides(text: string): Map<string, number> {
   const limits = new Map<string, number>()

@@ -7,7 +7,9 @@ export type UpdateMode = 'read-only' | 'per-broker' | 'cluster-wide'
 /** A broker config whose value is used if a topic or group does not have the config. */
 export interface ConfigSynonym {
   readonly name: string
-  /** Multiply the synonym's value by this factor to get the config's value, for example to turn hours into milliseconds. */
+  /**
+   * Multiply the synonym's value by this factor to get the config's value, for example to turn hours into milliseconds.
+   */
   readonly factor: number
 }
 
@@ -33,8 +35,8 @@ export type ConfigValue = boolean | number | string | readonly string[] | null
 export type ConfigValidator = (name: string, value: ConfigValue) => void
 
 /**
- * A value that Kafka refuses, with Kafka's message. Clients get it as INVALID_CONFIG. When a broker starts, the message is
- * printed.
+ * A value that Kafka refuses, with Kafka's message. Clients get it as INVALID_CONFIG. When a broker starts, the message
+ * is printed.
  */
 export class ConfigError extends Error {
   override name = 'ConfigError'

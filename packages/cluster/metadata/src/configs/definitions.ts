@@ -69,10 +69,16 @@ export const dynamicBrokerConfigs: ConfigDefinitions = new Map(
   BROKER_DYNAMIC_TABLE.map(([name]) => [name!, (brokerConfigs.get(name!) ?? dynamicOnly.get(name!))!]),
 )
 
-/** The prefix of configs for one listener: `listener.name.internal.ssl.client.auth`. Group 1 is the name without the prefix. */
+/**
+ * The prefix of configs for one listener: `listener.name.internal.ssl.client.auth`. Group 1 is the name without the
+ * prefix.
+ */
 const LISTENER_PREFIX = /^listener\.name\.[^.]*\.(.*)$/
 
-/** The definition of a broker config. The name may have the prefix of a listener, and after it the prefix of a SASL mechanism. */
+/**
+ * The definition of a broker config. The name may have the prefix of a listener, and after it the prefix of a SASL
+ * mechanism.
+ */
 export function brokerConfigOf(name: string): ConfigDefinition | undefined {
   const base = LISTENER_PREFIX.exec(name)?.[1]
   if (base === undefined) return brokerConfigs.get(name) ?? dynamicOnly.get(name)

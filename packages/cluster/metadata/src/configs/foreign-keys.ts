@@ -1,6 +1,6 @@
 /**
- * Keys of server.properties that Ottla does not follow. Keys for ZooKeeper stop the start, because the cluster would not be the one that
- * the file describes. Keys that only work in a JVM are ignored, and the log lists them once.
+ * Keys of server.properties that Ottla does not follow. Keys for ZooKeeper stop the start, because the cluster would
+ * not be the one that the file describes. Keys that only work in a JVM are ignored, and the log lists them once.
  */
 
 const ZOOKEEPER_KEYS: ReadonlySet<string> = new Set([

@@ -67,9 +67,9 @@ export interface BrokerConfigLayers {
 }
 
 /**
- * Finds the value of a config and its source. Order of precedence: the resource's own value, dynamic broker config, dynamic
- * default for all brokers, server.properties, default. Results are computed at each call. Code that runs for every request should
- * keep them until the image changes.
+ * Finds the value of a config and its source. Order of precedence: the resource's own value, dynamic broker config,
+ * dynamic default for all brokers, server.properties, default. Results are computed at each call. Code that runs for
+ * every request should keep them until the image changes.
  */
 export class ConfigResolver {
   readonly #layers: () => BrokerConfigLayers
@@ -95,8 +95,8 @@ export class ConfigResolver {
   }
 
   /**
-   * The topic configs for a CreateTopics response: sorted by name and without synonyms. Values from the request are returned
-   * unchanged.
+   * The topic configs for a CreateTopics response: sorted by name and without synonyms. Values from the request are
+   * returned unchanged.
    */
   createdTopicEntries(own: ReadonlyMap<string, string>): ConfigEntry[] {
     const layers = this.#layers()
@@ -193,8 +193,8 @@ export class ConfigResolver {
   }
 
   /**
-   * The values of a broker config and its synonyms in order of precedence, beginning with the first that has the config's own
-   * name.
+   * The values of a broker config and its synonyms in order of precedence, beginning with the first that has the
+   * config's own name.
    */
   #brokerSynonyms(name: string, sensitive: boolean): ConfigEntrySynonym[] {
     const { dynamicBroker, dynamicDefault, staticBroker } = this.#layers()

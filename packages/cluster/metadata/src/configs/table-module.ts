@@ -1,6 +1,6 @@
 /**
- * Makes the text of `generated.ts` from the tables in `tables/configs`: one constant for each table, with its rows as arrays of
- * words. The text is committed, and a test checks that it matches the tables.
+ * Makes the text of `generated.ts` from the tables in `tables/configs`: one constant for each table, with its rows as
+ * arrays of words. The text is committed, and a test checks that it matches the tables.
  */
 export interface ConfigTable {
   /** Name of the constant. */

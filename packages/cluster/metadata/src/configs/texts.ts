@@ -1,6 +1,6 @@
 /**
- * One sentence about each config. DescribeConfigs sends it as documentation. Each line has the name of the config, a colon and
- * the text. The file is loaded when a client asks for documentation for the first time.
+ * One sentence about each config. DescribeConfigs sends it as documentation. Each line has the name of the config, a
+ * colon and the text. The file is loaded when a client asks for documentation for the first time.
  *
  * If a config of a topic or group has no line, the text of the matching broker config is used.
  */

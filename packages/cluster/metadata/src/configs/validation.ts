@@ -1,6 +1,6 @@
 /**
- * Checks which configs a resource may have, and with which values. Kafka's controller checks all configs of a resource at every
- * change, including old ones. A broker also checks its own.
+ * Checks which configs a resource may have, and with which values. Kafka's controller checks all configs of a resource
+ * at every change, including old ones. A broker also checks its own.
  */
 import { type ConfigDefinition, ConfigError } from './definition.ts'
 import {
@@ -60,8 +60,8 @@ export function validateGroupConfigs(configs: ReadonlyMap<string, string>): void
 const STREAMS_ASSIGNOR = 'sticky'
 
 /**
- * Checks all configs of a client-metrics resource (KIP-714). Throws ConfigError. For some mistakes Kafka uses another error code:
- * then it throws the result of `refused`.
+ * Checks all configs of a client-metrics resource (KIP-714). Throws ConfigError. For some mistakes Kafka uses another
+ * error code: then it throws the result of `refused`.
  */
 export function validateClientMetricsConfigs(
   configs: ReadonlyMap<string, string>,
@@ -105,8 +105,8 @@ const CLIENT_MATCHES: ReadonlySet<string> = new Set([
 ])
 
 /**
- * Checks the dynamic configs of one broker (`perBroker`) or of all brokers. Unknown configs pass, because plugins may use them.
- * Throws ConfigError, which requests report as INVALID_REQUEST.
+ * Checks the dynamic configs of one broker (`perBroker`) or of all brokers. Unknown configs pass, because plugins may
+ * use them. Throws ConfigError, which requests report as INVALID_REQUEST.
  */
 export function validateDynamicBrokerConfigs(configs: ReadonlyMap<string, string>, perBroker: boolean): void {
   const names = [...configs.keys()]

@@ -1,8 +1,8 @@
 import { ConfigError, type ConfigValidator, type ConfigValue } from './definition.ts'
 
 /**
- * Makes a validator from the column `valid` of a table. Each form that Kafka prints has its own line here. An unknown form is a
- * mistake in the table and throws an error when the module loads.
+ * Makes a validator from the column `valid` of a table. Each form that Kafka prints has its own line here. An unknown
+ * form is a mistake in the table and throws an error when the module loads.
  */
 export function validatorOf(valid: string): ConfigValidator {
   const named = NAMED.get(valid)
@@ -76,8 +76,8 @@ const gzipLevel: ConfigValidator = (name, value) => {
 }
 
 /**
- * `leader.replication.throttled.replicas` and `follower.replication.throttled.replicas`: pairs of partition and broker, or `*`
- * for all.
+ * `leader.replication.throttled.replicas` and `follower.replication.throttled.replicas`: pairs of partition and broker,
+ * or `*` for all.
  */
 const throttledReplicas: ConfigValidator = (name, value) => {
   const items = listItems(value)

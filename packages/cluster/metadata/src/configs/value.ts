@@ -6,7 +6,10 @@ const LIMITS: ReadonlyMap<ConfigType, readonly [bigint, bigint]> = new Map([
   ['long', [-(2n ** 63n), 2n ** 63n - 1n]],
 ])
 
-/** Parses a text like `ConfigDef.parseType`. Returns the value, and the text that Kafka shows for it. Throws ConfigError. */
+/**
+ * Parses a text like `ConfigDef.parseType`. Returns the value, and the text that Kafka shows for it. Throws
+ * ConfigError.
+ */
 export function parseConfigText(name: string, type: ConfigType, given: string): { value: ConfigValue; text: string } {
   const text = given.trim()
   switch (type) {

@@ -1,6 +1,6 @@
 /**
- * Dynamic broker configs that can be set, but that this release does not follow. Kafka's tools set them, so the broker accepts them. It
- * logs a warning when one is changed, and their documentation says that they have no effect.
+ * Dynamic broker configs that can be set, but that this release does not follow. Kafka's tools set them, so the broker
+ * accepts them. It logs a warning when one is changed, and their documentation says that they have no effect.
  *
  * If you make a config work, remove it here. A test checks that every dynamic config is either followed or listed.
  */
@@ -24,7 +24,10 @@ const REASONS: readonly (readonly [reason: string, names: RegExp])[] = [
   ['Ottla does not preallocate segments', /^log\.preallocate$/],
 ]
 
-/** Why the dynamic broker config has no effect; null if the broker follows it. The name may have the prefix of a listener. */
+/**
+ * Why the dynamic broker config has no effect; null if the broker follows it. The name may have the prefix of a
+ * listener.
+ */
 export function withoutEffect(name: string): string | null {
   const own = brokerConfigOf(name)?.name ?? name
   return REASONS.find(([, names]) => names.test(own))?.[0] ?? null

@@ -4,7 +4,8 @@ import { PersistentMap } from '../persistent-map.ts'
 import { type ImageWriter, sortedByKey } from './writer.ts'
 
 /**
- * The clients that a quota applies to: entity type (`user`, `client-id`, `ip`) to name. A null name is the default for that type.
+ * The clients that a quota applies to: entity type (`user`, `client-id`, `ip`) to name. A null name is the default for
+ * that type.
  */
 export type ClientQuotaEntity = ReadonlyMap<string, string | null>
 

@@ -3,8 +3,8 @@ import { createDelegationTokenRecord } from '@ottla/protocol'
 import { type ImageWriter, sortedByKey } from './writer.ts'
 
 /**
- * A delegation token without its secret (KIP-900): the HMAC can be computed from the token's id. Principals have the form
- * `User:name`.
+ * A delegation token without its secret (KIP-900): the HMAC can be computed from the token's id. Principals have the
+ * form `User:name`.
  */
 export interface DelegationToken {
   readonly tokenId: string

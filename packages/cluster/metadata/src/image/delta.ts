@@ -12,8 +12,8 @@ import { ScramDelta } from './scram.ts'
 import { TopicsDelta } from './topics.ts'
 
 /**
- * The changes that a sequence of records makes to an image. Each part is null until a record changes it, so subscribers can skip
- * parts that did not change.
+ * The changes that a sequence of records makes to an image. Each part is null until a record changes it, so subscribers
+ * can skip parts that did not change.
  */
 export class MetadataDelta {
   /** The image before the changes. */
@@ -33,8 +33,8 @@ export class MetadataDelta {
   }
 
   /**
-   * Applies one record. Records that begin and end transactions change nothing here: the loader handles them. Throws if the
-   * record refers to something that does not exist, because then the log is damaged.
+   * Applies one record. Records that begin and end transactions change nothing here: the loader handles them. Throws if
+   * the record refers to something that does not exist, because then the log is damaged.
    */
   replay(entry: MetadataRecord): void {
     // HANDLERS is keyed by record type, so the handler accepts this record. TypeScript cannot see this.

@@ -94,7 +94,8 @@ export function partitionRegistrationOf(record: PartitionRecord): PartitionRegis
 }
 
 /**
- * Applies a change to a partition. Every change raises the partition epoch. A change with a leader also raises the leader epoch.
+ * Applies a change to a partition. Every change raises the partition epoch. A change with a leader also raises the
+ * leader epoch.
  */
 export function changedPartition(before: PartitionRegistration, record: PartitionChangeRecord): PartitionRegistration {
   const replicas = record.replicas ?? before.replicas
@@ -256,7 +257,9 @@ export class TopicsDelta {
     return name
   }
 
-  /** Clears the eligible leader replicas and the last known leaders of one topic, or of all topics if the name is empty. */
+  /**
+   * Clears the eligible leader replicas and the last known leaders of one topic, or of all topics if the name is empty.
+   */
   clearElr(topicName: string): void {
     const ids = topicName === '' ? this.image.topicsById.keys() : [this.image.topic(topicName)?.id]
     for (const id of [...ids, ...this.createdTopicIds]) {

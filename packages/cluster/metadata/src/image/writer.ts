@@ -53,6 +53,7 @@ function sorted<K, V>(
       after.set(key, value)
     }
   }
-  // Sort only if keys were added. Replacing a value keeps its place, and sorting a large topic for each change would be slow.
+  // Sort only if keys were added. Replacing a value keeps its place, and sorting a large topic for each change would be
+  // slow.
   return grown ? new Map([...after].sort(([a], [b]) => compare(a, b))) : after
 }

@@ -1,6 +1,7 @@
 /**
- * Several machines on a simulated network. Each has a driver that follows the rules in `README.md`. Messages pass through the real codecs.
- * A script or a random test decides which messages arrive, how time passes, and which node crashes.
+ * Several machines on a simulated network. Each has a driver that follows the rules in `README.md`. Messages pass
+ * through the real codecs. A script or a random test decides which messages arrive, how time passes, and which node
+ * crashes.
  */
 import { assert, type Uuid, ZERO_UUID } from '@ottla/base'
 import { SimRandom } from '@ottla/io-sim'
@@ -109,7 +110,10 @@ export type DriverBug =
   | 'stores votes late'
   /** The driver reports records as flushed, although they are only written. */
   | 'reports flushes that did not happen'
-  /** `quorum-state` does not say that this node was the leader. After a restart, the node is a candidate in the same epoch. */
+  /**
+   * `quorum-state` does not say that this node was the leader. After a restart, the node is a candidate in the same
+   * epoch.
+   */
   | 'forgets that it led'
   /** Snapshots contain records that are not committed. */
   | 'takes snapshots above the high watermark'
@@ -185,7 +189,10 @@ export class Cluster {
     this.step(node, { type: 'tick' })
   }
 
-  /** The process dies. The first `kept` unflushed batches survive. The other nodes see that their connections are closed. */
+  /**
+   * The process dies. The first `kept` unflushed batches survive. The other nodes see that their connections are
+   * closed.
+   */
   crash(node: SimNode, kept = 0): void {
     node.machine = null
     node.term = null

@@ -30,8 +30,8 @@ export interface ControllerChannelsOptions {
 export class ControllerChannels {
   readonly #options: ControllerChannelsOptions
   /**
-   * By node id and address. A Fetch may wait for a long time, and Kafka handles one request of a connection at a time. So
-   * requests of different kinds need their own connections.
+   * By node id and address. A Fetch may wait for a long time, and Kafka handles one request of a connection at a time.
+   * So requests of different kinds need their own connections.
    */
   readonly #channels = new Map<string, Channel>()
 

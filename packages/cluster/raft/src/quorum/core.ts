@@ -184,8 +184,8 @@ export class Core {
   }
 
   /**
-   * A term begins only when a record of its epoch is committed. Only then the leader knows everything that earlier leaders
-   * committed.
+   * A term begins only when a record of its epoch is committed. Only then the leader knows everything that earlier
+   * leaders committed.
    */
   #begunTerm(): QuorumWork[] {
     if (this.#term !== null || this.role.name !== 'Leader' || this.role.highWatermark < 0) return []

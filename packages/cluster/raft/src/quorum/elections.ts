@@ -36,7 +36,10 @@ export function onVote(core: Core, { id, version, listenerName, body }: RequestO
   answer(ErrorCode.NONE, granted)
 }
 
-/** A follower refuses while its leader is alive. So a node that was disconnected and comes back cannot disturb the others. */
+/**
+ * A follower refuses while its leader is alive. So a node that was disconnected and comes back cannot disturb the
+ * others.
+ */
 function mayGrantPreVote({ role }: Core): boolean {
   if (role.name === 'Leader') return false
   return role.name !== 'Follower' || !role.hasFetched || role.suspectsLeader

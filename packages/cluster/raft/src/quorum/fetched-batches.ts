@@ -32,8 +32,8 @@ interface FetchedBatches {
 }
 
 /**
- * Returns the batches that continue a log with this `end`, up to the first one that is damaged or has a wrong offset. `maxEpoch`
- * is the epoch of the leader that sent them.
+ * Returns the batches that continue a log with this `end`, up to the first one that is damaged or has a wrong offset.
+ * `maxEpoch` is the epoch of the leader that sent them.
  */
 export function readFetchedBatches(
   records: Buffer,

@@ -1,6 +1,6 @@
 /**
- * Replication. Followers fetch records, and the requested offset tells the leader which records they already have. KIP-595,
- * KIP-630.
+ * Replication. Followers fetch records, and the requested offset tells the leader which records they already have.
+ * KIP-595, KIP-630.
  */
 import { METADATA_TOPIC_ID } from '@ottla/base'
 import {
@@ -76,7 +76,9 @@ export function advanceHighWatermark(core: Core, leader: Leadership): void {
   if (!isVoter(core.log.voters, core.self)) leader.resignReason = 'it is no longer a voter'
 }
 
-/** Answers the waiting fetches that have new records or have waited long enough. Returns the time of the next timeout. */
+/**
+ * Answers the waiting fetches that have new records or have waited long enough. Returns the time of the next timeout.
+ */
 export function answerParked(core: Core, leader: Leadership): number {
   const isDue = ({ fetchOffset, expiresAtMs }: ParkedFetch): boolean =>
     fetchOffset < core.log.flushedOffset || expiresAtMs <= core.nowMs

@@ -1,6 +1,6 @@
 /**
- * The inputs and outputs of the quorum's state machine. The machine does no I/O and has no clock. Its driver has both, and
- * `README.md` in this folder has the rules for the driver. KIP-595, KIP-630, KIP-853, KIP-996.
+ * The inputs and outputs of the quorum's state machine. The machine does no I/O and has no clock. Its driver has both,
+ * and `README.md` in this folder has the rules for the driver. KIP-595, KIP-630, KIP-853, KIP-996.
  */
 import type { Random, Uuid } from '@ottla/base'
 import type {
@@ -61,7 +61,9 @@ export interface SizedSnapshot extends SnapshotId {
   readonly sizeInBytes: number
 }
 
-/** A change of `kraft.version` or of the voters by a control record. Fields that the record does not change are null. */
+/**
+ * A change of `kraft.version` or of the voters by a control record. Fields that the record does not change are null.
+ */
 export interface ControlEntry {
   /** For a snapshot, the last offset that it contains. -1 for the snapshot from formatting. */
   readonly offset: number
@@ -110,7 +112,9 @@ export interface QuorumOptions {
   readonly endpoints: readonly ControllerEndpoint[]
   /** The listener of other controllers to which this node connects. */
   readonly listenerName: string
-  /** The voters from `controller.quorum.voters`. They are only used while the log and its snapshots contain no voters. */
+  /**
+   * The voters from `controller.quorum.voters`. They are only used while the log and its snapshots contain no voters.
+   */
   readonly staticVoters: VoterSet
   /** `controller.quorum.bootstrap.servers`, or the static voters. The node asks them for the leader. */
   readonly bootstrapServers: readonly { readonly host: string; readonly port: number }[]
@@ -168,8 +172,8 @@ export type QuorumInput =
   /** The response to a request of this machine with the same id. */
   | { readonly type: 'response'; readonly id: number; readonly response: RaftResponse }
   /**
-   * A request got no response. The error is BROKER_NOT_AVAILABLE if the connection failed or ended, UNSUPPORTED_VERSION if the
-   * other node has no suitable version, or CLUSTER_AUTHORIZATION_FAILED.
+   * A request got no response. The error is BROKER_NOT_AVAILABLE if the connection failed or ended, UNSUPPORTED_VERSION
+   * if the other node has no suitable version, or CLUSTER_AUTHORIZATION_FAILED.
    */
   | { readonly type: 'failed'; readonly id: number; readonly errorCode: number }
   /** The connection to the leader has ended, and this node did not close it. */
@@ -177,8 +181,8 @@ export type QuorumInput =
   /** The result of `probeLeader`: the leader's port has accepted or refused the connection. */
   | { readonly type: 'leaderProbed'; readonly leaderId: number; readonly accepted: boolean }
   /**
-   * This node is the leader, and its controller has appended records. The log now ends at `endOffset`. The driver reports this
-   * before the next step.
+   * This node is the leader, and its controller has appended records. The log now ends at `endOffset`. The driver
+   * reports this before the next step.
    */
   | { readonly type: 'appended'; readonly endOffset: number }
   /** All records below `offset` are flushed. */
@@ -186,8 +190,8 @@ export type QuorumInput =
   /** The disk was full: the log lost records that were not flushed, and now ends at `endOffset`. */
   | { readonly type: 'lost'; readonly endOffset: number }
   /**
-   * A snapshot was written, or old snapshots were deleted together with the log before them. `snapshots` has all that exist now,
-   * oldest first.
+   * A snapshot was written, or old snapshots were deleted together with the log before them. `snapshots` has all that
+   * exist now, oldest first.
    */
   | { readonly type: 'snapshots'; readonly snapshots: readonly SizedSnapshot[]; readonly startOffset: number }
   /** `installSnapshot` is complete. `control` has the kraft.version and the voters in the snapshot. */
@@ -198,7 +202,10 @@ export type QuorumInput =
   | { readonly type: 'resign'; readonly epoch: number }
   /** Raises `kraft.version`. The same step returns `kraftVersionResponse`. */
   | { readonly type: 'upgradeKRaftVersion'; readonly version: number; readonly validateOnly: boolean }
-  /** The node stops. A leader first asks the others to elect a new one. When nothing is left to do, the machine returns `stopped`. */
+  /**
+   * The node stops. A leader first asks the others to elect a new one. When nothing is left to do, the machine returns
+   * `stopped`.
+   */
   | { readonly type: 'stop' }
 
 /** A record that Raft itself writes. */
@@ -214,7 +221,9 @@ export type ControlRecord =
 
 /** Bytes that the driver must read and add to the response. */
 export type RecordsToRead =
-  /** Complete batches from `offset` on and below `endOffset`. At least one batch, even if it is larger than `maxBytes`. */
+  /**
+   * Complete batches from `offset` on and below `endOffset`. At least one batch, even if it is larger than `maxBytes`.
+   */
   | { readonly from: 'log'; readonly offset: number; readonly endOffset: number; readonly maxBytes: number }
   | { readonly from: 'snapshot'; readonly id: SnapshotId; readonly position: number; readonly maxBytes: number }
 
@@ -238,8 +247,8 @@ export type QuorumWork =
   /** Write a part of a snapshot that comes from the leader. With position 0, the file begins again. */
   | { readonly type: 'writeSnapshot'; readonly id: SnapshotId; readonly position: number; readonly bytes: Buffer }
   /**
-   * The snapshot is complete. Flush the file, rename it, and let the log begin after it. Then report `snapshotInstalled` in the
-   * next step.
+   * The snapshot is complete. Flush the file, rename it, and let the log begin after it. Then report
+   * `snapshotInstalled` in the next step.
    */
   | { readonly type: 'installSnapshot'; readonly id: SnapshotId }
   | {

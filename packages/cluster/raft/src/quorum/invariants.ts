@@ -1,6 +1,7 @@
 /**
- * The rules that must always hold in a quorum. Simulators call this class after every step of every node. The names R1 to R13 are in
- * the table `RULES`; a failure names its rule. It works for the bare machines of this package's tests and for whole nodes.
+ * The rules that must always hold in a quorum. Simulators call this class after every step of every node. The names R1
+ * to R13 are in the table `RULES`; a failure names its rule. It works for the bare machines of this package's tests and
+ * for whole nodes.
  */
 import { AssertionError } from '@ottla/base'
 import type {
@@ -147,8 +148,8 @@ export class Invariants {
   }
 
   /**
-   * Call this when a node sends a message, before its next step. `request` is the message itself, or the request that it answers. Throws
-   * AssertionError.
+   * Call this when a node sends a message, before its next step. `request` is the message itself, or the request that
+   * it answers. Throws AssertionError.
    */
   sent({ key, disk }: WatchedReplica, message: RaftRequest | RaftResponse, request: RaftRequest, voters: number): void {
     const epoch = epochOf(message)
@@ -195,7 +196,10 @@ export class Invariants {
     }
   }
 
-  /** A node may begin an epoch only after a majority has told it that it could win. So a node that was cut off does not disturb the leader. */
+  /**
+   * A node may begin an epoch only after a majority has told it that it could win. So a node that was cut off does not
+   * disturb the leader.
+   */
   #checkPreVotes(key: ReplicaKey, message: RaftRequest | RaftResponse, request: RaftRequest, voters: number): void {
     if (request.api !== 'Vote') return
     const { preVote, replicaEpoch } = request.body.topics[0]!.partitions[0]!
@@ -250,7 +254,8 @@ export class Invariants {
     if (known !== undefined) this.#must(isBack ? 'R9' : 'R1', known === name, `epoch ${epoch} has ${known} and ${name}`)
     if (known !== undefined) return
     this.#leaders.set(epoch, name)
-    // A vote can arrive so late that a later epoch has committed more. This leader cannot commit anything, so it does not need those batches.
+    // A vote can arrive so late that a later epoch has committed more. This leader cannot commit anything, so it does
+    // not need those batches.
     const missing = [...this.#committedIn].find(([batch, when]) => when <= epoch && !holds(disk, batch))?.[0]
     this.#must('R4', missing === undefined, `${name} leads epoch ${epoch} without offset ${missing?.baseOffset}`)
   }
@@ -268,7 +273,8 @@ export class Invariants {
       else this.#must('R3', known.bytes.equals(batch.bytes), `${name} has other records at offset ${batch.baseOffset}`)
       this.#compared.set(name, batch.endOffset)
     }
-    // A record of an earlier epoch can still be lost, even if a majority has it. It is safe only after a record of the leader's own epoch is committed.
+    // A record of an earlier epoch can still be lost, even if a majority has it. It is safe only after a record of the
+    // leader's own epoch is committed.
     const last = batches[at - 1]
     const isOwn = now.role !== 'Leader' || last === undefined || last.epoch === now.epoch
     this.#must(

@@ -1,6 +1,6 @@
 /**
- * KRaft on this node. This is the driver of `QuorumMachine`: it connects the machine with the log, the clock and the other
- * controllers. `README.md` in this folder has the rules for a driver.
+ * KRaft on this node. This is the driver of `QuorumMachine`: it connects the machine with the log, the clock and the
+ * other controllers. `README.md` in this folder has the rules for a driver.
  */
 import { type Address, type Network, Pump, sleep, type Timer, ZERO_UUID } from '@ottla/base'
 import { isNoSpace, type LogWorld } from '@ottla/log'
@@ -82,8 +82,8 @@ export class KRaftQuorum implements Quorum {
   #leader: LeaderAndEpoch = { leaderId: -1, epoch: 0 }
   #term: LeaderTerm | null = null
   /**
-   * The committed offset according to the quorum. The log's own high watermark can be lower, because it includes only flushed
-   * records.
+   * The committed offset according to the quorum. The log's own high watermark can be lower, because it includes only
+   * flushed records.
    */
   #committed = 0
   #toldSnapshots: StoredLog['snapshots']['files']['all']
@@ -150,7 +150,10 @@ export class KRaftQuorum implements Quorum {
     return new Map(known)
   }
 
-  /** Resolves to true if so many voters have ended that the others cannot elect a leader. Their ports refuse connections. */
+  /**
+   * Resolves to true if so many voters have ended that the others cannot elect a leader. Their ports refuse
+   * connections.
+   */
   async isLost(): Promise<boolean> {
     const { voters } = this.#machine.describe()
     const others = [...this.controllers].filter(([id]) => id !== this.#options.nodeId)
@@ -167,8 +170,8 @@ export class KRaftQuorum implements Quorum {
   }
 
   /**
-   * Throws DamagedMetadataError, NotFormattedError and NotVoterError if this node can never take part in the quorum. Then nothing
-   * has changed, and the log is closed.
+   * Throws DamagedMetadataError, NotFormattedError and NotVoterError if this node can never take part in the quorum.
+   * Then nothing has changed, and the log is closed.
    */
   async start(): Promise<void> {
     try {
@@ -201,8 +204,8 @@ export class KRaftQuorum implements Quorum {
   }
 
   /**
-   * Raises kraft.version, for UpdateFeatures. Only the leader can do this. Resolves to an error message, or to null when the
-   * change is appended.
+   * Raises kraft.version, for UpdateFeatures. Only the leader can do this. Resolves to an error message, or to null
+   * when the change is appended.
    */
   upgradeKRaftVersion(version: number, validateOnly: boolean): Promise<string | null> {
     if (this.#closed || !this.#started) return Promise.resolve('this node takes no part in the quorum')
@@ -419,8 +422,8 @@ export class KRaftQuorum implements Quorum {
   }
 
   /**
-   * On a full disk, the append fails. The machine is told later that the records are missing, so that it tries again. Until then
-   * it fetches later records. They are dropped, because they would leave a gap in the log.
+   * On a full disk, the append fails. The machine is told later that the records are missing, so that it tries again.
+   * Until then it fetches later records. They are dropped, because they would leave a gap in the log.
    */
   #append(batches: Buffer): void {
     const log = this.#log

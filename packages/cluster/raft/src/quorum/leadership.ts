@@ -1,6 +1,6 @@
 /**
- * The leader's data about its replicas in one epoch. The high watermark follows from it, and whether this node may stay the
- * leader.
+ * The leader's data about its replicas in one epoch. The high watermark follows from it, and whether this node may stay
+ * the leader.
  */
 import { ZERO_UUID } from '@ottla/base'
 import { ErrorCode } from '@ottla/protocol'
@@ -67,7 +67,10 @@ export class Leadership {
   readonly observers: Map<string, Replica> = new Map()
   readonly parked: ParkedFetch[] = []
   change: PendingChange | null = null
-  /** With kraft.version 0: the data that the voters have sent since this leader was elected. An upgrade writes it to the log. */
+  /**
+   * With kraft.version 0: the data that the voters have sent since this leader was elected. An upgrade writes it to the
+   * log.
+   */
   reportedVoters: VoterSet
   /** The requested kraft.version, if an upgrade is appended. */
   requestedKRaftVersion: number | null = null
@@ -132,7 +135,10 @@ export class Leadership {
     this.checkQuorumAtMs = nowMs + timeoutMs
   }
 
-  /** True if the other voters have a majority without this node, and are alive: they have fetched in the last `timeoutMs`. */
+  /**
+   * True if the other voters have a majority without this node, and are alive: they have fetched in the last
+   * `timeoutMs`.
+   */
   othersCanElect(nowMs: number, timeoutMs: number): boolean {
     const alive = [...this.voters.values()].filter(
       ({ key, lastFetchMs }) => key.id !== this.self.id && nowMs - lastFetchMs < timeoutMs,
@@ -141,8 +147,9 @@ export class Leadership {
   }
 
   /**
-   * Raises the high watermark to the offset that a majority of the voters has. Records of earlier epochs are committed only
-   * together with a record of this epoch, because until then another leader could replace them. Returns true if it has changed.
+   * Raises the high watermark to the offset that a majority of the voters has. Records of earlier epochs are committed
+   * only together with a record of this epoch, because until then another leader could replace them. Returns true if it
+   * has changed.
    */
   advance(): boolean {
     const ends = [...this.voters.values()].map(({ endOffset }) => endOffset).sort((a, b) => b - a)
@@ -154,9 +161,9 @@ export class Leadership {
   }
 
   /**
-   * Allows only one change at a time: two majorities without a common voter could elect two leaders. The last change must be
-   * committed. A record of this epoch must be committed too, because otherwise the leader does not know which earlier records
-   * are.
+   * Allows only one change at a time: two majorities without a common voter could elect two leaders. The last change
+   * must be committed. A record of this epoch must be committed too, because otherwise the leader does not know which
+   * earlier records are.
    */
   refusalOfChange({ kraftVersion, votersOffset }: Pick<LogView, 'kraftVersion' | 'votersOffset'>): Refusal | null {
     const errorCode = ErrorCode.REQUEST_TIMED_OUT

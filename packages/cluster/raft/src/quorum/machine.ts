@@ -1,6 +1,6 @@
 /**
- * The state machine of KRaft. It gets messages, the time and results of disk writes, and returns the work that follows. It does
- * no I/O. `README.md` says what its driver must do.
+ * The state machine of KRaft. It gets messages, the time and results of disk writes, and returns the work that follows.
+ * It does no I/O. `README.md` says what its driver must do.
  */
 import { assert } from '@ottla/base'
 import { ErrorCode } from '@ottla/protocol'
@@ -42,7 +42,9 @@ import { onFetchSnapshot, onFetchSnapshotResponse, onSnapshotDamaged, onSnapshot
 import { pollRole } from './timers.ts'
 import { becomeCandidate, startRole } from './transitions.ts'
 
-/** If the leader's port refuses connections, a follower starts an election after a random time of up to this many ms. */
+/**
+ * If the leader's port refuses connections, a follower starts an election after a random time of up to this many ms.
+ */
 const EARLY_ELECTION_MS = 100
 
 type Inbound = Extract<QuorumInput, { type: 'request' }>

@@ -1,6 +1,6 @@
 /**
- * Changes the voters, one change at a time. Each change is a VotersRecord that counts as soon as it is appended. If it is
- * truncated before it is committed, the previous voters count again. KIP-853.
+ * Changes the voters, one change at a time. Each change is a VotersRecord that counts as soon as it is appended. If it
+ * is truncated before it is committed, the previous voters count again. KIP-853.
  */
 import { ZERO_UUID } from '@ottla/base'
 import { createApiVersionsRequest, ErrorCode } from '@ottla/protocol'
@@ -165,7 +165,8 @@ export function onJoinResponse(core: Core, errorCode: number): Handled {
 }
 
 /**
- * Raises kraft.version, so that the voters are in the log instead of the config. Returns an error message, or null on success.
+ * Raises kraft.version, so that the voters are in the log instead of the config. Returns an error message, or null on
+ * success.
  */
 export function upgradeKRaftVersion(core: Core, version: number, validateOnly: boolean): string | null {
   const { role: leader, log } = core

@@ -1,4 +1,6 @@
-/** Raft's requests and answers. All of them are about the only partition of the metadata log, `__cluster_metadata-0`. */
+/**
+ * Raft's requests and answers. All of them are about the only partition of the metadata log, `__cluster_metadata-0`.
+ */
 import { METADATA_TOPIC_ID } from '@ottla/base'
 import {
   createBeginQuorumEpochRequest,

@@ -53,8 +53,8 @@ export interface Follower {
 }
 
 /**
- * The node was the leader, and asks the voters to elect another one. Also after a crash of the leader, because it may have lost
- * records.
+ * The node was the leader, and asks the voters to elect another one. Also after a crash of the leader, because it may
+ * have lost records.
  */
 export interface Resigned {
   readonly name: 'Resigned'

@@ -199,7 +199,10 @@ const commands: Readonly<Record<string, (script: Script, args: string[]) => void
     const body = createRemoveRaftVoterRequest({ voterId: Number(voter), voterDirectoryId: directoryOf(Number(voter)) })
     script.cluster.request(script.node(id), { api: 'RemoveRaftVoter', body: { ...body, clusterId: null } })
   },
-  /** ask 2 Vote from=1 epoch=3 log=5@2 voter=2 cluster=x topic=y: node 2 gets a request with these fields. No node of the cluster has sent it. */
+  /**
+   * ask 2 Vote from=1 epoch=3 log=5@2 voter=2 cluster=x topic=y: node 2 gets a request with these fields. No node of
+   * the cluster has sent it.
+   */
   ask: (script, [id, api, ...fields]) => {
     const value = new Map(fields.map((field) => field.split('=') as [string, string]))
     script.cluster.request(script.node(id), madeUp(api!, value))

@@ -1,4 +1,7 @@
-/** Finds directories and settings with which this node could never take part in its quorum. A refused start changes nothing. */
+/**
+ * Finds directories and settings with which this node could never take part in its quorum. A refused start changes
+ * nothing.
+ */
 import { ZERO_UUID } from '@ottla/base'
 import { DamagedMetadataError, NotFormattedError, NotVoterError } from '../errors.ts'
 import type { StoredLog } from '../stored-log.ts'

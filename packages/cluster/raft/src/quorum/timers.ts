@@ -129,8 +129,8 @@ function voterRequest(core: Core, role: Follower): RaftRequest | null {
 
 function fetchFromLeader(core: Core, role: Follower, leader: Peer, isStoring: boolean): number {
   const { peers, nowMs } = core
-  // A voter asks for more records only after it has flushed the last ones. A broker does not have to wait, because its log does
-  // not count.
+  // A voter asks for more records only after it has flushed the last ones. A broker does not have to wait, because its
+  // log does not count.
   if (isStoring && (core.options.isController || role.isInstalling)) return Infinity
   if (peers.hasTimedOut(leader.id, nowMs)) {
     peers.forget(leader.id)

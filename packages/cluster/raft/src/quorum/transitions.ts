@@ -42,8 +42,8 @@ export function becomeUnattached(core: Core, epoch: number, leaderId = -1): void
 }
 
 /**
- * Keeps the time at which a waiting node starts an election. Otherwise a node that always raises the epoch could prevent every
- * election.
+ * Keeps the time at which a waiting node starts an election. Otherwise a node that always raises the epoch could
+ * prevent every election.
  */
 function unattachedUntilMs(core: Core): number {
   const { role } = core

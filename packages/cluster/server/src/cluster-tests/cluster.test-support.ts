@@ -46,7 +46,9 @@ export class SimCluster {
     this.#random = new SimRandom(seed)
   }
 
-  /** Formats a disk for each node, as `ottla storage format --initial-controllers` does. `properties` are for all nodes. */
+  /**
+   * Formats a disk for each node, as `ottla storage format --initial-controllers` does. `properties` are for all nodes.
+   */
   static async format(
     seed: number,
     roles: ReadonlyMap<number, Roles>,
@@ -60,7 +62,10 @@ export class SimCluster {
     return cluster
   }
 
-  /** Formats one more node on a machine of its own. Its files contain `identity`. If it is a controller, it is not a voter. */
+  /**
+   * Formats one more node on a machine of its own. Its files contain `identity`. If it is a controller, it is not a
+   * voter.
+   */
   async add(id: number, roles: Roles, identity: Partial<Identity> = {}): Promise<void> {
     if (identity.nodeId !== undefined) this.properties.set(id, { 'node.id': String(identity.nodeId) })
     await this.#add(id, roles, identity)

@@ -1,6 +1,6 @@
 /**
- * Opens directories with every metadata.version since Kafka 3.3. They are served, snapshots are written, and the version does not
- * change.
+ * Opens directories with every metadata.version since Kafka 3.3. They are served, snapshots are written, and the
+ * version does not change.
  */
 import { bootstrapRecords } from '@ottla/controller'
 import { type MetadataRecord, metadataVersions } from '@ottla/protocol'

@@ -42,7 +42,8 @@ it.each([
     await clock.drive(open.send('out', { value: `${round}` }))
     const offset = { topic: 'in', partition: 0, offset: round + 1 }
     await clock.drive(open.sendOffsets({ groupId: 'movers' }, [offset]))
-    // In half of the rounds the broker dies before the end of the transaction, in the others while the markers are on their way.
+    // In half of the rounds the broker dies before the end of the transaction, in the others while the markers are on
+    // their way.
     if (round % 4 < 2) await kill()
     const isCommitted = round % 2 === 0
     await clock.drive(isCommitted ? open.commit() : open.abort())

@@ -1,4 +1,6 @@
-/** Nodes that do not belong to the cluster where they want to take part. Each of them says in one line what is wrong. */
+/**
+ * Nodes that do not belong to the cluster where they want to take part. Each of them says in one line what is wrong.
+ */
 import { expect, it } from 'vitest'
 import { complaints } from '../complaints.test-support.ts'
 import { type Roles, SimCluster } from './cluster.test-support.ts'

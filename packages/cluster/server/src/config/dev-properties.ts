@@ -1,6 +1,6 @@
 /**
- * The server.properties for a development node: a node on loopback that starts fast. All keys are Kafka's. Values differ from Kafka's
- * defaults only if a small cluster needs that, or if a developer would have to wait.
+ * The server.properties for a development node: a node on loopback that starts fast. All keys are Kafka's. Values
+ * differ from Kafka's defaults only if a small cluster needs that, or if a developer would have to wait.
  */
 export interface DevOptions {
   readonly logDir: string
@@ -21,7 +21,8 @@ export function devProperties({ logDir, kafkaPort, copies = 1, config = {} }: De
       'process.roles': 'broker,controller',
       'node.id': '1',
       'log.dirs': logDir,
-      // The records of the voters need the controller's listener. It is not opened, because no other node connects to it.
+      // The records of the voters need the controller's listener. It is not opened, because no other node connects to
+      // it.
       listeners: `PLAINTEXT://127.0.0.1:${kafkaPort},CONTROLLER://127.0.0.1:${controllerPort}`,
       'controller.listener.names': 'CONTROLLER',
       'controller.quorum.bootstrap.servers': `127.0.0.1:${controllerPort}`,
@@ -37,7 +38,8 @@ export function devProperties({ logDir, kafkaPort, copies = 1, config = {} }: De
       // Kafka waits three seconds for more members before the first rebalance.
       'group.initial.rebalance.delay.ms': '0',
       'group.streams.initial.rebalance.delay.ms': '0',
-      // In groups with the protocols of KIP-848 and KIP-1071, members learn about a change with their next heartbeat. Kafka's default is five seconds.
+      // In groups with the protocols of KIP-848 and KIP-1071, members learn about a change with their next heartbeat.
+      // Kafka's default is five seconds.
       'group.consumer.min.heartbeat.interval.ms': '200',
       'group.consumer.heartbeat.interval.ms': '200',
       'group.consumer.assignment.interval.ms': '0',

@@ -1,6 +1,6 @@
 /**
- * Each config of Apache Kafka takes effect, or docs/configuration.md says that it does not. A config counts as followed if the code of a node reads it
- * for more than a check of its value. The tests of each feature show what it does.
+ * Each config of Apache Kafka takes effect, or docs/configuration.md says that it does not. A config counts as followed
+ * if the code of a node reads it for more than a check of its value. The tests of each feature show what it does.
  */
 import { globSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'

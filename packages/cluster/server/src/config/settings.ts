@@ -32,7 +32,10 @@ const OWN_KEYS: ReadonlySet<string> = new Set([
   SEARCH_LIMIT,
 ])
 
-/** Throws ConfigError, also for an unknown `ottla.*` key: it is probably a typing error, and ignoring it could lose data. */
+/**
+ * Throws ConfigError, also for an unknown `ottla.*` key: it is probably a typing error, and ignoring it could lose
+ * data.
+ */
 export function nodeSettingsOf(config: BrokerConfig): NodeSettings {
   for (const key of config.properties.keys()) {
     if (key.startsWith('ottla.') && !OWN_KEYS.has(key)) {
@@ -92,14 +95,16 @@ export function isLoopback(host: string): boolean {
 }
 
 /**
- * The host to bind a listener to. A listener without a host binds to all addresses, as in Apache Kafka, if other machines may use it, and to
- * loopback otherwise. '' means all addresses.
+ * The host to bind a listener to. A listener without a host binds to all addresses, as in Apache Kafka, if other
+ * machines may use it, and to loopback otherwise. '' means all addresses.
  */
 export function bindHostOf(listener: ListenerConfig, config: BrokerConfig): string {
   return listener.host !== '' || isOpenToOthers(listener, config) ? listener.host : '127.0.0.1'
 }
 
-/** True if other machines may use the listener: its clients must prove who they are, or the user has allowed it anyway. */
+/**
+ * True if other machines may use the listener: its clients must prove who they are, or the user has allowed it anyway.
+ */
 export function isOpenToOthers(
   listener: ListenerConfig,
   config: BrokerConfig,

@@ -1,6 +1,6 @@
 /**
- * Sends batches that no producer creates. Each must be refused with Kafka's error code and not be stored, or be stored unchanged.
- * interop/protocol/differential.test.ts compares more of them with Apache Kafka.
+ * Sends batches that no producer creates. Each must be refused with Kafka's error code and not be stored, or be stored
+ * unchanged. interop/protocol/differential.test.ts compares more of them with Apache Kafka.
  */
 import { gzipSync } from 'node:zlib'
 import { BatchBuilder, CompressionCodec, computeCrc, ErrorCode } from '@ottla/protocol'

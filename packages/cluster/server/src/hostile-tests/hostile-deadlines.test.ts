@@ -1,6 +1,6 @@
 /**
- * Clients that connect and then do nothing, or too little. Each is disconnected in time and leaves nothing behind. Runs in
- * virtual time.
+ * Clients that connect and then do nothing, or too little. Each is disconnected in time and leaves nothing behind. Runs
+ * in virtual time.
  */
 import { MetricRegistry } from '@ottla/base'
 import {

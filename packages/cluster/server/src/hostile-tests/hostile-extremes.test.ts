@@ -1,7 +1,7 @@
 /**
- * Sends every API in every version with extreme values in each field: empty, null, the smallest and largest number, existing and
- * impossible names. Each request must get a valid response or close the connection, within the requested timeout. The node must
- * never log an internal error.
+ * Sends every API in every version with extreme values in each field: empty, null, the smallest and largest number,
+ * existing and impossible names. Each request must get a valid response or close the connection, within the requested
+ * timeout. The node must never log an internal error.
  */
 
 import { SimRandom } from '@ottla/io-sim'

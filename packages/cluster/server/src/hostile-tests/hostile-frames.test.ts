@@ -54,8 +54,8 @@ describe('frames', () => {
     ['2^31-1 elements', frame(ApiKey.Metadata, 1, int32(0x7fff_ffff))],
     ['a string beyond the frame', frame(ApiKey.Metadata, 1, Buffer.from([0, 0, 0, 1, 0x7f, 0xff]))],
     ['a body cut short', frame(ApiKey.Metadata, 1, Buffer.from([0, 0]))],
-    // Topics null and three flags. With a flexible header, the first byte is the number of tagged fields, and the rest is
-    // incomplete.
+    // Topics null and three flags. With a flexible header, the first byte is the number of tagged fields, and the rest
+    // is incomplete.
     ['a classic header before a flexible body', frame(ApiKey.Metadata, 9, Buffer.alloc(5))],
     ['a header of more tags than bytes', flexible([0x90, 0x4e])],
     ['a header of 2^32-1 tags', flexible([0xff, 0xff, 0xff, 0xff, 0x0f])],

@@ -1,6 +1,6 @@
 /**
- * A small request with thousands of topics. They are created and deleted in several parts, and the time for each does not grow
- * with their number.
+ * A small request with thousands of topics. They are created and deleted in several parts, and the time for each does
+ * not grow with their number.
  */
 import {
   createDeleteTopicsRequest,
@@ -19,7 +19,8 @@ const MANY = 10_000
 
 it('ten thousand topics are created by Metadata and deleted', async () => {
   const stage = await HostileStage.start()
-  // The broker closes a connection that sends nothing in its first seconds, and a slow machine needs longer for the topics.
+  // The broker closes a connection that sends nothing in its first seconds, and a slow machine needs longer for the
+  // topics.
   expect(await stage.isHealthy()).toBe(true)
   const names = Array.from({ length: MANY }, (_, index) => `x${index}`)
   const metrics = (): number => [...stage.metrics.samples()].length

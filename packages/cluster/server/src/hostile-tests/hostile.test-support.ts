@@ -87,7 +87,8 @@ export class HostileStage {
   }
 
   /**
-   * Sends raw bytes. Resolves to the first frame of the response without its length, or null if the node closed the connection.
+   * Sends raw bytes. Resolves to the first frame of the response without its length, or null if the node closed the
+   * connection.
    */
   send(bytes: Buffer, ends = false): Promise<Buffer | null> {
     return new Promise((resolve, reject) => {

@@ -18,8 +18,9 @@ export interface OtherConnections {
 }
 
 /**
- * Returns the connection limits of a listener. They are read from the configs each time, because clients may change them. `max.connections` and the
- * limits of addresses are for all listeners together. A listener that is only for brokers has no total limit, so that clients cannot keep brokers out.
+ * Returns the connection limits of a listener. They are read from the configs each time, because clients may change
+ * them. `max.connections` and the limits of addresses are for all listeners together. A listener that is only for
+ * brokers has no total limit, so that clients cannot keep brokers out.
  */
 export function connectionQuota(
   configs: Pick<ConfigResolver, 'brokerValue'>,

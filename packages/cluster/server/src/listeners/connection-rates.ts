@@ -23,8 +23,9 @@ export class ConnectionRates {
   }
 
   /**
-   * Counts a new connection. Above the limit of its address (`connection_creation_rate`), it is closed after a while. Above the limit of the listener
-   * or the node, it is served later. Other brokers do not wait because of the limit of the node, if they have their own listener.
+   * Counts a new connection. Above the limit of its address (`connection_creation_rate`), it is closed after a while.
+   * Above the limit of the listener or the node, it is served later. Other brokers do not wait because of the limit of
+   * the node, if they have their own listener.
    */
   admit(
     ip: string,

@@ -1,4 +1,7 @@
-/** The listeners of a node. All ports are opened first. Each kind of listener answers requests when its part of the node is ready. */
+/**
+ * The listeners of a node. All ports are opened first. Each kind of listener answers requests when its part of the node
+ * is ready.
+ */
 import { type Address, type Metrics, silentLogger } from '@ottla/base'
 import { type AdvertisedListener, AuditTopic, type Broker, brokerHandlers } from '@ottla/broker'
 import { type ControllerServices, controllerHandlers } from '@ottla/controller'
@@ -147,8 +150,8 @@ export class NodeListeners {
   }
 
   /**
-   * Returns the addresses for the registration of the broker: `advertised.listeners`, with the actual port instead of port 0, and with the name of the
-   * machine for a listener on all addresses.
+   * Returns the addresses for the registration of the broker: `advertised.listeners`, with the actual port instead of
+   * port 0, and with the name of the machine for a listener on all addresses.
    */
   advertised(config: BrokerConfig, hostname: string): AdvertisedListener[] {
     return config.advertisedListeners

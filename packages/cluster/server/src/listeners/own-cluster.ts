@@ -5,8 +5,9 @@ import type { KafkaNode } from '../kafka-node.ts'
 import type { RealSecurity } from '../security/node-security.ts'
 
 /**
- * The way of a client inside a broker to the cluster of this broker. It knows the brokers by the addresses that they advertise. This machine may
- * not reach its own one, for example behind a load balancer, so connections to this broker go directly to its port.
+ * The way of a client inside a broker to the cluster of this broker. It knows the brokers by the addresses that they
+ * advertise. This machine may not reach its own one, for example behind a load balancer, so connections to this broker
+ * go directly to its port.
  */
 export function ownCluster(
   node: KafkaNode,

@@ -1,6 +1,6 @@
 /**
- * Writes Kafka's metrics as Prometheus text. The names are those of the JMX exporter's Kafka rules and of Strimzi, so that
- * existing dashboards and alerts work:
+ * Writes Kafka's metrics as Prometheus text. The names are those of the JMX exporter's Kafka rules and of Strimzi, so
+ * that existing dashboards and alerts work:
  *
  * | MBean | name in Prometheus |
  * | --- | --- |

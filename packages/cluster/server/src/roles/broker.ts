@@ -35,8 +35,9 @@ export class NodeBroker {
   }
 
   /**
-   * Opens the logs of all partitions. The metadata must be loaded, because logs of unknown partitions are set aside. `closeDirectories` replaces the function
-   * that closes the storage, because the logs still write to it at the end. Throws DiskError.
+   * Opens the logs of all partitions. The metadata must be loaded, because logs of unknown partitions are set aside.
+   * `closeDirectories` replaces the function that closes the storage, because the logs still write to it at the end.
+   * Throws DiskError.
    */
   static async open(
     context: NodeContext,
@@ -118,8 +119,8 @@ export class NodeBroker {
   }
 
   /**
-   * Other brokers take over the partitions that they have copies of. Clients and followers can still reach this broker meanwhile, so no
-   * request has to wait.
+   * Other brokers take over the partitions that they have copies of. Clients and followers can still reach this broker
+   * meanwhile, so no request has to wait.
    */
   async handOver(): Promise<void> {
     const all = [...this.broker.replicas.all()]

@@ -1,4 +1,7 @@
-/** Connects this node with the rest of the cluster: with the active controller on any node, and with the newest metadata. */
+/**
+ * Connects this node with the rest of the cluster: with the active controller on any node, and with the newest
+ * metadata.
+ */
 import type { Clock, Logger } from '@ottla/base'
 import { ClusterController, RemoteController } from '@ottla/controller'
 import type { BrokerRegistration } from '@ottla/metadata'
@@ -67,7 +70,8 @@ export class NodeCluster {
     const unsubscribe = quorum.subscribe({
       leaderChanged: (_leader, term) => {
         remote.leaderChanged()
-        // Wait until the controller has loaded its log. If that fails, its term ends, and this function is called again.
+        // Wait until the controller has loaded its log. If that fails, its term ends, and this function is called
+        // again.
         if (term !== null) terms.whenSettled().then(wake, wake)
         wake()
       },
@@ -82,8 +86,8 @@ export class NodeCluster {
   }
 
   /**
-   * Resolves when this node's image has all records that the active controller has committed. Waits for a controller for any time, and reports that in the
-   * log. Also resolves when the node stops.
+   * Resolves when this node's image has all records that the active controller has committed. Waits for a controller
+   * for any time, and reports that in the log. Also resolves when the node stops.
    */
   async caughtUp(): Promise<void> {
     const { loader, quorum } = this.#metadata
@@ -101,8 +105,8 @@ export class NodeCluster {
   }
 
   /**
-   * Resolves when no other broker is in the middle of its stop, or after two seconds. A broker needs an active controller to stop. If all nodes of a
-   * cluster stop together, the last ones would find none and wait in vain.
+   * Resolves when no other broker is in the middle of its stop, or after two seconds. A broker needs an active
+   * controller to stop. If all nodes of a cluster stop together, the last ones would find none and wait in vain.
    */
   async othersStopped(): Promise<void> {
     const { loader } = this.#metadata
@@ -116,7 +120,10 @@ export class NodeCluster {
     }
   }
 
-  /** Resolves when no node has led the quorum for two seconds, for example because most controllers have stopped. Also resolves when the node stops. */
+  /**
+   * Resolves when no node has led the quorum for two seconds, for example because most controllers have stopped. Also
+   * resolves when the node stops.
+   */
   async controllerIsGone(): Promise<void> {
     const { quorum } = this.#metadata
     let lastSeenMs = this.#clock.monotonic()

@@ -1,4 +1,7 @@
-/** Registers this node's controller with the active controller (KIP-919). The registration has its addresses and supported features. */
+/**
+ * Registers this node's controller with the active controller (KIP-919). The registration has its addresses and
+ * supported features.
+ */
 import { randomUuid, type Timer, type Uuid } from '@ottla/base'
 import {
   type ControllerRegistrationRequest,
@@ -24,8 +27,8 @@ const REGISTRATIONS = 15
 const RETRY_MS = 1000
 
 /**
- * Sends the registration when there is an active controller. Repeats it every second until the active controller accepts it. The node does not wait for
- * that.
+ * Sends the registration when there is an active controller. Repeats it every second until the active controller
+ * accepts it. The node does not wait for that.
  */
 export function registerController(
   { options, closers }: NodeContext,

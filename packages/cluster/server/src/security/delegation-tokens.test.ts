@@ -1,4 +1,7 @@
-/** Delegation tokens, from their creation to their end. `interop/security/tokens.test.ts` compares the responses with Apache Kafka. */
+/**
+ * Delegation tokens, from their creation to their end. `interop/security/tokens.test.ts` compares the responses with
+ * Apache Kafka.
+ */
 import { Kafka, type SaslOptions } from '@ottla/client'
 import { afterAll, beforeAll, expect, it } from 'vitest'
 import type { KafkaNode } from '../kafka-node.ts'

@@ -59,7 +59,10 @@ export function asksForIdentity(config: BrokerConfig, { name }: ListenerConfig):
   return protocol === 'SSL' && config.ofListener(name, 'ssl.client.auth') === 'required'
 }
 
-/** True if the clients of this node do not all have the same rights. The clients of a node that is only a controller are other nodes. */
+/**
+ * True if the clients of this node do not all have the same rights. The clients of a node that is only a controller are
+ * other nodes.
+ */
 export function knowsItsClients({
   listeners,
   controllerListenerNames,

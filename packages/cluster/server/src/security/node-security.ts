@@ -1,4 +1,6 @@
-/** The networks of listeners with TLS, and cryptography. The listeners use new certificates as soon as the files change. */
+/**
+ * The networks of listeners with TLS, and cryptography. The listeners use new certificates as soon as the files change.
+ */
 import { statSync } from 'node:fs'
 import type { Clock, Logger, Network } from '@ottla/base'
 import { NodeNetwork, nodeCryptography, type SecureContextOptions, type SecureListening } from '@ottla/io-node'

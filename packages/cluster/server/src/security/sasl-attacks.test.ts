@@ -1,4 +1,6 @@
-/** Messages of attackers for the mechanisms of SASL, without a network. docs/security-checks.md explains the numbers. */
+/**
+ * Messages of attackers for the mechanisms of SASL, without a network. docs/security-checks.md explains the numbers.
+ */
 import type { Clock, Random } from '@ottla/base'
 import {
   FailedLogins,

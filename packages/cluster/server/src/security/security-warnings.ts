@@ -1,4 +1,7 @@
-/** Settings that Ottla accepts, as Apache Kafka does, but that protect less than their user may think. The log has them at each start. */
+/**
+ * Settings that Ottla accepts, as Apache Kafka does, but that protect less than their user may think. The log has them
+ * at each start.
+ */
 import type { BrokerConfig } from '@ottla/metadata'
 import { bindHostOf, isLoopback } from '../config/settings.ts'
 import { authorizerSettings } from './authorizer.ts'

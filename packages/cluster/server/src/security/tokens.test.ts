@@ -1,4 +1,7 @@
-/** Authentication with signed tokens (OAUTHBEARER). `interop/security/tokens.test.ts` compares more of them with Apache Kafka. */
+/**
+ * Authentication with signed tokens (OAUTHBEARER). `interop/security/tokens.test.ts` compares more of them with Apache
+ * Kafka.
+ */
 import { createServer, type Server } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { type Clock, silentLogger } from '@ottla/base'

@@ -1,4 +1,6 @@
-/** The users of a node with their passwords and rights, for its HTTP interfaces. They are the same as for Kafka clients. */
+/**
+ * The users of a node with their passwords and rights, for its HTTP interfaces. They are the same as for Kafka clients.
+ */
 
 import { type Address, type SaslOptions, sleep } from '@ottla/base'
 import {
@@ -15,7 +17,9 @@ import type { NodeWorld } from '../node-options.ts'
 export interface KnownUser {
   /** For example `User:alice`. */
   readonly principal: string
-  /** The listener that knows the user, and the login for a Kafka client there. null on a node without such a listener. */
+  /**
+   * The listener that knows the user, and the login for a Kafka client there. null on a node without such a listener.
+   */
   readonly listener: string | null
   readonly sasl: SaslOptions
 }
@@ -25,7 +29,9 @@ export class NodeUsers {
   readonly #authorizer: Authorizer
   readonly #audit: AuditLog | null
   readonly #world: NodeWorld
-  /** The last check of a password. A check uses a thread that Node also needs for files, so there is only one at a time. */
+  /**
+   * The last check of a password. A check uses a thread that Node also needs for files, so there is only one at a time.
+   */
   #lastCheck: Promise<unknown> = Promise.resolve()
 
   /** `servers` has the logins by the name of their listener. */
@@ -46,7 +52,9 @@ export class NodeUsers {
     return this.#may(principal, clientHost, 'DESCRIBE')
   }
 
-  /** True if the user has the permission ALTER for the cluster. Such a user can give themselves every other permission. */
+  /**
+   * True if the user has the permission ALTER for the cluster. Such a user can give themselves every other permission.
+   */
   isAdministrator({ principal }: Pick<KnownUser, 'principal'>, clientHost: string): boolean {
     return this.#may(principal, clientHost, 'ALTER')
   }

@@ -1,4 +1,6 @@
-/** Opens directories that Apache Kafka wrote on the real disk, reads them over the real network, and opens them again. */
+/**
+ * Opens directories that Apache Kafka wrote on the real disk, reads them over the real network, and opens them again.
+ */
 
 import { execFileSync } from 'node:child_process'
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs'

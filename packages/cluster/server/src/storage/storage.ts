@@ -1,6 +1,6 @@
 /**
- * The directories of a node. Checks that they belong to this node, formats them if that is allowed, and locks them. If a check fails, nothing has
- * changed.
+ * The directories of a node. Checks that they belong to this node, formats them if that is allowed, and locks them. If
+ * a check fails, nothing has changed.
  */
 import { type Address, type Disk, DiskError, randomUuid, type Uuid } from '@ottla/base'
 import { bootstrapRecords } from '@ottla/controller'
@@ -35,8 +35,8 @@ export function formatRecords(
 }
 
 /**
- * Returns the addresses of this node's controller listeners, for the records of voters. `hostname` is the name of this machine. It is used for listeners
- * that are open to other machines and have no advertised name.
+ * Returns the addresses of this node's controller listeners, for the records of voters. `hostname` is the name of this
+ * machine. It is used for listeners that are open to other machines and have no advertised name.
  */
 export function controllerEndpoints(config: BrokerConfig, hostname = 'localhost'): ControllerEndpoint[] {
   return config.advertisedListeners
@@ -49,9 +49,10 @@ export function controllerEndpoints(config: BrokerConfig, hostname = 'localhost'
 }
 
 /**
- * Formats the directories as `kafka-storage format --standalone` does if all of them are empty or missing and the node is alone in its
- * cluster, or is a broker whose cluster id is known. Directories that are formatted stay as they are. Anything else is for a human to decide: an
- * unmounted disk must not become a new cluster. Resolves to whether it formatted. Throws StorageError and DiskError.
+ * Formats the directories as `kafka-storage format --standalone` does if all of them are empty or missing and the node
+ * is alone in its cluster, or is a broker whose cluster id is known. Directories that are formatted stay as they are.
+ * Anything else is for a human to decide: an unmounted disk must not become a new cluster. Resolves to whether it
+ * formatted. Throws StorageError and DiskError.
  */
 export async function formatIfEmpty(options: KafkaNodeOptions): Promise<boolean> {
   const { config, world, clusterId, hostname } = options
@@ -107,7 +108,9 @@ async function stateOf(disk: Disk, dir: string): Promise<'empty' | 'formatted' |
   }
 }
 
-/** Returns true for files that an interrupted start or format has left, and for directories of the file system itself. */
+/**
+ * Returns true for files that an interrupted start or format has left, and for directories of the file system itself.
+ */
 async function isLeftover(disk: Disk, dir: string, name: string): Promise<boolean> {
   if (
     ['lost+found', '.lock', 'bootstrap.checkpoint', 'bootstrap.checkpoint.tmp', 'meta.properties.tmp'].includes(name)
@@ -136,7 +139,10 @@ export interface Storage {
   readonly idOf: (dir: LogDir) => Uuid
   /** The previous broker epoch, if the broker has stopped cleanly in every directory. Otherwise -1. */
   readonly previousBrokerEpoch: number
-  /** Restores the directories to their state before the start, and unlocks them. Call it if a start fails before the logs are opened. */
+  /**
+   * Restores the directories to their state before the start, and unlocks them. Call it if a start fails before the
+   * logs are opened.
+   */
   release(): Promise<void>
 }
 

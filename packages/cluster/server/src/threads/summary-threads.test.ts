@@ -15,7 +15,10 @@ const RULES: SummaryRules = {
   timestampAfterMaxMs: 100,
 }
 
-/** A batch with one record that does not compress. It does not begin at the start of its memory, like a batch in a request. */
+/**
+ * A batch with one record that does not compress. It does not begin at the start of its memory, like a batch in a
+ * request.
+ */
 function batchOf(codec: CompressionCodec, timestamp: number, bytes: number): Buffer {
   const builder = new BatchBuilder({ codec })
   builder.append(timestamp, null, createHash('shake256', { outputLength: bytes }).digest())

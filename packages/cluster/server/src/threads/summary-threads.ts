@@ -25,8 +25,8 @@ interface Thread {
 }
 
 /**
- * Reads compressed batches in as many threads as the machine has spare processors, but in at least one. The threads start with the first batch, and end
- * with the process. If a thread fails, the broker reads its batches itself.
+ * Reads compressed batches in as many threads as the machine has spare processors, but in at least one. The threads
+ * start with the first batch, and end with the process. If a thread fails, the broker reads its batches itself.
  */
 export class SummaryThreads implements RecordSummarizer {
   readonly #logger: Logger

@@ -18,7 +18,8 @@ export function isJks(bytes: Buffer): boolean {
 }
 
 /**
- * Returns null if a password is wrong or the file is damaged. Certificates are not encrypted, so they can be read without a password. `keyPassword` is for the private key.
+ * Returns null if a password is wrong or the file is damaged. Certificates are not encrypted, so they can be read
+ * without a password. `keyPassword` is for the private key.
  */
 export function readJks(bytes: Buffer, password: string | null, keyPassword: string): JksContents | null {
   const body = bytes.subarray(0, -SHA1_BYTES)
@@ -60,7 +61,10 @@ export function readJks(bytes: Buffer, password: string | null, keyPassword: str
   return { identity, trusted }
 }
 
-/** Sun's own encryption: the key is combined with a chain of hashes, which begins with the salt. Its end proves that the password is right. */
+/**
+ * Sun's own encryption: the key is combined with a chain of hashes, which begins with the salt. Its end proves that the
+ * password is right.
+ */
 function decrypted(bytes: Buffer, password: Buffer): Buffer | null {
   const key = Buffer.from(bytes.subarray(SHA1_BYTES, -SHA1_BYTES))
   let block = bytes.subarray(0, SHA1_BYTES)

@@ -15,7 +15,10 @@ export function storeFiles(config: BrokerConfig, listener: string): string[] {
   return ['ssl.keystore.location', 'ssl.truststore.location'].flatMap((key) => textOf(config, listener, key) ?? [])
 }
 
-/** Throws ConfigError if a file cannot be read, if the key and the certificate do not belong together, or if the certificate has expired. */
+/**
+ * Throws ConfigError if a file cannot be read, if the key and the certificate do not belong together, or if the
+ * certificate has expired.
+ */
 export function readStores(config: BrokerConfig, listener: string, nowMs: number): SecureContextOptions {
   const context = {
     ...keyStore(config, listener),
@@ -49,7 +52,9 @@ export function openKeyFile(config: BrokerConfig, listener: string): string | nu
   return ((statSync(file, { throwIfNoEntry: false })?.mode ?? 0) & 0o004) === 0 ? null : file
 }
 
-/** The end of the certificate. Node shows the certificate of a PKCS12 file only on a socket. This one never connects. */
+/**
+ * The end of the certificate. Node shows the certificate of a PKCS12 file only on a socket. This one never connects.
+ */
 function endOf(context: SecureContextOptions): Date | undefined {
   const socket = new TLSSocket(new Socket(), { secureContext: createSecureContext(context) })
   try {

@@ -1,6 +1,9 @@
 /** Reads PEM texts from files and from values in server.properties. */
 
-/** The blocks of a PEM text whose label matches. A value in server.properties may have its line breaks in other places, or none. */
+/**
+ * The blocks of a PEM text whose label matches. A value in server.properties may have its line breaks in other places,
+ * or none.
+ */
 export function pemBlocks(text: string, label: RegExp): string {
   const blocks = [...text.matchAll(/-----BEGIN ([A-Z0-9 ]+)-----([^-]*)-----END \1-----/g)]
   return blocks

@@ -1,4 +1,7 @@
-/** Reads the trusted certificates in a PKCS12 file (RFC 7292), because Node reads only those that belong to a private key. */
+/**
+ * Reads the trusted certificates in a PKCS12 file (RFC 7292), because Node reads only those that belong to a private
+ * key.
+ */
 import { createDecipheriv, pbkdf2Sync } from 'node:crypto'
 import { type DerValue, derContent, derValues } from './der-values.ts'
 import { pem } from './jks.ts'
@@ -17,7 +20,9 @@ const HASHES: ReadonlyMap<string, string> = new Map([
   ['2a864886f70d020b', 'sha512'],
 ])
 
-/** Returns them as PEM. Returns null if the password is wrong, or if the file uses an encryption from before Java 12. */
+/**
+ * Returns them as PEM. Returns null if the password is wrong, or if the file uses an encryption from before Java 12.
+ */
 export function pkcs12Certificates(bytes: Buffer, password: string): string | null {
   try {
     const safes = derValues(derContent(bytes, 0, 1, 1, 0, 0))

@@ -1,8 +1,9 @@
 /**
  * Decides whether a file call runs on the event loop or in libuv's pool.
  *
- * A start makes about thirty small calls for each partition. If the system has the files in its cache, handing a call to a thread takes several times
- * longer than the call. So during a start, small calls run directly. On a cold disk the pool is faster, because its calls wait at the same time.
+ * A start makes about thirty small calls for each partition. If the system has the files in its cache, handing a call
+ * to a thread takes several times longer than the call. So during a start, small calls run directly. On a cold disk the
+ * pool is faster, because its calls wait at the same time.
  */
 export class DirectCalls {
   readonly #monotonic: () => number

@@ -14,9 +14,10 @@ import { DirectCalls } from './direct-calls.ts'
 import { EarlyFlush } from './early-flush.ts'
 
 /**
- * Files of the operating system, with Node's callbacks for file descriptors, which are faster than its promises. A call uses
- * a thread of libuv's pool while it runs. There are four by default. To flush many logs at once, set UV_THREADPOOL_SIZE before
- * the first use of the pool. Only small calls during a start run without the pool (`DirectCalls`).
+ * Files of the operating system, with Node's callbacks for file descriptors, which are faster than its promises. A call
+ * uses a thread of libuv's pool while it runs. There are four by default. To flush many logs at once, set
+ * UV_THREADPOOL_SIZE before the first use of the pool. Only small calls during a start run without the pool
+ * (`DirectCalls`).
  */
 export class NodeDisk implements Disk {
   readonly maxOpenFiles: number = openFileLimit()
@@ -62,7 +63,8 @@ export class NodeDisk implements Disk {
   }
 
   async makeDir(path: string): Promise<void> {
-    // fs.mkdir with `recursive` says ENOENT when the file system is read-only, and never ends for a path such as /proc/x.
+    // fs.mkdir with `recursive` says ENOENT when the file system is read-only, and never ends for a path such as
+    // /proc/x.
     try {
       await makeOneDir(path)
     } catch (error) {
@@ -104,8 +106,8 @@ export class NodeDisk implements Disk {
   }
 
   /**
-   * On Linux this is an open-file-description lock. It conflicts with the lock that a JVM takes. It is not lost when the process
-   * closes another descriptor of the same file.
+   * On Linux this is an open-file-description lock. It conflicts with the lock that a JVM takes. It is not lost when
+   * the process closes another descriptor of the same file.
    */
   async lock(path: string): Promise<DiskLock> {
     const fd = await call<number>('lock', path, (done) => fs.open(path, OPEN_FLAGS.create, done))
@@ -162,7 +164,8 @@ class NodeFile implements DiskFile {
   /** null until the first write or flush. */
   #earlyFlush: EarlyFlush | null = null
   /**
-   * The number of running calls. If a descriptor is closed during a call, the call could use another file with the same number.
+   * The number of running calls. If a descriptor is closed during a call, the call could use another file with the same
+   * number.
    */
   #running = 0
   #closed: Promise<void> | null = null
@@ -276,7 +279,10 @@ function diskError(operation: string, path: string, error: unknown): DiskError {
   return new DiskError(operation, path, code, error)
 }
 
-/** Does nothing if the directory exists. The parent directory must exist. Other users of the machine cannot read the new one. */
+/**
+ * Does nothing if the directory exists. The parent directory must exist. Other users of the machine cannot read the new
+ * one.
+ */
 async function makeOneDir(path: string): Promise<void> {
   try {
     await call('makeDir', path, (done) => fs.mkdir(path, 0o700, done))

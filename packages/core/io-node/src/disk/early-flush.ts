@@ -5,10 +5,11 @@ export const EARLY_FLUSH_BYTES: number = 128 * 1024 * 1024
 let isAnyRunning = false
 
 /**
- * Flushes a growing file in the background. A log must flush a full segment before it writes the next one. Without early flushes, the system may
- * still have the whole gigabyte in memory then, and producers wait for seconds.
+ * Flushes a growing file in the background. A log must flush a full segment before it writes the next one. Without
+ * early flushes, the system may still have the whole gigabyte in memory then, and producers wait for seconds.
  *
- * An early flush promises nothing to anybody. But the system reports a lost write only once, so its error must reach the owner of the file.
+ * An early flush promises nothing to anybody. But the system reports a lost write only once, so its error must reach
+ * the owner of the file.
  */
 export class EarlyFlush {
   readonly #flush: () => Promise<void>

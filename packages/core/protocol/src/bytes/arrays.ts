@@ -1,7 +1,7 @@
 /**
- * Reads arrays of primitive types, for generated code. The reader has checked the count against the remaining bytes, so it is
- * safe to allocate the whole array at once. Growing an array with `push` would leave as much garbage again. A negative count
- * means null.
+ * Reads arrays of primitive types, for generated code. The reader has checked the count against the remaining bytes, so
+ * it is safe to allocate the whole array at once. Growing an array with `push` would leave as much garbage again. A
+ * negative count means null.
  */
 
 import type { Uuid } from '@ottla/base'

@@ -3,24 +3,24 @@
 /** The maximum number of elements in an array. */
 export const MAX_ARRAY_ELEMENTS = 1_000_000
 /**
- * The maximum size of a string in bytes. This is the largest int16, the length field of non-compact strings. Kafka has the same
- * limit for compact strings.
+ * The maximum size of a string in bytes. This is the largest int16, the length field of non-compact strings. Kafka has
+ * the same limit for compact strings.
  */
 export const MAX_STRING_BYTES = 32767
 /** The maximum number of tagged fields in one struct, known and unknown. */
 export const MAX_TAGGED_FIELDS = 10_000
 /**
  * The memory that decoding a message may use, including garbage: this many bytes for each byte of the message, plus
- * `MEMORY_ALLOWANCE` for the whole message. Real messages with short names take up to twenty times their size, and only the
- * allowance lets the largest of them pass. Hostile messages of empty structs could take fifty times their size.
+ * `MEMORY_ALLOWANCE` for the whole message. Real messages with short names take up to twenty times their size, and only
+ * the allowance lets the largest of them pass. Hostile messages of empty structs could take fifty times their size.
  */
 export const MEMORY_PER_BYTE = 8
 export const MEMORY_ALLOWANCE = 33_554_432
 
 /**
- * The memory in bytes that V8 uses on a 64-bit machine, including garbage of code that is not compiled yet: the fixed part of an
- * object, array, string and view; a slot in an object or array; a 64-bit number; a `ReceivedTag` with its place in a growing
- * list.
+ * The memory in bytes that V8 uses on a 64-bit machine, including garbage of code that is not compiled yet: the fixed
+ * part of an object, array, string and view; a slot in an object or array; a 64-bit number; a `ReceivedTag` with its
+ * place in a growing list.
  */
 export const OBJECT_BYTES = 24
 export const SLOT_BYTES = 8

@@ -24,12 +24,12 @@ const TWO_32 = 2 ** 32
 export const EMPTY_BYTES: Buffer = Buffer.alloc(0)
 
 /**
- * Reads `buffer[position, end)` from start to end. Byte strings are views of the buffer, not copies. If you keep one, the whole
- * buffer stays in memory.
+ * Reads `buffer[position, end)` from start to end. Byte strings are views of the buffer, not copies. If you keep one,
+ * the whole buffer stays in memory.
  *
- * Accepts the same input as Kafka: any non-zero bool is true, any negative non-compact length is null, and malformed UTF-8
- * becomes U+FFFD. Before it allocates memory, the reader checks every length against the remaining bytes, and the memory for
- * objects against the limit for a message of this size (`limits.ts`).
+ * Accepts the same input as Kafka: any non-zero bool is true, any negative non-compact length is null, and malformed
+ * UTF-8 becomes U+FFFD. Before it allocates memory, the reader checks every length against the remaining bytes, and the
+ * memory for objects against the limit for a message of this size (`limits.ts`).
  */
 export class Reader {
   readonly buffer: Buffer
@@ -168,8 +168,8 @@ export class Reader {
   }
 
   /**
-   * Reads the number of elements in an array. `minimum` is the smallest size of an element in bytes. `memory` is the memory that
-   * an element takes, including its slot in the array, but without its strings, bytes and uuids.
+   * Reads the number of elements in an array. `minimum` is the smallest size of an element in bytes. `memory` is the
+   * memory that an element takes, including its slot in the array, but without its strings, bytes and uuids.
    */
   count(minimum: number, memory: number = SLOT_BYTES): number {
     const count = this.int32()
@@ -213,8 +213,8 @@ export class Reader {
   }
 
   /**
-   * Reads the size of a tagged field and returns the position where its payload ends. `memory` is the most memory that the object
-   * for it takes, as in `count`.
+   * Reads the size of a tagged field and returns the position where its payload ends. `memory` is the most memory that
+   * the object for it takes, as in `count`.
    */
   tagEnd(memory: number = UNKNOWN_TAG_BYTES): number {
     this.#take(memory)
@@ -229,7 +229,8 @@ export class Reader {
   }
 
   /**
-   * Adds an unknown tagged field to the list and returns the list. Its payload ends at `end`. Pass null if there is no list yet.
+   * Adds an unknown tagged field to the list and returns the list. Its payload ends at `end`. Pass null if there is no
+   * list yet.
    */
   unknownTag(list: UnknownTag[] | null, tag: number, end: number): UnknownTag[] {
     const field = new ReceivedTag(tag, this.buffer, this.position, end)

@@ -6,8 +6,8 @@ export interface UnknownTag {
 }
 
 /**
- * A tagged field that was read. It creates the view of its payload only on demand: a view takes several times the memory of this
- * object, is rarely needed, and a peer may send thousands of tags.
+ * A tagged field that was read. It creates the view of its payload only on demand: a view takes several times the
+ * memory of this object, is rarely needed, and a peer may send thousands of tags.
  */
 export class ReceivedTag implements UnknownTag {
   readonly tag: number

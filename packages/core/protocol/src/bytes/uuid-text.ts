@@ -1,6 +1,6 @@
 /**
- * Converts uuids between their 16 bytes and their text. The ids of the same few topics come in every request, and a conversion costs more than a comparison.
- * So this remembers the last ones.
+ * Converts uuids between their 16 bytes and their text. The ids of the same few topics come in every request, and a
+ * conversion costs more than a comparison. So this remembers the last ones.
  */
 import { type Uuid, ZERO_UUID } from '@ottla/base'
 

@@ -17,11 +17,11 @@ const LINK_FROM = 2048
 const SHORT_STRING = 48
 
 /**
- * The output is a list of chunks: parts of the writer's own memory, and linked payloads of the caller. Chunks stay valid until
- * `reset`, which reuses the memory for the next message.
+ * The output is a list of chunks: parts of the writer's own memory, and linked payloads of the caller. Chunks stay
+ * valid until `reset`, which reuses the memory for the next message.
  *
- * Throws ProtocolError if a value does not fit its type. Either the caller has a bug, or the value came from a peer that used a
- * wider type.
+ * Throws ProtocolError if a value does not fit its type. Either the caller has a bug, or the value came from a peer
+ * that used a wider type.
  */
 export class Writer {
   #buffer: Buffer
@@ -117,8 +117,8 @@ export class Writer {
   }
 
   /**
-   * Writes any integer in the range of int64. 2^63 is written as 2^63-1, because 2^63-1 becomes 2^63 when it is read as a
-   * number.
+   * Writes any integer in the range of int64. 2^63 is written as 2^63-1, because 2^63-1 becomes 2^63 when it is read as
+   * a number.
    */
   int64(value: number): void {
     if (!Number.isInteger(value) || value < -TWO_63 || value > TWO_63) throw notA('int64', value)
@@ -239,8 +239,9 @@ export class Writer {
   }
 
   /**
-   * Begins a part that has its size in front, as a uvarint. Pass the returned mark to `endSized` to end the part. One byte is
-   * left free for the size. If the size needs more, the part is moved. Payloads inside the part are copied, not linked.
+   * Begins a part that has its size in front, as a uvarint. Pass the returned mark to `endSized` to end the part. One
+   * byte is left free for the size. If the size needs more, the part is moved. Payloads inside the part are copied, not
+   * linked.
    */
   beginSized(): number {
     this.#reserve(1)
@@ -261,8 +262,8 @@ export class Writer {
       this.#buffer.copyWithin(moved + extra, moved, moved + size)
     }
     const end = this.#chunkStart + mark + size + extra
-    // Move back to write the size. There is enough room. If `uvarint` had to grow the buffer here, it would lose the bytes after
-    // this position.
+    // Move back to write the size. There is enough room. If `uvarint` had to grow the buffer here, it would lose the
+    // bytes after this position.
     this.#position = this.#chunkStart + mark - 1
     this.#putUvarint(size)
     this.#position = end
@@ -282,8 +283,8 @@ export class Writer {
   }
 
   /**
-   * Writes a short ASCII string. Most strings are, and a loop is faster than the two calls for other text. False: nothing was
-   * written.
+   * Writes a short ASCII string. Most strings are, and a loop is faster than the two calls for other text. False:
+   * nothing was written.
    */
   #shortAscii(value: string, prefix: 1 | 2): boolean {
     const length = value.length
@@ -303,7 +304,8 @@ export class Writer {
   }
 
   #text(value: string, length: number): void {
-    // `length` was computed before, and this write produces exactly that many bytes, also for lone surrogates (three bytes each).
+    // `length` was computed before, and this write produces exactly that many bytes, also for lone surrogates (three
+    // bytes each).
     this.#buffer.write(value, this.#position, length, 'utf8')
     this.#position += length
   }

@@ -1,6 +1,7 @@
 /**
- * Decodes blocks of LZ4 and snappy with the WebAssembly of block-decoders.wat. Ottla has its own decoder because a block from a client must never write outside its
- * buffer. The library that compresses has no limit for the output, and invalid input crashes it without freeing its memory.
+ * Decodes blocks of LZ4 and snappy with the WebAssembly of block-decoders.wat. Ottla has its own decoder because a
+ * block from a client must never write outside its buffer. The library that compresses has no limit for the output, and
+ * invalid input crashes it without freeing its memory.
  */
 import { blockDecoders } from './block-decoders.wasm.ts'
 
@@ -28,7 +29,10 @@ let code: object | null = null
 let decoders: Decoders | null = null
 let bytes = Buffer.alloc(0)
 
-/** Decodes `input[start, end)`. Returns at most `limit` bytes, which are valid until the next call, or null if the block is invalid or has more. */
+/**
+ * Decodes `input[start, end)`. Returns at most `limit` bytes, which are valid until the next call, or null if the block
+ * is invalid or has more.
+ */
 export function decodeBlock(
   format: 'lz4' | 'snappy',
   input: Buffer,

@@ -18,8 +18,8 @@ export interface Codec {
   /** `level` is as in `compression.<codec>.level`. If it is left out, the codec uses its default. */
   compress(bytes: Buffer, level?: number, magic?: number): Buffer
   /**
-   * Decompresses `bytes` to at most `maxOutput` bytes. If `borrows` is true, the result may be valid only until the next call of any codec.
-   * That saves new memory for each result.
+   * Decompresses `bytes` to at most `maxOutput` bytes. If `borrows` is true, the result may be valid only until the
+   * next call of any codec. That saves new memory for each result.
    * @throws CompressionError if the stream is invalid, ends too early, or gives more than `maxOutput` bytes
    */
   decompress(bytes: Buffer, maxOutput: number, magic?: number, borrows?: boolean): Buffer

@@ -97,8 +97,8 @@ describe.each(CODECS)('$name', ({ codec }) => {
         refused++
       }
     }
-    // Some truncated streams are not refused: a xerial stream that ends between blocks or inside a length gives fewer bytes, and
-    // empty input is a valid zstd stream without frames.
+    // Some truncated streams are not refused: a xerial stream that ends between blocks or inside a length gives fewer
+    // bytes, and empty input is a valid zstd stream without frames.
     expect(refused).toBeGreaterThanOrEqual(compressed.length - 5)
   })
 

@@ -1,6 +1,6 @@
 /**
- * LZ4 frames (format 1.6) as Kafka's clients write and read them: independent blocks and no dictionary. Checksums and the content
- * size are optional. Dependent blocks are refused, as in Kafka.
+ * LZ4 frames (format 1.6) as Kafka's clients write and read them: independent blocks and no dictionary. Checksums and
+ * the content size are optional. Dependent blocks are refused, as in Kafka.
  *
  * In messages of magic 0, old clients computed the header checksum over the wrong bytes. So it is not checked there.
  */
@@ -53,8 +53,8 @@ class FrameReader {
       if (size === 0) break
       this.readBlock(size, (word & UNCOMPRESSED_BLOCK) !== 0, output)
     }
-    // The checksum must be present, but it is not checked: Java's writer and reader disagree about the bytes that it covers. The
-    // CRC of the batch covers these bytes anyway.
+    // The checksum must be present, but it is not checked: Java's writer and reader disagree about the bytes that it
+    // covers. The CRC of the batch covers these bytes anyway.
     if (this.flags & CONTENT_CHECKSUM_FLAG) this.readWord()
     return output.finish(borrows)
   }
@@ -89,7 +89,8 @@ class FrameReader {
     if (uncompressed) {
       output.append(input.subarray(position, end))
     } else {
-      // One byte of input gives at most 255 bytes of output. For small frames this is a better limit than the block size.
+      // One byte of input gives at most 255 bytes of output. For small frames this is a better limit than the block
+      // size.
       const most = Math.min(maxBlockSize, 255 * size)
       const room = Math.min(most, output.room)
       const block = decodeBlock('lz4', input, position, end, room)

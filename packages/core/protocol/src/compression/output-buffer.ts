@@ -36,7 +36,8 @@ export class OutputBuffer {
   }
 
   /**
-   * The error for a block that could not be decoded. If the limit reduced its room, the error says that the output is too large.
+   * The error for a block that could not be decoded. If the limit reduced its room, the error says that the output is
+   * too large.
    */
   badBlock(wasCut: boolean): CompressionError {
     return wasCut ? this.tooLarge() : new CompressionError(`${this.codec}: malformed block`)

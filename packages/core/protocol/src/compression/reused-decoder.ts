@@ -1,10 +1,10 @@
 /**
- * A decoder of node:zlib that is used for many batches. `gunzipSync` and `zstdDecompressSync` make a new stream and a new decoder in
- * each call. For a batch of 10 KB, that takes as long as the decoding.
+ * A decoder of node:zlib that is used for many batches. `gunzipSync` and `zstdDecompressSync` make a new stream and a
+ * new decoder in each call. For a batch of 10 KB, that takes as long as the decoding.
  *
- * Node has no public way to use a decoder again without waiting. This class uses the two members of a stream that Node's own
- * functions use. They are the same in Node 20 to 24. If a stream lacks them, or if the input is unusual in any way, `decode` returns
- * null. The caller then uses the public function, which also gives the error.
+ * Node has no public way to use a decoder again without waiting. This class uses the two members of a stream that
+ * Node's own functions use. They are the same in Node 20 to 24. If a stream lacks them, or if the input is unusual in
+ * any way, `decode` returns null. The caller then uses the public function, which also gives the error.
  */
 import { largerWorkBuffer, resultOf, workBuffer } from './work-buffer.ts'
 
@@ -31,7 +31,10 @@ export class ReusedDecoder {
     this.#finish = finish
   }
 
-  /** Returns null if `bytes` is damaged, has more bytes after its end, or gives more than `maxOutput` bytes. For `borrows` see `Codec`. */
+  /**
+   * Returns null if `bytes` is damaged, has more bytes after its end, or gives more than `maxOutput` bytes. For
+   * `borrows` see `Codec`.
+   */
   decode(bytes: Buffer, maxOutput: number, borrows = false): Buffer | null {
     // An error destroys the stream. The public function reports the same error later, so nobody needs the event.
     if (this.#stream?.destroyed !== false) this.#stream = this.#create().on('error', () => {})

@@ -1,6 +1,6 @@
 /**
- * Snappy as Kafka uses it. Java and Ottla write the format of the xerial library: a header, then blocks with their lengths. Other
- * clients send a plain snappy block, which is also accepted.
+ * Snappy as Kafka uses it. Java and Ottla write the format of the xerial library: a header, then blocks with their
+ * lengths. Other clients send a plain snappy block, which is also accepted.
  */
 import { snappyCompress } from '@platformatic/wasm-utils/bundled'
 import { decodeBlock } from './block-decoders.ts'

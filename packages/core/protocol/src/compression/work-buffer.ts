@@ -1,4 +1,7 @@
-/** The memory that all decoders write to. It is kept between calls, because new memory for each batch makes the garbage collector work hard. */
+/**
+ * The memory that all decoders write to. It is kept between calls, because new memory for each batch makes the garbage
+ * collector work hard.
+ */
 
 let kept: Buffer = Buffer.allocUnsafeSlow(16 * 1024)
 const MAX_KEPT_BYTES = 4 << 20
@@ -8,7 +11,10 @@ export function workBuffer(): Buffer {
   return kept
 }
 
-/** Returns a buffer of `size` bytes that begins with the first `length` bytes of `buffer`. `size` must be above the size of `buffer`. */
+/**
+ * Returns a buffer of `size` bytes that begins with the first `length` bytes of `buffer`. `size` must be above the size
+ * of `buffer`.
+ */
 export function largerWorkBuffer(buffer: Buffer, length: number, size: number): Buffer {
   const larger = Buffer.allocUnsafeSlow(size)
   buffer.copy(larger, 0, 0, length)
@@ -16,7 +22,10 @@ export function largerWorkBuffer(buffer: Buffer, length: number, size: number): 
   return larger
 }
 
-/** The first `length` bytes of a work buffer. They are copied if the next call would overwrite them, unless the caller only borrows them. */
+/**
+ * The first `length` bytes of a work buffer. They are copied if the next call would overwrite them, unless the caller
+ * only borrows them.
+ */
 export function resultOf(buffer: Buffer, length: number, borrows: boolean): Buffer {
   const result = buffer.subarray(0, length)
   return borrows || buffer !== kept ? result : Buffer.from(result)

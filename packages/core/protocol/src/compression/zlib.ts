@@ -1,14 +1,15 @@
 /**
- * gzip and zstd from node:zlib. zstd exists since Node 22.15 and 23.8. On older versions, both directions throw an error that
- * says so. `registerCodec` (index.ts) can add another implementation.
+ * gzip and zstd from node:zlib. zstd exists since Node 22.15 and 23.8. On older versions, both directions throw an
+ * error that says so. `registerCodec` (index.ts) can add another implementation.
  */
 import * as zlib from 'node:zlib'
 import { type Codec, CompressionError } from './codec.ts'
 import { ReusedDecoder } from './reused-decoder.ts'
 
 /**
- * Refuse frames that need a window above 2^27 bytes. Kafka's own readers have the same limit, and Java's writer announces this
- * window at level 22 even for short streams. The memory is only reserved: the used memory depends on the size of the output.
+ * Refuse frames that need a window above 2^27 bytes. Kafka's own readers have the same limit, and Java's writer
+ * announces this window at level 22 even for short streams. The memory is only reserved: the used memory depends on the
+ * size of the output.
  */
 const ZSTD_MAX_WINDOW_LOG = 27
 /** The maximum number of frames in one stream. Writers make one, and each frame needs a new decoder. */
@@ -50,7 +51,8 @@ export const gzip: Codec = {
     try {
       return guarded('gzip', maxOutput, () => zlib.gunzipSync(bytes, { maxOutputLength: Math.max(1, maxOutput) }))
     } catch (error) {
-      // Only this error of zlib can mean that other bytes follow the last member. All other errors mean that the data is damaged.
+      // Only this error of zlib can mean that other bytes follow the last member. All other errors mean that the data
+      // is damaged.
       if (!BAD_GZIP_HEADER.test((error as Error).message)) throw error
       return gunzipMembers(bytes, maxOutput)
     }
@@ -87,8 +89,8 @@ export const zstd: Codec = {
 }
 
 /**
- * Reads the members of a gzip stream one by one. node:zlib refuses the whole stream if other bytes follow the last member. Java's
- * reader ignores them, so Kafka accepts such streams.
+ * Reads the members of a gzip stream one by one. node:zlib refuses the whole stream if other bytes follow the last
+ * member. Java's reader ignores them, so Kafka accepts such streams.
  */
 function gunzipMembers(bytes: Buffer, maxOutput: number): Buffer {
   const members: Buffer[] = []

@@ -19,8 +19,8 @@ import type { JsonValue } from './json.ts'
 import { fieldPath, isWithin, type TagsAtPath } from './unknown-tags.ts'
 
 /**
- * All fields of this version must be present, and no others. Only tagged fields may be left out. Throws ProtocolError, also for
- * values with a wrong type or range, and for unknown tags at a path without a struct.
+ * All fields of this version must be present, and no others. Only tagged fields may be left out. Throws ProtocolError,
+ * also for values with a wrong type or range, and for unknown tags at a path without a struct.
  */
 export function encodeJson(
   message: Message,

@@ -1,6 +1,6 @@
 /**
- * JSON without loss of digits: integers of any size are read and printed as bigints. Only a literal with a fraction or an
- * exponent is a number.
+ * JSON without loss of digits: integers of any size are read and printed as bigints. Only a literal with a fraction or
+ * an exponent is a number.
  */
 
 export type JsonValue = null | boolean | bigint | number | string | JsonValue[] | JsonObject

@@ -1,4 +1,7 @@
-/** The parsed tables by message name. They are parsed on first use, because most programs only need the generated codecs. */
+/**
+ * The parsed tables by message name. They are parsed on first use, because most programs only need the generated
+ * codecs.
+ */
 
 import { tableTexts } from '../generated/tables.ts'
 import { parseTable } from '../table/parse.ts'

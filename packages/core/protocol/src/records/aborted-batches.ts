@@ -19,7 +19,10 @@ export class AbortedBatches {
     this.#waiting = aborted.toSorted((a, b) => b.firstOffset - a.firstOffset)
   }
 
-  /** True if the batch has records of an aborted transaction. Call it for each batch of format 2 in their order, also for markers. */
+  /**
+   * True if the batch has records of an aborted transaction. Call it for each batch of format 2 in their order, also
+   * for markers.
+   */
   isAborted(bytes: Buffer, at: number): boolean {
     if (!isTransactional(bytes, at)) return false
     const waiting = this.#waiting

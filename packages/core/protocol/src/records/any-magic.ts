@@ -1,6 +1,7 @@
 /**
- * Headers of batches and messages of any magic, for code that reads segment files. Segments from before Kafka 0.11 contain
- * messages of magic 0 and 1. These have no leader epoch and no producer, and their offset is the offset of their last record.
+ * Headers of batches and messages of any magic, for code that reads segment files. Segments from before Kafka 0.11
+ * contain messages of magic 0 and 1. These have no leader epoch and no producer, and their offset is the offset of
+ * their last record.
  */
 import {
   BATCH_HEADER_SIZE,
@@ -17,7 +18,10 @@ import {
 } from './batch.ts'
 import { messageTimestamp } from './legacy.ts'
 
-/** The smallest size of a batch with this magic, which is also the size of its header. 0 for an unknown magic, as in Kafka. */
+/**
+ * The smallest size of a batch with this magic, which is also the size of its header. 0 for an unknown magic, as in
+ * Kafka.
+ */
 export function smallestBatch(magic: number): number {
   if (magic === 2) return BATCH_HEADER_SIZE
   return LOG_OVERHEAD + (magic === 1 ? MIN_MESSAGE_LENGTH_V1 : MIN_MESSAGE_LENGTH_V0)

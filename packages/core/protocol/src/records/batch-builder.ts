@@ -35,7 +35,10 @@ export interface BatchOptions {
   readonly baseSequence?: number
   readonly transactional?: boolean
   readonly control?: boolean
-  /** In ms. If it is set, the batch has log append time: bit 3 of the attributes is set, and this value is its MaxTimestamp. */
+  /**
+   * In ms. If it is set, the batch has log append time: bit 3 of the attributes is set, and this value is its
+   * MaxTimestamp.
+   */
   readonly logAppendTimeMs?: number | bigint
   /** In ms. It is stored as BaseTimestamp, and bit 6 of the attributes is set. */
   readonly deleteHorizonMs?: number | bigint
@@ -51,7 +54,9 @@ export interface BatchOptions {
 
 const NO_HEADERS: readonly RecordHeader[] = []
 const DEFAULT_CAPACITY = 1024
-/** The largest sizes of length, attributes, timestamp delta, offset delta, key length, value length and header count. */
+/**
+ * The largest sizes of length, attributes, timestamp delta, offset delta, key length, value length and header count.
+ */
 const MAX_RECORD_OVERHEAD = 5 + 1 + 10 + 5 + 5 + 5 + 5
 
 export class BatchBuilder {
@@ -104,7 +109,10 @@ export class BatchBuilder {
     return this.appendAt(this.lastOffsetDelta + 1, timestampMs, key, value, headers)
   }
 
-  /** Adds a record at a given offset delta, which must be higher than the last one. For compacted batches, which have gaps. */
+  /**
+   * Adds a record at a given offset delta, which must be higher than the last one. For compacted batches, which have
+   * gaps.
+   */
   appendAt(
     offsetDelta: number,
     timestampMs: number | bigint,

@@ -1,6 +1,6 @@
 /**
- * Reads the header of a record batch in place: functions over (buffer, position) that allocate nothing. They expect magic 2
- * unless their comment says otherwise. `position` is the first byte of the batch (BaseOffset).
+ * Reads the header of a record batch in place: functions over (buffer, position) that allocate nothing. They expect
+ * magic 2 unless their comment says otherwise. `position` is the first byte of the batch (BaseOffset).
  */
 import { crc32, crc32c } from '@ottla/base'
 import type { CompressionCodec } from '../compression/codec.ts'
@@ -181,8 +181,8 @@ export function batchBaseSequence(buffer: Buffer, position: number): number {
 }
 
 /**
- * The sequence number of the last record. It is computed from offsets, because compaction may have removed records. -1 if it is
- * not set.
+ * The sequence number of the last record. It is computed from offsets, because compaction may have removed records. -1
+ * if it is not set.
  */
 export function batchLastSequence(buffer: Buffer, position: number): number {
   const base = buffer.readInt32BE(position + BASE_SEQUENCE_AT)
@@ -220,8 +220,8 @@ export function computeCrc(buffer: Buffer, position: number): number {
 }
 
 /**
- * Checks size and CRC of the batch or message at `position`, like Kafka's `ensureValid`. Returns the error, or null. The batch
- * must not go beyond `limit`. The CRC does not cover base offset and leader epoch.
+ * Checks size and CRC of the batch or message at `position`, like Kafka's `ensureValid`. Returns the error, or null.
+ * The batch must not go beyond `limit`. The CRC does not cover base offset and leader epoch.
  */
 export function batchError(buffer: Buffer, position: number, limit: number = buffer.length): string | null {
   if (position + HEADER_SIZE_UP_TO_MAGIC > limit) return 'Batch ends before its magic byte'
@@ -243,8 +243,8 @@ export const NO_BATCH = 0
 export const CORRUPT_BATCH = -1
 
 /**
- * The size of the whole batch or message at `position`, or `NO_BATCH`, or `CORRUPT_BATCH`. Any magic. It checks only length and
- * magic, like Kafka when it splits a buffer. Use `batchError` to check the batch.
+ * The size of the whole batch or message at `position`, or `NO_BATCH`, or `CORRUPT_BATCH`. Any magic. It checks only
+ * length and magic, like Kafka when it splits a buffer. Use `batchError` to check the batch.
  */
 export function nextBatch(buffer: Buffer, position: number, limit: number = buffer.length): number {
   const remaining = limit - position
@@ -268,7 +268,10 @@ export function setLeaderEpoch(buffer: Buffer, position: number, leaderEpoch: nu
   buffer.writeInt32BE(leaderEpoch, position + LEADER_EPOCH_AT)
 }
 
-/** Changes the batch to log append time: sets bit 3 and MaxTimestamp, and computes the CRC again. The records do not change. */
+/**
+ * Changes the batch to log append time: sets bit 3 and MaxTimestamp, and computes the CRC again. The records do not
+ * change.
+ */
 export function setLogAppendTime(buffer: Buffer, position: number, timestampMs: number): void {
   buffer.writeInt16BE(batchAttributes(buffer, position) | LOG_APPEND_TIME_FLAG, position + ATTRIBUTES_AT)
   writeInt64(buffer, position + MAX_TIMESTAMP_AT, timestampMs)
@@ -289,7 +292,10 @@ export interface BatchHeader {
   readonly recordCount: number
 }
 
-/** Writes a magic 2 header and its CRC. The batch has `size` bytes, and its records must already be in place after the header. */
+/**
+ * Writes a magic 2 header and its CRC. The batch has `size` bytes, and its records must already be in place after the
+ * header.
+ */
 export function writeBatchHeader(buffer: Buffer, position: number, size: number, header: BatchHeader): void {
   writeAnyInt64(buffer, position, header.baseOffset)
   buffer.writeInt32BE(size - LOG_OVERHEAD, position + LENGTH_AT)

@@ -23,8 +23,8 @@ export function controlRecordKey(type: ControlRecordType): Buffer {
 }
 
 /**
- * Reads the type from the key of a control record. Returns -1 for an unknown type, which readers must skip. Returns null if the
- * key is missing, too short or has a negative version.
+ * Reads the type from the key of a control record. Returns -1 for an unknown type, which readers must skip. Returns
+ * null if the key is missing, too short or has a negative version.
  */
 export function readControlRecordType(key: Buffer | null): ControlRecordType | -1 | null {
   if (key === null || key.length < KEY_SIZE || key.readInt16BE(0) < 0) return null
@@ -40,7 +40,8 @@ export function endTxnMarkerValue(coordinatorEpoch: number): Buffer {
 }
 
 /**
- * Reads the coordinator epoch from the value of a marker. null if the value is invalid. Later versions are read like version 0.
+ * Reads the coordinator epoch from the value of a marker. null if the value is invalid. Later versions are read like
+ * version 0.
  */
 export function readCoordinatorEpoch(value: Buffer | null): number | null {
   if (value === null || value.length < MARKER_SIZE || value.readInt16BE(0) < 0) return null

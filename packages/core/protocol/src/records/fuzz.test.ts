@@ -1,6 +1,6 @@
 /**
- * Damaged batches must never make a reader throw. It must report the error, and must not trust their lengths when it allocates
- * memory.
+ * Damaged batches must never make a reader throw. It must report the error, and must not trust their lengths when it
+ * allocates memory.
  */
 
 import { describe, expect, it } from 'vitest'

@@ -1,6 +1,6 @@
 /**
- * Reads messages of magic 0 and 1, which exist in logs and clients from before Kafka 0.11. An uncompressed message is a batch
- * with one record. A compressed message contains a message set of the same magic.
+ * Reads messages of magic 0 and 1, which exist in logs and clients from before Kafka 0.11. An uncompressed message is a
+ * batch with one record. A compressed message contains a message set of the same magic.
  */
 import { CompressionCodec, CompressionError } from '../compression/codec.ts'
 import { decompress, MAX_DECOMPRESSED_BYTES } from '../compression/index.ts'
@@ -75,9 +75,9 @@ export function isMessageLogAppendTime(buffer: Buffer, position: number): boolea
 }
 
 /**
- * Reads the records of the message of magic 0 or 1 at `position`. Check its size with `batchError` first. In magic 0 the offsets
- * of inner messages are absolute. In magic 1 they are relative to the first one, and the outer message has the offset of the last
- * one.
+ * Reads the records of the message of magic 0 or 1 at `position`. Check its size with `batchError` first. In magic 0
+ * the offsets of inner messages are absolute. In magic 1 they are relative to the first one, and the outer message has
+ * the offset of the last one.
  */
 export function readLegacyRecords(
   buffer: Buffer,

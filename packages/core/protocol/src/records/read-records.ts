@@ -1,5 +1,6 @@
 /**
- * Reads the records of batches of any magic as objects: for tools, loaders and tests. Code that must be fast uses `RecordCursor`.
+ * Reads the records of batches of any magic as objects: for tools, loaders and tests. Code that must be fast uses
+ * `RecordCursor`.
  */
 import { MAX_DECOMPRESSED_BYTES } from '../compression/index.ts'
 import { batchMagic } from './batch.ts'

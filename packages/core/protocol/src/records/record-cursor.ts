@@ -1,6 +1,7 @@
 /**
- * Reads the records of a magic 2 batch one by one without creating an object for each. Create one cursor and reuse it for all
- * batches. It checks every length against the remaining bytes, like Kafka's iterator. It never throws: errors are in `error`.
+ * Reads the records of a magic 2 batch one by one without creating an object for each. Create one cursor and reuse it
+ * for all batches. It checks every length against the remaining bytes, like Kafka's iterator. It never throws: errors
+ * are in `error`.
  *
  *     if (!cursor.open(buffer, position)) return cursor.error
  *     while (cursor.next()) use(cursor.offset, cursor.key)
@@ -91,14 +92,17 @@ export class RecordCursor {
   private headersRead = 0
   private readonly borrows: boolean
 
-  /** With `borrows`, the records of a compressed batch are valid only until this thread decompresses anything else. That is faster. */
+  /**
+   * With `borrows`, the records of a compressed batch are valid only until this thread decompresses anything else. That
+   * is faster.
+   */
   constructor(options: { readonly borrows?: boolean } = {}) {
     this.borrows = options.borrows ?? false
   }
 
   /**
-   * Starts with the batch at `position`. Check the batch with `batchError` first. Decompresses at most `maxDecompressed` bytes.
-   * Returns false if that fails or the number of records is impossible.
+   * Starts with the batch at `position`. Check the batch with `batchError` first. Decompresses at most
+   * `maxDecompressed` bytes. Returns false if that fails or the number of records is impossible.
    */
   open(buffer: Buffer, position: number, maxDecompressed: number = MAX_DECOMPRESSED_BYTES): boolean {
     this.error = null
@@ -183,7 +187,9 @@ export class RecordCursor {
     return BigInt.asIntN(64, batchBaseTimestampExact(this.batchBuffer, this.batchPosition) + (delta as bigint))
   }
 
-  /** The position after the record's timestamp. From there on, its bytes do not depend on the batch's base timestamp. */
+  /**
+   * The position after the record's timestamp. From there on, its bytes do not depend on the batch's base timestamp.
+   */
   get afterTimestamp(): number {
     let at = this.timestampDeltaAt
     while ((this.bytes[at] as number) >= 0x80) at++
@@ -244,10 +250,10 @@ export class RecordCursor {
   }
 
   /**
-   * Reads a record if all its numbers have one or two bytes, which is true for nearly all records. Otherwise it returns false and
-   * changes nothing, and `readAnyRecord` reads the record. The code is written out with local variables because producing and
-   * consuming spend most time here: it takes 25 ns per record instead of 37. fuzz.test.ts compares both functions with a slow and
-   * simple reader.
+   * Reads a record if all its numbers have one or two bytes, which is true for nearly all records. Otherwise it returns
+   * false and changes nothing, and `readAnyRecord` reads the record. The code is written out with local variables
+   * because producing and consuming spend most time here: it takes 25 ns per record instead of 37. fuzz.test.ts
+   * compares both functions with a slow and simple reader.
    */
   private readShortRecord(): boolean {
     const { bytes, at } = this

@@ -1,6 +1,6 @@
 /**
- * Checks the records of a batch as Kafka's leader does. The result is all that a log must know to store or to refuse the batch. The rules and the result
- * are small, so another thread can do the work.
+ * Checks the records of a batch as Kafka's leader does. The result is all that a log must know to store or to refuse
+ * the batch. The rules and the result are small, so another thread can do the work.
  */
 
 import { CompressionCodec } from '../compression/codec.ts'
@@ -59,8 +59,8 @@ const MAX_RECORD_ERRORS = 1000
 const cursor = new RecordCursor({ borrows: true })
 
 /**
- * Reads all records of the batch at the start of `batch`, whose header must be complete. If they need more than `maxDecompressed` bytes, the fault is
- * MESSAGE_TOO_LARGE.
+ * Reads all records of the batch at the start of `batch`, whose header must be complete. If they need more than
+ * `maxDecompressed` bytes, the fault is MESSAGE_TOO_LARGE.
  */
 export function summarizeRecords(batch: Buffer, rules: SummaryRules, maxDecompressed?: number): RecordSummary {
   // Readers could not decompress such a batch either. After this error the producer splits it.
@@ -140,8 +140,8 @@ function outOfRange(rules: SummaryRules): string {
 }
 
 /**
- * The error if the batch claims to have a broker's timestamp. Kafka's text contains the class of the record, which depends on the
- * codec.
+ * The error if the batch claims to have a broker's timestamp. Kafka's text contains the class of the record, which
+ * depends on the codec.
  */
 function stampedByClient(compressed: boolean): string {
   const { offset, timestampExact, keyLength, valueLength } = cursor

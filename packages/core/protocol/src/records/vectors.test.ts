@@ -1,5 +1,6 @@
 /**
- * Batches of magic 0 to 2 that Kafka wrote, with every field, record, header and sequence number, and batches that Kafka refuses.
+ * Batches of magic 0 to 2 that Kafka wrote, with every field, record, header and sequence number, and batches that
+ * Kafka refuses.
  */
 import { createHash } from 'node:crypto'
 import { readFileSync } from 'node:fs'
@@ -134,8 +135,8 @@ describe('batches that Kafka refuses', () => {
 })
 
 /**
- * Finds, checks and reads all batches. Each step handles the whole buffer before the next step begins, like the program that made
- * the vectors.
+ * Finds, checks and reads all batches. Each step handles the whole buffer before the next step begins, like the program
+ * that made the vectors.
  */
 function judge(buffer: Buffer): { failsAt: BadVector['failsAt']; batchesFound?: number; recordsRead?: number } {
   const positions: number[] = []

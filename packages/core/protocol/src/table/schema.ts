@@ -1,6 +1,8 @@
 /** The model of a table. The parser creates it. The generator and the interpreter use it. */
 
-/** An inclusive range of versions. `NO_VERSIONS` is the empty range. `MAX_VERSION` as the last version means "and up". */
+/**
+ * An inclusive range of versions. `NO_VERSIONS` is the empty range. `MAX_VERSION` as the last version means "and up".
+ */
 export interface Versions {
   readonly first: number
   readonly last: number
@@ -66,8 +68,8 @@ export interface Field {
   readonly zerocopy: boolean
   readonly entity: string | null
   /**
-   * Only for int64: the generated type is bigint, because the value may be too large for a number and must be stored or returned
-   * exactly.
+   * Only for int64: the generated type is bigint, because the value may be too large for a number and must be stored or
+   * returned exactly.
    */
   readonly bigint: boolean
   /** Only for records: can be written from a list of buffers. */

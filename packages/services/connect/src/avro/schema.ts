@@ -1,4 +1,7 @@
-/** Schemas of Connect as Avro, in the form of Confluent's AvroConverter. So programs that read Avro can restore the schema of Connect. */
+/**
+ * Schemas of Connect as Avro, in the form of Confluent's AvroConverter. So programs that read Avro can restore the
+ * schema of Connect.
+ */
 import { decimalPrecision, scaleOf } from '../data/decimal.ts'
 import { LogicalType, type Schema, type SchemaType } from '../data/schema.ts'
 import { hasTextKeys, toAvro, UNION } from './value.ts'

@@ -10,7 +10,10 @@ export function hasTextKeys({ keys }: Schema): boolean {
   return keys?.type === 'string' && keys.optional !== true
 }
 
-/** The value in the form that the Avro schema of `schema` needs. With `keepsNull`, the default does not replace a null that the schema allows. */
+/**
+ * The value in the form that the Avro schema of `schema` needs. With `keepsNull`, the default does not replace a null
+ * that the schema allows.
+ */
 export function toAvro(schema: Schema, given: unknown, keepsNull = false): unknown {
   const value = given ?? (keepsNull && schema.optional === true ? null : (schema.default ?? null))
   if (value === null) return null

@@ -1,4 +1,7 @@
-/** Defines the settings of connectors, converters and transformations. The names of types and the texts of errors are Kafka's. */
+/**
+ * Defines the settings of connectors, converters and transformations. The names of types and the texts of errors are
+ * Kafka's.
+ */
 import { ConfigError } from '../errors.ts'
 
 export type ConfigType = 'STRING' | 'PASSWORD' | 'INT' | 'LONG' | 'DOUBLE' | 'BOOLEAN' | 'LIST' | 'CLASS'

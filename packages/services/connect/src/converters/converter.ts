@@ -2,7 +2,9 @@ import type { ConsumerRecord } from '@ottla/client'
 import type { ConfigDef, Props } from '../config/read.ts'
 import type { Data } from '../data/schema.ts'
 
-/** Converts data to the bytes of a record and back. Throws a DataError, or a RetriableError if another system is away. */
+/**
+ * Converts data to the bytes of a record and back. Throws a DataError, or a RetriableError if another system is away.
+ */
 export interface Converter {
   toBytes(topic: string, data: Data): Buffer | null | Promise<Buffer | null>
   fromBytes(topic: string, bytes: Buffer | null, headers?: ConsumerRecord['headers']): Data | Promise<Data>

@@ -1,4 +1,7 @@
-/** `org.apache.kafka.connect.storage.SimpleHeaderConverter`: headers are strings, and their types are guessed from the text. */
+/**
+ * `org.apache.kafka.connect.storage.SimpleHeaderConverter`: headers are strings, and their types are guessed from the
+ * text.
+ */
 import { parseJson } from '@ottla/base'
 import { type Data, dateSchema, NOTHING, type Schema, timeSchema, timestampSchema } from '../data/schema.ts'
 import type { Converter } from './converter.ts'

@@ -87,7 +87,10 @@ function mapToJson(schema: Schema, value: unknown, options: JsonOptions): unknow
   return options.namesEntries === true ? pairs.map(([key, one]) => ({ key, value: one })) : pairs
 }
 
-/** Reads a value. `json` comes from `parseJson`. With `keepsNull`, a default replaces only a missing field, and no null that the schema allows. */
+/**
+ * Reads a value. `json` comes from `parseJson`. With `keepsNull`, a default replaces only a missing field, and no null
+ * that the schema allows.
+ */
 export function fromJson(schema: Schema | null, json: unknown, keepsNull = false): unknown {
   if (json === null && keepsNull && schema?.optional === true) return null
   if (json === null || json === undefined) return nullFromJson(schema)

@@ -1,4 +1,7 @@
-/** Decimals are stored as the bytes of a large integer, and the schema says how many of its digits follow the decimal point. */
+/**
+ * Decimals are stored as the bytes of a large integer, and the schema says how many of its digits follow the decimal
+ * point.
+ */
 import { DataError } from '../errors.ts'
 import type { Schema } from './schema.ts'
 

@@ -1,4 +1,6 @@
-/** Schemas of keys, values and headers. They are those of Kafka Connect, and have the form that JsonConverter writes. */
+/**
+ * Schemas of keys, values and headers. They are those of Kafka Connect, and have the form that JsonConverter writes.
+ */
 
 import { isDeepStrictEqual } from 'node:util'
 

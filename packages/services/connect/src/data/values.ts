@@ -39,7 +39,10 @@ export function valueOf(fields: Fields, name: string, schema: Schema | undefined
   return (value ?? null) === null && useDefault ? (schema?.default ?? null) : value
 }
 
-/** The ms since 1970 of a time for the logical type `name`. Databases have times that no Date can hold, such as `infinity`. */
+/**
+ * The ms since 1970 of a time for the logical type `name`. Databases have times that no Date can hold, such as
+ * `infinity`.
+ */
 export function msOf(name: string, value: unknown): number {
   if (!(value instanceof Date)) throw new DataError(`${name} needs a time, and not ${kindOf(value)}`)
   const ms = value.getTime()

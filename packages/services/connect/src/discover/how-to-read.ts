@@ -48,7 +48,9 @@ export function howToRead(table: Table): Reading {
   }
 }
 
-/** The columns with the time of the last change. One of them must always have a value, otherwise rows would be missed. */
+/**
+ * The columns with the time of the last change. One of them must always have a value, otherwise rows would be missed.
+ */
 function timesOf({ columns }: Table): readonly string[] {
   const find = (words: string): Table['columns'][number] | undefined => {
     const pattern = new RegExp(`^(${words})(at|on|time|date|timestamp|ts)?$`, 'i')

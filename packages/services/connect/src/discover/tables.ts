@@ -46,7 +46,10 @@ const MYSQL_TABLES = `
 
 const TABLES = { postgres: POSTGRES_TABLES, mysql: MYSQL_TABLES, sqlite: SQLITE_TABLES }
 
-/** Connectors read times as UTC. In another time zone, a time without a zone would seem to be in the past or in the future. */
+/**
+ * Connectors read times as UTC. In another time zone, a time without a zone would seem to be in the past or in the
+ * future.
+ */
 const TIME_ZONES = {
   postgres: `SELECT reset_val AS zone FROM pg_settings WHERE name = 'TimeZone'`,
   mysql: `SELECT IF(@@global.time_zone = 'SYSTEM', @@system_time_zone, @@global.time_zone) AS zone`,

@@ -9,8 +9,8 @@ export interface Change {
 const keyOf = ({ connector, task }: Part): string => `${connector}\n${task}`
 
 /**
- * Returns the change for each worker. `owned` has the parts that each worker runs now. A part that leaves a worker is assigned only in the next round,
- * when that worker has stopped it. So no part ever runs twice.
+ * Returns the change for each worker. `owned` has the parts that each worker runs now. A part that leaves a worker is
+ * assigned only in the next round, when that worker has stopped it. So no part ever runs twice.
  */
 export function divide(all: readonly Part[], owned: ReadonlyMap<string, readonly Part[]>): Map<string, Change> {
   const changes = new Map([...owned.keys()].map((worker) => [worker, { assigned: [], revoked: [] } as Change]))

@@ -1,4 +1,7 @@
-/** The messages between the workers of a group, inside JoinGroup and SyncGroup. The broker passes these bytes on without changes. */
+/**
+ * The messages between the workers of a group, inside JoinGroup and SyncGroup. The broker passes these bytes on without
+ * changes.
+ */
 
 /** A connector, or one of its tasks. */
 export interface Part {

@@ -1,4 +1,6 @@
-/** Answers hide the secrets of connectors. A tool can send such a response back, and the connector keeps its secrets. */
+/**
+ * Answers hide the secrets of connectors. A tool can send such a response back, and the connector keeps its secrets.
+ */
 import { HIDDEN, hidePasswords, isSecretName } from '@ottla/base'
 import type { Props } from '../config/read.ts'
 import type { Plugins } from '../worker/plugins.ts'
@@ -12,7 +14,8 @@ export function withoutSecrets(plugins: Plugins, props: Props): Props {
     if (REFERENCE.test(value)) return value
     // A setting stays when `connector.class` changes, so the passwords of all connectors count.
     if (plugins.connectors.some(({ config }) => config[name]?.type === 'PASSWORD')) return HIDDEN
-    // The worker has no definition for settings of converters, of clients, and of connectors that only other workers have.
+    // The worker has no definition for settings of converters, of clients, and of connectors that only other workers
+    // have.
     return !Object.hasOwn(known, name) && isSecretName(name) ? HIDDEN : hidePasswords(value)
   }
   // A worker of Apache Kafka can store null as a value.

@@ -35,8 +35,8 @@ type Errors = Readonly<Record<string, readonly string[]>>
 const HIDDEN_REASON = 'the reason is hidden, because it could show the value of a reference'
 
 /**
- * The values of references decide which settings are wrong. But every text of the response comes from `given`. A search for the values in a string
- * would not be enough, because a message can have a part of a value, or a changed one.
+ * The values of references decide which settings are wrong. But every text of the response comes from `given`. A search
+ * for the values in a string would not be enough, because a message can have a part of a value, or a changed one.
  */
 export async function validated({ plugins, resolve }: Worker, given: Props): Promise<Validation> {
   const props = await resolve(given)

@@ -32,7 +32,10 @@ export class ConfigStore {
     this.#onChange = onChange
   }
 
-  /** `onChange` is called after each change, also for those of other workers, with the restart that somebody has requested. */
+  /**
+   * `onChange` is called after each change, also for those of other workers, with the restart that somebody has
+   * requested.
+   */
   static async open(
     kafka: Kafka,
     config: WorkerConfig,
@@ -129,8 +132,8 @@ export class ConfigStore {
   }
 
   /**
-   * Compaction can remove some task configurations and leave the commit. Then the connector has no tasks here, and its worker writes all of them
-   * again.
+   * Compaction can remove some task configurations and leave the commit. Then the connector has no tasks here, and its
+   * worker writes all of them again.
    */
   #applyTasks(name: string, count: number): void {
     const waiting = this.#waiting.get(name) ?? new Map<number, Props>()

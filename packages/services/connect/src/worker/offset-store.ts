@@ -5,7 +5,10 @@ import { TopicLog } from '@ottla/client/internal'
 import { type Fields, isFields } from '../data/values.ts'
 import type { WorkerConfig } from './settings.ts'
 
-/** A part of a source, such as a file or a table, and the place where the next record begins. Connectors choose the fields. */
+/**
+ * A part of a source, such as a file or a table, and the place where the next record begins. Connectors choose the
+ * fields.
+ */
 export interface SourceOffset {
   readonly partition: Fields
   /** null: from the start. */

@@ -27,7 +27,9 @@ export class OffsetsToStore {
     this.#schedule()
   }
 
-  /** `stored` resolves when the records in front of the offsets are stored. Waits if too many records are on their way. */
+  /**
+   * `stored` resolves when the records in front of the offsets are stored. Waits if too many records are on their way.
+   */
   async add(stored: Promise<unknown>, offsets: readonly SourceOffset[], records: number, limit: number): Promise<void> {
     this.#unstored += records
     const earlier = this.#records

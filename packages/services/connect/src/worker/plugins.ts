@@ -11,7 +11,10 @@ export class Plugins {
     this.connectors = [...others, ...builtIn]
   }
 
-  /** Finds a connector by its class or an alias. As in Apache Kafka, the last part of the name is enough, also without `Connector`. */
+  /**
+   * Finds a connector by its class or an alias. As in Apache Kafka, the last part of the name is enough, also without
+   * `Connector`.
+   */
   find(name: string): Connector | null {
     return this.connectors.find((one) => namesOf(one).includes(name)) ?? null
   }

@@ -2,7 +2,10 @@ import type { ConsumerRecord } from '@ottla/client'
 import type { SinkRecord } from '../connector.ts'
 import type { ConnectRecord } from '../record.ts'
 
-/** A record for a sink. It keeps its original for the dead letter topic. A WeakMap for the originals made the garbage collector slow. */
+/**
+ * A record for a sink. It keeps its original for the dead letter topic. A WeakMap for the originals made the garbage
+ * collector slow.
+ */
 export class ReadRecord implements SinkRecord {
   readonly topic: string
   readonly partition: number
@@ -29,7 +32,10 @@ export class ReadRecord implements SinkRecord {
     this.#original = original
   }
 
-  /** Calls `drop` with the original, unless an earlier call has succeeded. If a sink writes the same records again, it also rejects the same ones again. */
+  /**
+   * Calls `drop` with the original, unless an earlier call has succeeded. If a sink writes the same records again, it
+   * also rejects the same ones again.
+   */
   static async reject(record: SinkRecord, drop: (original: ConsumerRecord) => Promise<void>): Promise<void> {
     if (!(#original in record) || record.#original === null) return
     await drop(record.#original)

@@ -1,4 +1,7 @@
-/** Runs a task of a sink: reads records, converts and transforms them, gives them to the connector, and commits the offsets. */
+/**
+ * Runs a task of a sink: reads records, converts and transforms them, gives them to the connector, and commits the
+ * offsets.
+ */
 import { backoffMs } from '@ottla/base'
 import { type Consumer, type ConsumerRecord, KafkaError, type RecordBatch } from '@ottla/client'
 import { readConfig } from '../config/read.ts'

@@ -66,7 +66,8 @@ class SourceRun {
 
   async read(connector: SourceConnector): Promise<void> {
     const { signal, connector: name } = this.#task
-    // From here on, the brokers refuse an earlier task that still runs somewhere. So nobody writes offsets that this task has not read.
+    // From here on, the brokers refuse an earlier task that still runs somewhere. So nobody writes offsets that this
+    // task has not read.
     if (this.#isExactlyOnce) await (await this.#producer.beginTransaction()).abort()
     await this.#host.offsets.catchUp()
     const failed = new AbortController()
@@ -162,7 +163,9 @@ class SourceRun {
     ]
   }
 
-  /** Creates a missing topic with the settings of the connector. Without the permission for that, the topic must exist. */
+  /**
+   * Creates a missing topic with the settings of the connector. Without the permission for that, the topic must exist.
+   */
   async #prepareTopic(topic: string): Promise<void> {
     this.#topics.add(topic)
     const { kafka, statuses, worker } = this.#host

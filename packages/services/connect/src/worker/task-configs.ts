@@ -3,7 +3,10 @@ import { type Props, readConfig } from '../config/read.ts'
 import type { Connector } from '../connector.ts'
 import { commonConfig } from './connector-config.ts'
 
-/** Returns the settings of each task. They are stored, so they have the references of `props`, and not the values of `resolved`. Throws a ConfigError. */
+/**
+ * Returns the settings of each task. They are stored, so they have the references of `props`, and not the values of
+ * `resolved`. Throws a ConfigError.
+ */
 export async function taskConfigsOf(connector: Connector, props: Props, resolved: Props): Promise<readonly Props[]> {
   const maxTasks = readConfig(commonConfig, resolved)['tasks.max']
   const config = readConfig(connector.config, resolved)

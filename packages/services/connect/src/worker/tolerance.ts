@@ -45,7 +45,8 @@ export class Tolerance {
   }
 
   /**
-   * Returns null if the record was dropped. `where` is for the log. `onDropped` takes the failed record, for example into a dead letter queue.
+   * Returns null if the record was dropped. `where` is for the log. `onDropped` takes the failed record, for example
+   * into a dead letter queue.
    */
   async attempt<T>(
     work: () => T | Promise<T>,
@@ -98,7 +99,10 @@ export class Tolerance {
   }
 }
 
-/** Names the step in the error. Returns a promise only if the work does, or if it fails, because a promise for each step of each record is slow. */
+/**
+ * Names the step in the error. Returns a promise only if the work does, or if it fails, because a promise for each step
+ * of each record is slow.
+ */
 export function during<T>(stage: Stage, work: () => T | Promise<T>): T | Promise<T> {
   try {
     const result = work()

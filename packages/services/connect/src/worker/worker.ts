@@ -23,7 +23,10 @@ export interface WorkerOptions {
   readonly plugins: Plugins
   /** `host:port` of the HTTP interface. It names this worker in the states of connectors. */
   readonly address: string
-  /** Puts values in place of references such as `${env:PASSWORD}`. It may throw a ConfigError. Default: references stay as they are. */
+  /**
+   * Puts values in place of references such as `${env:PASSWORD}`. It may throw a ConfigError. Default: references stay
+   * as they are.
+   */
   readonly resolve?: (props: Props) => Promise<Props>
 }
 

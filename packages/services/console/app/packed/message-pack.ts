@@ -8,7 +8,8 @@ export function readMessagePack(bytes: Uint8Array): Json {
   const keys: unknown[] = []
   const decoder = new Decoder({
     useBigInt64: true,
-    // The library puts a map into an object. With numbers in place of the keys, all entries stay in their order, and a key can have any type.
+    // The library puts a map into an object. With numbers in place of the keys, all entries stay in their order, and a
+    // key can have any type.
     mapKeyConverter: (key) => `#${keys.push(key) - 1}`,
     extensionCodec: { tryToEncode: () => null, decode: (data, type) => new ExtData(type, data) },
   })
@@ -42,8 +43,8 @@ function decode(decoder: Decoder, bytes: Uint8Array): unknown {
 }
 
 /**
- * The library reserves the memory for an array before it reads the items. A few kilobytes of nested arrays would take gigabytes.
- * Its options limit only each single array, so this function wraps two private methods.
+ * The library reserves the memory for an array before it reads the items. A few kilobytes of nested arrays would take
+ * gigabytes. Its options limit only each single array, so this function wraps two private methods.
  */
 function limitSizes(decoder: Decoder, bytes: number): void {
   const methods = decoder as unknown as Record<'pushArrayState' | 'pushMapState', (size: number) => void>

@@ -6,7 +6,10 @@ import { readMessagePack } from './message-pack.ts'
 export interface Unpacked {
   /** By the name of each format that fits. */
   readonly values: Readonly<Record<string, Json>>
-  /** The format, if only one fits and it gives a map or list with entries. Almost any short bytes are a single number or text. */
+  /**
+   * The format, if only one fits and it gives a map or list with entries. Almost any short bytes are a single number or
+   * text.
+   */
   readonly certain: string | null
   /** A sentence for each format that does not fit. */
   readonly problems: readonly string[]

@@ -21,8 +21,8 @@ interface TableProps<T> {
   readonly rows: readonly T[] | null
   readonly keyOf: (row: T) => string
   /**
-   * In a long list, the browser changes the texts of a row much faster than it builds a new one. So a row that leaves the window
-   * can show the one that enters. Use it only if the cells have no state.
+   * In a long list, the browser changes the texts of a row much faster than it builds a new one. So a row that leaves
+   * the window can show the one that enters. Use it only if the cells have no state.
    */
   readonly reusesRows?: boolean
   /** The key of the row that another part of the page shows. */
@@ -107,8 +107,8 @@ function Space({ px, columns }: { readonly px: number; readonly columns: number 
 }
 
 /**
- * The browser scrolls first and tells the page later. Without this style, a fast scroll would show empty space in between. With it, the old rows
- * stop at the edge of the window, and stay there until the new ones are drawn.
+ * The browser scrolls first and tells the page later. Without this style, a fast scroll would show empty space in
+ * between. With it, the old rows stop at the edge of the window, and stay there until the new ones are drawn.
  */
 function heldInWindow(from: number, to: number, rowPx: number): Record<string, string> {
   const overhang = `min(0px, 100vh - ${(to - from) * rowPx}px)`
@@ -146,8 +146,8 @@ interface Visible {
 }
 
 /**
- * A jump with the scroll bar replaces all rows, and another jump probably follows. So the table draws no extra rows after a jump. It also fills its
- * elements from the top, so that the browser does not have to move them.
+ * A jump with the scroll bar replaces all rows, and another jump probably follows. So the table draws no extra rows
+ * after a jump. It also fills its elements from the top, so that the browser does not have to move them.
  */
 function useVisible(table: { readonly current: HTMLElement | null }, count: number, rowPx: number): Visible {
   // It is negative while the table begins below the top of the window.

@@ -7,7 +7,10 @@ export interface Goal {
   readonly href: string
   /** Other words for it, each after a space. */
   readonly words: string
-  /** For an action: the name of its topic or group. The palette shows an action only after `>`, if it is recent, or if the user types one of its words. */
+  /**
+   * For an action: the name of its topic or group. The palette shows an action only after `>`, if it is recent, or if
+   * the user types one of its words.
+   */
   readonly subject?: string
   /** True if a choice copies the name, and opens nothing. */
   readonly isCopied?: boolean
@@ -91,8 +94,9 @@ export function withChoice(recent: readonly string[], href: string): readonly st
 }
 
 /**
- * Each word of the text must be a part of the name, or the beginning of another word for the goal. An exact name comes first, then the recent
- * choices, and then the best of the others. If nothing fits in this way, the text may leave out letters of a name.
+ * Each word of the text must be a part of the name, or the beginning of another word for the goal. An exact name comes
+ * first, then the recent choices, and then the best of the others. If nothing fits in this way, the text may leave out
+ * letters of a name.
  */
 export function findGoals(goals: readonly Goal[], text: string, recent: readonly string[] = []): Goal[] {
   const typed = text.trim().toLowerCase()

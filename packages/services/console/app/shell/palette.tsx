@@ -41,7 +41,10 @@ const SOURCES: readonly ((topics: Topics) => Promise<readonly Goal[]>)[] = [
   ),
 ]
 
-/** In `ottla dev`, the first request starts the registry or Connect. So the palette asks a service only if its topic exists. */
+/**
+ * In `ottla dev`, the first request starts the registry or Connect. So the palette asks a service only if its topic
+ * exists.
+ */
 function ifUsed(topic: string, load: () => Promise<readonly Goal[]>): (topics: Topics) => Promise<readonly Goal[]> {
   return async (topics) => ((await topics).some(({ name }) => name === topic) ? await load() : [])
 }

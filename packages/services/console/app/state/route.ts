@@ -3,7 +3,10 @@ import { type Signal, signal } from '@preact/signals'
 
 export const address: Signal<URL> = signal(new URL(window.location.href))
 
-/** A change of the browser's history takes longer than drawing the page. So while the user types, it waits for a pause of this length in ms. */
+/**
+ * A change of the browser's history takes longer than drawing the page. So while the user types, it waits for a pause
+ * of this length in ms.
+ */
 const PAUSE_MS = 300
 let waiting: ReturnType<typeof setTimeout> | undefined
 

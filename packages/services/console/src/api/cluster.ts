@@ -7,7 +7,10 @@ import { sum } from '../watch/watcher.ts'
 
 /** The rest of the page does not wait longer for the controllers. */
 const WAIT_MS = 3000
-/** A broker passes some requests on to the controller. If that one hangs, they must not block the connection that all pages use. */
+/**
+ * A broker passes some requests on to the controller. If that one hangs, they must not block the connection that all
+ * pages use.
+ */
 export const TO_CONTROLLER = { lane: 'console-controller' } as const
 
 export const clusterRoutes: readonly Route[] = [

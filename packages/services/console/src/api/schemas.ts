@@ -119,12 +119,16 @@ export const schemaRoutes: readonly Route[] = [
   },
 ]
 
-/** The registry does not know who looks at the console. So the console asks a broker for the permission of this user. */
+/**
+ * The registry does not know who looks at the console. So the console asks a broker for the permission of this user.
+ */
 export async function schemaRights(call: Call): Promise<{ mayRead: boolean; mayWrite: boolean }> {
   return call.isAdministrator ? { mayRead: true, mayWrite: true } : await topicRights(call.kafka.engine, TOPIC)
 }
 
-/** Rejects if the user does not have the permission. Otherwise it resolves to true if the user may also change schemas. */
+/**
+ * Rejects if the user does not have the permission. Otherwise it resolves to true if the user may also change schemas.
+ */
 export async function checkSchemaRight(call: Call, permission: Permission): Promise<boolean> {
   const { mayRead, mayWrite } = await schemaRights(call)
   if (permission === 'READ' ? mayRead : mayWrite) return mayWrite

@@ -3,7 +3,10 @@ import type { Deliveries, InFlight } from '../api-types.ts'
 import type { GroupState } from '../watch/round.ts'
 import { sum } from '../watch/watcher.ts'
 
-/** The lag is up to some seconds older than `inFlight`. So it may not count all records that members have now, and this function adds them. */
+/**
+ * The lag is up to some seconds older than `inFlight`. So it may not count all records that members have now, and this
+ * function adds them.
+ */
 export function withRecordsInFlight(group: GroupState, inFlight: readonly InFlight[]): GroupState {
   const lag = group.lag?.map((one) => {
     const open = sum(deliveriesOf(inFlight, one).map(({ acquired, waiting }) => acquired + waiting))

@@ -126,7 +126,10 @@ export async function done(
   return {}
 }
 
-/** Asks for the offsets again, because the page of a topic shows records that are newer than the last round. If a leader is slow, the old offsets stay. */
+/**
+ * Asks for the offsets again, because the page of a topic shows records that are newer than the last round. If a leader
+ * is slow, the old offsets stay.
+ */
 async function withNewOffsets({ kafka, watcher }: Call, round: Round, topic: TopicState): Promise<TopicState> {
   if (watcher.outage !== null || round.silent.size > 0) return topic
   const asked = offsetsOf(kafka.admin(), [topic.info], ({ partition }) => topic.ends.has(partition))

@@ -12,7 +12,10 @@ import { checkSchemaRight } from './schemas.ts'
 const MAX_RECORDS = 10_000
 /** The console may run inside a broker. It makes all copies before the cluster checks any permission. */
 const MAX_BYTES = 32 * 1024 * 1024
-/** For the headers and placeholders of all records together. Each takes about a microsecond, and the broker waits meanwhile. */
+/**
+ * For the headers and placeholders of all records together. Each takes about a microsecond, and the broker waits
+ * meanwhile.
+ */
 const MAX_PARTS = 200_000
 
 const WriteBody = jsonObject({

@@ -1,6 +1,9 @@
 import type { Address, Listener, Network, Transport } from '@ottla/base'
 
-/** A network in which one port can hang like a stopped process: it accepts connections, but gets no request until the thaw. */
+/**
+ * A network in which one port can hang like a stopped process: it accepts connections, but gets no request until the
+ * thaw.
+ */
 export class FreezingNetwork implements Network {
   readonly #inner: Network
   readonly #held: (() => void)[] = []

@@ -10,7 +10,10 @@ const CHANGE_MS = 60_000
 const ADDRESS_TIMEOUT_MS = 2000
 /** Addresses only change when a broker starts again. */
 const KEPT_MS = 30_000
-/** A busy broker may miss one question. Its last response counts for this time in ms, so that its clients do not vanish from the pages. */
+/**
+ * A busy broker may miss one question. Its last response counts for this time in ms, so that its clients do not vanish
+ * from the pages.
+ */
 const LAST_MS = 10_000
 const ADDRESS = 'ottla.http.address'
 const LOOPBACK = /^(?:127\.\d+\.\d+\.\d+|localhost|\[::1\]|)$/
@@ -66,7 +69,10 @@ export class AllBrokers {
     }
   }
 
-  /** Sends DELETE to the consoles of the other brokers. Some may not respond, so the caller must check the result in the cluster. */
+  /**
+   * Sends DELETE to the consoles of the other brokers. Some may not respond, so the caller must check the result in the
+   * cluster.
+   */
   async deleteAtOthers({ brokers }: ClusterDescription, path: string, signal: AbortSignal): Promise<void> {
     await this.#findAddresses(brokers.filter(({ isFenced }) => !isFenced))
     const { authorization } = this.self
@@ -121,7 +127,8 @@ export class AllBrokers {
       if (described == null) continue
       found.delete(id)
       const entry = described[0]?.entries[0]
-      // Only the file of the broker is trusted. Otherwise somebody who may change configs could get the passwords of others.
+      // Only the file of the broker is trusted. Otherwise somebody who may change configs could get the passwords of
+      // others.
       if (entry?.source !== 'static-broker') continue
       const [, name, port] = /^(.*):(\d+)$/.exec(entry.value ?? '') ?? []
       if (name === undefined) continue

@@ -33,7 +33,10 @@ export class Pulse {
     return this.#silent.has(id)
   }
 
-  /** Asks these brokers, and resolves to those that do not respond. Only with `isPatient`, it waits for brokers that were silent a moment ago. */
+  /**
+   * Asks these brokers, and resolves to those that do not respond. Only with `isPatient`, it waits for brokers that
+   * were silent a moment ago.
+   */
   async silentOf(ids: readonly number[], isPatient = false): Promise<Map<number, Silence>> {
     const now = this.#clock.monotonic()
     await Promise.all(
@@ -90,7 +93,8 @@ export class Pulse {
       this.#silent.delete(id)
     } catch (error) {
       if (!this.#silent.has(id)) {
-        // This timeout closes the usual connection to the broker. So the requests that wait there go to other brokers, if they can.
+        // This timeout closes the usual connection to the broker. So the requests that wait there go to other brokers,
+        // if they can.
         this.#engine.attempt(type, body, broker(id), { timeoutMs: LAST_CHANCE_MS }).catch(() => {})
       }
       this.#silent.set(id, { since, error: error as Error, failedAt: this.#clock.monotonic() })

@@ -41,7 +41,8 @@ export class FailedConnectors {
         return [{ kind: 'connector', isBad: false, subject, text, since: null }]
       })
     } catch {
-      // The workers of the cluster may have an address that nobody has told the console. The page of the connectors shows the error.
+      // The workers of the cluster may have an address that nobody has told the console. The page of the connectors
+      // shows the error.
       this.#problems = []
     }
     this.#nextLookMs = this.#clock.monotonic() + PAUSE_MS

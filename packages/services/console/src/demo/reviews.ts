@@ -1,4 +1,6 @@
-/** The reviews of the demo shop have an Avro schema in two versions. This part runs only if a schema registry responds. */
+/**
+ * The reviews of the demo shop have an Avro schema in two versions. This part runs only if a schema registry responds.
+ */
 import { type Clock, type Logger, sleep } from '@ottla/base'
 import { type Admin, type Producer, partial } from '@ottla/client'
 import { encodedText, RegistryClient, type SchemaError, type StoredVersion } from '@ottla/schema'

@@ -29,16 +29,23 @@ const PARTITIONS = 6
 const START = { autoOffsetReset: 'latest', autoCommitIntervalMs: 1000 } as const
 
 const ORDER_EVERY_MS = 60
-/** Billing needs longer for a payment than the shop for an order, and works fast in between. So it falls behind and catches up. */
+/**
+ * Billing needs longer for a payment than the shop for an order, and works fast in between. So it falls behind and
+ * catches up.
+ */
 const SLOW_MS = 90
 const SLOW_PHASE_MS = 120_000
 const FAST_PHASE_MS = 40_000
 const FAILURE_SHARE = 0.01
-/** The example in the field for filters looks for failed orders with a total over 1000. The first order is one of them. */
+/**
+ * The example in the field for filters looks for failed orders with a total over 1000. The first order is one of them.
+ */
 const FAILED_EVERY = 20
 const MACHINE_EVERY = 7
 const MACHINE_PRICE = 1200
-/** The printer is slow and often jams. So the share group always has records in work, and some get a second delivery. */
+/**
+ * The printer is slow and often jams. So the share group always has records in work, and some get a second delivery.
+ */
 const PRINT_MS = 400
 const JAM_SHARE = 0.2
 

@@ -1,4 +1,7 @@
-/** Applications that put aside a record say in its headers why, and from which topic it came. Each family of programs has its own names. */
+/**
+ * Applications that put aside a record say in its headers why, and from which topic it came. Each family of programs
+ * has its own names.
+ */
 
 interface Header {
   readonly key: string

@@ -1,4 +1,7 @@
-/** Reads the committed records of a dead letter topic. The search thread decodes them, so that a broker in the same process does not wait. */
+/**
+ * Reads the committed records of a dead letter topic. The search thread decodes them, so that a broker in the same
+ * process does not wait.
+ */
 import { sleep } from '@ottla/base'
 import { type Kafka, KafkaError } from '@ottla/client'
 import { type FetchedBatches, fetchBatches } from '@ottla/client/internal'

@@ -1,4 +1,7 @@
-/** Writes the records of a dead letter topic again to the topics that they came from, so that their readers try once more. */
+/**
+ * Writes the records of a dead letter topic again to the topics that they came from, so that their readers try once
+ * more.
+ */
 import { settledWithin, sleep } from '@ottla/base'
 import type { ProducerRecord } from '@ottla/client'
 import { ApiError, type Call } from '../http/route.ts'

@@ -3,7 +3,10 @@ import { ApiError, type Call } from '../http/route.ts'
 import { SendingNote } from '../team/redrives.ts'
 import { rangesNow } from './read.ts'
 
-/** Begins the entry about the record that `failed` names. The entry has no reasons, because the other records of the reason stay unsent. */
+/**
+ * Begins the entry about the record that `failed` names. The entry has no reasons, because the other records of the
+ * reason stay unsent.
+ */
 export async function beginNote(
   call: Call,
   failed: { readonly topic: string; readonly partition: number; readonly offset: number },

@@ -12,7 +12,9 @@ export interface Candidate {
 
 export type Step = string | number
 
-/** Numbers from 2^53 on lose digits. A filter with such a number needs the exact ones of the record, which takes longer. */
+/**
+ * Numbers from 2^53 on lose digits. A filter with such a number needs the exact ones of the record, which takes longer.
+ */
 export class Fields {
   readonly #isExact: boolean
   #record: Candidate | null = null

@@ -234,7 +234,8 @@ const PLAIN = /^[\w .:@+-]{3,}$/
 
 function needlesOf(operator: string, left: Operand, right: Operand): readonly string[] {
   const [field, text] = typeof right.fixed === 'string' ? [left, right.fixed] : [right, left.fixed]
-  // In `"failed or lost" contains status`, the field is only a part of the text. So the record need not have the whole text.
+  // In `"failed or lost" contains status`, the field is only a part of the text. So the record need not have the whole
+  // text.
   const operators = field === left ? /^(==?|contains|startsWith|endsWith)$/ : /^==?$/
   const isSearched = operators.test(operator) && field.isInValue === true
   return isSearched && typeof text === 'string' && PLAIN.test(text) ? [text] : NO_NEEDLES

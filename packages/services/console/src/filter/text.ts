@@ -24,8 +24,8 @@ function readable(bytes: Buffer): string {
 const PAIR = /[\s,{}[\]]*(?:"([^"]*)"|([\p{L}\p{N}_$-]+))\s*:\s*(?:"((?:[^"\\]|\\.)*)"|([^\s,"{}[\]]+)|(?=[{[]))/guy
 
 /**
- * People copy `id:7 currency:"EUR"` from the list, or `"currency": "EUR"` from JSON. Returns a pattern for each such field, which fits JSON
- * with any spaces. Returns none if the text has something else, too.
+ * People copy `id:7 currency:"EUR"` from the list, or `"currency": "EUR"` from JSON. Returns a pattern for each such
+ * field, which fits JSON with any spaces. Returns none if the text has something else, too.
  */
 function pairsOf(text: string): RegExp[] {
   if (!/^[\s,{}[\]]*$/.test(text.replace(PAIR, ''))) return []

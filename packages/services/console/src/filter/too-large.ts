@@ -1,6 +1,6 @@
 /**
- * Limits what a search decodes. A few compressed kilobytes can become gigabytes of objects or text. Node cannot stop a thread inside `JSON.parse` or
- * `JSON.stringify`. If the thread has no memory left there, Node aborts the whole broker.
+ * Limits what a search decodes. A few compressed kilobytes can become gigabytes of objects or text. Node cannot stop a
+ * thread inside `JSON.parse` or `JSON.stringify`. If the thread has no memory left there, Node aborts the whole broker.
  */
 
 /** In bytes or characters. */
@@ -33,7 +33,10 @@ export function checkJson(bytes: Buffer): void {
   if (parts > MAX_PARTS) throw new TooLarge()
 }
 
-/** Throws `TooLarge` if the JSON of the value would be too long. One byte of a record can stand for a long name of its schema. */
+/**
+ * Throws `TooLarge` if the JSON of the value would be too long. One byte of a record can stand for a long name of its
+ * schema.
+ */
 export function checkText(value: unknown): void {
   let characters = 0
   const count = (one: unknown): void => {

@@ -75,7 +75,9 @@ function json(status: number, value: object): Response {
   return respond(status, 'application/json', JSON.stringify(value), SECURITY_HEADERS)
 }
 
-/** Waits for the first line, so that an early error gets its status. Later lines are read only as fast as they are sent. */
+/**
+ * Waits for the first line, so that an early error gets its status. Later lines are read only as fast as they are sent.
+ */
 async function streamOf(lines: AsyncIterator<object | string>): Promise<Response> {
   const first = await lines.next()
   const bytesOf = (line: object | string): Buffer =>

@@ -1,6 +1,6 @@
 /**
- * A group can have the name `.` or `..`. Browsers remove such parts from a path, even if they are encoded. So these names get a `~` in front.
- * Names such as `~.` also get one more, so that each name has its own path.
+ * A group can have the name `.` or `..`. Browsers remove such parts from a path, even if they are encoded. So these
+ * names get a `~` in front. Names such as `~.` also get one more, so that each name has its own path.
  */
 
 /** The part of a path that names this group, in the pages and in the API. */

@@ -1,4 +1,7 @@
-/** Sends the files of the browser application. The build puts them into the folder `console` beside the code of the command. */
+/**
+ * Sends the files of the browser application. The build puts them into the folder `console` beside the code of the
+ * command.
+ */
 import { readFile } from 'node:fs/promises'
 import { SECURITY_HEADERS } from './headers.ts'
 

@@ -44,7 +44,10 @@ export class MetricHistory {
     this.#timer?.cancel()
   }
 
-  /** The last `spanMs` in `PARTS` equal parts. The parts keep their borders, so a line does not change its shape while it moves. */
+  /**
+   * The last `spanMs` in `PARTS` equal parts. The parts keep their borders, so a line does not change its shape while
+   * it moves.
+   */
   last(spanMs: number): BrokerSeries {
     const width = Math.max(1, Math.round(spanMs / PARTS / STEP_MS))
     const first = (Math.floor(this.#newest / width) - PARTS + 1) * width

@@ -32,8 +32,8 @@ export class RecentAudit {
     const id = ++this.#lastId
     const entries = this.#entries.get(result) ?? new Map<string, OwnEntry>()
     this.#entries.set(result, entries)
-    // Clients repeat a request that fails. That is one entry. Each change has its own, except when a streams application
-    // cleans its repartition topics. It does that twice a minute, which would soon fill the list.
+    // Clients repeat a request that fails. That is one entry. Each change has its own, except when a streams
+    // application cleans its repartition topics. It does that twice a minute, which would soon fill the list.
     const names = namesIn(event.details, api)
     const isCleanup =
       api === 'DeleteRecords' && names.length > 0 && names.every((name) => name.endsWith('-repartition'))

@@ -33,7 +33,10 @@ export class Leaders {
     this.#pulse = pulse
   }
 
-  /** The offsets of one partition, or of all if `partition` is null. With `isCommitted`, the end is before the first open transaction. Throws if the brokers refuse all of them. */
+  /**
+   * The offsets of one partition, or of all if `partition` is null. With `isCommitted`, the end is before the first
+   * open transaction. Throws if the brokers refuse all of them.
+   */
   async offsets(
     topic: string,
     partition: number | null,
@@ -67,14 +70,20 @@ export class Leaders {
     }
   }
 
-  /** Waits for `work`. Throws `Unreadable` as soon as one of the partitions has no leader that responds, and an `ApiError` if the topic is deleted. */
+  /**
+   * Waits for `work`. Throws `Unreadable` as soon as one of the partitions has no leader that responds, and an
+   * `ApiError` if the topic is deleted.
+   */
   async guard<T>(topic: string, partitions: readonly number[], work: () => Promise<T>): Promise<T> {
     const isDoubtful = (id: number | undefined): boolean => id !== undefined && (id < 0 || this.#pulse.isSilent(id))
     if (this.#leadersOf(topic, partitions).some(isDoubtful)) await this.#check(topic, partitions)
     return await this.#pulse.checking(work(), () => this.#check(topic, partitions))
   }
 
-  /** Passes on what a search finds. Throws an `ApiError` instead as soon as another topic has the name, because its offsets mean other records. */
+  /**
+   * Passes on what a search finds. Throws an `ApiError` instead as soon as another topic has the name, because its
+   * offsets mean other records.
+   */
   async *whileSameTopic(topic: string, found: AsyncIterable<FoundRecords>): AsyncGenerator<FoundRecords> {
     let first = await this.#idOf(topic)
     const check = async (): Promise<void> => {

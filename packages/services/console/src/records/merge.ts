@@ -39,7 +39,8 @@ export async function* merge(
       yield report(walks, leftOut, records.splice(0), reached)
     }
     if (isEnd) return
-    // Only the half that is behind goes on. Otherwise a small partition would be searched years back while a large one is still at today.
+    // Only the half that is behind goes on. Otherwise a small partition would be searched years back while a large one
+    // is still at today.
     const behind = Math.min(PARALLEL, Math.ceil(open.length / 2))
     await Promise.all(open.slice(0, behind).map((walk) => walk.read()))
   }

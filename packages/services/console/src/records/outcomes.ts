@@ -7,7 +7,10 @@ export interface Batches {
   readonly outcomes: Outcomes
 }
 
-/** Only a fetch of committed records names the aborted transactions. It gets nothing from the first open transaction on. Then this returns null, and a plain read must follow. */
+/**
+ * Only a fetch of committed records names the aborted transactions. It gets nothing from the first open transaction on.
+ * Then this returns null, and a plain read must follow.
+ */
 export function committedBatches({ bytes, aborted }: FetchedBatches): Batches | null {
   return nextBatch(bytes, 0) > 0 ? { bytes, outcomes: aborted } : null
 }

@@ -1,4 +1,7 @@
-/** Encodes and makes up values with a schema. This runs in the thread of the console, because large schemas and many values take time. */
+/**
+ * Encodes and makes up values with a schema. This runs in the thread of the console, because large schemas and many
+ * values take time.
+ */
 import { REGISTRY_TIMEOUT_MS } from '../schemas/timeout.ts'
 
 export interface ValuesJob {

@@ -17,7 +17,10 @@ async function endOf(kafka: Kafka, isolation: 'committed' | 'uncommitted'): Prom
   return (await kafka.admin().offsets.list('orders', 'end', { isolation }))[0]!.offset
 }
 
-/** Writes transactions that overlap, and that need many reads. 25 records are committed or have no transaction, 40 are aborted, and 3 follow. */
+/**
+ * Writes transactions that overlap, and that need many reads. 25 records are committed or have no transaction, 40 are
+ * aborted, and 3 follow.
+ */
 async function writeMixed(kafka: Kafka): Promise<void> {
   const [plain, one, other] = [
     kafka.producer(),

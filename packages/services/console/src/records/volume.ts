@@ -1,4 +1,6 @@
-/** How many records were written when. Brokers know the first offset since each time, so nobody has to read the records. */
+/**
+ * How many records were written when. Brokers know the first offset since each time, so nobody has to read the records.
+ */
 import type { Volume } from '../record-types.ts'
 import { sum } from '../watch/watcher.ts'
 import type { Leaders } from './leaders.ts'

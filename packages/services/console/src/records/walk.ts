@@ -50,12 +50,17 @@ export class PartitionWalk {
   /** The next offset. A walk backwards has already searched this one. */
   #position: number
   #end: number
-  /** Kafka reads only forwards. So a walk backwards jumps back by this number of offsets, and reads up to its last position. */
+  /**
+   * Kafka reads only forwards. So a walk backwards jumps back by this number of offsets, and reads up to its last
+   * position.
+   */
   #window = FIRST_WINDOW
   /** True if the last window had too much for one job. */
   #wasCut = false
   #readBytes = FIRST_READ_BYTES
-  /** True if the last read has found records of transactions. Only then, the next read asks how transactions have ended. */
+  /**
+   * True if the last read has found records of transactions. Only then, the next read asks how transactions have ended.
+   */
   #hasTransactions = false
   /** For each found record: how many records the walk has passed before it. */
   readonly #ranks = new WeakMap<RecordRow, number>()
@@ -128,7 +133,8 @@ export class PartitionWalk {
     let begin = from
     let oldest = Infinity
     const { searched } = this
-    // The first batch may begin before the wanted offset. Its other records are searched now, so that nobody reads it again.
+    // The first batch may begin before the wanted offset. Its other records are searched now, so that nobody reads it
+    // again.
     const lowest = this.#wasCut ? from : this.#end
     for (let at: number | null = from; at !== null && at < to; ) {
       const result: SearchResult = await this.#searchAt(at, at === from ? lowest : at, to)

@@ -29,7 +29,10 @@ export interface NewSchema {
 const NOT_FOUND = 404
 const INVALID = 422
 
-/** Use it for one request only, because it keeps the schemas that it has parsed. All methods may reject with a SchemaError. */
+/**
+ * Use it for one request only, because it keeps the schemas that it has parsed. All methods may reject with a
+ * SchemaError.
+ */
 export class Subjects {
   readonly #registry: RegistryClient
   readonly #hasTopic: (name: string) => boolean

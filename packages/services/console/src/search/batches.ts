@@ -40,9 +40,15 @@ export interface SearchResult {
   readonly usedBytes: number
   /** The first offset of the first batch. null if there is no complete batch. */
   readonly first: number | null
-  /** After the last complete batch, or the first record that a cut search has left out. null if there is no complete batch. */
+  /**
+   * After the last complete batch, or the first record that a cut search has left out. null if there is no complete
+   * batch.
+   */
   readonly next: number | null
-  /** True if the search has stopped early, because the bytes hold too much for one job. It has searched at least one record. */
+  /**
+   * True if the search has stopped early, because the bytes hold too much for one job. It has searched at least one
+   * record.
+   */
   readonly isCut: boolean
   /** The smallest and the largest timestamp. null if no record counts. */
   readonly oldest: number | null

@@ -27,7 +27,10 @@ export interface FoundDeadLetters {
 
 /** About the memory of a copy or of a header, without the bytes. */
 const OBJECT_BYTES = 1000
-/** An origin or a reason needs only the beginning of its header. The text of a huge header would use up the memory of the thread. */
+/**
+ * An origin or a reason needs only the beginning of its header. The text of a huge header would use up the memory of
+ * the thread.
+ */
 const READ_BYTES = 16 * 1024
 
 export class DeadLetters {

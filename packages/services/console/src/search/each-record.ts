@@ -1,4 +1,7 @@
-/** Reads the records of one batch, one after the other. A few kilobytes of compressed bytes can hold millions of records or headers. */
+/**
+ * Reads the records of one batch, one after the other. A few kilobytes of compressed bytes can hold millions of records
+ * or headers.
+ */
 import { batchError, batchMagic, isControlBatch, RecordCursor, readHeaders, readRecords } from '@ottla/protocol'
 import type { Candidate } from '../filter/fields.ts'
 

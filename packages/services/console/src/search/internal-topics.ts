@@ -22,7 +22,10 @@ const TYPES = new Map<string, readonly RecordType[]>([
   ['__share_group_state', Object.values(shareRecordTypes)],
 ])
 
-/** Returns null for other topics, and for records of a newer Kafka. The key begins with the type, and the value with its version. */
+/**
+ * Returns null for other topics, and for records of a newer Kafka. The key begins with the type, and the value with its
+ * version.
+ */
 export function internalText(
   topic: string,
   record: { readonly key: Buffer | null; readonly value: Buffer | null },

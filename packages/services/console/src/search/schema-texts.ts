@@ -34,8 +34,9 @@ export class SchemaTexts {
   }
 
   /**
-   * Returns null if the bytes name no schema, and a sentence if they name one but are not decoded. `header` is the one that names the schema.
-   * Many binary keys only look as if they had a schema. With `isDoubtful`, such bytes leave room for the questions about other schemas.
+   * Returns null if the bytes name no schema, and a sentence if they name one but are not decoded. `header` is the one
+   * that names the schema. Many binary keys only look as if they had a schema. With `isDoubtful`, such bytes leave room
+   * for the questions about other schemas.
    */
   read(bytes: Buffer | null, header: Buffer | null | undefined, isDoubtful = false): SchemaText | string | null {
     // Most records begin with a letter or a bracket.
@@ -67,7 +68,10 @@ export class SchemaTexts {
     }
   }
 
-  /** Loads the schemas that `read` did not have. Resolves to true if another look shows more: a schema, or why it is missing. */
+  /**
+   * Loads the schemas that `read` did not have. Resolves to true if another look shows more: a schema, or why it is
+   * missing.
+   */
   async load(): Promise<boolean> {
     if (!this.#mayHaveSchemas) return false
     if (this.#library === null) {
@@ -112,7 +116,10 @@ export class SchemaTexts {
   }
 }
 
-/** True if a list must show this sentence of `read` in place of the record. With other reasons, the record may just be binary, so the list shows its bytes. */
+/**
+ * True if a list must show this sentence of `read` in place of the record. With other reasons, the record may just be
+ * binary, so the list shows its bytes.
+ */
 export function replacesRecord(reason: string): boolean {
   return reason.endsWith(`${SILENT}.`) || reason.endsWith(`${TOO_LARGE}.`)
 }

@@ -1,4 +1,6 @@
-/** Each thread of an application of `ottla/streams` writes its steps and their numbers to a topic, every few seconds. */
+/**
+ * Each thread of an application of `ottla/streams` writes its steps and their numbers to a topic, every few seconds.
+ */
 import type { Step, Topology } from '../api-types.ts'
 import type { RecordRow } from '../record-types.ts'
 
@@ -15,7 +17,9 @@ interface Report {
 /** A thread counts as dead after it has missed so many reports. */
 const MISSED_REPORTS = 3
 const MAX_RECORDS = 500
-/** For all reports together. The console may run inside a broker, and a small compressed record can have a long text. */
+/**
+ * For all reports together. The console may run inside a broker, and a small compressed record can have a long text.
+ */
 const MAX_CHARACTERS = 16 * 1024 * 1024
 
 /** `records` has the newest record first. This function reads only as many as it needs. */

@@ -1,6 +1,7 @@
 /**
- * Reads and writes the shared entries about one topic. Each call asks the brokers as the user, so a changed permission counts at once.
- * A `TopicLog` would decode the records in the thread of the broker, and would stop at a damaged batch. So a search reads them.
+ * Reads and writes the shared entries about one topic. Each call asks the brokers as the user, so a changed permission
+ * counts at once. A `TopicLog` would decode the records in the thread of the broker, and would stop at a damaged batch.
+ * So a search reads them.
  */
 
 import { settledWithin } from '@ottla/base'
@@ -98,7 +99,10 @@ export class EntryStore<T extends object> {
   }
 }
 
-/** An entry can quote the records of its topic. So only a user who may read that topic gets it. Resolves to the id of the topic. */
+/**
+ * An entry can quote the records of its topic. So only a user who may read that topic gets it. Resolves to the id of
+ * the topic.
+ */
 export async function checkReader({ kafka }: Call, topic: string): Promise<string> {
   const [[info], { mayRead }] = await Promise.all([
     kafka.admin().topics.describe(topic),

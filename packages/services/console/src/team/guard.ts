@@ -1,7 +1,10 @@
 import { ApiError, type Route } from '../http/route.ts'
 import { TEAM_TOPIC } from './topic.ts'
 
-/** The shared topic has entries about all topics, also about those that a user may not see. So only administrators get its records. */
+/**
+ * The shared topic has entries about all topics, also about those that a user may not see. So only administrators get
+ * its records.
+ */
 export function withoutTeamTopic(route: Route): Route {
   const run: Route['run'] = (call) => {
     if (call.path['topic'] !== TEAM_TOPIC || call.isAdministrator) return route.run(call)

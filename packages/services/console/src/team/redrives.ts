@@ -50,7 +50,10 @@ export async function sendingsOf(call: Call, topic: string): Promise<Redrives> {
   return { redrives, problem: null }
 }
 
-/** Leaves out the records that the topic had when an earlier sending began. That sending must be complete, and must include `reason`. */
+/**
+ * Leaves out the records that the topic had when an earlier sending began. That sending must be complete, and must
+ * include `reason`.
+ */
 export async function rangesAfter(
   call: Call,
   topic: string,
@@ -70,7 +73,9 @@ export async function rangesAfter(
   return ranges.map((range) => ({ ...range, from: Math.max(range.from, earlier.ends[range.partition] ?? 0) }))
 }
 
-/** The entry of one sending. Its methods do not throw, because records must also go back if the entry cannot be stored. */
+/**
+ * The entry of one sending. Its methods do not throw, because records must also go back if the entry cannot be stored.
+ */
 export class SendingNote {
   /** Why the entry is not stored. */
   problem: string | null = null

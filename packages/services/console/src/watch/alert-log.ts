@@ -1,4 +1,7 @@
-/** The messages that `ottla watch` would have sent since the console began to watch, for some values of its option `--after`. */
+/**
+ * The messages that `ottla watch` would have sent since the console began to watch, for some values of its option
+ * `--after`.
+ */
 import type { AlertKind, AlertList, AlertRow } from '../operation-types.ts'
 import { AlertChanges, type Finding, findingsOf } from './alerts.ts'
 import { CONDITIONS } from './problems.ts'

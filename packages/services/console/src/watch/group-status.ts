@@ -5,7 +5,9 @@ import type { GroupState } from './round.ts'
 /** Many consumers commit every five seconds, so a healthy group can be some seconds behind. */
 export const LATE_MS = 15_000
 
-/** Streams applications commit every 30 seconds, and sinks of Kafka Connect once a minute. They get this time on top. */
+/**
+ * Streams applications commit every 30 seconds, and sinks of Kafka Connect once a minute. They get this time on top.
+ */
 export function lateMsOf({ groupId, type, assignor }: Pick<GroupState, 'groupId' | 'type' | 'assignor'>): number {
   if (type === 'streams' || assignor === 'stream') return LATE_MS + 30_000
   return groupId.startsWith('connect-') ? LATE_MS + 60_000 : LATE_MS

@@ -34,7 +34,10 @@ export class History {
     values[this.#round % ROUNDS] = value
   }
 
-  /** The highest value in each part of the last ten minutes. The last part has the newest value, because pages show it as "now". It is null if the last round has no value. */
+  /**
+   * The highest value in each part of the last ten minutes. The last part has the newest value, because pages show it
+   * as "now". It is null if the last round has no value.
+   */
   levels(name: string, now: number, parts: number = PARTS): Recent {
     const highest = Array.from({ length: parts }, (): number | null => null)
     for (const { time, value } of this.#samples(name)) {

@@ -1,4 +1,6 @@
-/** How many records each partition has got in the last minutes. A history for each partition would need too much memory. */
+/**
+ * How many records each partition has got in the last minutes. A history for each partition would need too much memory.
+ */
 import type { Round, TopicState } from './round.ts'
 
 const STEP_MS = 300_000

@@ -1,4 +1,7 @@
-/** Finds rebalances by comparing the rounds. A rebalance between two rounds is found only if it has changed members or partitions. */
+/**
+ * Finds rebalances by comparing the rounds. A rebalance between two rounds is found only if it has changed members or
+ * partitions.
+ */
 import type { GroupMember } from '@ottla/client'
 import type { Rebalance, RebalanceList, SomeMembers } from '../api-types.ts'
 import { isRebalancing } from './group-status.ts'

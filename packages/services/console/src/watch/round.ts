@@ -23,7 +23,10 @@ export interface Round {
   /** How long the round took, without the wait for brokers that do not respond. */
   readonly workMs: number
   readonly cluster: ClusterDescription
-  /** Brokers that do not respond, although the controller has not fenced them. The round has nothing that only they know. */
+  /**
+   * Brokers that do not respond, although the controller has not fenced them. The round has nothing that only they
+   * know.
+   */
   readonly silent: ReadonlyMap<number, Silence>
   /** By name, in the order of the names. */
   readonly topics: ReadonlyMap<string, TopicState>
@@ -69,14 +72,20 @@ export interface TopicConfigs {
 }
 
 export const CALL = { totalTimeoutMs: 10_000 } as const
-/** A coordinator may answer only when all replicas have its last commits. That must not block the connection that all pages use. */
+/**
+ * A coordinator may answer only when all replicas have its last commits. That must not block the connection that all
+ * pages use.
+ */
 const GROUP_CALL = { ...CALL, lane: 'console-groups' } as const
 /** For a share group, the coordinator asks another broker. If that one hangs, the other groups must not wait. */
 const SHARE_CALL = { ...CALL, lane: 'console-share-groups' } as const
 /** While a broker is silent, a round waits only so long for the groups. */
 const GROUPS_MS = 1000
 const SLOW_MS = 10_000
-/** The schema registry, Kafka Connect and the console keep their state in these topics. For Kafka, they are like all others. */
+/**
+ * The schema registry, Kafka Connect and the console keep their state in these topics. For Kafka, they are like all
+ * others.
+ */
 const SERVICE_TOPIC = /^(_schemas|_ottla-console|connect-(configs|offsets|status))$/
 /** Registries and workers of Kafka Connect find each other in groups with these protocols. They are not consumers. */
 const SERVICE_GROUPS: ReadonlySet<string> = new Set(['sr', 'connect'])

@@ -17,8 +17,9 @@ export interface Trend {
 const STEADY: Trend = { word: 'steady', perSecond: 0 }
 
 /**
- * The lag of a healthy group rises between two commits, and falls with each commit. So this function compares two spans that are
- * longer than the time between commits. A change counts only if the lowest and the highest value both have moved.
+ * The lag of a healthy group rises between two commits, and falls with each commit. So this function compares two spans
+ * that are longer than the time between commits. A change counts only if the lowest and the highest value both have
+ * moved.
  */
 export function trendOf(unread: Recent, writtenPerSecond: number, lateMs: number, isLate: boolean): Trend {
   const first = unread.findIndex((value) => value !== null)

@@ -82,12 +82,18 @@ export class Watcher {
     await this.#running
   }
 
-  /** Call it after a change of settings. Two rounds ask for them, because the first one may ask a broker that does not have the change yet. */
+  /**
+   * Call it after a change of settings. Two rounds ask for them, because the first one may ask a broker that does not
+   * have the change yet.
+   */
   forgetSettings(): void {
     this.#fullRounds = 2
   }
 
-  /** Call it after a write of records. The next reader gets a new round with new sizes, so the writer does not have to wait for one. */
+  /**
+   * Call it after a write of records. The next reader gets a new round with new sizes, so the writer does not have to
+   * wait for one.
+   */
   outdate(): void {
     this.#outdated.calls++
     this.#fullRounds = Math.max(1, this.#fullRounds)

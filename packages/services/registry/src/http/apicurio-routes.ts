@@ -1,6 +1,6 @@
 /**
- * The calls that the serializers of Apicurio Registry 3 make. They use the same subjects and ids as all other clients. An artifact is a subject. Both the
- * content id and the global id are the id of the schema.
+ * The calls that the serializers of Apicurio Registry 3 make. They use the same subjects and ids as all other clients.
+ * An artifact is a subject. Both the content id and the global id are the id of the schema.
  */
 import { checked, jsonObject } from '@ottla/http'
 import * as v from 'valibot'
@@ -49,7 +49,10 @@ function textAndReferences(textPath: string, referencesPath: string, find: (call
   ]
 }
 
-/** Apicurio's group is often the namespace of a record. Then the subject is the same as with Confluent's RecordNameStrategy. */
+/**
+ * Apicurio's group is often the namespace of a record. Then the subject is the same as with Confluent's
+ * RecordNameStrategy.
+ */
 function subjectOf(group: unknown, artifact: unknown): string {
   if (typeof artifact !== 'string') throw new RegistryError(400, 'the request needs an artifactId')
   return typeof group !== 'string' || group === DEFAULT_GROUP ? artifact : `${group}.${artifact}`

@@ -4,7 +4,10 @@ import https from 'node:https'
 import { text } from 'node:stream/consumers'
 import { RegistryError } from '../errors.ts'
 
-/** Says that another registry has sent the request on. It must not go further, because two registries could send it to each other forever. */
+/**
+ * Says that another registry has sent the request on. It must not go further, because two registries could send it to
+ * each other forever.
+ */
 const FORWARDED = 'x-forward'
 const TIMEOUT_MS = 60_000
 const PASSED: readonly string[] = ['accept', 'content-type', 'authorization']

@@ -57,7 +57,8 @@ export const subjectRoutes: readonly Route[] = [
     run: async (call) => {
       const request = schemaRequest(call.body)
       const found = await call.registry.register(call.path['subject']!, request, flag(call, 'normalize'))
-      // Clients keep the text that they have sent. With a string in the response, they would keep that one, which may have another format.
+      // Clients keep the text that they have sent. With a string in the response, they would keep that one, which may
+      // have another format.
       return { id: found.id, version: found.version, guid: found.guid }
     },
   },

@@ -24,29 +24,33 @@ export interface MemberAssignment {
 type Shares = ReadonlyMap<string, readonly TopicPartition[] | MemberAssignment>
 
 /**
- * Assigns the partitions of the group's topics to its members. The broker chooses an assignor whose `name` all members support, and one member,
- * the leader, calls `assign`. Members in other languages need an assignor with the same name and the same data format.
+ * Assigns the partitions of the group's topics to its members. The broker chooses an assignor whose `name` all members
+ * support, and one member, the leader, calls `assign`. Members in other languages need an assignor with the same name
+ * and the same data format.
  */
 export interface PartitionAssignor {
   /** The name in the protocol, for example `range`. */
   readonly name: string
   /**
-   * If true, members continue to read during a rebalance, and stop only for partitions that move (KIP-429). Then `assign` must leave out
-   * partitions that another member still reads. The group assigns them in a second rebalance.
+   * If true, members continue to read during a rebalance, and stop only for partitions that move (KIP-429). Then
+   * `assign` must leave out partitions that another member still reads. The group assigns them in a second rebalance.
    */
   readonly cooperative?: boolean
   /** The latest version of the subscription message that all members with this assignor can read. Default 3. */
   readonly subscriptionVersion?: number
   /** Returns additional data for the leader. */
   readonly userData?: (owned: readonly TopicPartition[], generation: number) => Buffer | null
-  /** `partitions` has the number of partitions of each existing topic. A member that is not in the result gets no partitions. */
+  /**
+   * `partitions` has the number of partitions of each existing topic. A member that is not in the result gets no
+   * partitions.
+   */
   readonly assign: (
     members: readonly GroupMemberInfo[],
     partitions: ReadonlyMap<string, number>,
   ) => Shares | Promise<Shares>
   /**
-   * Gets the leader's additional data for this member, before its partitions change. Returns the time at which this member begins another rebalance, in ms
-   * since 1970, or null. If it throws, the consumer fails with this error.
+   * Gets the leader's additional data for this member, before its partitions change. Returns the time at which this
+   * member begins another rebalance, in ms since 1970, or null. If it throws, the consumer fails with this error.
    */
   readonly onAssignment?: (userData: Buffer | null) => number | null
 }

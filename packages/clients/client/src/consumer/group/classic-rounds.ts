@@ -16,7 +16,10 @@ import type { Engine } from '../../engine/engine.ts'
 import { brokerError, KafkaError } from '../../errors.ts'
 import type { ConsumerGroupMetadata, MembershipOptions } from './membership.ts'
 
-/** The work of a member in the rounds of its group. The member sends heartbeats while it waits for each of these functions. */
+/**
+ * The work of a member in the rounds of its group. The member sends heartbeats while it waits for each of these
+ * functions.
+ */
 export interface RebalanceHandler {
   /** `consumer`, or `connect` for workers of Kafka Connect. All members of a group have the same type. */
   readonly protocolType: string
@@ -40,8 +43,8 @@ export interface RebalanceHandler {
 type Step<T> = { readonly answer: T } | 'again' | 'as a new member'
 
 /**
- * Takes part in a group with the classic protocol. In each round, all members send JoinGroup. One of them divides the work, and each
- * member gets its own with SyncGroup. Then the members send heartbeats until the next round.
+ * Takes part in a group with the classic protocol. In each round, all members send JoinGroup. One of them divides the
+ * work, and each member gets its own with SyncGroup. Then the members send heartbeats until the next round.
  */
 export class ClassicRounds {
   readonly #engine: Engine
@@ -99,7 +102,8 @@ export class ClassicRounds {
               members: [{ memberId, groupInstanceId: null, reason: 'the member was closed', unknownTags: null }],
             },
       )
-    // Ignore errors. Without this request, the other members only have to wait until the session of this member expires.
+    // Ignore errors. Without this request, the other members only have to wait until the session of this member
+    // expires.
     await this.#engine
       .call(LeaveGroupRequestType, body, groupCoordinator(groupId), { totalTimeoutMs: LEAVE_TIMEOUT_MS })
       .catch(() => {})
@@ -169,8 +173,9 @@ export class ClassicRounds {
   }
 
   /**
-   * A group of KIP-848 accepts a JoinGroup from a member that it has removed, and does not tell it. The member would then commit its old work with
-   * the new generation, although another member has done this work. Such a group has no leader, and it answers at once.
+   * A group of KIP-848 accepts a JoinGroup from a member that it has removed, and does not tell it. The member would
+   * then commit its old work with the new generation, although another member has done this work. Such a group has no
+   * leader, and it answers at once.
    */
   #mayHaveBeenRemoved({ leader }: JoinGroupResponse, heardAtMs: number): boolean {
     const silentMs = this.#engine.world.clock.monotonic() - heardAtMs
@@ -229,7 +234,10 @@ export class ClassicRounds {
     await work.finally(() => timer.cancel())
   }
 
-  /** Sends a request to the coordinator, and repeats it after temporary errors. Throws errors that a retry cannot repair. */
+  /**
+   * Sends a request to the coordinator, and repeats it after temporary errors. Throws errors that a retry cannot
+   * repair.
+   */
   async #ask<Q, R>(
     type: RequestType<Q, R>,
     body: Q | ((version: number) => Q),

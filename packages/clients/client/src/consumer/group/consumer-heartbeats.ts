@@ -9,7 +9,10 @@ import type { ConsumerGroupMetadata, MembershipOptions } from './membership.ts'
 
 const type = ConsumerGroupHeartbeatRequestType
 
-/** Returns true if the coordinator supports the version of the protocol in Kafka 4.0. Earlier versions are not for production. */
+/**
+ * Returns true if the coordinator supports the version of the protocol in Kafka 4.0. Earlier versions are not for
+ * production.
+ */
 export async function servesConsumerProtocol(engine: Engine, groupId: string): Promise<boolean> {
   const coordinator = await engine.connect(groupCoordinator(groupId))
   return (coordinator.versionFor(type) ?? 0) >= 1
@@ -68,7 +71,10 @@ export class ConsumerHeartbeats implements Heartbeats {
     })
   }
 
-  /** Adds the names of topics. Topics that are still unknown after a refresh are left out. A later heartbeat contains them again. */
+  /**
+   * Adds the names of topics. Topics that are still unknown after a refresh are left out. A later heartbeat contains
+   * them again.
+   */
   async #named(
     assigned: readonly { readonly topicId: Uuid; readonly partitions: readonly number[] }[],
     topics: readonly string[],

@@ -10,8 +10,8 @@ import type { Ask, BeatResponse, Heartbeats } from './heartbeats.ts'
 import type { Assignee, ConsumerGroupMetadata, Membership, MembershipOptions } from './membership.ts'
 
 /**
- * A member of a group with the protocol of KIP-848 or KIP-1071. The broker assigns the partitions. The responses to heartbeats tell each member its
- * partitions. Members never wait for each other.
+ * A member of a group with the protocol of KIP-848 or KIP-1071. The broker assigns the partitions. The responses to
+ * heartbeats tell each member its partitions. Members never wait for each other.
  */
 export class ConsumerMember implements Membership {
   readonly #engine: Engine
@@ -157,7 +157,10 @@ export class ConsumerMember implements Membership {
     return ErrorCode.NONE
   }
 
-  /** Removes and adds partitions until this member has those that the broker has assigned. Meanwhile it still sends heartbeats. */
+  /**
+   * Removes and adds partitions until this member has those that the broker has assigned. Meanwhile it still sends
+   * heartbeats.
+   */
   async #reconcile(): Promise<void> {
     this.#isReconciling = true
     try {

@@ -27,7 +27,10 @@ const BY_NAME = { maxVersion: 9 }
 const FIRST_VERSION_WITH_GROUPS = 8
 const FIRST_VERSION_WITH_STABLE = 7
 
-/** Returns the committed offsets of these partitions. null if there is none. Waits for open transactions that commit offsets. */
+/**
+ * Returns the committed offsets of these partitions. null if there is none. Waits for open transactions that commit
+ * offsets.
+ */
 export async function fetchCommitted(
   engine: Engine,
   groupId: string,
@@ -83,7 +86,10 @@ function fetchError(response: OffsetFetchResponse): number {
   return ErrorCode.NONE
 }
 
-/** Commits offsets for a member, or for a group without members. Throws the first error. Other partitions may be committed then. */
+/**
+ * Commits offsets for a member, or for a group without members. Throws the first error. Other partitions may be
+ * committed then.
+ */
 export async function commitOffsets(
   engine: Engine,
   identity: ConsumerGroupMetadata,
@@ -136,7 +142,9 @@ const WHOLE: ReadonlySet<number> = new Set([
   ErrorCode.REQUEST_TIMED_OUT,
 ])
 
-/** True if this member no longer belongs to the current generation of the group. Other members read its partitions then. */
+/**
+ * True if this member no longer belongs to the current generation of the group. Other members read its partitions then.
+ */
 export function isNotMember(error: unknown): boolean {
   return error instanceof KafkaError && NOT_MEMBER.has(error.errorCode)
 }

@@ -59,8 +59,8 @@ export class GroupSession implements Assignee {
   }
 
   /**
-   * The identity for the user's code. Another member may process the leftover records, too. So as long as this consumer processes them, this is the
-   * identity with which it got them. Then the group refuses their offsets.
+   * The identity for the user's code. Another member may process the leftover records, too. So as long as this consumer
+   * processes them, this is the identity with which it got them. Then the group refuses their offsets.
    */
   get metadata(): ConsumerGroupMetadata {
     this.#leftovers = this.#leftovers.filter(({ partition }) => partition.isInUse)
@@ -105,7 +105,10 @@ export class GroupSession implements Assignee {
     this.#watch.start()
   }
 
-  /** Leaves the group, because the user's code works on the same records for too long. Joins again when the code has finished. */
+  /**
+   * Leaves the group, because the user's code works on the same records for too long. Joins again when the code has
+   * finished.
+   */
   async #hung({ topic, partition }: AssignedPartition): Promise<void> {
     const membership = this.#membership
     if (membership === null || this.#closed) return
@@ -135,7 +138,10 @@ export class GroupSession implements Assignee {
     await this.#membership.leave()
   }
 
-  /** Commits while this consumer is still a member. In some moments of a rebalance, the group refuses commits, so it tries again. */
+  /**
+   * Commits while this consumer is still a member. In some moments of a rebalance, the group refuses commits, so it
+   * tries again.
+   */
   async #commitBeforeLeaving(): Promise<void> {
     const partitions = [...this.#fetcher.partitions.values()]
     await this.#feed.settle(partitions, 0.8 * this.#settings.rebalanceTimeoutMs)
@@ -213,7 +219,8 @@ export class GroupSession implements Assignee {
   }
 
   failed(error: Error): void {
-    // A streams group keeps its first topology. If it has no members, the classic protocol replaces it, and the offsets stay.
+    // A streams group keeps its first topology. If it has no members, the classic protocol replaces it, and the offsets
+    // stay.
     const refusesTopology =
       this.#settings.streamsGroup !== null &&
       error instanceof KafkaError &&
@@ -264,7 +271,10 @@ export class GroupSession implements Assignee {
     for (const [i, partition] of due.entries()) partition.committed = offsets[i]!.offset
   }
 
-  /** Commits offsets. With the new protocol, the member epoch may change before the request arrives. Then it tries again. */
+  /**
+   * Commits offsets. With the new protocol, the member epoch may change before the request arrives. Then it tries
+   * again.
+   */
   async #commit(offsets: readonly OffsetAndMetadata[], totalTimeoutMs?: number): Promise<void> {
     for (let attempt = 1; ; attempt++) {
       try {
@@ -320,8 +330,9 @@ export class GroupSession implements Assignee {
 }
 
 /**
- * After these errors, the consumer tries the classic protocol instead of the new one. GROUP_ID_NOT_FOUND: the group has members with the classic protocol, and the
- * broker cannot convert it. UNSUPPORTED_VERSION: the cluster's feature `group.version` is 0.
+ * After these errors, the consumer tries the classic protocol instead of the new one. GROUP_ID_NOT_FOUND: the group has
+ * members with the classic protocol, and the broker cannot convert it. UNSUPPORTED_VERSION: the cluster's feature
+ * `group.version` is 0.
  */
 const NEEDS_CLASSIC: ReadonlySet<number> = new Set([ErrorCode.GROUP_ID_NOT_FOUND, ErrorCode.UNSUPPORTED_VERSION])
 const COMMIT_TIMEOUT_MS = 10_000

@@ -1,4 +1,7 @@
-/** The messages between members of a group, inside JoinGroup and SyncGroup. The broker passes these bytes on without changes. */
+/**
+ * The messages between members of a group, inside JoinGroup and SyncGroup. The broker passes these bytes on without
+ * changes.
+ */
 import {
   ConsumerProtocolAssignmentType,
   ConsumerProtocolSubscriptionType,

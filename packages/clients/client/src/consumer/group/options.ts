@@ -10,12 +10,15 @@ import type { StreamsGroupOptions } from './streams-heartbeats.ts'
 export type AssignorName = 'range' | 'roundrobin' | 'sticky' | 'cooperative-sticky' | 'RoundRobinAssigner'
 
 export interface GroupOptions {
-  /** Consumers with the same id share the partitions of their topics. Without it, this consumer reads all partitions itself. */
+  /**
+   * Consumers with the same id share the partitions of their topics. Without it, this consumer reads all partitions
+   * itself.
+   */
   readonly groupId?: string
   /**
-   * The protocol of the group. With `consumer`, the broker assigns the partitions, and members never wait for each other (KIP-848, Apache Kafka
-   * 4.0 and later). With `classic`, one of the members assigns them. The default, `auto`, uses `consumer` if the broker supports it and you do not
-   * set `partitionAssignors`.
+   * The protocol of the group. With `consumer`, the broker assigns the partitions, and members never wait for each
+   * other (KIP-848, Apache Kafka 4.0 and later). With `classic`, one of the members assigns them. The default, `auto`,
+   * uses `consumer` if the broker supports it and you do not set `partitionAssignors`.
    */
   readonly groupProtocol?: 'auto' | 'consumer' | 'classic'
   /**
@@ -23,33 +26,58 @@ export interface GroupOptions {
    * 'auto'`, it uses the classic protocol if the broker or the group cannot accept that.
    */
   readonly streamsGroup?: StreamsGroupOptions | undefined
-  /** Makes this consumer a static member. After a restart within `sessionTimeoutMs`, it gets the same partitions without a rebalance. */
+  /**
+   * Makes this consumer a static member. After a restart within `sessionTimeoutMs`, it gets the same partitions without
+   * a rebalance.
+   */
   readonly groupInstanceId?: string
-  /** If no heartbeat arrives within this time, other members get the partitions. In ms, default 45 s. `consumer` uses the broker's value. */
+  /**
+   * If no heartbeat arrives within this time, other members get the partitions. In ms, default 45 s. `consumer` uses
+   * the broker's value.
+   */
   readonly sessionTimeoutMs?: number
-  /** The time between heartbeats, in ms. Default 3 s. They continue while records are being processed. `consumer` uses the broker's value. */
+  /**
+   * The time between heartbeats, in ms. Default 3 s. They continue while records are being processed. `consumer` uses
+   * the broker's value.
+   */
   readonly heartbeatIntervalMs?: number
   /**
-   * When partitions move, this is the time to finish their current records, in ms. Default 60 s. If it takes longer, another member processes the
-   * records again.
+   * When partitions move, this is the time to finish their current records, in ms. Default 60 s. If it takes longer,
+   * another member processes the records again.
    */
   readonly rebalanceTimeoutMs?: number
   /**
-   * The maximum time for your code to process the same record or batch, in ms. Default 5 min. After this time, the consumer logs an error and leaves the
-   * group, so that other members get its partitions. It joins again when your code has finished. Infinity turns this off.
+   * The maximum time for your code to process the same record or batch, in ms. Default 5 min. After this time, the
+   * consumer logs an error and leaves the group, so that other members get its partitions. It joins again when your
+   * code has finished. Infinity turns this off.
    */
   readonly maxPollIntervalMs?: number
-  /** Assignors for `classic`, with the best one first. The group uses one that all members support. Default `cooperative-sticky`. */
+  /**
+   * Assignors for `classic`, with the best one first. The group uses one that all members support. Default
+   * `cooperative-sticky`.
+   */
   readonly partitionAssignors?: readonly (AssignorName | PartitionAssignor)[]
-  /** Commits processed records every `autoCommitIntervalMs`, before partitions move, and when the consumer closes. Default true. */
+  /**
+   * Commits processed records every `autoCommitIntervalMs`, before partitions move, and when the consumer closes.
+   * Default true.
+   */
   readonly autoCommit?: boolean
   /** In ms, default 5 s. */
   readonly autoCommitIntervalMs?: number
-  /** Called when this consumer gets partitions. No record is delivered before the promise resolves, so you can call `seek` here. */
+  /**
+   * Called when this consumer gets partitions. No record is delivered before the promise resolves, so you can call
+   * `seek` here.
+   */
   readonly onPartitionsAssigned?: (partitions: readonly TopicPartition[]) => unknown
-  /** Called when partitions move to other members, after their records are committed. The other members wait until the promise resolves. */
+  /**
+   * Called when partitions move to other members, after their records are committed. The other members wait until the
+   * promise resolves.
+   */
   readonly onPartitionsRevoked?: (partitions: readonly TopicPartition[]) => unknown
-  /** Called when the group has removed this member, for example because its heartbeats were late. Other members may already read the partitions. */
+  /**
+   * Called when the group has removed this member, for example because its heartbeats were late. Other members may
+   * already read the partitions.
+   */
   readonly onPartitionsLost?: (partitions: readonly TopicPartition[]) => unknown
 }
 

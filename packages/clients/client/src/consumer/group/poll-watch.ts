@@ -1,13 +1,17 @@
 import type { Clock, Timer } from '@ottla/base'
 import type { AssignedPartition } from '../assigned-partition.ts'
 
-/** Notices when the user's code works on the same records for too long, like `max.poll.interval.ms` of Kafka's consumer. */
+/**
+ * Notices when the user's code works on the same records for too long, like `max.poll.interval.ms` of Kafka's consumer.
+ */
 export class PollWatch {
   readonly #clock: Clock
   readonly #limitMs: number
   readonly #partitions: ReadonlyMap<string, AssignedPartition>
   readonly #onHung: (partition: AssignedPartition) => void
-  /** The partitions that were busy at the last check, with their activity then, and the time since when it is the same. */
+  /**
+   * The partitions that were busy at the last check, with their activity then, and the time since when it is the same.
+   */
   #busy = new Map<AssignedPartition, { readonly activity: number; readonly since: number }>()
   #timer: Timer | null = null
 

@@ -1,7 +1,10 @@
 import type { TopicPartition } from '../../engine/call-leaders.ts'
 import { inOrder, type PartitionAssignor } from './assignor.ts'
 
-/** For each topic, every member gets a range of partitions. Partitions with the same number in different topics go to the same member. */
+/**
+ * For each topic, every member gets a range of partitions. Partitions with the same number in different topics go to
+ * the same member.
+ */
 export const range: PartitionAssignor = {
   name: 'range',
   assign(members, partitions) {

@@ -7,7 +7,10 @@ export const roundRobin: PartitionAssignor = {
   assign: (members, partitions) => dealOut(inOrder(members), partitions),
 }
 
-/** For groups with members that use KafkaJS. It has another name there, and KafkaJS reads only the first version of subscriptions. */
+/**
+ * For groups with members that use KafkaJS. It has another name there, and KafkaJS reads only the first version of
+ * subscriptions.
+ */
 export const kafkaJsRoundRobin: PartitionAssignor = {
   name: 'RoundRobinAssigner',
   subscriptionVersion: 0,

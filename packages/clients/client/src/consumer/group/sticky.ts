@@ -3,7 +3,10 @@ import type { TopicPartition } from '../../engine/call-leaders.ts'
 import { allPartitions, type GroupMemberInfo, inOrder, type PartitionAssignor } from './assignor.ts'
 import { readStickyData, stickyData } from './sticky-data.ts'
 
-/** Assigns about the same number of partitions to each member, and moves as few as possible. All members stop during a rebalance. */
+/**
+ * Assigns about the same number of partitions to each member, and moves as few as possible. All members stop during a
+ * rebalance.
+ */
 export const sticky: PartitionAssignor = {
   name: 'sticky',
   userData: stickyData,
@@ -42,7 +45,10 @@ interface Distribution {
   readonly owners: ReadonlyMap<string, string>
 }
 
-/** Members with the sticky assignor own no partitions during a rebalance. Their previous partitions are in their user data. */
+/**
+ * Members with the sticky assignor own no partitions during a rebalance. Their previous partitions are in their user
+ * data.
+ */
 function withRemembered(member: GroupMemberInfo): GroupMemberInfo {
   const remembered = member.owned.length === 0 ? readStickyData(member.userData) : null
   return remembered === null ? member : { ...member, ...remembered }
@@ -72,8 +78,9 @@ function distribute(members: readonly GroupMemberInfo[], partitions: ReadonlyMap
 }
 
 /**
- * Returns the current owner of each partition. A member that missed a rebalance may name partitions that others read now. So the member with the
- * latest generation counts. If two members name the same partition in the same generation, it has no owner.
+ * Returns the current owner of each partition. A member that missed a rebalance may name partitions that others read
+ * now. So the member with the latest generation counts. If two members name the same partition in the same generation,
+ * it has no owner.
  */
 function currentOwners(
   members: readonly GroupMemberInfo[],

@@ -32,13 +32,18 @@ export async function servesStreamsProtocol(engine: Engine, groupId: string): Pr
   return (await engine.connect(groupCoordinator(groupId))).versionFor(type) !== null
 }
 
-/** With these statuses, the group never gives tasks to this member: a stale topology, wrong numbers of partitions, and a shutdown. */
+/**
+ * With these statuses, the group never gives tasks to this member: a stale topology, wrong numbers of partitions, and a
+ * shutdown.
+ */
 const FATAL_STATUSES: ReadonlySet<number> = new Set([0, 2, 4])
 /** While the group is not ready, or has not assigned tasks to a new member, the member asks after this time, in ms. */
 const SOON_MS = 200
 const EAGER_BEATS = 25
 
-/** The messages of KIP-1071. The broker assigns tasks. A task reads the same partition of all topics of a sub-topology. */
+/**
+ * The messages of KIP-1071. The broker assigns tasks. A task reads the same partition of all topics of a sub-topology.
+ */
 export class StreamsHeartbeats implements Heartbeats {
   readonly name: string = 'StreamsGroupHeartbeat'
   readonly #engine: Engine
@@ -151,7 +156,9 @@ export class StreamsHeartbeats implements Heartbeats {
   }
 }
 
-/** Reads the assignment of a member from the description of its group. All lists are null if that is not possible now. */
+/**
+ * Reads the assignment of a member from the description of its group. All lists are null if that is not possible now.
+ */
 async function lookUp(
   { groupId, memberId }: ConsumerGroupMetadata,
   ask: Ask,

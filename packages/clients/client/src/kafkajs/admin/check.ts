@@ -1,6 +1,6 @@
 /**
- * Checks arguments before anything is sent, because JavaScript programs have no types. The messages are the same as in KafkaJS, because tests of
- * programs compare them.
+ * Checks arguments before anything is sent, because JavaScript programs have no types. The messages are the same as in
+ * KafkaJS, because tests of programs compare them.
  */
 import { KafkaJSNonRetriableError } from '../errors.ts'
 

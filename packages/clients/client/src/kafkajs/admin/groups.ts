@@ -80,7 +80,9 @@ const MOVED: ReadonlySet<number> = new Set([
   ErrorCode.COORDINATOR_LOAD_IN_PROGRESS,
 ])
 
-/** Returns -1 for partitions without a committed offset. `resolveOffsets` replaces -1 by real offsets, and commits them. */
+/**
+ * Returns -1 for partitions without a committed offset. `resolveOffsets` replaces -1 by real offsets, and commits them.
+ */
 export async function fetchOffsets(
   engine: Engine,
   { groupId, topics = [], resolveOffsets = false }: Parameters<Admin['fetchOffsets']>[0],

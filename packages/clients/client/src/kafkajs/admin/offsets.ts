@@ -14,7 +14,10 @@ export async function fetchTopicOffsets(engine: Engine, topic: string): ReturnTy
   })
 }
 
-/** Returns the offset of the first record at `timestamp` (ms) or later. If there is none, or no `timestamp`, returns the end. */
+/**
+ * Returns the offset of the first record at `timestamp` (ms) or later. If there is none, or no `timestamp`, returns the
+ * end.
+ */
 export async function fetchTopicOffsetsByTimestamp(
   engine: Engine,
   topic: string,

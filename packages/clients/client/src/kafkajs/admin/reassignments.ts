@@ -14,7 +14,10 @@ import { checkTopics, invalid, isIndex } from './check.ts'
 
 const DEFAULT_TIMEOUT_MS = 5000
 
-/** Moves partitions to other brokers. Resolves when the moves have begun. `listPartitionReassignments` shows those that are not complete. */
+/**
+ * Moves partitions to other brokers. Resolves when the moves have begun. `listPartitionReassignments` shows those that
+ * are not complete.
+ */
 export async function alterPartitionReassignments(
   engine: Engine,
   { topics, timeout = DEFAULT_TIMEOUT_MS }: { topics: PartitionReassignment[]; timeout?: number },

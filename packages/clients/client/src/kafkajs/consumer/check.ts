@@ -1,4 +1,7 @@
-/** Checks the arguments of a consumer's functions, because JavaScript programs have no types. The messages are the same as in KafkaJS. */
+/**
+ * Checks the arguments of a consumer's functions, because JavaScript programs have no types. The messages are the same
+ * as in KafkaJS.
+ */
 import { KafkaJSNonRetriableError } from '../errors.ts'
 
 interface Place {

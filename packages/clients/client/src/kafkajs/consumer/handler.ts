@@ -19,7 +19,10 @@ export interface Host {
   commit(offsets: readonly OffsetAndMetadata[]): Promise<void>
 }
 
-/** Passes records of this client's consumer to `eachMessage` or `eachBatch`, and commits according to the options of `run`. */
+/**
+ * Passes records of this client's consumer to `eachMessage` or `eachBatch`, and commits according to the options of
+ * `run`.
+ */
 export class Handler {
   readonly #host: Host
   readonly #config: ConsumerRunConfig

@@ -4,11 +4,14 @@ import type { TopicPartitions } from '../types/offsets.ts'
 type Selection = readonly { readonly topic: string; readonly partitions?: readonly number[] }[]
 
 /**
- * The paused topics and partitions. A partition stays paused when it moves to another member and back. If a whole topic is paused, this includes
- * partitions that the consumer gets later.
+ * The paused topics and partitions. A partition stays paused when it moves to another member and back. If a whole topic
+ * is paused, this includes partitions that the consumer gets later.
  */
 export class Pauses {
-  /** For each topic: `all` is true if the whole topic is paused. `but` has the partitions for which the opposite is true. */
+  /**
+   * For each topic: `all` is true if the whole topic is paused. `but` has the partitions for which the opposite is
+   * true.
+   */
   readonly #topics = new Map<string, { readonly all: boolean; readonly but: Set<number> }>()
 
   has({ topic, partition }: TopicPartition): boolean {

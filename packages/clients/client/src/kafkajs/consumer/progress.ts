@@ -39,7 +39,10 @@ export class Progress {
     this.#messages++
   }
 
-  /** Returns true if it is time to commit. `threshold` is a number of messages, and `interval` a time since the last commit in ms. */
+  /**
+   * Returns true if it is time to commit. `threshold` is a number of messages, and `interval` a time since the last
+   * commit in ms.
+   */
   isDue(threshold: number | null, interval: number | null): boolean {
     if (threshold !== null && this.#messages >= threshold) return true
     return interval !== null && this.#clock.monotonic() >= this.#committedAt + interval

@@ -18,7 +18,10 @@ import { Subscriptions } from './subscriptions.ts'
 
 type Selection = { topic: string; partitions?: number[] }[]
 
-/** The work of a consumer between `run` and `stop`. It uses a consumer of this client, and creates a new one after each crash. */
+/**
+ * The work of a consumer between `run` and `stop`. It uses a consumer of this client, and creates a new one after each
+ * crash.
+ */
 export class Session {
   readonly #client: Client<ConsumerEvents>
   readonly #options: ConsumerConfig
@@ -52,7 +55,10 @@ export class Session {
     this.#subscriptions.add(subscription)
   }
 
-  /** Resolves when the group has given this consumer its partitions for the first time, or when the consumer has crashed. */
+  /**
+   * Resolves when the group has given this consumer its partitions for the first time, or when the consumer has
+   * crashed.
+   */
   async run(config: ConsumerRunConfig): Promise<void> {
     const { groupId } = this.#options
     if (this.#consumer !== null) {
@@ -121,8 +127,8 @@ export class Session {
   }
 
   /**
-   * Emits the events for fetches also while all partitions are paused, or while there are none. KafkaJS does that, and programs use these events to see
-   * that a consumer is alive.
+   * Emits the events for fetches also while all partitions are paused, or while there are none. KafkaJS does that, and
+   * programs use these events to see that a consumer is alive.
    */
   #reportIdle(consumer: EngineConsumer): void {
     const { maxWaitTimeInMs = 5000 } = this.#options

@@ -28,8 +28,8 @@ export interface KafkaConfig {
 export type BrokersFunction = () => string[] | Promise<string[]>
 
 /**
- * The pauses between attempts, in ms. The first one is `initialRetryTime`. Each pause is `multiplier` times as long as the previous one, up to
- * `maxRetryTime`. `factor` is the maximum random difference.
+ * The pauses between attempts, in ms. The first one is `initialRetryTime`. Each pause is `multiplier` times as long as
+ * the previous one, up to `maxRetryTime`. `factor` is the maximum random difference.
  */
 export interface RetryOptions {
   maxRetryTime?: number

@@ -77,7 +77,10 @@ export interface Batch {
   isEmpty(): boolean
   firstOffset(): string | null
   lastOffset(): string
-  /** The number of messages between the last message of the batch and the end of the partition. `offsetLagLow` counts from the first message. */
+  /**
+   * The number of messages between the last message of the batch and the end of the partition. `offsetLagLow` counts
+   * from the first message.
+   */
   offsetLag(): string
   offsetLagLow(): string
 }

@@ -63,7 +63,10 @@ export interface TopicMessages {
   messages: Message[]
 }
 interface SendOptions {
-  /** The replicas that must store the messages before the response. -1 (default): all in-sync replicas. 1: the leader. 0: there is no response. */
+  /**
+   * The replicas that must store the messages before the response. -1 (default): all in-sync replicas. 1: the leader.
+   * 0: there is no response.
+   */
   acks?: number
   /** In ms, for this call. */
   timeout?: number

@@ -34,8 +34,8 @@ export class ClassicAsGroup implements Group {
     const error = group.validateMember(memberId, groupInstanceId)
     if (error !== ErrorCode.NONE) return error
     if (generation !== group.generation) return ErrorCode.ILLEGAL_GENERATION
-    // In CompletingRebalance the member has no assignment yet, so its offsets belong to the previous generation, and it should
-    // rejoin. In PreparingRebalance commits are allowed, because members commit before they rejoin.
+    // In CompletingRebalance the member has no assignment yet, so its offsets belong to the previous generation, and it
+    // should rejoin. In PreparingRebalance commits are allowed, because members commit before they rejoin.
     return group.state === 'CompletingRebalance' ? ErrorCode.REBALANCE_IN_PROGRESS : ErrorCode.NONE
   }
 
@@ -63,8 +63,8 @@ export class ClassicAsGroup implements Group {
   }
 
   /**
-   * For a group without a protocol type, the retention of an offset begins at its commit. A group with members keeps its
-   * offsets. The exception is a Stable group of consumers: offsets of topics that no member reads may expire.
+   * For a group without a protocol type, the retention of an offset begins at its commit. A group with members keeps
+   * its offsets. The exception is a Stable group of consumers: offsets of topics that no member reads may expire.
    */
   retentionStart(): RetentionStart {
     const group = this.#group

@@ -1,6 +1,7 @@
 /**
- * A classic group in memory: its members, its leader, and its waiting requests. All of this is lost when the coordinator moves.
- * Only the group's metadata record is kept. It is written when a generation gets its assignment and when the group becomes empty.
+ * A classic group in memory: its members, its leader, and its waiting requests. All of this is lost when the
+ * coordinator moves. Only the group's metadata record is kept. It is written when a generation gets its assignment and
+ * when the group becomes empty.
  *
  *   Empty ──join──▶ PreparingRebalance ──`nextGeneration`──▶ CompletingRebalance ──leader's sync committed──▶ Stable
  *     ▲                 │        ▲                                  │                                           │
@@ -55,7 +56,10 @@ export class ClassicGroup {
   /** The protocol of the current generation. null if there is none. */
   protocolName: string | null
   leaderId: string | null
-  /** The wall clock time of the last change of the state. When the group is Empty, the retention of its offsets begins here. */
+  /**
+   * The wall clock time of the last change of the state. When the group is Empty, the retention of its offsets begins
+   * here.
+   */
   stateTimestamp: number
   /** Only used in the first rebalance of an Empty group: true if a member joined since the last check of the delay. */
   newMemberAdded = false
@@ -166,8 +170,8 @@ export class ClassicGroup {
   }
 
   /**
-   * True if a member with these protocols may join. It needs the group's protocol type, and a protocol that all members support.
-   * An Empty group accepts any type.
+   * True if a member with these protocols may join. It needs the group's protocol type, and a protocol that all members
+   * support. An Empty group accepts any type.
    */
   supportsProtocols(protocolType: string, protocols: readonly MemberProtocol[]): boolean {
     if (this.#state === 'Empty') return protocolType !== '' && protocols.length > 0
@@ -214,15 +218,15 @@ export class ClassicGroup {
     this.#countProtocols(member, 1)
     member.rebalanceTimeoutMs = rebalanceTimeoutMs
     member.sessionTimeoutMs = sessionTimeoutMs
-    // A client that sends a second JoinGroup no longer waits for the first one. Answer the first one, so that it does not stay
-    // open for ever.
+    // A client that sends a second JoinGroup no longer waits for the first one. Answer the first one, so that it does
+    // not stay open for ever.
     if (reply !== null) this.answerJoin(member, joinError(ErrorCode.REBALANCE_IN_PROGRESS, member.memberId))
     this.#park(member, reply)
   }
 
   /**
-   * Gives a static member its new member id. Requests that still wait under the old id come from an old process, and get the
-   * error FENCED_INSTANCE_ID.
+   * Gives a static member its new member id. Requests that still wait under the old id come from an old process, and
+   * get the error FENCED_INSTANCE_ID.
    */
   replaceStatic(instanceId: string, oldMemberId: string, newMemberId: string): ClassicMember {
     const old = this.#members.get(oldMemberId)

@@ -14,7 +14,10 @@ export const FIRST_VERSION_THAT_REQUIRES_MEMBER_ID = 4
 /** Since this version, a static leader that comes back can be told to skip the assignment (KIP-814). */
 const FIRST_VERSION_WITH_SKIP_ASSIGNMENT = 9
 
-/** A request, independent of its version. Protocols are copied, because the group lives longer than the request's buffer. */
+/**
+ * A request, independent of its version. Protocols are copied, because the group lives longer than the request's
+ * buffer.
+ */
 export interface JoinOperation {
   readonly memberId: string
   readonly groupInstanceId: string | null
@@ -61,8 +64,8 @@ export function join(scope: ClassicScope, group: ClassicGroup, operation: JoinOp
 }
 
 /**
- * `group.max.size` only stops new members, not existing ones. During a rebalance, the members that already wait count. So if the
- * limit was lowered, the members that rejoin last are refused.
+ * `group.max.size` only stops new members, not existing ones. During a rebalance, the members that already wait count.
+ * So if the limit was lowered, the members that rejoin last are refused.
  */
 function hasRoomFor(scope: ClassicScope, group: ClassicGroup, memberId: string): boolean {
   const member = group.member(memberId)
@@ -111,8 +114,8 @@ function rejoin(scope: ClassicScope, group: ClassicGroup, operation: JoinOperati
       reply(group.joinResponseFor(member))
       return NOTHING
     case 'Stable':
-      // A leader that joins again always causes a rebalance: it may know about changes that are not in the metadata of any
-      // member.
+      // A leader that joins again always causes a rebalance: it may know about changes that are not in the metadata of
+      // any member.
       if (group.isLeader(memberId) || !member.offers(protocols)) {
         return updateAndRebalance(scope, group, member, operation, now)
       }
@@ -147,8 +150,8 @@ function admit(
   member.isNew = true
   if (group.state === 'PreparingRebalance' && group.previousState === 'Empty') group.newMemberAdded = true
   group.add(member, operation.reply)
-  // The client may not know its new member id yet, so it cannot send heartbeats. If it gave up, it joins again with another id.
-  // So the waiting join needs its own time limit.
+  // The client may not know its new member id yet, so it cannot send heartbeats. If it gave up, it joins again with
+  // another id. So the waiting join needs its own time limit.
   keepSession(scope, group, member, NEW_MEMBER_JOIN_TIMEOUT_MS)
   return rebalanceOrComplete(scope, group, now)
 }
@@ -166,8 +169,8 @@ function updateAndRebalance(
 }
 
 /**
- * A static member came back without its member id. If the group is Stable and its protocol stays the same, the member gets its
- * old assignment, and the other members notice nothing. The new id is committed before the client gets it.
+ * A static member came back without its member id. If the group is Stable and its protocol stays the same, the member
+ * gets its old assignment, and the other members notice nothing. The new id is committed before the client gets it.
  */
 function replaceStaticMember(
   scope: ClassicScope,
@@ -188,7 +191,8 @@ function replaceStaticMember(
     case 'PreparingRebalance':
       return maybeCompleteJoin(scope, group, now)
     case 'CompletingRebalance':
-      // The leader may be working on the assignment right now. It only knows the old member id, so this member would get nothing.
+      // The leader may be working on the assignment right now. It only knows the old member id, so this member would
+      // get nothing.
       return prepareRebalance(scope, group, now)
     case 'Stable':
       break
@@ -201,7 +205,8 @@ function replaceStaticMember(
   return {
     records: [classicGroupRecord(group, assignments)],
     settled: (errorCode) => {
-      // In the meantime the member may have been replaced again, removed, or included in a rebalance, which will answer it.
+      // In the meantime the member may have been replaced again, removed, or included in a rebalance, which will answer
+      // it.
       if (group.member(newMemberId) !== member || group.state !== 'Stable' || group.generation !== generation) return
       if (errorCode !== ErrorCode.NONE) {
         const parked = member.awaitingJoin
@@ -215,8 +220,8 @@ function replaceStaticMember(
       if (operation.context.apiVersion >= FIRST_VERSION_WITH_SKIP_ASSIGNMENT) {
         response.skipAssignment = group.isLeader(newMemberId)
       } else {
-        // An old client that learns that it is the leader would send a new assignment, which a Stable group refuses. So the
-        // response contains its old id as the leader, and the client acts as a follower.
+        // An old client that learns that it is the leader would send a new assignment, which a Stable group refuses. So
+        // the response contains its old id as the leader, and the client acts as a follower.
         response.leader = leaderBefore ?? ''
         response.members = []
       }

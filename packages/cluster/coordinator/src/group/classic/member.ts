@@ -11,7 +11,10 @@ export type SyncReply = (response: SyncGroupResponse) => void
 
 export const EMPTY_BYTES: Buffer = Buffer.alloc(0)
 
-/** One member of a classic group. It exists only in memory. Everything that must be kept is in the group's metadata record. */
+/**
+ * One member of a classic group. It exists only in memory. Everything that must be kept is in the group's metadata
+ * record.
+ */
 export class ClassicMember {
   readonly memberId: string
   readonly groupInstanceId: string | null
@@ -68,8 +71,8 @@ export class ClassicMember {
   }
 
   /**
-   * A member with a waiting request is alive, although it sends no heartbeats. But a member that has never been in a generation
-   * may expire: its client may have given up and joined again with another id.
+   * A member with a waiting request is alive, although it sends no heartbeats. But a member that has never been in a
+   * generation may expire: its client may have given up and joined again with another id.
    */
   get isExcusedFromHeartbeat(): boolean {
     return !this.isNew && (this.awaitingJoin !== null || this.awaitingSync !== null)

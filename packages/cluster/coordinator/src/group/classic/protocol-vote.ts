@@ -2,9 +2,9 @@ import { javaHashCode } from '../../partition-for.ts'
 import type { ClassicMember } from './member.ts'
 
 /**
- * Picks the protocol of the next generation: the favourite of most members among the protocols that all members support. null if
- * there is none. In a tie, the first one in the order of a Java HashMap wins, so that equal members get the same protocol from
- * Apache Kafka and from Ottla.
+ * Picks the protocol of the next generation: the favourite of most members among the protocols that all members
+ * support. null if there is none. In a tie, the first one in the order of a Java HashMap wins, so that equal members
+ * get the same protocol from Apache Kafka and from Ottla.
  */
 export function selectProtocol(members: readonly ClassicMember[]): string | null {
   const candidates = commonProtocols(members)

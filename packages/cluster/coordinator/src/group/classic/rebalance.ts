@@ -1,7 +1,7 @@
 /**
- * Leads a classic group from one generation to the next. The JoinGroup requests of all members wait until everybody has joined or
- * the time is up. Then all are answered together with the new generation. The SyncGroup requests wait until the leader's
- * assignment is committed.
+ * Leads a classic group from one generation to the next. The JoinGroup requests of all members wait until everybody has
+ * joined or the time is up. Then all are answered together with the new generation. The SyncGroup requests wait until
+ * the leader's assignment is committed.
  *
  * There are three kinds of timers. They are lost when the coordinator moves, and are started again there:
  * - join: ends the wait for members after the rebalance timeout, or after the initial delay of a group that was empty
@@ -38,16 +38,19 @@ export function prepareRebalance(scope: ClassicScope, group: ClassicGroup, now: 
   return NOTHING
 }
 
-/** Completes the join phase if all members have joined. The first rebalance of a group always waits for its initial delay. */
+/**
+ * Completes the join phase if all members have joined. The first rebalance of a group always waits for its initial
+ * delay.
+ */
 export function maybeCompleteJoin(scope: ClassicScope, group: ClassicGroup, now: number): Outcome {
   if (group.state !== 'PreparingRebalance' || group.previousState === 'Empty' || !group.hasAllJoined) return NOTHING
   return completeJoin(scope, group, now)
 }
 
 /**
- * Completes the join phase with the members that have joined. Missing static members stay in the group until their session ends.
- * If there are no members, the group is Empty, and a record is written. Otherwise the record is written with the leader's
- * assignment.
+ * Completes the join phase with the members that have joined. Missing static members stay in the group until their
+ * session ends. If there are no members, the group is Empty, and a record is written. Otherwise the record is written
+ * with the leader's assignment.
  */
 export function completeJoin(scope: ClassicScope, group: ClassicGroup, now: number): Outcome {
   scope.timers.cancel(joinKey(group))
@@ -178,8 +181,8 @@ function done(outcome: Outcome): Decision<GroupRecord, void> {
   return { records: outcome.records, reply: undefined }
 }
 
-// Different groups or members could get the same key only with very unusual ids. Then one timer is lost, but never a wrong member
-// removed, because every timer looks up its group and member again.
+// Different groups or members could get the same key only with very unusual ids. Then one timer is lost, but never a
+// wrong member removed, because every timer looks up its group and member again.
 function joinKey(group: ClassicGroup): string {
   return `join\0${group.groupId}`
 }

@@ -17,8 +17,8 @@ export interface ClassicScope {
 }
 
 /**
- * The result of an operation: the records to write, and a function that is called when they are committed (NONE) or lost (with
- * the error code). Replies that do not depend on the records were already sent.
+ * The result of an operation: the records to write, and a function that is called when they are committed (NONE) or
+ * lost (with the error code). Replies that do not depend on the records were already sent.
  */
 export interface Outcome {
   readonly records: readonly GroupRecord[]

@@ -1,12 +1,13 @@
 /**
- * Reads the subscribed topics from the metadata of a consumer. The coordinator reads nothing else in it. All later versions begin
- * like version 0, so they need no extra code.
+ * Reads the subscribed topics from the metadata of a consumer. The coordinator reads nothing else in it. All later
+ * versions begin like version 0, so they need no extra code.
  */
 
 export const CONSUMER_PROTOCOL_TYPE = 'consumer'
 
 /**
- * The topics of a subscription: int16 version, then an array of strings with int16 lengths. null if the bytes are something else.
+ * The topics of a subscription: int16 version, then an array of strings with int16 lengths. null if the bytes are
+ * something else.
  */
 export function subscribedTopics(metadata: Buffer): string[] | null {
   if (metadata.length < 6 || metadata.readInt16BE(0) < 0) return null

@@ -48,8 +48,8 @@ function storeAssignment(scope: ClassicScope, group: ClassicGroup, request: Sync
   return {
     records: [classicGroupRecord(group, assignments)],
     settled: (errorCode, now) => {
-      // While the record was being committed, a member may have joined or left. Then this assignment is invalid, and the waiting
-      // SyncGroups were already answered.
+      // While the record was being committed, a member may have joined or left. Then this assignment is invalid, and
+      // the waiting SyncGroups were already answered.
       if (group.state !== 'CompletingRebalance' || group.generation !== generation) return
       if (errorCode === ErrorCode.NONE) {
         becomeStable(scope, group, assignments, now)

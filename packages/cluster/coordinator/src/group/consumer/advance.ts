@@ -1,6 +1,7 @@
 /**
- * The common part of all requests from members of a consumer group, with either protocol. A change of members, subscriptions or topics raises the epoch of
- * the group. Then the assignor computes a new target assignment, and each member moves towards it with its own requests.
+ * The common part of all requests from members of a consumer group, with either protocol. A change of members,
+ * subscriptions or topics raises the epoch of the group. Then the assignor computes a new target assignment, and each
+ * member moves towards it with its own requests.
  */
 import type { ConsumerGroupMemberMetadataValue } from '@ottla/protocol'
 import {
@@ -78,7 +79,8 @@ export function advance(
       epoch++
       records.push(epochRecord(groupId, epoch, hash))
     } else if (resolved.isComplete) {
-      // Store the version only if nothing has changed. The records of a change can be lost, and then the next heartbeat must check again.
+      // Store the version only if nothing has changed. The records of a change can be lost, and then the next heartbeat
+      // must check again.
       scope.checkedTopics.set(groupId, scope.topics.version)
     }
   }

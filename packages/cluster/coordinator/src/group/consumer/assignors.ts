@@ -11,7 +11,9 @@ export interface AssignorMember {
   readonly owned: ReadonlySet<PartitionKey>
 }
 
-/** `partitions` has the number of partitions of each topic. The result has each member, also those without partitions. */
+/**
+ * `partitions` has the number of partitions of each topic. The result has each member, also those without partitions.
+ */
 export type Assignor = (
   members: readonly AssignorMember[],
   partitions: ReadonlyMap<Uuid, number>,
@@ -39,7 +41,9 @@ const uniform: Assignor = (members, partitions) => {
   return result
 }
 
-/** Every member gets a range of each topic. Partitions with the same number in different topics go to the same member. */
+/**
+ * Every member gets a range of each topic. Partitions with the same number in different topics go to the same member.
+ */
 const range: Assignor = (members, partitions) => {
   const sorted = [...members].sort((a, b) => compare(nameOf(a), nameOf(b)))
   const result = new Map(members.map(({ memberId }) => [memberId, new Set<PartitionKey>()]))

@@ -1,7 +1,7 @@
 /**
- * Handles members of a consumer group that still use the classic protocol. So an application can change to the other protocol one process at a time. The broker
- * assigns the partitions. When such a member must give up partitions or can get new ones, the response to its heartbeat tells it to join again. The member never
- * waits for other members.
+ * Handles members of a consumer group that still use the classic protocol. So an application can change to the other
+ * protocol one process at a time. The broker assigns the partitions. When such a member must give up partitions or can
+ * get new ones, the response to its heartbeat tells it to join again. The member never waits for other members.
  */
 import {
   type ConsumerGroupMemberMetadataValue,

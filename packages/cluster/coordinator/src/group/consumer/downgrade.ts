@@ -9,8 +9,9 @@ import type { StoredConsumerGroup } from './stored-group.ts'
 import type { Members } from './subscriptions.ts'
 
 /**
- * When only members with the classic protocol are left, a consumer group becomes a classic group. Returns the records for this change. Returns null if other
- * members are left, or if the configuration does not allow the change. `remaining` has the members that are left.
+ * When only members with the classic protocol are left, a consumer group becomes a classic group. Returns the records
+ * for this change. Returns null if other members are left, or if the configuration does not allow the change.
+ * `remaining` has the members that are left.
  */
 export function downgrade(
   scope: ConsumerScope,

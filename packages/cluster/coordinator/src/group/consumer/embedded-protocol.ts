@@ -22,7 +22,10 @@ export function readSubscription(metadata: Buffer): ConsumerProtocolSubscription
   return readable(ConsumerProtocolSubscriptionType, metadata)
 }
 
-/** Returns null if the bytes are not an assignment. Also returns null if a custom assignor has added data, because that data would be lost. */
+/**
+ * Returns null if the bytes are not an assignment. Also returns null if a custom assignor has added data, because that
+ * data would be lost.
+ */
 export function readAssignment(bytes: Buffer, topics: TopicResolver): Set<PartitionKey> | null {
   // A member that has never sent a SyncGroup has no assignment.
   if (bytes.length === 0) return new Set()

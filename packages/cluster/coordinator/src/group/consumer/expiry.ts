@@ -53,8 +53,8 @@ export function watchRebalance(
 }
 
 /**
- * A member with the classic protocol must send its next JoinGroup or SyncGroup within the rebalance timeout. If the timeout is already running, it does not
- * start again, unless `isNewStep` is set.
+ * A member with the classic protocol must send its next JoinGroup or SyncGroup within the rebalance timeout. If the
+ * timeout is already running, it does not start again, unless `isNewStep` is set.
  */
 export function awaitNextStep(
   scope: ConsumerScope,
@@ -83,8 +83,8 @@ export function stepsDone(scope: ConsumerScope, groupId: string, memberId: strin
 }
 
 /**
- * Returns the records that remove members. The next request of another member computes a new assignment. If only members with the classic protocol are left,
- * the group becomes a classic group.
+ * Returns the records that remove members. The next request of another member computes a new assignment. If only
+ * members with the classic protocol are left, the group becomes a classic group.
  */
 export function removeMembers(
   scope: ConsumerScope,

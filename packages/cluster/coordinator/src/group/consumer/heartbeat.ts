@@ -1,6 +1,7 @@
 /**
- * ConsumerGroupHeartbeat (KIP-848): the only request that a member needs. The member joins with epoch 0. Later it reports a new subscription, and confirms
- * that it gave up partitions. The response has the partitions of the member. It comes at once, without waiting for other members.
+ * ConsumerGroupHeartbeat (KIP-848): the only request that a member needs. The member joins with epoch 0. Later it
+ * reports a new subscription, and confirms that it gave up partitions. The response has the partitions of the member.
+ * It comes at once, without waiting for other members.
  */
 import {
   type ConsumerGroupHeartbeatRequest,
@@ -25,7 +26,10 @@ import { isClassic } from './subscriptions.ts'
 /** The epoch of a static member that has left for a short time. */
 export const AWAY = -2
 
-/** A member that waits for partitions may ask again after this time in ms, so that a rebalance does not take several heartbeats. */
+/**
+ * A member that waits for partitions may ask again after this time in ms, so that a rebalance does not take several
+ * heartbeats.
+ */
 const WAITING_INTERVAL_MS = 500
 
 export interface Beaten {

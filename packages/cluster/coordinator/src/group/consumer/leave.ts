@@ -12,7 +12,10 @@ import { NEW_MEMBER } from './reconcile.ts'
 import type { ConsumerScope } from './scope.ts'
 import type { StoredConsumerGroup } from './stored-group.ts'
 
-/** A member leaves. A static member may leave for a short time. Then it keeps its partitions until its session ends. Throws Refusal. */
+/**
+ * A member leaves. A static member may leave for a short time. Then it keeps its partitions until its session ends.
+ * Throws Refusal.
+ */
 export function leave(
   scope: ConsumerScope,
   group: StoredConsumerGroup,

@@ -1,6 +1,6 @@
 /**
- * Sets of partitions from several topics. A partition is a string: the topic id, a slash, and the partition number. So it can be a key, and sets can be
- * compared.
+ * Sets of partitions from several topics. A partition is a string: the topic id, a slash, and the partition number. So
+ * it can be a key, and sets can be compared.
  */
 import type { Uuid } from '@ottla/base'
 

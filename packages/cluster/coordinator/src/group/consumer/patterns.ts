@@ -1,6 +1,6 @@
 /**
- * Patterns for topic names that the broker resolves (KIP-848). They have the syntax of RE2, which needs linear time. So a client cannot block the broker
- * with a difficult pattern.
+ * Patterns for topic names that the broker resolves (KIP-848). They have the syntax of RE2, which needs linear time. So
+ * a client cannot block the broker with a difficult pattern.
  */
 import { ErrorCode } from '@ottla/protocol'
 import type { RE2JS } from 're2js'
@@ -13,7 +13,10 @@ export async function loadPatterns(): Promise<void> {
   engine ??= (await import('re2js')).RE2JS
 }
 
-/** Returns a function that checks if the whole name matches. null if the engine is not loaded. Throws Refusal for a wrong pattern. */
+/**
+ * Returns a function that checks if the whole name matches. null if the engine is not loaded. Throws Refusal for a
+ * wrong pattern.
+ */
 export function compile(pattern: string): ((topic: string) => boolean) | null {
   if (engine === null) return null
   try {

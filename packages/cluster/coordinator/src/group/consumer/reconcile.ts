@@ -1,6 +1,6 @@
 /**
- * Moves one member towards its target assignment (KIP-848). First the member gives up partitions and confirms that. Then it gets partitions that no other
- * member has. So a partition never has two readers.
+ * Moves one member towards its target assignment (KIP-848). First the member gives up partitions and confirms that.
+ * Then it gets partitions that no other member has. So a partition never has two readers.
  */
 import { isSameSet, type PartitionEpochs, type PartitionKey } from './partitions.ts'
 
@@ -37,8 +37,9 @@ export interface Target {
 }
 
 /**
- * Returns the next assignment, or `member` itself if nothing changes. `owned` has the partitions that the member reports. It is null if they have not changed,
- * because then the member does not report them. `isTaken` returns true if any member has the partition.
+ * Returns the next assignment, or `member` itself if nothing changes. `owned` has the partitions that the member
+ * reports. It is null if they have not changed, because then the member does not report them. `isTaken` returns true if
+ * any member has the partition.
  */
 export function reconcile(
   member: MemberAssignment,

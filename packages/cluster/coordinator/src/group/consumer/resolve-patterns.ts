@@ -6,8 +6,9 @@ import type { StoredConsumerGroup } from './stored-group.ts'
 import type { Members, ResolvedPatterns } from './subscriptions.ts'
 
 /**
- * Finds the topics for the patterns of all members. Returns records for the patterns whose topics have changed. If a pattern cannot be checked now,
- * it keeps its old topics, and `isComplete` is false. Throws Refusal for a wrong pattern.
+ * Finds the topics for the patterns of all members. Returns records for the patterns whose topics have changed. If a
+ * pattern cannot be checked now, it keeps its old topics, and `isComplete` is false. Throws Refusal for a wrong
+ * pattern.
  */
 export function resolvePatterns(
   { topics }: ConsumerScope,

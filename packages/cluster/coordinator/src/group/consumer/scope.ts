@@ -19,7 +19,9 @@ export interface ConsumerScope {
   readonly checkedTopics: Map<string, number>
   /** Timer keys of members with the classic protocol that must send JoinGroup or SyncGroup. */
   readonly awaitedSteps: Set<string>
-  /** Call this when the group becomes a classic group. The classic group rebalances as soon as its records are replayed. */
+  /**
+   * Call this when the group becomes a classic group. The classic group rebalances as soon as its records are replayed.
+   */
   becomesClassic(groupId: string): void
   findConsumerGroup(groupId: string): StoredConsumerGroup | null
 }

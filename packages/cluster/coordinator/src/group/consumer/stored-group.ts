@@ -22,7 +22,9 @@ export class StoredConsumerGroup extends StoredGroup<
   readonly #hasPartitionMetadata: TimelineValue<boolean>
   /** The topics that match each pattern. */
   readonly patterns: TimelineMap<string, ConsumerGroupRegularExpressionValue>
-  /** For each partition, the member that has it. A member that must give up a partition has it until it confirms that. */
+  /**
+   * For each partition, the member that has it. A member that must give up a partition has it until it confirms that.
+   */
   readonly #owners: TimelineMap<PartitionKey, string>
 
   constructor(timeline: Timeline) {
@@ -82,7 +84,10 @@ export class StoredConsumerGroup extends StoredGroup<
     }
   }
 
-  /** The records that delete the group. Kafka cannot read the tombstone of a member after the tombstone of the group's epoch. */
+  /**
+   * The records that delete the group. Kafka cannot read the tombstone of a member after the tombstone of the group's
+   * epoch.
+   */
   tombstones(groupId: string): ConsumerRecord[] {
     const deleted = { version: 0, value: null }
     const records: ConsumerRecord[] = []

@@ -17,8 +17,9 @@ interface ChangedGroup {
 }
 
 /**
- * Returns the target assignment of the member. If the group's epoch has changed, the assignor first computes new targets for all members. It does this at most
- * once in `group.consumer.assignment.interval.ms`, because many members may join at the same time.
+ * Returns the target assignment of the member. If the group's epoch has changed, the assignor first computes new
+ * targets for all members. It does this at most once in `group.consumer.assignment.interval.ms`, because many members
+ * may join at the same time.
  */
 export function computeTarget(
   scope: ConsumerScope,
@@ -60,7 +61,10 @@ function partitionCount({ topics }: ConsumerScope, topicId: string): number {
   return name === null ? 0 : (topics.partitionCountOf(name) ?? 0)
 }
 
-/** Returns the assignor that most members ask for. If no member asks for one, returns the first assignor in the broker's configuration. */
+/**
+ * Returns the assignor that most members ask for. If no member asks for one, returns the first assignor in the broker's
+ * configuration.
+ */
 export function preferredAssignor({ config }: Pick<ConsumerScope, 'config'>, members: Members): string {
   const votes = new Map<string, number>()
   for (const { serverAssignor } of members.values()) {

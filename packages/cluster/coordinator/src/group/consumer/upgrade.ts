@@ -24,8 +24,9 @@ import type { ConsumerScope } from './scope.ts'
 import { metadataHash } from './subscriptions.ts'
 
 /**
- * When a member with the new protocol joins a classic group, the group becomes a consumer group. Returns the records for this change. The old members keep
- * their partitions and their generation, and continue with the classic protocol. Throws Refusal if the group cannot change.
+ * When a member with the new protocol joins a classic group, the group becomes a consumer group. Returns the records
+ * for this change. The old members keep their partitions and their generation, and continue with the classic protocol.
+ * Throws Refusal if the group cannot change.
  */
 export function upgrade(scope: ConsumerScope, group: ClassicGroup): ConsumerRecord[] {
   const { groupId, generation } = group
@@ -74,7 +75,10 @@ type ClassicDetails = Pick<
   | keyof Omit<GroupRequestContext, 'apiVersion'>
 >
 
-/** Describes a member with the classic protocol for a record of the new one. Returns null if its subscription cannot be read. */
+/**
+ * Describes a member with the classic protocol for a record of the new one. Returns null if its subscription cannot be
+ * read.
+ */
 export function classicMemberMetadata(member: ClassicDetails): ConsumerGroupMemberMetadataValue | null {
   const { groupInstanceId, protocols, rebalanceTimeoutMs, sessionTimeoutMs, clientId, clientHost } = member
   // All protocols of a consumer have the same topics.

@@ -1,8 +1,9 @@
 /**
- * ShareGroupHeartbeat (KIP-932): the only request that a member sends to the group coordinator. The member joins with epoch 0. The response has its partitions.
+ * ShareGroupHeartbeat (KIP-932): the only request that a member sends to the group coordinator. The member joins with
+ * epoch 0. The response has its partitions.
  *
- * Before members may read a partition, the share coordinator must have its state. So a heartbeat also finds partitions that must be initialized. The next
- * heartbeats assign them.
+ * Before members may read a partition, the share coordinator must have its state. So a heartbeat also finds partitions
+ * that must be initialized. The next heartbeats assign them.
  */
 import {
   createShareGroupHeartbeatResponse,
@@ -100,7 +101,8 @@ export function heartbeat(
 
   const uninitialized = partitions.filter((partition) => !group.state.initialized.has(partition))
   const isNoted = uninitialized.every((partition) => group.state.initializing.has(partition))
-  // The group notes them before the share coordinator gets their state. So if the group is deleted now, that state is deleted, too.
+  // The group notes them before the share coordinator gets their state. So if the group is deleted now, that state is
+  // deleted, too.
   if (!isNoted) records.push(stateRecord(groupId, initializing(group.state, uninitialized), scope.topics))
 
   watchMember(scope, groupId, memberId)
@@ -198,8 +200,8 @@ interface ChangedGroup {
 }
 
 /**
- * If the group's epoch has changed, computes new targets for all members. It does this at most once in `share.assignment.interval.ms`, because many members may
- * join at the same time.
+ * If the group's epoch has changed, computes new targets for all members. It does this at most once in
+ * `share.assignment.interval.ms`, because many members may join at the same time.
  */
 function computeTargets(
   scope: ShareScope,

@@ -75,7 +75,10 @@ export class ShareGroupRequests {
     return this.#change(groupId, (state) => initialized(state, partitions))
   }
 
-  /** An administrator sets start offsets, which creates the group if necessary. The reply has the epoch for the share coordinator. */
+  /**
+   * An administrator sets start offsets, which creates the group if necessary. The reply has the epoch for the share
+   * coordinator.
+   */
   alterOffsets(groupId: string, partitions: readonly PartitionKey[]): Answer<{ stateEpoch: number } | Refused> {
     return orRefused(() => {
       const group = this.#findEmpty(groupId, true)
@@ -85,7 +88,8 @@ export class ShareGroupRequests {
   }
 
   /**
-   * Begins to delete the state of topics, or of all topics if `topicIds` is null. The reply has the partitions that the share coordinator must delete.
+   * Begins to delete the state of topics, or of all topics if `topicIds` is null. The reply has the partitions that the
+   * share coordinator must delete.
    */
   deleteState(
     groupId: string,

@@ -1,4 +1,7 @@
-/** Lets the shard use a share group (KIP-932) through the interface `Group`. Share groups do not commit offsets. The share coordinator has their state. */
+/**
+ * Lets the shard use a share group (KIP-932) through the interface `Group`. Share groups do not commit offsets. The
+ * share coordinator has their state.
+ */
 import {
   createShareGroupDescribeResponseDescribedGroup,
   createShareGroupDescribeResponseMember,

@@ -1,6 +1,7 @@
 /**
- * A share group notes for which partitions the share coordinator has its state. The share coordinator may be another broker, so each change has two steps: the
- * group notes it before the request to the share coordinator, and again after the response. If the second step is missing, the first one is repeated.
+ * A share group notes for which partitions the share coordinator has its state. The share coordinator may be another
+ * broker, so each change has two steps: the group notes it before the request to the share coordinator, and again after
+ * the response. If the second step is missing, the first one is repeated.
  */
 import type { Uuid } from '@ottla/base'
 import { type PartitionKey, partitionKey, topicOf } from '../consumer/partitions.ts'
@@ -48,7 +49,10 @@ export function topicsWithState({
   return new Set([...[...some, ...others].map(topicOf), ...rest])
 }
 
-/** The partitions whose state must be deleted at the share coordinator. Deleted topics are left out, because it has deleted their state itself. */
+/**
+ * The partitions whose state must be deleted at the share coordinator. Deleted topics are left out, because it has
+ * deleted their state itself.
+ */
 export function partitionsWithState(
   state: StatePartitions,
   topicIds: ReadonlySet<Uuid>,

@@ -1,6 +1,7 @@
 /**
- * The assignor `sticky` for streams groups. It gives each task to one member, and copies of its state to other processes. All members get about the same number of
- * tasks. Tasks stay where their state already is, because copying it can take hours.
+ * The assignor `sticky` for streams groups. It gives each task to one member, and copies of its state to other
+ * processes. All members get about the same number of tasks. Tasks stay where their state already is, because copying
+ * it can take hours.
  */
 import { partitionOf, perKind, subtopologyOf, type TaskKey, type TaskKind, type Tasks, taskKey } from './tasks.ts'
 

@@ -56,7 +56,10 @@ export function watchAll(scope: StreamsScope, groupId: string, group: StoredStre
   }
 }
 
-/** A member leaves. A static member may leave for a short time. Then it keeps its tasks until its session ends. Throws Refusal if the member is unknown. */
+/**
+ * A member leaves. A static member may leave for a short time. Then it keeps its tasks until its session ends. Throws
+ * Refusal if the member is unknown.
+ */
 export function leave(
   scope: StreamsScope,
   group: StoredStreamsGroup,

@@ -1,6 +1,7 @@
 /**
- * StreamsGroupHeartbeat (KIP-1071): the only request that a member needs. The member joins with epoch 0 and describes the topology of its application. Later it
- * confirms that it gave up tasks. The response has the tasks of the member, or the reason why the application cannot run yet.
+ * StreamsGroupHeartbeat (KIP-1071): the only request that a member needs. The member joins with epoch 0 and describes
+ * the topology of its application. Later it confirms that it gave up tasks. The response has the tasks of the member,
+ * or the reason why the application cannot run yet.
  */
 import type { StreamsGroupHeartbeatResponse, StreamsGroupTopologyValueTopicInfo } from '@ottla/protocol'
 import { watchMember, watchRebalance } from './expiry.ts'

@@ -12,7 +12,10 @@ import type { StoredStreamsGroup } from './stored-group.ts'
 import { partitionOf, subtopologyOf, TASK_KINDS, type Tasks } from './tasks.ts'
 import { type ConfiguredTopology, configure } from './topology.ts'
 
-/** Returns the group's own topology object, if the request does not change it. Throws Refusal if the application has another one. */
+/**
+ * Returns the group's own topology object, if the request does not change it. Throws Refusal if the application has
+ * another one.
+ */
 export function topologyOf(
   group: StoredStreamsGroup,
   { topology }: StreamsGroupHeartbeatRequest,

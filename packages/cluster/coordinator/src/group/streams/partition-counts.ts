@@ -6,8 +6,9 @@ import { TopicProblem, TopologyStatus } from './status.ts'
 type CountOf = (topic: string) => number | null
 
 /**
- * Returns the number of partitions by topic, for repartition topics and changelog topics. `existing` returns the number of partitions of a topic that exists.
- * Throws TopicProblem if topics cannot be read together, and Refusal if the topology cannot work.
+ * Returns the number of partitions by topic, for repartition topics and changelog topics. `existing` returns the number
+ * of partitions of a topic that exists. Throws TopicProblem if topics cannot be read together, and Refusal if the
+ * topology cannot work.
  */
 export function partitionCounts(subtopologies: readonly Subtopology[], existing: CountOf): Map<string, number> {
   const counts = repartitionCounts(subtopologies, existing)
@@ -76,7 +77,10 @@ function copartitioned({ copartitionGroups, sourceTopics, repartitionSourceTopic
   ])
 }
 
-/** Topics that are read together must have the same number of partitions. Repartition topics without a count of their own follow the others. */
+/**
+ * Topics that are read together must have the same number of partitions. Repartition topics without a count of their
+ * own follow the others.
+ */
 function alignCounts(
   topics: readonly string[],
   subtopologies: readonly Subtopology[],

@@ -1,6 +1,7 @@
 /**
- * Moves one member towards its target assignment (KIP-1071). First the member gives up tasks and confirms that. Then it gets tasks that are free. Two members
- * never process the same task, and a process never has two replicas of a task's state, because both would use the same directory.
+ * Moves one member towards its target assignment (KIP-1071). First the member gives up tasks and confirms that. Then it
+ * gets tasks that are free. Two members never process the same task, and a process never has two replicas of a task's
+ * state, because both would use the same directory.
  */
 import {
   type HeldTasks,
@@ -46,8 +47,9 @@ export interface Target {
 }
 
 /**
- * Returns the next assignment, or `member` itself if nothing changes. `owned` has the tasks that the member reports. It is null if they have not changed, because
- * then the member does not report them. `isTaken` returns true if another member prevents the member from getting the task.
+ * Returns the next assignment, or `member` itself if nothing changes. `owned` has the tasks that the member reports. It
+ * is null if they have not changed, because then the member does not report them. `isTaken` returns true if another
+ * member prevents the member from getting the task.
  */
 export function reconcile(
   member: MemberAssignment,

@@ -16,7 +16,9 @@ export function statusOf(statusCode: number, statusDetail: string): StreamsGroup
   return createStreamsGroupHeartbeatResponseStatus({ statusCode, statusDetail })
 }
 
-/** The topics of the cluster do not fit to the topology. This may change, so the member stays in its group and waits. */
+/**
+ * The topics of the cluster do not fit to the topology. This may change, so the member stays in its group and waits.
+ */
 export class TopicProblem extends Error {
   override name = 'TopicProblem'
   readonly code: number

@@ -67,7 +67,10 @@ export class StoredStreamsGroup extends StoredGroup<
     }
   }
 
-  /** The records that delete the group. Kafka cannot read the tombstone of a member after the tombstone of the group's epoch. */
+  /**
+   * The records that delete the group. Kafka cannot read the tombstone of a member after the tombstone of the group's
+   * epoch.
+   */
   tombstones(groupId: string): StreamsRecord[] {
     const deleted = { version: 0, value: null }
     const records: StreamsRecord[] = []

@@ -113,7 +113,9 @@ export class StreamsGroup implements Group {
     return describeMissingGroup(this.#groupId, apiVersion, true)
   }
 
-  /** The response for StreamsGroupDescribe. `configured` has the numbers of partitions, if the topics have been checked. */
+  /**
+   * The response for StreamsGroupDescribe. `configured` has the numbers of partitions, if the topics have been checked.
+   */
   describeMembers(configured: ConfiguredTopology | null): DescribedStreamsGroup {
     const { members, assignments, epoch, assignmentEpoch } = this.#stored
     const described = (tasks: Readonly<Record<TaskKind, { keys(): Iterable<TaskKey> }>>) =>

@@ -36,7 +36,10 @@ export function assignmentConfigs({
   return configs
 }
 
-/** Returns the tasks that the member should have. If the group's epoch has changed, new targets for all members are computed first. */
+/**
+ * Returns the tasks that the member should have. If the group's epoch has changed, new targets for all members are
+ * computed first.
+ */
 export function computeTarget(
   scope: StreamsScope,
   group: StoredStreamsGroup,
@@ -84,8 +87,8 @@ export function computeTarget(
 }
 
 /**
- * Returns a function that is true if another member prevents this one from getting a task. Two members never have the same active task. A process has each task only
- * once, because its members share a directory.
+ * Returns a function that is true if another member prevents this one from getting a task. Two members never have the
+ * same active task. A process has each task only once, because its members share a directory.
  */
 export function takenTasks(
   group: StoredStreamsGroup,

@@ -1,11 +1,14 @@
 /**
- * Sets of tasks. A task reads one partition number of all topics of a subtopology. It is a string: the subtopology id, a slash, and the partition number. So it
- * can be a key, and sets can be compared.
+ * Sets of tasks. A task reads one partition number of all topics of a subtopology. It is a string: the subtopology id,
+ * a slash, and the partition number. So it can be a key, and sets can be compared.
  */
 
 export type TaskKey = string
 
-/** An active task processes records. A standby task only copies the state of an active one. A warm-up task does this before it becomes active. */
+/**
+ * An active task processes records. A standby task only copies the state of an active one. A warm-up task does this
+ * before it becomes active.
+ */
 export type TaskKind = 'active' | 'standby' | 'warmup'
 export const TASK_KINDS: readonly TaskKind[] = ['active', 'standby', 'warmup']
 

@@ -47,7 +47,9 @@ function textOf(type: number, bytes: Buffer, opaque: Opaque): string {
   }
 }
 
-/** First come the places of all keys, and then those of all values. A small value stands there in place of its place. */
+/**
+ * First come the places of all keys, and then those of all values. A small value stands there in place of its place.
+ */
 function members(bytes: Buffer, size: number, hasKeys: boolean, opaque: Opaque): string {
   const from = new BinlogCursor(bytes)
   const count = from.uint(size)

@@ -1,4 +1,7 @@
-/** The values of rows in the binary log. They become the texts that a SELECT returns. Bytes become texts with one character for each byte (latin1). */
+/**
+ * The values of rows in the binary log. They become the texts that a SELECT returns. Bytes become texts with one
+ * character for each byte (latin1).
+ */
 import { DataError } from '../../errors.ts'
 import { BinlogCursor } from './binlog-cursor.ts'
 import { binaryJsonText } from './binlog-json.ts'
@@ -57,7 +60,8 @@ export function readFormats(types: Buffer, from: BinlogCursor): readonly ColumnF
   return Array.from(types, (type) => {
     const size = META_SIZES[type] ?? 0
     if (type !== Type.string) return { type, meta: from.uint(size) }
-    // Enums, sets and short texts share a type. The first byte says which it is, and some of its bits belong to the length.
+    // Enums, sets and short texts share a type. The first byte says which it is, and some of its bits belong to the
+    // length.
     const [first, length] = [from.uint(1), from.uint(1)]
     if ((first & 0x30) === 0x30) return { type: first, meta: length }
     return { type: first | 0x30, meta: length | (((first & 0x30) ^ 0x30) << 4) }

@@ -51,7 +51,10 @@ const ROWS: Readonly<Record<number, RowsEvent['kind']>> = {
 /** From this type on, the rows follow data that the connector does not need. MySQL uses these types. */
 const FIRST_WITH_EXTRA = 30
 
-/** A session can ask for these events of MySQL, although the server does not. They have changes, so they must not be skipped. */
+/**
+ * A session can ask for these events of MySQL, although the server does not. They have changes, so they must not be
+ * skipped.
+ */
 const UNREADABLE: Readonly<Record<number, string>> = {
   39: 'the log has only a part of a JSON value, because a client has set binlog_row_value_options',
   40: 'the log has a compressed transaction, because a client has set binlog_transaction_compression',

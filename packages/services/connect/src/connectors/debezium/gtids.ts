@@ -3,7 +3,10 @@ import { ConfigError } from '../../errors.ts'
 
 type Range = [first: number, last: number]
 
-/** MariaDB's ids are `DOMAIN-SERVER-NUMBER`, and the last one of each domain is enough. MySQL's are `UUID:NUMBER`, and a set has ranges: `UUID:1-5:7`. */
+/**
+ * MariaDB's ids are `DOMAIN-SERVER-NUMBER`, and the last one of each domain is enough. MySQL's are `UUID:NUMBER`, and a
+ * set has ranges: `UUID:1-5:7`.
+ */
 export class Gtids {
   readonly #domains = new Map<string, string>()
   readonly #servers = new Map<string, Range[]>()

@@ -5,7 +5,10 @@ import type { MySqlPosition } from './mysql-position.ts'
 
 export interface Server {
   readonly isMariaDb: boolean
-  /** True if the connector goes on after the transactions that it has read, and not at a place in a file. This also works with another server. */
+  /**
+   * True if the connector goes on after the transactions that it has read, and not at a place in a file. This also
+   * works with another server.
+   */
   readonly findsGtids: boolean
   /** The statement that shows the end of the log. */
   readonly showsEnd: string

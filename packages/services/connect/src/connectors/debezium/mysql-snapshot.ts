@@ -9,7 +9,10 @@ import { endOfLog, type Server } from './mysql-server.ts'
 import type { MySqlTable, MySqlTables } from './mysql-tables.ts'
 import { marked } from './snapshot.ts'
 
-/** Returns the place in the log that belongs to the snapshot. Later changes are in the log, and earlier ones in the tables. */
+/**
+ * Returns the place in the log that belongs to the snapshot. Later changes are in the log, and earlier ones in the
+ * tables.
+ */
 export async function* readMySqlSnapshot(
   database: MySql,
   server: Server,

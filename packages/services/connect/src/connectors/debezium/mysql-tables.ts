@@ -131,7 +131,10 @@ function withQuotes(column: ColumnRow): ColumnRow {
 const EPOCH = '1970-01-01 00:00:00'
 const TIMES: ReadonlySet<string> = new Set(['timestamp', 'datetime', 'date'])
 
-/** The value of an expression such as `'none'`. Functions such as `current_timestamp()` count as zero. undefined: no default. */
+/**
+ * The value of an expression such as `'none'`. Functions such as `current_timestamp()` count as zero. undefined: no
+ * default.
+ */
 function defaultOf({ default: expression, type }: ColumnRow, { schema, read }: ColumnType): unknown {
   if (expression === null || expression === 'NULL') return undefined
   const quoted = /^'(.*)'$/s.exec(expression)?.[1]?.replaceAll("''", "'")

@@ -1,4 +1,7 @@
-/** Changes of the tables of MySQL and MariaDB. The settings, the records and the stored offsets are those of Debezium's connectors. */
+/**
+ * Changes of the tables of MySQL and MariaDB. The settings, the records and the stored offsets are those of Debezium's
+ * connectors.
+ */
 import {
   type Connector,
   type SourceContext,

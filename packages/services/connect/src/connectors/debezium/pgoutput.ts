@@ -1,6 +1,9 @@
 /** Reads the messages of PostgreSQL's plugin `pgoutput`, version 1 of its protocol. */
 
-/** A value as its text. `undefined`: the value is stored outside the row and has not changed, so the log does not have it. */
+/**
+ * A value as its text. `undefined`: the value is stored outside the row and has not changed, so the log does not have
+ * it.
+ */
 export type LogValue = string | null | undefined
 export type LogRow = readonly LogValue[]
 

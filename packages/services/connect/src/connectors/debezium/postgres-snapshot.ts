@@ -14,7 +14,9 @@ interface Row {
   readonly values: TextRow
 }
 
-/** The offset of the last record says that the snapshot is complete. Without it, the next start reads everything again. */
+/**
+ * The offset of the last record says that the snapshot is complete. Without it, the next start reads everything again.
+ */
 export async function* readSnapshot(
   connection: PostgresConnection,
   config: PostgresConfig,

@@ -23,7 +23,10 @@ interface ColumnRow {
   readonly key: number | null
 }
 
-/** The log says which columns there are. The type of a domain is the type behind it. Without a primary key, a unique index takes its place. */
+/**
+ * The log says which columns there are. The type of a domain is the type behind it. Without a primary key, a unique
+ * index takes its place.
+ */
 const COLUMNS = `
 SELECT c.name, t.typname AS type, e.typname AS element, a.attnotnull AS required, pg_get_expr(d.adbin, d.adrelid) AS default,
   CASE WHEN c.modifier = -1 THEN own.typtypmod ELSE c.modifier END AS modifier, array_position(k.columns, a.attnum) AS key,
@@ -94,7 +97,10 @@ export class PostgresTables {
     return { ...name, captured: this.#chosen.capture(place, columns, names, (column) => this.#captured(column)) }
   }
 
-  /** The log has a transaction a moment before queries see it. Until then, they would miss its new tables, keys and defaults. */
+  /**
+   * The log has a transaction a moment before queries see it. Until then, they would miss its new tables, keys and
+   * defaults.
+   */
   async #untilVisible(transaction: number): Promise<void> {
     for (let looks = 0; looks < MAX_LOOKS; looks++) {
       if ((await this.#connection.query(IS_RUNNING, [String(transaction)])).length === 0) return
@@ -136,7 +142,10 @@ export function sqlName({ schema, table }: TableName): string {
   return [schema, table].map((name) => `"${name.replaceAll('"', '""')}"`).join('.')
 }
 
-/** The value of an expression such as `'none'::text`. Only the database can compute functions, so they count as zero. undefined: no default. */
+/**
+ * The value of an expression such as `'none'::text`. Only the database can compute functions, so they count as zero.
+ * undefined: no default.
+ */
 function defaultOf({ default: expression, type }: ColumnRow, { read }: ColumnType): unknown {
   if (expression === null || /^NULL\b/.test(expression)) return undefined
   const found = /^(?:'((?:[^']|'')*)'|\(?(-?[\d.]+)\)?|(true|false))(?:::[^']*)?$/s.exec(expression)

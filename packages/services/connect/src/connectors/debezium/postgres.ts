@@ -1,4 +1,6 @@
-/** Changes of PostgreSQL's tables. The settings, the records and the stored offsets are those of Debezium's connector. */
+/**
+ * Changes of PostgreSQL's tables. The settings, the records and the stored offsets are those of Debezium's connector.
+ */
 import { type Connector, type SourceContext, type SourceRecord, sourceConnector } from '../../connector.ts'
 import type { Fields } from '../../data/values.ts'
 import { ConfigError } from '../../errors.ts'

@@ -61,7 +61,8 @@ export class Replication {
   }
 
   #report(): void {
-    // The log also has changes of other tables. Without this, it would grow while the tables of this connector do not change.
+    // The log also has changes of other tables. Without this, it would grow while the tables of this connector do not
+    // change.
     if (this.#inbox.isIdle && this.#isStored()) this.confirm(this.#received)
     const status = Buffer.alloc(34)
     status.write('r')

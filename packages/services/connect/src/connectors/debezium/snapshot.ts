@@ -2,7 +2,9 @@ interface Row {
   readonly table: object
 }
 
-/** Says of each row where it is in the snapshot, as Debezium does. Rows of a table must have the same object `table`. */
+/**
+ * Says of each row where it is in the snapshot, as Debezium does. Rows of a table must have the same object `table`.
+ */
 export async function* marked<R extends Row>(
   pages: AsyncIterable<readonly R[]>,
 ): AsyncIterable<readonly { readonly row: R; readonly mark: string }[]> {

@@ -1,12 +1,15 @@
-/** The databases that the JDBC connectors know. Their settings have the names of Java's connectors, but no Java is needed. */
+/**
+ * The databases that the JDBC connectors know. Their settings have the names of Java's connectors, but no Java is
+ * needed.
+ */
 import { int, password, string } from '../../config/key.ts'
 import type { ConfigDefOf } from '../../config/read.ts'
 import type { Schema } from '../../data/schema.ts'
 import { ConfigError } from '../../errors.ts'
 
 /**
- * `record`: the data of one record breaks a rule of the table. `passing`: the same statement may work later. `lasting`: a person must change
- * something.
+ * `record`: the data of one record breaks a rule of the table. `passing`: the same statement may work later. `lasting`:
+ * a person must change something.
  */
 export type Failure = 'record' | 'passing' | 'lasting'
 

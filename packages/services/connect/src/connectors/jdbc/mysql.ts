@@ -152,10 +152,12 @@ export class MySql implements Database {
       database: decodeURIComponent(pathname.slice(1)),
       connectTimeout: CONNECT_LIMIT_MS,
       charset: 'utf8mb4',
-      // MySQL makes its own certificate. As with its driver for Java, nobody checks that unless the address asks for it.
+      // MySQL makes its own certificate. As with its driver for Java, nobody checks that unless the address asks for
+      // it.
       ...(this.#usesTls ? { ssl: { rejectUnauthorized: /^verify/i.test(searchParams.get('sslMode') ?? '') } } : {}),
     })
-    // Without a listener, a lost connection would end the worker. The next statement fails, and its caller opens a new connection.
+    // Without a listener, a lost connection would end the worker. The next statement fails, and its caller opens a new
+    // connection.
     connection.on('error', () => {})
     this.#connection = connection
     try {

@@ -31,8 +31,8 @@ export function columnOf({ name, dataTypeID: id, dataTypeModifier: modifier }: F
 }
 
 /**
- * `2026-01-31 12:00:00.123456`, with `+00` if the type has a time zone, and with ` BC` for early years. JavaScript reads all years if they have a
- * sign and six digits. `infinity` becomes an invalid date, which the converters refuse.
+ * `2026-01-31 12:00:00.123456`, with `+00` if the type has a time zone, and with ` BC` for early years. JavaScript
+ * reads all years if they have a sign and six digits. `infinity` becomes an invalid date, which the converters refuse.
  */
 function dateOf(text: string): Date {
   const found = /^(\d+)(-\d\d-\d\d)(?: ([\d:.]+))?(?:\+00)?( BC)?$/.exec(text)

@@ -126,7 +126,8 @@ export class Postgres implements Database {
       connectionTimeoutMillis: CONNECT_LIMIT_MS,
       keepAlive: true,
     })
-    // Without a listener, a lost connection would end the worker. The next statement fails, and its caller opens a new connection.
+    // Without a listener, a lost connection would end the worker. The next statement fails, and its caller opens a new
+    // connection.
     client.on('error', () => {})
     await client.connect()
     await client.query(`SET TIME ZONE 'UTC'; SET DateStyle = 'ISO'`)

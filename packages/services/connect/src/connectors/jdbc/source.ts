@@ -1,4 +1,7 @@
-/** Reads tables again and again, and sends new rows. The settings and the stored offsets are those of Confluent's JDBC source. */
+/**
+ * Reads tables again and again, and sends new rows. The settings and the stored offsets are those of Confluent's JDBC
+ * source.
+ */
 import { setTimeout as pause } from 'node:timers/promises'
 import { type Connector, type SourceRecord, sourceConnector } from '../../connector.ts'
 import type { Schema } from '../../data/schema.ts'

@@ -14,7 +14,10 @@ export const uriKey: ConfigKey<string> = password('The address of the servers, m
   check: (uri: string) => (ADDRESS.test(uri) ? null : 'Must be mongodb://HOST:PORT'),
 })
 
-/** A setting of MongoDB's connector that only works with its default here. Without this check, the connector would do something else than the user wants. */
+/**
+ * A setting of MongoDB's connector that only works with its default here. Without this check, the connector would do
+ * something else than the user wants.
+ */
 export function unsupported(instead: string, only = ''): ConfigKey<string> {
   return string(`Not supported. ${instead}`, {
     default: only,

@@ -1,4 +1,6 @@
-/** Documents as JSON and back. The texts are those of MongoDB's driver for Java, because keys must have the same bytes. */
+/**
+ * Documents as JSON and back. The texts are those of MongoDB's driver for Java, because keys must have the same bytes.
+ */
 import { parseJsonNumbers } from '@ottla/base'
 import type * as mongodb from 'mongodb'
 import { isFields } from '../../data/values.ts'

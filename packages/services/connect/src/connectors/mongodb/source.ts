@@ -1,4 +1,7 @@
-/** Changes of MongoDB's documents. The settings, the records and the stored offsets are those of MongoDB's own connector. */
+/**
+ * Changes of MongoDB's documents. The settings, the records and the stored offsets are those of MongoDB's own
+ * connector.
+ */
 import type { ChangeStreamOptions, Document, MongoClient } from 'mongodb'
 import {
   type Connector,

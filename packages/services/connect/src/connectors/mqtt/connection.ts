@@ -40,8 +40,8 @@ export const connectionConfig: ConfigDefOf<ConnectionConfig> = {
 type Context = Pick<TaskContext<ConfigDef>, 'name' | 'signal' | 'logger'>
 
 /**
- * Resolves when the client is connected, or after `signal`. Later it connects again by itself. Its name is the same after a restart, so the broker
- * knows the session.
+ * Resolves when the client is connected, or after `signal`. Later it connects again by itself. Its name is the same
+ * after a restart, so the broker knows the session.
  */
 export async function connectMqtt(
   config: ConnectionConfig,

@@ -11,7 +11,10 @@ interface Keys {
   readonly sessionToken?: string
 }
 
-/** The parts of AWS that know where a machine, a container or a user has its keys. It is large, so only those who need it install it. */
+/**
+ * The parts of AWS that know where a machine, a container or a user has its keys. It is large, so only those who need
+ * it install it.
+ */
 const PROVIDERS = '@aws-sdk/credential-providers'
 
 const NO_KEYS =

@@ -1,6 +1,7 @@
 /**
- * The files of one partition that are not stored yet. All of them are stored together, and then the next ones begin with the next record. The name of a
- * file contains the offset of its first record. So if the worker dies between the storage and the commit, the next worker writes the same files again.
+ * The files of one partition that are not stored yet. All of them are stored together, and then the next ones begin
+ * with the next record. The name of a file contains the offset of its first record. So if the worker dies between the
+ * storage and the commit, the next worker writes the same files again.
  */
 import { promisify } from 'node:util'
 import { gzip } from 'node:zlib'

@@ -13,7 +13,10 @@ export interface Partitioner {
   timeOf(record: SinkRecord): number
   /** True if the folders depend on the time. Then a file of an earlier folder is complete when the next one begins. */
   readonly isTimeBased: boolean
-  /** True if the time of a record is the time at which it arrives. Then a file becomes full also if no more records come. */
+  /**
+   * True if the time of a record is the time at which it arrives. Then a file becomes full also if no more records
+   * come.
+   */
   readonly isWallClock: boolean
 }
 

@@ -21,7 +21,10 @@ export interface Format {
   readonly schemaType: string
   /** The text for the registry. */
   readonly textOf: (schema: Schema) => string
-  /** Returns a function that writes values of `schema` in the form of `known`. `indexes` is the path to a message of Protobuf. */
+  /**
+   * Returns a function that writes values of `schema` in the form of `known`. `indexes` is the path to a message of
+   * Protobuf.
+   */
   readonly writer: (schema: Schema, known: KnownSchema) => Writer
   /** Returns a function that reads all values with the schema of this one. */
   readonly reader: (first: Framed) => (value: Framed) => Data

@@ -1,4 +1,7 @@
-/** Schemas of Connect as JSON Schema and back. Keywords that begin with `connect.` keep what JSON Schema cannot say, as in Confluent's converter. */
+/**
+ * Schemas of Connect as JSON Schema and back. Keywords that begin with `connect.` keep what JSON Schema cannot say, as
+ * in Confluent's converter.
+ */
 import { parseJson } from '@ottla/base'
 import { isObject, type JsonDocument, type JsonObject } from '@ottla/schema'
 import { hasTextKeys } from '../../avro/value.ts'

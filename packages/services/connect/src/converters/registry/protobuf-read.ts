@@ -46,7 +46,10 @@ const TIMES: Readonly<Record<string, Typed>> = {
   ),
 }
 
-/** With `unwraps`, fields with types such as google.protobuf.StringValue are single values. A whole record of such a type always is. */
+/**
+ * With `unwraps`, fields with types such as google.protobuf.StringValue are single values. A whole record of such a
+ * type always is.
+ */
 export function typedProto(parsed: ParsedProto, message: ProtoMessage, unwraps: boolean): Typed {
   const typed = new Messages(parsed, unwraps).struct(message, `${parsed.file.package}.${message.name}`, [])
   return WRAPPER.test(message.name) && message.field.length === 1 ? unwrapped(typed) : typed

@@ -67,8 +67,8 @@ export interface Part extends Graph {
 }
 
 /**
- * Returns the wanted boxes with everything upstream and downstream of them. Over the limit, groups in trouble come first, then near
- * boxes, and then topics that get records.
+ * Returns the wanted boxes with everything upstream and downstream of them. Over the limit, groups in trouble come
+ * first, then near boxes, and then topics that get records.
  */
 export function partOf(graph: Graph, isWanted: (box: Box) => boolean, limit: number): Part {
   const byKey = new Map(graph.boxes.map((box) => [box.key, box]))
@@ -117,7 +117,10 @@ function inTurn(lists: readonly (readonly string[])[]): string[] {
   return turns.flat()
 }
 
-/** Splits a graph into parts without a line between them. The parts with the most applications come first, and single boxes last. */
+/**
+ * Splits a graph into parts without a line between them. The parts with the most applications come first, and single
+ * boxes last.
+ */
 export function islandsOf({ boxes, edges }: Graph): Graph[] {
   const ends = (key: string): string[] =>
     edges.flatMap(({ from, to }) => (from === key ? [to] : to === key ? [from] : []))

@@ -1,6 +1,6 @@
 /**
- * Places boxes in columns, so that records flow from left to right. A line that crosses a column gets a lane of its own there, and lines
- * bend only between the columns. So no line passes behind a box.
+ * Places boxes in columns, so that records flow from left to right. A line that crosses a column gets a lane of its own
+ * there, and lines bend only between the columns. So no line passes behind a box.
  */
 import type { Box, Edge, Graph } from './graph.ts'
 
@@ -23,7 +23,10 @@ export interface Place {
 export type Point = readonly [x: number, y: number]
 
 export interface Link extends Edge {
-  /** Pairs of points, in the direction of the records. Each pair crosses a gap. Between two pairs, the line is horizontal. */
+  /**
+   * Pairs of points, in the direction of the records. Each pair crosses a gap. Between two pairs, the line is
+   * horizontal.
+   */
   readonly points: readonly Point[]
 }
 

@@ -1,7 +1,10 @@
 /** Puts steps side by side like the branches in a picture of commits. Each step has a row of its own. */
 import type { Step } from '../../../src/api-types.ts'
 
-/** Keeps the steps of each branch together. A step that joins branches follows the last of them. `steps` has parents before their children. */
+/**
+ * Keeps the steps of each branch together. A step that joins branches follows the last of them. `steps` has parents
+ * before their children.
+ */
 export function inBranches<T extends Pick<Step, 'name' | 'parents'>>(steps: readonly T[]): T[] {
   const waiting = new Map(steps.map((step) => [step.name, step]))
   const ordered: T[] = []
@@ -14,7 +17,9 @@ export function inBranches<T extends Pick<Step, 'name' | 'parents'>>(steps: read
   return ordered
 }
 
-/** Returns the lane of each step. The last child stays in the lane of its parent, and all others turn off to the right. */
+/**
+ * Returns the lane of each step. The last child stays in the lane of its parent, and all others turn off to the right.
+ */
 export function lanesOf(steps: readonly Pick<Step, 'name' | 'parents'>[]): number[] {
   const lastChild = new Map(steps.flatMap(({ parents }, row) => parents.map((parent) => [parent, row] as const)))
   const lanes = new Map<string, number>()

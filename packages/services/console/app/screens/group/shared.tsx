@@ -1,4 +1,7 @@
-/** A share group is a work queue: its members share the records of each partition, so the page shows the work and not who reads what. */
+/**
+ * A share group is a work queue: its members share the records of each partition, so the page shows the work and not
+ * who reads what.
+ */
 import type { VNode } from 'preact'
 import type { Deliveries, GroupPage, GroupPart } from '../../../src/api-types.ts'
 import { count, plural, UNKNOWN } from '../../format.ts'

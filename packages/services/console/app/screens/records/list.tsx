@@ -71,7 +71,10 @@ const NARROWEST_LETTER_PX = 7
 /** The least space that the frame and the other columns take, on a phone and on a wider screen. */
 const OTHER_PX = { narrow: 32, wide: 620 }
 
-/** The browser also lays out the text that a cell hides, which slows down scrolling. So a value ends soon after its cell. */
+/**
+ * The browser also lays out the text that a cell hides, which slows down scrolling. So a value ends soon after its
+ * cell.
+ */
 function lettersInCell(): number {
   return Math.ceil((window.innerWidth - (isPhone.value ? OTHER_PX.narrow : OTHER_PX.wide)) / NARROWEST_LETTER_PX)
 }
@@ -138,7 +141,9 @@ export function RecordList({ control, isLive, chosen, file }: ListProps): VNode 
   )
 }
 
-/** A click anywhere in a row opens its record, unless the user selects a string. The keyboard uses the link in the row. */
+/**
+ * A click anywhere in a row opens its record, unless the user selects a string. The keyboard uses the link in the row.
+ */
 function openRow({ target }: MouseEvent): void {
   const clicked = target as Element
   if (clicked.closest('a') !== null || window.getSelection()?.isCollapsed === false) return

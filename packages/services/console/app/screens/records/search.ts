@@ -55,7 +55,10 @@ const MAX_LIVE = 50_000
 const FIRST_PART = 200
 const NEXT_PART = 5000
 
-/** `path` has all parameters of the search except the position. Nothing is searched while it is null. `isReading` says that new records must not move the page. */
+/**
+ * `path` has all parameters of the search except the position. Nothing is searched while it is null. `isReading` says
+ * that new records must not move the page.
+ */
 export function useSearch(path: string | null, isLive: boolean, isReading: () => boolean): SearchControl {
   const search = useSignal<Search>(NOTHING)
   const end = useRef(new AbortController())

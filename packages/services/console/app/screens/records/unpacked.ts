@@ -6,7 +6,9 @@ function without(...problems: string[]): Unpacked {
   return { values: {}, certain: null, problems }
 }
 
-/** The bytes as MessagePack and CBOR. null while the decoders are loading. For `bytes` that are null, nothing is loaded. */
+/**
+ * The bytes as MessagePack and CBOR. null while the decoders are loading. For `bytes` that are null, nothing is loaded.
+ */
 export function useUnpacked(bytes: Uint8Array | null, isCut: boolean): Unpacked | null {
   const done = useSignal<{ readonly bytes: Uint8Array; readonly unpacked: Unpacked } | null>(null)
   useEffect(() => {

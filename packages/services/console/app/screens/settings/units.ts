@@ -30,7 +30,10 @@ export function inWords(name: string, value: string): string | null {
   return name.endsWith('.bytes') ? bytes(value) : null
 }
 
-/** `3 days` in a setting that ends with `.ms` is `259200000`. Throws if a number has a unit that does not fit. Other texts stay as they are. */
+/**
+ * `3 days` in a setting that ends with `.ms` is `259200000`. Throws if a number has a unit that does not fit. Other
+ * texts stay as they are.
+ */
 export function fromWords(name: string, text: string): string {
   const hint = unitsHint(name)
   const [, amount, unit] = /^(\d+(?:\.\d+)?)\s*([a-z]+)$/.exec(text.trim().toLowerCase()) ?? []

@@ -5,7 +5,10 @@ import { count } from '../../format.ts'
 import { Action } from '../../parts/action.tsx'
 import { call } from '../../state/api.ts'
 
-/** Deletes all records of a topic, or the old ones of one partition. `readers` is a sentence about the groups that read it. */
+/**
+ * Deletes all records of a topic, or the old ones of one partition. `readers` is a sentence about the groups that read
+ * it.
+ */
 export function EmptyTopic({ topic, readers }: { readonly topic: TopicRow; readonly readers: string }): VNode {
   const run = async (fields: FormData): Promise<void> => {
     const body = fields.has('before') ? { partition: fields.get('partition'), before: fields.get('before') } : {}
