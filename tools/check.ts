@@ -1,8 +1,9 @@
 /**
- * The checks behind `npm test`, one after another: types, format, lint, unused code, our own rules, tests. Every step
- * runs even if one before it failed. The last line counts checks and tests. With `--long`, only the long tests run.
+ * The checks behind `npm test`: types, format, lint, unused code, our own rules, the public API, and the tests. The
+ * tests often wait, so the other checks run beside them. Every step runs even if another has failed. The last line
+ * counts checks and tests. With `--long`, only the long tests run.
  */
-import { spawnSync } from 'node:child_process'
+import { spawn } from 'node:child_process'
 import { readFileSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -30,45 +31,49 @@ const checks: readonly Step[] = [
   { name: 'public API', command: process.execPath, args: [join(root, 'tools', 'api', 'main.ts'), '--check'] },
 ]
 
-const steps: readonly Step[] = [
-  ...(isLong ? [] : checks),
-  {
-    name: 'tests',
-    command: process.execPath,
-    args: [
-      bin('vitest', 'vitest.mjs'),
-      'run',
-      `--project=${isLong ? 'long' : 'quick'}`,
-      `--reporter=${join(root, 'tools', 'test-progress.ts')}`,
-      '--reporter=json',
-      `--outputFile.json=${report}`,
-      ...process.argv.slice(isLong ? 3 : 2),
-    ],
-  },
-]
-
-const failed: string[] = []
-for (const [at, step] of steps.entries()) {
-  console.log(`[${at + 1}/${steps.length}] ${step.name} ...`)
-  const started = performance.now()
-  // Some tools look for `node` in the path. They must find the project's own Node.
-  const path = `${bin('.bin')}:${process.env['PATH'] ?? ''}`
-  const result = spawnSync(step.command, step.args, {
-    cwd: root,
-    stdio: 'inherit',
-    env: { ...process.env, PATH: path },
-  })
-  const seconds = ((performance.now() - started) / 1000).toFixed(1)
-  const ok = result.status === 0
-  if (!ok) failed.push(step.name)
-  console.log(`${ok ? 'ok  ' : 'FAIL'} ${step.name} (${seconds} s)`)
+const tests: Step = {
+  name: 'tests',
+  command: process.execPath,
+  args: [
+    bin('vitest', 'vitest.mjs'),
+    'run',
+    `--project=${isLong ? 'long' : 'quick'}`,
+    `--reporter=${join(root, 'tools', 'test-progress.ts')}`,
+    '--reporter=json',
+    `--outputFile.json=${report}`,
+    ...process.argv.slice(isLong ? 3 : 2),
+  ],
 }
 
+/** Resolves to null if the step has passed, and otherwise to its output. The tests print theirs at once. */
+async function run(step: Step): Promise<string | null> {
+  const started = performance.now()
+  // Some tools look for `node` in the path. They must find the project's own Node.
+  const env = { ...process.env, PATH: `${bin('.bin')}:${process.env['PATH'] ?? ''}` }
+  const child = spawn(step.command, step.args, { cwd: root, stdio: step === tests ? 'inherit' : 'pipe', env })
+  let output = ''
+  for (const stream of [child.stdout, child.stderr]) stream?.on('data', (data: Buffer) => (output += data.toString()))
+  child.on('error', (error) => (output += `${error.message}\n`))
+  const isOk = await new Promise((resolve) => child.on('close', (status) => resolve(status === 0)))
+  const seconds = ((performance.now() - started) / 1000).toFixed(1)
+  console.log(isOk ? `ok   ${step.name} (${seconds} s)` : `FAIL ${step.name} (${seconds} s)\n${output}`)
+  return isOk ? null : output
+}
+
+const testing = run(tests)
+const chosen = isLong ? [] : checks
+const broken: string[] = []
+for (const check of chosen) {
+  const output = await run(check)
+  if (output !== null) broken.push(`\nFAIL ${check.name}\n${output}`)
+}
+const haveTestsPassed = (await testing) === null
+
 const counts = readCounts()
-const broken = failed.filter((name) => name !== 'tests')
-if (broken.length > 0) console.log(`failed checks: ${broken.join(', ')}`)
-console.log(`${counts.passed + (steps.length - 1 - broken.length)} passed, ${counts.failed + broken.length} failed`)
-process.exit(failed.length > 0 || counts.passed === 0 ? 1 : 0)
+// The progress of the tests has pushed these out of sight.
+for (const failure of broken) console.log(failure)
+console.log(`${counts.passed + chosen.length - broken.length} passed, ${counts.failed + broken.length} failed`)
+process.exitCode = haveTestsPassed && broken.length === 0 && counts.passed > 0 ? 0 : 1
 
 /**
  * Reads the report of the test runner. A missing report counts as a failure. So does a test file that could not start.

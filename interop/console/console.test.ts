@@ -331,9 +331,9 @@ test('a topic shows who may use it, and through which rule', async () =>
   await readTopicAccess((await open(browser, secured.address)).page))
 test('a banner names a broker that hangs, until it responds again', () => hangOneBroker(withConsole))
 
-test('a cluster that does not answer is named, and the last numbers stay', async () => {
+test('a cluster that does not respond is named, and the last numbers stay', async () => {
   await kafka.kill()
-  await shown['Apache Kafka'].page.getByText(/No broker answers since/).waitFor()
+  await shown['Apache Kafka'].page.getByText(/No broker responds since/).waitFor()
   await shown['Apache Kafka'].page.goto('/topics')
   await shown['Apache Kafka'].page.getByText('The numbers on this page are from before.').waitFor()
 })

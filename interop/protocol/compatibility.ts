@@ -140,7 +140,7 @@ const page = [
   '',
   '## API versions',
   '',
-  'The same requests went to Ottla and to Apache Kafka. "Same answers" lists the versions for which every field of every response was equal.',
+  'The same requests went to Ottla and to Apache Kafka. "Same responses" lists the versions for which every field of every response was equal.',
   '',
   ...apis(),
   '',

@@ -40,7 +40,7 @@ orders 0 4 10 6 AGE - -
     )
     expect(await run('group', 'lag', '--max-time-lag', '1h')).toMatchObject({
       code: 10,
-      err: 'ottla: more than 1h behind: billing\n',
+      err: 'ottla: a time lag of more than 1h: billing\n',
     })
     expect(JSON.parse(await output('group', 'lag', '-o', 'json'))).toMatchObject([{ group: 'billing', lag: 6 }])
     expect(await run('group', 'describe', 'biling')).toMatchObject({

@@ -176,7 +176,7 @@ describe('ottla start', () => {
     running.child.kill('SIGTERM')
     const { code, err } = await running.ended
     expect(code).toBe(0)
-    expect(err).toContain('other machines can use PLAINTEXT, CONTROLLER without a login')
+    expect(err).toContain('other machines can use PLAINTEXT, CONTROLLER without authentication')
     expect(err).not.toContain('Debugger')
     vi.stubEnv('NODE_OPTIONS', '--inspect=0')
     const refusal = await failureOf(['start', '-c', file]).finally(() => vi.unstubAllEnvs())

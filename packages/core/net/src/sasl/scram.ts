@@ -38,7 +38,7 @@ export class ScramExchange {
     const salt = values.get('s')
     const iterations = Number(values.get('i'))
     if (!nonce.startsWith(this.#nonce) || nonce === this.#nonce || salt === undefined) {
-      throw untrusted('it did not answer to what was sent')
+      throw untrusted('it did not respond to what was sent')
     }
     if (!(iterations >= MIN_ITERATIONS && iterations <= MAX_ITERATIONS)) {
       throw untrusted(`it asks for ${values.get('i')} iterations, and ${MIN_ITERATIONS} to ${MAX_ITERATIONS} are sound`)

@@ -89,13 +89,13 @@ export const groupRoutes: readonly Route[] = [
         return { offsets: (await groups.planReset(group, topics, targetOf(fields))).map(inText) }
       const other = fields.group
       const [own, theirs] = await Promise.all([group, other].map((id) => groups.planReset(id, topics, { shift: 0 })))
-      // A partition stays as it is if the other group has no position in it.
+      // A partition stays as it is if the other group has no committed offset in it.
       const plan = own!.flatMap((one) => {
         const found = theirs!.find(({ topic, partition }) => topic === one.topic && partition === one.partition)
         return found === undefined || found.before === null ? [] : [{ ...one, offset: found.offset }]
       })
       if (plan.length > 0) return { offsets: plan.map(inText) }
-      throw new ApiError(400, 'INVALID_REQUEST', `the group "${other}" has no position in ${topics.join(', ')}`)
+      throw new ApiError(400, 'INVALID_REQUEST', `the group "${other}" has no committed offset in ${topics.join(', ')}`)
     },
   },
   {
