@@ -10,7 +10,7 @@ import { type MessageType, type RequestType, readUnknownTags, refuseTags, writeU
 export interface LeaveGroupRequest {
   groupId: string
   memberId: string // 0-2
-  members: LeaveGroupRequestConsumerGroupMetadata[] // 3+
+  members: LeaveGroupRequestMemberIdentity[] // 3+
   unknownTags: UnknownTag[] | null
 }
 
@@ -28,7 +28,7 @@ function readLeaveGroupRequest(reader: Reader, version: number): LeaveGroupReque
   return {
     groupId: version <= 3 ? reader.string() : reader.compactString(),
     memberId: version <= 2 ? reader.string() : '',
-    members: version <= 2 ? [] : version <= 3 ? readLeaveGroupRequestConsumerGroupMetadataArray(reader, reader.count(4, 64), version) : readLeaveGroupRequestConsumerGroupMetadataArray(reader, reader.compactCount(3, 64), version),
+    members: version <= 2 ? [] : version <= 3 ? readLeaveGroupRequestMemberIdentityArray(reader, reader.count(4, 64), version) : readLeaveGroupRequestMemberIdentityArray(reader, reader.compactCount(3, 64), version),
     unknownTags: version <= 3 ? null : readUnknownTags(reader),
   }
 }
@@ -44,20 +44,20 @@ function writeLeaveGroupRequest(writer: Writer, message: LeaveGroupRequest, vers
     if (message.members.length !== 0) unsupportedField('LeaveGroupRequest.members', version)
   } else if (version <= 3) writer.count(message.members.length)
   else writer.compactCount(message.members.length)
-  if (version >= 3) for (const element of message.members) writeLeaveGroupRequestConsumerGroupMetadata(writer, element, version)
+  if (version >= 3) for (const element of message.members) writeLeaveGroupRequestMemberIdentity(writer, element, version)
   if (version >= 4) writeUnknownTags(writer, message.unknownTags)
   else refuseTags(message.unknownTags, 'LeaveGroupRequest', version)
 }
 
-export interface LeaveGroupRequestConsumerGroupMetadata {
+export interface LeaveGroupRequestMemberIdentity {
   memberId: string
   groupInstanceId: string | null
   reason: string | null // 5+, ignorable
   unknownTags: UnknownTag[] | null
 }
 
-export function createLeaveGroupRequestConsumerGroupMetadata(init?: Partial<LeaveGroupRequestConsumerGroupMetadata>): LeaveGroupRequestConsumerGroupMetadata {
-  const message: LeaveGroupRequestConsumerGroupMetadata = {
+export function createLeaveGroupRequestMemberIdentity(init?: Partial<LeaveGroupRequestMemberIdentity>): LeaveGroupRequestMemberIdentity {
+  const message: LeaveGroupRequestMemberIdentity = {
     memberId: '',
     groupInstanceId: null,
     reason: null,
@@ -66,7 +66,7 @@ export function createLeaveGroupRequestConsumerGroupMetadata(init?: Partial<Leav
   return init === undefined ? message : Object.assign(message, init)
 }
 
-function readLeaveGroupRequestConsumerGroupMetadata(reader: Reader, version: number): LeaveGroupRequestConsumerGroupMetadata {
+function readLeaveGroupRequestMemberIdentity(reader: Reader, version: number): LeaveGroupRequestMemberIdentity {
   return {
     memberId: version <= 3 ? reader.string() : reader.compactString(),
     groupInstanceId: version <= 3 ? reader.nullableString() : reader.compactNullableString(),
@@ -75,20 +75,20 @@ function readLeaveGroupRequestConsumerGroupMetadata(reader: Reader, version: num
   }
 }
 
-function readLeaveGroupRequestConsumerGroupMetadataArray(reader: Reader, count: number, version: number): LeaveGroupRequestConsumerGroupMetadata[] {
-  const array = sized<LeaveGroupRequestConsumerGroupMetadata>(count)
-  for (let i = 0; i < count; i++) array[i] = readLeaveGroupRequestConsumerGroupMetadata(reader, version)
+function readLeaveGroupRequestMemberIdentityArray(reader: Reader, count: number, version: number): LeaveGroupRequestMemberIdentity[] {
+  const array = sized<LeaveGroupRequestMemberIdentity>(count)
+  for (let i = 0; i < count; i++) array[i] = readLeaveGroupRequestMemberIdentity(reader, version)
   return array
 }
 
-function writeLeaveGroupRequestConsumerGroupMetadata(writer: Writer, message: LeaveGroupRequestConsumerGroupMetadata, version: number): void {
+function writeLeaveGroupRequestMemberIdentity(writer: Writer, message: LeaveGroupRequestMemberIdentity, version: number): void {
   if (version <= 3) writer.string(message.memberId)
   else writer.compactString(message.memberId)
   if (version <= 3) writer.nullableString(message.groupInstanceId)
   else writer.compactNullableString(message.groupInstanceId)
   if (version >= 5) writer.compactNullableString(message.reason)
   if (version >= 4) writeUnknownTags(writer, message.unknownTags)
-  else refuseTags(message.unknownTags, 'LeaveGroupRequestConsumerGroupMetadata', version)
+  else refuseTags(message.unknownTags, 'LeaveGroupRequestMemberIdentity', version)
 }
 
 export const LeaveGroupRequestType: RequestType<LeaveGroupRequest, LeaveGroupResponse> = {
