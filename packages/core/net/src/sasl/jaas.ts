@@ -1,8 +1,13 @@
 /** Reads the option lists in `sasl.jaas.config`: `MODULE required NAME="VALUE" ... ;`. Only the options matter here. */
 
-const LINE =
-  /^\s*[\w.$]+\s+(?:required|requisite|sufficient|optional)((?:\s+[\w.-]+\s*=\s*(?:"(?:\\.|[^"\\])*"|[^\s";]+))*)\s*;\s*$/
-const OPTION = /([\w.-]+)\s*=\s*(?:"((?:\\.|[^"\\])*)"|([^\s";]+))/g
+const QUOTED = String.raw`"(?:\\.|[^"\\])*"|'(?:\\.|[^'\\])*'`
+const BARE = String.raw`[^\s"';][^\s";]*`
+/** A word needs a space or the semicolon after it. A quoted value does not. */
+const WORD_END = String.raw`(?:\s+|(?=;))`
+const NAME = String.raw`([\w.-]+)\s*=\s*`
+const MODULE = String.raw`[\w.$]+\s+(?:required|requisite|sufficient|optional)${WORD_END}`
+const LINE = new RegExp(String.raw`^\s*${MODULE}((?:${NAME}(?:(?:${QUOTED})\s*|${BARE}${WORD_END}))*);\s*$`, 'i')
+const OPTION = new RegExp(`${NAME}(?:(${QUOTED})|(${BARE}))`, 'g')
 
 /** Returns null if the text is not one login module. */
 export function parseJaas(text: string): ReadonlyMap<string, string> | null {
@@ -11,7 +16,7 @@ export function parseJaas(text: string): ReadonlyMap<string, string> | null {
   return new Map(
     [...options.matchAll(OPTION)].map(([, name, quoted, bare]) => [
       name!,
-      quoted === undefined ? bare! : quoted.replaceAll(/\\(.)/g, '$1'),
+      quoted === undefined ? bare! : quoted.slice(1, -1).replaceAll(/\\(.)/g, '$1'),
     ]),
   )
 }
