@@ -4,7 +4,7 @@ import { type AddressInfo, connect } from 'node:net'
 import { text } from 'node:stream/consumers'
 import * as v from 'valibot'
 import { beforeAll, expect, it } from 'vitest'
-import { checked, createApi, type HttpError, jsonObject, listenerOf, readBody, respond } from './index.ts'
+import { type Context, checked, createApi, type HttpError, jsonObject, listenerOf, readBody, respond } from './index.ts'
 
 const globals = [Request, Response]
 let port: number
@@ -12,7 +12,7 @@ let port: number
 beforeAll(async () => {
   const app = createApi({ onError: (error) => respond((error as HttpError).status, 'text/plain', error.message) })
   app.get('/names/:name', ({ req }) => respond(200, 'text/plain', req.param('name')))
-  app.post('/size', async ({ req }) => respond(200, 'text/plain', String((await readBody(req.raw, 10)).length)))
+  app.post('/size', async (c) => respond(200, 'text/plain', String((await readBody(c, 10)).length)))
   const server = createServer(listenerOf(app)).listen(0, '127.0.0.1')
   await once(server, 'listening')
   port = (server.address() as AddressInfo).port
@@ -50,6 +50,13 @@ it('limits bodies with and without a length', async () => {
   expect(await call('/size', chunked('x'.repeat(10)))).toEqual([200, '10'])
   expect(await call('/size', chunked('x'.repeat(11)))).toEqual([413, 'the request has more than 10 bytes'])
   expect((await call('/size', { method: 'POST', body: 'x'.repeat(11) }))[0]).toBe(413)
+})
+
+it('refuses a body that was cut off before it is read', async () => {
+  // In Node 22, the stream of such a request ends without bytes and without an error.
+  const raw = new Request('http://localhost/', { method: 'DELETE', body: '' })
+  const context = { req: { raw }, env: { incoming: { complete: false } } } as Context
+  await expect(readBody(context, 10)).rejects.toThrow('the body of the request is incomplete')
 })
 
 it('leaves the global Request and Response alone', () => {

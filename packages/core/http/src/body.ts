@@ -1,16 +1,21 @@
+import type { Context } from './app.ts'
 import { HttpError } from './http-error.ts'
 
 /**
- * Throws HttpError 413 if the body is too large. Hono's `bodyLimit` does not fit: for a chunked body, it needs the
- * global `Request` to be replaced.
+ * Throws HttpError 413 if the body is too large, and an error if the client has not sent all of it. Hono's `bodyLimit`
+ * does not fit: for a chunked body, it needs the global `Request` to be replaced.
  */
-export async function readBody({ body }: Request, maxBytes: number): Promise<Buffer> {
+export async function readBody({ req, env }: Pick<Context, 'req' | 'env'>, maxBytes: number): Promise<Buffer> {
+  const { body } = req.raw
+  if (body === null) return Buffer.alloc(0)
   const chunks: Uint8Array[] = []
   let size = 0
-  for await (const chunk of (body ?? []) as AsyncIterable<Uint8Array> | Uint8Array[]) {
+  for await (const chunk of body as AsyncIterable<Uint8Array>) {
     size += chunk.length
     if (size > maxBytes) throw new HttpError(413, `the request has more than ${maxBytes} bytes`)
     chunks.push(chunk)
   }
+  // In Node 22, the body of an aborted request looks empty. An empty body can mean "delete all records".
+  if (!env.incoming.complete) throw new HttpError(400, 'the body of the request is incomplete')
   return Buffer.concat(chunks)
 }

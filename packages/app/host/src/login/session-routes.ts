@@ -1,4 +1,4 @@
-import { type App, checked, HttpError, jsonObject, readBody } from '@ottla/http'
+import { type App, type Context, checked, HttpError, jsonObject, readBody } from '@ottla/http'
 import * as v from 'valibot'
 import { type Credentials, type HttpLogin, type HttpUser, json, refuse } from './http-login.ts'
 
@@ -10,14 +10,14 @@ const LoginBody = jsonObject({ name: v.string(), password: v.string() })
 
 /** POST logs in, GET returns the user, and DELETE logs out. */
 export function addSessionRoutes<U extends HttpUser>(app: App, login: HttpLogin<U>): void {
-  app.post(PATH, async ({ req, env }) => {
+  app.post(PATH, async (c) => {
     let given: Credentials
     try {
-      given = await credentialsOf(req.raw)
+      given = await credentialsOf(c)
     } catch (error) {
       return refuse(400, 'INVALID_REQUEST', error instanceof HttpError ? error.message : NOT_JSON)
     }
-    return await login.logIn(env.incoming, given)
+    return await login.logIn(c.env.incoming, given)
   })
   app.all(PATH, async ({ req, env }) => {
     const user = await login.userOf(env.incoming)
@@ -29,7 +29,7 @@ export function addSessionRoutes<U extends HttpUser>(app: App, login: HttpLogin<
 }
 
 /** Only pages of the same origin can send JSON. */
-async function credentialsOf(request: Request): Promise<Credentials> {
-  if (!/^application\/json\b/.test(request.headers.get('content-type') ?? '')) throw new HttpError(400, NOT_JSON)
-  return checked(LoginBody, JSON.parse((await readBody(request, MAX_BODY_BYTES)).toString()))
+async function credentialsOf(c: Context): Promise<Credentials> {
+  if (!/^application\/json\b/.test(c.req.header('content-type') ?? '')) throw new HttpError(400, NOT_JSON)
+  return checked(LoginBody, JSON.parse((await readBody(c, MAX_BODY_BYTES)).toString()))
 }

@@ -1,6 +1,6 @@
 /** The REST API of Kafka Connect. */
 import { parseJson } from '@ottla/base'
-import { type App, createApi, HttpError, readBody } from '@ottla/http'
+import { type App, type Context, createApi, HttpError, readBody } from '@ottla/http'
 import type { Worker } from '../worker/worker.ts'
 import { Connectors, failureOf } from './connectors.ts'
 import { json, routes } from './routes.ts'
@@ -11,13 +11,14 @@ export function connectApp(worker: Worker): App {
   const connectors = new Connectors(worker)
   const app = createApi({ onError })
   for (const { method, path, run } of routes) {
-    app.on(method, path, async ({ req }) => {
+    app.on(method, path, async (c) => {
+      const { req } = c
       const result = await run({
         worker,
         connectors,
         path: req.param(),
         query: new URL(req.url).searchParams,
-        body: await bodyOf(req.raw),
+        body: await bodyOf(c),
         authorization: req.header('authorization'),
       })
       return result instanceof Response ? result : json(200, result)
@@ -31,10 +32,10 @@ function onError(error: Error): Response {
   return json(status, { error_code: status, message })
 }
 
-async function bodyOf(request: Request): Promise<unknown> {
-  const bytes = await readBody(request, MAX_BODY_BYTES)
+async function bodyOf(c: Context): Promise<unknown> {
+  const bytes = await readBody(c, MAX_BODY_BYTES)
   if (bytes.length === 0) return undefined
-  if (!/^application\/json\b/.test(request.headers.get('content-type') ?? '')) {
+  if (!/^application\/json\b/.test(c.req.header('content-type') ?? '')) {
     throw new HttpError(
       415,
       'HTTP 415 Unsupported Media Type. Send JSON with the header `content-type: application/json`',

@@ -36,7 +36,7 @@ export function consoleApp(routes: readonly Route[], surroundings: (rights: Righ
         ...surroundings(c.env.rights ?? ALL_RIGHTS),
         path: c.req.param(),
         query: new URL(c.req.url).searchParams,
-        body: method === 'GET' ? undefined : await bodyOf(c.req.raw),
+        body: method === 'GET' ? undefined : await bodyOf(c),
         signal: untilClosed(c),
       })
       return Symbol.asyncIterator in result ? await streamOf(result[Symbol.asyncIterator]()) : json(200, await result)
@@ -59,11 +59,11 @@ function untilClosed({ env: { outgoing } }: Context<Bindings>): AbortSignal {
 }
 
 /** Only pages of this origin can send JSON, so another website cannot change anything. */
-async function bodyOf(request: Request): Promise<unknown> {
-  if (!/^application\/json\b/.test(request.headers.get('content-type') ?? '')) {
+async function bodyOf(c: Context<Bindings>): Promise<unknown> {
+  if (!/^application\/json\b/.test(c.req.header('content-type') ?? '')) {
     throw new ApiError(415, 'WRONG_CONTENT_TYPE', 'send JSON with the header `content-type: application/json`')
   }
-  const body = await readBody(request, MAX_BODY_BYTES)
+  const body = await readBody(c, MAX_BODY_BYTES)
   try {
     return JSON.parse(body.toString() || '{}') as unknown
   } catch {

@@ -50,7 +50,7 @@ export function registryApp(registry: Registry, others: Others): RegistryApp {
     const paths = [route.path, `/contexts/:context${route.path === '/' ? '' : route.path}`]
     app.on(route.method, paths, async (c) => {
       const type = responseType(c.req.header('accept'))
-      const bytes = await readBody(c.req.raw, MAX_BODY_BYTES)
+      const bytes = await readBody(c, MAX_BODY_BYTES)
       checkRights(c.env.rights ?? EVERYTHING, route)
       const other = route.changes === true ? await others.primary() : null
       if (other === null) {
