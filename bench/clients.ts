@@ -150,7 +150,7 @@ writeSection(options.out, '## Client', [
   `${broker}. Records have 100 bytes, all settings are the defaults. Median of several rounds, in thousand records a second. In brackets: processor time of the`,
   'client for each record in µs. The last columns are the ratios of `ottla` to KafkaJS (goal: 2.5) and to `@platformatic/kafka` (goal: 1.2).',
   'In the first two rows each client waits for the broker most of the time. A bare socket, which only repeats the same bytes, shows the limit for every client.',
-  'With single records, even this socket is only about 2.5 times as fast as KafkaJS. So a client that must also build requests and read answers cannot reach that goal.',
+  'With single records, even this socket is only about 2.5 times as fast as KafkaJS. So a client that must also build requests and read responses cannot reach that goal.',
   'Rows can be from different days, so compare only the numbers in one row.',
   '',
   `| | ${clients.map(([name]) => `\`${name}\``).join(' | ')} | to KafkaJS | to platformatic |`,

@@ -40,9 +40,9 @@ export async function manyPartitions(work: string, pairs: number): Promise<Row[]
     ...both((figures) => figures[figure]),
   })
   return [
-    row('create 1,000 topics, until all partitions answer, s', 1 / 1.5, 'create'),
-    row('start after kill -9 with 2 GB of records, until all partitions answer, s', 0.5, 'afterKill'),
-    row('start after a clean stop, until all partitions answer, s', 0.25, 'afterStop'),
+    row('create 1,000 topics, until all partitions respond, s', 1 / 1.5, 'create'),
+    row('start after kill -9 with 2 GB of records, until all partitions respond, s', 0.5, 'afterKill'),
+    row('start after a clean stop, until all partitions respond, s', 0.25, 'afterStop'),
     row('memory after that start, MB', 1 / 3, 'megabytes'),
     row('file descriptors after that start', 1, 'descriptors'),
   ]

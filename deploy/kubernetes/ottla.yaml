@@ -1,4 +1,4 @@
-# A cluster of three nodes with three copies of each topic. Clients inside of Kubernetes use kafka:9092.
+# A cluster of three nodes with a replication factor of 3. Clients inside of Kubernetes use kafka:9092.
 #   kubectl apply --filename deploy/kubernetes/ottla.yaml
 apiVersion: v1
 kind: Service
@@ -33,7 +33,7 @@ spec:
     - name: http
       port: 8080
 ---
-# Kubernetes drains one machine after the other, so that two copies of each record stay.
+# Kubernetes drains one machine after the other, so that two replicas of each partition stay.
 apiVersion: policy/v1
 kind: PodDisruptionBudget
 metadata:

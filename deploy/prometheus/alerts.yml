@@ -31,7 +31,7 @@ groups:
         for: 10m
         labels: { severity: warning }
         annotations:
-          summary: "{{ $value }} partitions have missing replicas"
+          summary: "{{ $value }} partitions are under-replicated"
           description: If another broker fails, records may be lost. `ottla cluster health` names the partitions.
 
       - alert: KafkaBrokerFenced

@@ -39,7 +39,10 @@ function matrix(): string[] {
   for (const { name } of rows) lines.push(row([name, ...columns.map((client) => shown(name, client.name))]))
   lines.push('')
   for (const { name, about } of rows) lines.push(`- \`${name}\`: ${about}.`)
-  lines.push('', "`ottla-kafkajs` is Ottla's client in the place of KafkaJS (`ottla/kafkajs`), with the same program.")
+  lines.push(
+    '',
+    "`ottla-kafkajs` is Ottla's client in the place of KafkaJS (`ottla/kafkajs`), with the same test code.",
+  )
   lines.push('', 'Tests that a client cannot run, marked `-`:', '')
   for (const client of columns) {
     for (const [name, reason] of Object.entries(client.cannot)) lines.push(`- ${name} with ${client.name}: ${reason}.`)
@@ -70,7 +73,7 @@ function exchanged(cell: string): string {
   }
   if (cell.startsWith('format'))
     return 'kafka-storage formats a directory, at the newest and the oldest metadata version, and Ottla starts on it'
-  return 'both servers open segments from before Kafka 0.11, answer fetches from them and index them'
+  return 'both servers open segments from before Kafka 0.11, serve fetches from them and index them'
 }
 
 /** Prints 1, 2, 3, 4, 6 as `1-4, 6`. */
@@ -87,7 +90,7 @@ function ranges(numbers: readonly number[]): string {
 
 function apis(): string[] {
   const lines = [
-    row(['API', 'versions in Apache Kafka', 'same responses', 'answers compared']),
+    row(['API', 'versions in Apache Kafka', 'same responses', 'responses compared']),
     row(['---', '---', '---', '---']),
   ]
   for (let key = 0; key < 100; key++) {

@@ -7,14 +7,16 @@ export const notYet: readonly string[] = [
   'Changing `listeners` while the broker runs: the response is INVALID_REQUEST.',
   'Some configurations that can change while the broker runs are accepted and have no effect, for example the numbers of threads. The broker logs a warning when one is set, and DescribeConfigs says it in their documentation. `packages/cluster/metadata/src/configs/without-effect.ts` lists them.',
   'The SASL mechanism GSSAPI in the broker.',
+  'DescribeQuorum in versions 0 and 1: the broker closes the connection.',
+  'ACLs whose host is a network (KIP-1276): they are stored, but match nothing.',
   'SaslHandshake version 0, which clients before Kafka 1.0 use: the response is UNSUPPORTED_VERSION.',
 ]
 
 /** Cases in which Ottla is stricter than Apache Kafka, or guarantees more. */
 export const onPurpose: readonly string[] = [
-  'Metadata and FindCoordinator wait up to 3 s for the topics that they create. Apache Kafka responds with an error at once, which ends some KafkaJS programs.',
-  'A request of a transactional producer waits up to half a second for the end of its last transaction. Apache Kafka answers CONCURRENT_TRANSACTIONS, and the client tries again after a pause.',
-  'An answered DeleteRecords survives `kill -9`. Apache Kafka may forget it for up to a minute.',
+  'Metadata and FindCoordinator wait up to 3 s for the topics that they create. Apache Kafka responds with an error at once, which ends some KafkaJS applications.',
+  'A request of a transactional producer waits up to half a second for the end of its last transaction. Apache Kafka responds with CONCURRENT_TRANSACTIONS, and the client tries again after a pause.',
+  'An acknowledged DeleteRecords survives `kill -9`. Apache Kafka may forget it for up to a minute.',
   'A request may have at most 4 MiB, JoinGroup and SyncGroup 16 MiB. Only Produce may have `socket.request.max.bytes`.',
   'A client must send its first request within 10 s, complete each request within 30 s, and read a response within 60 s.',
   'A tagged field must have exactly the length that it announces, and a message has at most 10,000 of them.',
@@ -44,7 +46,7 @@ export const kafkaJsFailed: readonly (readonly [count: number, reason: string])[
     'They want the events of a batch that has only the marker of a transaction. Our consumer does not deliver such batches.',
   ],
   [1, 'It wants an error from `send` before `connect`. Our producer connects by itself.'],
-  [1, 'It counts heartbeats. Our consumer also sends them while the program is busy.'],
+  [1, 'It counts heartbeats. Our consumer also sends them while the application is busy.'],
   [1, 'It wants `REQUEST_QUEUE_SIZE`. Our client has no queue of this kind.'],
   [1, 'It wants `RECEIVED_UNSUBSCRIBED_TOPICS`. Our assigner never gives such topics to a member.'],
 ]

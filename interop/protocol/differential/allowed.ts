@@ -29,18 +29,18 @@ export const allowed: readonly Allowed[] = [
     request: 'Metadata for a topic that the request creates',
     label: /^Metadata v\d+ made by the request$/,
     reason:
-      'The response waits until the new topic has leaders. Apache Kafka answers UNKNOWN_TOPIC_OR_PARTITION, and KafkaJS programs crash on it.',
+      'The response waits until the new topic has leaders. Apache Kafka responds with UNKNOWN_TOPIC_OR_PARTITION, and KafkaJS applications crash on it.',
   },
   {
     request: 'DescribeConfigs',
     label: /^DescribeConfigs v[34] /,
     path: /\.documentation$/,
-    reason: 'The field `documentation` has texts of Ottla, not those of Apache Kafka.',
+    reason: 'The field `documentation` has the wording of Ottla, not that of Apache Kafka.',
   },
   {
     request: 'IncrementalAlterConfigs: APPEND to `process.roles` or `controller.listener.names`',
     label: /^IncrementalAlterConfigs v1 cluster (controller\.listener\.names|process\.roles) append$/,
-    reason: 'Apache Kafka answers UNKNOWN_SERVER_ERROR. Ottla says that the configuration is static.',
+    reason: 'Apache Kafka responds with UNKNOWN_SERVER_ERROR. Ottla says that the configuration is static.',
   },
   {
     request: 'IncrementalAlterConfigs: a password as the config of a broker',
@@ -86,7 +86,7 @@ export const allowed: readonly Allowed[] = [
     request: 'Fetch with the topic id zero',
     label: /^Fetch v1[3-8] random .*"topicId":"A{22}"/,
     when: (reference) => reference === undefined || reference === -1,
-    reason: 'Apache Kafka may fail the whole request with UNKNOWN_SERVER_ERROR. Ottla answers each partition.',
+    reason: 'Apache Kafka may fail the whole request with UNKNOWN_SERVER_ERROR. Ottla responds for each partition.',
   },
   {
     request: 'Fetch',

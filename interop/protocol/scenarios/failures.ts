@@ -5,7 +5,7 @@ import { fails, generatedValues, makeTopic, type Scenario, settles, values } fro
 
 export const requestTimeout: Scenario = {
   name: 'request-timeout',
-  about: 'the server stops answering and the client times out; the server continues and the client works again',
+  about: 'the server stops responding and the client times out; the server continues and the client works again',
   exclusive: true,
   run: async (stage) => {
     const { driver, target } = stage

@@ -8,7 +8,7 @@ import type { Scenario, Stage } from './scenario.ts'
 
 const LIMIT_MS = 30_000
 const NOT_ON_KAFKA =
-  'Apache Kafka answers UNKNOWN_TOPIC_OR_PARTITION while it creates the topic, and KafkaJS ends the program'
+  'Apache Kafka responds with UNKNOWN_TOPIC_OR_PARTITION while it creates the topic, and KafkaJS ends the application'
 
 export const kafkajsService: Scenario = {
   name: 'kafkajs-service',
@@ -28,7 +28,7 @@ export const kafkajsService: Scenario = {
 
 export const nestjsService: Scenario = {
   name: 'nestjs-service',
-  about: 'a NestJS microservice and its client start without their topics, without an error, and answer each other',
+  about: 'a NestJS microservice and its client start without their topics, without an error, and respond to each other',
   only: ['kafkajs'],
   notOnKafka: NOT_ON_KAFKA,
   run: async (stage) => {

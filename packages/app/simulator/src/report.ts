@@ -23,7 +23,7 @@ export function plantedSeeds(): PlantedSeed[] {
 const NOT_CHECKED: readonly string[] = [
   '## Not checked',
   '',
-  '- Reads in the middle of a run, if partitions have several replicas. A leader that is cut off answers them without the newest records, as in',
+  '- Reads in the middle of a run, if partitions have several replicas. A leader that is cut off serves them without the newest records, as in',
   '  Kafka. All reads at the end are checked.',
   '- Records that one of several replicas acknowledged with acks=1, because Kafka may lose them.',
   '',

@@ -7,7 +7,7 @@ import { ErrorCode, errorInfo, ProtocolError } from '@ottla/protocol'
  * - ABORTED: the signal of the caller has aborted.
  * - CLOSED: the client was closed.
  * - INVALID_ARGUMENT: the call can never work with these arguments.
- * - BUFFER_FULL: the producer has no memory for more records, because the brokers store them too slowly.
+ * - BUFFER_FULL: never thrown at present. If its buffer is full, the producer waits.
  */
 export type ClientErrorName = 'ABORTED' | 'CLOSED' | 'INVALID_ARGUMENT' | 'BUFFER_FULL'
 

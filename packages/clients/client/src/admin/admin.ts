@@ -16,7 +16,8 @@ import { Users } from './users.ts'
  *
  * Every call retries for `totalTimeoutMs`, and can then reject with a KafkaError such as REQUEST_TIMED_OUT or
  * NETWORK_EXCEPTION. UNSUPPORTED_VERSION means that the brokers are too old for the call. Each method names its further
- * errors.
+ * errors. PartialError is a KafkaError for single items. A topic name in a selection of partitions must exist, or the
+ * whole call fails with UNKNOWN_TOPIC_OR_PARTITION.
  */
 export class Admin {
   readonly topics: Topics

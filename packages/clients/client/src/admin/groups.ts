@@ -85,7 +85,7 @@ export class Groups {
 
   /**
    * Returns the committed offsets of a group, only for partitions that have one. For a share group, these are the
-   * offsets of the first unfinished records. Throws PartialError, for example with GROUP_AUTHORIZATION_FAILED.
+   * offsets of the first unfinished records. Throws a KafkaError, for example GROUP_AUTHORIZATION_FAILED.
    */
   async committed(groupId: string, options: AdminCallOptions = {}): Promise<CommittedOffset[]> {
     const isShared = await this.#isShared(groupId, options)
@@ -93,8 +93,8 @@ export class Groups {
   }
 
   /**
-   * Returns the consumer lag of the group in each partition, in records. With `time`, also in ms. Throws PartialError,
-   * for example with GROUP_AUTHORIZATION_FAILED.
+   * Returns the consumer lag of the group in each partition, in records. With `time`, also in ms. Throws a KafkaError,
+   * for example GROUP_AUTHORIZATION_FAILED, or PartialError if single partitions fail.
    */
   async lag(groupId: string, options: LagOptions = {}): Promise<PartitionLag[]> {
     return await groupLag(this.#engine, this.#offsets, groupId, options)

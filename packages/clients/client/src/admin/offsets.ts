@@ -48,7 +48,7 @@ export class Offsets {
 
   /**
    * Returns the offset of a position in each partition. Throws PartialError, for example with
-   * UNKNOWN_TOPIC_OR_PARTITION.
+   * UNKNOWN_TOPIC_OR_PARTITION for a missing partition.
    */
   async list(
     selection: PartitionSelection,

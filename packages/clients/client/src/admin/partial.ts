@@ -97,8 +97,8 @@ export class Outcomes<T> {
 }
 
 /**
- * An `errorOf` for answers without an error for the whole request. If an item has the error NOT_CONTROLLER, the engine
- * looks for the controller again.
+ * An `errorOf` for responses without an error for the whole request. If an item has the error NOT_CONTROLLER, the
+ * engine looks for the controller again.
  */
 export function notController(items: readonly { readonly errorCode: number }[]): number {
   const moved = items.some(({ errorCode }) => errorCode === ErrorCode.NOT_CONTROLLER)

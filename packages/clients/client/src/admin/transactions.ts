@@ -90,7 +90,7 @@ export class Transactions {
 
   /**
    * Returns the producers that have recently written to partitions. Throws PartialError, for example with
-   * UNKNOWN_TOPIC_OR_PARTITION.
+   * UNKNOWN_TOPIC_OR_PARTITION for a missing partition.
    */
   async producers(selection: PartitionSelection, options: AdminCallOptions = {}): Promise<ActiveProducer[]> {
     const partitions = await partitionsOf(this.#engine, selection, options)

@@ -110,8 +110,8 @@ export class Consumer<R extends ConsumerRecord<unknown, unknown> = ConsumerRecor
    * Commits offsets for the group. Without an argument, commits all processed records. With a record, commits it and
    * all records before it. You can also pass offsets: each is the offset of the next record to process. With
    * `autoCommit`, you do not need this. Rejects with a KafkaError: INVALID_ARGUMENT without a `groupId`,
-   * GROUP_AUTHORIZATION_FAILED, or UNKNOWN_MEMBER_ID or ILLEGAL_GENERATION if the group has rebalanced without this
-   * consumer.
+   * GROUP_AUTHORIZATION_FAILED, or UNKNOWN_MEMBER_ID, ILLEGAL_GENERATION, REBALANCE_IN_PROGRESS or STALE_MEMBER_EPOCH
+   * if the group rebalances without this consumer.
    */
   async commit(what?: ConsumerRecord<unknown, unknown> | readonly OffsetAndMetadata[]): Promise<void> {
     const group = this.#needGroup()
@@ -181,8 +181,9 @@ export class Consumer<R extends ConsumerRecord<unknown, unknown> = ConsumerRecor
 
   /**
    * Calls a function with each record, or with batches. Resolves after `stop`, when all calls have ended. Rejects with
-   * the error of your function or of a serde, or with a KafkaError that is not retriable: for example
-   * UNKNOWN_TOPIC_OR_PARTITION, TOPIC_AUTHORIZATION_FAILED, GROUP_AUTHORIZATION_FAILED or FENCED_INSTANCE_ID.
+   * the error of your function, or with a KafkaError: for example UNKNOWN_TOPIC_OR_PARTITION,
+   * TOPIC_AUTHORIZATION_FAILED, GROUP_AUTHORIZATION_FAILED or FENCED_INSTANCE_ID. If a serde fails, the code is
+   * INVALID_RECORD, and `cause` has its error.
    */
   async run(options: RunOptions<R>): Promise<void> {
     if ((options.eachRecord === undefined) === (options.eachBatch === undefined)) {

@@ -84,8 +84,9 @@ export class Producer {
    * Rejects with the error of a serde, or with a KafkaError. Its `code` is often one of these:
    * - MESSAGE_TOO_LARGE, INVALID_RECORD: the broker refuses this record.
    * - UNKNOWN_TOPIC_OR_PARTITION, TOPIC_AUTHORIZATION_FAILED: the topic is missing, or the user may not write to it.
-   * - REQUEST_TIMED_OUT, NETWORK_EXCEPTION, NOT_ENOUGH_REPLICAS: the time has run out. The record may be stored.
-   * - BUFFER_FULL, CLOSED, ABORTED, INVALID_ARGUMENT: see `ClientErrorName`.
+   * - REQUEST_TIMED_OUT: the time has run out, and `cause` has the last error. The record may be stored.
+   * - NETWORK_EXCEPTION: no broker can be reached.
+   * - CLOSED, ABORTED, INVALID_ARGUMENT: see `ClientErrorName`.
    */
   async send(topic: string, record: ProducerRecord, options?: SendOptions): Promise<RecordMetadata>
   async send<K, V>(topic: Topic<K, V>, record: ProducerRecord<K, V>, options?: SendOptions): Promise<RecordMetadata>

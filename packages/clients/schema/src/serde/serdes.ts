@@ -38,13 +38,14 @@ interface Context {
 /** A serde of the client. */
 export interface SchemaSerde<T> {
   /**
-   * Encodes a value with the id of its schema. Rejects with SchemaError if the value does not fit the schema, or if the
-   * registry refuses the schema or cannot be reached.
+   * Encodes a value with the id of its schema. Rejects with a TypeError or RangeError if the value does not fit the
+   * schema, and with SchemaError if the registry refuses the schema or cannot be reached.
    */
   serialize(value: T, context: Context): Promise<Buffer>
   /**
-   * Decodes a value with the schema that wrote it. Rejects with SchemaError if the bytes do not fit, or if the registry
-   * does not give that schema. `retriable` says whether a later attempt may work.
+   * Decodes a value with the schema that wrote it. Rejects with a TypeError, RangeError or SyntaxError if the bytes do
+   * not fit, and with SchemaError if they name no schema or the registry does not give it. Its `retriable` says
+   * whether a later attempt may work.
    */
   deserialize(bytes: Buffer, context: Context): Promise<T>
 }

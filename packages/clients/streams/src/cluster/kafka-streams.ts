@@ -100,7 +100,7 @@ export class KafkaStreams {
 
   /**
    * Returns the state in this process. With several processes, each has a part of the keys. Throws StreamsError if
-   * there is no such store, or if the process has several threads.
+   * there is no such store, if it has windows, or if it is not global and the process has several threads.
    */
   store<K, V>(name: string): ReadOnlyStore<K, V> {
     if (!this.#topology.stores.has(name)) {
@@ -138,7 +138,7 @@ export class KafkaStreams {
     return found.map(({ window, value }) => ({ window: window!, value: codec.decodeValue(value) as V }))
   }
 
-  /** Returns a function that answers queries over HTTP. */
+  /** Returns a function that responds to queries over HTTP. */
   queryHandler(): QueryHandler {
     return queryHandler(this.#queries)
   }

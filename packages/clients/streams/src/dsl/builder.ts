@@ -34,7 +34,8 @@ export class StreamsBuilder {
   /**
    * Reads one or more topics. A record without a key has the key null, and a deleted one has the value null. With a
    * pattern, it reads all topics whose whole names match, also those that are created later. Throws StreamsError if the
-   * list is empty, or if another source reads one of the topics.
+   * list is empty. Several streams may read the same topics with the same options. For any other overlap, `build`
+   * throws.
    */
   stream<K = string, V = unknown>(
     topics: Source<K, V> | readonly Source<K, V>[] | RegExp,
@@ -88,7 +89,7 @@ export class StreamsBuilder {
     return new GlobalKTable(store)
   }
 
-  /** Adds a store that steps can name in their option `stores`. Throws StreamsError if another store has its name. */
+  /** Adds a store that steps can name in their option `stores`. `build` throws if another store has its name. */
   addStateStore(store: StoreBuilder): this {
     return this.#write(store.name, (topology) => topology.addStateStore(store))
   }
@@ -108,7 +109,10 @@ export class StreamsBuilder {
     return this.#write(name, (topology) => topology.addGlobalStore({ store, source, name, supplier }))
   }
 
-  /** Returns the topology, for `KafkaStreams` or `TopologyTestDriver`. */
+  /**
+   * Returns the topology, for `KafkaStreams` or `TopologyTestDriver`. Throws StreamsError if it is wrong, for example
+   * if two steps or stores have the same name.
+   */
   build(): Topology {
     const topology = new Topology()
     this.#graph.write(topology)

@@ -39,9 +39,9 @@ const INNER = { left: false, right: false }
 
 /**
  * A stream of records. All functions may be async, for example to ask a database. Then calls for different keys run at
- * the same time, and the records keep their order. A method throws StreamsError at once if the topology would be wrong,
- * for example with two steps of the same name. If your function throws later, `KafkaStreams.run` rejects with a
- * ProcessingError, unless an exception handler continues.
+ * the same time, and the records keep their order. A method throws StreamsError for a wrong option, and
+ * `StreamsBuilder.build` for a wrong topology, for example with two steps of the same name. If your function throws
+ * later, `KafkaStreams.run` rejects with a ProcessingError, unless an exception handler continues.
  */
 export class KStream<K, V> {
   readonly #graph: Graph
