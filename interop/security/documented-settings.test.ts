@@ -62,7 +62,7 @@ async function start(name: string, settings: Record<string, string>, format: rea
 const tls = keysOf(here(settingsAfter('## Encryption')))
 await (await start('tls', tls)).stop()
 const [user] = /SCRAM-SHA-512=\[[^\]]*\]/.exec(text)!
-const passwords = keysOf(here(settingsAfter('## Users and passwords')))
+const passwords = keysOf(here(settingsAfter('## Authentication with passwords')))
 const target = await start('passwords', { ...tls, ...passwords }, ['--add-scram', user])
 const bootstrap = `localhost:${port}`
 const tools = new Tools()
