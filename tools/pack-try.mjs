@@ -1,5 +1,6 @@
 // Installs the tarballs of `npm run build` into an empty project outside the clone, like a user. Runs them there on the
-// oldest supported Node of each major version. Also compiles and runs the test in README.md. Plain JavaScript for Node
+// oldest supported Node of each major version. Also compiles and runs the test in docs/getting-started.md. Plain
+// JavaScript for Node
 // 20. The last line is `N passed, N failed`.
 import { spawn, spawnSync } from 'node:child_process'
 import {
@@ -14,6 +15,7 @@ import {
 } from 'node:fs'
 import { homedir, tmpdir } from 'node:os'
 import { delimiter, dirname, join } from 'node:path'
+import { setTimeout as sleep } from 'node:timers/promises'
 import { fileURLToPath } from 'node:url'
 import { freePort } from './free-port.mjs'
 
@@ -147,21 +149,47 @@ async function tryServers(name, project, ottla) {
     await tryDev(project, ottla, ['--data', 'data'])
   })
   await check(`${name}: npx ottla dev stops when npx is killed`, async () => await tryKillNpx(project))
-  await check(`${name}: the test of README.md runs`, () => {
-    run('node', ['--test', 'readme.test.ts'], project)
+  await check(`${name}: the test of docs/getting-started.md runs`, () => {
+    run('node', ['--test', 'order.test.ts'], project)
   })
-  await check(`${name}: CommonJS can load every entry point`, () => {
-    run(
-      'node',
-      [
-        '-e',
+  await check(`${name}: a user's connector runs, and its retriable error is retried`, () =>
+    tryConnector(project, ottla),
+  )
+  // These are files, because `node -e` has a global `require`, which hides that a bundle needs one.
+  for (const [file, load] of Object.entries({ 'all.cjs': 'require', 'all.mjs': 'await import' })) {
+    await check(`${name}: ${load} loads every entry point`, () => {
+      writeFileSync(
+        join(project.cwd, file),
         entryPoints(project)
-          .map((one) => `require('${one}')`)
-          .join('\n'),
-      ],
-      project,
-    )
-  })
+          .map((one) => `${load}('${one}')\n`)
+          .join(''),
+      )
+      run('node', [file], project)
+    })
+  }
+}
+
+async function tryConnector(project, ottla) {
+  const [port, connectPort] = [await freePort(), await freePort()]
+  const ports = ['--kafka-port', port, '--http-port', 0, '--connect-port', connectPort].map(String)
+  await withNode(
+    'node',
+    [ottla, 'dev', '--memory', '--json', ...ports, '--connector', './connector.mjs'],
+    project,
+    async () => {
+      run(ottla, ['produce', 'lines', '-b', `127.0.0.1:${port}`], { ...project, input: 'hello\n' })
+      const settings = [
+        'connector.class=Flaky',
+        'topics=lines',
+        'value.converter=org.apache.kafka.connect.storage.StringConverter',
+      ]
+      run(ottla, ['connect', 'create', 'flaky', ...settings, '-u', `http://127.0.0.1:${connectPort}`], project)
+      const file = join(project.cwd, 'flaky.txt')
+      const written = () => (existsSync(file) ? readFileSync(file, 'utf8') : '')
+      for (const end = Date.now() + LIMIT_MS / 2; written() === '' && Date.now() < end; ) await sleep(100)
+      expect(written() === 'hello\n', `the connector has written "${written()}"`)
+    },
+  )
 }
 
 /** The entry points of the installed packages: `ottla`, `ottla/testing` and so on. */
@@ -188,7 +216,7 @@ async function tryOn({ version, servers }, tarballs, scratch) {
   mkdirSync(cwd)
   writeFileSync(join(cwd, 'package.json'), '{"private":true}\n')
   for (const file of readdirSync(join(here, 'pack-try'))) copyFileSync(join(here, 'pack-try', file), join(cwd, file))
-  writeFileSync(join(cwd, 'readme.test.ts'), readmeTest())
+  writeFileSync(join(cwd, 'order.test.ts'), documentedTest())
   let installed = false
   await check(`${name}: npm install ./ottla-VERSION.tgz, without a warning`, () => {
     const output = run('npm', ['install', '--no-audit', '--no-fund', ...tarballs, ...PROJECT], project)
@@ -214,10 +242,10 @@ async function tryOn({ version, servers }, tarballs, scratch) {
   }
 }
 
-/** The first TypeScript block of README.md. */
-function readmeTest() {
-  const block = /```ts\n([\s\S]*?)```/.exec(readFileSync(join(root, 'README.md'), 'utf8'))
-  if (block === null) throw new Error('README.md has no TypeScript block')
+/** The first TypeScript block of docs/getting-started.md. */
+function documentedTest() {
+  const block = /```ts\n([\s\S]*?)```/.exec(readFileSync(join(root, 'docs', 'getting-started.md'), 'utf8'))
+  if (block === null) throw new Error('docs/getting-started.md has no TypeScript block')
   return block[1]
 }
 
@@ -236,7 +264,7 @@ async function tryTypes(cwd) {
       writeFileSync(join(cwd, 'package.json'), JSON.stringify({ ...manifest, type }))
       writeFileSync(
         join(cwd, 'tsconfig.json'),
-        JSON.stringify({ compilerOptions: options, files: ['readme.test.ts', 'all.ts'] }),
+        JSON.stringify({ compilerOptions: options, files: ['order.test.ts', 'all.ts'] }),
       )
       run(join(cwd, 'node_modules', '.bin', 'tsc'), ['-p', '.'], { cwd })
     })

@@ -31,7 +31,7 @@ export const lazyCommands: readonly LazyCommand[] = [
   },
   {
     name: 'sql',
-    description: 'asks topics with SQL, and shows how the results change',
+    description: 'queries topics with SQL, and shows how the results change',
     define: async () => (await import('./commands/sql.ts')).sql,
   },
   {
@@ -66,7 +66,7 @@ export const lazyCommands: readonly LazyCommand[] = [
   },
   {
     name: 'watch',
-    description: 'tells you when a cluster has a problem, also in a chat',
+    description: 'prints alerts about a cluster, and can send them to a webhook',
     define: async () => (await import('./commands/watch.ts')).watch,
   },
   {

@@ -76,7 +76,7 @@ function addDev(root: Command): void {
     .addOption(
       new Option(
         '--durability <policy>',
-        'acknowledged records survive a power loss (fsync) or only a killed process (os)',
+        'when records are flushed: before the acknowledgement (fsync), regularly (interval), or when the system decides (os)',
       )
         .choices(['fsync', 'interval', 'os'])
         .default('fsync'),

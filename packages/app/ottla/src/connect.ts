@@ -17,4 +17,4 @@ export {
   sinkConnector,
   sourceConnector,
   string,
-} from '@ottla/connect'
+} from '@ottla/connect/authoring'

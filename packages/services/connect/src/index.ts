@@ -1,13 +1,9 @@
-export { boolean, className, double, int, list, long, password, string } from './config/key.ts'
+export { list } from './config/key.ts'
 export {
   type Connector,
-  type SinkContext,
   type SinkRecord,
   type SinkTask,
-  type SourceContext,
   type SourceRecord,
-  sinkConnector,
-  sourceConnector,
 } from './connector.ts'
 export { JsonConverter } from './converters/json.ts'
 export { converterOf } from './converters/types.ts'

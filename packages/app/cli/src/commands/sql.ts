@@ -29,7 +29,7 @@ Examples:
   ottla sql < query.sql`
 
 export function sql(command: Command): void {
-  const described = command.description('asks topics with SQL, and shows how the results change').argument('[query]')
+  const described = command.description('queries topics with SQL, and shows how the results change').argument('[query]')
   withRegistry(withCluster(described))
     .option('-e, --exit', 'end after the last existing record')
     .addOption(

@@ -56,7 +56,7 @@ function summary({ name, id, partitions }: TopicInfo): {
 
 interface CreateOptions extends ClusterOptions {
   readonly partitions?: string
-  readonly replicas?: string
+  readonly replicationFactor?: string
   readonly topicConfig: readonly string[]
   readonly ifNotExists?: boolean
   readonly dryRun?: boolean
@@ -65,7 +65,7 @@ interface CreateOptions extends ClusterOptions {
 function addCreate(command: Command): void {
   withCluster(command.command('create').description('creates topics').argument('<name...>'))
     .option('-p, --partitions <count>', 'default: num.partitions of the broker')
-    .option('-r, --replicas <count>', 'replication factor (default: default.replication.factor of the broker)')
+    .option('-r, --replication-factor <count>', 'default: default.replication.factor of the broker')
     .option('-c, --topic-config <key=value>', 'a config of the topics; may be repeated', collect, [])
     .option('--if-not-exists', 'do not fail if a topic exists')
     .option('--dry-run', 'only check whether it would work')
@@ -91,7 +91,9 @@ function newTopic(name: string, options: CreateOptions): NewTopic {
   return {
     name,
     ...(options.partitions === undefined ? {} : { partitions: positive('--partitions', options.partitions) }),
-    ...(options.replicas === undefined ? {} : { replicationFactor: positive('--replicas', options.replicas) }),
+    ...(options.replicationFactor === undefined
+      ? {}
+      : { replicationFactor: positive('--replication-factor', options.replicationFactor) }),
     configs: Object.fromEntries(keyValues('-c', options.topicConfig)),
   }
 }
