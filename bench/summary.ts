@@ -20,7 +20,7 @@ export function writeSummary(page: string): void {
   const byLead = bars.toSorted((a, b) => a.lead - b.lead)
   const [worst, best] = [byLead[0]!, byLead.at(-1)!]
   const top = [
-    '# Performance',
+    '# Performance: throughput, latency and memory',
     '',
     `![How many times better Ottla is than Apache Kafka. The tables below have the same numbers.](${basename(picture)})`,
     '',

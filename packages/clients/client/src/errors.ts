@@ -7,9 +7,8 @@ import { ErrorCode, errorInfo, ProtocolError } from '@ottla/protocol'
  * - ABORTED: the signal of the caller has aborted.
  * - CLOSED: the client was closed.
  * - INVALID_ARGUMENT: the call can never work with these arguments.
- * - BUFFER_FULL: never thrown at present. If its buffer is full, the producer waits.
  */
-export type ClientErrorName = 'ABORTED' | 'CLOSED' | 'INVALID_ARGUMENT' | 'BUFFER_FULL'
+export type ClientErrorName = 'ABORTED' | 'CLOSED' | 'INVALID_ARGUMENT'
 
 export interface KafkaErrorDetails {
   /** The error code in the protocol. It is -1 for errors of the client itself. */

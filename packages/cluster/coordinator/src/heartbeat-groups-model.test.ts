@@ -22,7 +22,7 @@ const rebalanceTimeoutMs = 100_000_000
 const PARTITIONS = 4
 const LEAVING = -1
 
-interface Answer {
+interface Reply {
   readonly errorCode: number
   readonly memberEpoch: number
   /** Partitions or tasks. null if they have not changed. */
@@ -35,7 +35,7 @@ interface Kind {
   readonly size: number
   /** True if no two members may have the same work. */
   readonly isExclusive: boolean
-  send(world: ShardWorld, memberId: string, memberEpoch: number, has: ReadonlySet<string>): Answer
+  send(world: ShardWorld, memberId: string, memberEpoch: number, has: ReadonlySet<string>): Reply
   members(world: ShardWorld): readonly { readonly memberId: string }[]
 }
 
@@ -154,7 +154,7 @@ class Model {
     if (this.#kind.isExclusive) expect(new Set(work).size, where).toBe(work.length)
   }
 
-  #send(id: string, epoch: number, has: ReadonlySet<string>, isLost: boolean): Answer {
+  #send(id: string, epoch: number, has: ReadonlySet<string>, isLost: boolean): Reply {
     const { world } = this
     world.autoCommit = !isLost
     const answer = this.#kind.send(world, id, epoch, has)

@@ -14,7 +14,7 @@ export {
   MAX_UNAUTHENTICATED_REQUEST_BYTES,
 } from './limits.ts'
 export { type Exchange, PeerConnection, type PeerConnectionOptions } from './peer-connection.ts'
-export { type Answer, RequestFrame } from './request-frame.ts'
+export { type OutgoingResponse, RequestFrame } from './request-frame.ts'
 export { authenticatorOf, saslExchange } from './sasl/authenticate.ts'
 export { AuthenticationError } from './sasl/error.ts'
 export { parseJaas } from './sasl/jaas.ts'

@@ -20,7 +20,7 @@ export class RequestFrame<C> {
   #borrowed: boolean
   readonly #pool: BufferPool
   /** The response from `respond`. null if there is none. */
-  answer: Answer | null = null
+  answer: OutgoingResponse | null = null
   nextAllowed = false
 
   constructor(connection: ServerConnection<C>, frame: Buffer, buffer: FrameBuffer | null, host: RequestHost) {
@@ -97,7 +97,7 @@ export class RequestFrame<C> {
   }
 }
 
-export interface Answer {
+export interface OutgoingResponse {
   readonly chunks: readonly Uint8Array[] | null
   readonly onSent: (() => void) | null
 }

@@ -42,7 +42,7 @@ const REFUSALS: ReadonlySet<number> = new Set([
 /** The member must give up everything and join again. */
 const REJOIN: ReadonlySet<number> = new Set([ErrorCode.UNKNOWN_MEMBER_ID, ErrorCode.FENCED_MEMBER_EPOCH])
 
-interface Answer {
+interface MemberResponse {
   readonly answer: ConsumerGroupHeartbeatResponse
   readonly invokedMs: number
 }
@@ -137,7 +137,7 @@ export class ConsumerMember {
   }
 
   /** Returns null if the request has failed. */
-  async #send(epoch: number, more: Partial<ConsumerGroupHeartbeatRequest> = {}): Promise<Answer | null> {
+  async #send(epoch: number, more: Partial<ConsumerGroupHeartbeatRequest> = {}): Promise<MemberResponse | null> {
     const { group, instanceId } = this.settings
     const coordinator = await this.#client.coordinator(group)
     const memberId = this.#memberId
@@ -163,7 +163,7 @@ export class ConsumerMember {
   }
 
   /** Gives up and takes partitions as the coordinator says. */
-  #follow({ answer, invokedMs }: Answer, wasUnsure: boolean): void {
+  #follow({ answer, invokedMs }: MemberResponse, wasUnsure: boolean): void {
     const before = this.owned.join()
     const isNew = answer.memberEpoch !== this.#epoch
     this.#epoch = answer.memberEpoch

@@ -8,7 +8,7 @@ import type { Graph, GraphNode } from './graph.ts'
 import type { StoreOptions } from './options.ts'
 import { sourceTable, type TableParts } from './source-table.ts'
 import type { Awaitable } from './stream-steps.ts'
-import { type Answer, responseSerde, subscriptionSerde } from './subscription.ts'
+import { responseSerde, type SubscriptionResponse, subscriptionSerde } from './subscription.ts'
 import type { TableView } from './table-view.ts'
 
 interface Side<K, V> {
@@ -64,7 +64,7 @@ export function joinForeignKey<K, V, F, O, R>(
     sink: named('-subscription-response-sink', 'KTABLE-SINK-'),
     source: named('-subscription-response-source', 'KTABLE-SOURCE-'),
     parents: [answering, changing],
-    partitioner: (_key, value) => (value as Answer<O>).partition,
+    partitioner: (_key, value) => (value as SubscriptionResponse<O>).partition,
   })
   const resolve = named('-subscription-response-resolver', `${PREFIX}SUBSCRIPTION-RESPONSE-RESOLVER-PROCESSOR-`)
   const join = steps.joinResponse(left.view, hash, joiner, isLeft)

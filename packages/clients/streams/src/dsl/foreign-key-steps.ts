@@ -7,7 +7,7 @@ import type { ProcessorSupplier } from '../runtime/processor.ts'
 import { encode, type KeyValueSerdes } from '../serdes.ts'
 import type { SubscriptionStore } from '../state/subscription-store.ts'
 import { type Awaitable, after } from './stream-steps.ts'
-import { type Answer, INSTRUCTIONS, type Subscription } from './subscription.ts'
+import { INSTRUCTIONS, type Subscription, type SubscriptionResponse } from './subscription.ts'
 import { bothOf, type Change, OLDER } from './table-steps.ts'
 import type { TableView } from './table-view.ts'
 
@@ -133,7 +133,7 @@ export function joinResponse<K, V, O>(
   return (context) => {
     const get = view.open(context)
     return (record) => {
-      const { key, value: response } = record as StreamRecord<K, Answer<O>>
+      const { key, value: response } = record as StreamRecord<K, SubscriptionResponse<O>>
       const found = get(key)
       const run = (): unknown =>
         after(found, (stored) => {

@@ -22,7 +22,7 @@ export interface Subscription<K> {
   readonly partition: number
 }
 
-export interface Answer<V> {
+export interface SubscriptionResponse<V> {
   readonly hash: Buffer | null
   readonly foreignValue: V | null
   readonly partition: number
@@ -51,7 +51,7 @@ export function subscriptionSerde<K>(key: Serde<K>): Serde<Subscription<K>> {
   }
 }
 
-export function responseSerde<V>(value: Serde<V>): Serde<Answer<V>> {
+export function responseSerde<V>(value: Serde<V>): Serde<SubscriptionResponse<V>> {
   return {
     serialize: ({ hash, foreignValue }, context) =>
       Buffer.concat([

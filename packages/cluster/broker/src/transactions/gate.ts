@@ -34,7 +34,7 @@ export interface JoinRequest {
 export type JoinResult = (topic: string, index: number) => number
 
 type Asked = AddPartitionsToTxnRequestAddPartitionsToTxnTransaction
-type Answer = AddPartitionsToTxnResponseAddPartitionsToTxnResult
+type TransactionResult = AddPartitionsToTxnResponseAddPartitionsToTxnResult
 
 /** Brokers use AddPartitionsToTxn from this version on. */
 const FOR_BROKERS = 4
@@ -52,7 +52,7 @@ export interface TransactionGateOptions {
 
 export class TransactionGate {
   readonly #options: TransactionGateOptions
-  readonly #byCoordinator = new Map<number, Batched<Asked, Answer | null>>()
+  readonly #byCoordinator = new Map<number, Batched<Asked, TransactionResult | null>>()
 
   constructor(options: TransactionGateOptions) {
     this.#options = options
@@ -119,7 +119,7 @@ export class TransactionGate {
     }
   }
 
-  #batchedFor(coordinator: number): Batched<Asked, Answer | null> {
+  #batchedFor(coordinator: number): Batched<Asked, TransactionResult | null> {
     let batched = this.#byCoordinator.get(coordinator)
     if (batched === undefined) {
       batched = new Batched(async (transactions) => await this.#send(coordinator, transactions))
@@ -132,7 +132,7 @@ export class TransactionGate {
    * A request may name each transactional id only once. The response is null for the others, and the caller must ask
    * again.
    */
-  async #send(coordinator: number, transactions: readonly Asked[]): Promise<(Answer | null)[]> {
+  async #send(coordinator: number, transactions: readonly Asked[]): Promise<(TransactionResult | null)[]> {
     const once = new Map(transactions.toReversed().map((asked) => [asked.transactionalId, asked]))
     const request = createAddPartitionsToTxnRequest({ transactions: [...once.values()] })
     const { peers } = this.#options

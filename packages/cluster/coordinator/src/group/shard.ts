@@ -91,7 +91,7 @@ const MAX_TOMBSTONES_AT_ONCE = 1_000
 const EXPIRY_TIMER = 'expire-offsets'
 
 /** The result of an operation that can be answered at once. */
-export interface Answer<T> {
+export interface Reply<T> {
   readonly records: readonly GroupRecord[]
   readonly reply: T
 }
@@ -225,7 +225,7 @@ export class GroupShard implements Shard<GroupRecord> {
     )
   }
 
-  leave(groupId: string, leaving: readonly LeavingMember[], now: number): Answer<LeaveResults> {
+  leave(groupId: string, leaving: readonly LeavingMember[], now: number): Reply<LeaveResults> {
     const consumer = this.state.consumer.get(groupId)
     if (consumer !== undefined && this.state.typeOf(groupId) === 'consumer') {
       const { records, results } = leaveConsumerGroupByName(this.#scope, groupId, consumer, leaving, now)
@@ -241,7 +241,7 @@ export class GroupShard implements Shard<GroupRecord> {
   }
 
   /** The only request of members of consumer groups (KIP-848). */
-  consumerHeartbeat(call: ConsumerHeartbeat, now: number): Answer<ConsumerGroupHeartbeatResponse> {
+  consumerHeartbeat(call: ConsumerHeartbeat, now: number): Reply<ConsumerGroupHeartbeatResponse> {
     const { request } = call
     try {
       checkHeartbeat(request, this.#scope.config.consumer.assignors)
@@ -298,7 +298,7 @@ export class GroupShard implements Shard<GroupRecord> {
   }
 
   /** The only request of members of streams groups (KIP-1071). */
-  streamsHeartbeat(call: StreamsHeartbeat, now: number): Answer<StreamsReply> {
+  streamsHeartbeat(call: StreamsHeartbeat, now: number): Reply<StreamsReply> {
     const { request } = call
     try {
       checkStreamsHeartbeat(request)
@@ -357,7 +357,7 @@ export class GroupShard implements Shard<GroupRecord> {
     request: OffsetCommitRequest,
     apiVersion: number,
     now: number,
-  ): Answer<number | OffsetCommitResponse['topics']> {
+  ): Reply<number | OffsetCommitResponse['topics']> {
     const group = this.#group(request.groupId)
     const error = group === null ? commitWithoutGroup(request, apiVersion) : group.checkCommit(request, apiVersion)
     if (error !== ErrorCode.NONE) return { records: [], reply: error }
@@ -408,7 +408,7 @@ export class GroupShard implements Shard<GroupRecord> {
   }
 
   /** The reply is an error code for the request, or the results by topic. */
-  deleteOffsets(request: OffsetDeleteRequest): Answer<number | OffsetDeleteResponse['topics']> {
+  deleteOffsets(request: OffsetDeleteRequest): Reply<number | OffsetDeleteResponse['topics']> {
     const group = this.#group(request.groupId)
     const error = group?.checkDeleteOffsets() ?? ErrorCode.GROUP_ID_NOT_FOUND
     if (group === null || error !== ErrorCode.NONE) return { records: [], reply: error }
@@ -418,7 +418,7 @@ export class GroupShard implements Shard<GroupRecord> {
   }
 
   /** The reply is an error code. The group and its offsets are deleted in one write. */
-  deleteGroup(groupId: string): Answer<number> {
+  deleteGroup(groupId: string): Reply<number> {
     const group = this.#group(groupId)
     const error = group?.checkDelete() ?? ErrorCode.GROUP_ID_NOT_FOUND
     if (group === null || error !== ErrorCode.NONE) return { records: [], reply: error }

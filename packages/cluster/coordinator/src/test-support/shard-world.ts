@@ -9,7 +9,7 @@ import type { Outcome } from '../group/classic/scope.ts'
 import { defaultGroupConfig, type GroupConfig } from '../group/config.ts'
 import { silentObserver } from '../group/observer.ts'
 import type { GroupRecord } from '../group/records.ts'
-import { type Answer, GroupShard } from '../group/shard.ts'
+import { GroupShard, type Reply } from '../group/shard.ts'
 import { TestTopics } from './topics.ts'
 
 interface PendingTimer {
@@ -52,7 +52,7 @@ export class ShardWorld {
     if (this.autoCommit) this.commit()
   }
 
-  answer<T>(operation: (shard: GroupShard, now: number) => Answer<T>): T {
+  answer<T>(operation: (shard: GroupShard, now: number) => Reply<T>): T {
     const { records, reply } = operation(this.shard, this.now)
     this.#append(records)
     if (this.autoCommit) this.commit()

@@ -20,4 +20,4 @@ export interface Question {
 }
 
 /** `id` is that of the question. */
-export type Answer = { readonly id: number } & ({ readonly result: unknown } | { readonly error: string })
+export type Reply = { readonly id: number } & ({ readonly result: unknown } | { readonly error: string })

@@ -2,7 +2,7 @@ import { Worker } from 'node:worker_threads'
 import type { Clock, Timer } from '@ottla/base'
 import type { ValuesJob, ValuesResult } from '../records/schema-values.ts'
 import type { SearchJob, SearchResult } from './batches.ts'
-import { type Answer, JOB_TIMEOUT_MS, MAX_HEAP_MB, type Question, WORKER_CODE } from './messages.ts'
+import { JOB_TIMEOUT_MS, MAX_HEAP_MB, type Question, type Reply, WORKER_CODE } from './messages.ts'
 import type { RecordJob, RecordResult } from './one-record.ts'
 
 const CLOSED = 'The console has been closed'
@@ -62,7 +62,7 @@ export class SearchThread {
   #start(): Worker {
     const worker = new Worker(WORKER_CODE, { resourceLimits: { maxOldGenerationSizeMb: MAX_HEAP_MB } })
     worker.unref()
-    worker.on('message', (response: Answer) => {
+    worker.on('message', (response: Reply) => {
       const waiting = this.#waiting.get(response.id)
       if (waiting === undefined) return
       this.#waiting.delete(response.id)

@@ -4,7 +4,7 @@ import { setPriority } from 'node:os'
 import { parentPort } from 'node:worker_threads'
 import { schemaValues } from '../records/schema-values.ts'
 import { type SearchJob, type SearchResult, searchBatches } from './batches.ts'
-import type { Answer, Question } from './messages.ts'
+import type { Question, Reply } from './messages.ts'
 import { findRecord, type RecordJob, type RecordResult } from './one-record.ts'
 import { SchemaTexts } from './schema-texts.ts'
 
@@ -22,7 +22,7 @@ async function search(job: SearchJob | RecordJob, registry: string): Promise<Sea
   return result
 }
 
-async function answerTo({ id, job, registry }: Question): Promise<Answer> {
+async function answerTo({ id, job, registry }: Question): Promise<Reply> {
   try {
     return { id, result: await ('schemaId' in job ? schemaValues(job, registry) : search(job, registry)) }
   } catch (error) {

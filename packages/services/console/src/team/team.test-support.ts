@@ -3,14 +3,14 @@ import { startKafka } from '@ottla/testing'
 import { expect, onTestFinished } from 'vitest'
 import { serveConsole } from '../console.test-support.ts'
 
-interface Answer {
+interface Reply {
   readonly status: number
   /** The last line. */
   readonly body: unknown
 }
 
 /** Calls the API below `/api/topics/`. */
-export async function ask(url: string, path: string, method = 'GET', body?: object): Promise<Answer> {
+export async function ask(url: string, path: string, method = 'GET', body?: object): Promise<Reply> {
   const sent = body && { body: JSON.stringify(body), headers: { 'content-type': 'application/json' } }
   const response = await fetch(`${url}/api/topics/${path}`, { method, ...sent })
   return { status: response.status, body: JSON.parse((await response.text()).trim().split('\n').at(-1)!) as unknown }

@@ -30,7 +30,7 @@ export interface Refused {
   readonly errorMessage: string
 }
 
-interface Answer<T> {
+interface Reply<T> {
   readonly records: readonly GroupRecord[]
   readonly reply: T
 }
@@ -45,7 +45,7 @@ export class ShareGroupRequests {
   }
 
   /** The only request of members to the group coordinator. */
-  heartbeat(call: ShareHeartbeat, now: number): Answer<ShareReply> {
+  heartbeat(call: ShareHeartbeat, now: number): Reply<ShareReply> {
     const { groupId, memberId, memberEpoch } = call.request
     const only = (response: ShareReply['response']): ShareReply => ({ response, uninitialized: [], groupEpoch: 0 })
     const { records, reply } = orRefused<ShareReply>(() => {
@@ -71,7 +71,7 @@ export class ShareGroupRequests {
   }
 
   /** The share coordinator has the state of these partitions. */
-  initialized(groupId: string, partitions: readonly PartitionKey[]): Answer<void> {
+  initialized(groupId: string, partitions: readonly PartitionKey[]): Reply<void> {
     return this.#change(groupId, (state) => initialized(state, partitions))
   }
 
@@ -79,7 +79,7 @@ export class ShareGroupRequests {
    * An administrator sets start offsets, which creates the group if necessary. The reply has the epoch for the share
    * coordinator.
    */
-  alterOffsets(groupId: string, partitions: readonly PartitionKey[]): Answer<{ stateEpoch: number } | Refused> {
+  alterOffsets(groupId: string, partitions: readonly PartitionKey[]): Reply<{ stateEpoch: number } | Refused> {
     return orRefused(() => {
       const group = this.#findEmpty(groupId, true)
       const record = stateRecord(groupId, initializing(group.state, partitions), this.#scope.topics)
@@ -94,7 +94,7 @@ export class ShareGroupRequests {
   deleteState(
     groupId: string,
     topicIds: ReadonlySet<Uuid> | null,
-  ): Answer<{ partitions: readonly PartitionKey[] } | Refused> {
+  ): Reply<{ partitions: readonly PartitionKey[] } | Refused> {
     return orRefused(() => {
       const { state } = this.#findEmpty(groupId, false)
       const { topics } = this.#scope
@@ -107,11 +107,11 @@ export class ShareGroupRequests {
   }
 
   /** The share coordinator has deleted the state of these topics. */
-  stateDeleted(groupId: string, topicIds: ReadonlySet<Uuid>): Answer<void> {
+  stateDeleted(groupId: string, topicIds: ReadonlySet<Uuid>): Reply<void> {
     return this.#change(groupId, (state) => deleted(state, topicIds))
   }
 
-  topicsDeleted(topicIds: ReadonlySet<Uuid>): Answer<void> {
+  topicsDeleted(topicIds: ReadonlySet<Uuid>): Reply<void> {
     const records = [...this.#scope.shareGroups()].flatMap(([groupId, { state }]) => {
       const isConcerned = [...topicsWithState(state)].some((topicId) => topicIds.has(topicId))
       return isConcerned ? [stateRecord(groupId, deleted(state, topicIds), this.#scope.topics)] : []
@@ -119,7 +119,7 @@ export class ShareGroupRequests {
     return { records: shareRecords(records), reply: undefined }
   }
 
-  #change(groupId: string, change: (state: StatePartitions) => StatePartitions): Answer<void> {
+  #change(groupId: string, change: (state: StatePartitions) => StatePartitions): Reply<void> {
     const group = this.#scope.findShareGroup(groupId)
     if (group === null) return { records: [], reply: undefined }
     const record = stateRecord(groupId, change(group.state), this.#scope.topics)
@@ -142,7 +142,7 @@ export class ShareGroupRequests {
   }
 }
 
-function orRefused<T>(work: () => Answer<T>): Answer<T | Refused> {
+function orRefused<T>(work: () => Reply<T>): Reply<T | Refused> {
   try {
     return work()
   } catch (error) {

@@ -3,7 +3,7 @@ import { parseJson, type WebAddress, webAddress } from '@ottla/base'
 import { RetriableError } from '../../errors.ts'
 import type { SearchConfig } from './config.ts'
 
-export interface Answer {
+export interface ServerReply {
   readonly status: number
   readonly body: unknown
 }
@@ -27,12 +27,12 @@ export class SearchClient {
   }
 
   /** Throws a RetriableError if no server can answer now. */
-  async ask(method: string, path: string, body: string | null = null): Promise<Answer> {
+  async ask(method: string, path: string, body: string | null = null): Promise<ServerReply> {
     const type = path === '/_bulk' ? 'application/x-ndjson' : 'application/json'
     const server = this.#servers[this.#current]!
     const authorization = this.#authorization ?? server.authorization
     const signal = AbortSignal.any([this.#signal, AbortSignal.timeout(this.#timeoutMs)])
-    let answer: Answer
+    let answer: ServerReply
     try {
       const headers = {
         ...(authorization === null ? {} : { authorization }),
@@ -57,7 +57,7 @@ export class SearchClient {
 }
 
 /** Throws if the server has refused. */
-export function accepted(answer: Answer, purpose: string): Answer {
+export function accepted(answer: ServerReply, purpose: string): ServerReply {
   if (answer.status < 300) return answer
   throw new Error(`the server refuses ${purpose}: ${reasonOf(answer)}`)
 }
@@ -66,7 +66,7 @@ function isJson({ headers }: Response): boolean {
   return headers.get('content-type')?.includes('json') === true
 }
 
-function reasonOf({ status, body }: Answer): string {
+function reasonOf({ status, body }: ServerReply): string {
   const { error } = (body ?? {}) as { readonly error?: string | { readonly type?: string; readonly reason?: string } }
   if (typeof error === 'string') return error
   return error?.reason === undefined ? `status ${status}` : `${error.type}: ${error.reason}`

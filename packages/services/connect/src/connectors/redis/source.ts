@@ -12,7 +12,7 @@ const RETRY_MS = 1000
 
 type Entry = readonly [id: string, fields: readonly string[] | null]
 /** null: there are no new entries. */
-type Answer = readonly [readonly [stream: string, entries: readonly Entry[]]] | null
+type ServerReply = readonly [readonly [stream: string, entries: readonly Entry[]]] | null
 
 export const redisStreamSource: Connector = sourceConnector({
   class: 'com.redis.kafka.connect.RedisStreamSourceConnector',
@@ -62,7 +62,7 @@ export const redisStreamSource: Connector = sourceConnector({
         let fresh: readonly Entry[]
         try {
           const request = ['GROUP', group, consumer, ...limits, 'STREAMS', stream, next]
-          const response = (await redis.run(['XREADGROUP', ...request])) as Answer
+          const response = (await redis.run(['XREADGROUP', ...request])) as ServerReply
           const received = response?.[0][1] ?? []
           if (next !== '>') next = received.at(-1)?.[0] ?? '>'
           const entries = received.filter(([id]) => !waiting.includes(id))
