@@ -4,7 +4,7 @@ import { accessProblems, type Page } from '../browser.ts'
 
 export async function readCharts(page: Page): Promise<void> {
   await page.goto('/charts')
-  await page.getByRole('img', { name: /^Records: [1-9].* written/ }).waitFor()
+  await page.getByRole('img', { name: /^Throughput in records: [1-9].* written/ }).waitFor()
   await page.getByRole('group', { name: /Charts/ }).press('ArrowLeft')
   await page
     .getByText(/^at \d\d:\d\d/)

@@ -59,7 +59,7 @@ export async function shareFilter(page: Page, colleague: Page): Promise<void> {
 /** The colleague has opened the page before the records go back. */
 export async function warnColleague(page: Page, colleague: Page): Promise<void> {
   const send = async (of: Page): Promise<void> => {
-    await of.getByRole('button', { name: 'Redrive' }).click()
+    await of.getByRole('button', { name: /^Redrive$/ }).click()
     await of.getByRole('dialog').getByRole('button', { name: 'Redrive' }).click()
   }
   await withTopics(page, ['invoices', 'invoices-dlq'], async () => {
@@ -79,7 +79,7 @@ export async function warnColleague(page: Page, colleague: Page): Promise<void> 
     const onlyNew = colleague.getByLabel('Only the records that have failed since then')
     await onlyNew.click()
     await colleague.getByRole('dialog').getByText('consumers get these records twice').waitFor()
-    await checkAccess(colleague, 'the warning about a sending')
+    await checkAccess(colleague, 'the warning about a redrive')
     await onlyNew.click()
     await callApi(page, 'POST', 'topics/invoices-dlq/records', { value: 'new', headers })
     await colleague.getByRole('dialog').getByRole('button', { name: 'Redrive again' }).click()
