@@ -11,15 +11,11 @@ export const topicChecks: StagedChecks = {
     ])
     expectPartial(created.map(({ name, partitions }) => `${name} ${partitions}`).sort(), ['a 2', 'b 3'])
     await topics.create('c', { validateOnly: true })
-    expectPartial(
-      (await topics.list()).map(({ name }) => name),
-      ['a', 'b'],
-    )
+    await expectSoon(async () => (await topics.list()).map(({ name }) => name), ['a', 'b'])
     await topics.addPartitions('a', 4)
-    const [a] = await topics.describe('a')
-    expectPartial(a, { name: 'a', isInternal: false })
-    expectPartial(
-      a!.partitions,
+    expectPartial(await topics.describe('a'), [{ name: 'a', isInternal: false }])
+    await expectSoon(
+      async () => (await topics.describe('a'))[0]!.partitions,
       [0, 1, 2, 3].map((index) => ({ index, leader: 1, replicas: [1], isr: [1], offline: [] })),
     )
     await refused(topics.create('a'), 'TOPIC_ALREADY_EXISTS')
