@@ -9,7 +9,7 @@ export const TOPICS = 10_000
 export const ATTEMPTS = 5
 /** About one step of a mouse wheel. */
 export const WHEEL_PX = 120
-/** A function for the page. It waits until the browser has drawn the next picture. */
+/** A function for the page. It waits until the browser has drawn the next frame. */
 const AFTER_PICTURE = '() => new Promise((resolve) => requestAnimationFrame(() => setTimeout(resolve)))'
 
 /** Returns the compressed JavaScript in KB. */
@@ -61,7 +61,7 @@ export async function scrollRecords(page: Page): Promise<{ wheel: number; drag: 
   return { wheel: median(wheel), drag: median(drag), rows }
 }
 
-/** Returns the longest time in ms from a key to the next picture. */
+/** Returns the longest time in ms from a key to the next frame. */
 export async function filterTopics(page: Page, kafka: Kafka): Promise<number> {
   const names = Array.from({ length: TOPICS }, (_, n) => ({ name: `team-${n % 97}.stream-${n}`, partitions: 1 }))
   for (let at = 0; at < names.length; at += 500) await kafka.admin().topics.create(names.slice(at, at + 500))

@@ -44,9 +44,9 @@ async function pageRows(): Promise<string[]> {
     const filtering = await filterTopics(page, node.kafka)
     return [
       `| compressed JavaScript of the first page, KB | ${size.toFixed(1)} | at most 70: ${verdict(size <= 70)} |`,
-      `| ${thousands(TOPICS)} topics: from a key in the filter to the next picture, ms, the slowest key | ${filtering.toFixed(0)} | at most 50: ${verdict(filtering <= 50)} |`,
-      `| ${thousands(RECORDS)} records: frames per second with the right rows, while scrolling ${WHEEL_PX} pixels in each picture | ${wheel.toFixed(0)} | at least 45: ${verdict(wheel >= 45)} |`,
-      `| the same with jumps as from the scroll bar, so that all rows are new in each picture | ${drag.toFixed(0)} | at least 45: ${verdict(drag >= 45)} |`,
+      `| ${thousands(TOPICS)} topics: from a key in the filter to the next frame, ms, the slowest key | ${filtering.toFixed(0)} | at most 50: ${verdict(filtering <= 50)} |`,
+      `| ${thousands(RECORDS)} records: frames per second with the right rows, while scrolling ${WHEEL_PX} pixels in each frame | ${wheel.toFixed(0)} | at least 45: ${verdict(wheel >= 45)} |`,
+      `| the same with jumps as from the scroll bar, so that all rows are new in each frame | ${drag.toFixed(0)} | at least 45: ${verdict(drag >= 45)} |`,
       `| rows in the page meanwhile | ${rows} | at most 60: ${verdict(rows <= 60)} |`,
       `| records per second that a search with an expression reads in \`ottla dev\`, which has no limit | ${thousands(alone)} | - |`,
       `| the same while a producer writes a record each millisecond | ${thousands(busy)} | - |`,
