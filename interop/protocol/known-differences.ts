@@ -7,7 +7,6 @@ export const notYet: readonly string[] = [
   'Changing `listeners` while the broker runs: the response is INVALID_REQUEST.',
   'Some configurations that can change while the broker runs are accepted and have no effect, for example the numbers of threads. The broker logs a warning when one is set, and DescribeConfigs says it in their documentation. `packages/cluster/metadata/src/configs/without-effect.ts` lists them.',
   'The SASL mechanism GSSAPI in the broker.',
-  'DescribeQuorum in versions 0 and 1: the broker closes the connection.',
   'ACLs whose host is a network (KIP-1276): they are stored, but match nothing.',
   'SaslHandshake version 0, which clients before Kafka 1.0 use: the response is UNSUPPORTED_VERSION.',
 ]

@@ -34,6 +34,7 @@ import { scramUsers } from './security/sasl-settings.ts'
 import { NodeUsers } from './security/users.ts'
 import { withFewDescriptors } from './storage/open-files.ts'
 import { formatIfEmpty, openStorage } from './storage/storage.ts'
+import { refuseTieredTopics } from './storage/tiered-topics.ts'
 
 /** When the node stops, open requests get this time in ms to finish. */
 const DRAIN_MS = 5_000
@@ -195,6 +196,7 @@ async function open(context: NodeContext): Promise<Opened> {
   // Wait for the latest metadata. With old metadata, the broker would not know its newest partitions, and would set
   // their logs aside.
   await failure.unless(cluster.caughtUp())
+  refuseTieredTopics(metadata.loader.image, config.nodeId)
   const broker = await NodeBroker.open(context, storage, metadata, cluster, closeDirectories)
   await broker.join(listeners, metadata)
   await listeners.serve('broker', { ...common, node: factsOf(broker.broker), broker: broker.broker, controller: null })

@@ -1,7 +1,7 @@
 /**
  * DescribeQuorum, versions 0-2 (KIP-595, KIP-836, KIP-853): lists the voters and observers, and how far each has copied
  * the metadata log. The client needs DESCRIBE on the cluster. Only the leader knows this, so other controllers answer
- * NOT_LEADER_OR_FOLLOWER.
+ * NOT_LEADER_OR_FOLLOWER. Only v2 has the ids of directories and the listeners of the voters.
  */
 import { type AnyHandler, isAllowedOnCluster } from '@ottla/dispatch'
 import {
@@ -54,17 +54,18 @@ function describeQuorum({ topics }: DescribeQuorumRequest, call: ControllerCall)
   if (!isMetadataLog) return refused(ErrorCode.UNKNOWN_TOPIC_OR_PARTITION)
   const { leaderId, epoch, highWatermark, voters, observers } = call.quorum.describe()
   if (leaderId !== call.nodeId) return refused(ErrorCode.NOT_LEADER_OR_FOLLOWER)
+  const hasDirectories = call.apiVersion >= 2
   const partition = createDescribeQuorumResponsePartitionData({
     partitionIndex: 0,
     leaderId,
     leaderEpoch: epoch,
     highWatermark,
-    currentVoters: voters.map(stateOf),
-    observers: observers.map(stateOf),
+    currentVoters: voters.map((voter) => stateOf(voter, hasDirectories)),
+    observers: observers.map((observer) => stateOf(observer, hasDirectories)),
   })
   return createDescribeQuorumResponse({
     topics: [createDescribeQuorumResponseTopicData({ topicName: TOPIC, partitions: [partition] })],
-    nodes: voters.map(({ nodeId, endpoints }) =>
+    nodes: (hasDirectories ? voters : []).map(({ nodeId, endpoints }) =>
       createDescribeQuorumResponseNode({
         nodeId,
         listeners: endpoints.map((endpoint) => createDescribeQuorumResponseListener(endpoint)),
@@ -73,10 +74,13 @@ function describeQuorum({ topics }: DescribeQuorumRequest, call: ControllerCall)
   })
 }
 
-function stateOf(replica: ReplicaDescription): ReturnType<typeof createDescribeQuorumResponseReplicaState> {
+function stateOf(
+  replica: ReplicaDescription,
+  hasDirectories: boolean,
+): ReturnType<typeof createDescribeQuorumResponseReplicaState> {
   return createDescribeQuorumResponseReplicaState({
     replicaId: replica.nodeId,
-    replicaDirectoryId: replica.directoryId,
+    ...(hasDirectories ? { replicaDirectoryId: replica.directoryId } : {}),
     logEndOffset: replica.logEndOffset,
     lastFetchTimestamp: replica.lastFetchMs,
     lastCaughtUpTimestamp: replica.lastCaughtUpMs,

@@ -64,6 +64,11 @@ export function searchLimitOf(name: string, value = '50000000'): number {
 
 /** Throws ConfigError if the configuration asks for something that this release does not serve. */
 export function checkServable(config: BrokerConfig, settings: NodeSettings): void {
+  if (config.isBroker && config.properties.get('remote.log.storage.system.enable')?.trim().toLowerCase() === 'true') {
+    throw new ConfigError(
+      'remote.log.storage.system.enable=true: Ottla does not have tiered storage. If no topic of this broker uses it, remove the key',
+    )
+  }
   authorizerOf(config, () => MetadataImage.EMPTY)
   parseConnectionOverrides(config.text('max.connections.per.ip.overrides') ?? '')
   for (const listener of config.listeners) checkListener(listener, config, settings)

@@ -61,6 +61,16 @@ describe('a start that fails changes nothing', () => {
     await machine.clock.drive(node.stop())
   })
 
+  it('a new directory of a node that has other controllers, without advice that makes a second cluster', async () => {
+    const machine = await stopped(9)
+    const dirs = { 'log.dirs': '/new,/kafka' }
+    const others = { 'controller.quorum.bootstrap.servers': 'node-2:9093,node-3:9093' }
+    await expect(machine.clock.drive(machine.start({ ...dirs, ...others }))).rejects.toThrow(
+      '--ignore-formatted --no-initial-controllers -t',
+    )
+    await expect(machine.clock.drive(machine.start(dirs))).rejects.toThrow('--ignore-formatted --standalone -t')
+  })
+
   it('a locked directory', async () => {
     const machine = await stopped(4)
     const before = snapshotOf(machine)

@@ -94,7 +94,8 @@ function isAlone(config: BrokerConfig, endpoints: readonly ControllerEndpoint[])
 function formatCommand(config: BrokerConfig, clusterId = 'CLUSTER_ID'): string {
   const isDynamic = config.isController && config.quorumVoters.length === 0
   const quorum = isDynamic ? ' --initial-controllers ID@HOST:PORT:DIRECTORY_ID,...' : ''
-  return `\`ottla storage format -t ${clusterId}${quorum} -c server.properties\``
+  const replaced = isDynamic ? '. If the cluster exists already, use --no-initial-controllers in place of the list' : ''
+  return `\`ottla storage format -t ${clusterId}${quorum} -c server.properties\`${replaced}`
 }
 
 async function stateOf(disk: Disk, dir: string): Promise<'empty' | 'formatted' | 'foreign'> {
@@ -197,8 +198,13 @@ async function unformattedText(config: BrokerConfig, disk: Disk, dir: string): P
   }
   const others = await Promise.all(directoriesOf(config).map(async (other) => await readMeta(disk, other)))
   const clusterId = others.find((meta) => meta !== null)?.clusterId ?? '$(ottla storage random-uuid)'
-  const standalone = config.quorumVoters.length > 0 ? '' : ' --standalone'
-  return `${dir} is not formatted: if a disk belongs there, mount it; if the directory is new, run \`ottla storage format --ignore-formatted${standalone} -t ${clusterId} -c server.properties\``
+  return `${dir} is not formatted: if a disk belongs there, mount it; if the directory is new, run \`ottla storage format --ignore-formatted${quorumOptionOf(config)} -t ${clusterId} -c server.properties\``
+}
+
+/** With `--standalone`, a node that has other controllers would start a second cluster with the same id. */
+function quorumOptionOf(config: BrokerConfig): string {
+  if (!config.isController || config.quorumVoters.length > 0) return ''
+  return isAlone(config, controllerEndpoints(config)) ? ' --standalone' : ' --no-initial-controllers'
 }
 
 async function checkIdentity(config: BrokerConfig, disk: Disk): Promise<string> {

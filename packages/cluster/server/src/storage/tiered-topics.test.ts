@@ -1,0 +1,47 @@
+import { expect, it } from 'vitest'
+import { SimCluster } from '../cluster-tests/cluster.test-support.ts'
+import { SimMachine } from '../node.test-support.ts'
+
+const TIERING = { 'remote.log.storage.system.enable': 'true' }
+
+it('refuses a broker whose properties ask for tiered storage, before it writes a file', async () => {
+  const machine = new SimMachine(1)
+  await expect(machine.clock.drive(machine.start(TIERING))).rejects.toThrow('Ottla does not have tiered storage')
+  expect(machine.disk.paths()).toEqual([])
+})
+
+it('refuses a broker with a replica of a tiered topic, and leaves its partitions as they are', async () => {
+  const cluster = await SimCluster.format(
+    1,
+    new Map([
+      [1, 'controller'],
+      [2, 'broker'],
+      [3, 'broker'],
+    ]),
+  )
+  cluster.properties.set(1, TIERING)
+  await cluster.startAll()
+  const kafka = cluster.client()
+  await cluster.clock.drive(kafka.admin().topics.create({ name: 'history', assignments: [[2]] }))
+  await cluster.clock.drive(kafka.producer().send('history', { value: 'old' }))
+  await cluster.stop(2)
+  const tiered = { set: { 'remote.storage.enable': 'true' } }
+  await cluster.clock.drive(kafka.admin().configs.change({ type: 'topic', name: 'history' }, tiered))
+  await cluster.clock.drive(kafka.close())
+
+  const disk = cluster.disk(2)
+  const files = (): unknown[] =>
+    disk
+      .paths()
+      .filter((path) => !path.includes('__cluster_metadata'))
+      .sort()
+      .map((path) => [path, disk.peek(path)?.toString('base64')])
+  const before = files()
+  await expect(cluster.clock.drive(cluster.start(2))).rejects.toThrow('remote.storage.enable=true (history)')
+  expect(files()).toEqual(before)
+
+  // A broker without such a replica may serve the other topics.
+  await cluster.stop(3)
+  await cluster.clock.drive(cluster.start(3))
+  await cluster.stopAll()
+})

@@ -1,0 +1,23 @@
+/**
+ * Ottla has no tiered storage (KIP-405). If it opened the log of a tiered topic, it would drop the leader epochs below
+ * the first local segment. Apache Kafka finds its remote segments by these epochs, and deletes the segments without one.
+ */
+import { ConfigResourceType, type MetadataImage } from '@ottla/metadata'
+import { StorageError } from './storage.ts'
+
+const NAMED_TOPICS = 5
+
+/** Throws StorageError if the broker has a replica of a tiered topic. Call it before any log is opened. */
+export function refuseTieredTopics({ topics, configs }: MetadataImage, brokerId: number): void {
+  const tiered = [...topics.topicsById.values()].filter(({ name, partitions }) => {
+    const setting = configs.of(ConfigResourceType.TOPIC, name).get('remote.storage.enable')
+    if (setting?.trim().toLowerCase() !== 'true') return false
+    return [...partitions.values()].some(({ replicas }) => replicas.includes(brokerId))
+  })
+  if (tiered.length === 0) return
+  const names = tiered.map(({ name }) => name).sort()
+  const more = names.length > NAMED_TOPICS ? ` and ${names.length - NAMED_TOPICS} more` : ''
+  throw new StorageError(
+    `this broker has replicas of topics with remote.storage.enable=true (${names.slice(0, NAMED_TOPICS).join(', ')}${more}), and Ottla does not have tiered storage. No partition was changed. Run this broker with Apache Kafka, or first move these replicas to other brokers`,
+  )
+}
