@@ -46,6 +46,20 @@ describe('the consumer of KafkaJS with a real node', () => {
     return { items, full, push: (item) => void (items.push(item) >= count && done()) }
   }
 
+  it('continues at the first record that is left, if a pattern has `fromBeginning`', async () => {
+    await fill('trimmed', ['a', 'b', 'c', 'd'])
+    const admin = kafka.admin()
+    await admin.setOffsets({ groupId: 'trimmed', topic: 'trimmed', partitions: [{ partition: 0, offset: '1' }] })
+    await admin.deleteTopicRecords({ topic: 'trimmed', partitions: [{ partition: 0, offset: '2' }] })
+    await admin.disconnect()
+    const consumer = consumerOf('trimmed')
+    await consumer.subscribe({ topics: [/^trimm/], fromBeginning: true })
+    const seen: string[] = []
+    await consumer.run({ eachMessage: async ({ message }) => void seen.push(String(message.value)) })
+    await expect.poll(() => committed('trimmed', 'trimmed'), { timeout: 60_000 }).toBe('4')
+    expect(seen).toEqual(['c', 'd'])
+  })
+
   it('runs the usual first example, also without `connect`', async () => {
     await fill('first', ['a', 'b'])
     const seen = collect<unknown>(2)

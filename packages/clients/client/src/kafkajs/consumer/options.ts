@@ -31,7 +31,7 @@ export function engineOptions(
     fetchMaxBytes: options.maxBytes ?? 10 * 1024 * 1024,
     maxPartitionFetchBytes: options.maxBytesPerPartition ?? 1024 * 1024,
     // This is for offsets whose records are deleted. If there is no offset, `fromBeginning` of the topic counts.
-    autoOffsetReset: names.every((name) => subscriptions.startOf(name) === 'latest') ? 'latest' : 'earliest',
+    autoOffsetReset: subscriptions.hasFromBeginning ? 'earliest' : 'latest',
     autoCommit: run.autoCommit ?? true,
     // There are also commits after each batch. This one is for offsets from `seek`.
     autoCommitIntervalMs: run.autoCommitInterval ?? 5000,

@@ -30,6 +30,13 @@ export class Subscriptions {
     return this.topics.filter((topic) => typeof topic === 'string')
   }
 
+  /** True if a name or a pattern was subscribed with `fromBeginning`. */
+  get hasFromBeginning(): boolean {
+    return this.#all.some(({ topic, fromBeginning }) =>
+      typeof topic === 'string' ? this.startOf(topic) === 'earliest' : fromBeginning,
+    )
+  }
+
   /** Returns the start of a topic without a committed offset. The last `subscribe` call with this topic counts. */
   startOf(name: string): 'earliest' | 'latest' {
     const found = this.#all.findLast(({ topic }) => (typeof topic === 'string' ? topic === name : topic.test(name)))
