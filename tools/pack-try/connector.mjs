@@ -11,7 +11,7 @@ export const flaky = sinkConnector({
     return {
       write: (records) => {
         if (left-- > 0) throw new RetriableError('not now')
-        appendFileSync('flaky.txt', records.map(({ value }) => `${value}\n`).join(''))
+        appendFileSync('flaky.txt', records.map(({ value }) => `${String(value)}\n`).join(''))
       },
     }
   },

@@ -1,6 +1,7 @@
 /**
  * Ottla has no tiered storage (KIP-405). If it opened the log of a tiered topic, it would drop the leader epochs below
- * the first local segment. Apache Kafka finds its remote segments by these epochs, and deletes the segments without one.
+ * the first local segment. Apache Kafka finds its remote segments by these epochs, and deletes the segments without
+ * one.
  */
 import { ConfigResourceType, type MetadataImage } from '@ottla/metadata'
 import { StorageError } from './storage.ts'
