@@ -126,15 +126,13 @@ it('has a folder for each value of a field', async () => {
   const task = await openSink(store, { 'flush.size': '3', 's3.compression.type': 'gzip', ...props })
   const value = (country: string): object => ({ country, city: { name: 'a/b' } })
   await task.write([record(0, value('de')), record(1, value('fr')), record(2, value('de'))])
-  expect([...store.files.keys()]).toEqual([
+  // The files are uploaded at the same time, so they arrive in any order.
+  const names = [...store.files.keys()].sort()
+  expect(names).toEqual([
     'orders/country=de/city.name=a/b/orders+3+0000000000.json.gz',
     'orders/country=fr/city.name=a/b/orders+3+0000000001.json.gz',
   ])
-  expect(
-    gunzipSync([...store.files.values()][0]!)
-      .toString()
-      .split('\n'),
-  ).toHaveLength(3)
+  expect(gunzipSync(store.files.get(names[0]!)!).toString().split('\n')).toHaveLength(3)
 })
 
 it('has a folder for each hour of a time zone, and begins a new file with it', async () => {
