@@ -7,6 +7,7 @@ export {
 } from './cluster/broker-lifecycle.ts'
 export { MetadataView } from './cluster/metadata-view.ts'
 export { factsOf } from './cluster/node-facts.ts'
+export { Standing } from './cluster/standing.ts'
 export { cleanerSettingsOf } from './config/cleaner-settings.ts'
 export { CoordinatorLog } from './coordinators/coordinator-log.ts'
 export { Coordinators } from './coordinators/coordinators.ts'

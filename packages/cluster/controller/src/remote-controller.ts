@@ -135,10 +135,10 @@ export class RemoteController implements ActiveController {
     this.#tried.add(nodeId)
     const { controllers, network, authenticate, clock, random, nodeId: own } = this.#options
     const address = controllers().get(nodeId)!
-    const software = { softwareName: 'ottla', softwareVersion: '0' }
+    const identity = { clientId: String(own), softwareName: 'ottla', softwareVersion: '0' }
     this.#link = {
       nodeId,
-      channel: new Channel({ network, authenticate, clock, random, address, clientId: String(own), ...software }),
+      channel: new Channel({ network, authenticate, clock, random, address, ...identity, isWrongNode: () => true }),
     }
     return this.#link
   }

@@ -44,6 +44,8 @@ export interface DispatcherOptions<Services extends object> {
   readonly events: ClientEvents
   /** Returns the time in ms that a client has to wait after a request, because it is above its quota. */
   readonly delayAfter?: (client: RequestContext, cost: RequestCost) => number
+  /** Returns the reason why the node does not serve this client now, or null. The connection is closed then. */
+  readonly refusal?: (clientId: string) => string | null
   /** `socket.request.max.bytes`, for requests that carry records. */
   readonly maxRequestBytes: number
 }
@@ -137,6 +139,8 @@ export class Dispatcher<Services extends object> implements ConnectionHandler<Co
       this.#close(frame, connection, 'protocol', `${row.name} v${frame.apiVersion}: ${error.message}`)
       return
     }
+    const refusal = this.#options.refusal?.(clientId) ?? null
+    if (refusal !== null) return this.#close(frame, connection, 'shutdown', refusal)
     this.#announce(connection, clientId, frame.apiKey)
     const asked = row.handler.asked?.(request)
     if (asked !== undefined && asked.length - new Set(asked).size > MAX_REPEATS) {
@@ -211,7 +215,7 @@ export class Dispatcher<Services extends object> implements ConnectionHandler<Co
     frame.respond(writer.chunks(), sent)
   }
 
-  #close(frame: Frame, connection: Connection, kind: 'protocol' | 'refused', detail: string): void {
+  #close(frame: Frame, connection: Connection, kind: 'protocol' | 'refused' | 'shutdown', detail: string): void {
     connection.closeInOrder({ kind, detail })
     frame.respond(null)
   }

@@ -71,6 +71,13 @@ export class LogDir {
     }
   }
 
+  /** A directory that could not be opened. It stays offline until the next start, and its id is unknown. */
+  static offline(options: LogDirOptions, meta: MetaProperties, failure: Error): LogDir {
+    const dir = new LogDir(options, { release: () => Promise.resolve() }, { ...meta, directoryId: null }, null)
+    dir.fail(failure)
+    return dir
+  }
+
   get directoryId(): Uuid | null {
     return this.meta.directoryId
   }

@@ -121,7 +121,7 @@ export class LogManager {
     const manager = new LogManager(options)
     const offline = { group: 'kafka.log', type: 'LogManager', name: 'OfflineLogDirectoryCount' }
     options.world.metrics.gauge(offline, () => options.dirs.filter((dir) => !dir.online).length)
-    for (const dir of options.dirs) {
+    for (const dir of options.dirs.filter(({ online }) => online)) {
       try {
         await manager.#load(dir)
       } catch (error) {

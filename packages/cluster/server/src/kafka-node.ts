@@ -27,6 +27,7 @@ import { NodeBroker } from './roles/broker.ts'
 import { NodeCluster } from './roles/cluster-link.ts'
 import { openController } from './roles/controller.ts'
 import { registerController } from './roles/controller-registration.ts'
+import { hangOf, watchForHangs } from './roles/hanging-disk.ts'
 import { NodeMetadata } from './roles/metadata.ts'
 import { authorizerOf } from './security/authorizer.ts'
 import { accessToBrokers, accessToControllers } from './security/listener-security.ts'
@@ -35,6 +36,7 @@ import { NodeUsers } from './security/users.ts'
 import { withFewDescriptors } from './storage/open-files.ts'
 import { formatIfEmpty, openStorage } from './storage/storage.ts'
 import { refuseTieredTopics } from './storage/tiered-topics.ts'
+import { WatchedDisk } from './storage/watched-disk.ts'
 
 /** When the node stops, open requests get this time in ms to finish. */
 const DRAIN_MS = 5_000
@@ -80,15 +82,19 @@ export class KafkaNode {
       throw new TypeError('KafkaNode.start needs the option `recordRules`: pass `schemaRules`')
     }
     const { config, world } = options
-    checkServable(config, nodeSettingsOf(config))
+    const settings = nodeSettingsOf(config)
+    checkServable(config, settings)
     const { logger } = world
+    const disk = new WatchedDisk(world.disk, world.clock, settings.diskTimeoutMs)
     const context: NodeContext = {
-      options: { ...options, world: withFewDescriptors(options.world) },
+      options: { ...options, world: withFewDescriptors({ ...world, disk }) },
+      disk,
       closers: new Closers(logger),
       failure: new NodeFailure(logger, options.onFatal),
       toBrokers: config.isBroker ? accessToBrokers(world, config) : null,
       toControllers: accessToControllers(world, config),
     }
+    context.closers.add('watch of the disk', () => disk.close())
     const { signal } = options
     const interrupt = (): void => context.failure.interrupt(signal?.reason as Error)
     signal?.addEventListener('abort', interrupt)
@@ -128,14 +134,22 @@ export class KafkaNode {
     return this.#opened.metadata.loader.image
   }
 
-  /** Returns the reason why the node does not answer clients yet, or null if it does. For readiness probes. */
+  /**
+   * Returns the reason why the node cannot work, or null. For liveness probes. It never depends on other nodes, because
+   * a restart of this node would not help then.
+   */
+  notHealthy(): string | null {
+    return this.#context.failure.error?.message ?? hangOf(this.#context.disk)
+  }
+
+  /** Returns the reason why new clients should not use this node, or null if they can. For readiness probes. */
   notReady(): string | null {
     if (this.#stopping !== null) return 'stopping'
-    const { error } = this.#context.failure
-    if (error !== null) return error.message
+    const fault = this.notHealthy()
+    if (fault !== null) return fault
     const { broker, metadata } = this.#opened
     if (broker === null) return metadata.quorum.leader.leaderId < 0 ? 'no controller is active' : null
-    return broker.fenced ? 'the broker is fenced' : null
+    return broker.notReady()
   }
 
   /**
@@ -178,6 +192,7 @@ async function open(context: NodeContext): Promise<Opened> {
   const closeDirectories = closers.add('log directories', () => storage.release())
 
   const metadata = await NodeMetadata.open(context, storage)
+  watchForHangs(context, metadata)
   const controller = await openController(context, clusterId, metadata)
   if (config.isController) {
     const isActive = (): boolean => controller.services.activeController() !== null
@@ -198,8 +213,14 @@ async function open(context: NodeContext): Promise<Opened> {
   await failure.unless(cluster.caughtUp())
   refuseTieredTopics(metadata.loader.image, config.nodeId)
   const broker = await NodeBroker.open(context, storage, metadata, cluster, closeDirectories)
-  await broker.join(listeners, metadata)
-  await listeners.serve('broker', { ...common, node: factsOf(broker.broker), broker: broker.broker, controller: null })
+  const standing = await broker.join(listeners, metadata)
+  await listeners.serve('broker', {
+    ...common,
+    node: factsOf(broker.broker),
+    broker: broker.broker,
+    controller: null,
+    refusal: (clientId) => standing.refusal(clientId),
+  })
   closers.add('clients', async () => {
     await broker.handOver()
     // First, requests under way are answered while this broker still leads its partitions. A producer that got an error

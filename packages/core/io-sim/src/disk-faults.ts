@@ -27,6 +27,8 @@ export interface DiskFault {
   readonly code?: string
   /** The delay of the operation in milliseconds. With Infinity it hangs until the process is killed. */
   readonly delayMs?: number
+  /** The operation does not complete before this promise. See `hang`. */
+  readonly until?: Promise<void>
   /** How many matching operations succeed before the fault begins. */
   readonly skip?: number
   /** How many operations the fault hits after that. Default: 1. */
@@ -45,6 +47,17 @@ export class DiskFaults {
     this.#rules.add(rule)
     return () => {
       this.#rules.delete(rule)
+    }
+  }
+
+  /** Writes and flushes hang, as on a frozen file system. Returns a function that lets all of them complete. */
+  hang(path: RegExp = /./): () => void {
+    const { promise: until, resolve } = Promise.withResolvers<void>()
+    const operation = ['write', 'truncate', 'sync', 'syncDir', 'rename', 'remove', 'makeDir'] as const
+    const remove = this.add({ operation, path, until, times: Infinity })
+    return () => {
+      remove()
+      resolve()
     }
   }
 

@@ -155,7 +155,8 @@ export class MountedDisk implements Disk {
     if (!this.#alive) return await never()
     const delayMs = this.disk.latency(operation, bytes) + (fault?.delayMs ?? 0)
     if (delayMs === Infinity) return await never()
-    if (delayMs > 0) {
+    if (delayMs > 0 || fault?.until !== undefined) {
+      if (fault?.until !== undefined) await fault.until
       await sleep(this.disk.clock, delayMs)
       while (this.#pause !== null) await this.#pause.over
       if (!this.#alive) return await never()

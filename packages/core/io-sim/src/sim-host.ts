@@ -48,7 +48,7 @@ export class SimHost implements Network {
   }
 
   connect(address: Address): Promise<Transport> {
-    const name = SELF_NAMES.has(address.host) ? this.name : address.host
+    const name = SELF_NAMES.has(address.host) ? this.name : this.#network.resolve(address.host, this.name)
     const local = { host: this.name, port: this.#freePort() }
     const incarnation = this.#incarnation
     return new Promise((resolve, reject) => {

@@ -23,6 +23,8 @@ export class SimNetwork {
   readonly trace: Trace | null
   readonly connectTimeoutMs: number
   latency: (from: string, to: string, bytes: number) => number
+  /** Returns the machine that a name leads to, for a new connection from the machine `from`. */
+  resolve: (name: string, from: string) => string = (name) => name
   readonly #hosts = new Map<string, SimHost>()
   #cuts = new Set<LinkRule>()
   #waiting: { from: string; to: string; arrive: () => void }[] = []

@@ -10,10 +10,11 @@ import {
   type Random,
   type Timer,
 } from '@ottla/base'
-import type { AnyMessageType, RequestType } from '@ottla/protocol'
+import { type AnyMessageType, errorInfo, type RequestType } from '@ottla/protocol'
 import type { BufferPool, FrameBuffer } from './buffer-pool.ts'
 import type { ReadBuffer } from './frame-reader.ts'
 import { type Exchange, PeerConnection } from './peer-connection.ts'
+import { WrongNodeWatch } from './wrong-node.ts'
 
 /** See `ChannelOptions.authenticate`. */
 export type Authenticate = (connection: PeerConnection) => Promise<number>
@@ -55,6 +56,11 @@ export interface ChannelOptions {
    * damaged on the way.
    */
   readonly knownNodes?: Set<string>
+  /**
+   * True for error codes that another node than the wanted one would return. If such errors last for a second, or if
+   * the other side lacks an API, the channel closes the connection. The next request resolves the name again.
+   */
+  readonly isWrongNode?: (errorCode: number) => boolean
 }
 
 export interface ChannelRequestOptions {
@@ -104,11 +110,14 @@ export class Channel {
   #closed = false
   #lastError: Error | null = null
   readonly #knownNodes: Set<string>
+  readonly #wrongNode: WrongNodeWatch | null
+  #loggedErrorCode = 0
 
   constructor(options: ChannelOptions) {
     this.address = options.address
     this.#options = options
     this.#knownNodes = options.knownNodes ?? new Set()
+    this.#wrongNode = options.isWrongNode === undefined ? null : new WrongNodeWatch(options.isWrongNode)
   }
 
   /** The number of unanswered and waiting requests. */
@@ -233,9 +242,28 @@ export class Channel {
       this.#noteTimeout(error)
       throw error
     }
+    this.#checkNode(connection, type.key, response as object)
     const { throttleTimeMs } = response as { readonly throttleTimeMs?: number }
     if (throttleTimeMs !== undefined && throttleTimeMs > 0) this.#pause(throttleTimeMs)
     return response
+  }
+
+  #checkNode(connection: PeerConnection, apiKey: number, response: object): void {
+    const errorCode = this.#wrongNode?.responded(apiKey, response, this.#options.clock.monotonic()) ?? 0
+    if (errorCode === 0 || !this.#leave(connection) || errorCode === this.#loggedErrorCode) return
+    this.#loggedErrorCode = errorCode
+    const error = errorInfo(errorCode).name
+    this.#log('info', 'connecting again, because this address may have led to the wrong node', { error })
+  }
+
+  /** Closes a connection that may lead to the wrong node. Returns false if other requests still need it. */
+  #leave(connection: PeerConnection): boolean {
+    if (this.#wrongNode === null || this.#connection !== connection) return false
+    if (connection.inFlight > 0 || this.#busy) return false
+    this.#connection = null
+    connection.close()
+    this.#pump()
+    return true
   }
 
   #versioned<Q>(
@@ -248,6 +276,8 @@ export class Channel {
     const version = connection.versionFor(maxVersion === undefined ? type : { key, minVersion, maxVersion })
     if (version === null) {
       const name = type.name.replace(/Request$/, '')
+      // It may be a listener of another kind. Waiting requests may be about to use the connection.
+      if (this.#queue.length === 0) this.#leave(connection)
       throw new UnsupportedRequestError(`${this.#name} serves no version of ${name} that this client can use`)
     }
     return [version, typeof body === 'function' ? (body as (version: number) => Q)(version) : body]
@@ -319,6 +349,7 @@ export class Channel {
     this.#failures = 0
     this.#lastError = null
     this.#resumeAt = 0
+    this.#wrongNode?.reset()
     this.#connection = connection
     connection.onceClosed(() => {
       if (this.#connection !== connection) return

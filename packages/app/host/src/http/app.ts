@@ -8,7 +8,8 @@ import type { HttpOptions } from './server.ts'
 const text = (status: number, line: string): Response => respond(status, 'text/plain', `${line}\n`)
 const onlyGet = (): Response => text(405, 'only GET and HEAD')
 
-export function serverListener({ host, metrics, notReady, checkReader, others }: HttpOptions): RequestListener {
+export function serverListener(options: HttpOptions): RequestListener {
+  const { host, metrics, notHealthy, notReady, checkReader, others } = options
   const isOnlyHere = checkReader === undefined && isLoopback(host)
   const app = createApp()
   app.onError(() => text(500, 'the request has failed'))
@@ -17,7 +18,10 @@ export function serverListener({ host, metrics, notReady, checkReader, others }:
     if (refused !== null) return text(403, refused)
     return (await checkReader?.(incoming)) ?? respond(200, PROMETHEUS_CONTENT_TYPE, prometheusText(metrics))
   })
-  app.get('/healthz', () => text(200, 'ok'))
+  app.get('/healthz', () => {
+    const fault = notHealthy?.() ?? null
+    return fault === null ? text(200, 'ok') : text(503, fault)
+  })
   app.get('/readyz', () => {
     const missing = notReady()
     return missing === null ? text(200, 'ready') : text(503, missing)

@@ -26,3 +26,14 @@ it.each([
   })
   expect(answered).toBe(status)
 })
+
+it('a probe fails with the reason', async () => {
+  const probes = { notHealthy: () => 'the disk hangs', notReady: () => 'fenced' }
+  const http = await startHttp({ host: '127.0.0.1', port: 0, metrics: new MetricRegistry(), ...probes })
+  onTestFinished(() => http.close())
+  const responses = ['healthz', 'readyz'].map(async (path) => {
+    const response = await fetch(`http://127.0.0.1:${http.address.port}/${path}`)
+    return `${response.status} ${await response.text()}`
+  })
+  expect(await Promise.all(responses)).toEqual(['503 the disk hangs\n', '503 fenced\n'])
+})

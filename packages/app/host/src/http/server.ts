@@ -1,5 +1,5 @@
 /**
- * The HTTP server: `/metrics` for Prometheus, `/healthz` (the process is alive), `/readyz` (the node serves clients).
+ * The HTTP server: `/metrics` for Prometheus, `/healthz` (the process can work), `/readyz` (the node serves clients).
  * Another handler can answer all other paths.
  */
 import { createServer, type IncomingMessage, type RequestListener, type Server } from 'node:http'
@@ -28,6 +28,8 @@ export interface HttpOptions {
   /** Ports that the server must not use, because the node opens them later. */
   readonly avoid?: ReadonlySet<number>
   readonly metrics: MetricRegistry
+  /** null if the process can work, otherwise the reason why it cannot. Default: it always can. */
+  readonly notHealthy?: () => string | null
   /** null if the node is ready, otherwise the reason why it is not. */
   readonly notReady: () => string | null
   /** Resolves to the refusal, or to null if the sender may read the metrics. Default: everybody may. */

@@ -237,6 +237,7 @@ async function openHttp(
       host: http.host,
       port: http.port,
       metrics,
+      notHealthy: () => startedNode()?.notHealthy() ?? null,
       notReady,
       avoid,
       onKafkaClient,

@@ -1,5 +1,6 @@
 import { type Address, formatAddress } from '@ottla/base'
 import { BufferPool, Channel, type ChannelOptions, ReadBuffer } from '@ottla/net'
+import { ErrorCode } from '@ottla/protocol'
 import { KafkaError, toKafkaError } from '../errors.ts'
 import type { ClientWorld } from '../world.ts'
 import { DEFAULT_CLIENT_ID, type EngineOptions } from './options.ts'
@@ -31,6 +32,7 @@ export class Channels {
       readBuffer: new ReadBuffer(),
       linkFrom: LINK_FROM,
       knownNodes: new Set(),
+      isWrongNode: (errorCode) => WRONG_NODE.has(errorCode),
       ...(requestTimeoutMs === undefined ? {} : { requestTimeoutMs }),
       ...(connectTimeoutMs === undefined ? {} : { connectTimeoutMs }),
       ...(authenticate === undefined ? {} : { authenticate }),
@@ -100,6 +102,8 @@ export class Channels {
     this.#channels.clear()
   }
 }
+
+const WRONG_NODE: ReadonlySet<number> = new Set([ErrorCode.NOT_LEADER_OR_FOLLOWER, ErrorCode.NOT_COORDINATOR])
 
 const NOT_CONNECTED_COST = 1000
 

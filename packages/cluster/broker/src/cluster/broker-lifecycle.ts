@@ -47,6 +47,8 @@ export interface BrokerLifecycleOptions {
   readonly offlineLogDirs: () => readonly Uuid[]
   /** The ids of directories that should get no new replicas. */
   readonly cordonedLogDirs: () => readonly Uuid[]
+  /** True while this broker cannot work. Then the controller gives its partitions to other brokers. */
+  readonly wantFence?: () => boolean
   /** Resolves to true if there will be no active controller, because too few controllers run. */
   readonly isQuorumLost: () => Promise<boolean>
 }
@@ -80,6 +82,7 @@ export class BrokerLifecycle {
   #timer: Timer | null = null
   #heartbeat: Promise<void> = Promise.resolve()
   #fenced = true
+  #contactAtMs = -Infinity
   #stopping = false
   #closed = false
 
@@ -90,6 +93,11 @@ export class BrokerLifecycle {
 
   get fenced(): boolean {
     return this.#fenced
+  }
+
+  /** When the controller last accepted a heartbeat, in monotonic ms. */
+  get contactAtMs(): number {
+    return this.#contactAtMs
   }
 
   /**
@@ -209,6 +217,7 @@ export class BrokerLifecycle {
    */
   async #beat(wantShutDown: boolean): Promise<boolean> {
     const { broker, offlineLogDirs, cordonedLogDirs } = this.#options
+    const wantFence = this.#options.wantFence?.() ?? false
     try {
       const response = await broker.controller.send(
         BrokerHeartbeatRequestType,
@@ -216,7 +225,7 @@ export class BrokerLifecycle {
           brokerId: broker.id,
           brokerEpoch: broker.brokerEpoch,
           currentMetadataOffset: broker.metadata.appliedOffset,
-          wantFence: false,
+          wantFence,
           wantShutDown,
           offlineLogDirs: [...offlineLogDirs()],
           cordonedLogDirs: [...cordonedLogDirs()],
@@ -230,10 +239,11 @@ export class BrokerLifecycle {
           response.errorCode === ErrorCode.STALE_BROKER_EPOCH
         )
       }
-      if (response.isFenced && !this.#fenced && !wantShutDown) {
+      if (response.isFenced && !this.#fenced && !wantShutDown && !wantFence) {
         broker.logger.log('warn', 'the broker is fenced because its session has expired')
       }
       this.#fenced = response.isFenced
+      this.#contactAtMs = broker.clock.monotonic()
       return response.shouldShutDown
     } catch (error) {
       broker.logger.log('error', 'a heartbeat failed', { error })

@@ -2,8 +2,11 @@
 import { type Clock, type Logger, type Network, NetworkError, type Random } from '@ottla/base'
 import type { BrokerConfig } from '@ottla/metadata'
 import { type Authenticate, Channel } from '@ottla/net'
-import type { RequestType } from '@ottla/protocol'
+import { ApiKey, type RequestType } from '@ottla/protocol'
 import type { MetadataView } from './metadata-view.ts'
+
+/** The start of the client id with which a broker asks others whether it is fenced. */
+export const STANDING_CLIENT_ID = 'broker-standing-'
 
 export interface BrokerPeersOptions {
   readonly config: BrokerConfig
@@ -51,9 +54,10 @@ export class BrokerPeers {
     const channel = new Channel({
       ...this.#options,
       address: { host, port },
-      clientId: `broker-${config.nodeId}`,
+      clientId: apiKey === ApiKey.Metadata ? `${STANDING_CLIENT_ID}${config.nodeId}` : `broker-${config.nodeId}`,
       softwareName: 'ottla',
       softwareVersion: '0',
+      isWrongNode: () => true,
       requestTimeoutMs: config.number('request.timeout.ms'),
     })
     this.#channels.set(key, channel)

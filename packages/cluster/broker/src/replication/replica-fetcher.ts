@@ -93,6 +93,7 @@ export class ReplicaFetcher {
       clientId: `broker-${brokerId}-fetcher`,
       softwareName: 'ottla',
       softwareVersion: '0',
+      isWrongNode: () => true,
       requestTimeoutMs: config.number('replica.socket.timeout.ms'),
     })
   }

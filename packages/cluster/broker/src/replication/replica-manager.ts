@@ -5,7 +5,7 @@
 import type { Clock, Logger, Metrics, Timer, Uuid } from '@ottla/base'
 import { DiskError } from '@ottla/base'
 import type { LogManager, PartitionLog } from '@ottla/log'
-import type { LocalPartition, TopicsDelta } from '@ottla/metadata'
+import { DIRECTORY_UNASSIGNED, type LocalPartition, type TopicsDelta } from '@ottla/metadata'
 import { ErrorCode } from '@ottla/protocol'
 import type { MetadataView } from '../cluster/metadata-view.ts'
 import type { ReplicationRules } from './in-sync-replicas.ts'
@@ -138,7 +138,12 @@ export class ReplicaManager {
     const known = this.get(topicId, index)
     if (known !== undefined) return known
     const { brokerId, listener, metadata, rules } = this.#options
-    const log = await this.#openLog(topic, topicId, index)
+    const log = await this.#openLog(
+      topic,
+      topicId,
+      index,
+      registration.directories[registration.replicas.indexOf(brokerId)],
+    )
     const minInsyncReplicas = (): number => metadata.topicConfig(topic).minInsyncReplicas
     const partition = new Partition({
       topic,
@@ -158,7 +163,12 @@ export class ReplicaManager {
   }
 
   /** null if the log cannot be created. Then the partition answers KAFKA_STORAGE_ERROR. */
-  async #openLog(topic: string, topicId: Uuid, index: number): Promise<PartitionLog | null> {
+  async #openLog(
+    topic: string,
+    topicId: Uuid,
+    index: number,
+    directory: Uuid | undefined,
+  ): Promise<PartitionLog | null> {
     const { logs, logger } = this.#options
     try {
       const found = logs.get(topic, index)
@@ -173,7 +183,7 @@ export class ReplicaManager {
         // Like Kafka, keep the directory: if only partition.metadata is wrong, the records are still needed.
         await logs.setStraysAside((log) => log !== found)
       }
-      return await logs.create(topic, index, topicId)
+      return this.#mayBeOffline(directory) ? null : await logs.create(topic, index, topicId)
     } catch (error) {
       if (!(error instanceof DiskError)) throw error
       logger.log('error', 'the directory of a partition cannot be created; the partition is offline', {
@@ -183,6 +193,16 @@ export class ReplicaManager {
       })
       return null
     }
+  }
+
+  /**
+   * True if a log that the metadata has in this directory may be in one that is offline. A new empty log would hide its
+   * records, and the partition would be in two directories after the repair.
+   */
+  #mayBeOffline(directory: Uuid | undefined): boolean {
+    const { dirs } = this.logs
+    if (directory === DIRECTORY_UNASSIGNED || dirs.every(({ online }) => online)) return false
+    return !dirs.some(({ online, directoryId }) => online && directoryId === directory)
   }
 
   async #delete(deletes: readonly { topic: string; topicId: Uuid; partition: number }[]): Promise<void> {

@@ -101,6 +101,7 @@ export class ControllerChannels {
       ...SOFTWARE,
       address: { host, port },
       clientId: `raft-client-${nodeId}`,
+      isWrongNode: () => true,
       // The machine decides when to try again.
       reconnectBackoffMs: retryBackoffMs,
       reconnectBackoffMaxMs: retryBackoffMs,

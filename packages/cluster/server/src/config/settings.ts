@@ -18,17 +18,21 @@ export interface NodeSettings {
   readonly durability: Durability
   /** `ottla.allow.remote.plaintext`: other machines may connect without authentication. */
   readonly allowRemotePlaintext: boolean
+  /** `ottla.disk.timeout.ms`: a disk hangs if one call takes longer. */
+  readonly diskTimeoutMs: number
   /** `ottla.console.search.bytes.per.second`: for all searches of the console together. `Infinity` is no limit. */
   readonly searchBytesPerSecond: number
 }
 
 const SEARCH_LIMIT = 'ottla.console.search.bytes.per.second'
+const DISK_TIMEOUT = 'ottla.disk.timeout.ms'
 const DURABILITIES: readonly Durability[] = ['fsync', 'interval', 'os']
 const OWN_KEYS: ReadonlySet<string> = new Set([
   'ottla.durability',
   'ottla.allow.remote.plaintext',
   'ottla.http.address',
   'ottla.audit.topic',
+  DISK_TIMEOUT,
   SEARCH_LIMIT,
 ])
 
@@ -51,7 +55,18 @@ export function nodeSettingsOf(config: BrokerConfig): NodeSettings {
     throw ConfigError.invalid('ottla.allow.remote.plaintext', remote, 'choose true or false')
   }
   const searchBytesPerSecond = searchLimitOf(SEARCH_LIMIT, config.properties.get(SEARCH_LIMIT))
-  return { durability: durability as Durability, allowRemotePlaintext: remote === 'true', searchBytesPerSecond }
+  return {
+    durability: durability as Durability,
+    allowRemotePlaintext: remote === 'true',
+    searchBytesPerSecond,
+    diskTimeoutMs: diskTimeoutOf(config),
+  }
+}
+
+function diskTimeoutOf({ properties }: BrokerConfig): number {
+  const value = properties.get(DISK_TIMEOUT)?.trim() ?? '20000'
+  if (/^[1-9]\d{3,8}$/.test(value)) return Number(value)
+  throw ConfigError.invalid(DISK_TIMEOUT, value, 'write a number of milliseconds from 1000 to 999999999')
 }
 
 /** Parses the console's limit for searches, in bytes per second. Throws a ConfigError about `name`. */

@@ -1,6 +1,7 @@
 import type { LogWorld } from '@ottla/log'
 import type { KafkaNodeOptions } from '../node-options.ts'
 import type { PeerAccess } from '../security/listener-security.ts'
+import type { WatchedDisk } from '../storage/watched-disk.ts'
 import type { Closers } from './closers.ts'
 import type { NodeFailure } from './failure.ts'
 
@@ -9,6 +10,8 @@ export interface NodeContext {
   readonly options: KafkaNodeOptions
   readonly closers: Closers
   readonly failure: NodeFailure
+  /** All calls of `options.world.disk` go through it. */
+  readonly disk: WatchedDisk
   /** The ways to other nodes. A node that is only a controller has no way to brokers. */
   readonly toBrokers: PeerAccess | null
   readonly toControllers: PeerAccess

@@ -55,6 +55,8 @@ export interface Serving {
   readonly broker: Broker | null
   /** Only for listeners of the kind `controller`. */
   readonly controller: ControllerServices | null
+  /** Returns the reason why a client is not served now, or null. Only for listeners of the kind `broker`. */
+  readonly refusal?: (clientId: string) => string | null
   readonly world: NodeWorld
   readonly metrics: Metrics
 }
@@ -168,6 +170,14 @@ export class NodeListeners {
       })
   }
 
+  /** Closes all connections of the broker's listeners at once. The ports stay open. */
+  disconnectClients(detail: string): void {
+    for (const { kind, listener } of this.#bound) {
+      if (kind !== 'broker') continue
+      for (const connection of listener?.connections ?? []) connection.close({ kind: 'shutdown', detail })
+    }
+  }
+
   /** Closes the listeners of this kind. Open requests get `timeoutMs` to finish. Idempotent. */
   async drain(kind: ListenerKind, timeoutMs: number): Promise<void> {
     await Promise.all(
@@ -197,7 +207,7 @@ function auditOf(listenerKind: ListenerKind, { config, events, broker, world }: 
 /** Each kind of listener has its own handlers. */
 function dispatcherOf(
   listenerKind: ListenerKind,
-  { config, image, node, events, broker, controller, world, metrics }: Serving,
+  { config, image, node, events, broker, controller, world, metrics, refusal = () => null }: Serving,
   maxRequestBytes: number,
   authentication: Authentication,
   audit: AuditLog | null,
@@ -222,6 +232,7 @@ function dispatcherOf(
         ...common,
         handlers: brokerHandlers,
         services: { broker: broker! },
+        refusal,
         delayAfter: (client, cost) => broker!.clientQuotas.answered(client, cost),
       })
     : new Dispatcher({ ...common, handlers: controllerHandlers, services: controller! })

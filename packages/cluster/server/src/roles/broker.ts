@@ -8,6 +8,7 @@ import {
   isReplicaOf,
   MetadataView,
   RecoveredPartitions,
+  Standing,
 } from '@ottla/broker'
 import { LogManager } from '@ottla/log'
 import { nodeSettingsOf } from '../config/settings.ts'
@@ -16,6 +17,7 @@ import type { NodeListeners } from '../listeners/listeners.ts'
 import { tokenHmacOf } from '../security/delegation-tokens.ts'
 import type { Storage } from '../storage/storage.ts'
 import type { NodeCluster } from './cluster-link.ts'
+import { hangOf } from './hanging-disk.ts'
 import type { NodeMetadata } from './metadata.ts'
 
 export class NodeBroker {
@@ -25,6 +27,7 @@ export class NodeBroker {
   readonly #storage: Storage
   readonly #cluster: NodeCluster
   #lifecycle: BrokerLifecycle | null = null
+  #standing: Standing | null = null
 
   private constructor(context: NodeContext, storage: Storage, cluster: NodeCluster, broker: Broker, logs: LogManager) {
     this.#context = context
@@ -91,31 +94,47 @@ export class NodeBroker {
     return new NodeBroker(context, storage, cluster, broker, logs)
   }
 
-  /** True if the controller has fenced this broker, so that clients do not use it. */
-  get fenced(): boolean {
-    return this.#lifecycle?.fenced ?? true
+  /** The reason why new clients should not use this broker, or null. */
+  notReady(): string | null {
+    return this.#standing?.problem ?? (this.#lifecycle?.fenced === false ? null : 'the broker is fenced')
   }
 
   /** Registers with the active controller, and resolves when clients may use this broker. Throws RegistrationError. */
-  async join(listeners: NodeListeners, { quorum }: NodeMetadata): Promise<void> {
-    const { options, closers, failure } = this.#context
+  async join(listeners: NodeListeners, { quorum }: NodeMetadata): Promise<Standing> {
+    const { options, closers, failure, disk } = this.#context
     const { config, world, hostname } = options
     const { logDirs, idOf, previousBrokerEpoch } = this.#storage
+    const registered = logDirs.filter((dir) => dir.online)
     const lifecycle = new BrokerLifecycle({
       broker: this.broker,
       random: world.random.fork('lifecycle'),
       listeners: listeners.advertised(config, hostname ?? 'localhost'),
-      logDirs: logDirs.filter((dir) => dir.online).map(idOf),
+      logDirs: registered.map(idOf),
       previousBrokerEpoch,
-      offlineLogDirs: () => logDirs.filter((dir) => !dir.online).map(idOf),
+      offlineLogDirs: () => registered.filter((dir) => !dir.online).map(idOf),
+      // Without other brokers, a fence would only take away the reads that still work.
+      wantFence: () => hangOf(disk) !== null && this.#hasOtherBrokers(),
       isQuorumLost: () => quorum.isLost(),
-      cordonedLogDirs: () => logDirs.filter((dir) => isCordoned(this.broker.metadata.configs, dir.path)).map(idOf),
+      cordonedLogDirs: () => registered.filter((dir) => isCordoned(this.broker.metadata.configs, dir.path)).map(idOf),
     })
     this.#lifecycle = lifecycle
     closers.add('heartbeats', () => lifecycle.close())
     await failure.unless(lifecycle.start())
     closers.add('membership in the cluster', () => this.#leave())
     this.logs.start()
+    const standing = new Standing({
+      broker: this.broker,
+      lifecycle,
+      storageFault: () => hangOf(disk),
+      disconnectClients: (reason) => listeners.disconnectClients(reason),
+    })
+    this.#standing = standing
+    closers.add('standing', () => standing.close())
+    return standing
+  }
+
+  #hasOtherBrokers(): boolean {
+    return this.broker.metadata.newest.cluster.aliveBrokers().some(({ id }) => id !== this.broker.id)
   }
 
   /**

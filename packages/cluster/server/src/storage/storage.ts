@@ -4,7 +4,14 @@
  */
 import { type Address, type Disk, DiskError, randomUuid, type Uuid } from '@ottla/base'
 import { bootstrapRecords } from '@ottla/controller'
-import { LogDir, type LogWorld, type MetaProperties, readMetaProperties, writeMetaProperties } from '@ottla/log'
+import {
+  isNoSpace,
+  LogDir,
+  type LogWorld,
+  type MetaProperties,
+  readMetaProperties,
+  writeMetaProperties,
+} from '@ottla/log'
 import type { BrokerConfig } from '@ottla/metadata'
 import type { MetadataRecord } from '@ottla/protocol'
 import { type ControllerEndpoint, formatStorage, METADATA_LOG_DIR } from '@ottla/raft'
@@ -57,6 +64,8 @@ export function controllerEndpoints(config: BrokerConfig, hostname = 'localhost'
 export async function formatIfEmpty(options: KafkaNodeOptions): Promise<boolean> {
   const { config, world, clusterId, hostname } = options
   const { disk, clock, random } = world
+  // The other directories may be dead.
+  if ((await stateOf(disk, config.metadataLogDir)) !== 'empty') return false
   const states = await Promise.all(directoriesOf(config).map(async (dir) => await stateOf(disk, dir)))
   if (states.some((state) => state === 'formatted') || states.some((state) => state === 'foreign')) return false
   const endpoints = controllerEndpoints(config, hostname)
@@ -147,9 +156,20 @@ export interface Storage {
   release(): Promise<void>
 }
 
-/** Checks that the directories belong to this node, and locks them. Throws StorageError, and DiskError (ELOCKED). */
+/**
+ * Checks that the directories belong to this node, and locks them. A log directory whose disk fails is offline, as in
+ * Kafka. Throws StorageError, and DiskError if a directory is locked, or if the metadata directory or all log
+ * directories fail.
+ */
 export async function openStorage(config: BrokerConfig, world: LogWorld): Promise<Storage> {
-  const clusterId = await checkIdentity(config, world.disk)
+  const dead = new Map<string, DiskError>()
+  const giveUp = (path: string, error: unknown): void => {
+    if (!isDeadDisk(error) || path === config.metadataLogDir) throw error
+    dead.set(path, error)
+    if (config.isBroker && config.logDirs.every((dir) => dead.has(dir))) throw error
+  }
+  const meta = await checkIdentity(config, world.disk, giveUp)
+  const { clusterId } = meta
   const opened = new Map<string, LogDir>()
   const release = async (): Promise<void> => {
     for (const dir of opened.values()) {
@@ -160,7 +180,8 @@ export async function openStorage(config: BrokerConfig, world: LogWorld): Promis
   const ids = new Map<LogDir, Uuid>()
   try {
     for (const path of directoriesOf(config)) {
-      const dir = await LogDir.open({ path, world })
+      const dir = dead.has(path) ? null : await LogDir.open({ path, world }).catch((error) => giveUp(path, error))
+      if (!(dir instanceof LogDir)) continue
       opened.set(path, dir)
       ids.set(dir, dir.directoryId ?? (await giveId(dir, world)))
     }
@@ -168,7 +189,12 @@ export async function openStorage(config: BrokerConfig, world: LogWorld): Promis
     await release()
     throw error
   }
-  const logDirs = config.logDirs.map((path) => opened.get(path)!)
+  for (const [dir, { message: problem }] of dead) {
+    world.logger.log('error', 'log directory is offline; repair it and restart the node', { dir, problem })
+  }
+  const logDirs = config.logDirs.map(
+    (path) => opened.get(path) ?? LogDir.offline({ path, world }, meta, dead.get(path)!),
+  )
   return {
     clusterId,
     logDirs,
@@ -177,6 +203,11 @@ export async function openStorage(config: BrokerConfig, world: LogWorld): Promis
     previousBrokerEpoch: lastEpochOf(logDirs),
     release,
   }
+}
+
+/** A lock of another process and a full disk need another remedy. */
+function isDeadDisk(error: unknown): error is DiskError {
+  return error instanceof DiskError && error.code !== 'ELOCKED' && !isNoSpace(error)
 }
 
 /** Gives a directory from before Kafka 3.7 an id, because it has none. */
@@ -207,12 +238,21 @@ function quorumOptionOf(config: BrokerConfig): string {
   return isAlone(config, controllerEndpoints(config)) ? ' --standalone' : ' --no-initial-controllers'
 }
 
-async function checkIdentity(config: BrokerConfig, disk: Disk): Promise<string> {
+/** Returns the identity in the metadata directory. `giveUp` gets the directories that cannot be read. */
+async function checkIdentity(
+  config: BrokerConfig,
+  disk: Disk,
+  giveUp: (dir: string, error: unknown) => void,
+): Promise<MetaProperties> {
   let first: { readonly dir: string; readonly meta: MetaProperties } | null = null
   for (const dir of directoriesOf(config)) {
-    const meta = await readMeta(disk, dir)
-    if (meta === null) {
-      throw new StorageError(await unformattedText(config, disk, dir))
+    let meta: MetaProperties | null
+    try {
+      meta = await readMeta(disk, dir)
+      if (meta === null) throw new StorageError(await unformattedText(config, disk, dir))
+    } catch (error) {
+      giveUp(dir, error)
+      continue
     }
     if (meta.nodeId !== config.nodeId) {
       throw new StorageError(`${dir} belongs to node ${meta.nodeId}, but node.id is ${config.nodeId}`)
@@ -224,5 +264,5 @@ async function checkIdentity(config: BrokerConfig, disk: Disk): Promise<string> 
       )
     }
   }
-  return first!.meta.clusterId
+  return first!.meta
 }

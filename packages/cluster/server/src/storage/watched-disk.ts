@@ -1,0 +1,127 @@
+/** Notices a disk that hangs: its calls neither return nor fail. */
+import type { Clock, Disk, DiskEntry, DiskFile, DiskLock, DiskStat, OpenMode, Timer } from '@ottla/base'
+
+/** The limit is divided into this many ticks. */
+const TICKS = 20
+
+export interface DiskCall {
+  readonly operation: string
+  readonly path: string
+}
+
+interface OpenCall extends DiskCall {
+  readonly tick: number
+}
+
+/**
+ * A call is overdue after `limitMs`. The time is counted in ticks of a timer, and not read from the clock. So a process
+ * that was suspended does not blame its disk.
+ */
+export class WatchedDisk implements Disk {
+  readonly maxOpenFiles: number
+  readonly limitMs: number
+  readonly #disk: Disk
+  readonly #clock: Clock
+  /** The oldest call comes first. */
+  readonly #calls = new Set<OpenCall>()
+  readonly #listeners = new Set<() => void>()
+  #tick = 0
+  #timer: Timer | null = null
+  #overdue: readonly DiskCall[] = []
+  #closed = false
+
+  constructor(disk: Disk, clock: Clock, limitMs: number) {
+    this.#disk = disk
+    this.#clock = clock
+    this.limitMs = limitMs
+    this.maxOpenFiles = disk.maxOpenFiles ?? Infinity
+  }
+
+  /** The calls that were overdue at the last tick, the oldest first. */
+  get overdue(): readonly DiskCall[] {
+    return this.#overdue
+  }
+
+  /** Calls `listener` at each tick with overdue calls, and at the first one without. */
+  subscribe(listener: () => void): () => void {
+    this.#listeners.add(listener)
+    return () => this.#listeners.delete(listener)
+  }
+
+  /** Ends the watch. Calls still work. */
+  close(): void {
+    this.#closed = true
+    this.#timer?.cancel()
+  }
+
+  async open(path: string, mode: OpenMode): Promise<DiskFile> {
+    const file = await this.#watch('open', path, this.#disk.open(path, mode))
+    return {
+      path: file.path,
+      openedSize: file.openedSize,
+      write: (chunks, position) => this.#watch('write', path, file.write(chunks, position)),
+      read: (target, position) => this.#watch('read', path, file.read(target, position)),
+      truncate: (size) => this.#watch('truncate', path, file.truncate(size)),
+      sync: () => this.#watch('sync', path, file.sync()),
+      close: () => this.#watch('close', path, file.close()),
+    }
+  }
+
+  list(path: string): Promise<DiskEntry[]> {
+    return this.#watch('list', path, this.#disk.list(path))
+  }
+
+  stat(path: string): Promise<DiskStat | null> {
+    return this.#watch('stat', path, this.#disk.stat(path))
+  }
+
+  makeDir(path: string): Promise<void> {
+    return this.#watch('makeDir', path, this.#disk.makeDir(path))
+  }
+
+  rename(from: string, to: string): Promise<void> {
+    return this.#watch('rename', from, this.#disk.rename(from, to))
+  }
+
+  remove(path: string): Promise<void> {
+    return this.#watch('remove', path, this.#disk.remove(path))
+  }
+
+  /** Not watched: a healthy disk may need minutes for a large partition, and no request waits for it. */
+  removeDir(path: string): Promise<void> {
+    return this.#disk.removeDir(path)
+  }
+
+  syncDir(path: string): Promise<void> {
+    return this.#watch('syncDir', path, this.#disk.syncDir(path))
+  }
+
+  space(path: string): Promise<{ totalBytes: number; freeBytes: number }> {
+    return this.#watch('space', path, this.#disk.space(path))
+  }
+
+  lock(path: string): Promise<DiskLock> {
+    return this.#watch('lock', path, this.#disk.lock(path))
+  }
+
+  #watch<T>(operation: string, path: string, result: Promise<T>): Promise<T> {
+    const call = { operation, path, tick: this.#tick }
+    const done = (): boolean => this.#calls.delete(call)
+    this.#calls.add(call)
+    result.then(done, done)
+    this.#schedule()
+    return result
+  }
+
+  #schedule(): void {
+    if (this.#timer !== null || this.#closed) return
+    this.#timer = this.#clock.schedule(this.limitMs / TICKS, () => {
+      this.#timer = null
+      this.#tick++
+      const before = this.#overdue
+      this.#overdue = [...this.#calls].filter(({ tick }) => this.#tick - tick > TICKS)
+      if (this.#calls.size > 0) this.#schedule()
+      if (before.length + this.#overdue.length > 0) for (const listener of this.#listeners) listener()
+    })
+  }
+}
