@@ -125,7 +125,13 @@ export class Fetcher {
         continue
       }
       if (partition.start !== null) {
-        unknown.push(partition)
+        // A partition without a leader must not delay the start offsets of the others.
+        const isOffline = this.#engine.metadata.topic(partition.topic)?.partitions[partition.partition]?.leader === -1
+        if (!isOffline) unknown.push(partition)
+        else {
+          this.#retryLater(partition)
+          wakeAt = Math.min(wakeAt, partition.notBefore)
+        }
         continue
       }
       // The second half of the memory is only for partitions without records. Otherwise partitions that are processed

@@ -153,6 +153,20 @@ describe('a leader without a controller', () => {
   })
 })
 
+it('a new consumer reads the other partitions while one is offline, and this one when it is back', async () => {
+  const cluster = await start(COMBINED)
+  const kafka = cluster.client()
+  await cluster.clock.drive(kafka.admin().topics.create({ name: 'orders', assignments: [[1], [3]] }))
+  for (const partition of [0, 1])
+    await cluster.clock.drive(kafka.producer().send('orders', { partition, value: `${partition}` }))
+  await cluster.stop(3)
+  const values = consume(cluster.client())
+  await cluster.clock.runFor(5000)
+  expect(values).toEqual(['0'])
+  await cluster.clock.drive(cluster.start(3))
+  await cluster.until(() => values.length === 2)
+})
+
 describe('names that lead to the wrong nodes for a while', () => {
   const rotated = (name: string): string => name.replace(/^node(\d)$/, (_, id) => hostOf((Number(id) % 3) + 1))
 
