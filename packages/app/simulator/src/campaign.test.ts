@@ -39,5 +39,6 @@ describe('a campaign', () => {
     const figures = new Figures()
     figures.add(outcome!)
     expect([figures.passed, figures.failed]).toEqual([0, 1])
+    expect(figures.page(parseCommandLine(args))).toMatch(/^\| 1 \| .*acknowledged-is-durable.* \| failed \|$/m)
   })
 })

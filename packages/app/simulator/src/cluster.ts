@@ -70,7 +70,7 @@ export class Cluster {
     const [formatted] = await formatStorage({
       disk: node.disk,
       clock,
-      random: random.fork(`format ${id}`),
+      random: random.fork(initialVoters === null ? `format ${id} ${node.incarnation}` : `format ${id}`),
       logDirs: [LOG_DIR],
       metadataLogDir: LOG_DIR,
       nodeId: id,

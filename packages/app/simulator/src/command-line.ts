@@ -26,7 +26,7 @@ what a seed does
 
 what is written
   --report FILE       the figures, as a page
-  --journal FILE      a line for each seed that passed; the next run with this file skips these seeds
+  --journal FILE      a line for each seed; the next run with this file skips the seeds that passed
 
 A long campaign on all processors, from a seed that nobody has tried:
   node_modules/.bin/node packages/app/simulator/src/main.ts --seeds 100000..999999 --minutes 480 --jobs 8 --report docs/simulation.md`

@@ -8,6 +8,7 @@ import type { Trace } from '@ottla/io-sim'
 import type { RecordHeader } from '@ottla/protocol'
 import type { CompactedOp } from './compaction-op.ts'
 import { type ConsumerOp, consumerResponseOf } from './consumer-ops.ts'
+import { Excuses } from './excuses.ts'
 import { type GroupOp, groupResponseOf } from './group-ops.ts'
 import type { ProbeOp } from './probe-op.ts'
 import { type ShareOp, shareResponseOf } from './share-ops.ts'
@@ -232,6 +233,7 @@ interface Sizes {
 
 export class History {
   readonly ops: Op[] = []
+  readonly excuses: Excuses = new Excuses()
   /** True if there are several brokers. Then one of them may learn of a change later than another. */
   readonly hasSeveralBrokers: boolean
   /** True if partitions have several replicas, so that they can get another leader. */

@@ -42,13 +42,16 @@ if (command.help) {
   })
   const { journal } = command
   const earlier = journal === null ? [] : readJournal(journal)
-  for (const outcome of earlier) figures.add(outcome)
+  // Seeds that failed run again. The report names them in any case.
+  const passed = earlier.filter(({ violations }) => violations.length === 0)
+  for (const outcome of passed) figures.add(outcome)
+  for (const outcome of earlier) figures.noteFailure(outcome)
   const onOutcome: OnOutcome = (outcome) => {
     figures.add(outcome)
     if (journal !== null) addToJournal(journal, outcome)
     console.log(outcome.lines.join('\n'))
   }
-  await campaign(command, args, onOutcome, new Set(earlier.map(({ seed }) => seed)))
+  await campaign(command, args, onOutcome, new Set(passed.map(({ seed }) => seed)))
   if (command.report !== null) writeFileSync(command.report, figures.page(command))
   console.log(`${figures.passed} passed, ${figures.failed} failed`)
   process.exitCode = figures.failed === 0 ? 0 : 1

@@ -7,10 +7,13 @@ import type { PowerCutOptions, SimRandom } from '@ottla/io-sim'
 import { Admin } from './client/admin.ts'
 import { Client } from './client/client.ts'
 import type { Cluster } from './cluster.ts'
+import { inflictDisaster } from './disasters.ts'
 import type { History } from './history.ts'
 import type { NodeProcess } from './node-process.ts'
 import type { QuorumChecks } from './quorum/quorum-checks.ts'
-import { type Fault, faultsIn, type Swarm } from './swarm.ts'
+import { reassign } from './reassignments.ts'
+import type { ReplicaChecks } from './replication/replica-checks.ts'
+import { type Disaster, type Fault, faultsIn, isDisaster, type Swarm } from './swarm.ts'
 import type { World } from './world.ts'
 
 const HOUR_MS = 3_600_000
@@ -25,29 +28,41 @@ export class NodeFailure extends Error {
   override name = 'NodeFailure'
 }
 
+interface Checks {
+  readonly quorum: QuorumChecks
+  readonly replicas: ReplicaChecks
+}
+
 export class Nemesis {
   readonly #world: World
   readonly #cluster: Cluster
   readonly #quorum: QuorumChecks
+  readonly #replicas: ReplicaChecks
   readonly #history: History
   readonly #swarm: Swarm
   readonly #random: SimRandom
-  readonly #faults: readonly Fault[]
+  readonly #faults: readonly Exclude<Fault, Disaster>[]
+  /** The disaster of this run, until it has happened. */
+  #disaster: Disaster | null
   #over = false
 
-  constructor(world: World, cluster: Cluster, quorum: QuorumChecks, history: History, swarm: Swarm) {
+  constructor(world: World, cluster: Cluster, { quorum, replicas }: Checks, history: History, swarm: Swarm) {
     this.#world = world
     this.#cluster = cluster
     this.#quorum = quorum
+    this.#replicas = replicas
     this.#history = history
     this.#swarm = swarm
     this.#random = world.random.fork('nemesis')
-    this.#faults = faultsIn(swarm.shape).filter((fault) => swarm.faults.has(fault))
+    const faults = faultsIn(world).filter((fault) => swarm.faults.has(fault))
+    const disasters = faults.filter(isDisaster)
+    this.#faults = faults.filter((fault) => !isDisaster(fault))
+    this.#disaster = disasters.length === 0 ? null : this.#random.pick(disasters)
   }
 
   /**
    * Causes faults until `finish` is called. Resolves when the last fault has ended and all nodes run. Throws
-   * NodeFailure.
+   * NodeFailure and NoService.
    */
   async run(): Promise<void> {
     while (!this.#over && this.#faults.length > 0) {
@@ -55,8 +70,30 @@ export class Nemesis {
       for (const { id, fatal } of this.#cluster.nodes) {
         if (fatal !== null) throw new NodeFailure(`node ${id} gave up: ${fatal.message}`)
       }
-      if (!this.#over) await this.inflict(this.#random.pick(this.#faults), this.#victims())
+      if (this.#disaster !== null && this.#random.chance(0.3)) await this.#inflictDisaster()
+      else if (!this.#over) await this.inflict(this.#random.pick(this.#faults), this.#victims())
     }
+    await this.#inflictDisaster()
+  }
+
+  async #inflictDisaster(): Promise<void> {
+    const fault = this.#disaster
+    if (fault === null) return
+    this.#disaster = null
+    const victim = this.#random.pick(this.#cluster.nodes)
+    const nodes = fault.startsWith('outage') ? this.#cluster.nodes.map(({ id }) => id) : [victim.id]
+    const op = this.#history.begin('nemesis', { kind: 'fault', fault, nodes })
+    await inflictDisaster(fault, victim, {
+      world: this.#world,
+      cluster: this.#cluster,
+      quorum: this.#quorum,
+      replicas: this.#replicas,
+      random: this.#random,
+      crash: (node) => (this.#random.chance(0.5) ? node.kill() : node.powerCut(this.#cutOptions())),
+      comeBack: (node) => this.#comeBack(node),
+      untilVoters: (voters) => this.#untilVoters(voters),
+    })
+    this.#history.end(op, 'ok')
   }
 
   finish(): void {
@@ -64,7 +101,7 @@ export class Nemesis {
   }
 
   /** Causes one fault and ends it. Network faults hit only the first victim. Some faults choose a node themselves. */
-  async inflict(fault: Fault, victims: readonly NodeProcess[]): Promise<void> {
+  async inflict(fault: Exclude<Fault, Disaster>, victims: readonly NodeProcess[]): Promise<void> {
     const op = this.#history.begin('nemesis', { kind: 'fault', fault, nodes: victims.map(({ id }) => id) })
     const each = async (harm: (node: NodeProcess) => Promise<void>): Promise<void> =>
       void (await Promise.all(victims.map(harm)))
@@ -110,6 +147,9 @@ export class Nemesis {
         break
       case 'change-voters':
         await this.#changeVoters()
+        break
+      case 'reassign':
+        await reassign(this.#world, this.#quorum.image, this.#random, op.invoked)
         break
       case 'wall-jump':
         for (const node of victims) {

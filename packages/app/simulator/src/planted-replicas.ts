@@ -1,5 +1,7 @@
 /** Leaders, followers and controllers with a bug on purpose. `planted.ts` describes the bugs. */
-import { FollowerRole, InSyncReplicas, LeaderRole, Partition } from '@ottla/broker/simulation'
+
+import { NetworkError } from '@ottla/base'
+import { BrokerPeers, FollowerRole, InSyncReplicas, LeaderRole, Partition } from '@ottla/broker/simulation'
 import { PartitionControl } from '@ottla/controller/simulation'
 import { PartitionLog } from '@ottla/log'
 import { replaceMethod, wrapMethod } from './replace-method.ts'
@@ -83,6 +85,11 @@ export function ignoresBrokerEpochs(): () => void {
         fetched.call(this, brokerId, endOffset, UNKNOWN_EPOCH, leaderEnd)
       },
   )
+}
+
+/** The other brokers seem dead, so none of them can have taken over. */
+export function keepsClients(): () => void {
+  return replaceMethod(BrokerPeers.prototype, 'request', () => Promise.reject(new NetworkError('dead', 'ECONNREFUSED')))
 }
 
 export function trustsUncleanBrokers(): () => void {

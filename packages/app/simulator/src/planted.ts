@@ -21,6 +21,7 @@ import { addsOffsetsToSnapshots, commitsByCount, takesSeveralVoterChanges } from
 import {
   appendsWithTooFewReplicas,
   ignoresBrokerEpochs,
+  keepsClients,
   overlooksDifferences,
   showsBeforeTruncation,
   shrinksIsrAlone,
@@ -168,6 +169,13 @@ export const PLANTS: Readonly<Record<string, Plant>> = {
   'isr-shrunk-alone': { swarm: FAILOVERS, patch: shrinksIsrAlone },
   /** A leader adds a follower to the ISR without knowing whether it has restarted. */
   'broker-epochs-ignored': { swarm: FAILOVERS, patch: ignoresBrokerEpochs },
+  /** A leader that is cut off keeps its clients, like in Apache Kafka. */
+  'clients-kept': { swarm: { ...FAILOVERS, faults: new Set(['long-cut-off']) }, patch: keepsClients },
+  /** A node never notices that its disk hangs. */
+  'hangs-ignored': {
+    swarm: { ...FAILOVERS, faults: new Set(['hanging-disk']) },
+    nodeConfig: { 'ottla.disk.timeout.ms': '999999999' },
+  },
   /** The controller keeps brokers eligible that may have lost records. */
   'unclean-brokers-trusted': { swarm: FAILOVERS, patch: trustsUncleanBrokers },
   /**
@@ -178,6 +186,8 @@ export const PLANTS: Readonly<Record<string, Plant>> = {
     swarm: { ...FAILOVERS, faults: new Set(['cut-off']), faultEveryMs: 200, thinkMs: 20, networkMs: 2, clients: 14 },
     nodeConfig: { 'broker.session.timeout.ms': '1500' },
     misbehave: trustsOtherLeaders,
+    // A coordinator that has stepped aside has no client to tell.
+    patch: keepsClients,
   },
   /** A broker claims to know one more record of the metadata than it does. */
   'metadata-ahead': { swarm: FAILOVERS, misbehave: countsAhead },

@@ -4,6 +4,7 @@ import { RULES } from '@ottla/raft/simulation'
 import { CHECKERS } from './checkers/index.ts'
 import type { CommandLine } from './command-line.ts'
 import { COORDINATION_RULES } from './coordination/coordination-rules.ts'
+import { EXCUSES } from './excuses.ts'
 import { REPLICA_RULES } from './replication/replica-rules.ts'
 import type { SeedOutcome } from './seed-outcome.ts'
 import { FAULTS } from './swarm.ts'
@@ -39,8 +40,20 @@ export class Figures {
   #traceEvents = 0
   readonly #counts = new Map<string, number>()
   readonly #breaches = new Map<string, number>()
+  /** The broken invariants of each seed that has ever failed. */
+  readonly #failures = new Map<number, string>()
+  readonly #passedSeeds = new Set<number>()
 
-  add({ seed, violations, virtualMs, starts, traceEvents, counts }: SeedOutcome): void {
+  /** Names the seed in the report if it has failed, but counts nothing. */
+  noteFailure({ seed, violations }: SeedOutcome): void {
+    const invariants = new Set(violations.map(({ invariant }) => invariant))
+    if (invariants.size > 0) this.#failures.set(seed, [...invariants].join(', '))
+  }
+
+  add(outcome: SeedOutcome): void {
+    const { seed, violations, virtualMs, starts, traceEvents, counts } = outcome
+    this.noteFailure(outcome)
+    if (violations.length === 0) this.#passedSeeds.add(seed)
     if (violations.length === 0) this.passed++
     else this.failed++
     this.#firstSeed = Math.min(this.#firstSeed, seed)
@@ -56,9 +69,11 @@ export class Figures {
   page(command: CommandLine): string {
     return [
       ...this.#summary(command),
+      ...this.#failedSeeds(),
       ...this.#operations(),
       ...this.#faults(),
       ...this.#invariants(),
+      ...this.#excuses(),
       ...NOT_CHECKED,
       ...bank(),
     ].join('\n')
@@ -70,7 +85,7 @@ export class Figures {
     return [
       '# Simulation',
       '',
-      'Written by `node packages/app/simulator/src/main.ts --seeds A..B --report docs/simulation.md`. [packages/app/simulator](../packages/sim/README.md)',
+      'Written by `node packages/app/simulator/src/main.ts --seeds A..B --report docs/simulation.md`. [packages/app/simulator](../packages/app/simulator/README.md)',
       'explains the terms.',
       '',
       `Seeds ${this.#firstSeed} to ${this.#lastSeed}${which}, ${each}: **${this.passed} passed, ${this.failed} failed**.`,
@@ -86,10 +101,34 @@ export class Figures {
     ]
   }
 
+  #failedSeeds(): string[] {
+    const rows = [...this.#failures]
+      .sort(([a], [b]) => a - b)
+      .map(([seed, broken]) => `| ${seed} | ${broken} | ${this.#passedSeeds.has(seed) ? 'passed' : 'failed'} |`)
+    const table = ['| seed | broken invariants | last run |', '| ---: | --- | --- |', ...rows]
+    return ['## Seeds that failed', '', ...(rows.length === 0 ? ['None.'] : table), '']
+  }
+
+  #excuses(): string[] {
+    const rows = Object.entries(EXCUSES).map(
+      ([name, text]) => `| ${name} | ${text} | ${this.#count(`excuse ${name}`)} |`,
+    )
+    const head = ['| excuse | meaning | times |', '| --- | --- | ---: |']
+    return [
+      '## Excuses',
+      '',
+      'How many more violations the checkers report without each excuse.',
+      '',
+      ...head,
+      ...rows,
+      '',
+    ]
+  }
+
   #operations(): string[] {
     const kinds = [...new Set([...this.#counts.keys()].map((key) => key.split(' ')[0]!))]
     const rows = kinds
-      .filter((kind) => !['fault', 'records', 'repeated'].includes(kind))
+      .filter((kind) => !['fault', 'excuse', 'records', 'repeated'].includes(kind))
       .sort()
       .map((kind) => {
         const cells = ['ok', 'refused', 'unknown'].map((outcome) => this.#count(`${kind} ${outcome}`))
@@ -106,6 +145,7 @@ export class Figures {
   #invariants(): string[] {
     const names = [
       'the-node-lives',
+      'a-majority-serves',
       'same-seed-same-trace',
       ...CHECKERS.map(({ name }) => name),
       ...Object.keys(RULES),

@@ -1,4 +1,5 @@
 /** Runs one seed from the first start to the result. */
+import { NoService } from './canary.ts'
 import { type Violation, violationsIn } from './checkers/index.ts'
 import { Cluster } from './cluster.ts'
 import { CoordinationChecks } from './coordination/coordination-checks.ts'
@@ -83,7 +84,7 @@ export async function runSeed(options: RunOptions): Promise<SeedResult> {
   })
   const extra = extraLoad(swarm.extraLoad, world, history, swarm.thinkMs)
   const replicas = new ReplicaChecks(cluster, history, quorum)
-  const nemesis = new Nemesis(world, cluster, quorum, history, swarm)
+  const nemesis = new Nemesis(world, cluster, { quorum, replicas }, history, swarm)
   const violations: Violation[] = []
   const coordination = new CoordinationChecks(history)
   const unpatch = together(plant.patch?.(), replicas.watch(), coordination.watch(), ageTransactionalIds(world.random))
@@ -98,8 +99,7 @@ export async function runSeed(options: RunOptions): Promise<SeedResult> {
     })
     await world.clock.drive(Promise.all([work, quorum.run(world), replicas.run(world)]), RUN_LIMIT_MS)
   } catch (error) {
-    const { name, message } = error as Error
-    violations.push({ invariant: 'the-node-lives', text: `${name}: ${message}` })
+    violations.push(violationOf(error as Error))
     onLine?.(String((error as Error).stack))
   } finally {
     unpatch()
@@ -116,6 +116,11 @@ export async function runSeed(options: RunOptions): Promise<SeedResult> {
     starts: cluster.starts,
     history,
   }
+}
+
+function violationOf(error: Error): Violation {
+  const invariant = error instanceof NoService ? 'a-majority-serves' : 'the-node-lives'
+  return { invariant, text: `${error.name}: ${error.message}` }
 }
 
 interface Parts {

@@ -7,7 +7,7 @@ import { SimRandom } from '@ottla/io-sim'
 import { hostsOf, type Shape } from './shapes.ts'
 import type { ExtraLoadName } from './workloads/extra-load.ts'
 
-export const FAULTS = [
+const SHORT_FAULTS = [
   'crash',
   'power-cut',
   'clean-restart',
@@ -23,7 +23,26 @@ export const FAULTS = [
   'lost-disk',
   'change-voters',
 ] as const
-export type Fault = (typeof FAULTS)[number]
+
+/** See `disasters.ts`. */
+const DISASTERS = [
+  'hanging-disk',
+  'long-full-disk',
+  'long-cut-off',
+  'outage',
+  'outage-lost-disk',
+  'outage-flipped-bit',
+] as const
+export type Disaster = (typeof DISASTERS)[number]
+export type Fault = (typeof SHORT_FAULTS)[number] | 'reassign' | Disaster
+export const FAULTS: readonly Fault[] = [...SHORT_FAULTS, 'reassign', ...DISASTERS]
+
+/** Nodes do not survive these yet. No seed draws them, but `--faults` runs them. */
+const NOT_SURVIVED: ReadonlySet<Fault> = new Set(['long-full-disk', 'outage', 'outage-lost-disk', 'outage-flipped-bit'])
+
+export function isDisaster(fault: Fault): fault is Disaster {
+  return DISASTERS.includes(fault as Disaster)
+}
 
 /** Faults that need several controllers. */
 const OF_CLUSTERS: ReadonlySet<Fault> = new Set<Fault>(['cut-off', 'lost-disk', 'change-voters'])
@@ -55,15 +74,19 @@ export interface Swarm {
 }
 
 /** The faults that can happen in such a cluster. */
-export function faultsIn(shape: Shape): readonly Fault[] {
-  if (shape === '1') return FAULTS.filter((fault) => !OF_CLUSTERS.has(fault))
-  // A broker that loses its disk loses the only copy of its records.
-  return shape === '3' ? FAULTS.filter((fault) => fault !== 'lost-disk') : FAULTS
+export function faultsIn({ shape, copies }: Pick<Swarm, 'shape' | 'copies'>): readonly Fault[] {
+  const faults = copies > 1 ? FAULTS : SHORT_FAULTS
+  if (shape === '1') return faults.filter((fault) => !OF_CLUSTERS.has(fault))
+  // `lost-disk` is for nodes that are only controllers.
+  return shape === '3' ? faults.filter((fault) => fault !== 'lost-disk') : faults
 }
 
 export function swarmOf(seed: number): Swarm {
   const random = new SimRandom(seed).fork('swarm')
-  const faults = new Set(FAULTS.filter(() => random.chance(0.6)))
+  const faults = new Set<Fault>(SHORT_FAULTS.filter(() => random.chance(0.6)))
+  if (random.fork('reassign').chance(0.5)) faults.add('reassign')
+  const disaster = random.fork('disaster').pick(DISASTERS)
+  if (random.fork('has disaster').chance(0.6) && !NOT_SURVIVED.has(disaster)) faults.add(disaster)
   const shape = random.fork('shape').pick(['1', '1', '1', '3', '3+2', '3+3'] as const)
   const brokers = hostsOf(shape, 'broker').length
   return {
@@ -94,6 +117,7 @@ export function swarmOf(seed: number): Swarm {
       'max.incremental.fetch.session.cache.slots': random.pick(['1', '1000']),
       'compression.type': random.pick(['producer', 'producer', 'uncompressed', 'gzip', 'snappy', 'lz4', 'zstd']),
       'replica.lag.time.max.ms': random.fork('lag').pick(['500', '3000', '30000']),
+      'ottla.disk.timeout.ms': random.fork('disk timeout').pick(['1000', '4000', '20000']),
       'leader.imbalance.check.interval.seconds': random.fork('leader balance').pick(['1', '5', '300']),
       'log.retention.check.interval.ms': random.pick(['100', '1000', '300000']),
       'log.segment.delete.delay.ms': random.pick(['0', '500', '60000']),

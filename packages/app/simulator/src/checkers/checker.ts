@@ -59,7 +59,7 @@ export function deletableBelow(
  * one has taken over, and answers reads until it does. At the end of a run, everybody knows the leader.
  */
 export function mayBeStale(history: History, { client }: Op): boolean {
-  return history.isReplicated && client !== LAST_READER
+  return history.isReplicated && client !== LAST_READER && history.excuses.allow('stale-read')
 }
 
 export function groupBy<T>(items: Iterable<T>, keyOfItem: (item: T) => string): Map<string, T[]> {
@@ -122,9 +122,23 @@ export function setbacks<O extends Observed>(
 }
 
 /** Faults that may kill the node. */
-const DEATHS: ReadonlySet<Fault> = new Set<Fault>(['crash', 'power-cut', 'failing-flush', 'full-disk'])
+const DEATHS: ReadonlySet<Fault> = new Set<Fault>([
+  'crash',
+  'power-cut',
+  'failing-flush',
+  'full-disk',
+  'outage',
+  'outage-lost-disk',
+  'outage-flipped-bit',
+])
 /** Faults after which a coordinator may have lost state that was only in memory. */
-const INTERRUPTIONS: ReadonlySet<Fault> = new Set<Fault>([...DEATHS, 'clean-restart', 'slow-disk'])
+const INTERRUPTIONS: ReadonlySet<Fault> = new Set<Fault>([
+  ...DEATHS,
+  'clean-restart',
+  'slow-disk',
+  'hanging-disk',
+  'long-full-disk',
+])
 
 export function deaths(history: History): Op<FaultOp>[] {
   return history.of('fault').filter(({ fault }) => DEATHS.has(fault))

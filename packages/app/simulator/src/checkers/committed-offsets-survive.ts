@@ -13,7 +13,7 @@ const NONE = -1
 /** Virtual ms that a running node may take to delete the offsets of a deleted topic. */
 const GRACE_MS = 2_000
 /** With several replicas, these faults can also cut off a coordinator until another one takes over. */
-const CUTS: ReadonlySet<string> = new Set(['partition', 'pause'])
+const CUTS: ReadonlySet<string> = new Set(['partition', 'pause', 'long-cut-off'])
 
 export const committedOffsetsSurvive: Checker = {
   name: 'G1',
@@ -45,7 +45,8 @@ function allowedFor(history: History, read: Op<CommittedOp>, commits: readonly O
     if (commit.invoked > read.completed || commit.outcome === 'refused') continue
     const topics = topicsOf(history, commit)
     if (topics.size === 1 && topics.has(topicId) && commit.outcome === 'ok') sure.push(commit)
-    else if (topics.has(topicId) || mayBeLeft(history, read, commit)) possible.push(commit)
+    else if (topics.has(topicId) || (mayBeLeft(history, read, commit) && history.excuses.allow('old-offset')))
+      possible.push(commit)
   }
   const before = sure.filter(({ completed }) => completed < read.invoked)
   const allowed = new Set(before.length === 0 ? [NONE] : [])

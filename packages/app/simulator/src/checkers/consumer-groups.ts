@@ -59,7 +59,9 @@ const removalIsDeserved: Checker = {
     [...groupBy(history.of('consumer-heartbeat'), (op) => `${op.group} ${op.memberId}`).values()].flatMap((ops) =>
       ops
         .filter((op, n) => REMOVED.has(op.error) && op.epoch > 0 && wasThere(ops.slice(0, n), op))
-        .filter((op) => !(history.isReplicated && wasSilentBefore(ops, op)))
+        .filter(
+          (op) => !(history.isReplicated && wasSilentBefore(ops, op) && history.excuses.allow('moved-coordinator')),
+        )
         .map(({ group, memberId, error }) => `${memberId} of ${group} got ${error}, although it was never silent`),
     ),
 }

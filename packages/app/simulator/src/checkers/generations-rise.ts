@@ -16,10 +16,11 @@ export const generationsRise: Checker = {
       ...each,
       promises: each.promises && each.op.kind === 'sync',
       // A coordinator that is cut off answers joins from memory, as in Kafka. But it cannot store an assignment.
-      keeps: each.op.kind !== 'join' || !history.isReplicated,
+      keeps: each.op.kind !== 'join' || !(history.isReplicated && history.excuses.allow('stale-read')),
     }))
     const found = [...setbacks(lasting, groupOf)]
-    const lives = history.hasSeveralBrokers ? [] : livesBetween(interruptions(history), seen)
+    const mayMove = history.hasSeveralBrokers && history.excuses.allow('moved-coordinator')
+    const lives = mayMove ? [] : livesBetween(interruptions(history), seen)
     for (const life of lives) found.push(...setbacks(life, groupOf))
     const texts = found.map(({ observation, promised }) => {
       const { op, value } = observation

@@ -22,7 +22,7 @@ export function heardHeartbeats(history: History): Op<HeartbeatOp>[] {
   const signs = groupBy([...history.of('join'), ...history.of('sync')], ({ group }) => group)
   return history.of('heartbeat').filter((op) => {
     if (op.error !== null) return true
-    if (history.hasSeveralBrokers) return false
+    if (history.hasSeveralBrokers && history.excuses.allow('moved-coordinator')) return false
     const disturbed = Math.max(
       -1,
       ...faults.filter(({ invoked }) => invoked < op.completed).map((fault) => fault.completed),

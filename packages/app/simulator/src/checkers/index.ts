@@ -60,5 +60,7 @@ export const CHECKERS: readonly Checker[] = [
 
 /** Runs all checkers. Several of them may check parts of the same invariant. */
 export function violationsIn(history: History): Violation[] {
-  return CHECKERS.flatMap((checker) => checker.check(history).map((text) => ({ invariant: checker.name, text })))
+  return CHECKERS.flatMap((checker) =>
+    history.excuses.measure(() => checker.check(history)).map((text) => ({ invariant: checker.name, text })),
+  )
 }

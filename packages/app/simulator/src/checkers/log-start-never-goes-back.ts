@@ -32,7 +32,7 @@ function* lowered(history: History): Generator<string> {
   for (const { observation, promised } of setbacks([...deletions, ...kept], placeOf))
     yield textOf(observation, promised)
   // While the node runs, the log start must also not go back below a value that a client saw.
-  const lives = history.isReplicated ? [] : livesBetween(deaths(history), seen)
+  const lives = history.isReplicated && history.excuses.allow('moved-leader') ? [] : livesBetween(deaths(history), seen)
   for (const life of lives) {
     for (const { observation, promised } of setbacks(life, placeOf)) yield textOf(observation, promised)
   }

@@ -29,7 +29,7 @@ export const producersAreKnown: Checker = {
 export const repetitionsAreKnown: Checker = {
   name: 'T11',
   check: (history) => {
-    if (history.isReplicated) return []
+    if (history.isReplicated && history.excuses.allow('forgotten-batch')) return []
     const firstLoad = interruptions(history)[0]?.invoked ?? Infinity
     const deleted = deletedBefore(history, Infinity)
     const deletions = deletionsOf(history)
@@ -61,6 +61,7 @@ function* refusedSequences(history: History): Generator<string> {
   for (const { at, error, records, attempts } of history.of('produce')) {
     if (!BROKEN.has(error) || deleted.has(at.topicId)) continue
     const forgotten = attempts > 1 && (inLog.has(records[0]!.id) || deletions.has(keyOf(at)) || expiring.has(at.topic))
-    if (!forgotten) yield `${records[0]!.id} was refused by ${nameOf(at)} with ${error}`
+    if (forgotten && history.excuses.allow('forgotten-batch')) continue
+    yield `${records[0]!.id} was refused by ${nameOf(at)} with ${error}`
   }
 }

@@ -51,9 +51,8 @@ const isFinishedOnce = checker('finished-records-stay-finished', ({ deliveries, 
   const ends = verdicts.filter(({ verdict }) => FINAL.has(verdict))
   const [first] = ends.map(({ op }) => op).sort((a, b) => a.completed - b.completed)
   if (first === undefined) return []
-  const again = deliveries.find(
-    ({ op }) => op.invoked > first.completed && (op.broker === first.broker || !history.hasSeveralBrokers),
-  )
+  const mayMove = history.hasSeveralBrokers && history.excuses.allow('moved-leader')
+  const again = deliveries.find(({ op }) => op.invoked > first.completed && (op.broker === first.broker || !mayMove))
   return again === undefined ? [] : [`${again.op.client} gets ${record} again, which ${first.client} has finished`]
 })
 

@@ -62,7 +62,7 @@ function* takenAway(history: History): Generator<string> {
  * before.
  */
 function mayBeOfOlderTopic(history: History, { at, fetchOffset, invoked }: Op<ReadOp>): boolean {
-  if (!history.hasSeveralBrokers) return false
+  if (!history.hasSeveralBrokers || !history.excuses.allow('older-topic')) return false
   if (!history.of('delete-topic').some((op) => op.topic === at.topic && op.topicId !== at.topicId)) return false
   return history
     .of('offsets')

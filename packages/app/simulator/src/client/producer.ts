@@ -213,7 +213,10 @@ export class Producer {
           this.#known.add(keyOf(at))
           // If only the leader has the batch, the next leader may lack it.
           const isSafe = this.#options.acks === -1 || this.#client.world.copies === 1
-          if (!isSafe) op.baseOffset = -1
+          if (!isSafe) {
+            op.baseOffset = -1
+            this.#history.excuses.use('leader-only')
+          }
           this.#history.end(op, isSafe ? 'ok' : 'unknown', isSafe ? null : 'only the leader has it')
           return errorCode
         } catch (error) {

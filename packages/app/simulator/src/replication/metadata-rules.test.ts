@@ -5,8 +5,15 @@ import type { Cluster } from '../cluster.ts'
 import { MetadataRules } from './metadata-rules.ts'
 import { REPLICA_RULES } from './replica-rules.ts'
 
-const RECOVERING = 1
-const PARTITION = { replicas: [1, 2, 3], leader: 1, isr: [1, 2], elr: [], lastKnownElr: [], leaderEpoch: 5 }
+const PARTITION = {
+  replicas: [1, 2, 3],
+  leader: 1,
+  isr: [1, 2],
+  elr: [],
+  lastKnownElr: [],
+  addingReplicas: [],
+  leaderEpoch: 5,
+}
 
 type Change = Partial<PartitionRegistration>
 
@@ -18,11 +25,11 @@ function imageOf(change: Change, epoch = 7): MetadataImage {
   return { topics, cluster } as unknown as MetadataImage
 }
 
-/** The names of the rules that these changes break. Nobody asks a broker to stop. */
+/** The names of the rules that these changes break. Nobody asks a broker to stop. Broker 1 lacks committed records. */
 function broken(...images: readonly MetadataImage[]): string[] {
   const brokers = [1, 2, 3].map((id) => ({ id, stops: 0, running: null }))
   const rules = new BrokenRules(REPLICA_RULES)
-  const metadata = new MetadataRules({ brokers } as unknown as Cluster, rules)
+  const metadata = new MetadataRules({ brokers } as unknown as Cluster, rules, (broker) => broker !== 1)
   for (const [at, image] of images.entries()) metadata.changed(images[at - 1] ?? imageOf({}, -1), image)
   return rules.violations.map(({ invariant }) => invariant)
 }
@@ -34,11 +41,10 @@ describe('the rules of the metadata', () => {
     expect(broken(imageOf({}), imageOf({ leader: 3, isr: [3] }))).toEqual(['I14'])
   })
 
-  it('without ISR and ELR, only the last known leader is elected, and has to recover', () => {
+  it('without ISR and ELR, the leader has all committed records, also if it is the last known leader', () => {
     const gone = imageOf({ leader: -1, isr: [], lastKnownElr: [1] })
-    expect(broken(gone, imageOf({ isr: [1], leaderRecoveryState: RECOVERING }))).toEqual([])
-    expect(broken(gone, imageOf({ leader: 3, isr: [3], leaderRecoveryState: RECOVERING }))).toEqual(['I14'])
-    expect(broken(gone, imageOf({ isr: [1], leaderRecoveryState: 0 }))).toEqual(['I14'])
+    expect(broken(gone, imageOf({ isr: [1] }))).toEqual(['I14'])
+    expect(broken(gone, imageOf({ leader: 3, isr: [3] }))).toEqual([])
   })
 
   it('a broker that comes back after an unclean stop is in no ISR', () => {

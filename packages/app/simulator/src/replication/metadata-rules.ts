@@ -2,7 +2,7 @@
  * Checks every committed change of the metadata: the controller's elections, and brokers that return after an unclean
  * stop.
  */
-import { LEADER_NONE, LEADER_RECOVERING, type MetadataImage, type PartitionRegistration } from '@ottla/metadata'
+import { LEADER_NONE, type MetadataImage, type PartitionRegistration } from '@ottla/metadata'
 import type { Cluster } from '../cluster.ts'
 import type { ReplicaRules } from './replica-rules.ts'
 
@@ -15,13 +15,18 @@ interface Change {
   readonly after: PartitionRegistration
 }
 
+/** True if the broker has all committed records of a partition. `name` is `topic-partition`. */
+type IsComplete = (brokerId: number, topicId: string, name: string, partition: number) => boolean
+
 export class MetadataRules {
   readonly #cluster: Cluster
   readonly #rules: ReplicaRules
+  readonly #isComplete: IsComplete
   /** By broker: how often somebody had asked it to stop when it registered. */
   readonly #stopsAtRegistration = new Map<number, number>()
 
-  constructor(cluster: Cluster, rules: ReplicaRules) {
+  constructor(cluster: Cluster, rules: ReplicaRules, isComplete: IsComplete) {
+    this.#isComplete = isComplete
     this.#cluster = cluster
     this.#rules = rules
   }
@@ -62,17 +67,22 @@ export class MetadataRules {
   /**
    * `back` are the brokers that register in this change. A stop can fail, so each of them may have stopped uncleanly.
    */
-  #checkElection({ name, before, after }: Change, unclean: readonly number[], back: readonly number[]): void {
+  #checkElection(
+    { topicId, name, index, before, after }: Change,
+    unclean: readonly number[],
+    back: readonly number[],
+  ): void {
     const { leader } = after
     if (leader === before.leader || leader === LEADER_NONE) return
     const eligible = [...before.isr, ...before.elr].filter((broker) => !unclean.includes(broker))
-    const isLastKnown =
-      eligible.every((broker) => back.includes(broker)) &&
-      before.lastKnownElr.join() === String(leader) &&
-      after.leaderRecoveryState === LEADER_RECOVERING
-    const text = (): string => `${name} gets the leader ${leader}, but the brokers ${eligible.join()} are eligible`
-    // A reassignment can end in the same batch. Then the new leader is in the new ISR.
-    this.#rules.must('I14', eligible.includes(leader) || after.isr.length > 1 || isLastKnown, text)
+    // A reassignment can end in the same change in which a new replica joins the ISR.
+    const mayBeOther = eligible.every((broker) => back.includes(broker)) || before.addingReplicas.includes(leader)
+    const text = (): string =>
+      mayBeOther
+        ? `${name} gets the leader ${leader}, which lacks committed records`
+        : `${name} gets the leader ${leader}, but the brokers ${eligible.join()} are eligible`
+    const isRight = eligible.includes(leader) || (mayBeOther && this.#isComplete(leader, topicId, name, index))
+    this.#rules.must('I14', isRight, text)
   }
 
   /** Looks into the leader's memory. It must have heard from the follower since the follower's last registration. */

@@ -14,6 +14,7 @@ import { LogOnDisk } from '../log-on-disk.ts'
 import { LOG_DIR, type NodeProcess } from '../node-process.ts'
 import type { QuorumChecks } from '../quorum/quorum-checks.ts'
 import type { World } from '../world.ts'
+import { HarmedReplicas } from './harmed-replicas.ts'
 import { MetadataRules } from './metadata-rules.ts'
 import { REPLICA_RULES } from './replica-rules.ts'
 import { RoleChecks } from './role-checks.ts'
@@ -26,6 +27,7 @@ const METADATA_EVERY = 4
 const HEAL_LIMIT_MS = 60_000
 
 export class ReplicaChecks {
+  readonly harm: HarmedReplicas = new HarmedReplicas(() => this.#quorum.image)
   readonly #cluster: Cluster
   readonly #history: History
   readonly #quorum: QuorumChecks
@@ -48,7 +50,7 @@ export class ReplicaChecks {
     this.#cluster = cluster
     this.#history = history
     this.#quorum = quorum
-    this.#metadata = new MetadataRules(cluster, this.#rules)
+    this.#metadata = new MetadataRules(cluster, this.#rules, (...replica) => this.#isComplete(...replica))
     this.#roles = new RoleChecks(cluster, () => quorum.image, this.#rules)
   }
 
@@ -109,6 +111,16 @@ export class ReplicaChecks {
         this.#checkRecords(topic, partition, registration, deletable(topic, partition))
       }
     }
+  }
+
+  /** True if the broker's disk has all records of the partition that clients know as committed. */
+  #isComplete(brokerId: number, topicId: string, name: string, partition: number): boolean {
+    // The only replica is the best one. Other checkers find what it has lost.
+    if (!this.#history.isReplicated) return true
+    this.#learnCommitted()
+    const log = this.#logOf(this.#cluster.brokers.find(({ id }) => id === brokerId)!, name)
+    log.read()
+    return log.endOffset >= (this.#committed.get(`${topicId}/${partition}`) ?? 0)
   }
 
   #checkBrokers(): void {
@@ -177,7 +189,9 @@ export class ReplicaChecks {
       longest = Math.max(longest, log.endOffset)
       if (rule === null) continue
       const text = (): string => `${name}-${partition} ends at ${log.endOffset} on broker ${node.id}`
-      this.#rules.must(rule, log.endOffset >= committed, () => `${text()}, but ${committed} is committed`)
+      const excuse = log.endOffset < committed ? this.harm.excuseOf(node, `${name}-${partition}`) : null
+      if (excuse !== null) this.#history.excuses.use(excuse)
+      else this.#rules.must(rule, log.endOffset >= committed, () => `${text()}, but ${committed} is committed`)
       for (const { baseOffset, endOffset, bytes } of batches) {
         if (baseOffset < deletable || endOffset > committed || this.#compared.has(bytes)) continue
         this.#compared.add(bytes)
@@ -193,8 +207,8 @@ export class ReplicaChecks {
     this.#rules.must('I15', longest >= committed, () => `${text()}, but ${committed} is committed`)
   }
 
-  #logOf({ id, disk }: NodeProcess, name: string): LogOnDisk {
-    const key = `${id} ${name}`
+  #logOf({ directoryId, disk }: NodeProcess, name: string): LogOnDisk {
+    const key = `${directoryId} ${name}`
     const log = this.#logs.get(key) ?? new LogOnDisk(disk, `${LOG_DIR}/${name}`)
     this.#logs.set(key, log)
     return log

@@ -13,7 +13,7 @@ export const REPLICA_RULES = {
   I11: 'a fetch counts only if the follower has the records of the leader',
   I12: 'acks=all succeeds only while min.insync.replicas are in the ISR',
   I13: 'the metadata of every broker is a prefix of the committed log',
-  I14: 'the controller elects only replicas from the ISR or the ELR. If both are empty, it elects the last known leader',
+  I14: 'the controller elects only replicas from the ISR or the ELR. If both are empty, the new leader has every committed record',
   I15: 'every committed record is on some replica',
   'replicas-catch-up': 'after the last fault, every replica returns to the ISR without help',
 } as const

@@ -1,0 +1,82 @@
+/**
+ * Shows that a cluster still works during a long fault. A topic has one partition for each broker, and all brokers have
+ * a replica. A producer and a consumer of Ottla's own client use it from before the fault, so they must find new
+ * leaders.
+ */
+import { sleep } from '@ottla/base'
+import type { Producer } from '@ottla/client'
+import { ClientProcess } from './client/client-process.ts'
+import type { World } from './world.ts'
+
+export const CANARY_TOPIC = 'canary'
+/** Virtual ms for a new leader: the longest session, disk timeout and replica lag together, and as much again. */
+const LIMIT_MS = 120_000
+
+/** The cluster does not serve its clients, although a majority of the nodes is healthy. */
+export class NoService extends Error {
+  override name = 'NoService'
+}
+
+export class Canary {
+  readonly #world: World
+  readonly #brokers: readonly number[]
+  readonly #writer: ClientProcess
+  /** A process of its own, so that it does not learn new leaders from the producer. */
+  readonly #reader: ClientProcess
+  readonly #producer: Producer
+  readonly #read = new Set<string>()
+  #problem = ''
+
+  private constructor(world: World, brokers: readonly number[]) {
+    this.#world = world
+    this.#brokers = brokers
+    this.#writer = new ClientProcess(world, 'canary-writer')
+    this.#reader = new ClientProcess(world, 'canary-reader')
+    this.#producer = this.#writer.kafka.producer({ deliveryTimeoutMs: LIMIT_MS })
+  }
+
+  /** Once in a run. Throws NoService. */
+  static async start(world: World, brokers: readonly number[]): Promise<Canary> {
+    const canary = new Canary(world, brokers)
+    const { kafka } = canary.#reader
+    const assignments = brokers.map((_, at) => [...brokers.slice(at), ...brokers.slice(0, at)])
+    const configs = { 'min.insync.replicas': String(world.minIsr) }
+    // A repeated request finds the topic. If it is really missing, the first records fail.
+    await kafka.admin().topics.create({ name: CANARY_TOPIC, assignments, configs }).catch(canary.#note)
+    kafka
+      .consumer({ topics: [CANARY_TOPIC], autoOffsetReset: 'earliest' })
+      .run({ eachRecord: ({ value }) => void canary.#read.add(String(value)) })
+      .catch(canary.#note)
+    await canary.mustWork('before the fault')
+    return canary
+  }
+
+  /** Resolves when each partition has acknowledged a new record, and the consumer has got it. Throws NoService. */
+  async mustWork(when: string): Promise<void> {
+    const { clock } = this.#world
+    const deadline = clock.monotonic() + LIMIT_MS
+    const acknowledged = new Set<string>()
+    const values = this.#brokers.map((_, partition) => `${partition} ${when}`)
+    for (const [partition, value] of values.entries()) {
+      this.#producer.send(CANARY_TOPIC, { partition, value }).then(() => acknowledged.add(value), this.#note)
+    }
+    for (;;) {
+      const missing = values.findIndex((value) => !acknowledged.has(value) || !this.#read.has(value))
+      if (missing < 0) return
+      if (clock.monotonic() > deadline) {
+        const what = acknowledged.has(values[missing]!) ? 'delivers' : 'accepts'
+        throw new NoService(`${CANARY_TOPIC}-${missing} ${what} no record for ${LIMIT_MS} ms ${when}${this.#problem}`)
+      }
+      await sleep(clock, 100)
+    }
+  }
+
+  close(): void {
+    this.#writer.kill()
+    this.#reader.kill()
+  }
+
+  readonly #note = (error: Error): void => {
+    this.#problem = ` (${error.message})`
+  }
+}

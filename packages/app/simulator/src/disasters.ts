@@ -1,0 +1,116 @@
+/**
+ * Faults that last for minutes or hit all nodes. A run has at most one of them. It begins when all replicas are in
+ * sync, so no acknowledged record may be lost, and clients must be served while a majority of the nodes is healthy.
+ */
+import { sleep } from '@ottla/base'
+import type { SimRandom } from '@ottla/io-sim'
+import { nextBatch } from '@ottla/protocol'
+import { Canary } from './canary.ts'
+import type { Cluster } from './cluster.ts'
+import type { NodeProcess } from './node-process.ts'
+import type { QuorumChecks } from './quorum/quorum-checks.ts'
+import type { ReplicaChecks } from './replication/replica-checks.ts'
+import type { Disaster } from './swarm.ts'
+import type { World } from './world.ts'
+
+/** The checksum of a batch and all that it covers begin at this byte. */
+const CHECKSUM_AT = 17
+const SEGMENT = /^\/kafka\/(?!__cluster_metadata)([^/]+-\d+)\/\d{20}\.log$/
+
+export interface DisasterOptions {
+  readonly world: World
+  readonly cluster: Cluster
+  readonly quorum: QuorumChecks
+  readonly replicas: ReplicaChecks
+  readonly random: SimRandom
+  /** Kills the node or cuts its power. */
+  readonly crash: (node: NodeProcess) => void
+  readonly comeBack: (node: NodeProcess) => Promise<void>
+  readonly untilVoters: (nodes: readonly NodeProcess[]) => Promise<void>
+}
+
+/** Throws NoService and NodeFailure. */
+export async function inflictDisaster(
+  disaster: Disaster,
+  victim: NodeProcess,
+  options: DisasterOptions,
+): Promise<void> {
+  const { world, cluster, replicas } = options
+  const brokers = cluster.brokers.map(({ id }) => id)
+  const canary = await Canary.start(world, brokers)
+  try {
+    await replicas.healed(world)
+    if (disaster.startsWith('outage')) await outage(disaster, canary, options)
+    else await longFault(disaster, victim, canary, options)
+    await canary.mustWork('after the fault')
+  } finally {
+    canary.close()
+  }
+}
+
+async function longFault(disaster: Disaster, victim: NodeProcess, canary: Canary, options: DisasterOptions) {
+  const { world, random } = options
+  const heal = begin(disaster, victim, options)
+  await canary.mustWork(`during ${disaster} of node ${victim.id}`)
+  if (random.chance(0.2)) {
+    await sleep(world.clock, 60_000 + random.float() * 90_000)
+    await canary.mustWork(`after minutes of ${disaster} of node ${victim.id}`)
+  }
+  heal()
+}
+
+/** Returns the function that ends the fault. */
+function begin(
+  disaster: Disaster,
+  { disk, host }: NodeProcess,
+  { world, cluster, random }: DisasterOptions,
+): () => void {
+  if (disaster === 'hanging-disk') return disk.faults.hang(random.pick([/./, /./, /^(?!.*__cluster_metadata)/]))
+  if (disaster === 'long-full-disk') {
+    disk.capacityBytes = disk.usedBytes
+    return () => {
+      disk.capacityBytes = Infinity
+    }
+  }
+  const hosts = new Set(cluster.nodes.map((node) => node.host))
+  return world.network.partition((from, to) => hosts.has(from) && hosts.has(to) && (from === host) !== (to === host))
+}
+
+/** All nodes crash. One broker may lose its disk or a bit, and one broker comes back late. */
+async function outage(disaster: Disaster, canary: Canary, options: DisasterOptions): Promise<void> {
+  const { world, cluster, quorum, replicas, random, comeBack } = options
+  const [harmed, late] = [random.pick(cluster.brokers), random.pick(cluster.brokers)]
+  for (const node of cluster.nodes) options.crash(node)
+  if (disaster === 'outage-lost-disk') {
+    quorum.diskLost(harmed)
+    replicas.harm.diskLost(harmed)
+    await cluster.replaceDisk(harmed)
+  } else if (disaster === 'outage-flipped-bit') {
+    flipBit(harmed, options)
+  }
+  const early = Promise.all(cluster.nodes.filter((node) => node !== late).map(comeBack))
+  const lateStart = async (): Promise<void> => {
+    // If the late broker has the only whole replica that the others may trust, they must wait for it.
+    if (disaster === 'outage' || late === harmed) await early.then(() => canary.mustWork(`without node ${late.id}`))
+    else await sleep(world.clock, random.float() * random.pick([0, 15_000]))
+    await comeBack(late)
+  }
+  await Promise.all([early, lateStart()])
+  await options.untilVoters(cluster.controllers)
+}
+
+/** Damages one flushed batch of one partition. */
+function flipBit(node: NodeProcess, { random, replicas }: DisasterOptions): void {
+  const batches = node.disk.paths().flatMap((path) => {
+    const bytes = SEGMENT.test(path) ? node.disk.peekDurable(path) : null
+    const found: { path: string; at: number; size: number }[] = []
+    for (let at = 0; bytes !== null && nextBatch(bytes, at) > 0; at += nextBatch(bytes, at)) {
+      found.push({ path, at, size: nextBatch(bytes, at) })
+    }
+    return found
+  })
+  const { path, at, size } = random.pick(batches)
+  const position = at + CHECKSUM_AT + random.below(size - CHECKSUM_AT)
+  node.disk.flipBit(path, 8 * position + random.below(8))
+  replicas.harm.bitFlipped(node, SEGMENT.exec(path)![1]!, path, position)
+}

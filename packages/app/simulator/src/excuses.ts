@@ -1,0 +1,45 @@
+/** The cases in which a checker accepts what its invariant forbids. The report shows how often each one was needed. */
+export const EXCUSES = {
+  'stale-read': 'a read during the run may come from a leader or coordinator that has been replaced',
+  'leader-only': 'a batch with acks=1 may be lost if there are several replicas. Counts all such batches',
+  'old-offset': 'the committed offsets of a deleted topic may stay if its coordinator is disturbed',
+  'older-topic': 'a slow broker may return an offset of the deleted topic with the same name',
+  'forgotten-batch': 'after a log is loaded again, only the last batch of a producer is recognized',
+  'moved-coordinator': 'a coordinator on another broker may lack what the last one had only in memory',
+  'moved-leader': 'a leader on another broker may lack what the last one had only in memory',
+  'lost-disk': 'a broker with a new disk lacks its records until it has registered again',
+  'flipped-bit': 'a replica lacks records until its broker can know of the damage',
+} as const
+
+export type Excuse = keyof typeof EXCUSES
+
+export class Excuses {
+  /** The number of violations that each excuse has hidden. */
+  readonly counts: Map<Excuse, number> = new Map()
+  readonly #asked = new Set<Excuse>()
+  #withheld: Excuse | null = null
+
+  /** For checkers of the history. True, unless `measure` tries the checker without this excuse. */
+  allow(excuse: Excuse): boolean {
+    this.#asked.add(excuse)
+    return excuse !== this.#withheld
+  }
+
+  /** For checks during the run. Call it only if a rule is broken without the excuse. */
+  use(excuse: Excuse, count = 1): void {
+    this.counts.set(excuse, (this.counts.get(excuse) ?? 0) + count)
+  }
+
+  /** Returns the violations of a checker. Runs it again without each excuse that it has asked for, and counts. */
+  measure(check: () => string[]): string[] {
+    this.#asked.clear()
+    const found = check()
+    for (const excuse of Array.from(this.#asked)) {
+      this.#withheld = excuse
+      const hidden = check().length - found.length
+      this.#withheld = null
+      if (hidden > 0) this.use(excuse, hidden)
+    }
+    return found
+  }
+}

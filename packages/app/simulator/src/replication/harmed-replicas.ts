@@ -1,0 +1,45 @@
+/** The replicas that a fault has destroyed or damaged. They lack records for as long as no node can know that. */
+import type { MetadataImage } from '@ottla/metadata'
+import type { Excuse } from '../excuses.ts'
+import type { NodeProcess } from '../node-process.ts'
+
+interface Harm {
+  readonly excuse: Excuse
+  readonly node: NodeProcess
+  /** `topic-partition`. null for all. */
+  readonly partition: string | null
+  /** The broker's epoch at the time of the fault. */
+  readonly epoch: number | undefined
+  readonly isHidden: () => boolean
+}
+
+export class HarmedReplicas {
+  readonly #image: () => MetadataImage
+  readonly #all: Harm[] = []
+
+  constructor(image: () => MetadataImage) {
+    this.#image = image
+  }
+
+  diskLost(node: NodeProcess): void {
+    this.#all.push({ excuse: 'lost-disk', node, partition: null, epoch: this.#epochOf(node), isHidden: () => false })
+  }
+
+  /** A start does not read old segments. So the damage may be unknown for as long as it is in the log. */
+  bitFlipped(node: NodeProcess, partition: string, path: string, position: number): void {
+    const byteOf = (): number | undefined => node.disk.peekDurable(path, position)?.[0]
+    const damaged = byteOf()
+    const isHidden = (): boolean => byteOf() === damaged
+    this.#all.push({ excuse: 'flipped-bit', node, partition, epoch: this.#epochOf(node), isHidden })
+  }
+
+  /** The reason why this replica may lack committed records now, or null. */
+  excuseOf(node: NodeProcess, partition: string): Excuse | null {
+    const harm = this.#all.find((one) => one.node === node && (one.partition ?? partition) === partition)
+    return harm !== undefined && (harm.epoch === this.#epochOf(node) || harm.isHidden()) ? harm.excuse : null
+  }
+
+  #epochOf({ id }: NodeProcess): number | undefined {
+    return this.#image().cluster.broker(id)?.epoch
+  }
+}
