@@ -52,6 +52,8 @@ export class ClassicGroup {
   readonly groupId: string
   /** Never decreases. */
   generation: number
+  /** The generation whose assignment is being committed. -1 if there is none. */
+  storingGeneration = -1
   protocolType: string | null
   /** The protocol of the current generation. null if there is none. */
   protocolName: string | null

@@ -21,7 +21,9 @@ export function sync(scope: ClassicScope, group: ClassicGroup, request: SyncGrou
   // If the member's first request still waits, its client no longer waits for it.
   group.answerSync(member, syncError(ErrorCode.REBALANCE_IN_PROGRESS))
   member.awaitingSync = reply
-  return group.isLeader(member.memberId) ? storeAssignment(scope, group, request) : NOTHING
+  // The members get the first assignment. A second one in the log would replace it for the next coordinator.
+  const isFirst = group.storingGeneration !== group.generation
+  return group.isLeader(member.memberId) && isFirst ? storeAssignment(scope, group, request) : NOTHING
 }
 
 function validate(group: ClassicGroup, request: SyncGroupRequest): number {
@@ -45,9 +47,11 @@ function storeAssignment(scope: ClassicScope, group: ClassicGroup, request: Sync
     request.assignments.map(({ memberId, assignment }) => [memberId, Buffer.from(assignment)]),
   )
   const { generation } = group
+  group.storingGeneration = generation
   return {
     records: [classicGroupRecord(group, assignments)],
     settled: (errorCode, now) => {
+      if (group.storingGeneration === generation) group.storingGeneration = -1
       // While the record was being committed, a member may have joined or left. Then this assignment is invalid, and
       // the waiting SyncGroups were already answered.
       if (group.state !== 'CompletingRebalance' || group.generation !== generation) return
