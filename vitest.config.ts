@@ -14,6 +14,7 @@ const LONG = [
   'packages/app/simulator/src/{cut-off-leader,fixed-codecs}.test.ts',
   'packages/*/*/src/**/{crash,damage,fuzz,hostile-*}.test.ts',
   'packages/cluster/log/src/log-move.test.ts',
+  'packages/app/cli/src/runbook.test.ts',
   'packages/app/cli/src/debug/debug-batches.test.ts',
 ]
 

@@ -17,7 +17,9 @@ x-settings: &settings
   KAFKA_LISTENER_SECURITY_PROTOCOL_MAP: HOST:PLAINTEXT,INSIDE:PLAINTEXT,CONTROLLER:PLAINTEXT
   KAFKA_INTER_BROKER_LISTENER_NAME: INSIDE
   KAFKA_CONTROLLER_LISTENER_NAMES: CONTROLLER
-  KAFKA_CONTROLLER_QUORUM_VOTERS: 1@kafka-1:9093,2@kafka-2:9093,3@kafka-3:9093
+  # The first one begins the cluster, and the others join. A node with an emptied volume joins again.
+  KAFKA_CONTROLLER_QUORUM_BOOTSTRAP_SERVERS: kafka-1:9093,kafka-2:9093,kafka-3:9093
+  KAFKA_CONTROLLER_QUORUM_AUTO_JOIN_ENABLE: "true"
   KAFKA_DEFAULT_REPLICATION_FACTOR: "3"
   KAFKA_MIN_INSYNC_REPLICAS: "2"
   KAFKA_LOG_DIRS: /var/lib/kafka/data
@@ -31,7 +33,7 @@ services:
     environment:
       <<: *settings
       KAFKA_NODE_ID: "1"
-      KAFKA_ADVERTISED_LISTENERS: HOST://localhost:9092,INSIDE://kafka-1:19092
+      KAFKA_ADVERTISED_LISTENERS: HOST://localhost:9092,INSIDE://kafka-1:19092,CONTROLLER://kafka-1:9093
     volumes:
       - data-1:/var/lib/kafka/data
 
@@ -42,7 +44,7 @@ services:
     environment:
       <<: *settings
       KAFKA_NODE_ID: "2"
-      KAFKA_ADVERTISED_LISTENERS: HOST://localhost:9094,INSIDE://kafka-2:19092
+      KAFKA_ADVERTISED_LISTENERS: HOST://localhost:9094,INSIDE://kafka-2:19092,CONTROLLER://kafka-2:9093
     volumes:
       - data-2:/var/lib/kafka/data
 
@@ -53,7 +55,7 @@ services:
     environment:
       <<: *settings
       KAFKA_NODE_ID: "3"
-      KAFKA_ADVERTISED_LISTENERS: HOST://localhost:9096,INSIDE://kafka-3:19092
+      KAFKA_ADVERTISED_LISTENERS: HOST://localhost:9096,INSIDE://kafka-3:19092,CONTROLLER://kafka-3:9093
     volumes:
       - data-3:/var/lib/kafka/data
 

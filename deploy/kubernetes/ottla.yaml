@@ -108,11 +108,14 @@ spec:
             - name: KAFKA_LISTENERS
               value: PLAINTEXT://:9092,CONTROLLER://:9093
             - name: KAFKA_ADVERTISED_LISTENERS
-              value: PLAINTEXT://$(POD_NAME).kafka-nodes:9092
+              value: PLAINTEXT://$(POD_NAME).kafka-nodes:9092,CONTROLLER://$(POD_NAME).kafka-nodes:9093
             - name: KAFKA_CONTROLLER_LISTENER_NAMES
               value: CONTROLLER
-            - name: KAFKA_CONTROLLER_QUORUM_VOTERS
-              value: 0@kafka-0.kafka-nodes:9093,1@kafka-1.kafka-nodes:9093,2@kafka-2.kafka-nodes:9093
+            # The first one begins the cluster, and the others join. A node with an emptied volume joins again.
+            - name: KAFKA_CONTROLLER_QUORUM_BOOTSTRAP_SERVERS
+              value: kafka-0.kafka-nodes:9093,kafka-1.kafka-nodes:9093,kafka-2.kafka-nodes:9093
+            - name: KAFKA_CONTROLLER_QUORUM_AUTO_JOIN_ENABLE
+              value: "true"
             - name: KAFKA_DEFAULT_REPLICATION_FACTOR
               value: "3"
             - name: KAFKA_MIN_INSYNC_REPLICAS

@@ -49,6 +49,13 @@ groups:
           summary: A disk of {{ $labels.instance }} has failed
           description: The log of the broker says which one. Replace it, and start the broker again.
 
+      - alert: KafkaCertificateExpires
+        expr: min by (instance, listener) (ottla_certificate_expiry_timestamp_seconds) - time() < 14 * 86400
+        labels: { severity: warning }
+        annotations:
+          summary: "The certificate of {{ $labels.listener }} on {{ $labels.instance }} has less than 14 days left"
+          description: After its end, new connections fail. Replace the file. The node needs no restart.
+
       - alert: KafkaBrokerOverloaded
         expr: min by (instance) (kafka_server_kafkarequesthandlerpool_requesthandleravgidle_percent) < 0.1
         for: 10m

@@ -64,7 +64,7 @@ async function throttles(): Promise<string> {
   return described
     .flatMap(({ name, entries }) =>
       entries
-        .filter(({ source }) => source === 'topic' || source === 'dynamic-broker')
+        .filter(({ source }) => source === 'topic' || source.startsWith('dynamic-'))
         .map((one) => `${name}: ${one.name}`),
     )
     .join()

@@ -95,6 +95,19 @@ async function cluster(names: readonly string[], settings: readonly Settings[], 
       const described = await nodes[1]!.run(`kafka-topics --bootstrap-server ${address} --describe --topic orders`)
       return /Isr: \d,\d,\d/.test(described) ? true : undefined
     })
+    const healthy = (): Promise<string> =>
+      until('all nodes vote', LIMIT_MS, () =>
+        nodes[1]!.run(`ottla cluster health -b ${address}`).catch(() => undefined),
+      )
+    await healthy()
+    // The first node has begun the cluster. With an empty volume, it must not begin another one.
+    await nodes[0]!.kill()
+    const data = join(dir, names[0]!, settings[0]!['KAFKA_LOG_DIRS']!)
+    for (const name of readdirSync(data)) rmSync(join(data, name), { recursive: true })
+    nodes[0] = new Container(join(dir, names[0]!), settings[0]!, RUN, places[0]!.namespace)
+    await nodes[0].logs('Kafka Server started')
+    await healthy()
+    await reads(nodes[0], `--bootstrap-server ${address} --topic orders`)
   } finally {
     for (const node of nodes) await node.kill()
   }

@@ -5,6 +5,7 @@ import { Command, Help, InvalidArgumentError, Option } from 'commander'
 import type { StartOptions } from './commands/start.ts'
 import type { StorageFormatOptions } from './commands/storage-format.ts'
 import type { StorageInfoOptions } from './commands/storage-info.ts'
+import type { StorageRepairOptions } from './commands/storage-repair.ts'
 import type { DebugLogOptions } from './debug/debug-log.ts'
 import type { DevOptions } from './dev/dev-options.ts'
 import { port } from './input/port.ts'
@@ -132,11 +133,11 @@ function addStorage(root: Command): void {
     .description('formats the directories of a node')
     .requiredOption('-t, --cluster-id <id>', 'id of the cluster, for example from random-uuid')
     .requiredOption('-c, --config <file>', 'server.properties')
-    .option('-s, --standalone', 'the node is the only voter of its quorum')
+    .option('-s, --standalone', 'the node is the only controller of a new cluster')
     .option('-r, --release-version <version>', 'use the features of this release, for example 4.2 (default: 4.3-IV0)')
     .option('-f, --feature <name=level>', 'level of one feature; may be repeated', collect, [])
     .option('-g, --ignore-formatted', 'do not change directories that are formatted already')
-    .option('-I, --initial-controllers <list>', 'the voters of the quorum: id@host:port:directoryId,...')
+    .option('-I, --initial-controllers <list>', 'the voters of a new cluster: id@host:port:directoryId,...')
     .option('-N, --no-initial-controllers', 'the node joins an existing quorum')
     .option('-S, --add-scram <user>', 'SCRAM-SHA-256=[name=USER,password=PASSWORD]; may be repeated', collect, [])
     .action(
@@ -150,6 +151,27 @@ function addStorage(root: Command): void {
     .action(
       async (options: StorageInfoOptions) => await (await import('./commands/storage-info.ts')).storageInfo(options),
     )
+  const repair = (name: string, description: string, run: 'storageRecoverQuorum' | 'storageResetMetadata'): void => {
+    storage
+      .command(name)
+      .description(description)
+      .requiredOption('-c, --config <file>', 'server.properties')
+      .option('--dry-run', 'only show what may be lost')
+      .option('-y, --yes', 'do not ask')
+      .action(
+        async (options: StorageRepairOptions) => await (await import('./commands/storage-repair.ts'))[run](options),
+      )
+  }
+  repair(
+    'recover-quorum',
+    'after a lost majority: makes this stopped controller the only voter',
+    'storageRecoverQuorum',
+  )
+  repair(
+    'reset-metadata',
+    'sets the metadata log of this stopped node aside, to replicate it again',
+    'storageResetMetadata',
+  )
   storage
     .command('random-uuid')
     .description('prints a random id for a cluster')

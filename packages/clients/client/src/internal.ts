@@ -1,11 +1,21 @@
 /**
  * The parts of the client that other packages of Ottla build on. They are not published, and may change at any time.
  */
+export {
+  checkHealth,
+  controllersAmong,
+  directoryProblems,
+  type HealthProblem,
+  isCaughtUp,
+  NO_CONTROLLER,
+  quorumProblems,
+} from './admin/health.ts'
 export { ClassicRounds, type RebalanceHandler } from './consumer/group/classic-rounds.ts'
 export type { StreamsGroupOptions, StreamsSubtopology } from './consumer/group/streams-heartbeats.ts'
 export { type PartitionRange, type ReadOptions, readRanges } from './consumer/read-ranges.ts'
 export { checkCompacted, prepareCompacted, TopicLog, type TopicLogOptions } from './consumer/topic-log.ts'
 export { callLeaders, type PartitionRequest } from './engine/call-leaders.ts'
+export { parseAddress } from './engine/channels.ts'
 export { Deadline } from './engine/deadline.ts'
 export {
   anyBroker,

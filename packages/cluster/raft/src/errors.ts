@@ -12,3 +12,14 @@ export class NotFormattedError extends Error {
 export class DamagedMetadataError extends Error {
   override name = 'DamagedMetadataError'
 }
+
+/** The leader of the quorum has another history than this node. The node stops, and keeps its copy of the metadata. */
+export class DivergedMetadataError extends Error {
+  override name = 'DivergedMetadataError'
+
+  constructor(reason: string) {
+    super(
+      `${reason}. There are two clusters with one id, perhaps because controllers were started with empty disks. This node keeps its metadata and its partitions, and stops. If its metadata is the right one, stop all nodes and run \`ottla storage recover-quorum -c server.properties\` on a controller that has it. If the others are right, run \`ottla storage reset-metadata -c server.properties\` here`,
+    )
+  }
+}

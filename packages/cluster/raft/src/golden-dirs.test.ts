@@ -113,7 +113,7 @@ describe('6-metadata', () => {
     const on = machine()
     await unpack(on, '6-metadata')
     for (const path of on.sim.paths()) if (path.includes(META)) on.sim.deleteAtRest(path)
-    await expect(openNode(on, directoryIdOf('6-metadata'))).rejects.toThrow(/Format the directory/)
+    await expect(openNode(on, directoryIdOf('6-metadata'))).rejects.toThrow(/format the directory/)
   })
 })
 

@@ -2,18 +2,20 @@
  * Opens the files on the disk: quorum-state, snapshots, the log, and the voters in them. Repairs the damage of a crash.
  */
 import { METADATA_TOPIC_ID, parentOf } from '@ottla/base'
-import { DEFAULT_LOG_CONFIG, PartitionLog } from '@ottla/log'
+import { CorruptLogError, DEFAULT_LOG_CONFIG, PartitionLog } from '@ottla/log'
 import { newControlState } from './control-batches.ts'
 import { DamagedMetadataError } from './errors.ts'
 import { scanVoters } from './log-batches.ts'
 import { METADATA_LOG_DIR } from './metadata-dir.ts'
 import { DEFAULT_METADATA_LOG_CONFIG, type StoredLogOptions } from './options.ts'
-import { type QuorumState, readQuorumState } from './quorum-state.ts'
+import { QUORUM_STATE_FILE, type QuorumState, readQuorumState } from './quorum-state.ts'
+import { isCatchingUp, setAside } from './set-aside.ts'
 import { SnapshotStore } from './snapshot-store.ts'
 import { VoterHistory } from './voter-history.ts'
 
 export interface StoredParts {
   readonly quorumState: QuorumState | null
+  readonly isCatchingUp: boolean
   readonly log: PartitionLog
   readonly store: SnapshotStore
   readonly voters: VoterHistory
@@ -30,7 +32,32 @@ export async function openStoredLog(options: StoredLogOptions): Promise<StoredPa
     await disk.syncDir(parentOf(dir))
   }
   // Read this before any repair, so that a failed start leaves the directory unchanged.
-  const quorumState = await readQuorumState(disk, dir)
+  const quorumState = await readQuorumState(disk, dir).catch((error: unknown) => {
+    if (!(error instanceof DamagedMetadataError) || options.canReplicate !== true) throw error
+    // This is not done automatically: without the file, a voter could vote twice in an epoch.
+    const advice = 'While the other controllers have a leader, run `ottla storage reset-metadata -c server.properties`'
+    throw new DamagedMetadataError(`${error.message}. ${advice}`, { cause: error })
+  })
+  const records = await openRecords(options, dir).catch(async (error: unknown) => {
+    if (!(error instanceof DamagedMetadataError || error instanceof CorruptLogError)) throw error
+    if (options.canReplicate !== true) {
+      const advice = 'There is no other controller with a copy of the metadata, so restore the directory from a backup'
+      throw new DamagedMetadataError(`${error.message}. ${advice}`, { cause: error })
+    }
+    const aside = await setAside(disk, clock, dir, [QUORUM_STATE_FILE])
+    const message =
+      'the metadata log is damaged. This node replicates it again, and does not vote until then. The other controllers must have a majority without it'
+    options.world.logger.child('raft').log('error', message, { problem: error.message, aside })
+    return await openRecords(options, dir)
+  })
+  return { quorumState, isCatchingUp: await isCatchingUp(disk, dir), ...records }
+}
+
+async function openRecords(
+  options: StoredLogOptions,
+  dir: string,
+): Promise<Omit<StoredParts, 'quorumState' | 'isCatchingUp'>> {
+  const { disk, clock } = options.world
   const store = await SnapshotStore.open(disk, clock, dir)
   const { kraftVersion, voters } = store.latest === null ? newControlState() : (await store.read(store.latest)).control
   const end = store.latest?.offset ?? 0
@@ -39,7 +66,7 @@ export async function openStoredLog(options: StoredLogOptions): Promise<StoredPa
   const log = await openLog(options, dir)
   try {
     await matchSnapshots(log, store, dir)
-    return { quorumState, log, store, voters: history, bytesSinceSnapshot: await scanVoters(log, end, history, dir) }
+    return { log, store, voters: history, bytesSinceSnapshot: await scanVoters(log, end, history, dir) }
   } catch (error) {
     await log.abandon()
     throw error
@@ -72,7 +99,7 @@ async function matchSnapshots(log: PartitionLog, store: SnapshotStore, dir: stri
     await log.truncateFullyAndStartAt(latest.offset)
   } else if (log.logStartOffset > latest.offset) {
     throw new DamagedMetadataError(
-      `${dir}: the log begins at offset ${log.logStartOffset}, but the newest snapshot ends at ${latest.offset}. The records in between are missing. Restore the directory from a backup`,
+      `${dir}: the log begins at offset ${log.logStartOffset}, but the newest snapshot ends at ${latest.offset}. The records in between are missing`,
     )
   }
   log.updateHighWatermark(latest.offset)

@@ -33,6 +33,8 @@ export interface StoredLogOptions {
   /** `metadata.log.dir`. It must be formatted. */
   readonly metadataLogDir: string
   readonly config?: Partial<MetadataLogConfig>
+  /** True if there are other controllers. Then a damaged log is set aside and replicated again. Default: false. */
+  readonly canReplicate?: boolean
   /** The disk has failed, so the log cannot be used any more, and the process must stop. Called once. */
   readonly onFailure?: (error: Error) => void
 }

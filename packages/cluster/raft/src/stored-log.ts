@@ -19,6 +19,7 @@ import { followLog, type MetadataSink } from './metadata-follower.ts'
 import { openStoredLog, type StoredParts } from './open-log.ts'
 import { DEFAULT_METADATA_LOG_CONFIG, type StoredLogOptions } from './options.ts'
 import { type QuorumState, writeQuorumState } from './quorum-state.ts'
+import { markCaughtUp } from './set-aside.ts'
 import type { SnapshotId } from './snapshot-file.ts'
 import { VoterHistory, type VotersAt } from './voter-history.ts'
 
@@ -37,6 +38,8 @@ export interface StoredLogListener {
 
 export class StoredLog {
   readonly snapshots: LogSnapshots
+  /** True if, at the start, the log lacked records that were set aside. See `set-aside.ts`. */
+  readonly wasCatchingUp: boolean
   readonly #options: StoredLogOptions
   readonly #log: PartitionLog
   readonly #unsubscribe: () => void
@@ -51,6 +54,7 @@ export class StoredLog {
 
   private constructor(options: StoredLogOptions, parts: StoredParts) {
     this.#options = options
+    this.wasCatchingUp = parts.isCatchingUp
     this.#log = parts.log
     this.#voters = parts.voters
     this.#quorumState = parts.quorumState
@@ -83,6 +87,11 @@ export class StoredLog {
   async writeQuorumState(state: QuorumState): Promise<void> {
     await writeQuorumState(this.#options.world.disk, this.dir, state)
     this.#quorumState = state
+  }
+
+  /** Call this when the log has all committed records again. Throws DiskError. */
+  markCaughtUp(): Promise<void> {
+    return markCaughtUp(this.#options.world.disk, this.dir)
   }
 
   /** The first offset in the log. A snapshot replaces the earlier records. */

@@ -21,11 +21,13 @@ export { knowsItsClients } from './security/listener-security.ts'
 export { nodeSecurity, type RealSecurity } from './security/node-security.ts'
 export { securityWarnings } from './security/security-warnings.ts'
 export type { KnownUser, NodeUsers } from './security/users.ts'
+export { isNewCluster } from './storage/first-controller.ts'
 export {
   controllerEndpoints,
   DEFAULT_RELEASE,
   directoriesOf,
   formatRecords,
+  hasOtherControllers,
   StorageError,
 } from './storage/storage.ts'
 export { SummaryThreads } from './threads/summary-threads.ts'

@@ -41,7 +41,17 @@ export interface Outage {
 }
 
 export interface Problem {
-  readonly kind: 'offline' | 'broker' | 'disk' | 'replicas' | 'behind' | 'stopped' | 'failed-records' | 'connector'
+  readonly kind:
+    | 'offline'
+    | 'broker'
+    | 'controller'
+    | 'directory'
+    | 'disk'
+    | 'replicas'
+    | 'behind'
+    | 'stopped'
+    | 'failed-records'
+    | 'connector'
   readonly isBad: boolean
   /** A topic, a group, a connector or the id of a broker. */
   readonly subject: string
@@ -381,6 +391,7 @@ export interface QuorumNode {
   readonly missing: Int64
   /** How long ago it had all records. null if unknown. */
   readonly caughtUpMs: number | null
+  readonly isCaughtUp: boolean
 }
 
 export interface FeatureRow {

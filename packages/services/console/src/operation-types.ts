@@ -59,7 +59,17 @@ export interface AlertList {
   readonly alerts: readonly AlertRow[]
 }
 
-export type AlertKind = 'outage' | 'offline' | 'broker' | 'disk' | 'replicas' | 'behind' | 'stopped' | 'failed-records'
+export type AlertKind =
+  | 'outage'
+  | 'offline'
+  | 'broker'
+  | 'controller'
+  | 'directory'
+  | 'disk'
+  | 'replicas'
+  | 'behind'
+  | 'stopped'
+  | 'failed-records'
 
 export interface AlertRule {
   readonly kind: AlertKind

@@ -1,10 +1,13 @@
 /** `ottla cluster`: shows the brokers, the health, the features and the controllers of a cluster. */
 import { formatAddress } from '@ottla/base'
-import type { Kafka, TopicInfo } from '@ottla/client'
+import type { Kafka, KafkaOptions } from '@ottla/client'
+import { checkHealth } from '@ottla/client/internal'
 import { CliError } from '@ottla/host/process'
 import type { Command } from 'commander'
 import { type ClusterOptions, withCluster, withKafka } from '../client/cluster.ts'
 import { counted, duration, type OutputOptions, print, printRows, withOutput } from '../client/print.ts'
+import { addControllerCommands } from './cluster-controllers.ts'
+import { addElectUnclean } from './cluster-elect.ts'
 import { addDrain, addRebalance } from './cluster-moves.ts'
 
 type Options = ClusterOptions & OutputOptions
@@ -17,15 +20,22 @@ Examples:
   ottla cluster info
   ottla cluster health || echo "look at the brokers"`,
   )
-  const add = (name: string, description: string, run: (kafka: Kafka, options: Options) => Promise<void>): void => {
+  const add = (
+    name: string,
+    description: string,
+    run: (kafka: Kafka, options: Options) => Promise<void>,
+    more: Partial<KafkaOptions> = {},
+  ): void => {
     withOutput(withCluster(command.command(name).description(description)))
       .addHelpText('after', `\nExample:\n  ottla cluster ${name} -o json`)
-      .action(async (options: Options) => await withKafka(options, async (kafka) => await run(kafka, options)))
+      .action(async (options: Options) => await withKafka(options, async (kafka) => await run(kafka, options), more))
   }
   add('info', 'the brokers and what they store', info)
-  add('health', 'offline and under-replicated partitions; exit code 10 if there are any', health)
+  add('health', 'asks the quorum and each broker; exit code 10 if there is a problem', health, IMPATIENT)
   add('features', 'the levels of features, for example metadata.version', features)
   add('quorum', 'the controllers, and the lag of each one', quorum)
+  addControllerCommands(command)
+  addElectUnclean(command)
   addRebalance(command)
   addDrain(command)
 }
@@ -67,33 +77,23 @@ async function info(kafka: Kafka, { output }: Options): Promise<void> {
 
 const UNHEALTHY = 10
 
-async function health(kafka: Kafka, { output }: Options): Promise<void> {
-  const sick = problemsOf(await kafka.admin().topics.list({ internal: true }))
-  if (output === 'table' && sick.length === 0) print('healthy: every partition has a leader and all its replicas\n')
-  else {
-    printRows(sick, output, {
-      TOPIC: (row) => row.topic,
-      PARTITION: (row) => row.partition,
-      PROBLEM: (row) => row.problem,
-      REPLICAS: (row) => row.replicas,
-      'IN-SYNC': (row) => row.isr,
-    })
-  }
-  if (sick.length > 0) throw new CliError(`not healthy: ${counted(sick.length, 'partition')}`, { exitCode: UNHEALTHY })
-}
+/** A broker that hangs must not hold up the check for the usual 30 s. */
+const IMPATIENT = { requestTimeoutMs: 5000, connectTimeoutMs: 3000 } as const
 
-function problemsOf(topics: readonly TopicInfo[]) {
-  return topics.flatMap(({ name, partitions }) =>
-    partitions
-      .filter(({ leader, isr, replicas }) => leader < 0 || isr.length < replicas.length)
-      .map(({ index, leader, isr, replicas }) => ({
-        topic: name,
-        partition: index,
-        problem: leader < 0 ? 'no leader' : 'under-replicated',
-        replicas,
-        isr,
-      })),
-  )
+async function health(kafka: Kafka, { output }: Options): Promise<void> {
+  const problems = await checkHealth(kafka.engine, kafka.admin())
+  if (output === 'table' && problems.length === 0) {
+    print('healthy: every partition has a leader and all its replicas, and all brokers and controllers work\n')
+    return
+  }
+  printRows(problems, output, {
+    SUBJECT: (row) => row.subject,
+    PROBLEM: (row) => row.problem,
+    DETAILS: (row) => row.details,
+  })
+  if (problems.length > 0) {
+    throw new CliError(`not healthy: ${counted(problems.length, 'problem')}`, { exitCode: UNHEALTHY })
+  }
 }
 
 async function features(kafka: Kafka, { output }: Options): Promise<void> {

@@ -2,9 +2,10 @@
 import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { CliError } from '@ottla/host/process'
-import type { BrokerConfig } from '@ottla/metadata'
+import { lineLogger, NodeClock } from '@ottla/server'
 import type { Command } from 'commander'
 import { SECRETS_DIR, serverProperties } from '../container/image-settings.ts'
+import { quorumFormatOf } from '../container/quorum-format.ts'
 import { readConfig } from '../node/config-file.ts'
 import { start } from './start.ts'
 import { storageFormat } from './storage-format.ts'
@@ -46,24 +47,21 @@ function fileText(path: string): string | null {
 
 async function run(): Promise<void> {
   const config = await readConfig(CONFIG)
+  const clusterId = process.env['CLUSTER_ID'] || DEFAULT_CLUSTER_ID
+  const logger = lineLogger(new NodeClock(), 'info', (line) => process.stderr.write(line))
   await storageFormat({
     config: CONFIG,
-    clusterId: process.env['CLUSTER_ID'] || DEFAULT_CLUSTER_ID,
+    clusterId,
     ignoreFormatted: true,
     feature: [],
     addScram: [],
-    ...(isOnlyController(config) ? { standalone: true } : {}),
+    ...(await quorumFormatOf(config, clusterId, logger)),
   })
   await start({ config: CONFIG, override: [] }, (nodeId) => {
     if (config.isBroker)
       log(`[BrokerLifecycleManager id=${nodeId}] The broker has been unfenced. Transitioning from RECOVERY to RUNNING.`)
     log(`[KafkaRaftServer nodeId=${nodeId}] Kafka Server started`)
   })
-}
-
-function isOnlyController({ isController, quorumVoters, properties }: BrokerConfig): boolean {
-  const others = properties.get('controller.quorum.bootstrap.servers') ?? ''
-  return isController && quorumVoters.length === 0 && !others.includes(',')
 }
 
 /** Testcontainers and other programs wait for these lines of Apache Kafka's log. */

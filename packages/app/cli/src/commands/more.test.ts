@@ -32,7 +32,7 @@ describe('ottla cluster, copy, perf, profile and completion', () => {
     const info = await output('cluster', 'info')
     expect(info).toContain(`cluster ${server.clusterId}  2 topics, 3 partitions\n`)
     expect(info).toMatch(/\n {5}1 {2}127\.0\.0\.1:\d+ +- +3 +3 +\S+ +up\n$/)
-    expect(await output('cluster', 'health')).toBe('healthy: every partition has a leader and all its replicas\n')
+    expect(await output('cluster', 'health')).toMatch(/^healthy: every partition has a leader and all its replicas/)
     expect(await output('cluster', 'features', '-o', 'csv')).toMatch(/\nmetadata\.version,\d+,\d+,\d+\n/)
   })
 

@@ -12,6 +12,7 @@ import {
   DEFAULT_RELEASE,
   directoriesOf,
   formatRecords,
+  hasOtherControllers,
   NodeClock,
   NodeDisk,
   NodeRandom,
@@ -47,6 +48,11 @@ export async function storageFormat(options: StorageFormatOptions): Promise<void
   if (before.size === directoriesOf(config).length) {
     process.stdout.write('All of the log directories are already formatted.\n')
     return
+  }
+  if (initialVoters !== null && before.size > 0 && !before.has(config.metadataLogDir)) {
+    throw new CliError(
+      `${[...before].join(', ')} is formatted, so this node has lost its metadata and must not vote as if it had it. Use --no-initial-controllers`,
+    )
   }
   for (const directory of directoriesOf(config)) {
     if (before.has(directory)) continue
@@ -93,6 +99,11 @@ function checkQuorum(config: BrokerConfig, options: StorageFormatOptions): void 
     throw new CliError(`You cannot specify ${given[0]} when controller.quorum.voters is set.`)
   }
   if (standalone && !config.isController) throw new CliError('You can only use --standalone on a controller.')
+  if (standalone && hasOtherControllers(config, hostname())) {
+    throw new CliError(
+      '--standalone would start a second cluster, because controller.quorum.bootstrap.servers names other controllers. To join their cluster, use --no-initial-controllers. For a new cluster, use --initial-controllers. After a lost majority, run `ottla storage recover-quorum` on a survivor',
+    )
+  }
   if (config.isController && !isStatic && given.length === 0) {
     throw new CliError(
       'Because controller.quorum.voters is not set on this controller, you must specify one of the following: --standalone, --initial-controllers, or --no-initial-controllers.',

@@ -62,6 +62,8 @@ it('three processes: one is killed, clients go on, and Ctrl-C ends all', async (
   for await (const { value } of consumer) if (values.push(String(value)) === 2) break
   expect(values).toEqual(['before', 'after'])
   await kafka.close()
+  // A frozen broker must not hold up the stop.
+  if (process.platform !== 'win32') process.kill(brokers.find(({ id }) => id !== leader)!.pid, 'SIGSTOP')
   running.child.kill('SIGINT')
   expect(await running.ended).toMatchObject({ code: 0, err: '' })
   expect(brokers.filter(({ pid }) => isAlive(pid))).toEqual([])

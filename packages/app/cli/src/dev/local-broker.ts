@@ -15,6 +15,9 @@ export interface LocalBrokerEvents {
 /** Long enough to see that the cluster works without the broker. */
 export const RESTART_MS = 10_000
 
+/** A broker that needs longer to stop hangs. */
+const STOP_MS = 20_000
+
 export class LocalBroker {
   readonly id: number
   /** `host:port` */
@@ -75,12 +78,25 @@ export class LocalBroker {
     })
   }
 
-  /** Asks the broker to stop, and resolves when it has ended. */
+  /** Asks the broker to stop, and kills it if it does not. Resolves when it has ended. */
   async stop(): Promise<void> {
     this.#stopping = true
     if (this.#restart !== null) clearTimeout(this.#restart)
-    this.#child?.kill('SIGTERM')
+    const child = this.#child
+    if (child === null) return
+    child.kill('SIGTERM')
+    // A process that SIGSTOP has frozen handles no signal until it continues.
+    if (process.platform !== 'win32') child.kill('SIGCONT')
+    const kill = (): void => void child.kill('SIGKILL')
+    const limit = setTimeout(() => {
+      process.stderr.write(`broker ${this.id} has not stopped in ${STOP_MS / 1000} s, and is killed\n`)
+      kill()
+    }, STOP_MS)
+    // A second Ctrl-C ends this process at once. The broker must not stay behind.
+    process.once('exit', kill)
     await this.#ended
+    clearTimeout(limit)
+    process.removeListener('exit', kill)
   }
 
   #died(how: string): void {

@@ -67,6 +67,7 @@ export class RunningNode {
   /** They are clients of the node, so they are closed before it. */
   readonly #services: LazyService[] = []
   #stopExport: (() => void) | null = null
+  #stopWatching: (() => void) | null = null
 
   private constructor(
     node: KafkaNode,
@@ -146,6 +147,7 @@ export class RunningNode {
       options.logger.log('warn', `port ${port} is in use, so the HTTP server uses port ${http.address.port}`)
     }
     const running = new RunningNode(node, http, webConsole, fatal, stop)
+    running.#stopWatching = security.watchCertificates(options.metrics)
     running.#stopExport = await startExport(options, node)
     return running
   }
@@ -169,6 +171,7 @@ export class RunningNode {
   async close(): Promise<void> {
     this.#stop.close()
     this.#stopExport?.()
+    this.#stopWatching?.()
     // The demo of the console needs the registry to delete its schema.
     await this.#console.close()
     await Promise.all(this.#services.map((service) => service.close()))

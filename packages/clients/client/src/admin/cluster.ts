@@ -1,5 +1,6 @@
 import type { Uuid } from '@ottla/base'
 import {
+  AddRaftVoterRequestType,
   ApiVersionsRequestType,
   type DescribeClusterRequest,
   DescribeClusterRequestType,
@@ -8,10 +9,11 @@ import {
   DescribeQuorumRequestType,
   ErrorCode,
   MetadataRequestType,
+  RemoveRaftVoterRequestType,
   UpdateFeaturesRequestType,
 } from '@ottla/protocol'
 import type { TopicPartition } from '../engine/call-leaders.ts'
-import { anyBroker, broker, controller } from '../engine/destination.ts'
+import { anyBroker, broker, controller, type Destination } from '../engine/destination.ts'
 import type { Engine } from '../engine/engine.ts'
 import type { BrokerInfo } from '../engine/metadata.ts'
 import { brokerError, KafkaError } from '../errors.ts'
@@ -40,6 +42,8 @@ export interface Feature {
 export interface QuorumReplica {
   readonly nodeId: number
   readonly directoryId: Uuid
+  /** The controller listeners of a voter. Empty for an observer, and if the brokers are older than 3.9. */
+  readonly endpoints: readonly { readonly name: string; readonly host: string; readonly port: number }[]
   readonly endOffset: number
   /** The time of its last fetch, in ms since 1970. null if the leader has received none. */
   readonly lastFetch: number | null
@@ -158,28 +162,33 @@ export class Cluster {
    * Throws a KafkaError, for example CLUSTER_AUTHORIZATION_FAILED.
    */
   async quorum(options: AdminCallOptions = {}): Promise<Quorum> {
-    const type = DescribeQuorumRequestType
-    const partitions = [{ partitionIndex: 0, unknownTags: null }]
-    const body = type.create({ topics: [{ topicName: '__cluster_metadata', partitions, unknownTags: null }] })
-    const response = await this.#engine.call(type, body, anyBroker, {
-      ...options,
-      errorOf: (found) => found.errorCode || (found.topics[0]?.partitions[0]?.errorCode ?? ErrorCode.NONE),
-    })
-    const { leaderId, leaderEpoch, highWatermark, currentVoters, observers } = response.topics[0]!.partitions[0]!
-    const replica = (one: (typeof observers)[number]): QuorumReplica => ({
-      nodeId: one.replicaId,
-      directoryId: one.replicaDirectoryId,
-      endOffset: one.logEndOffset,
-      lastFetch: one.lastFetchTimestamp < 0 ? null : one.lastFetchTimestamp,
-      lastCaughtUp: one.lastCaughtUpTimestamp < 0 ? null : one.lastCaughtUpTimestamp,
-    })
-    return {
-      leaderId,
-      leaderEpoch,
-      highWatermark,
-      voters: currentVoters.map(replica),
-      observers: observers.map(replica),
-    }
+    return await describeQuorum(this.#engine, anyBroker, options)
+  }
+
+  /**
+   * Makes a controller a voter (KIP-853). It must run and be caught up, so `quorum()` lists it as an observer. Throws a
+   * KafkaError, for example DUPLICATE_VOTER.
+   */
+  async addVoter(
+    { nodeId, directoryId, endpoints }: Pick<QuorumReplica, 'nodeId' | 'directoryId' | 'endpoints'>,
+    options: AdminCallOptions = {},
+  ): Promise<void> {
+    const listeners = endpoints.map(({ name, host, port }) => ({ name, host, port, unknownTags: null }))
+    const voter = { clusterId: null, voterId: nodeId, voterDirectoryId: directoryId }
+    const body = AddRaftVoterRequestType.create({ ...voter, listeners, timeoutMs: 30_000 })
+    await this.#engine.call(AddRaftVoterRequestType, body, anyBroker, options)
+  }
+
+  /**
+   * Removes a voter (KIP-853). A majority of the remaining voters must run, or the cluster loses its controller. Throws
+   * a KafkaError, for example VOTER_NOT_FOUND.
+   */
+  async removeVoter(
+    { nodeId, directoryId }: Pick<QuorumReplica, 'nodeId' | 'directoryId'>,
+    options: AdminCallOptions = {},
+  ): Promise<void> {
+    const body = RemoveRaftVoterRequestType.create({ clusterId: null, voterId: nodeId, voterDirectoryId: directoryId })
+    await this.#engine.call(RemoveRaftVoterRequestType, body, anyBroker, options)
   }
 
   /**
@@ -217,5 +226,38 @@ export class Cluster {
       }),
     )
     return lists.flat()
+  }
+}
+
+/** @internal Asks the active controller through the broker `to`. */
+export async function describeQuorum(
+  engine: Engine,
+  to: Destination,
+  options: AdminCallOptions & { readonly lane?: string },
+): Promise<Quorum> {
+  const type = DescribeQuorumRequestType
+  const partitions = [{ partitionIndex: 0, unknownTags: null }]
+  const body = type.create({ topics: [{ topicName: '__cluster_metadata', partitions, unknownTags: null }] })
+  const response = await engine.call(type, body, to, {
+    ...options,
+    errorOf: (found) => found.errorCode || (found.topics[0]?.partitions[0]?.errorCode ?? ErrorCode.NONE),
+  })
+  const { leaderId, leaderEpoch, highWatermark, currentVoters, observers } = response.topics[0]!.partitions[0]!
+  const replica = (one: (typeof observers)[number], isVoter: boolean): QuorumReplica => ({
+    nodeId: one.replicaId,
+    directoryId: one.replicaDirectoryId,
+    endpoints: (isVoter ? (response.nodes.find(({ nodeId }) => nodeId === one.replicaId)?.listeners ?? []) : []).map(
+      ({ name, host, port }) => ({ name, host, port }),
+    ),
+    endOffset: one.logEndOffset,
+    lastFetch: one.lastFetchTimestamp < 0 ? null : one.lastFetchTimestamp,
+    lastCaughtUp: one.lastCaughtUpTimestamp < 0 ? null : one.lastCaughtUpTimestamp,
+  })
+  return {
+    leaderId,
+    leaderEpoch,
+    highWatermark,
+    voters: currentVoters.map((one) => replica(one, true)),
+    observers: observers.map((one) => replica(one, false)),
   }
 }

@@ -6,14 +6,19 @@ import { byTopic } from '../admin/partitions.ts'
 import { added, type Move } from './plan.ts'
 
 const RATES = ['leader.replication.throttled.rate', 'follower.replication.throttled.rate']
+/** The metadata version 4.0-IV0. Older brokers may ignore a cluster-wide default of the rates. */
+const DEFAULT_RATES = 22
 const SENDING = 'leader.replication.throttled.replicas'
 const RECEIVING = 'follower.replication.throttled.replicas'
 
 /** After this, each broker sends and receives at most `bytesPerSecond` for the copies of these partitions. */
 export async function setThrottle(admin: Admin, moves: readonly Move[], bytesPerSecond: number): Promise<void> {
   const rates = Object.fromEntries(RATES.map((name) => [name, String(bytesPerSecond)]))
-  for (const id of await aliveBrokers(admin)) {
-    await admin.configs.change({ type: 'broker', name: String(id) }, { set: rates })
+  // Only a broker itself can remove its own configs, so a broker that dies would keep them. Prefer the default.
+  const features = await admin.cluster.features()
+  const hasDefault = features.some(({ name, level }) => name === 'metadata.version' && level >= DEFAULT_RATES)
+  for (const name of hasDefault ? [''] : (await aliveBrokers(admin)).map(String)) {
+    await admin.configs.change({ type: 'broker', name }, { set: rates })
   }
   const copying = moves.filter((move) => added(move).length > 0)
   for (const [name, list] of byTopic(copying)) {
@@ -30,17 +35,21 @@ export async function setThrottle(admin: Admin, moves: readonly Move[], bytesPer
  */
 export async function removeThrottle(admin: Admin): Promise<boolean> {
   const topics = await admin.topics.list({ internal: true })
-  const resources: ConfigResource[] = [
-    ...(await aliveBrokers(admin)).map((id) => ({ type: 'broker', name: String(id) }) as const),
-    ...topics.map(({ name }) => ({ type: 'topic', name }) as const),
-  ]
+  const shared = topics.map(({ name }): ConfigResource => ({ type: 'topic', name }))
+  // These come first, because they need no particular broker.
+  const removed = [await removeFrom(admin, [{ type: 'broker', name: '' }]), await removeFrom(admin, shared)]
+  for (const id of await aliveBrokers(admin))
+    removed.push(await removeFrom(admin, [{ type: 'broker', name: String(id) }]))
+  return removed.includes(true)
+}
+
+async function removeFrom(admin: Admin, resources: readonly ConfigResource[]): Promise<boolean> {
   // A topic may have been deleted after the list was read.
   const { succeeded } = await partial(admin.configs.describe(resources, { keys: [...RATES, SENDING, RECEIVING] }))
   let isRemoved = false
   for (const { type, name, entries } of succeeded) {
-    const reset = entries
-      .filter(({ source }) => source === 'dynamic-broker' || source === 'topic')
-      .map((one) => one.name)
+    const own = type === 'topic' ? 'topic' : name === '' ? 'dynamic-default-broker' : 'dynamic-broker'
+    const reset = entries.filter(({ source }) => source === own).map((one) => one.name)
     if (reset.length === 0) continue
     await admin.configs.change({ type, name }, { reset })
     isRemoved = true

@@ -374,8 +374,11 @@ export class Cluster {
       case 'stopped':
         node.hasStopped = true
         break
+      case 'diverged':
+        throw new Error(`a node has diverged: ${work.reason}`)
       case 'kraftVersionResponse':
       case 'leader':
+      case 'caughtUp':
       case 'log':
     }
   }

@@ -38,6 +38,8 @@ export class Core {
   isStopping = false
   /** The log has lost records because its disk is full, and has stored nothing since then. */
   isDiskFull = false
+  /** Not null while the log may lack acknowledged records: the offset to reach. Infinity until a leader names it. */
+  catchUpOffset: number | null
 
   #stored: ElectionState | null
   #told: { readonly leaderId: number; readonly epoch: number } | null = null
@@ -52,6 +54,7 @@ export class Core {
     this.log = new LogView(stored, options.staticVoters)
     this.peers = new Peers(options.timeouts)
     this.nowMs = nowMs
+    this.catchUpOffset = stored.isCatchingUp === true ? Infinity : null
     this.epoch = Math.max(stored.election?.epoch ?? 0, this.log.lastEpoch)
     // A vote in an older epoch than that of the log is no longer valid.
     this.voted = stored.election?.epoch === this.epoch ? stored.election.voted : null
@@ -71,7 +74,7 @@ export class Core {
   }
 
   get isVoter(): boolean {
-    return this.options.isController && isVoter(this.log.voters, this.self)
+    return this.options.isController && this.catchUpOffset === null && isVoter(this.log.voters, this.self)
   }
 
   get sender(): Sender {

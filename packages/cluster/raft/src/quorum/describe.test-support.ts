@@ -100,6 +100,10 @@ export function describeWork(work: QuorumWork): string | null {
       return `answers the upgrade: ${work.errorMessage ?? 'done'}`
     case 'log':
       return `says: ${work.message}`
+    case 'caughtUp':
+      return 'has caught up'
+    case 'diverged':
+      return `stops: ${work.reason}`
     case 'stopped':
       return 'has stopped'
     case 'answer':

@@ -30,7 +30,8 @@ export function onVote(core: Core, { id, version, listenerName, body }: RequestO
   const candidate = { id: replicaId, directoryId: replicaDirectoryId }
   const isUpToDate =
     lastOffsetEpoch > core.log.lastEpoch || (lastOffsetEpoch === core.log.lastEpoch && lastOffset >= core.log.endOffset)
-  const granted = isUpToDate && (preVote ? mayGrantPreVote(core) : mayGrantVote(core, candidate))
+  const granted =
+    isUpToDate && core.catchUpOffset === null && (preVote ? mayGrantPreVote(core) : mayGrantVote(core, candidate))
   if (granted && preVote) postponeEarlyElection(core)
   else if (granted) vote(core, candidate)
   answer(ErrorCode.NONE, granted)

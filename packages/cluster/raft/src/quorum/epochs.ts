@@ -50,10 +50,10 @@ export function learnLeader(core: Core, epoch: number, namedId: number, named: r
   }
   if (epoch < core.epoch || leaderId < 0) return true
   if (core.leaderId >= 0 && core.leaderId !== leaderId) {
-    core.note(
-      'error',
-      `epoch ${epoch} has two leaders: node ${core.leaderId}, and node ${leaderId} by a message that is refused`,
-    )
+    core.tell({
+      type: 'diverged',
+      reason: `epoch ${epoch} has two leaders: node ${core.leaderId} and node ${leaderId}`,
+    })
     return false
   }
   if (endpoints.length === 0) return true

@@ -132,11 +132,17 @@ export function onFetchResponse(core: Core, body: ResponseOf<'Fetch'>): Handled 
     const id = { offset: snapshotId.endOffset, epoch: snapshotId.epoch }
     // The log begins after its newest snapshot. A node that already has this snapshot does not need it again.
     if (core.log.snapshot(id) !== null) return 'failed'
+    if (id.offset < core.committed) {
+      refuseLeader(core, id.offset)
+      return 'failed'
+    }
     role.snapshot = { id, position: 0 }
   } else if (!append(core, inOnePiece(partition.records ?? EMPTY_BYTES))) {
     return 'failed'
   } else if (partition.highWatermark >= 0) {
     core.committed = Math.max(core.committed, Math.min(partition.highWatermark, core.log.endOffset))
+    if (core.catchUpOffset === Infinity) core.catchUpOffset = partition.highWatermark
+    checkCaughtUp(core)
   }
   heardFromLeader(core, role)
   return 'done'
@@ -145,18 +151,28 @@ export function onFetchResponse(core: Core, body: ResponseOf<'Fetch'>): Handled 
 /** Returns false if the leader lacks committed records. Then this node keeps them and does not follow that leader. */
 function truncate(core: Core, leaderEnd: { readonly epoch: number; readonly offset: number }): boolean {
   const offset = core.log.truncationOffset(leaderEnd)
-  if (offset < core.committed) {
-    core.note(
-      'error',
-      `node ${core.leaderId} leads epoch ${core.epoch} but lacks committed records: its log wants offset ${offset}, and everything below ${core.committed} is committed. A voter must have lost its disk; remove it from the voters`,
-    )
-    return false
-  }
+  // A leader never loses records of its own epoch that it has sent.
+  const isOwnEpoch = leaderEnd.epoch === core.epoch && offset < core.log.endOffset
+  if (offset < core.committed || isOwnEpoch) return refuseLeader(core, offset)
   if (offset >= core.log.endOffset) return true
   core.log.truncate(offset)
   core.orderLogWork({ type: 'truncate', offset })
   core.note('info', `truncated to offset ${offset}, where the log of node ${core.leaderId} differs`)
   return true
+}
+
+function refuseLeader(core: Core, offset: number): false {
+  const reason = `node ${core.leaderId} leads epoch ${core.epoch}, but lacks this node's metadata from offset ${offset} on`
+  core.tell({ type: 'diverged', reason })
+  return false
+}
+
+/** The high watermark of a leader covers every record that was committed with this node's earlier acknowledgements. */
+function checkCaughtUp(core: Core): void {
+  if (core.catchUpOffset === null || core.log.flushedOffset < core.catchUpOffset) return
+  core.catchUpOffset = null
+  core.tell({ type: 'caughtUp' })
+  core.note('info', 'the metadata log is replicated again')
 }
 
 /** Returns false if even the first batch is unusable. */

@@ -73,6 +73,8 @@ export interface ControlEntry {
 
 /** The data on the disk when the node starts. All of it is flushed. */
 export interface StoredQuorum {
+  /** True if the log may lack records that this node has acknowledged. Then it does not vote until it has caught up. */
+  readonly isCatchingUp?: boolean
   /** null if there is no `quorum-state` yet. */
   readonly election: ElectionState | null
   readonly startOffset: number
@@ -272,6 +274,10 @@ export type QuorumWork =
   | { readonly type: 'kraftVersionResponse'; readonly errorMessage: string | null }
   /** A line for the log of the node. */
   | { readonly type: 'log'; readonly level: 'info' | 'warn' | 'error'; readonly message: string }
+  /** A log that was set aside has all committed records again, so the node votes from now on. Store this. */
+  | { readonly type: 'caughtUp' }
+  /** The quorum has another history than this node. Stop the node, and change nothing. */
+  | { readonly type: 'diverged'; readonly reason: string }
   /** The process may end. */
   | { readonly type: 'stopped' }
 

@@ -7,7 +7,7 @@ import { isNoSpace, type LogWorld } from '@ottla/log'
 import { type Authenticate, UnsupportedRequestError } from '@ottla/net'
 import { batchBaseOffset, ErrorCode } from '@ottla/protocol'
 import { AppendError } from '@ottla/state-machine'
-import { DamagedMetadataError } from '../errors.ts'
+import { DamagedMetadataError, DivergedMetadataError } from '../errors.ts'
 import { LeaderTerm } from '../leader-term.ts'
 import type { LeaderAndEpoch, Quorum, QuorumDescription, QuorumListener, ReplicaDescription } from '../quorum.ts'
 import type { QuorumState } from '../quorum-state.ts'
@@ -15,9 +15,11 @@ import { registerRaftMetrics } from '../raft-metrics.ts'
 import type { StoredLog } from '../stored-log.ts'
 import { controlBatch } from './control-batch.ts'
 import { ControllerChannels, isRefused } from './controller-channels.ts'
+import { compareHistory } from './history-check.ts'
 import type {
   ElectionState,
   ReplicaDescription as MachineReplica,
+  Peer,
   QuorumInput,
   QuorumOptions,
   QuorumTimeouts,
@@ -29,6 +31,7 @@ import type {
   StoredQuorum,
 } from './interface.ts'
 import { QuorumMachine } from './machine.ts'
+import { onlyById } from './messages.ts'
 import { type AnsweredApi, failedResponse } from './responses.ts'
 import { checkStart } from './start-check.ts'
 import { voterOf, voterSetOf } from './voter-set.ts'
@@ -55,7 +58,7 @@ export interface KRaftQuorumOptions extends Omit<QuorumOptions, 'timeouts' | 'ra
   readonly log: StoredLog
   readonly world: LogWorld & { readonly network: Network; readonly authenticate?: Authenticate | undefined }
   readonly timeouts?: Partial<QuorumTimeouts>
-  /** The disk failed, so this node cannot take part any more, and the process must stop. Called once. */
+  /** The disk failed, or the quorum has another history. The process must stop. Called once. */
   readonly onFailure?: (error: Error) => void
   readonly watcher?: QuorumWatcher | undefined
 }
@@ -93,6 +96,8 @@ export class KRaftQuorum implements Quorum {
   #missing: Timer | null = null
   #lastNote = { message: '', untilMs: 0 }
   #hasAdvised = false
+  /** The last leader that is known to continue this node's log. */
+  #checked: LeaderAndEpoch | null = null
   /** True while the disk is full. The node cannot store its vote, so it does not take part in elections. */
   #isSilent = false
   #started = false
@@ -363,6 +368,11 @@ export class KRaftQuorum implements Quorum {
       case 'log':
         this.#note(work.level, work.message)
         return null
+      case 'caughtUp':
+        return log.markCaughtUp()
+      case 'diverged':
+        this.#fail(new DivergedMetadataError(work.reason))
+        return null
       case 'stopped':
         this.#whenStopped()
         return null
@@ -391,7 +401,7 @@ export class KRaftQuorum implements Quorum {
     if (own.directoryId === directoryId || own.directoryId === ZERO_UUID) return
     this.#note(
       'warn',
-      `this controller only copies the metadata: node ${nodeId} votes from directory ${own.directoryId}, and this one is ${directoryId}. If another controller has this node.id, give one of them a new id. If the old disk is lost, remove its voter and add this one with kafka-metadata-quorum`,
+      `this controller only copies the metadata: node ${nodeId} votes from directory ${own.directoryId}, and this one is ${directoryId}. If another controller has this node.id, give one of them a new id. If the old disk is lost, run \`ottla cluster add-controller ${nodeId}\``,
     )
   }
 
@@ -486,7 +496,10 @@ export class KRaftQuorum implements Quorum {
 
   async #send({ id, to, request }: Extract<QuorumWork, { type: 'send' }>): Promise<void> {
     try {
-      this.#tell({ type: 'response', id, response: await this.#channels.request(to, request) })
+      const response = await this.#channels.request(to, request)
+      const leader = this.#uncheckedLeaderOf(response)
+      if (leader === null || (await this.#checkHistory(to, leader))) this.#tell({ type: 'response', id, response })
+      else this.#tell({ type: 'failed', id, errorCode: ErrorCode.NOT_LEADER_OR_FOLLOWER })
     } catch (error) {
       const isOld = error instanceof UnsupportedRequestError
       const errorCode = isOld ? ErrorCode.UNSUPPORTED_VERSION : ErrorCode.BROKER_NOT_AVAILABLE
@@ -494,6 +507,26 @@ export class KRaftQuorum implements Quorum {
       if (isRefused(error)) this.#tell({ type: 'leaderProbed', leaderId: to.id, accepted: false })
       else if (!isOld) this.#tell({ type: 'leaderDisconnected', leaderId: to.id })
     }
+  }
+
+  /** The sender of a successful Fetch response, if its log was not compared with this one yet. */
+  #uncheckedLeaderOf({ api, body }: RaftResponse): LeaderAndEpoch | null {
+    const partition = api === 'Fetch' ? onlyById(body.responses, ({ partitionIndex }) => partitionIndex) : null
+    if (partition === null || partition.errorCode !== ErrorCode.NONE) return null
+    const { leaderId, leaderEpoch: epoch } = partition.currentLeader
+    return this.#checked?.leaderId === leaderId && this.#checked.epoch === epoch ? null : { leaderId, epoch }
+  }
+
+  /** Resolves to true if this node may follow the leader. Stops the node if the leader has another history. */
+  async #checkHistory(to: Peer, leader: LeaderAndEpoch): Promise<boolean> {
+    const ask = (request: RaftRequest): Promise<RaftResponse> => this.#channels.request(to, request)
+    const history = await compareHistory(this.#log, this.#options.clusterId, leader.epoch, ask)
+    if (history === 'same') this.#checked = leader
+    if (history === 'different') {
+      const reason = `node ${leader.leaderId} leads epoch ${leader.epoch}, but lacks committed metadata of this node`
+      this.#fail(new DivergedMetadataError(reason))
+    }
+    return history === 'same'
   }
 
   async #probe({ leader }: Extract<QuorumWork, { type: 'probeLeader' }>): Promise<void> {
@@ -542,5 +575,13 @@ function storedQuorum(log: StoredLog): StoredQuorum {
   }))
   const voted = state === null || state.votedId < 0 ? null : { id: state.votedId, directoryId: state.votedDirectoryId }
   const election = state === null ? null : { epoch: state.leaderEpoch, leaderId: state.leaderId, voted }
-  return { election, startOffset, endOffset, epochs, snapshots: log.snapshots.files.all, control }
+  return {
+    election,
+    startOffset,
+    endOffset,
+    epochs,
+    snapshots: log.snapshots.files.all,
+    control,
+    isCatchingUp: log.wasCatchingUp,
+  }
 }

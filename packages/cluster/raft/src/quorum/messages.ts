@@ -31,6 +31,8 @@ export const TOPIC = '__cluster_metadata'
 const PARTITION = 0
 /** Kafka's `controller.quorum.fetch.max.bytes` and `controller.quorum.fetch.snapshot.max.bytes`. */
 const MAX_BYTES: number = 8 * 1024 * 1024
+/** The leader returns the first batch even if it is larger. */
+const PROBE_BYTES = 1024
 /** If there are no new records, the leader answers a Fetch after this many ms. */
 const FETCH_WAIT_MS = 500
 
@@ -150,4 +152,15 @@ export function fetchSnapshotRequest(
   const topics = [createFetchSnapshotRequestTopicSnapshot({ name: TOPIC, partitions: [partition] })]
   const body = createFetchSnapshotRequest({ clusterId, replicaId: replica.id, maxBytes: MAX_BYTES, topics })
   return { api: 'FetchSnapshot', body }
+}
+
+/** A Fetch of one batch that does not wait. It comes from no replica, so the leader remembers nothing about it. */
+export function probeRequest(clusterId: string, leaderEpoch: number, offset: number, epoch: number): RaftRequest {
+  const partition = createFetchRequestFetchPartition({
+    currentLeaderEpoch: leaderEpoch,
+    lastFetchedEpoch: epoch,
+    fetchOffset: offset,
+  })
+  const topics = [createFetchRequestFetchTopic({ topic: TOPIC, topicId: METADATA_TOPIC_ID, partitions: [partition] })]
+  return { api: 'Fetch', body: createFetchRequest({ clusterId, maxWaitMs: 0, maxBytes: PROBE_BYTES, topics }) }
 }

@@ -31,7 +31,7 @@ function checkStaticVoters(
   if (staticVoters.length === 0) {
     if (!isWithoutOthers(options)) return
     throw new NotFormattedError(
-      `${dir} names no voters, and controller.quorum.bootstrap.servers names no other controller. Format the directory with --standalone`,
+      `${dir} names no voters, and controller.quorum.bootstrap.servers names no other controller. Name the other controllers there. Only if this node is the whole cluster, format the directory with --standalone`,
     )
   }
   const before = quorumState?.version === 0 ? quorumState.currentVoters : []

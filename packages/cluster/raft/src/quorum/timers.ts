@@ -114,7 +114,7 @@ function voterRequest(core: Core, role: Follower): RaftRequest | null {
     const body = { clusterId, currentLeaderEpoch, voterId, voterDirectoryId, listeners, kRaftVersionFeature }
     return { api: 'UpdateRaftVoter', body: createUpdateRaftVoterRequest(body) }
   }
-  if (!isController || !autoJoin || kraftVersion === 0) return null
+  if (!isController || !autoJoin || kraftVersion === 0 || core.catchUpOffset !== null) return null
   const old = voterOf(voters, voterId)
   if (old !== null) {
     // The same node with its old disk, which will not come back.

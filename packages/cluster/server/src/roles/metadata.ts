@@ -4,7 +4,7 @@ import { MetadataLoader, type MetadataPublisher } from '@ottla/metadata'
 import { KRaftQuorum, StoredLog } from '@ottla/raft'
 import { metadataLogConfigOf, quorumSettingsOf } from '../config/quorum-settings.ts'
 import { logWorldOf, type NodeContext } from '../lifecycle/parts.ts'
-import { controllerEndpoints, type Storage } from '../storage/storage.ts'
+import { controllerEndpoints, hasOtherControllers, type Storage } from '../storage/storage.ts'
 
 export class NodeMetadata {
   readonly log: StoredLog
@@ -29,6 +29,7 @@ export class NodeMetadata {
       world,
       metadataLogDir: config.metadataLogDir,
       config: metadataLogConfigOf(config),
+      canReplicate: hasOtherControllers(config, hostname),
       onFailure: (error) => failure.report(error),
     })
     closers.add('metadata log', () => log.close())

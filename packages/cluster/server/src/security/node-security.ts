@@ -2,10 +2,11 @@
  * The networks of listeners with TLS, and cryptography. The listeners use new certificates as soon as the files change.
  */
 import { statSync } from 'node:fs'
-import type { Clock, Logger, Network } from '@ottla/base'
+import type { Clock, Logger, Metrics, Network } from '@ottla/base'
 import { NodeNetwork, nodeCryptography, type SecureContextOptions, type SecureListening } from '@ottla/io-node'
 import type { BrokerConfig } from '@ottla/metadata'
 import type { NodeSecurity } from '../node-options.ts'
+import { watchExpiry } from '../tls/certificate-expiry.ts'
 import { openKeyFile, readStores, storeFiles } from '../tls/key-stores.ts'
 import { usesSasl } from './listener-security.ts'
 import { signedTokens } from './signed-tokens.ts'
@@ -18,6 +19,8 @@ const REFUSED_LINE_MS = 10_000
 export interface RealSecurity extends NodeSecurity {
   /** The network from this node to its own listener. It need not check the certificate, because this process has it. */
   readonly ownNetwork: (listener: string) => Network
+  /** Reports certificates that expire, in the log and as a metric. Returns a function that stops it. */
+  readonly watchCertificates: (metrics: Metrics) => () => void
 }
 
 /** Returns TLS and cryptography for a node with this configuration. */
@@ -28,6 +31,11 @@ export function nodeSecurity(config: BrokerConfig, clock: Clock, logger: Logger)
     ownNetwork: (listener) => {
       const context = contextOf(listener)
       return new NodeNetwork({ tls: () => ({ ...context(), rejectUnauthorized: false }) })
+    },
+    watchCertificates: (metrics) => {
+      const secure = config.listeners.filter(({ securityProtocol }) => securityProtocol.endsWith('SSL'))
+      const names = secure.map(({ name }) => name)
+      return watchExpiry(names, (listener) => contextOf(listener)(), { clock, logger, metrics })
     },
     cryptography: nodeCryptography,
     signedTokens: (rules) => signedTokens(rules, clock, logger),

@@ -96,15 +96,22 @@ function isAlone(config: BrokerConfig, endpoints: readonly ControllerEndpoint[])
   if (quorumVoters.length > 0) return quorumVoters.every(({ id }) => id === config.nodeId)
   const isOwn = ({ host, port }: Address): boolean =>
     endpoints.some((own) => own.port === port && (own.host === host || isLoopback(host)))
-  return quorumBootstrapServers.every(isOwn)
+  // Controllers on one machine may share a port, each on a loopback address of its own.
+  const hosts = new Set(quorumBootstrapServers.map(({ host }) => host).filter((host) => host.startsWith('127.')))
+  return hosts.size <= 1 && quorumBootstrapServers.every(isOwn)
+}
+
+/** True if the configuration names a controller that is not this node. `hostname` is the name of this machine. */
+export function hasOtherControllers(config: BrokerConfig, hostname?: string): boolean {
+  return !isAlone(config, controllerEndpoints(config, hostname))
 }
 
 /** Returns the command that formats this node's directories, for a message. */
 function formatCommand(config: BrokerConfig, clusterId = 'CLUSTER_ID'): string {
   const isDynamic = config.isController && config.quorumVoters.length === 0
-  const quorum = isDynamic ? ' --initial-controllers ID@HOST:PORT:DIRECTORY_ID,...' : ''
-  const replaced = isDynamic ? '. If the cluster exists already, use --no-initial-controllers in place of the list' : ''
-  return `\`ottla storage format -t ${clusterId}${quorum} -c server.properties\`${replaced}`
+  const command = (quorum: string): string => `\`ottla storage format -t ${clusterId}${quorum} -c server.properties\``
+  if (!isDynamic) return command('')
+  return `${command(' --no-initial-controllers')} if the cluster exists. Only for a new cluster, give all controllers the same --initial-controllers instead`
 }
 
 async function stateOf(disk: Disk, dir: string): Promise<'empty' | 'formatted' | 'foreign'> {

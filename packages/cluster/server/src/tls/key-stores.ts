@@ -1,4 +1,5 @@
 /** Reads the certificates and keys that server.properties names. */
+import type { X509Certificate } from 'node:crypto'
 import { readFileSync, statSync } from 'node:fs'
 import { Socket } from 'node:net'
 import { createSecureContext, type SecureContextOptions, type SecureVersion, TLSSocket } from 'node:tls'
@@ -28,7 +29,7 @@ export function readStores(config: BrokerConfig, listener: string, nowMs: number
   const inline = 'server.properties'
   let end: Date | undefined
   try {
-    end = endOf(context)
+    end = certificateOf(context)?.validToDate
   } catch (error) {
     const where = storeFiles(config, listener).join(', ') || `the certificates in ${inline}`
     throw new ConfigError(
@@ -52,13 +53,11 @@ export function openKeyFile(config: BrokerConfig, listener: string): string | nu
   return ((statSync(file, { throwIfNoEntry: false })?.mode ?? 0) & 0o004) === 0 ? null : file
 }
 
-/**
- * The end of the certificate. Node shows the certificate of a PKCS12 file only on a socket. This one never connects.
- */
-function endOf(context: SecureContextOptions): Date | undefined {
+/** The listener's own certificate. Node shows that of a PKCS12 file only on a socket. This one never connects. */
+export function certificateOf(context: SecureContextOptions): X509Certificate | undefined {
   const socket = new TLSSocket(new Socket(), { secureContext: createSecureContext(context) })
   try {
-    return socket.getX509Certificate()?.validToDate
+    return socket.getX509Certificate()
   } finally {
     socket.destroy()
   }

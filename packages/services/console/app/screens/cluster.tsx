@@ -7,7 +7,7 @@ import { Failure } from '../parts/notice.tsx'
 import { type Column, Table } from '../parts/table.tsx'
 import { useLive } from '../state/live.ts'
 import { Moving } from './moves/moving.tsx'
-import { isCaughtUp, reserve } from './quorum.ts'
+import { reserve } from './quorum.ts'
 
 const percent = (share: number | null): string => (share === null ? UNKNOWN : `${Math.round(share * 100)} %`)
 
@@ -180,7 +180,7 @@ const nodeColumns = (quorum: QuorumState): readonly Column<QuorumNode>[] => [
     head: 'Up to date',
     kind: 'n',
     cell: (node) =>
-      isCaughtUp(quorum, node) ? (
+      node.isCaughtUp ? (
         'now'
       ) : node.caughtUpMs === null ? (
         UNKNOWN

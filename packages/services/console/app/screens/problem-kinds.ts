@@ -9,6 +9,8 @@ export const KINDS: Readonly<
   offline: ['Offline', 'Open topic', '/topics/'],
   replicas: ['Under-replicated', 'Open topic', '/topics/'],
   broker: ['Broker failed', 'Open cluster', '/cluster#'],
+  controller: ['Controller failed', 'Open cluster', '/cluster#'],
+  directory: ['Disk failed', 'Open cluster', '/cluster#'],
   disk: ['Disk almost full', 'Open cluster', '/cluster#'],
   behind: ['Falling behind', 'Open group', '/groups/'],
   stopped: ['Stopped', 'Open group', '/groups/'],

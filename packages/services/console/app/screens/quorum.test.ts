@@ -8,7 +8,13 @@ it.each([
   [[0, null, 60_000], 'Nodes 1, 2 are not up to date. Too few nodes are left to change the cluster.'],
   [[0, 100, 100, 100, null], 'Node 4 is not up to date. The cluster still works if 1 more node fails.'],
 ])('voters that were complete %j ms ago', (ages, words) => {
-  const nodes = ages.map((caughtUpMs, id) => ({ id, isVoter: true, missing: '0', caughtUpMs }))
-  const observer = { id: 9, isVoter: false, missing: '0', caughtUpMs: 0 }
+  const nodes = ages.map((caughtUpMs, id) => ({
+    id,
+    isVoter: true,
+    missing: '0',
+    caughtUpMs,
+    isCaughtUp: (caughtUpMs ?? Infinity) < 3000,
+  }))
+  const observer = { id: 9, isVoter: false, missing: '0', caughtUpMs: 0, isCaughtUp: true }
   expect(reserve({ leader: 0, epoch: 1, nodes: [...nodes, observer] })).toBe(words)
 })

@@ -1,5 +1,6 @@
 import { formatAddress } from '@ottla/base'
 import { KafkaError, type LogDirectory, type Quorum } from '@ottla/client'
+import { isCaughtUp } from '@ottla/client/internal'
 import type { BrokerRow, ClusterPage, DirectoryRow, QuorumState } from '../api-types.ts'
 import type { Call, Route } from '../http/route.ts'
 import type { Round } from '../watch/round.ts'
@@ -104,13 +105,15 @@ function brokerRows({ cluster, silent, topics, slow }: Round): BrokerRow[] {
   })
 }
 
-function quorumState({ leaderId, leaderEpoch, voters, observers }: Quorum, now: number): QuorumState {
+function quorumState(quorum: Quorum, now: number): QuorumState {
+  const { leaderId, leaderEpoch, voters, observers } = quorum
   const end = voters.find(({ nodeId }) => nodeId === leaderId)?.endOffset ?? 0
   const node = (isVoter: boolean) => (one: Quorum['voters'][number]) => ({
     id: one.nodeId,
     isVoter,
     missing: String(Math.max(0, end - one.endOffset)),
     caughtUpMs: one.lastCaughtUp === null ? null : Math.max(0, now - one.lastCaughtUp),
+    isCaughtUp: isCaughtUp(quorum, one),
   })
   return { leader: leaderId, epoch: leaderEpoch, nodes: [...voters.map(node(true)), ...observers.map(node(false))] }
 }

@@ -141,6 +141,12 @@ export const schemas: Readonly<Record<string, object>> = {
             "const": "broker"
           },
           {
+            "const": "controller"
+          },
+          {
+            "const": "directory"
+          },
+          {
             "const": "disk"
           },
           {
@@ -1540,13 +1546,17 @@ export const schemas: Readonly<Record<string, object>> = {
           }
         ],
         "description": "How long ago it had all records. null if unknown."
+      },
+      "isCaughtUp": {
+        "type": "boolean"
       }
     },
     "required": [
       "id",
       "isVoter",
       "missing",
-      "caughtUpMs"
+      "caughtUpMs",
+      "isCaughtUp"
     ]
   },
   "FeatureRow": {
@@ -3594,6 +3604,12 @@ export const schemas: Readonly<Record<string, object>> = {
       },
       {
         "const": "broker"
+      },
+      {
+        "const": "controller"
+      },
+      {
+        "const": "directory"
       },
       {
         "const": "disk"

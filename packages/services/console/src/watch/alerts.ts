@@ -33,6 +33,8 @@ const NOUNS: Readonly<Record<ClusterProblem['kind'], string>> = {
   behind: 'Group ',
   stopped: 'Group ',
   disk: '',
+  controller: '',
+  directory: '',
 }
 
 export class Alerts {

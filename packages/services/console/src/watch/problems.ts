@@ -1,4 +1,5 @@
 /** Decides what a person should look at. */
+import { directoryProblems, type HealthProblem } from '@ottla/client/internal'
 import type { Problem } from '../api-types.ts'
 import { isDeadLetterTopic } from '../failures/headers.ts'
 import { LATE_MS, lateMsOf, statusOf, timeLagOf, unreadOf } from './group-status.ts'
@@ -15,6 +16,8 @@ const FULL_DISK = 0.9
 /** When the functions below find a problem, in words. */
 export const CONDITIONS: Readonly<Record<ClusterProblem['kind'], string>> = {
   broker: 'A broker does not respond, or the controller has fenced it',
+  controller: 'The quorum has no leader, a voter is missing, or a controller does not vote',
+  directory: 'A log directory is offline or full',
   offline: 'A partition has no leader',
   replicas: 'A replica of a partition is not in sync',
   disk: `A disk is ${FULL_DISK * 100} % full`,
@@ -28,6 +31,8 @@ export function problemsOf(round: Round, watcher: Watcher): ClusterProblem[] {
   const found = [
     ...round.cluster.brokers.filter(({ isFenced }) => isFenced).map(({ id }) => deadBroker(id)),
     ...Array.from(round.silent, ([id, { since }]) => silentBroker(id, since)),
+    ...watcher.quorum.problems.map((problem) => nodeProblem('controller', problem)),
+    ...directoryProblems(round.slow.directories).map((problem) => nodeProblem('directory', problem)),
     ...Array.from(round.topics.values(), topicProblem).filter((one) => one !== null),
     ...Array.from(round.groups.values(), (group) => groupProblem(group, watcher)).filter((one) => one !== null),
     ...Array.from(round.topics.values(), (topic) => failedRecords(topic, watcher)).filter((one) => one !== null),
@@ -38,6 +43,10 @@ export function problemsOf(round: Round, watcher: Watcher): ClusterProblem[] {
     found.push({ kind: 'disk', isBad: false, subject: '', text, since: watcher.history.aboveSince('disk', FULL_DISK) })
   }
   return found.sort((a, b) => Number(b.isBad) - Number(a.isBad))
+}
+
+function nodeProblem(kind: 'controller' | 'directory', { subject, details }: HealthProblem): ClusterProblem {
+  return { kind, isBad: true, subject, text: `${details.replaceAll('`', '')}.`, since: null }
 }
 
 function deadBroker(id: number): ClusterProblem {

@@ -8,6 +8,7 @@ import { timeLagOf, unreadOf } from './group-status.ts'
 import { progressSince, writtenSince } from './growth.ts'
 import { History } from './history.ts'
 import { PartitionWrites } from './partition-writes.ts'
+import { QuorumWatch } from './quorum-watch.ts'
 import { RebalanceLog } from './rebalances.ts'
 import { lacksGroupNumbers, lookAround, type Round } from './round.ts'
 
@@ -32,6 +33,7 @@ export class Watcher {
   readonly lastWrites: Map<string, number> = new Map()
   readonly partitionWrites: PartitionWrites = new PartitionWrites()
   readonly rebalances: RebalanceLog = new RebalanceLog()
+  readonly quorum: QuorumWatch = new QuorumWatch()
   readonly pulse: Pulse
   outage: Outage | null = null
   /** Records that were written and read since the first round. */
@@ -117,6 +119,7 @@ export class Watcher {
       workMs = round.workMs + this.#clock.monotonic() - begin
       this.#latest = round
       this.outage = null
+      void this.quorum.ask(this.#kafka, round)
     } catch (error) {
       const message = error instanceof Error ? error.message : String(error)
       this.outage = { since: this.outage?.since ?? this.#clock.now(), message }

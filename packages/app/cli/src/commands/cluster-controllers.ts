@@ -1,0 +1,108 @@
+/** `ottla cluster add-controller` and `remove-controller`: change the voters of a dynamic quorum (KIP-853). */
+import { type Address, formatAddress, ZERO_UUID } from '@ottla/base'
+import type { Kafka, Quorum, QuorumReplica } from '@ottla/client'
+import { controllersAmong, isCaughtUp, parseAddress } from '@ottla/client/internal'
+import { CliError } from '@ottla/host/process'
+import type { Command } from 'commander'
+import { type ClusterOptions, withCluster, withKafka } from '../client/cluster.ts'
+import { type ConfirmOptions, confirmChange } from '../client/confirm.ts'
+import { counted, note, print } from '../client/print.ts'
+
+interface Options extends ClusterOptions, ConfirmOptions {
+  readonly endpoint?: string
+}
+
+export function addControllerCommands(command: Command): void {
+  const add = (name: string, description: string, run: typeof addController): Command =>
+    withCluster(command.command(name).description(description).argument('<id>', 'its node.id'))
+      .option('--dry-run', 'only show what would change')
+      .option('-y, --yes', 'do not ask')
+      .action(async (id: string, options: Options) => {
+        if (!/^\d+$/.test(id)) throw new CliError(`${id} is not a node id`, { exitCode: 2 })
+        await withKafka(options, async (kafka) => await run(kafka, Number(id), options))
+      })
+  add('add-controller', 'makes a running controller a voter, also in place of its own lost disk', addController)
+    .option('--endpoint <host:port>', 'its controller listener (default: that of the voter with this id)')
+    .addHelpText('after', '\nExample:\n  ottla cluster add-controller 4 --endpoint node-4:9093')
+  add('remove-controller', 'removes a controller from the voters', removeController).addHelpText(
+    'after',
+    '\nExample:\n  ottla cluster remove-controller 4',
+  )
+}
+
+async function addController(kafka: Kafka, id: number, options: Options): Promise<void> {
+  const { cluster } = kafka.admin()
+  const quorum = await dynamicQuorum(kafka)
+  const old = quorum.voters.find(({ nodeId }) => nodeId === id)
+  if (old !== undefined && isCaughtUp(quorum, old)) {
+    note(`Controller ${id} is a voter already.`)
+    return
+  }
+  const added = quorum.observers.find((one) => one.nodeId === id && isCaughtUp(quorum, one))
+  if (added === undefined) {
+    const advice = 'Start it. Format a new disk with --no-initial-controllers first'
+    throw new CliError(`controller ${id} does not run, or has not caught up yet. ${advice}`, { exitCode: 3 })
+  }
+  if (old === undefined) await refuseBroker(kafka, id)
+  const address: Address | undefined =
+    options.endpoint === undefined ? old?.endpoints[0] : parseAddress(options.endpoint)
+  if (address === undefined) {
+    throw new CliError(`add --endpoint HOST:PORT, the controller listener of node ${id}`, { exitCode: 2 })
+  }
+  if (old !== undefined)
+    print(`The voter ${id} with the directory ${old.directoryId} is removed. It never votes again.\n`)
+  print(`Controller ${id} at ${formatAddress(address)} with the directory ${added.directoryId} becomes a voter.\n`)
+  showVoters(quorum, [...quorum.voters.filter((voter) => voter !== old), added])
+  if (!(await confirmChange(`controller ${id} will vote`, options))) return
+  if (old !== undefined) await cluster.removeVoter(old)
+  // If the controller has more listeners, it reports them itself as soon as it is a voter.
+  const names = quorum.voters.find(({ nodeId }) => nodeId === quorum.leaderId)?.endpoints ?? []
+  const endpoints = names.map(({ name }) => ({ name, host: address.host, port: address.port }))
+  await cluster.addVoter({ ...added, endpoints })
+  note(`Controller ${id} is a voter.`)
+}
+
+async function removeController(kafka: Kafka, id: number, options: Options): Promise<void> {
+  const quorum = await dynamicQuorum(kafka)
+  const removed = quorum.voters.find(({ nodeId }) => nodeId === id)
+  if (removed === undefined) {
+    throw new CliError(`controller ${id} is not a voter. \`ottla cluster quorum\` shows all`, { exitCode: 3 })
+  }
+  print(`The voter ${id} with the directory ${removed.directoryId} is removed.\n`)
+  showVoters(
+    quorum,
+    quorum.voters.filter((voter) => voter !== removed),
+  )
+  if (!(await confirmChange(`controller ${id} will no longer vote`, options))) return
+  await kafka.admin().cluster.removeVoter(removed)
+  note(`Controller ${id} is no longer a voter. Stop it: with controller.quorum.auto.join.enable, it would join again.`)
+}
+
+/** Throws CliError if these voters would have no majority. Nothing could undo such a change. */
+function showVoters(quorum: Quorum, voters: readonly QuorumReplica[]): void {
+  const ids = (some: readonly QuorumReplica[]): string => some.map(({ nodeId }) => nodeId).join(', ') || 'none'
+  const working = voters.filter((voter) => isCaughtUp(quorum, voter))
+  const spare = working.length - Math.floor(voters.length / 2) - 1
+  const state = `${ids(voters)}. Caught up: ${ids(working)}`
+  if (spare < 0) {
+    throw new CliError(`the quorum would lose its majority. The voters would be ${state}. Repair the others first`)
+  }
+  const risk =
+    spare === 0 ? 'If one more fails, the cluster has no controller' : `It tolerates ${counted(spare, 'more failure')}`
+  print(`The voters will be ${state}. ${risk}. No metadata is lost.\n`)
+}
+
+async function dynamicQuorum(kafka: Kafka): Promise<Quorum> {
+  const quorum = await kafka.admin().cluster.quorum()
+  if (quorum.voters.every(({ directoryId }) => directoryId !== ZERO_UUID)) return quorum
+  throw new CliError(
+    'the voters are fixed in controller.quorum.voters. Upgrade to a dynamic quorum first: `kafka-features.sh upgrade --feature kraft.version=1`',
+  )
+}
+
+/** Brokers are observers of the quorum too. */
+async function refuseBroker(kafka: Kafka, id: number): Promise<void> {
+  const { brokers } = await kafka.admin().cluster.describe()
+  if (brokers.every((broker) => broker.id !== id) || (await controllersAmong(kafka.admin(), [id])).length > 0) return
+  throw new CliError(`node ${id} is only a broker, or you may not read its process.roles (DESCRIBE_CONFIGS)`)
+}

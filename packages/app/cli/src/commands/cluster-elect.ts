@@ -1,0 +1,41 @@
+/** `ottla cluster elect-unclean`: gives partitions a leader again if all their in-sync replicas are lost. */
+import type { Kafka } from '@ottla/client'
+import { checkHealth } from '@ottla/client/internal'
+import { CliError } from '@ottla/host/process'
+import type { Command } from 'commander'
+import { type ClusterOptions, withCluster, withKafka } from '../client/cluster.ts'
+import { type ConfirmOptions, confirmChange } from '../client/confirm.ts'
+import { counted, note, print } from '../client/print.ts'
+
+export function addElectUnclean(command: Command): void {
+  withCluster(
+    command.command('elect-unclean').description('elects any running replica where a partition has no leader'),
+  )
+    .option('--dry-run', 'only show the partitions')
+    .option('-y, --yes', 'do not ask')
+    .addHelpText('after', '\nExample:\n  ottla cluster elect-unclean --dry-run')
+    .action(async (options: ClusterOptions & ConfirmOptions) => {
+      await withKafka(options, async (kafka) => await electUnclean(kafka, options))
+    })
+}
+
+async function electUnclean(kafka: Kafka, options: ConfirmOptions): Promise<void> {
+  const admin = kafka.admin()
+  // A dead broker counts as the leader of its partitions until it is fenced.
+  const silent = (await checkHealth(kafka.engine, admin)).find(({ problem }) => problem === 'no response')
+  if (silent !== undefined) {
+    throw new CliError(`${silent.subject} does not respond, and is not fenced yet. Try again in a few seconds`)
+  }
+  const offline = (await admin.topics.list({ internal: true })).flatMap(({ name: topic, partitions }) =>
+    partitions.filter(({ leader }) => leader < 0).map(({ index, replicas }) => ({ topic, partition: index, replicas })),
+  )
+  if (offline.length === 0) {
+    note('Every partition has a leader.')
+    return
+  }
+  for (const { topic, partition, replicas } of offline) print(`${topic}-${partition}  replicas ${replicas.join(',')}\n`)
+  print('The first running replica becomes the leader. Records that it lacks are lost, so no empty broker may run.\n')
+  if (!(await confirmChange(`${counted(offline.length, 'partition')} will get a leader`, options))) return
+  await admin.replicas.electLeaders('unclean', offline)
+  note('Every partition has a leader.')
+}

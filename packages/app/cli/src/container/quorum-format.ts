@@ -1,0 +1,60 @@
+/** Chooses how a container formats empty directories, so that a lost volume never begins a second cluster. */
+import { lookup } from 'node:dns/promises'
+import { hostname, networkInterfaces } from 'node:os'
+import { type Address, formatAddress, type Logger, randomUuid } from '@ottla/base'
+import { CliError } from '@ottla/host/process'
+import { readMetaProperties } from '@ottla/log'
+import type { BrokerConfig } from '@ottla/metadata'
+import {
+  controllerEndpoints,
+  directoriesOf,
+  hasOtherControllers,
+  isNewCluster,
+  NodeClock,
+  NodeDisk,
+  NodeNetwork,
+  NodeRandom,
+  nodeSecurity,
+} from '@ottla/server'
+import type { StorageFormatOptions } from '../commands/storage-format.ts'
+
+type QuorumFormat = Pick<StorageFormatOptions, 'standalone' | 'initialControllers'>
+
+const JOIN: QuorumFormat = { initialControllers: false }
+
+/**
+ * Only the first of `controller.quorum.bootstrap.servers` begins a cluster, and only if all others confirm that there
+ * is none. Every other controller joins. Throws CliError.
+ */
+export async function quorumFormatOf(config: BrokerConfig, clusterId: string, logger: Logger): Promise<QuorumFormat> {
+  if (!config.isController || config.quorumVoters.length > 0) return {}
+  if (!hasOtherControllers(config, hostname())) return { standalone: true }
+  const disk = new NodeDisk()
+  for (const dir of directoriesOf(config)) if ((await readMetaProperties(disk, dir)) !== null) return JOIN
+  const [first, ...others] = config.quorumBootstrapServers
+  if (others.length > 0 && !config.boolean('controller.quorum.auto.join.enable')) {
+    throw new CliError(
+      'several controllers with empty directories must join by themselves: set KAFKA_CONTROLLER_QUORUM_AUTO_JOIN_ENABLE=true, or format the directories before',
+    )
+  }
+  if (!(await isOwn(config, first!))) {
+    logger.log('info', `this controller joins the quorum. A new cluster begins at ${formatAddress(first!)}`)
+    return JOIN
+  }
+  const [clock, random] = [new NodeClock(), new NodeRandom()]
+  const security = nodeSecurity(config, clock, logger)
+  const world = { clock, random, disk, network: new NodeNetwork(), logger, security }
+  if (!(await isNewCluster(config, world, clusterId, others))) return JOIN
+  return { initialControllers: `${config.nodeId}@${formatAddress(first!)}:${randomUuid(random)}` }
+}
+
+/** A container often does not know the name under which the others reach it. Then DNS decides. */
+async function isOwn(config: BrokerConfig, { host, port }: Address): Promise<boolean> {
+  const endpoints = controllerEndpoints(config, hostname()).filter((own) => own.port === port)
+  if (endpoints.some((own) => own.host === host)) return true
+  if (endpoints.every((own) => own.host !== hostname())) return false
+  const own = Object.values(networkInterfaces()).flatMap((list) => list?.map(({ address }) => address) ?? [])
+  // The name of another container is unknown until it runs.
+  const found = await lookup(host, { all: true }).catch(() => [])
+  return found.some(({ address }) => own.includes(address))
+}

@@ -1,0 +1,130 @@
+/** Follows the commands of docs/runbook.md on three processes with TLS and authentication. */
+import { existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { afterAll, expect, it } from 'vitest'
+import { Ottla, removeScratch, scratchDir, takenPort } from './child.test-support.ts'
+import { output, type Ran, run, runWith } from './commands.test-support.ts'
+import { CertificateAuthority } from './secure/certificates.ts'
+
+const RUNBOOK = readFileSync(join(import.meta.dirname, '..', '..', '..', '..', 'docs', 'runbook.md'), 'utf8')
+const CLUSTER_ID = 'MkU3OEVBNTcwNTJENDM2Qg'
+const IDS = [1, 2, 3]
+const WAIT = { timeout: 90_000, interval: 300 }
+const JAAS = 'org.apache.kafka.common.security.plain.PlainLoginModule required username="admin" password="secret"'
+
+const dir = scratchDir()
+const taken = await Promise.all([...IDS, ...IDS].map(() => takenPort()))
+for (const { server } of taken) server.close()
+const brokerOf = (id: number): string => `127.0.0.1:${taken[id - 1]!.port}`
+const controllerOf = (id: number): string => `127.0.0.1:${taken[id + 2]!.port}`
+const fileOf = (id: number): string => join(dir, `node-${id}.properties`)
+const dataOf = (id: number): string => join(dir, `node-${id}`)
+const CLIENT = ['-b', IDS.map(brokerOf).join(), '--config', join(dir, 'client.properties')]
+const running = new Map<number, Ottla>()
+
+afterAll(async () => {
+  await kill(...running.keys())
+  removeScratch()
+})
+
+function configure(): void {
+  const authority = new CertificateAuthority('test', new Date())
+  const { certificate, key } = authority.issueNode('node', ['127.0.0.1'])
+  writeFileSync(join(dir, 'ca.pem'), authority.identity.certificate)
+  writeFileSync(join(dir, 'node.pem'), key + certificate, { mode: 0o600 })
+  const trust = `ssl.truststore.type=PEM\nssl.truststore.location=${join(dir, 'ca.pem')}\n`.replaceAll('\\', '/')
+  const client = `security.protocol=SASL_SSL\nsasl.mechanism=PLAIN\nsasl.jaas.config=${JAAS};\n`
+  writeFileSync(join(dir, 'client.properties'), trust + client)
+  for (const id of IDS) {
+    const own = `process.roles=broker,controller
+node.id=${id}
+log.dirs=${dataOf(id)}
+listeners=CLIENTS://${brokerOf(id)},CONTROLLER://${controllerOf(id)}
+listener.security.protocol.map=CLIENTS:SASL_SSL,CONTROLLER:SASL_SSL
+inter.broker.listener.name=CLIENTS
+controller.listener.names=CONTROLLER
+controller.quorum.bootstrap.servers=${IDS.map(controllerOf).join()}
+default.replication.factor=3
+ssl.keystore.type=PEM
+ssl.keystore.location=${join(dir, 'node.pem')}
+sasl.enabled.mechanisms=PLAIN
+sasl.mechanism.inter.broker.protocol=PLAIN
+sasl.mechanism.controller.protocol=PLAIN
+listener.name.clients.plain.sasl.jaas.config=${JAAS} user_admin="secret";
+listener.name.controller.plain.sasl.jaas.config=${JAAS} user_admin="secret";
+`
+    writeFileSync(fileOf(id), trust + own.replaceAll('\\', '/'))
+  }
+}
+
+async function start(id: number): Promise<void> {
+  const node = new Ottla(['start', '-c', fileOf(id)])
+  running.set(id, node)
+  await node.says(' ready in ')
+}
+
+async function kill(...ids: number[]): Promise<void> {
+  for (const id of ids) running.get(id)!.child.kill('SIGKILL')
+  for (const id of ids) await running.get(id)!.ended
+}
+
+async function loseDisks(...ids: number[]): Promise<void> {
+  await kill(...ids)
+  for (const id of ids) rmSync(dataOf(id), { recursive: true })
+}
+
+async function follow(heading: string): Promise<void> {
+  const [, block] = /```bash\n(.*?)```/s.exec(RUNBOOK.split(`\n## ${heading}\n`)[1]!)!
+  for (const line of block!.trim().split('\n')) {
+    const args = line.split(' ').slice(1).map(actual)
+    if (args[0] === 'start') await start(Number(/node-(\d)/.exec(line)![1]))
+    else if (args[0] === 'storage') await output(...args)
+    // The cluster needs a moment after the step before.
+    else await expect.poll((): Promise<Ran> => run(...args, ...CLIENT), WAIT).toMatchObject({ code: 0 })
+  }
+}
+
+function actual(word: string): string {
+  const [, id, rest] = /^node-(\d)(.*)$/.exec(word) ?? []
+  if (id === undefined) return word === '$CLUSTER_ID' ? CLUSTER_ID : word
+  return rest === '.properties' ? fileOf(Number(id)) : controllerOf(Number(id))
+}
+
+async function showsProblem(pattern: RegExp): Promise<void> {
+  const health = (): Promise<Ran> => run('cluster', 'health', ...CLIENT)
+  await expect.poll(health, WAIT).toMatchObject({ code: 10, out: expect.stringMatching(pattern) as string })
+}
+
+it('the commands of the runbook repair a cluster', { timeout: 600_000 }, async () => {
+  configure()
+  const format = (id: number): string[] => ['storage', 'format', '-t', CLUSTER_ID, '-c', fileOf(id)]
+  expect((await run(...format(1), '--standalone')).err).toContain('would start a second cluster')
+  expect(existsSync(dataOf(1))).toBe(false)
+  const voters = IDS.map((id) => `${id}@${controllerOf(id)}:${id}kU3OEVBNTcwNTJENDM2Qg`).join()
+  for (const id of IDS) await output(...format(id), '--initial-controllers', voters)
+  await Promise.all(IDS.map(start))
+  await follow('Is the cluster healthy?')
+  await output('topic', 'create', 'orders', ...CLIENT)
+  await expect.poll(() => runWith('kept\n', 'produce', 'orders', ...CLIENT), WAIT).toMatchObject({ code: 0 })
+
+  await loseDisks(3)
+  await showsProblem(/controller 3 +missing voter/)
+  expect((await run('cluster', 'remove-controller', '2', '--yes', ...CLIENT)).err).toContain('lose its majority')
+  await follow('A lost disk')
+
+  expect((await run('cluster', 'remove-controller', '3', ...CLIENT)).err).toContain('--yes')
+  await follow('Remove a controller')
+  await showsProblem(/controller 3 +not a voter/)
+  await follow('Add a controller')
+
+  await kill(3)
+  await follow('Two clusters with one id')
+  expect(await output('consume', 'orders', '-e', ...CLIENT)).toContain('kept')
+
+  await loseDisks(2, 3)
+  await showsProblem(/quorum +no controller/)
+  expect((await run('storage', 'recover-quorum', '-c', fileOf(1), '--yes')).err).toContain('Stop the node first')
+  await kill(1)
+  await follow('A lost majority')
+  expect(await output('consume', 'orders', '-e', ...CLIENT)).toContain('kept')
+})

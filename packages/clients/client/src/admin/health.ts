@@ -1,0 +1,158 @@
+/** Decides whether a cluster is healthy. The command line and the console share these rules. */
+import { ErrorCode, MetadataRequestType } from '@ottla/protocol'
+import { broker } from '../engine/destination.ts'
+import type { Engine } from '../engine/engine.ts'
+import { type TopicInfo, topicInfo } from '../engine/metadata.ts'
+import { KafkaError } from '../errors.ts'
+import type { Admin } from './admin.ts'
+import { describeQuorum, type LogDirectory, type Quorum, type QuorumReplica } from './cluster.ts'
+import { partial } from './partial.ts'
+
+export interface HealthProblem {
+  readonly kind: 'controller' | 'broker' | 'directory' | 'partition'
+  /** For example `controller 2` or `orders-0`. */
+  readonly subject: string
+  /** In one or two words. */
+  readonly problem: string
+  /** What it means, and what to do. */
+  readonly details: string
+}
+
+export const NO_CONTROLLER: HealthProblem = {
+  kind: 'controller',
+  subject: 'quorum',
+  problem: 'no controller',
+  details: 'has no leader that responds. Start a majority of the controllers',
+}
+
+/** A follower fetches twice a second. If it was not caught up for this many ms, it lags or is down. */
+const LATE_MS = 3000
+/** A directory with less free space than both limits is full. */
+const FULL_BYTES = 100e6
+const FULL_SHARE = 0.01
+/** The time for each question to a broker, in ms. */
+const CALL = { totalTimeoutMs: 5000 } as const
+
+/** By the clock of the quorum's leader, so that a wrong clock of the client does not matter. */
+export function isCaughtUp({ leaderId, voters }: Quorum, replica: QuorumReplica): boolean {
+  const leader = voters.find(({ nodeId }) => nodeId === leaderId)
+  if (replica === leader) return true
+  const now = leader?.lastCaughtUp ?? Math.max(...voters.map(({ lastFetch }) => lastFetch ?? 0))
+  return replica.lastCaughtUp !== null && now - replica.lastCaughtUp < LATE_MS
+}
+
+/** `isController` tells whether a node that does not vote has the role of a controller. */
+export function quorumProblems(quorum: Quorum, isController: (nodeId: number) => boolean): HealthProblem[] {
+  const found = new Map<number, readonly [problem: string, details: string]>()
+  for (const voter of quorum.voters.filter((one) => !isCaughtUp(quorum, one))) {
+    const missing = voter.endOffset < 0 ? 'has not fetched from the leader' : 'is down, or lags behind the leader'
+    found.set(voter.nodeId, ['missing voter', `${missing}. The quorum tolerates one failure less`])
+  }
+  for (const { nodeId } of quorum.observers.filter((one) => isCaughtUp(quorum, one))) {
+    const isVoter = quorum.voters.some((voter) => voter.nodeId === nodeId)
+    if (isVoter ? !found.has(nodeId) : !isController(nodeId)) continue
+    const why = isVoter ? 'has a new disk and does not vote' : 'does not vote'
+    found.set(nodeId, ['not a voter', `${why}. Run \`ottla cluster add-controller ${nodeId}\``])
+  }
+  return Array.from(found, ([id, [problem, details]]) => ({
+    kind: 'controller',
+    subject: `controller ${id}`,
+    problem,
+    details,
+  }))
+}
+
+export function directoryProblems(directories: readonly LogDirectory[]): HealthProblem[] {
+  return directories.flatMap(({ brokerId, path, error, totalBytes, usableBytes }): HealthProblem[] => {
+    const place = { kind: 'directory', subject: `broker ${brokerId}` } as const
+    if (error !== null) return [{ ...place, problem: 'directory offline', details: `has lost ${path} (${error})` }]
+    if (usableBytes === null || usableBytes >= Math.min(FULL_BYTES, (totalBytes ?? 0) * FULL_SHARE)) return []
+    return [{ ...place, problem: 'disk full', details: `has only ${usableBytes} bytes left in ${path}` }]
+  })
+}
+
+/**
+ * Asks each broker for its directories, and the quorum through each broker. Ends within about 20 s after the cluster
+ * is described, also if nodes hang. Needs DESCRIBE on the cluster. Throws a KafkaError if no broker responds, and for
+ * CLUSTER_AUTHORIZATION_FAILED.
+ */
+export async function checkHealth(engine: Engine, admin: Admin): Promise<HealthProblem[]> {
+  const { brokers } = await admin.cluster.describe()
+  await engine.refresh()
+  const running = brokers.filter(({ isFenced }) => !isFenced).map(({ id }) => id)
+  const reports = await Promise.all(running.map((id) => reportOf(engine, admin, id)))
+  const responding = reports.filter(({ directories }) => !(directories instanceof KafkaError))
+  const [quorum] = reports
+    .flatMap((report) => (report.quorum === null || report.quorum instanceof KafkaError ? [] : report.quorum))
+    .sort((a, b) => b.leaderEpoch - a.leaderEpoch)
+  const problems: HealthProblem[] = []
+  if (quorum !== undefined) {
+    const isBroker = (id: number): boolean => brokers.some((one) => one.id === id)
+    const observing = responding.map(({ id }) => id).filter((id) => quorum.voters.every(({ nodeId }) => nodeId !== id))
+    const combined = await controllersAmong(admin, observing)
+    problems.push(...quorumProblems(quorum, (id) => !isBroker(id) || combined.includes(id)))
+  } else if (reports.every((report) => report.quorum !== null)) problems.push(NO_CONTROLLER)
+  for (const { id } of brokers.filter(({ isFenced }) => isFenced)) {
+    problems.push(brokerProblem(id, 'fenced', 'is down or cannot work. Start it, or unregister it if it is gone'))
+  }
+  for (const { id, directories, quorum: seen } of reports) {
+    if (directories instanceof KafkaError) problems.push(brokerProblem(id, 'no response', directories.message))
+    else {
+      if (quorum !== undefined && seen instanceof KafkaError)
+        problems.push(brokerProblem(id, 'cut off', 'does not reach the active controller'))
+      problems.push(...directoryProblems(directories))
+    }
+  }
+  // A broker that reaches the controller has the newest metadata.
+  const source = responding.find((report) => !(report.quorum instanceof KafkaError)) ?? responding[0]
+  if (source === undefined) return problems
+  const type = MetadataRequestType
+  const { topics } = await engine.call(type, type.create({ topics: null }), broker(source.id))
+  const infos = topics.filter(({ errorCode }) => errorCode === ErrorCode.NONE).map((topic) => topicInfo(topic))
+  return [...problems, ...infos.flatMap(partitionProblems)]
+}
+
+/** The brokers that are controllers too. Without DESCRIBE_CONFIGS on the cluster, their roles are unknown. */
+export async function controllersAmong(admin: Admin, brokerIds: readonly number[]): Promise<number[]> {
+  const resources = brokerIds.map((id) => ({ type: 'broker', name: String(id) }) as const)
+  const { succeeded } = await partial(admin.configs.describe(resources, { keys: ['process.roles'], ...CALL }))
+  return succeeded.filter(({ entries }) => entries[0]?.value?.includes('controller')).map(({ name }) => Number(name))
+}
+
+interface Report {
+  readonly id: number
+  readonly directories: readonly LogDirectory[] | KafkaError
+  /** null in a cluster with ZooKeeper. */
+  readonly quorum: Quorum | KafkaError | null
+}
+
+async function reportOf(engine: Engine, admin: Admin, id: number): Promise<Report> {
+  const [directories, quorum] = await Promise.all([
+    admin.cluster.logDirectories(id, CALL).catch(asProblem),
+    // Without a controller, the broker holds this request. It must not block the others.
+    describeQuorum(engine, broker(id), { ...CALL, lane: 'health' }).catch(asProblem),
+  ])
+  const hasQuorum = !(quorum instanceof KafkaError && quorum.code === 'UNSUPPORTED_VERSION')
+  return { id, directories, quorum: hasQuorum ? quorum : null }
+}
+
+/** A missing permission says nothing about the cluster. */
+function asProblem(error: unknown): KafkaError {
+  if (error instanceof KafkaError && error.code !== 'CLUSTER_AUTHORIZATION_FAILED') return error
+  throw error
+}
+
+function brokerProblem(id: number, problem: string, details: string): HealthProblem {
+  return { kind: 'broker', subject: `broker ${id}`, problem, details }
+}
+
+function partitionProblems({ name, partitions }: TopicInfo): HealthProblem[] {
+  return partitions
+    .filter(({ leader, isr, replicas }) => leader < 0 || isr.length < replicas.length)
+    .map(({ index, leader, isr, replicas }) => ({
+      kind: 'partition',
+      subject: `${name}-${index}`,
+      problem: leader < 0 ? 'no leader' : 'under-replicated',
+      details: `has the replicas ${replicas.join(',')}. In sync: ${isr.join(',') || 'none'}`,
+    }))
+}

@@ -1,0 +1,72 @@
+/**
+ * Checks that a leader continues the history of this node. Raft compares only offsets and epochs. That is not enough
+ * if controllers with empty disks have formed a second cluster with the same id: its epochs and offsets begin again.
+ *
+ * After a restart, the high watermark is unknown. But a leader appends metadata records only when the first record of
+ * its epoch is committed. So if this log has a metadata batch in an epoch, every later leader has that epoch. And if it
+ * has a batch with the same offset and epoch, the bytes are the same.
+ */
+import {
+  batchBaseOffset,
+  batchCrc,
+  batchLeaderEpoch,
+  EMPTY_BYTES,
+  ErrorCode,
+  inOnePiece,
+  isControlBatch,
+  nextBatch,
+} from '@ottla/protocol'
+import { batchPositions } from '../control-batches.ts'
+import type { StoredLog } from '../stored-log.ts'
+import type { RaftRequest, RaftResponse } from './interface.ts'
+import { onlyById, probeRequest } from './messages.ts'
+
+/** Enough for the control batches at the start of an epoch. */
+const READ_BYTES: number = 64 * 1024
+
+/** The first metadata batch of an epoch. */
+interface Witness {
+  readonly epoch: number
+  readonly epochStart: number
+  readonly offset: number
+  readonly crc: number
+}
+
+/** `same`: nothing contradicts this log. `unknown`: the node no longer leads this epoch. */
+export type History = 'same' | 'different' | 'unknown'
+
+/** `ask` sends a request to the leader of `leaderEpoch`. Throws its errors. */
+export async function compareHistory(
+  log: StoredLog,
+  clusterId: string,
+  leaderEpoch: number,
+  ask: (request: RaftRequest) => Promise<RaftResponse>,
+): Promise<History> {
+  const witness = await witnessOf(log)
+  if (witness === null) return 'same'
+  const { api, body } = await ask(probeRequest(clusterId, leaderEpoch, witness.offset, witness.epoch))
+  const found = api === 'Fetch' ? onlyById(body.responses, ({ partitionIndex }) => partitionIndex) : null
+  if (found === null || found.errorCode !== ErrorCode.NONE) return 'unknown'
+  const { divergingEpoch: end, snapshotId } = found
+  const verdict = (isSame: boolean): History => (isSame ? 'same' : 'different')
+  if (end.epoch >= 0) return verdict(end.epoch === witness.epoch && end.endOffset >= witness.epochStart)
+  if (snapshotId.endOffset >= 0) return verdict(snapshotId.endOffset >= witness.epochStart)
+  const batch = inOnePiece(found.records ?? EMPTY_BYTES)
+  if (nextBatch(batch, 0) <= 0 || batchLeaderEpoch(batch, 0) > witness.epoch) return 'same'
+  const isSamePlace = batchLeaderEpoch(batch, 0) === witness.epoch && batchBaseOffset(batch, 0) === witness.offset
+  return verdict(isSamePlace && batchCrc(batch, 0) === witness.crc)
+}
+
+/** Of the latest epoch that has metadata batches. null if the log has none. */
+async function witnessOf(log: StoredLog): Promise<Witness | null> {
+  for (const { epoch, startOffset: epochStart } of log.epochs.toReversed()) {
+    if (epochStart >= log.flushedOffset) continue
+    const bytes = Buffer.concat((await log.readBytes(epochStart, READ_BYTES)).chunks)
+    for (const at of batchPositions(bytes, log.dir)) {
+      if (batchLeaderEpoch(bytes, at) !== epoch) break
+      if (isControlBatch(bytes, at)) continue
+      return { epoch, epochStart, offset: batchBaseOffset(bytes, at), crc: batchCrc(bytes, at) }
+    }
+  }
+  return null
+}

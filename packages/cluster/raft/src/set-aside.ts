@@ -1,0 +1,40 @@
+/**
+ * Sets a node's copy of the metadata log aside, so that the node replicates it again from the quorum.
+ *
+ * The node may have acknowledged records that it no longer has, so its vote could elect a leader without them.
+ * Therefore it does not vote until it has caught up with a leader. The name of the directory with the old files keeps
+ * this state across restarts. That directory is inside the log's directory, where Apache Kafka ignores it.
+ */
+import type { Clock, Disk } from '@ottla/base'
+
+const PREFIX = 'set-aside-'
+const CATCHING_UP = '.catching-up'
+
+/** Moves all files of `dir` except those in `keep` into a new directory. Resolves to its path. Throws DiskError. */
+export async function setAside(disk: Disk, clock: Clock, dir: string, keep: readonly string[] = []): Promise<string> {
+  const aside = `${dir}/${PREFIX}${Math.round(clock.now())}${CATCHING_UP}`
+  await disk.makeDir(aside)
+  await disk.syncDir(dir)
+  for (const { name, isDirectory } of await disk.list(dir)) {
+    if (!isDirectory && !keep.includes(name)) await disk.rename(`${dir}/${name}`, `${aside}/${name}`)
+  }
+  await disk.syncDir(aside)
+  await disk.syncDir(dir)
+  return aside
+}
+
+/** True if the log was set aside, and the node has not caught up since then. */
+export async function isCatchingUp(disk: Disk, dir: string): Promise<boolean> {
+  return (await marksOf(disk, dir)).length > 0
+}
+
+/** Call this when the node has flushed all committed records again. Throws DiskError. */
+export async function markCaughtUp(disk: Disk, dir: string): Promise<void> {
+  for (const path of await marksOf(disk, dir)) await disk.rename(path, path.slice(0, -CATCHING_UP.length))
+  await disk.syncDir(dir)
+}
+
+async function marksOf(disk: Disk, dir: string): Promise<string[]> {
+  const names = (await disk.list(dir)).map(({ name }) => name)
+  return names.filter((name) => name.startsWith(PREFIX) && name.endsWith(CATCHING_UP)).map((name) => `${dir}/${name}`)
+}

@@ -1,0 +1,40 @@
+/** Decides whether a controller with empty directories may begin a new cluster, if nobody is there to say so. */
+import { type Address, formatAddress, sleep } from '@ottla/base'
+import type { BrokerConfig } from '@ottla/metadata'
+import { askEpoch } from '@ottla/raft'
+import type { NodeWorld } from '../node-options.ts'
+import { accessToControllers } from '../security/listener-security.ts'
+
+const RETRY_MS = 1000
+const REQUEST_MS = 2000
+/** A line in the log after this many attempts. */
+const LINE_EVERY = 10
+
+/**
+ * Resolves to true if all `others` respond, and none has ever heard of an election. Resolves to false as soon as one
+ * has. Until then it waits without a limit, because a controller that is down may have the cluster's metadata.
+ */
+export async function isNewCluster(
+  config: BrokerConfig,
+  world: NodeWorld,
+  clusterId: string,
+  others: readonly Address[],
+): Promise<boolean> {
+  const { clock, random, logger } = world
+  const timeouts = { requestTimeoutMs: REQUEST_MS, retryBackoffMs: RETRY_MS }
+  const options = { ...accessToControllers(world, config), clock, random, logger, nodeId: config.nodeId, ...timeouts }
+  for (let attempt = 0; ; attempt++) {
+    const epochs = await Promise.allSettled(others.map((address) => askEpoch(options, clusterId, address)))
+    if (epochs.some((epoch) => epoch.status === 'fulfilled' && epoch.value > 0)) return false
+    const missing = epochs.flatMap((epoch, at) =>
+      epoch.status === 'rejected' ? `${formatAddress(others[at]!)}: ${(epoch.reason as Error).message}` : [],
+    )
+    if (missing.length === 0) return true
+    if (attempt % LINE_EVERY === 0) {
+      const message =
+        'the directories are empty. Waiting for all other controllers, to learn whether the cluster exists'
+      logger.log('info', message, { missing: missing.join('; ') })
+    }
+    await sleep(clock, RETRY_MS)
+  }
+}

@@ -1,0 +1,78 @@
+/** Tells the operator about certificates that expire, before clients and other nodes refuse them. */
+import { X509Certificate } from 'node:crypto'
+import type { SecureContextOptions } from 'node:tls'
+import type { Clock, Logger, Metrics, Timer } from '@ottla/base'
+import { certificateOf } from './key-stores.ts'
+
+const DAY_MS = 86_400_000
+const SOON_MS = 30 * DAY_MS
+const CHECK_MS = 60_000
+
+/**
+ * Exports the end of each listener's certificate as a metric. Logs a warning each day during the last 30 days, and an
+ * error after the end. `contextOf` returns the certificates in use. Returns a function that stops it.
+ */
+export function watchExpiry(
+  listeners: readonly string[],
+  contextOf: (listener: string) => SecureContextOptions,
+  { clock, logger, metrics }: { readonly clock: Clock; readonly logger: Logger; readonly metrics: Metrics },
+): () => void {
+  const firsts = new WeakMap<SecureContextOptions, X509Certificate | undefined>()
+  const firstOf = (listener: string): X509Certificate | undefined => {
+    const context = contextOf(listener)
+    if (!firsts.has(context)) firsts.set(context, firstToExpire(context))
+    return firsts.get(context)
+  }
+  /** By listener: the certificate and the days that were left at the last line. */
+  const logged = new Map<string, string>()
+  const warn = (listener: string): void => {
+    const certificate = firstOf(listener)
+    if (certificate === undefined) return
+    const leftMs = endOf(certificate) - clock.now()
+    const state = `${certificate.fingerprint256} ${Math.floor(leftMs / DAY_MS)}`
+    if (leftMs > SOON_MS || logged.get(listener) === state) return
+    logged.set(listener, state)
+    const fields = { listener, subject: certificate.subject, expires: certificate.validToDate.toISOString() }
+    if (leftMs < 0) logger.log('error', 'a certificate in use has expired, so new connections fail: replace it', fields)
+    else logger.log('warn', 'a certificate in use expires soon: replace it', fields)
+  }
+  let timer: Timer | null = null
+  const check = (): void => {
+    for (const listener of listeners) warn(listener)
+    timer = clock.schedule(CHECK_MS, check)
+  }
+  for (const listener of listeners) {
+    const id = { group: 'ottla', type: 'certificate', name: 'expiry_timestamp_seconds', tags: { listener } }
+    metrics.gauge(id, () => (firstOf(listener)?.validToDate.getTime() ?? Number.NaN) / 1000)
+  }
+  if (listeners.length > 0) check()
+  return () => timer?.cancel()
+}
+
+/** Among the listener's certificate and its issuers. Other certificates of the truststore do not count. */
+function firstToExpire(context: SecureContextOptions): X509Certificate | undefined {
+  const pem = [context.cert, context.ca].filter((one) => typeof one === 'string').join('')
+  const blocks = pem.match(/-----BEGIN CERTIFICATE-----[^-]*-----END CERTIFICATE-----/g) ?? []
+  // If an issuer was renewed, the truststore may have both certificates. The later one counts.
+  const known = blocks.flatMap(parsed).sort((a, b) => endOf(b) - endOf(a))
+  const chain: X509Certificate[] = []
+  for (let next = certificateOf(context); next !== undefined && !chain.includes(next); ) {
+    const issued: X509Certificate = next
+    chain.push(issued)
+    next = known.find((issuer) => issued.checkIssued(issuer))
+  }
+  return chain.sort((a, b) => endOf(a) - endOf(b))[0]
+}
+
+/** TLS skips a block of the truststore that it cannot read, so that block is not in use. */
+function parsed(block: string): X509Certificate[] {
+  try {
+    return [new X509Certificate(block)]
+  } catch {
+    return []
+  }
+}
+
+function endOf(certificate: X509Certificate): number {
+  return certificate.validToDate.getTime()
+}

@@ -1,0 +1,26 @@
+/** Asks for the quorum beside the rounds. Without a controller the response is late, and no page should wait for it. */
+import { type Kafka, KafkaError } from '@ottla/client'
+import { type HealthProblem, NO_CONTROLLER, quorumProblems } from '@ottla/client/internal'
+import type { Round } from './round.ts'
+
+/** Longer than an election. The lane keeps the request off the connection that all pages use. */
+const CALL = { totalTimeoutMs: 5000, lane: 'console-quorum' } as const
+
+export class QuorumWatch {
+  /** From the last response. Empty if the cluster has no KRaft, or if the user may not see the quorum. */
+  problems: readonly HealthProblem[] = []
+  #isAsking = false
+
+  async ask(kafka: Kafka, { cluster }: Round): Promise<void> {
+    if (this.#isAsking) return
+    this.#isAsking = true
+    try {
+      const quorum = await kafka.admin().cluster.quorum(CALL)
+      this.problems = quorumProblems(quorum, (nodeId) => cluster.brokers.every(({ id }) => id !== nodeId))
+    } catch (error) {
+      this.problems = error instanceof KafkaError && error.retriable ? [NO_CONTROLLER] : []
+    } finally {
+      this.#isAsking = false
+    }
+  }
+}
