@@ -11,6 +11,8 @@ export {
   quorumProblems,
 } from './admin/health.ts'
 export { ClassicRounds, type RebalanceHandler } from './consumer/group/classic-rounds.ts'
+export { PeerGroup } from './consumer/group/peer-group.ts'
+export { Proofs } from './consumer/group/proofs.ts'
 export type { StreamsGroupOptions, StreamsSubtopology } from './consumer/group/streams-heartbeats.ts'
 export { type PartitionRange, type ReadOptions, readRanges } from './consumer/read-ranges.ts'
 export { checkCompacted, prepareCompacted, TopicLog, type TopicLogOptions } from './consumer/topic-log.ts'

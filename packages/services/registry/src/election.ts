@@ -1,9 +1,10 @@
 /**
  * Chooses one registry that makes all changes. The registries of a cluster are members of a consumer group, and the
- * messages are those of Confluent's registry, so both can be in the same group.
+ * messages are those of Confluent's registry, so both can be in the same group if the cluster has no authentication.
  */
 import type { Kafka } from '@ottla/client'
-import { ClassicRounds, type RebalanceHandler } from '@ottla/client/internal'
+import { PeerGroup, type Proofs, type RebalanceHandler } from '@ottla/client/internal'
+import * as v from 'valibot'
 import { RegistryError } from './errors.ts'
 
 /** Where other registries reach this one. */
@@ -12,16 +13,27 @@ export interface Identity {
   readonly port: number
 }
 
+export interface Primary {
+  readonly memberId: string
+  /** null if it is this registry. */
+  readonly url: string | null
+}
+
 interface MemberData extends Identity {
   readonly version: number
   readonly master_eligibility: boolean
   readonly scheme: string
 }
 
-interface Assignment {
-  readonly master: string | null
-  readonly master_identity: MemberData | null
-}
+/** The host must not be able to add a path or credentials to a URL. */
+const Member = v.object({
+  version: v.optional(v.number(), 1),
+  host: v.pipe(v.string(), v.regex(/^(?:[\w.-]{1,253}|\[?[\da-f:.]{2,45}\]?)$/i)),
+  port: v.pipe(v.number(), v.integer(), v.minValue(0), v.maxValue(65_535)),
+  master_eligibility: v.boolean(),
+  scheme: v.optional(v.picklist(['http', 'https']), 'http'),
+})
+const Assignment = v.object({ master: v.nullish(v.string()), master_identity: v.nullish(Member) })
 
 const PROTOCOL = 'v0'
 const MEMBER = {
@@ -33,7 +45,6 @@ const MEMBER = {
   // A new registry waits until all others have sent a heartbeat.
   heartbeatIntervalMs: 1000,
 } as const
-const RETRY_MS = 1000
 const WAIT_MS = 20_000
 
 type JoinGroupResponse = Parameters<RebalanceHandler['assign']>[0]
@@ -41,39 +52,36 @@ type JoinGroupResponse = Parameters<RebalanceHandler['assign']>[0]
 export class Election implements RebalanceHandler {
   readonly protocolType: string = 'sr'
   readonly #kafka: Kafka
-  readonly #groupId: string
   readonly #self: MemberData
-  #rounds: ClassicRounds
+  readonly #group: PeerGroup
   /** null while the group chooses. */
-  #chosen: Assignment | null = null
+  #chosen: Primary | null = null
   #waiting: (() => void)[] = []
   #isClosed = false
-  /** Why this registry could not join its group. null after it has joined. */
-  #failure: string | null = null
 
-  constructor(kafka: Kafka, groupId: string, { host, port, scheme }: Identity & { readonly scheme: string }) {
+  constructor(kafka: Kafka, groupId: string, self: Identity & { readonly scheme: string }, proofs: Proofs | null) {
     this.#kafka = kafka
-    this.#groupId = groupId
-    this.#self = { version: 1, host, port, master_eligibility: true, scheme }
-    this.#rounds = this.#newMember()
+    this.#self = { version: 1, host: self.host, port: self.port, master_eligibility: true, scheme: self.scheme }
+    this.#group = new PeerGroup(kafka.engine, { ...MEMBER, groupId }, this, proofs)
+  }
+
+  get memberId(): string {
+    return this.#group.memberId
   }
 
   start(): void {
-    this.#rounds.start()
+    this.#group.start()
   }
 
-  /**
-   * Resolves to the URL of the registry that makes changes, or to null if it is this one. Rejects if there is none for
-   * a long time.
-   */
-  async primary(): Promise<string | null> {
+  /** Resolves to the registry that makes changes. Rejects if there is none for a long time. */
+  async primary(): Promise<Primary> {
     const { clock } = this.#kafka.engine.world
     const endMs = clock.monotonic() + WAIT_MS
-    while (this.#chosen?.master_identity == null) {
+    while (this.#chosen === null) {
       const leftMs = endMs - clock.monotonic()
       if (leftMs <= 0 || this.#isClosed) {
-        const reason =
-          this.#failure === null ? '' : `. This one cannot join the group ${this.#groupId}: ${this.#failure}`
+        const { problem } = this.#group
+        const reason = problem === null ? '' : `. As for this one, ${problem}`
         throw new RegistryError(50004, `no registry of this cluster can make changes now${reason}`)
       }
       await new Promise<void>((resolve) => {
@@ -84,14 +92,13 @@ export class Election implements RebalanceHandler {
         })
       })
     }
-    const { master, master_identity: found } = this.#chosen
-    return master === this.#rounds.identity.memberId ? null : `${found.scheme}://${found.host}:${found.port}`
+    return this.#chosen
   }
 
   async close(): Promise<void> {
     this.#isClosed = true
     this.#choose(null)
-    await this.#rounds.leave()
+    await this.#group.leave()
   }
 
   async prepare(): Promise<void> {
@@ -107,8 +114,9 @@ export class Election implements RebalanceHandler {
   }
 
   async take(assignment: Buffer): Promise<boolean> {
-    this.#failure = null
-    this.#choose(JSON.parse(assignment.toString()) as Assignment)
+    const { master, master_identity: found } = v.parse(Assignment, JSON.parse(assignment.toString()))
+    if (master == null || found == null) this.#choose(null)
+    else this.#choose({ memberId: master, url: master === this.memberId ? null : urlOf(found) })
     return false
   }
 
@@ -120,33 +128,37 @@ export class Election implements RebalanceHandler {
     this.#choose(null)
   }
 
-  /** The registry still answers questions, and tries to join again. */
+  /** The registry still serves reads. */
   failed(error: Error): void {
-    const { clock, logger } = this.#kafka.engine.world
-    this.#failure = error.message
-    logger.log('warn', 'the registry cannot join its group', { error: error.message })
-    clock.schedule(RETRY_MS, () => {
-      if (this.#isClosed) return
-      this.#rounds = this.#newMember()
-      this.#rounds.start()
-    })
+    this.#kafka.engine.world.logger.log('warn', 'the registry cannot join its group', { error: error.message })
   }
 
-  #newMember(): ClassicRounds {
-    return new ClassicRounds(this.#kafka.engine, { ...MEMBER, groupId: this.#groupId }, this)
-  }
-
-  #choose(chosen: Assignment | null): void {
+  #choose(chosen: Primary | null): void {
     this.#chosen = chosen
     for (const resolve of this.#waiting.splice(0)) resolve()
+  }
+}
+
+function urlOf({ scheme, host, port }: MemberData): string {
+  return `${scheme}://${host.includes(':') && !host.startsWith('[') ? `[${host}]` : host}:${port}`
+}
+
+/** null if the bytes are not those of a registry. One such member must not stop the election. */
+function memberOf(metadata: Buffer): MemberData | null {
+  try {
+    return v.parse(Member, JSON.parse(metadata.toString()))
+  } catch {
+    return null
   }
 }
 
 /** Every member gets the same response. The first address wins, so a new member changes as little as possible. */
 function assignmentsOf({ members }: JoinGroupResponse): { memberId: string; assignment: Buffer; unknownTags: null }[] {
   const candidates = members
-    .map(({ memberId, metadata }) => ({ memberId, data: JSON.parse(metadata.toString()) as MemberData }))
-    .filter(({ data }) => data.master_eligibility)
+    .flatMap(({ memberId, metadata }) => {
+      const data = memberOf(metadata as Buffer)
+      return data?.master_eligibility === true ? [{ memberId, data }] : []
+    })
     .sort((a, b) => (`${a.data.host}:${a.data.port}` < `${b.data.host}:${b.data.port}` ? -1 : 1))
   const [first] = candidates
   const response = { version: 1, error: 0, master: first?.memberId ?? null, master_identity: first?.data ?? null }

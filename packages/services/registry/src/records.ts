@@ -54,6 +54,14 @@ export const deleteSubjectRecord = (subject: string, version: number | null): Sc
   value: version === null ? null : { subject, version },
 })
 
+const PROOF = /^\{"keytype":"NOOP","subject":"ottla\.proof\.([\da-f]{64})","magic":0\}$/
+
+/** The key of a proof between peers. Other registries ignore records of the type NOOP. */
+export const proofKey = (hash: string): string => JSON.stringify(settingKey('NOOP', `ottla.proof.${hash}`))
+
+/** null if the key is not that of a proof. */
+export const proofIn = (key: string): string | null => PROOF.exec(key)?.[1] ?? null
+
 export const contextRecord = (context: string): SchemaRecord => ({
   key: { keytype: 'CONTEXT', tenant: 'default', context, magic: 0 },
   value: { tenant: 'default', context },

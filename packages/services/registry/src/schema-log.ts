@@ -1,24 +1,32 @@
 /** `_schemas` in a Kafka cluster: reads all records in order, and appends new ones. */
 import type { Kafka } from '@ottla/client'
-import { TopicLog } from '@ottla/client/internal'
-import type { SchemaRecord } from './records.ts'
+import { Proofs, TopicLog } from '@ottla/client/internal'
+import { proofIn, proofKey, type SchemaRecord } from './records.ts'
 import type { State } from './state.ts'
 
 export class SchemaLog {
+  readonly proofs: Proofs
   readonly #log: TopicLog
   readonly #state: State
 
-  private constructor(log: TopicLog, state: State) {
+  private constructor(log: TopicLog, state: State, proofs: Proofs) {
+    this.proofs = proofs
     this.#log = log
     this.#state = state
   }
 
   /** Creates the topic if it is missing. Resolves when the state has all records. */
   static async open(kafka: Kafka, topic: string, state: State): Promise<SchemaLog> {
-    const { logger } = kafka.engine.world
-    const log = await TopicLog.open(kafka, {
+    const { logger, cryptography } = kafka.engine.world
+    const proofs = new Proofs(cryptography, {
+      write: (hashes) => log.append(hashes.map((hash) => [proofKey(hash), null])),
+      catchUp: () => log.catchUp(),
+    })
+    const log: TopicLog = await TopicLog.open(kafka, {
       topic,
       apply: (key, value, { offset, timestamp }) => {
+        const proof = proofIn(key)
+        if (proof !== null) return proofs.add(proof)
         try {
           state.apply(key, value, timestamp)
         } catch (error) {
@@ -27,7 +35,7 @@ export class SchemaLog {
         }
       },
     })
-    return new SchemaLog(log, state)
+    return new SchemaLog(log, state, proofs)
   }
 
   /** Resolves when the state has all records that the topic has now. */

@@ -1,6 +1,7 @@
 import type { Kafka } from '@ottla/client'
 import { Election, type Identity } from './election.ts'
 import { type RegistryApp, registryApp } from './http/app.ts'
+import type { Peers } from './http/forward.ts'
 import { Registry } from './registry.ts'
 import { SchemaLog } from './schema-log.ts'
 import { State } from './state.ts'
@@ -13,6 +14,11 @@ export interface SchemaRegistryOptions {
    * that Node knows.
    */
   readonly tls?: { readonly ca?: string | Buffer | undefined }
+  /**
+   * Set it if the registry has authentication. Then only a client that may write the topic counts as another registry.
+   * Default: every member of the group does.
+   */
+  readonly checksPeers?: boolean
   /** Default: `_schemas`, as in Confluent's registry. */
   readonly topic?: string
   /** The group of the registries that share the topic. Default: `schema-registry`, as in Confluent's registry. */
@@ -26,22 +32,23 @@ export class SchemaRegistry {
   readonly #kafka: Kafka
   readonly #election: Election
 
-  private constructor(kafka: Kafka, registry: Registry, election: Election, ca: string | Buffer | undefined) {
-    this.app = registryApp(registry, { primary: () => election.primary(), ca })
+  private constructor(kafka: Kafka, registry: Registry, peers: Peers) {
+    this.app = registryApp(registry, peers)
     this.#kafka = kafka
-    this.#election = election
+    this.#election = peers.election
   }
 
   /** Resolves when all schemas are read. `close` also closes the client. */
   static async open(
     kafka: Kafka,
-    { address, tls, topic = '_schemas', groupId = 'schema-registry' }: SchemaRegistryOptions,
+    { address, tls, checksPeers = false, topic = '_schemas', groupId = 'schema-registry' }: SchemaRegistryOptions,
   ): Promise<SchemaRegistry> {
     const state = new State()
-    const registry = new Registry(state, await SchemaLog.open(kafka, topic, state))
-    const election = new Election(kafka, groupId, { ...address, scheme: tls === undefined ? 'http' : 'https' })
+    const log = await SchemaLog.open(kafka, topic, state)
+    const proofs = checksPeers ? log.proofs : null
+    const election = new Election(kafka, groupId, { ...address, scheme: tls === undefined ? 'http' : 'https' }, proofs)
     election.start()
-    return new SchemaRegistry(kafka, registry, election, tls?.ca)
+    return new SchemaRegistry(kafka, new Registry(state, log), { election, proofs, tls })
   }
 
   async close(): Promise<void> {

@@ -33,7 +33,7 @@ export class State {
   apply(keyText: string, valueText: string | null, timestamp: number): void {
     const key = JSON.parse(keyText) as unknown
     const value = valueText === null ? null : (JSON.parse(valueText) as unknown)
-    if (!isObject(key) || (value !== null && !isObject(value))) return
+    if (!isObject(key) || key['keytype'] === 'NOOP' || (value !== null && !isObject(value))) return
     const subject = typeof key['subject'] === 'string' ? key['subject'] : EVERYTHING
     this.#writtenKeys.set(meaningOf(key), keyText)
     switch (key['keytype']) {

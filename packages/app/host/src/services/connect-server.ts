@@ -34,6 +34,7 @@ export async function startConnect(options: ConnectServerOptions): Promise<LazyS
         props,
         plugins,
         address: `${host}:${port}`,
+        hasAuthentication: login !== null,
         resolve: (given) => resolveReferences(props, given),
       })
       const close = async (): Promise<void> => {

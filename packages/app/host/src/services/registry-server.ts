@@ -32,13 +32,14 @@ export async function startRegistry(options: RegistryServerOptions): Promise<Laz
   const { host, port, tls, connect, topic, groupId, login = null } = options
   const served = { host, port, errorCode: STORE_ERROR, ...(tls === undefined ? {} : { tls }) }
   return await LazyService.start(served, async (address) => {
-    const { SchemaRegistry: Opened } = await import('@ottla/registry')
+    const { SchemaRegistry: Opened, TICKET } = await import('@ottla/registry')
     const { registryWithLogin } = await import('./with-login.ts')
     const kafka = await connect()
     try {
       const registry = await Opened.open(kafka, {
         address: isEverywhere(host) ? { ...address, host: hostname() } : address,
         ...(tls === undefined ? {} : { tls: { ca: tls.ca } }),
+        checksPeers: login !== null,
         ...(topic === undefined ? {} : { topic }),
         ...(groupId === undefined ? {} : { groupId }),
       })
@@ -47,7 +48,7 @@ export async function startRegistry(options: RegistryServerOptions): Promise<Laz
         login.close()
         await registry.close()
       }
-      return { app: registryWithLogin(registry.app, login, STORE_ERROR), close }
+      return { app: registryWithLogin(registry.app, login, STORE_ERROR, TICKET), close }
     } catch (error) {
       await kafka.close()
       throw error

@@ -3,10 +3,15 @@ import { type App, createApp, respond } from '@ottla/http'
 import type { Served } from '../http/server.ts'
 import type { ServiceLogin } from '../login/service-login.ts'
 
-/** The registry decides by the permissions of the user, because only it knows which requests change something. */
-export function registryWithLogin(registry: Served, login: ServiceLogin, errorCode: number): App {
+const NO_RIGHTS = { mayRead: false, mayChange: false }
+
+/**
+ * The registry decides by the permissions of the user, because only it knows which requests change something. A request
+ * of another registry has `ticketHeader` in place of a password, and the registry checks that itself.
+ */
+export function registryWithLogin(registry: Served, login: ServiceLogin, errorCode: number, ticketHeader: string): App {
   return appOf(errorCode).all('*', async ({ req, env }) => {
-    const user = await login.userOf(env.incoming)
+    const user = req.raw.headers.has(ticketHeader) ? NO_RIGHTS : await login.userOf(env.incoming)
     return user instanceof Response ? user : await registry.fetch(req.raw, { ...env, rights: user })
   })
 }

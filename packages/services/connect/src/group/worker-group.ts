@@ -1,8 +1,16 @@
 /** Makes a worker a member of its group, so that each connector and task runs on one worker only. */
 import type { Kafka } from '@ottla/client'
-import { ClassicRounds, type RebalanceHandler } from '@ottla/client/internal'
+import { PeerGroup, type Proofs, type RebalanceHandler } from '@ottla/client/internal'
 import { divide } from './divide.ts'
-import { decodeAssignment, decodeState, encodeAssignment, encodeState, type Part, PROTOCOL } from './messages.ts'
+import {
+  decodeAssignment,
+  decodeState,
+  encodeAssignment,
+  encodeState,
+  type Part,
+  PROTOCOL,
+  type WorkerState,
+} from './messages.ts'
 
 export interface WorkerGroupOptions {
   readonly kafka: Kafka
@@ -13,6 +21,8 @@ export interface WorkerGroupOptions {
     readonly heartbeatIntervalMs: number
     readonly rebalanceTimeoutMs: number
   }
+  /** null: every member of the group is a peer. */
+  readonly proofs: Proofs | null
   /** The HTTP interface of this worker. */
   readonly url: string
   /** All connectors and tasks, from the newest configurations. */
@@ -28,7 +38,7 @@ type JoinGroupResponse = Parameters<RebalanceHandler['assign']>[0]
 export class WorkerGroup implements RebalanceHandler {
   readonly protocolType: string = 'connect'
   readonly #options: WorkerGroupOptions
-  readonly #rounds: ClassicRounds
+  readonly #rounds: PeerGroup
   #parts: readonly Part[] = []
 
   constructor(options: WorkerGroupOptions) {
@@ -39,7 +49,12 @@ export class WorkerGroup implements RebalanceHandler {
       clientRack: '',
       lane: `connect ${options.groupId}`,
     }
-    this.#rounds = new ClassicRounds(options.kafka.engine, { ...member, ...options.times }, this)
+    this.#rounds = new PeerGroup(options.kafka.engine, { ...member, ...options.times }, this, options.proofs)
+  }
+
+  /** Why this worker has no assignment. null if it has one. */
+  get problem(): string | null {
+    return this.#rounds.problem
   }
 
   start(): void {
@@ -63,7 +78,8 @@ export class WorkerGroup implements RebalanceHandler {
   }
 
   async assign({ leader, members }: JoinGroupResponse): ReturnType<RebalanceHandler['assign']> {
-    const states = new Map(members.map(({ memberId, metadata }) => [memberId, decodeState(metadata as Buffer)]))
+    const states = new Map(members.flatMap(({ memberId, metadata }) => stateOf(memberId, metadata as Buffer)))
+    if (!states.has(leader)) throw new Error('another client has used the member id of this worker')
     const all = await this.#options.allParts()
     const changes = divide(all, new Map([...states].map(([member, { parts }]) => [member, parts])))
     const configOffset = Math.max(...Array.from(states.values(), (state) => state.configOffset))
@@ -96,5 +112,14 @@ export class WorkerGroup implements RebalanceHandler {
 
   failed(error: Error): void {
     this.#options.failed(error)
+  }
+}
+
+/** Empty if the bytes are not those of a worker. One such member must not stop the others. */
+function stateOf(memberId: string, metadata: Buffer): [string, WorkerState][] {
+  try {
+    return [[memberId, decodeState(metadata)]]
+  } catch {
+    return []
   }
 }

@@ -19,7 +19,6 @@ export function connectApp(worker: Worker): App {
         path: req.param(),
         query: new URL(req.url).searchParams,
         body: await bodyOf(c),
-        authorization: req.header('authorization'),
       })
       return result instanceof Response ? result : json(200, result)
     })

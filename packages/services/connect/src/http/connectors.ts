@@ -14,6 +14,8 @@ import { Offsets, type ShownOffset, SinkPartition, TaskConfigs } from './request
 import { withoutSecrets, withStoredSecrets } from './secrets.ts'
 import { type Validation, validated } from './validate.ts'
 
+const RESTART_TIMEOUT_MS = 60_000
+
 interface ConnectorInfo {
   readonly name: string
   readonly config: Props
@@ -119,8 +121,8 @@ export class Connectors {
     await this.#worker.configs.write({ type: 'restart', connector: name, includeTasks, onlyFailed })
   }
 
-  /** `authorization` is the header of the request. The worker that runs the task needs it, if the cluster has users. */
-  async restartTask(name: string, task: number, authorization?: string): Promise<void> {
+  /** The password of the user never goes to another worker. Workers with authentication use their topic instead. */
+  async restartTask(name: string, task: number): Promise<void> {
     if (this.#get(name).tasks[task] === undefined) throw new HttpError(404, `Unknown task: ${name}-${task}`)
     if (this.#worker.owns(name, task)) {
       await this.#worker.restart(name, task)
@@ -128,10 +130,14 @@ export class Connectors {
     }
     const owner = this.#worker.host.statuses.get(name, task)?.worker
     if (owner === undefined) throw new HttpError(409, `No worker runs the task ${name}-${task} now. Try again`)
-    const path = `/connectors/${encodeURIComponent(name)}/tasks/${task}/restart`
-    const headers = authorization === undefined ? {} : { authorization }
-    const { ok, status } = await fetch(`http://${owner}${path}`, { method: 'POST', headers })
-    if (!ok) throw new HttpError(500, `The worker ${owner} responded with ${status}`)
+    if (this.#worker.checksPeers) {
+      await this.#worker.configs.write({ type: 'restart-task', connector: name, task })
+      return
+    }
+    const target = new URL(`/connectors/${encodeURIComponent(name)}/tasks/${task}/restart`, `http://${owner}`)
+    const signal = AbortSignal.timeout(RESTART_TIMEOUT_MS)
+    const { ok, status } = await fetch(target, { method: 'POST', redirect: 'error', signal })
+    if (!ok) throw new HttpError(500, `The worker ${owner} responded with ${status}. Send the request to it directly`)
   }
 
   async offsets(name: string): Promise<ShownOffset[]> {

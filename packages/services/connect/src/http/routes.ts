@@ -17,7 +17,6 @@ export interface Call {
   readonly path: Readonly<Record<string, string>>
   readonly query: URLSearchParams
   readonly body: unknown
-  readonly authorization: string | undefined
 }
 
 export function json(status: number, body: unknown, headers: Readonly<Record<string, string>> = {}): Response {
@@ -103,7 +102,7 @@ const connectorRoutes: readonly Route[] = [
   {
     method: 'POST',
     path: '/connectors/:connector/tasks/:task/restart',
-    run: done(204, (call) => call.connectors.restartTask(name(call), task(call), call.authorization)),
+    run: done(204, (call) => call.connectors.restartTask(name(call), task(call))),
   },
   {
     method: 'GET',

@@ -18,6 +18,9 @@ export type ConfigRecord =
       readonly onlyFailed: boolean
       readonly includeTasks: boolean
     }
+  /** Only workers that check their peers write these two. They are tombstones, so compaction removes them. */
+  | { readonly type: 'proof'; readonly hash: string }
+  | { readonly type: 'restart-task'; readonly connector: string; readonly task: number }
   | { readonly type: 'session-key'; readonly key: string; readonly algorithm: string; readonly createdAt: number }
 
 /** The key and the value of a record. */
@@ -40,6 +43,10 @@ export function writeConfig(record: ConfigRecord): Written {
         json({ 'include-tasks': includeTasks, 'only-failed': onlyFailed }),
       ]
     }
+    case 'proof':
+      return [`ottla-proof-${record.hash}`, null]
+    case 'restart-task':
+      return [`ottla-restart-${record.connector}-${record.task}`, null]
     case 'session-key':
       return [
         'session-key',
@@ -66,7 +73,7 @@ export function readConfig(key: string, text: string | null): ConfigRecord | nul
     const state = (value?.['state.v2'] ?? value?.['state'] ?? null) as TargetState | null
     return { type: 'target-state', connector: connector('target-state-'), state }
   }
-  if (value === null) return null
+  if (value === null) return readTombstone(key)
   if (key.startsWith('task-')) {
     const [, name, task] = /^task-(.*)-(\d+)$/s.exec(key) ?? []
     return name === undefined ? null : { type: 'task', connector: name, task: Number(task), config: props(value) }
@@ -80,6 +87,13 @@ export function readConfig(key: string, text: string | null): ConfigRecord | nul
   if (key !== 'session-key') return null
   const { key: secret, algorithm, 'creation-timestamp': createdAt } = value
   return { type: 'session-key', key: String(secret), algorithm: String(algorithm), createdAt: Number(createdAt) }
+}
+
+function readTombstone(key: string): ConfigRecord | null {
+  const [, hash] = /^ottla-proof-([\da-f]{64})$/.exec(key) ?? []
+  if (hash !== undefined) return { type: 'proof', hash }
+  const [, connector, task] = /^ottla-restart-(.*)-(\d{1,9})$/s.exec(key) ?? []
+  return connector === undefined ? null : { type: 'restart-task', connector, task: Number(task) }
 }
 
 function fields(value: unknown): Fields {

@@ -1,6 +1,6 @@
 /** The configurations of all connectors, from a compacted topic that all workers share. */
 import type { Kafka } from '@ottla/client'
-import { TopicLog } from '@ottla/client/internal'
+import { Proofs, TopicLog } from '@ottla/client/internal'
 import type { Props } from '../config/read.ts'
 import { type ConfigRecord, readConfig, type TargetState, writeConfig } from './config-records.ts'
 import type { WorkerConfig } from './settings.ts'
@@ -16,9 +16,10 @@ export interface StoredConnector {
   readonly tasksVersion: number
 }
 
-export type Restart = Extract<ConfigRecord, { type: 'restart' }>
+export type Restart = Extract<ConfigRecord, { type: 'restart' | 'restart-task' }>
 
 export class ConfigStore {
+  readonly proofs: Proofs
   readonly #connectors = new Map<string, StoredConnector>()
   /** Task configurations that wait for their commit. */
   readonly #waiting = new Map<string, Map<number, Props>>()
@@ -28,7 +29,11 @@ export class ConfigStore {
   /** The offset after the last record. Workers of a group compare it. */
   offset = 0
 
-  private constructor(onChange: (restart: Restart | null) => void) {
+  private constructor(kafka: Kafka, onChange: (restart: Restart | null) => void) {
+    this.proofs = new Proofs(kafka.engine.world.cryptography, {
+      write: (hashes) => this.write(...hashes.map((hash) => ({ type: 'proof' as const, hash }))),
+      catchUp: () => this.catchUp(),
+    })
     this.#onChange = onChange
   }
 
@@ -43,7 +48,7 @@ export class ConfigStore {
   ): Promise<ConfigStore> {
     const { logger } = kafka.engine.world
     let isLoaded = false
-    const store = new ConfigStore((restart) => {
+    const store = new ConfigStore(kafka, (restart) => {
       if (isLoaded) onChange(restart)
     })
     const topic = config['config.storage.topic']
@@ -105,7 +110,11 @@ export class ConfigStore {
         else this.#states.set(record.connector, record.state)
         this.#change(record.connector, { targetState: record.state ?? 'STARTED' })
         break
+      case 'proof':
+        this.proofs.add(record.hash)
+        return
       case 'restart':
+      case 'restart-task':
         this.#onChange(record)
         return
       case 'session-key':

@@ -25,6 +25,7 @@ export interface WorkerConfig {
   readonly 'task.shutdown.graceful.timeout.ms': number
   readonly 'topic.tracking.enable': boolean
   readonly 'exactly.once.source.support': string
+  readonly 'ottla.trust.group.members': boolean
 }
 
 export const workerConfig: ConfigDefOf<WorkerConfig> = {
@@ -58,4 +59,8 @@ export const workerConfig: ConfigDefOf<WorkerConfig> = {
     default: 'disabled',
     oneOf: ['disabled', 'preparing', 'enabled'],
   }),
+  'ottla.trust.group.members': boolean(
+    'With authentication: whether every member of the group counts as a worker. Workers of Apache Kafka need it.',
+    { default: false },
+  ),
 }

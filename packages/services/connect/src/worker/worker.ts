@@ -23,6 +23,8 @@ export interface WorkerOptions {
   readonly plugins: Plugins
   /** `host:port` of the HTTP interface. It names this worker in the states of connectors. */
   readonly address: string
+  /** True if users must authenticate. Then the worker checks its peers. Default: false. */
+  readonly hasAuthentication?: boolean
   /**
    * Puts values in place of references such as `${env:PASSWORD}`. It may throw a ConfigError. Default: references stay
    * as they are.
@@ -39,6 +41,8 @@ export function partName(connector: string, task: TaskNumber): string {
 
 export class Worker {
   readonly address: string
+  /** True if only a client that may write the topic with configurations counts as another worker. */
+  readonly checksPeers: boolean
   readonly plugins: Plugins
   /** Never store or show its result. */
   readonly resolve: (props: Props) => Promise<Props>
@@ -57,6 +61,7 @@ export class Worker {
 
   private constructor(options: WorkerOptions, host: TaskHost, configs: ConfigStore) {
     this.address = options.address
+    this.checksPeers = options.hasAuthentication === true && !host.worker['ottla.trust.group.members']
     this.plugins = options.plugins
     this.resolve = options.resolve ?? (async (props) => props)
     this.host = host
@@ -71,6 +76,7 @@ export class Worker {
         heartbeatIntervalMs: host.worker['heartbeat.interval.ms'],
         rebalanceTimeoutMs: host.worker['rebalance.timeout.ms'],
       },
+      proofs: this.checksPeers ? configs.proofs : null,
       url: `http://${options.address}/`,
       allParts: async () => {
         await configs.catchUp()
@@ -82,7 +88,8 @@ export class Worker {
         this.#pump.pump()
         await this.#pump.whenIdle()
       },
-      failed: (error) => host.logger.log('error', 'this worker has left its group', { error: error.message }),
+      failed: (error) =>
+        host.logger.log('error', 'this worker has left its group, and joins it again', { error: error.message }),
     })
   }
 
@@ -109,7 +116,14 @@ export class Worker {
       const known = JSON.stringify(this.#parts())
       if (known !== this.#known) this.#group.changed()
       this.#known = known
-    } else void this.restart(restart.connector, restart.includeTasks ? 'all' : null, restart.onlyFailed)
+    } else if (restart.type === 'restart-task') void this.restart(restart.connector, restart.task)
+    else void this.restart(restart.connector, restart.includeTasks ? 'all' : null, restart.onlyFailed)
+  }
+
+  /** null if the worker is a member of its group, and so can run connectors. Otherwise the reason why it cannot. */
+  notReady(): string | null {
+    const { problem } = this.#group
+    return problem === null ? null : `this worker runs no connectors, because ${problem}`
   }
 
   /** False if another worker of the group runs this part. */

@@ -6,7 +6,7 @@ import type { Registry } from '../registry.ts'
 import { DEFAULT_CONTEXT, subjectIn } from '../subject-name.ts'
 import { APICURIO, apicurioRoutes } from './apicurio-routes.ts'
 import { type Call, PlainText, type Route } from './call.ts'
-import { forward } from './forward.ts'
+import { forward, isFromPeer, type Peers } from './forward.ts'
 import { bodyText, responseType } from './media-types.ts'
 import { schemaRoutes } from './schema-routes.ts'
 import { settingRoutes } from './setting-routes.ts'
@@ -24,13 +24,6 @@ const routes: readonly Route[] = [
   ...apicurioRoutes,
 ]
 
-interface Others {
-  /** Resolves to the URL of the registry that makes changes, or to null if it is this one. */
-  readonly primary: () => Promise<string | null>
-  /** The authority that has signed its certificate. */
-  readonly ca: string | Buffer | undefined
-}
-
 /** The rights of the user who has sent a request. */
 interface Rights {
   readonly mayRead: boolean
@@ -43,21 +36,21 @@ export type RegistryApp = App<Bindings>
 
 const EVERYTHING: Rights = { mayRead: true, mayChange: true }
 
-export function registryApp(registry: Registry, others: Others): RegistryApp {
+export function registryApp(registry: Registry, peers: Peers): RegistryApp {
   const app = createApi<Bindings>({ onError })
   for (const route of routes) {
     // Paths may begin with a context: `/contexts/.shop/subjects`.
     const paths = [route.path, `/contexts/:context${route.path === '/' ? '' : route.path}`]
     app.on(route.method, paths, async (c) => {
       const type = responseType(c.req.header('accept'))
+      if (!(await isFromPeer(peers, c.req.raw))) checkRights(c.env.rights ?? EVERYTHING, route)
       const bytes = await readBody(c, MAX_BODY_BYTES)
-      checkRights(c.env.rights ?? EVERYTHING, route)
-      const other = route.changes === true ? await others.primary() : null
-      if (other === null) {
+      const primary = route.changes === true ? await peers.election.primary() : null
+      if (primary === null || primary.url === null) {
         const result = await route.run(callOf(c, registry, route, bytes))
         return respond(200, type, result instanceof PlainText ? result.text : JSON.stringify(result))
       }
-      const { status, text } = await forward(other, others.ca, c.req.raw, bytes)
+      const { status, text } = await forward(peers, primary, c.req.raw, bytes)
       // The client may ask this registry for the result next.
       await registry.catchUp()
       return respond(status, type, text)

@@ -1,7 +1,14 @@
+/**
+ * Sends changes on to the primary registry. The password of the user never goes along. The first registry checks the
+ * user, and proves to the primary that it has done so.
+ */
+import { randomUUID } from 'node:crypto'
 import { once } from 'node:events'
 import http, { type IncomingMessage } from 'node:http'
 import https from 'node:https'
 import { text } from 'node:stream/consumers'
+import type { Proofs } from '@ottla/client/internal'
+import type { Election, Primary } from '../election.ts'
 import { RegistryError } from '../errors.ts'
 
 /**
@@ -9,31 +16,71 @@ import { RegistryError } from '../errors.ts'
  * each other forever.
  */
 const FORWARDED = 'x-forward'
+/** A random ticket that takes the place of the password. It is valid for one request to one registry. */
+export const TICKET = 'ottla-ticket'
 const TIMEOUT_MS = 60_000
-const PASSED: readonly string[] = ['accept', 'content-type', 'authorization']
+const PASSED: readonly string[] = ['accept', 'content-type']
 
-/** Sends a request to the primary registry, and returns its response. `ca` has signed its certificate. */
+export interface Peers {
+  readonly election: Election
+  /** null if the registries have no authentication. */
+  readonly proofs: Proofs | null
+  /** Set if this registry has HTTPS. `ca` has signed the certificates of its peers. */
+  readonly tls: { readonly ca?: string | Buffer | undefined } | undefined
+}
+
+/** Sends a request to the primary registry, and returns its response. */
 export async function forward(
-  primary: string,
-  ca: string | Buffer | undefined,
-  { url, method, headers }: Request,
+  { proofs, tls }: Peers,
+  primary: Primary,
+  request: Request,
   body: Buffer,
 ): Promise<{ readonly status: number; readonly text: string }> {
+  const { method, headers } = request
   if (headers.has(FORWARDED)) {
-    throw new RegistryError(50003, `another registry took this one for the primary, but that is ${primary}`)
+    throw new RegistryError(50003, `another registry took this one for the primary, but that is ${primary.url}`)
+  }
+  const target = new URL(primary.url!)
+  const isSecure = target.protocol === 'https:'
+  if (tls !== undefined && !isSecure) {
+    throw new RegistryError(
+      50003,
+      `this registry has HTTPS, but the primary ${primary.url} has not. Give it a certificate`,
+    )
   }
   const passed: Record<string, string> = { [FORWARDED]: 'true', 'content-length': String(body.length) }
   for (const name of PASSED) if (headers.has(name)) passed[name] = headers.get(name)!
-  const { pathname, search } = new URL(url)
-  const target = new URL(pathname + search, primary)
-  const options = { method, headers: passed, timeout: TIMEOUT_MS, ...(ca === undefined ? {} : { ca }) }
+  if (proofs !== null) {
+    passed[TICKET] = randomUUID()
+    await proofs.write([statementOf(primary.memberId, request, passed[TICKET])])
+  }
+  // The path is not resolved against the address, because `//host/` would replace the host.
+  const options = { method, path: pathOf(request), headers: passed, timeout: TIMEOUT_MS }
   try {
-    const sent = target.protocol === 'https:' ? https.request(target, options) : http.request(target, options)
+    const authority = tls?.ca === undefined ? {} : { ca: tls.ca }
+    const sent = isSecure ? https.request(target, { ...options, ...authority }) : http.request(target, options)
     sent.on('timeout', () => sent.destroy(new Error(`no response within ${TIMEOUT_MS / 1000} seconds`)))
     sent.end(body)
     const [response] = (await once(sent, 'response')) as [IncomingMessage]
     return { status: response.statusCode!, text: await text(response) }
   } catch (error) {
-    throw new RegistryError(50003, `the primary registry ${primary} does not respond: ${(error as Error).message}`)
+    throw new RegistryError(50003, `the primary registry ${primary.url} does not respond: ${(error as Error).message}`)
   }
+}
+
+/** True if a peer has sent the request, and has checked its user. Throws RegistryError for a wrong ticket. */
+export async function isFromPeer({ election, proofs }: Peers, request: Request): Promise<boolean> {
+  const ticket = request.headers.get(TICKET)
+  if (ticket === null || proofs === null) return false
+  if (await proofs.consume(statementOf(election.memberId, request, ticket))) return true
+  throw new RegistryError(40101, 'the request is not from a registry of this cluster, or the primary has changed')
+}
+
+function pathOf({ url }: Request): string {
+  const { pathname, search } = new URL(url)
+  return pathname + search
+}
+
+function statementOf(memberId: string, request: Request, ticket: string): string {
+  return JSON.stringify(['request', memberId, request.method, pathOf(request), ticket])
 }

@@ -1,0 +1,143 @@
+import type { Timer } from '@ottla/base'
+import { LeaveGroupRequestType } from '@ottla/protocol'
+import { groupCoordinator } from '../../engine/destination.ts'
+import type { Engine } from '../../engine/engine.ts'
+import { ClassicRounds, type RebalanceHandler } from './classic-rounds.ts'
+import type { MembershipOptions } from './membership.ts'
+import type { Proofs } from './proofs.ts'
+
+const RETRY_MS = 1000
+
+type Protocols = ReturnType<RebalanceHandler['protocols']>
+type Joined = Parameters<RebalanceHandler['assign']>[0]
+
+/**
+ * The membership of a service, such as a registry or a worker of Kafka Connect, in the group of its peers. After an
+ * error it joins again.
+ *
+ * Everybody with READ for the group can join it, and can even use the member id of another member. So with `proofs`,
+ * the leader counts only members that have proved their metadata, and a member accepts only a proved assignment.
+ */
+export class PeerGroup implements RebalanceHandler {
+  readonly protocolType: string
+  readonly #engine: Engine
+  readonly #options: MembershipOptions
+  readonly #work: RebalanceHandler
+  readonly #proofs: Proofs | null
+  #rounds: ClassicRounds
+  /** The protocols of this round. They must not change between their proof and JoinGroup. */
+  #protocols: Protocols = []
+  #retry: Timer | null = null
+  #hasLeft = false
+  /** Why this member has no assignment. null if it has one. */
+  problem: string | null
+
+  /** Without `proofs`, every member of the group is a peer. */
+  constructor(engine: Engine, options: MembershipOptions, work: RebalanceHandler, proofs: Proofs | null) {
+    this.protocolType = work.protocolType
+    this.#engine = engine
+    this.#options = options
+    this.#work = work
+    this.#proofs = proofs
+    this.#rounds = new ClassicRounds(engine, options, this)
+    this.problem = `it has not joined the group ${options.groupId} yet`
+  }
+
+  get memberId(): string {
+    return this.#rounds.identity.memberId
+  }
+
+  start(): void {
+    this.#rounds.start()
+  }
+
+  /** Begins another round soon. */
+  rejoin(): void {
+    this.#rounds.rejoin()
+  }
+
+  async leave(): Promise<void> {
+    this.#hasLeft = true
+    this.#retry?.cancel()
+    await this.#rounds.leave()
+  }
+
+  async prepare(): Promise<void> {
+    await this.#work.prepare()
+    this.#protocols = this.#work.protocols()
+    const { memberId } = this
+    // The first JoinGroup only gets a member id.
+    if (memberId === '') return
+    await this.#proofs?.write(this.#protocols.map(({ metadata }) => statement('member', memberId, metadata)))
+  }
+
+  protocols(): Protocols {
+    return this.#protocols
+  }
+
+  async assign(joined: Joined): ReturnType<RebalanceHandler['assign']> {
+    if (this.#proofs === null) return await this.#work.assign(joined)
+    const { members: all, generationId } = joined
+    const isPeer = await this.#proofs.check(all.map((one) => statement('member', one.memberId, one.metadata)))
+    const stranger = all.find((_, at) => !isPeer[at])
+    if (stranger !== undefined) this.#warn('a member of the group is not a peer, and gets no work', stranger.memberId)
+    const assignments = await this.#work.assign({ ...joined, members: all.filter((_, at) => isPeer[at]) })
+    await this.#proofs.write(
+      assignments.map(({ memberId, assignment }) => statement(`assignment ${generationId}`, memberId, assignment)),
+    )
+    return assignments
+  }
+
+  async take(assignment: Buffer): Promise<boolean> {
+    const { memberId, generationId, leaderId = '' } = this.#rounds.identity
+    const proved = await this.#proofs?.check([statement(`assignment ${generationId}`, memberId, assignment)])
+    if (proved?.[0] === false) {
+      await this.lost()
+      this.#warn('the assignment is not from a peer, so the leader of the group is removed', leaderId)
+      if (leaderId !== memberId) await this.#remove(leaderId)
+      return true
+    }
+    const isIncomplete = await this.#work.take(assignment)
+    this.problem = null
+    return isIncomplete
+  }
+
+  async release(): Promise<void> {
+    this.problem = `it has left the group ${this.#options.groupId}`
+    await this.#work.release()
+  }
+
+  async lost(): Promise<void> {
+    this.problem = `it has lost its assignment in the group ${this.#options.groupId}`
+    await this.#work.lost()
+  }
+
+  failed(error: Error): void {
+    if (this.#hasLeft) return
+    this.problem = `it cannot join the group ${this.#options.groupId}: ${error.message}`
+    this.#work.failed(error)
+    this.#retry = this.#engine.world.clock.schedule(RETRY_MS, () => {
+      this.#rounds = new ClassicRounds(this.#engine, this.#options, this)
+      this.#rounds.start()
+    })
+  }
+
+  /** The coordinator then makes one of the remaining members the leader. */
+  async #remove(memberId: string): Promise<void> {
+    const { groupId } = this.#options
+    const members = [{ memberId, groupInstanceId: null, reason: 'it is not a peer', unknownTags: null }]
+    const body = (version: number) =>
+      LeaveGroupRequestType.create(version < 3 ? { groupId, memberId } : { groupId, members })
+    // After an error, the next round tries again.
+    await this.#engine.attempt(LeaveGroupRequestType, body, groupCoordinator(groupId)).catch(() => {})
+  }
+
+  #warn(message: string, memberId: string): void {
+    this.#engine.world.logger.log('warn', message, { group: this.#options.groupId, member: memberId.slice(0, 200) })
+  }
+}
+
+/** A member id is never used again, so nobody can replay a statement in a later group. */
+function statement(kind: string, memberId: string, bytes: Uint8Array): string {
+  return JSON.stringify([kind, memberId, Buffer.from(bytes).toString('base64')])
+}
