@@ -12,7 +12,7 @@ async function update(host: TestHost, feature: string, level: number, upgradeTyp
     return 'done'
   } catch (error) {
     const { errorCode, message } = error as { errorCode: number; message: string }
-    expect([ErrorCode.INVALID_UPDATE_VERSION, ErrorCode.INVALID_REQUEST]).toContain(errorCode)
+    expect(errorCode).toBe(ErrorCode.INVALID_UPDATE_VERSION)
     return message
   }
 }

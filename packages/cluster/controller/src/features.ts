@@ -61,9 +61,8 @@ export class FeatureControl {
         `Invalid update version ${level} for feature ${feature}. ${reason}`,
       )
     }
-    if (upgradeType < UPGRADE || upgradeType > UNSAFE_DOWNGRADE) {
-      throw new ControllerError(ErrorCode.INVALID_REQUEST, 'The controller does not support the given upgrade type.')
-    }
+    if (upgradeType < UPGRADE || upgradeType > UNSAFE_DOWNGRADE)
+      refuse('The controller does not support the given upgrade type.')
     if (level < 0) refuse('A feature version cannot be less than 0.')
     const problem = this.#whoLacks(feature, level)
     if (problem !== null) refuse(problem)

@@ -43,8 +43,7 @@ function describe({ owners }: DescribeDelegationTokenRequest, call: Call): Descr
       return createDescribeDelegationTokenResponseDescribedDelegationToken({
         principalType,
         principalName,
-        tokenRequesterPrincipalType,
-        tokenRequesterPrincipalName,
+        ...(call.apiVersion < 3 ? {} : { tokenRequesterPrincipalType, tokenRequesterPrincipalName }),
         issueTimestamp: token.issueTimestamp,
         expiryTimestamp: token.expirationTimestamp,
         maxTimestamp: token.maxTimestamp,

@@ -32,7 +32,9 @@ export const createDelegationTokenHandler: AnyHandler<ControllerServices> = cont
     if (owner !== call.principal && !isAllowed(call, 'CREATE_TOKENS', 'USER', owner)) {
       throw new ControllerError(ErrorCode.DELEGATION_TOKEN_AUTHORIZATION_FAILED, 'refused')
     }
-    return shard.createDelegationToken(request, call.principal, owner, now)
+    const created = shard.createDelegationToken(request, call.principal, owner, now)
+    if (call.apiVersion >= 3) return created
+    return { ...created, reply: { ...created.reply, tokenRequesterPrincipalType: '', tokenRequesterPrincipalName: '' } }
   },
   refused: (_request, errorCode) => createCreateDelegationTokenResponse({ errorCode }),
 })

@@ -1,7 +1,7 @@
 /**
  * UpdateFeatures, versions 0-2 (KIP-584, KIP-778, KIP-1022). The client needs ALTER on the cluster.
  *
- * - All updates are made, or none. v0 and v1 repeat the error for each feature.
+ * - All updates are made, or none. v0 and v1 list the features only after a success.
  * - v0: a flag allows downgrades. v1: the client chooses the type of downgrade, and can ask only for the checks.
  * - The quorum stores the level of `kraft.version` in its own records. This level can only rise.
  */
@@ -34,7 +34,7 @@ async function updateFeatures(request: UpdateFeaturesRequest, call: ControllerCa
     createUpdateFeaturesResponse({
       errorCode,
       errorMessage,
-      results: request.featureUpdates.map(({ feature }) =>
+      results: (errorCode === ErrorCode.NONE ? request.featureUpdates : []).map(({ feature }) =>
         createUpdateFeaturesResponseUpdatableFeatureResult({ feature, errorCode, errorMessage }),
       ),
     })

@@ -1,13 +1,14 @@
 /** Several nodes in a simulated world. Each has its own machine, with a disk, a clock and a network address. */
 
 import { assert, type Disk, type Logger, MetricRegistry, silentLogger } from '@ottla/base'
-import { Kafka } from '@ottla/client'
+import { Kafka, type KafkaOptions } from '@ottla/client'
 import { nodeCryptography } from '@ottla/io-node'
 import { ProcessClock, SimClock, SimDisk, SimNetwork, SimRandom } from '@ottla/io-sim'
 import { BrokerConfig, type PartitionRegistration } from '@ottla/metadata'
 import { formatStorage, KRAFT_VERSIONS, type VoterSet } from '@ottla/raft'
 import { schemaRules } from '@ottla/registry/enforcement'
 import { KafkaNode } from '../kafka-node.ts'
+import { nodeSecurity } from '../security/node-security.ts'
 import { formatRecords } from '../storage/storage.ts'
 
 export const CLUSTER_ID = 'MkU3OEVBNTcwNTJENDM2Qg'
@@ -36,7 +37,7 @@ export class SimCluster {
   readonly network: SimNetwork = new SimNetwork({ clock: this.clock, latency: () => 0.5 })
   /** The logger of nodes that are started from now on. */
   logger: Logger = silentLogger
-  /** More properties of a node, by its id. */
+  /** More properties of a node, by its id. Only a listener with the name USERS can have SASL. */
   readonly properties: Map<number, Properties> = new Map()
   readonly #random: SimRandom
   readonly #members = new Map<number, Member>()
@@ -77,15 +78,18 @@ export class SimCluster {
     assert(member !== undefined && member.clock === null, 'the node is formatted and does not run')
     const clock = new ProcessClock(this.clock)
     member.clock = clock
+    const config = new BrokerConfig(this.#propertiesOf(id, member.roles))
+    const hasSasl = config.securityProtocols.get('USERS') === 'SASL_PLAINTEXT'
     const node = await KafkaNode.start({
       recordRules: schemaRules,
-      config: new BrokerConfig(this.#propertiesOf(id, member.roles)),
+      config,
       world: {
         clock,
         random: this.#random.fork(`start ${this.#starts++}`),
         disk: member.disk.mount() as Disk,
         network: this.network.host(hostOf(id)),
         logger: this.logger,
+        ...(hasSasl && { security: nodeSecurity(config, clock, this.logger) }),
       },
       metrics: new MetricRegistry(),
     })
@@ -143,7 +147,7 @@ export class SimCluster {
   }
 
   /** A client on a machine of its own. Drive the clock until its calls have a response. */
-  client(): Kafka {
+  client(options: Partial<KafkaOptions> = {}): Kafka {
     const brokers = [...this.#members].filter(([, { roles }]) => roles !== 'controller')
     return new Kafka({
       brokers: brokers.map(([id]) => `${hostOf(id)}:${BROKER_PORT}`),
@@ -154,6 +158,7 @@ export class SimCluster {
         cryptography: nodeCryptography,
         logger: silentLogger,
       },
+      ...options,
     })
   }
 

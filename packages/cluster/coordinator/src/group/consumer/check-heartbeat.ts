@@ -1,4 +1,5 @@
 import { type ConsumerGroupHeartbeatRequest, ErrorCode } from '@ottla/protocol'
+import { isBlank } from '../blank.ts'
 import { AWAY } from './heartbeat.ts'
 import { Refusal } from './refusal.ts'
 
@@ -10,12 +11,12 @@ export function checkHeartbeat(request: ConsumerGroupHeartbeatRequest, assignors
   const demand = (isRight: boolean, message: string): void => {
     if (!isRight) throw new Refusal(ErrorCode.INVALID_REQUEST, message)
   }
-  demand(groupId !== '', "GroupId can't be empty.")
-  demand(instanceId !== '', "InstanceId can't be empty.")
-  demand(rackId !== '', "RackId can't be empty.")
+  demand(!isBlank(groupId), "GroupId can't be empty.")
+  demand(!isBlank(instanceId), "InstanceId can't be empty.")
+  demand(!isBlank(rackId), "RackId can't be empty.")
   demand(memberEpoch >= AWAY, `MemberEpoch is ${memberEpoch}, but must be greater than or equal to -2.`)
   if (memberEpoch > 0 || memberEpoch === LEAVING || memberEpoch === AWAY)
-    demand(memberId !== '', "MemberId can't be empty.")
+    demand(!isBlank(memberId), "MemberId can't be empty.")
   if (memberEpoch === AWAY) demand(instanceId !== null, "InstanceId can't be null.")
   if (memberEpoch === 0) {
     demand(request.rebalanceTimeoutMs !== -1, 'RebalanceTimeoutMs must be provided in first request.')

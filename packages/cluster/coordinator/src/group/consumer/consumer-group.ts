@@ -135,7 +135,7 @@ export class ConsumerGroup implements Group {
           clientId: member.clientId,
           clientHost: member.clientHost,
           subscribedTopicNames: [...member.subscribedTopicNames],
-          subscribedTopicRegex: member.subscribedTopicRegex || null,
+          subscribedTopicRegex: member.subscribedTopicRegex ?? '',
           assignment: this.#named(assignment.assigned.keys()),
           targetAssignment: this.#named(this.#stored.targetOf(memberId)),
           memberType: isClassic(member) ? CLASSIC_MEMBER : CONSUMER_MEMBER,

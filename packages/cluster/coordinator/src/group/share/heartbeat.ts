@@ -13,6 +13,7 @@ import {
   type ShareGroupHeartbeatResponse,
   type ShareGroupMemberMetadataValue,
 } from '@ottla/protocol'
+import { isBlank } from '../blank.ts'
 import { byTopic, type PartitionKey, partitionKey, topicOf } from '../consumer/partitions.ts'
 import { Refusal } from '../consumer/refusal.ts'
 import { type GroupRecord, shareRecords } from '../records.ts'
@@ -52,9 +53,9 @@ export function checkHeartbeat(request: ShareGroupHeartbeatRequest): void {
   const demand = (isRight: boolean, message: string): void => {
     if (!isRight) throw new Refusal(ErrorCode.INVALID_REQUEST, message)
   }
-  demand(memberId !== '', "MemberId can't be empty.")
-  demand(groupId !== '', "GroupId can't be empty.")
-  demand(rackId !== '', "RackId can't be empty.")
+  demand(!isBlank(memberId), "MemberId can't be empty.")
+  demand(!isBlank(groupId), "GroupId can't be empty.")
+  demand(!isBlank(rackId), "RackId can't be empty.")
   demand(memberEpoch >= -1, 'MemberEpoch is invalid.')
   demand(
     memberEpoch !== 0 || (subscribedTopicNames?.length ?? 0) > 0,

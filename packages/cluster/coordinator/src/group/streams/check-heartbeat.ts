@@ -1,4 +1,5 @@
 import { ErrorCode, type StreamsGroupHeartbeatRequest } from '@ottla/protocol'
+import { isBlank } from '../blank.ts'
 import { Refusal } from '../consumer/refusal.ts'
 import { AWAY } from './members.ts'
 
@@ -11,10 +12,10 @@ export function checkHeartbeat(request: StreamsGroupHeartbeatRequest): void {
     topology === null || topology.subtopologies.every(({ sourceTopicRegex }) => sourceTopicRegex.length === 0),
     'Regular expressions for source topics are not supported yet.',
   )
-  demand(memberId !== '', "MemberId can't be empty.")
-  demand(groupId !== '', "GroupId can't be empty.")
-  demand(instanceId !== '', "InstanceId can't be empty.")
-  demand(rackId !== '', "RackId can't be empty.")
+  demand(!isBlank(memberId), "MemberId can't be empty.")
+  demand(!isBlank(groupId), "GroupId can't be empty.")
+  demand(!isBlank(instanceId), "InstanceId can't be empty.")
+  demand(!isBlank(rackId), "RackId can't be empty.")
   demand(memberEpoch >= AWAY, `MemberEpoch is ${memberEpoch}, but must be greater than or equal to -2.`)
   if (memberEpoch === AWAY) demand(instanceId !== null, "InstanceId can't be null.")
   if (memberEpoch === 0) checkJoin(request)

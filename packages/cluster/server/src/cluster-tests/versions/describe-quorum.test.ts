@@ -5,7 +5,7 @@ import {
   DescribeQuorumRequestType,
 } from '@ottla/protocol'
 import { expect, it } from 'vitest'
-import { SimCluster } from './cluster.test-support.ts'
+import { SimCluster } from '../cluster.test-support.ts'
 
 it.each([0, 1, 2])('DescribeQuorum version %i lists voters that have directory ids', async (version) => {
   const cluster = await SimCluster.format(1, new Map([1, 2, 3].map((id) => [id, 'broker,controller'])))
