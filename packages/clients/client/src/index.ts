@@ -33,7 +33,14 @@ export type { OffsetAndMetadata } from './consumer/group/group-offsets.ts'
 export type { ConsumerGroupMetadata } from './consumer/group/membership.ts'
 export type { AssignorName, GroupOptions } from './consumer/group/options.ts'
 export type { ConsumerLag } from './consumer/lag.ts'
-export type { ConsumerOptions, FetchOptions, RecordOf, StartOffset, Subscription } from './consumer/options.ts'
+export type {
+  ConsumerOptions,
+  FetchOptions,
+  OffsetReset,
+  RecordOf,
+  StartOffset,
+  Subscription,
+} from './consumer/options.ts'
 export type { ConsumerRecord, RecordHeaders } from './consumer/record.ts'
 export type { RetryOptions } from './consumer/retry.ts'
 export type { RunOptions } from './consumer/run.ts'

@@ -79,11 +79,15 @@ export class Kafka {
     return consumer
   }
 
-  /** Closes all consumers, then the producers after they have sent their records, and then the connections. */
+  /**
+   * Closes all consumers, then the producers after they have sent their records, and then the connections. If one of
+   * them fails, it closes the rest and rejects with the first error.
+   */
   async close(): Promise<void> {
-    await Promise.all(Array.from(this.#consumers, (consumer) => consumer.close()))
-    await Promise.all(Array.from(this.#producers, (producer) => producer.close()))
+    const consumers = await Promise.allSettled(Array.from(this.#consumers, (consumer) => consumer.close()))
+    const producers = await Promise.allSettled(Array.from(this.#producers, (producer) => producer.close()))
     this.engine.close()
+    for (const result of [...consumers, ...producers]) if (result.status === 'rejected') throw result.reason
   }
 
   async [Symbol.asyncDispose](): Promise<void> {

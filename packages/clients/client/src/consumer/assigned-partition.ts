@@ -1,3 +1,4 @@
+import { type Uuid, ZERO_UUID } from '@ottla/base'
 import { batchLastOffset, batchLeaderEpoch, batchMagic, ErrorCode, lastOffsetOf, nextBatch } from '@ottla/protocol'
 import { KafkaError } from '../errors.ts'
 import { BatchReader, type Chunk } from './batch-reader.ts'
@@ -31,6 +32,10 @@ export class AssignedPartition {
 
   /** The start, as long as its offset is unknown. null when the offset is known. */
   start: StartOffset | 'reset' | null
+  /** The position that the broker has refused as out of range, until the new one is known. Otherwise -1. */
+  outOfRange = -1
+  /** The id of the topic to which the offsets belong. The zero uuid while it is unknown. */
+  topicId: Uuid = ZERO_UUID
   fetchOffset = -1
   /**
    * The leader epoch of the last fetched batch. With it, the broker notices if records of this consumer were lost
@@ -67,6 +72,8 @@ export class AssignedPartition {
    * Changes after a seek, and when the partition is removed. Records that were delivered before then no longer count.
    */
   version = 0
+  /** The last `version` before the partition was removed. -1 while it is assigned. */
+  removedAtVersion = -1
 
   /** All records before this offset are processed. -1 while the start is unknown. */
   processed = -1
@@ -117,6 +124,7 @@ export class AssignedPartition {
   /** Continues at another place. Forgets all fetched records, and records that are being processed no longer count. */
   seek(start: StartOffset | 'reset', leaderEpoch = -1): void {
     this.version++
+    this.outOfRange = -1
     this.postponed = false
     this.#returned = []
     this.start = typeof start === 'number' ? null : start

@@ -37,6 +37,8 @@ export class Batch<R extends ConsumerRecord<unknown, unknown>> implements Record
   readonly #end: number
   /** The offset of the last resolved record. -1 if there is none. */
   resolvedOffset = -1
+  /** True if `isStale` has returned true. The caller may have left out records then. */
+  wasSeenStale = false
 
   constructor(from: AssignedPartition, raw: readonly ConsumerRecord[], records: readonly R[]) {
     this.from = from
@@ -56,7 +58,9 @@ export class Batch<R extends ConsumerRecord<unknown, unknown>> implements Record
   }
 
   get isStale(): boolean {
-    return this.isVoid || this.from.paused || this.from.withheld
+    const isStale = this.isVoid || this.from.paused || this.from.withheld
+    this.wasSeenStale ||= isStale
+    return isStale
   }
 
   /** True after a seek, or if the partition was removed. Then it does not matter whether the records are processed. */
@@ -70,7 +74,8 @@ export class Batch<R extends ConsumerRecord<unknown, unknown>> implements Record
 
   resolve(record: ConsumerRecord<unknown, unknown>): void {
     this.resolvedOffset = record.offset
-    if (this.isVoid) return
+    // The progress in a removed partition counts if this consumer gets it back. See `GroupStarts`.
+    if (this.isVoid && this.from.removedAtVersion !== this.#version) return
     const next = record.offset === this.raw.at(-1)!.offset ? Math.max(this.#end, record.offset + 1) : record.offset + 1
     this.from.resolve(next, record.leaderEpoch, record.timestamp)
   }

@@ -219,7 +219,8 @@ export class Consumer<R extends ConsumerRecord<unknown, unknown> = ConsumerRecor
 
   /**
    * Stops, waits until the current records are processed, commits them, and leaves the group. Do not await it inside
-   * `eachRecord` or inside a loop over this consumer: both would wait for each other for ever. Call `stop` there.
+   * `eachRecord` or inside a loop over this consumer: it would wait for that record, for 80 % of `rebalanceTimeoutMs`.
+   * Call `stop` there.
    * Without a group there is nothing to commit, so `close` does not wait for the record that a loop still has.
    */
   close(): Promise<void> {
@@ -234,11 +235,14 @@ export class Consumer<R extends ConsumerRecord<unknown, unknown> = ConsumerRecor
   async #close(): Promise<void> {
     this.#feed.stop()
     this.#unfollow()
-    if (this.#group !== null) await this.#group.close()
-    else if (this.#isRunning) await this.#feed.settle([...this.#fetcher.partitions.values()], CLOSE_TIMEOUT_MS)
-    await this.#feed.retry?.close()
-    this.#fetcher.close()
-    this.#onClosed()
+    try {
+      if (this.#group !== null) await this.#group.close()
+      else if (this.#isRunning) await this.#feed.settle([...this.#fetcher.partitions.values()], CLOSE_TIMEOUT_MS)
+    } finally {
+      await this.#feed.retry?.close()
+      this.#fetcher.close()
+      this.#onClosed()
+    }
   }
 
   #begin(): Promise<void> {
@@ -281,6 +285,7 @@ export class Consumer<R extends ConsumerRecord<unknown, unknown> = ConsumerRecor
       }
     }
     await this.#engine.topics(names, { create: this.#create })
+    if (this.#feed.stopped) return
     addMissing('reset')
     this.#unfollow = this.#engine.metadata.onChange(() => addMissing('earliest'))
   }

@@ -58,6 +58,7 @@ function script(
     leader: () => leader,
     topic: () => ({ id: TOPIC_ID }),
     learnLeader: () => false,
+    onChange: () => () => {},
   }
   const world = nodeWorld({ logger: silentLogger })
   const rest = { options: {}, closeLane: () => {}, refresh: () => Promise.resolve() }

@@ -1,4 +1,4 @@
-import { backoffMs, type Timer } from '@ottla/base'
+import { backoffMs, type Timer, ZERO_UUID } from '@ottla/base'
 import {
   ErrorCode,
   errorInfo,
@@ -37,6 +37,7 @@ export class Fetcher {
   readonly #partitions = new Map<string, AssignedPartition>()
   readonly #sources = new Map<number, Source>()
   readonly #onChange: () => void
+  #unfollow: (() => void) | null = null
   #resolving = false
   #scheduled = false
   #timer: Timer | null = null
@@ -56,11 +57,12 @@ export class Fetcher {
 
   add(partition: AssignedPartition): void {
     this.#partitions.set(partition.key, partition)
+    if (!this.#closed) this.#unfollow ??= this.#engine.metadata.onChange(() => this.#checkTopicIds())
     this.wake()
   }
 
   remove(partition: AssignedPartition): void {
-    partition.version++
+    partition.removedAtVersion = partition.version++
     partition.request = null
     this.#partitions.delete(partition.key)
   }
@@ -100,6 +102,7 @@ export class Fetcher {
 
   close(): void {
     this.#closed = true
+    this.#unfollow?.()
     this.#timer?.cancel()
     this.#engine.closeLane(this.#settings.lane)
     this.#engine.closeLane(this.#hurryLane)
@@ -107,6 +110,22 @@ export class Fetcher {
 
   get #hurryLane(): string {
     return `${this.#settings.lane}-now`
+  }
+
+  /** The offsets of a deleted topic mean nothing in a new one with the same name. All its records are new. */
+  #checkTopicIds(): void {
+    for (const assigned of this.#partitions.values()) {
+      const { topic, partition, topicId, position } = assigned
+      const id = this.#engine.metadata.topic(topic)?.id ?? ZERO_UUID
+      if (id === topicId || id === ZERO_UUID || topicId === ZERO_UUID) continue
+      const message = 'a topic was deleted and created again, so this consumer reads the new one from its start'
+      this.#engine.world.logger.log('warn', message, { topic, partition, from: position })
+      assigned.topicId = id
+      assigned.committed = -1
+      assigned.preferredReplica = -1
+      assigned.seek('earliest')
+      this.wake()
+    }
   }
 
   #run(): void {
@@ -262,16 +281,23 @@ export class Fetcher {
       for (const { records } of topic.partitions) total += records?.length ?? 0
     }
     let news = false
+    let isBound = false
     for (const topic of response.responses) {
       const name = topic.topic === '' ? names.get(topic.topicId) : topic.topic
       for (const data of topic.partitions) {
         const partition = name === undefined ? undefined : this.#partitions.get(keyOf(name, data.partitionIndex))
         // Ignore the response if there was a seek, or if the partition was removed.
         if (partition === undefined || partition.request !== request) continue
+        if (data.errorCode === ErrorCode.NONE && partition.topicId === ZERO_UUID) {
+          partition.topicId = topic.topicId
+          isBound = true
+        }
         if (data.errorCode !== ErrorCode.NONE) this.#refused(partition, data, response)
         else news = this.#take(partition, data, total) || news
       }
     }
+    // The metadata may have changed while the request was on its way.
+    if (isBound) this.#checkTopicIds()
     if (news) this.#onChange()
   }
 
@@ -316,7 +342,10 @@ export class Fetcher {
     partition.preferredReplica = -1
     if (errorCode === ErrorCode.OFFSET_OUT_OF_RANGE) {
       // A follower may not have the offset. Then ask the leader.
-      if (!fromFollower) partition.seek('reset')
+      if (fromFollower) return
+      const { position } = partition
+      partition.seek('reset')
+      partition.outOfRange = position
       return
     }
     const { metadata } = this.#engine

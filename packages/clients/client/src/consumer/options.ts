@@ -9,13 +9,17 @@ import type { RetryOptions } from './retry.ts'
  */
 export type StartOffset = number | 'earliest' | 'latest' | { readonly timestamp: number }
 
+/** A value of `autoOffsetReset`. A timestamp is in ms since 1970. */
+export type OffsetReset = 'earliest' | 'latest' | 'none' | { readonly timestamp: number }
+
 /** Options for fetching records. They have Kafka's names, for example `fetchMinBytes` for `fetch.min.bytes`. */
 export interface FetchOptions {
   /**
    * The start if there is no committed offset, or if its record is already deleted. With `none`, this is an error. The
-   * default `latest` delivers only new records.
+   * default `latest` delivers only new records: partitions that are created while the consumer runs are read from their
+   * start. A function chooses for each topic.
    */
-  readonly autoOffsetReset?: 'earliest' | 'latest' | 'none' | { readonly timestamp: number }
+  readonly autoOffsetReset?: OffsetReset | ((topic: string) => OffsetReset)
   /** `read_committed` leaves out records of aborted and open transactions. Default `read_uncommitted`. */
   readonly isolationLevel?: 'read_committed' | 'read_uncommitted'
   /**
@@ -65,6 +69,10 @@ export function fetchSettingsOf(options: FetchOptions, lane: string): FetchSetti
     checkCrcs: options.checkCrcs ?? true,
     maxHeaders: options.maxHeaders ?? Infinity,
   }
+}
+
+export function resetOf({ autoOffsetReset }: FetchSettings, topic: string): OffsetReset {
+  return typeof autoOffsetReset === 'function' ? autoOffsetReset(topic) : autoOffsetReset
 }
 
 /** A subscription: the name of a topic, a typed topic, or a pattern for names. Patterns need a group. */

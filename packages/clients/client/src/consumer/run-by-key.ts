@@ -82,8 +82,8 @@ export class KeyedRun<R extends AnyRecord> {
     for (let one = queue.shift(); one !== undefined; one = queue.shift()) {
       const { batch } = one
       try {
-        if (!this.#hasFailed()) {
-          if (!batch.isVoid) await this.#call(one)
+        if (!this.#hasFailed() && !batch.isVoid) {
+          await this.#call(one)
           one.done = true
           resolveFirst(one.row)
         }
@@ -114,7 +114,7 @@ export class KeyedRun<R extends AnyRecord> {
     const name = `${from.key}#${from.version}`
     let row = this.#rows.get(name)
     if (row === undefined) {
-      for (const [old, { length }] of this.#rows) if (length === 0) this.#rows.delete(old)
+      for (const [old, [first]] of this.#rows) if (first?.batch.isVoid ?? true) this.#rows.delete(old)
       row = []
       this.#rows.set(name, row)
     }

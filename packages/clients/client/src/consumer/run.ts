@@ -11,8 +11,8 @@ export interface RunOptions<R extends AnyRecord> {
   readonly eachRecord?: (record: R) => unknown
   /**
    * Called with many records of one partition. When the promise resolves, all of them count as processed. If the
-   * function has called `batch.resolve(record)`, only the records up to this one count. Other records are delivered
-   * again.
+   * function has called `batch.resolve(record)`, only the records up to this one count. If it has seen that
+   * `batch.isStale` is true, only resolved records count. Other records are delivered again.
    */
   readonly eachBatch?: (batch: RecordBatch<R>) => unknown
   /** If false, only records that are resolved with `batch.resolve` count as processed. Default true. */
@@ -96,7 +96,7 @@ async function processBatch<R extends AnyRecord>(
   try {
     if (batch.isStale) return
     await eachBatch(batch)
-    if (autoResolve && batch.resolvedOffset < 0) batch.resolve(batch.raw.at(-1)!)
+    if (autoResolve && batch.resolvedOffset < 0 && !batch.wasSeenStale) batch.resolve(batch.raw.at(-1)!)
   } finally {
     const first = batch.records.findIndex((record) => record.offset > batch.resolvedOffset)
     feed.release(batch, first < 0 ? batch.records.length : first)

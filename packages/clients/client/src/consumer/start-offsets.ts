@@ -3,7 +3,7 @@ import { callLeaders } from '../engine/call-leaders.ts'
 import type { Engine } from '../engine/engine.ts'
 import { KafkaError } from '../errors.ts'
 import type { AssignedPartition } from './assigned-partition.ts'
-import type { FetchSettings, StartOffset } from './options.ts'
+import { type FetchSettings, resetOf, type StartOffset } from './options.ts'
 
 const LATEST = -1n
 const EARLIEST = -2n
@@ -29,9 +29,18 @@ export async function resolveOffsets(
   for (const [i, one] of asked.entries()) {
     const result = atEnd.includes(one) ? ends[atEnd.indexOf(one)]! : found[i]!
     if (one.assigned.version !== one.version) continue
-    if (isFound(result)) one.assigned.seek(result.offset)
+    if (isFound(result)) begin(engine, one.assigned, result.offset)
     else if (!result.retriable) throw result
   }
+}
+
+function begin(engine: Engine, assigned: AssignedPartition, to: number): void {
+  const { topic, partition, outOfRange: from } = assigned
+  assigned.seek(to)
+  if (from < 0) return
+  const effect = to > from ? `skips ${to - from} offsets` : 'may read records again'
+  const message = `the offset of this consumer is out of range, so it follows \`autoOffsetReset\` and ${effect}`
+  engine.world.logger.log('warn', message, { topic, partition, from, to })
 }
 
 /** Returns offsets by time. The special times -1 and -2 mean the end and the start. */
@@ -66,7 +75,7 @@ export function listOffsets(
 }
 
 function timestampOf({ start, topic, partition }: AssignedPartition, settings: FetchSettings): bigint {
-  const place = start === 'reset' ? settings.autoOffsetReset : (start as Exclude<StartOffset, number>)
+  const place = start === 'reset' ? resetOf(settings, topic) : (start as Exclude<StartOffset, number>)
   if (place === 'earliest') return EARLIEST
   if (place === 'latest') return LATEST
   if (typeof place === 'object') return BigInt(place.timestamp)

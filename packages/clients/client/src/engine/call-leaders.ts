@@ -1,6 +1,7 @@
 import type { RequestType } from '@ottla/protocol'
 import { ErrorCode } from '@ottla/protocol'
 import { brokerError, KafkaError } from '../errors.ts'
+import type { Deadline } from './deadline.ts'
 import { broker } from './destination.ts'
 import type { CallOptions, Engine } from './engine.ts'
 import { DEFAULT_MISSING_TOPIC_TIMEOUT_MS } from './options.ts'
@@ -34,8 +35,9 @@ export async function callLeaders<Q, R, P extends TopicPartition, A extends { re
   const missingUntil =
     engine.world.clock.monotonic() + (engine.options.missingTopicTimeoutMs ?? DEFAULT_MISSING_TOPIC_TIMEOUT_MS)
   for (let left = partitions; ; ) {
-    const groups = await byLeader(engine, left, options, results)
-    await Promise.all([...groups].map(([id, group]) => ask(engine, type, id, group, request, options, results)))
+    const groups = await byLeader(engine, left, deadline, results)
+    const limited = { ...options, deadline }
+    await Promise.all([...groups].map(([id, group]) => ask(engine, type, id, group, request, limited, results)))
     const mayAppear = engine.world.clock.monotonic() < missingUntil
     left = left.filter((partition) => {
       const result = results.get(partition)
@@ -53,17 +55,17 @@ export async function callLeaders<Q, R, P extends TopicPartition, A extends { re
 async function byLeader<P extends TopicPartition, A>(
   engine: Engine,
   partitions: readonly P[],
-  options: { readonly signal?: AbortSignal },
+  deadline: Deadline,
   results: Map<P, A | KafkaError>,
 ): Promise<Map<number, P[]>> {
   const groups = new Map<number, P[]>()
   const topics = new Map<string, KafkaError | null>()
   for (const { topic } of partitions) topics.set(topic, null)
-  const signal = options.signal === undefined ? {} : { signal: options.signal }
+  const limit = { totalTimeoutMs: deadline.leftMs, ...(deadline.signal && { signal: deadline.signal }) }
   await Promise.all(
     Array.from(topics.keys(), async (topic) => {
       try {
-        await engine.topics([topic], signal)
+        await engine.topics([topic], limit)
       } catch (error) {
         if (!(error instanceof KafkaError) || error.code === 'ABORTED') throw error
         topics.set(topic, error)
@@ -92,17 +94,20 @@ async function ask<Q, R, P extends TopicPartition, A extends { readonly errorCod
   brokerId: number,
   partitions: readonly P[],
   request: PartitionRequest<Q, R, P, A>,
-  options: CallOptions<R>,
+  { deadline, ...options }: CallOptions<R> & { readonly deadline: Deadline },
   results: Map<P, A | KafkaError>,
 ): Promise<void> {
   const topics = new Map<string, P[]>()
   for (const partition of partitions) topics.set(partition.topic, [...(topics.get(partition.topic) ?? []), partition])
   const details = { request: type.name.replace(/Request$/, '') }
   try {
-    const response = await engine.attempt(type, (version) => request.body(topics, version), broker(brokerId), {
+    const attempt = engine.attempt(type, (version) => request.body(topics, version), broker(brokerId), {
       errorOf: () => ErrorCode.NONE,
       ...options,
     })
+    // The error of an earlier attempt says more than a timeout.
+    const earlier = results.get(partitions[0]!)
+    const response = await deadline.within(attempt, () => (earlier instanceof KafkaError ? earlier : null))
     const responses = new Map<string, A>()
     for (const { topic, partition, answer: one } of request.answers(response))
       responses.set(`${topic}/${partition}`, one)

@@ -14,8 +14,8 @@ export class Channels {
   readonly #channels = new Map<string, Channel>()
   /** The channels without a lane, to find them without building a key for each request. */
   readonly #byAddress = new WeakMap<Address, Channel>()
-  /** When a request to each address last timed out, on any lane. Monotonic ms. */
-  readonly #timedOutAt = new Map<string, number>()
+  /** When `avoid` was last called for each address. Monotonic ms. */
+  readonly #avoidedAt = new Map<string, number>()
   #closed = false
 
   constructor(options: EngineOptions, world: ClientWorld) {
@@ -47,28 +47,27 @@ export class Channels {
     const key = `${formatAddress(address)}/${lane}`
     let channel = this.#channels.get(key)
     if (channel === undefined) {
-      channel = new Channel({ ...this.#options, address, onTimeout: () => this.noteTimeout(address) })
+      channel = new Channel({ ...this.#options, address, onTimeout: () => this.avoid(address) })
       this.#channels.set(key, channel)
     }
     if (lane === '') this.#byAddress.set(address, channel)
     return channel
   }
 
-  /** Call it when the broker gave no response in time, or responded with REQUEST_TIMED_OUT. See `best`. */
-  noteTimeout(address: Address): void {
-    this.#timedOutAt.set(formatAddress(address), this.#options.clock.monotonic())
+  /** Puts a broker last in `best` for a while. */
+  avoid(address: Address): void {
+    this.#avoidedAt.set(formatAddress(address), this.#options.clock.monotonic())
   }
 
   /**
-   * Chooses the channel for a request that any broker can answer. A broker with a timeout may be cut off from the
-   * others, and then its metadata is old. So it comes last for a while. Of the others, a connected broker with few open
-   * requests comes first. Addresses with fewer failed attempts come earlier. Otherwise the client would try a dead
-   * address again whenever its short pause is over.
+   * Chooses the channel for a request that any broker can answer. Avoided brokers come last, and take turns if there
+   * are no others. Of the others, a connected broker with few open requests comes first. Addresses with fewer failed
+   * attempts come earlier. Otherwise the client would try a dead address again whenever its short pause is over.
    */
   best(channels: readonly Channel[]): Channel {
     const now = this.#options.clock.monotonic()
     const doubt = ({ address }: Channel): number =>
-      Math.max(0, (this.#timedOutAt.get(formatAddress(address)) ?? -Infinity) + DOUBT_MS - now)
+      Math.max(0, (this.#avoidedAt.get(formatAddress(address)) ?? -Infinity) + DOUBT_MS - now)
     const cost = (channel: Channel): number =>
       channel.load + (channel.connected ? 0 : NOT_CONNECTED_COST * (1 + channel.failures))
     return channels.reduce((best, next) => ((doubt(next) - doubt(best) || cost(next) - cost(best)) < 0 ? next : best))
@@ -107,7 +106,7 @@ const WRONG_NODE: ReadonlySet<number> = new Set([ErrorCode.NOT_LEADER_OR_FOLLOWE
 
 const NOT_CONNECTED_COST = 1000
 
-/** After a timeout, other brokers come first for this long. */
+/** After `avoid`, other brokers come first for this long. */
 const DOUBT_MS = 120_000
 
 /** To copy fewer bytes takes less time than a system call with several parts. */

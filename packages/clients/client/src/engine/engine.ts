@@ -40,6 +40,9 @@ const BROKEN: ReadonlySet<number> = new Set([
   ErrorCode.BROKER_NOT_AVAILABLE,
 ])
 
+/** After this many requests for the same metadata, the next one goes to another broker. */
+const MAX_REPEATS = 5
+
 /**
  * Producers, consumers and admins send their requests through this object. It has the metadata of the cluster and the
  * connections, and sends each request to the right broker.
@@ -55,6 +58,8 @@ export class Engine {
   #wanted: WantedMetadata | null = null
   #refreshing: Promise<void> = Promise.resolve()
   #ageTimer: Timer | null = null
+  /** The broker that sent the last metadata, and how often in a row it was asked about known topics. */
+  #source: { readonly address: Address; repeats: number } | null = null
   #closed = false
 
   constructor(options: EngineOptions, world: ClientWorld) {
@@ -92,10 +97,11 @@ export class Engine {
    * and throws a KafkaError.
    */
   async connect(to: Destination): Promise<PeerConnection> {
-    return await this.#repeat(to, this.deadline(undefined), async () => {
+    const deadline = this.deadline(undefined)
+    return await this.#repeat(to, deadline, async () => {
       let channel: Channel | null = null
       try {
-        channel = await this.channelTo(to)
+        channel = await deadline.within(this.channelTo(to), () => this.#channels.problem('the connection'))
         return await channel.connect()
       } catch (error) {
         throw this.#explain(error, to, 'the connection', channel)
@@ -135,11 +141,15 @@ export class Engine {
       response = await channel.request(type, body, options)
     } catch (error) {
       throwIfAborted(options.signal)
+      // Otherwise a dead broker would always come before those that are avoided.
+      if (to.kind === 'any' && channel !== null && channel.failures > 0) this.avoid(channel.address)
       throw this.#explain(error, to, request, channel)
     }
+    if (type.key === MetadataRequestType.key && this.#source?.address !== channel.address)
+      this.#source = { address: channel.address, repeats: 0 }
     const errorCode = errorOf(response)
     if (errorCode === ErrorCode.NONE) return response
-    if (errorCode === ErrorCode.REQUEST_TIMED_OUT) this.noteTimeout(channel.address)
+    if (errorCode === ErrorCode.REQUEST_TIMED_OUT) this.avoid(channel.address)
     const { errorMessage = null } = response as { readonly errorMessage?: string | null }
     throw brokerError(errorCode, errorMessage, { request, address: formatAddress(channel.address), ...topicOf(to) })
   }
@@ -186,11 +196,16 @@ export class Engine {
   }
 
   /**
-   * Call it when a broker responds with REQUEST_TIMED_OUT. It may be cut off from the others, so the engine then asks
-   * another broker for metadata.
+   * Call it when a broker may be cut off from the others, for example after REQUEST_TIMED_OUT or NOT_ENOUGH_REPLICAS.
+   * Its metadata would be stale, so the engine then asks another broker.
    */
-  noteTimeout(address: Address): void {
-    this.#channels.noteTimeout(address)
+  avoid(address: Address): void {
+    this.#channels.avoid(address)
+  }
+
+  /** Returns the reason why brokers cannot be reached. null if there is no known problem. */
+  problem(request: string): Error | null {
+    return this.#channels.problem(request)
   }
 
   closeLane(lane: string): void {
@@ -275,15 +290,24 @@ export class Engine {
     this.#wanted = null
     const topics = Array.from(names, (name) => ({ topicId: ZERO_UUID, name, unknownTags: null }))
     const body = MetadataRequestType.create({ topics, allowAutoTopicCreation: create })
+    const isRepeat = this.metadata.names().some((name) => names.has(name))
+    if (isRepeat && this.#source !== null && ++this.#source.repeats > MAX_REPEATS) this.#changeSource()
     const response = await this.call(MetadataRequestType, body, anyBroker)
-    this.metadata.learn(response)
+    if (this.metadata.learn(response) === 'stale') this.#changeSource()
     this.#ageTimer?.cancel()
     if (this.#closed) return
     const { metadataMaxAgeMs = DEFAULT_METADATA_MAX_AGE_MS } = this.options
     this.#ageTimer = this.world.clock.schedule(metadataMaxAgeMs, () => {
       this.metadata.dropUnused()
+      this.#changeSource()
       this.refresh().catch(() => {})
     })
+  }
+
+  /** A broker that is cut off from the others gives no sign of it. So no broker stays the only source of metadata. */
+  #changeSource(): void {
+    if (this.#source !== null) this.avoid(this.#source.address)
+    this.#source = null
   }
 
   async #brokerInfo(id: number): Promise<BrokerInfo> {
@@ -301,7 +325,8 @@ export class Engine {
     const known = [...this.metadata.brokers.values()].map((info) => this.channel(info, lane))
     const usable = known.filter((channel) => !channel.failing)
     if (usable.some(({ failures }) => failures === 0)) return this.#channels.best(usable)
-    if (typeof this.options.brokers === 'function') this.#bootstrap = addressesOf(await this.options.brokers())
+    if (typeof this.options.brokers === 'function')
+      this.#bootstrap = addressesOf(await this.deadline(undefined).within(Promise.resolve(this.options.brokers())))
     const first = this.#bootstrap.map((address) => this.channel(address, lane))
     const ready = [...usable, ...first.filter((channel) => !channel.failing)]
     return this.#channels.best(ready.length > 0 ? ready : first)

@@ -33,6 +33,17 @@ it('does not go back to an older leader, unless the topic was created again', ()
   expect([metadata.topicById(ID), metadata.topicById('AAAAAAAAAAAAAAAAAAAAAg')?.name]).toEqual([null, 't'])
 })
 
+it('keeps what is newer than a stale response, until several responses insist on a replaced id', () => {
+  const metadata = new Metadata()
+  const other = 'AAAAAAAAAAAAAAAAAAAAAg'
+  metadata.learn(answer(1, 5))
+  metadata.learn(answer(0, 0, ErrorCode.UNKNOWN_TOPIC_OR_PARTITION))
+  expect([metadata.learn(answer(2, 4)), metadata.leader('t', 0)?.leaderEpoch]).toEqual(['stale', 5])
+  expect(metadata.learn(answer(2, 0, 0, other))).toBe('current')
+  const ids = [1, 2, 3].map(() => [metadata.learn(answer(1, 5)), metadata.topic('t')?.id].join())
+  expect(ids).toEqual([`stale,${other}`, `stale,${other}`, `current,${ID}`])
+})
+
 it('uses the new leader from the response of a broker that is no longer the leader (KIP-951)', () => {
   const metadata = new Metadata()
   metadata.learn(answer(1, 5))

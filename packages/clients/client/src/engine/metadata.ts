@@ -98,15 +98,16 @@ export class Metadata {
     this.#round++
   }
 
-  /** Adds the content of a response. */
-  learn(response: MetadataResponse): void {
+  /** Adds the content of a response. Returns `stale` if this client already knows something newer, which it keeps. */
+  learn(response: MetadataResponse): 'current' | 'stale' {
     this.clusterId = response.clusterId
     this.controllerId = response.controllerId
     this.#brokers.clear()
     for (const { nodeId, host, port, rack } of response.brokers)
       this.#brokers.set(nodeId, { id: nodeId, host, port, rack })
-    for (const topic of response.topics) this.#learnTopic(topic)
+    const stale = response.topics.filter((topic) => !this.#learnTopic(topic))
     this.#changed()
+    return stale.length > 0 ? 'stale' : 'current'
   }
 
   /**
@@ -128,6 +129,7 @@ export class Metadata {
     const info = known.info!
     const changed = { ...old, leader: named.leaderId, leaderEpoch: named.leaderEpoch }
     known.info = { ...info, partitions: info.partitions.with(partition, changed) }
+    known.last = known.info
     this.#changed()
     return true
   }
@@ -138,19 +140,29 @@ export class Metadata {
     this.controllerId = -1
   }
 
-  #learnTopic(topic: MetadataResponseTopic): void {
-    const name = topic.name
-    if (name === null) return
+  /** Returns false if the response is stale. */
+  #learnTopic(topic: MetadataResponseTopic): boolean {
+    const { name, errorCode, topicId } = topic
+    if (name === null) return true
     const known = this.#topics.get(name)
+    let replaced = known?.replaced ?? null
+    // Ids have no order. If several brokers insist on the replaced id, the other one was the stale one.
+    if (replaced?.id === topicId && ++replaced.reports < REPORTS_TO_GO_BACK) return false
+    if (replaced !== null) replaced.reports = 0
     const old = known?.info ?? null
-    const info = topic.errorCode === ErrorCode.NONE ? topicInfo(topic, old) : old
+    const before = known?.last ?? null
     // Remove the topic only if it does not exist any more. After other errors, for example without a leader, it still
     // exists.
-    const gone = topic.errorCode === ErrorCode.UNKNOWN_TOPIC_OR_PARTITION
-    const usedInRound = known?.usedInRound ?? this.#round
-    if (old !== null && (gone || old.id !== info?.id)) this.#namesById.delete(old.id)
-    this.#topics.set(name, { info: gone ? null : info, errorCode: topic.errorCode, usedInRound })
-    if (!gone && info !== null && info.id !== ZERO_UUID) this.#namesById.set(info.id, name)
+    const gone = errorCode === ErrorCode.UNKNOWN_TOPIC_OR_PARTITION
+    const info = errorCode === ErrorCode.NONE ? topicInfo(topic, before) : gone ? null : old
+    if (info !== null && before !== null && before.id !== info.id && before.id !== ZERO_UUID)
+      replaced = { id: before.id, reports: 0 }
+    if (old !== null && old.id !== info?.id) this.#namesById.delete(old.id)
+    const last = info ?? (before?.id === ZERO_UUID ? null : before)
+    this.#topics.set(name, { info, last, replaced, errorCode, usedInRound: known?.usedInRound ?? this.#round })
+    if (info === null) return true
+    if (info.id !== ZERO_UUID) this.#namesById.set(info.id, name)
+    return topic.partitions.every((one) => one.leaderEpoch >= (info.partitions[one.partitionIndex]?.leaderEpoch ?? -1))
   }
 
   #changed(): void {
@@ -158,8 +170,14 @@ export class Metadata {
   }
 }
 
+const REPORTS_TO_GO_BACK = 3
+
 interface KnownTopic {
   info: TopicInfo | null
+  /** Like `info`, but it stays if the topic is reported as missing, because that report may be stale. */
+  last: TopicInfo | null
+  /** The id before the topic was created again, and the number of responses in a row that still had it. */
+  readonly replaced: { readonly id: Uuid; reports: number } | null
   readonly errorCode: number
   /** The last round in which the topic was used. The metadata of unused topics is not requested again. */
   usedInRound: number
@@ -167,10 +185,11 @@ interface KnownTopic {
 
 /**
  * Creates a TopicInfo. The broker may have older metadata than this client. So a leader with a later epoch in `old` is
- * kept.
+ * kept, and so are partitions that the broker does not know yet.
  */
 export function topicInfo(topic: MetadataResponseTopic, old: TopicInfo | null = null): TopicInfo {
-  const partitions: PartitionInfo[] = []
+  // Without ids, fewer partitions may also mean that the topic was created again.
+  const partitions = old?.id === topic.topicId && old.id !== ZERO_UUID ? [...old.partitions] : []
   for (const partition of [...topic.partitions].sort((a, b) => a.partitionIndex - b.partitionIndex)) {
     const index = partition.partitionIndex
     const before = old !== null && old.id === topic.topicId ? old.partitions[index] : undefined

@@ -74,10 +74,13 @@ export class Client<Names extends CommonEvents> {
   async connect(): Promise<void> {
     this.#disconnected = false
     const request = MetadataRequestType.create({ topics: [] })
-    const ask = async () => await this.engine.attempt(MetadataRequestType, request, anyBroker)
+    const { engine } = this
+    const ask = async () => await engine.attempt(MetadataRequestType, request, anyBroker)
     try {
       await retrying(this.world, this.retry, ask)
     } catch (error) {
+      // After `disconnect`, another `connect` may already use a new engine.
+      if (this.#engine !== engine) throw error
       this.#close()
       this.#disconnected = false
       throw error
@@ -152,7 +155,8 @@ const DEFAULT_CONNECT_TIMEOUT_MS = 1000
 const DEFAULT_REQUEST_TIMEOUT_MS = 30_000
 const API_NAMES: ReadonlyMap<number, string> = new Map(Object.entries(ApiKey).map(([name, key]) => [key, name]))
 
-function worldOf({ ssl, socketFactory }: KafkaConfig, logger: Logger): ClientWorld {
+function worldOf({ ssl, socketFactory, world: given }: KafkaConfig, logger: Logger): ClientWorld {
+  if (given !== undefined) return given
   const world = nodeWorld({ logger: engineLogger(logger), ...(ssl === undefined ? {} : { tls: ssl }) })
   if (socketFactory === undefined) return world
   // Without TLS, KafkaJS passes null, and socket factories check that.

@@ -42,7 +42,7 @@ export class Accumulator {
       // The sender already knows the other batches.
       if (open.size >= batchBytes) this.#sender.wake(queue)
     } else {
-      const batch = new Batch(this.#pool, this.#clock.monotonic(), ticket.codec)
+      const batch = new Batch(this.#pool, ticket.calledAt, ticket.codec)
       batch.append(record, batchBytes, ticket, index)
       queue.batches.push(batch)
       this.#open.add(batch)

@@ -34,7 +34,7 @@ export const NO_IDENTITY: BatchIdentity = { producerId: -1, producerEpoch: -1, b
 
 /** Records for one partition. Each record is written into the buffer from which the batch is sent. */
 export class Batch {
-  /** A time of the monotonic clock. */
+  /** When `send` was called for its first record. A time of the monotonic clock. */
   readonly createdAt: number
   readonly codec: CompressionCodec
   readonly #pool: BufferPool
@@ -139,6 +139,11 @@ export class Batch {
     for (const ticket of this.#tickets) ticket.failed(error)
     this.#memory.detach()
     this.#settled()
+  }
+
+  /** Rejects the calls with records in this batch. The batch itself stays until it is stored or has failed. */
+  abandon(error: Error): void {
+    for (const ticket of this.#tickets) ticket.abandon(error)
   }
 
   /** Divides the records into two batches, because the topic refuses large ones. The sequence numbers stay the same. */

@@ -22,7 +22,10 @@ export interface ProducerOptions {
   readonly batchBytes?: number
   /** The memory for unconfirmed records. When it is full, `send` waits. Default 64 MiB. */
   readonly bufferBytes?: number
-  /** A record fails if it is not confirmed within this time, in ms. Default 2 min. */
+  /**
+   * A record fails if it is not confirmed within this time after the call, in ms. This includes the waits for a
+   * serializer, for metadata and for room in the buffer. Default 2 min.
+   */
   readonly deliveryTimeoutMs?: number
   /**
    * The id for transactions. Use the same id after a restart. Only one producer at a time can use it: when a new one

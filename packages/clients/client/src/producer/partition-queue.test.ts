@@ -13,7 +13,7 @@ function queueOf(...counts: number[]): { queue: PartitionQueue; results: Promise
   queue.adopt(7, 0)
   const results = counts.map((count) => {
     const batch = new Batch(pool, 0, 0)
-    const ticket = new Ticket(count, 0)
+    const ticket = new Ticket(count, 0, 0)
     for (let i = 0; i < count; i++) {
       batch.append({ key: null, value: `${i}`, headers: [], timestamp: 0 }, 10_000, ticket, i)
     }

@@ -1,3 +1,4 @@
+import type { Uuid } from '@ottla/base'
 import { ErrorCode, errorInfo, incrementSequence } from '@ottla/protocol'
 import { brokerError } from '../errors.ts'
 import { type Batch, type BatchIdentity, NO_IDENTITY } from './batch.ts'
@@ -33,6 +34,7 @@ export class PartitionQueue {
   #inFlight = 0
   #window = 1
   #sentTo = -1
+  #topicId: Uuid | null = null
   /** True after a failure, until all responses have arrived. */
   #recovering = false
   #renumber = false
@@ -82,12 +84,18 @@ export class PartitionQueue {
     this.#forgetSequences()
   }
 
+  /** A topic that was created again does not know this producer. So its first batch is sent alone, too. */
+  writeTo(topicId: Uuid): void {
+    if (topicId !== this.#topicId) this.#window = 1
+    this.#topicId = topicId
+  }
+
   /**
    * Returns true if `next` can be sent to this broker. While another broker has not answered, it cannot: the new leader
    * might store the later batch first.
    */
   maySendTo(leader: number): boolean {
-    return this.#inFlight === 0 || this.#sentTo === leader
+    return this.#inFlight === 0 || (this.#sentTo === leader && this.#inFlight < this.#window)
   }
 
   /** Marks `next` as sent to a broker. With `identified`, the batch gets a sequence number. */

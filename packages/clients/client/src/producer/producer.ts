@@ -79,7 +79,7 @@ export class Producer {
 
   /**
    * Sends a record. Resolves to its partition and offset when the replicas of `acks` have stored it. Retriable errors
-   * are retried for `deliveryTimeoutMs`.
+   * are retried until `deliveryTimeoutMs` after the call.
    *
    * Rejects with the error of a serde, or with a KafkaError. Its `code` is often one of these:
    * - MESSAGE_TOO_LARGE, INVALID_RECORD: the broker refuses this record.
@@ -196,7 +196,8 @@ export class Producer {
       queue = new TopicQueue(name, this.#engine, this.#settings, this.#accumulator)
       this.#topics.set(name, queue)
     }
-    const ticket = new Ticket(records.length, compression === undefined ? this.#settings.codec : codecOf(compression))
+    const codec = compression === undefined ? this.#settings.codec : codecOf(compression)
+    const ticket = new Ticket(records.length, codec, this.#engine.world.clock.monotonic())
     const encoded = this.#encode(topic, records)
     if (Array.isArray(encoded)) queue.add({ records: encoded, ticket })
     else this.#addLater(queue, encoded as Promise<PlacedRecord[]>, ticket)

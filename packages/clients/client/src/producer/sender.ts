@@ -12,6 +12,7 @@ import { anyBroker } from '../engine/destination.ts'
 import type { Engine } from '../engine/engine.ts'
 import { KafkaError, toKafkaError } from '../errors.ts'
 import type { Batch } from './batch.ts'
+import { deliveryTimeout } from './delivery-timeout.ts'
 import type { ProducerSettings } from './options.ts'
 import type { BatchOutcome, PartitionQueue } from './partition-queue.ts'
 import { type ProducerId, Transactions } from './transactions.ts'
@@ -85,12 +86,13 @@ export class Sender {
     const discarding = this.discarding ?? this.transactions?.error ?? null
     for (const queue of this.#active) {
       if (discarding !== null) queue.discard(discarding)
+      wakeAt = Math.min(wakeAt, this.#expire(queue, now))
       if (queue.batches.length === 0) {
         this.#active.delete(queue)
         continue
       }
       const batch = queue.next
-      if (batch === null || this.#expired(queue, batch, now)) continue
+      if (batch === null) continue
       const readyAt = this.#readyAt(queue, batch)
       if (readyAt > now) {
         wakeAt = Math.min(wakeAt, readyAt)
@@ -98,10 +100,7 @@ export class Sender {
       }
       const leader = this.#leaderFor(queue, now)
       if (leader === null) wakeAt = Math.min(wakeAt, queue.notBefore)
-      if (leader === null || !queue.maySendTo(leader) || !this.#hasIdentity(queue) || this.#isBusy(leader)) {
-        wakeAt = Math.min(wakeAt, batch.createdAt + this.#settings.deliveryTimeoutMs)
-        continue
-      }
+      if (leader === null || !queue.maySendTo(leader) || !this.#hasIdentity(queue) || this.#isBusy(leader)) continue
       const sent = { queue, batch: queue.send(leader, this.#settings.idempotent) }
       const others = requests.get(leader)
       if (others === undefined) requests.set(leader, [sent])
@@ -119,31 +118,34 @@ export class Sender {
     return Math.max(queue.notBefore, full ? 0 : batch.createdAt + this.#settings.lingerMs)
   }
 
-  #expired(queue: PartitionQueue, batch: Batch, now: number): boolean {
+  /** Fails the batches whose time is over. Returns the time at which the next one expires. */
+  #expire(queue: PartitionQueue, now: number): number {
     const { deliveryTimeoutMs } = this.#settings
-    if (now - batch.createdAt < deliveryTimeoutMs) return false
-    const { topic, index } = queue
-    const why = batch.lastError === null ? 'the brokers take records too slowly' : batch.lastError.message
-    const unsure = batch.attempts > 0 ? ' It may have been stored.' : ''
-    const message = `a record for topic "${topic}" partition ${index} was not confirmed within ${deliveryTimeoutMs} ms: ${why}${unsure}`
-    queue.giveUp(
-      batch,
-      new KafkaError('REQUEST_TIMED_OUT', message, {
-        errorCode: ErrorCode.REQUEST_TIMED_OUT,
-        retriable: true,
-        request: 'Produce',
+    const firstAt = (queue.batches[0]?.createdAt ?? Infinity) + deliveryTimeoutMs
+    if (firstAt > now) return firstAt
+    const { topic, index: partition } = queue
+    let cause: Error | null = null
+    for (const batch of queue.batches.slice()) {
+      if (batch.createdAt + deliveryTimeoutMs > now) return batch.createdAt + deliveryTimeoutMs
+      cause = batch.lastError ?? cause
+      const why = cause?.message ?? 'the brokers take records too slowly.'
+      const unsure = batch.attempts > 0 ? ' It may have been stored.' : ''
+      const error = deliveryTimeout(deliveryTimeoutMs, `${why}${unsure}`, {
         topic,
-        partition: index,
-        cause: batch.lastError ?? undefined,
-      }),
-    )
-    this.schedule()
-    return true
+        partition,
+        cause: cause ?? undefined,
+      })
+      // While requests are unanswered, the queue needs their batches to keep the order. Only the callers stop waiting.
+      if (batch.attempts === 0 || batch === queue.next) queue.giveUp(batch, error)
+      else batch.abandon(error)
+    }
+    return Infinity
   }
 
   /** Returns null if the partition has no leader. Then the metadata is refreshed, and the queue waits. */
   #leaderFor(queue: PartitionQueue, now: number): number | null {
     const leader = this.#engine.metadata.leader(queue.topic, queue.index)
+    if (leader !== null) queue.writeTo(this.#engine.metadata.topic(queue.topic)!.id)
     if (leader !== null && this.#engine.metadata.brokers.has(leader.leader)) return leader.leader
     queue.notBefore = now + RETRY_MS
     this.#refresh(queue.topic)
@@ -252,10 +254,10 @@ export class Sender {
         // The results usually have the order of the batches, so this finds the first one.
         const at = left.findIndex(({ queue }) => queue.index === result.index && queue.topic === topic)
         if (at < 0) continue
-        if (result.errorCode === ErrorCode.REQUEST_TIMED_OUT) {
+        if (MAY_BE_CUT_OFF.has(result.errorCode)) {
           // A leader that is cut off from the others does not learn that it was replaced. Another broker knows the new
           // leader.
-          this.#engine.noteTimeout(from)
+          this.#engine.avoid(from)
           this.#refresh(topic!)
         }
         this.#settle(left.splice(at, 1)[0]!, result, response)
@@ -323,6 +325,11 @@ const RETRY_MS = 100
 const MAX_RETRY_MS = 1000
 const DEFAULT_REQUEST_TIMEOUT_MS = 30_000
 const LAST_VERSION_WITH_NAMES = 12
+const MAY_BE_CUT_OFF: ReadonlySet<number> = new Set([
+  ErrorCode.REQUEST_TIMED_OUT,
+  ErrorCode.NOT_ENOUGH_REPLICAS,
+  ErrorCode.NOT_ENOUGH_REPLICAS_AFTER_APPEND,
+])
 const NO_ANSWER: BatchOutcome = {
   errorCode: ErrorCode.NONE,
   errorMessage: null,

@@ -19,6 +19,8 @@ export interface RecordMetadata {
 export class Ticket {
   readonly size: number
   readonly codec: CompressionCodec
+  /** The time of the call on the monotonic clock. `deliveryTimeoutMs` counts from here. */
+  readonly calledAt: number
   readonly promise: Promise<RecordMetadata[]>
   #results: RecordMetadata[] = []
   #left: number
@@ -26,7 +28,8 @@ export class Ticket {
   #resolve!: (results: RecordMetadata[]) => void
   #reject!: (error: Error) => void
 
-  constructor(records: number, codec: CompressionCodec) {
+  constructor(records: number, codec: CompressionCodec, calledAt: number) {
+    this.calledAt = calledAt
     this.size = records
     this.codec = codec
     this.#left = records
@@ -45,6 +48,11 @@ export class Ticket {
   failed(error: Error): void {
     this.#error ??= error
     this.#done()
+  }
+
+  /** Rejects the call now, although some of its records are not settled. */
+  abandon(error: Error): void {
+    this.#reject(this.#error ?? error)
   }
 
   #done(): void {

@@ -1,9 +1,11 @@
+import type { Timer } from '@ottla/base'
 import type { Engine } from '../engine/engine.ts'
 import type { TopicInfo } from '../engine/metadata.ts'
 import { KafkaError } from '../errors.ts'
 import type { Encoded } from '../topic.ts'
 import type { Accumulator } from './accumulator.ts'
 import type { EncodedRecord } from './batch.ts'
+import { deliveryTimeout } from './delivery-timeout.ts'
 import type { ProducerSettings } from './options.ts'
 import { PartitionQueue } from './partition-queue.ts'
 import { Partitioner } from './partitioner.ts'
@@ -32,6 +34,8 @@ export class TopicQueue {
   #waiting: Pending[] = []
   #asking = false
   #blocked = false
+  /** Runs while calls wait. It is never later than the deadline of the oldest one. */
+  #timer: Timer | null = null
 
   constructor(name: string, engine: Engine, settings: ProducerSettings, accumulator: Accumulator) {
     this.name = name
@@ -56,6 +60,11 @@ export class TopicQueue {
    * finished.
    */
   pump(): void {
+    this.#move()
+    this.#watch()
+  }
+
+  #move(): void {
     for (let next = this.#waiting[0]; next !== undefined; next = this.#waiting[0]) {
       if (next.records === null) return
       if (this.#accumulator.isFull) {
@@ -83,10 +92,40 @@ export class TopicQueue {
     this.pump()
   }
 
-  fail(error: Error): void {
-    for (const { ticket } of this.#waiting.splice(0)) {
+  /** Fails the oldest `count` calls. */
+  fail(error: Error, count: number = this.#waiting.length): void {
+    for (const { ticket } of this.#waiting.splice(0, count)) {
       for (let left = ticket.size; left > 0; left--) ticket.failed(error)
     }
+    this.#watch()
+  }
+
+  #watch(): void {
+    const oldest = this.#waiting[0]
+    if (oldest === undefined) {
+      this.#timer?.cancel()
+      this.#timer = null
+    } else if (this.#timer === null) {
+      const { clock } = this.#engine.world
+      const leftMs = oldest.ticket.calledAt + this.#settings.deliveryTimeoutMs - clock.monotonic()
+      this.#timer = clock.schedule(Math.max(0, leftMs), () => this.#expire())
+    }
+  }
+
+  #expire(): void {
+    this.#timer = null
+    const { deliveryTimeoutMs } = this.#settings
+    const now = this.#engine.world.clock.monotonic()
+    const inTime = this.#waiting.findIndex(({ ticket }) => ticket.calledAt + deliveryTimeoutMs > now)
+    const error = deliveryTimeout(deliveryTimeoutMs, `${this.#obstacle()} It was not sent.`, { topic: this.name })
+    this.fail(error, inTime < 0 ? this.#waiting.length : inTime)
+    this.pump()
+  }
+
+  #obstacle(): string {
+    if (this.#waiting[0]?.records === null) return 'a serializer has not finished.'
+    if (this.#accumulator.isFull) return 'the buffer (`bufferBytes`) is full of records that are not confirmed.'
+    return this.#engine.problem('Metadata')?.message ?? 'the topic is missing, or no broker has sent its metadata.'
   }
 
   readonly #unblock = (): void => {

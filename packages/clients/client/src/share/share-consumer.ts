@@ -1,3 +1,4 @@
+import { settledWithin } from '@ottla/base'
 import { deserialize } from '../consumer/deserialize.ts'
 import type { Subscription } from '../consumer/options.ts'
 import type { ConsumerRecord } from '../consumer/record.ts'
@@ -61,6 +62,7 @@ export class ShareConsumer<R extends ConsumerRecord<unknown, unknown> = Consumer
   readonly #idle: (() => void)[] = []
   /** Wakes the sessions that wait until the queue is empty. */
   readonly #full: (() => void)[] = []
+  readonly #onStop: (() => void)[] = []
   #stopped = false
   #error: Error | null = null
   #running: Promise<void> | null = null
@@ -91,10 +93,14 @@ export class ShareConsumer<R extends ConsumerRecord<unknown, unknown> = Consumer
   /** Stops delivering records. */
   stop(): void {
     this.#stopped = true
+    wake(this.#onStop)
     this.#wake()
   }
 
-  /** Stops, waits until the current records are processed and acknowledged, and leaves the share group. */
+  /**
+   * Stops, waits until the current records are processed and acknowledged, and leaves the share group. It waits for
+   * your code for at most `maxPollIntervalMs`.
+   */
   async close(): Promise<void> {
     this.stop()
     await this.#running?.catch(() => {})
@@ -115,7 +121,10 @@ export class ShareConsumer<R extends ConsumerRecord<unknown, unknown> = Consumer
         else await this.#process(next, eachRecord)
       }
     }
-    await Promise.all(Array.from({ length: concurrency }, worker))
+    const workers = Promise.all(Array.from({ length: concurrency }, worker))
+    if (!this.#stopped) await new Promise<void>((resolve) => this.#onStop.push(resolve))
+    // After this time, other consumers get the records anyway.
+    await settledWithin(this.#engine.world.clock, this.#options.maxPollIntervalMs ?? MAX_POLL_INTERVAL_MS, workers)
     unfollow()
     for (const { acknowledge } of this.#queue.splice(0)) acknowledge(Acknowledge.release)
     for (const { session } of this.#sessions.values()) session.close()
@@ -180,7 +189,7 @@ export class ShareConsumer<R extends ConsumerRecord<unknown, unknown> = Consumer
       memberId: this.#member.memberId,
       lane: this.#lane,
       maxRecords: this.#options.maxRecords ?? 100,
-      maxLockMs: this.#options.maxPollIntervalMs ?? 300_000,
+      maxLockMs: this.#options.maxPollIntervalMs ?? MAX_POLL_INTERVAL_MS,
       hasRoom: () => this.#queue.length === 0 && !this.#stopped,
       untilRoom: () => this.#untilRoom(),
       onRecords: (records) => {
@@ -220,6 +229,7 @@ function wake(waiting: (() => void)[]): void {
 }
 
 let consumers = 0
+const MAX_POLL_INTERVAL_MS = 300_000
 /**
  * Processed records are acknowledged after this time in ms at the latest, also while others are still being processed.
  */

@@ -57,8 +57,8 @@ export class ClassicMember implements Membership, RebalanceHandler {
   }
 
   async leave(): Promise<void> {
-    this.#leader.stop()
     await this.#rounds.leave()
+    this.#leader.stop()
     this.#nextRound?.cancel()
   }
 

@@ -1,4 +1,4 @@
-import { ZERO_UUID } from '@ottla/base'
+import { type Uuid, ZERO_UUID } from '@ottla/base'
 import {
   ErrorCode,
   OffsetCommitRequestType,
@@ -22,7 +22,7 @@ export interface OffsetAndMetadata extends TopicPartition {
   readonly metadata?: string
 }
 
-/** From version 10 on, requests contain topic ids instead of names. They are not needed here. */
+/** From version 10 on, requests contain topic ids instead of names. */
 const BY_NAME = { maxVersion: 9 }
 const FIRST_VERSION_WITH_GROUPS = 8
 const FIRST_VERSION_WITH_STABLE = 7
@@ -88,13 +88,14 @@ function fetchError(response: OffsetFetchResponse): number {
 
 /**
  * Commits offsets for a member, or for a group without members. Throws the first error. Other partitions may be
- * committed then.
+ * committed then. With the topic ids of `idOf`, brokers from 4.2 on refuse offsets of a topic that was created again.
  */
 export async function commitOffsets(
   engine: Engine,
   identity: ConsumerGroupMetadata,
   offsets: readonly OffsetAndMetadata[],
   totalTimeoutMs?: number,
+  idOf: (topic: string) => Uuid = () => ZERO_UUID,
 ): Promise<void> {
   if (offsets.length === 0) return
   const { groupId, memberId, generationId, groupInstanceId } = identity
@@ -107,7 +108,7 @@ export async function commitOffsets(
     groupInstanceId,
     topics: Array.from(topics, ([name, list]) => ({
       name,
-      topicId: ZERO_UUID,
+      topicId: idOf(name),
       partitions: list.map(({ partition, offset, leaderEpoch = -1, metadata = '' }) => ({
         partitionIndex: partition,
         committedOffset: BigInt(offset),
@@ -119,15 +120,17 @@ export async function commitOffsets(
     })),
   })
   const response = await engine.call(OffsetCommitRequestType, body, groupCoordinator(groupId), {
-    ...BY_NAME,
+    ...(body.topics.some(({ topicId }) => topicId === ZERO_UUID) ? BY_NAME : {}),
     ...(totalTimeoutMs === undefined ? {} : { totalTimeoutMs }),
     errorOf: ({ topics: answered }) => {
       const first = answered.flatMap(({ partitions }) => partitions).find(({ errorCode }) => WHOLE.has(errorCode))
       return first?.errorCode ?? ErrorCode.NONE
     },
   })
-  for (const { name: topic, partitions } of response.topics) {
+  for (const { name, topicId, partitions } of response.topics) {
+    const topic = name || (body.topics.find((one) => one.topicId === topicId)?.name ?? topicId)
     for (const { partitionIndex: partition, errorCode } of partitions) {
+      if (errorCode === ErrorCode.UNKNOWN_TOPIC_ID) engine.refresh([topic]).catch(() => {})
       if (errorCode !== ErrorCode.NONE)
         throw brokerError(errorCode, null, { request: 'OffsetCommit', topic, partition })
     }

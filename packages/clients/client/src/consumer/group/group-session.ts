@@ -1,10 +1,10 @@
-import { sleep, type Timer } from '@ottla/base'
+import { settledWithin, sleep, type Timer, ZERO_UUID } from '@ottla/base'
 import { ErrorCode } from '@ottla/protocol'
 import type { TopicPartition } from '../../engine/call-leaders.ts'
 import type { Engine } from '../../engine/engine.ts'
 import { DEFAULT_METADATA_MAX_AGE_MS } from '../../engine/options.ts'
 import { KafkaError } from '../../errors.ts'
-import { AssignedPartition, keyOf } from '../assigned-partition.ts'
+import { type AssignedPartition, keyOf } from '../assigned-partition.ts'
 import type { Feed } from '../feed.ts'
 import type { Fetcher } from '../fetcher.ts'
 import type { FetchSettings } from '../options.ts'
@@ -13,6 +13,7 @@ import { ClassicMember } from './classic-member.ts'
 import { servesConsumerProtocol } from './consumer-heartbeats.ts'
 import { ConsumerMember } from './consumer-member.ts'
 import { commitOffsets, fetchCommitted, isNotMember, type OffsetAndMetadata } from './group-offsets.ts'
+import { GroupStarts } from './group-starts.ts'
 import type { Assignee, ConsumerGroupMetadata, Membership } from './membership.ts'
 import type { GroupSettings } from './options.ts'
 import { PollWatch } from './poll-watch.ts'
@@ -34,6 +35,11 @@ export class GroupSession implements Assignee {
   #commitTimer: Timer | null = null
   #topicsTimer: Timer | null = null
   readonly #watch: PollWatch
+  readonly #starts: GroupStarts
+  /** `close` calls these functions. */
+  readonly #onClose = new Set<() => void>()
+  /** True after `close` has waited for the current records. */
+  #hasWaited = false
 
   constructor(
     engine: Engine,
@@ -47,6 +53,7 @@ export class GroupSession implements Assignee {
     this.#fetch = fetch
     this.#fetcher = fetcher
     this.#feed = feed
+    this.#starts = new GroupStarts(engine, fetch)
     const { clock } = engine.world
     this.#watch = new PollWatch(clock, settings.maxPollIntervalMs, fetcher.partitions, (partition) => {
       this.#hung(partition).catch((error: unknown) => this.failed(error as Error))
@@ -82,6 +89,7 @@ export class GroupSession implements Assignee {
 
   async #join(topicsNow: () => Promise<readonly string[]>): Promise<void> {
     const topics = await topicsNow()
+    await this.#starts.noteTopics(topics)
     if (this.#closed) return
     const { groupId, protocol, streamsGroup } = this.#settings
     const serves = streamsGroup === null ? servesConsumerProtocol : servesStreamsProtocol
@@ -130,12 +138,14 @@ export class GroupSession implements Assignee {
   /** Commits all processed records, and leaves the group. */
   async close(): Promise<void> {
     this.#closed = true
+    for (const run of this.#onClose) run()
     this.#topicsTimer?.cancel()
     this.#commitTimer?.cancel()
     this.#watch.stop()
     if (this.#membership === null) return await this.revoked(this.owned)
     if (this.#settings.autoCommit) await this.#commitBeforeLeaving()
-    await this.#membership.leave()
+    // The membership may have failed meanwhile.
+    await (this.#membership as Membership | null)?.leave()
   }
 
   /**
@@ -145,6 +155,7 @@ export class GroupSession implements Assignee {
   async #commitBeforeLeaving(): Promise<void> {
     const partitions = [...this.#fetcher.partitions.values()]
     await this.#feed.settle(partitions, 0.8 * this.#settings.rebalanceTimeoutMs)
+    this.#hasWaited = true
     for (let attempt = 1; attempt <= LEAVE_ATTEMPTS; attempt++) {
       try {
         await this.#commitProcessed([...this.#fetcher.partitions.values()])
@@ -175,21 +186,26 @@ export class GroupSession implements Assignee {
   }
 
   async assigned(partitions: readonly TopicPartition[]): Promise<void> {
-    await this.read(partitions, () => this.#settings.hooks.onPartitionsAssigned?.(partitions))
+    await this.read(partitions, () => this.#hook(this.#settings.hooks.onPartitionsAssigned?.(partitions)))
   }
 
   /** Begins to read partitions at the committed offsets. No record is delivered before `ready` resolves. */
   async read(partitions: readonly TopicPartition[], ready: () => unknown = () => {}): Promise<void> {
-    const committed = await this.committed(partitions)
-    const added = partitions.map(({ topic, partition }, i) => {
-      const assigned = new AssignedPartition(topic, partition, 'reset', this.#fetch.checkCrcs, this.#fetch.maxHeaders)
-      const at = committed[i]!
-      if (at !== null) assigned.seek(at.offset, at.leaderEpoch)
-      assigned.committed = assigned.processed
+    const former = this.#starts.takeLost(partitions)
+    const { sessionTimeoutMs, rebalanceTimeoutMs } = this.#settings
+    if (former.size > 0)
+      await this.#feed.settle([...former.values()], Math.min(sessionTimeoutMs, rebalanceTimeoutMs / 2))
+    const topics = partitions.map(({ topic }) => topic)
+    const fresh = topics.length === 0 ? null : this.#engine.refresh(topics)
+    const [committed] = await Promise.all([this.committed(partitions), fresh])
+    const added = partitions.map((place, i) => {
+      const assigned = this.#starts.open(place, committed[i]!, former.get(keyOf(place.topic, place.partition)))
       assigned.withheld = true
       this.#fetcher.add(assigned)
       return assigned
     })
+    // Commit now, because the next record may outlast the session, too.
+    if (former.size > 0) await this.#commitProcessed(added).catch((error: unknown) => this.#notCommitted(error))
     await ready()
     for (const assigned of added) assigned.withheld = this.#feed.stopped
     this.#fetcher.wake()
@@ -199,23 +215,47 @@ export class GroupSession implements Assignee {
     if (partitions.length === 0) return
     const going = this.#find(partitions)
     // The remaining time is for the commit and for the user's code.
-    const late = await this.#feed.settle(going, 0.8 * this.#settings.rebalanceTimeoutMs)
+    const late = await this.#feed.settle(going, this.#hasWaited ? 0 : 0.8 * this.#settings.rebalanceTimeoutMs)
     if (late) this.#log('warn', 'records are still being processed, and another member will process them again')
     if (this.#settings.autoCommit)
       await this.#commitProcessed(going).catch((error: unknown) => this.#notCommitted(error))
-    await this.#settings.hooks.onPartitionsRevoked?.(partitions)
+    await this.#hook(this.#settings.hooks.onPartitionsRevoked?.(partitions))
     this.#remove(going, this.identity)
   }
 
   async lost(partitions: readonly TopicPartition[]): Promise<void> {
     if (partitions.length === 0) return
-    this.#log('warn', 'the group has removed this consumer, so other members may process its last records again')
+    const reason =
+      'the coordinator may have got no heartbeat within the session timeout. Look for network faults, and for code that ' +
+      'blocks the event loop: no heartbeat is sent while it runs. Move such code to a worker thread, or raise the session timeout'
+    this.#log(
+      'warn',
+      'the group has removed this consumer, so other members may process its last records again',
+      reason,
+    )
     await this.#drop(partitions, this.identity)
   }
 
   async #drop(partitions: readonly TopicPartition[], identity: ConsumerGroupMetadata): Promise<void> {
-    this.#remove(this.#find(partitions), identity)
-    if (partitions.length > 0) await this.#settings.hooks.onPartitionsLost?.(partitions)
+    const going = this.#find(partitions)
+    // Without `autoCommit`, a processed record is not final: it may be part of a transaction that is now aborted.
+    if (this.#settings.autoCommit) this.#starts.noteLost(going, this.#settings.maxPollIntervalMs + SETTLE_MS)
+    this.#remove(going, identity)
+    if (partitions.length > 0) await this.#hook(this.#settings.hooks.onPartitionsLost?.(partitions))
+  }
+
+  /** Waits for the user's code. After `close` the wait has a limit, because this code may itself wait for `close`. */
+  async #hook(result: unknown): Promise<void> {
+    if (result === undefined) return
+    const { clock } = this.#engine.world
+    const work = Promise.resolve(result)
+    let limit = (): void => {}
+    const late = new Promise<void>((resolve) => {
+      limit = () => void settledWithin(clock, this.#settings.rebalanceTimeoutMs, work).then(resolve)
+    })
+    if (this.#closed) limit()
+    else this.#onClose.add(limit)
+    await Promise.race([work, late]).finally(() => this.#onClose.delete(limit))
   }
 
   failed(error: Error): void {
@@ -267,8 +307,10 @@ export class GroupSession implements Assignee {
       offset: processed,
       leaderEpoch: processedEpoch,
     }))
+    const ids = due.map(({ topicId }) => topicId)
     await this.#commit(offsets, COMMIT_TIMEOUT_MS)
-    for (const [i, partition] of due.entries()) partition.committed = offsets[i]!.offset
+    for (const [i, partition] of due.entries())
+      if (partition.topicId === ids[i]) partition.committed = offsets[i]!.offset
   }
 
   /**
@@ -276,9 +318,11 @@ export class GroupSession implements Assignee {
    * again.
    */
   async #commit(offsets: readonly OffsetAndMetadata[], totalTimeoutMs?: number): Promise<void> {
+    const topicIds = new Map(this.#find(offsets).map(({ topic, topicId }) => [topic, topicId]))
+    const idOf = (topic: string) => topicIds.get(topic) ?? ZERO_UUID
     for (let attempt = 1; ; attempt++) {
       try {
-        await commitOffsets(this.#engine, this.identity, offsets, totalTimeoutMs)
+        await commitOffsets(this.#engine, this.identity, offsets, totalTimeoutMs, idOf)
         return
       } catch (error) {
         const isStale = error instanceof KafkaError && error.errorCode === ErrorCode.STALE_MEMBER_EPOCH

@@ -1,3 +1,4 @@
+import { backoffMs, type Timer } from '@ottla/base'
 import type { JoinGroupResponse, SyncGroupRequest } from '@ottla/protocol'
 import type { Engine } from '../../engine/engine.ts'
 import { KafkaError } from '../../errors.ts'
@@ -10,6 +11,7 @@ export class GroupLeader {
   readonly #assignors: readonly PartitionAssignor[]
   readonly #onNewPartitions: () => void
   #unfollow: () => void = () => {}
+  #timer: Timer | null = null
 
   /** Calls `onNewPartitions` when the number of partitions has changed, so that the assignment is out of date. */
   constructor(engine: Engine, assignors: readonly PartitionAssignor[], onNewPartitions: () => void) {
@@ -19,6 +21,7 @@ export class GroupLeader {
   }
 
   stop(): void {
+    this.#timer?.cancel()
     this.#unfollow()
     this.#unfollow = () => {}
   }
@@ -46,6 +49,7 @@ export class GroupLeader {
       this.stop()
       this.#onNewPartitions()
     })
+    if (partitions.size < topics.length) this.#lookFor(topics, 0)
     // A static leader has restarted within its session timeout. The assignment of the group stays the same (KIP-814).
     if (response.skipAssignment) return []
     const shares = await assignor.assign(members, partitions)
@@ -54,6 +58,14 @@ export class GroupLeader {
       const share = shares.get(memberId) ?? []
       const assignment = encodeAssignment('userData' in share ? share : { partitions: share, userData: null }, version)
       return { memberId, assignment, unknownTags: null }
+    })
+  }
+
+  /** Nobody fetches from a missing topic, so nothing else would notice soon that it was created. */
+  #lookFor(topics: readonly string[], attempts: number): void {
+    this.#timer = this.#engine.world.clock.schedule(backoffMs(attempts, LOOK_MS, MAX_LOOK_MS), () => {
+      this.#lookFor(topics, attempts + 1)
+      this.#engine.refresh(topics).catch(() => {})
     })
   }
 
@@ -68,5 +80,7 @@ export class GroupLeader {
   }
 }
 
+const LOOK_MS = 250
+const MAX_LOOK_MS = 5000
 /** All clients can read this version. */
 const ASSIGNMENT_VERSION = 0

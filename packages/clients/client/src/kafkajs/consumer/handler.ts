@@ -1,11 +1,13 @@
 import type { Clock } from '@ottla/base'
-import type { RecordBatch } from '../../consumer/batch.ts'
+import type { Batch as EngineBatch, RecordBatch } from '../../consumer/batch.ts'
 import { isNotMember, type OffsetAndMetadata } from '../../consumer/group/group-offsets.ts'
 import type { ConsumerRecord } from '../../consumer/record.ts'
 import type { Logger } from '../types/client.ts'
 import type { ConsumerEvents, ConsumerRunConfig } from '../types/consumer.ts'
 import { batchOf, messageOf } from './batch.ts'
 import { offsetsOf, type Progress, type Track } from './progress.ts'
+
+type Batch = EngineBatch<ConsumerRecord>
 
 /** The functions of the consumer that handlers of the application use. */
 export interface Host {
@@ -32,7 +34,8 @@ export class Handler {
     this.#config = config
   }
 
-  async handle(batch: RecordBatch): Promise<void> {
+  async handle(given: RecordBatch): Promise<void> {
+    const batch = given as Batch
     const { topic, partition, records } = batch
     const track = this.#host.progress.track(topic, partition)
     const shown = batchOf(batch)
@@ -52,15 +55,17 @@ export class Handler {
       if (!this.#config.eachMessage) await this.#eachBatch(batch, track)
       else await this.#eachMessage(batch, track)
     } catch (error) {
+      forgetIfVoid(batch, track)
       // The messages before the failed one are done. The next owner of the partition must not get them again.
       if (this.#config.autoCommit !== false) await this.#commit()
       throw error
     }
+    forgetIfVoid(batch, track)
     this.#host.emit('END_BATCH_PROCESS', { ...event, duration: this.#host.clock.now() - begin })
     if (this.#config.autoCommit !== false) await this.#commit()
   }
 
-  async #eachMessage(batch: RecordBatch, track: Track): Promise<void> {
+  async #eachMessage(batch: Batch, track: Track): Promise<void> {
     const { topic, partition, records } = batch
     const common = { topic, partition, heartbeat: heartbeatOf(batch), pause: () => this.#host.pause(topic, partition) }
     for (const record of records) {
@@ -71,7 +76,7 @@ export class Handler {
     }
   }
 
-  async #eachBatch(batch: RecordBatch, track: Track): Promise<void> {
+  async #eachBatch(batch: Batch, track: Track): Promise<void> {
     const { topic, partition, records } = batch
     let next = 0
     await this.#config.eachBatch!({
@@ -92,12 +97,14 @@ export class Handler {
       isRunning: () => this.#host.isRunning(),
       isStale: () => batch.isStale,
     })
-    if (this.#config.eachBatchAutoResolve !== false) this.#resolve(batch, track, records.at(-1)!)
+    // `isStale` is also true after a pause and during a rebalance. The rest of the batch must come again then.
+    if (this.#config.eachBatchAutoResolve !== false && !batch.wasSeenStale) this.#resolve(batch, track, records.at(-1)!)
   }
 
-  #resolve(batch: RecordBatch, track: Track, record: ConsumerRecord): void {
+  #resolve(batch: Batch, track: Track, record: ConsumerRecord): void {
     batch.resolve(record)
     this.#host.progress.resolve(track, record.offset)
+    forgetIfVoid(batch, track)
   }
 
   async #commitIfNecessary(): Promise<void> {
@@ -121,8 +128,13 @@ export class Handler {
   }
 }
 
+/** The consumer has moved to another offset, for example in a topic that was created again. */
+function forgetIfVoid(batch: Batch, track: Track): void {
+  if (batch.isVoid) track.next = -1
+}
+
 /** This client sends heartbeats by itself. So this function only tells it that the application is still working. */
-function heartbeatOf(batch: RecordBatch): () => Promise<void> {
+function heartbeatOf(batch: Batch): () => Promise<void> {
   return async () => batch.touch()
 }
 

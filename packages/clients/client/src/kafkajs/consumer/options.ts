@@ -30,8 +30,7 @@ export function engineOptions(
     fetchMaxWaitMs: options.maxWaitTimeInMs ?? 5000,
     fetchMaxBytes: options.maxBytes ?? 10 * 1024 * 1024,
     maxPartitionFetchBytes: options.maxBytesPerPartition ?? 1024 * 1024,
-    // This is for offsets whose records are deleted. If there is no offset, `fromBeginning` of the topic counts.
-    autoOffsetReset: subscriptions.hasFromBeginning ? 'earliest' : 'latest',
+    autoOffsetReset: (topic) => subscriptions.startOf(topic),
     autoCommit: run.autoCommit ?? true,
     // There are also commits after each batch. This one is for offsets from `seek`.
     autoCommitIntervalMs: run.autoCommitInterval ?? 5000,

@@ -32,6 +32,10 @@ export class Session {
   readonly #progress: Progress
   #consumer: EngineConsumer | null = null
   #restart: Timer | null = null
+  /** The end of the last consumer. */
+  #closing: Promise<void> = Promise.resolve()
+  /** The number of `stop` calls. */
+  #stops = 0
   #idle: Timer | null = null
   /** False if the application has no function for messages. */
   #reads = true
@@ -76,12 +80,17 @@ export class Session {
 
   async stop(): Promise<void> {
     this.#restart?.cancel()
-    const consumer = this.#consumer
-    if (consumer === null) return
+    this.#stops++
+    // A second call waits, too. Otherwise `disconnect` would close the connections before the last commit.
+    await (this.#consumer === null ? this.#closing : this.#close(this.#consumer))
+  }
+
+  #close(consumer: EngineConsumer): Promise<void> {
     this.#consumer = null
     this.#idle?.cancel()
-    await consumer.close()
-    this.#emit('STOP')
+    const closed = consumer.close().then(() => this.#emit('STOP'))
+    this.#closing = closed.catch(() => {})
+    return closed
   }
 
   seek(place: TopicPartitionOffset): void {
@@ -179,7 +188,6 @@ export class Session {
       const sought = this.#seeks.get(name)
       this.#seeks.delete(name)
       if (sought !== undefined) consumer.seek(place, startOf(sought))
-      else if (consumer.position(place) === null) consumer.seek(place, this.#subscriptions.startOf(place.topic))
     }
     this.#applyPauses(consumer)
     const { groupId, memberId, leaderId = '', assignor = '' } = consumer.groupMetadata
@@ -252,14 +260,13 @@ export class Session {
     const { groupId } = this.#options
     const { logger, world, retry } = this.#client
     logger.error(`Crash: ${error.name}: ${error.message}`, { groupId, stack: error.stack })
-    this.#consumer = null
-    this.#idle?.cancel()
-    await consumer.close()
-    this.#emit('STOP')
+    const stops = this.#stops
+    await this.#close(consumer)
     this.#client.disconnect()
-    const restart = await this.#mayRestart(error)
+    const restart = (await this.#mayRestart(error)) && this.#stops === stops
     this.#emit('CRASH', { error, groupId, restart })
-    if (!restart) return
+    // A listener may have called `stop`.
+    if (!restart || this.#stops !== stops) return
     logger.error(`Restarting the consumer in ${retry.initialRetryTime}ms`, { groupId })
     this.#restart = world.clock.schedule(retry.initialRetryTime, () => {
       if (this.#consumer !== null) return

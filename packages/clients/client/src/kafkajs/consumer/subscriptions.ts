@@ -30,16 +30,12 @@ export class Subscriptions {
     return this.topics.filter((topic) => typeof topic === 'string')
   }
 
-  /** True if a name or a pattern was subscribed with `fromBeginning`. */
-  get hasFromBeginning(): boolean {
-    return this.#all.some(({ topic, fromBeginning }) =>
-      typeof topic === 'string' ? this.startOf(topic) === 'earliest' : fromBeginning,
-    )
-  }
-
-  /** Returns the start of a topic without a committed offset. The last `subscribe` call with this topic counts. */
+  /** Returns the start of a topic without a valid offset. The last `subscribe` call with this topic counts. */
   startOf(name: string): 'earliest' | 'latest' {
-    const found = this.#all.findLast(({ topic }) => (typeof topic === 'string' ? topic === name : topic.test(name)))
+    // `test` would depend on earlier calls if the pattern has the flag g or y.
+    const found = this.#all.findLast(({ topic }) =>
+      typeof topic === 'string' ? topic === name : name.search(topic) >= 0,
+    )
     return found?.fromBeginning === true ? 'earliest' : 'latest'
   }
 }

@@ -1,8 +1,12 @@
 /** The types for `new Kafka`, for logging and for events. They are the same as in KafkaJS 2.2.4. */
+
 import type { ConnectionOptions, Socket } from '@ottla/io-node'
+import type { ClientWorld } from '../../world.ts'
 import type { logLevel } from '../constants.ts'
 
 export interface KafkaConfig {
+  /** @internal The clock, random numbers and network. By default, the client uses those of the process. */
+  world?: ClientWorld
   /** `host:port` of some brokers of the cluster, or a function that returns them. */
   brokers: string[] | BrokersFunction
   ssl?: ConnectionOptions | boolean

@@ -1,0 +1,73 @@
+import { ZERO_UUID } from '@ottla/base'
+import type { TopicPartition } from '../../engine/call-leaders.ts'
+import type { Engine } from '../../engine/engine.ts'
+import type { TopicInfo } from '../../engine/metadata.ts'
+import { AssignedPartition, keyOf } from '../assigned-partition.ts'
+import { type FetchSettings, resetOf } from '../options.ts'
+import type { OffsetAndMetadata } from './group-offsets.ts'
+
+/** Chooses the offset at which a member of a group begins to read a partition. */
+export class GroupStarts {
+  readonly #engine: Engine
+  readonly #settings: FetchSettings
+  /** The subscribed topics when the consumer first joined. null before that. */
+  #first: ReadonlyMap<string, TopicInfo | null> | null = null
+  /** Partitions that were taken from this member before it could commit, until a time of the monotonic clock. */
+  readonly #lost = new Map<string, { readonly assigned: AssignedPartition; readonly until: number }>()
+
+  constructor(engine: Engine, settings: FetchSettings) {
+    this.#engine = engine
+    this.#settings = settings
+  }
+
+  /** Call it before the consumer joins. */
+  async noteTopics(topics: readonly string[]): Promise<void> {
+    if (this.#first !== null) return
+    await this.#engine.refresh(topics)
+    this.#first = new Map(topics.map((name) => [name, this.#engine.metadata.topic(name)]))
+  }
+
+  /** Keeps the progress in these partitions for `keepMs`, in case this member gets them back. */
+  noteLost(partitions: readonly AssignedPartition[], keepMs: number): void {
+    const until = this.#engine.world.clock.monotonic() + keepMs
+    for (const assigned of partitions) this.#lost.set(assigned.key, { assigned, until })
+  }
+
+  /** Returns and forgets the former state of those partitions that were lost a short time ago. */
+  takeLost(partitions: readonly TopicPartition[]): Map<string, AssignedPartition> {
+    const now = this.#engine.world.clock.monotonic()
+    const keys = new Set(partitions.map(({ topic, partition }) => keyOf(topic, partition)))
+    const found = new Map<string, AssignedPartition>()
+    for (const [key, { assigned, until }] of this.#lost) {
+      if (until > now && keys.has(key)) found.set(key, assigned)
+      if (until <= now || keys.has(key)) this.#lost.delete(key)
+    }
+    return found
+  }
+
+  /** The metadata of the topic must be fresh. `former` is from `takeLost`. */
+  open(
+    { topic, partition }: TopicPartition,
+    committed: OffsetAndMetadata | null,
+    former: AssignedPartition | undefined,
+  ): AssignedPartition {
+    const { checkCrcs, maxHeaders } = this.#settings
+    const assigned = new AssignedPartition(topic, partition, 'reset', checkCrcs, maxHeaders)
+    assigned.topicId = this.#engine.metadata.topic(topic)?.id ?? ZERO_UUID
+    assigned.committed = committed?.offset ?? -1
+    // Nobody has committed since this member lost the partition, so it continues after what it has processed.
+    // Otherwise a record that always outlasts the session would be delivered for ever.
+    if (former?.topicId === assigned.topicId && former.committed === assigned.committed && former.processed >= 0)
+      assigned.seek(former.processed, former.processedEpoch)
+    else if (committed !== null) assigned.seek(committed.offset, committed.leaderEpoch)
+    else if (this.#isNew(assigned) && resetOf(this.#settings, topic) === 'latest') assigned.seek('earliest')
+    return assigned
+  }
+
+  /** True if the partition was created after this consumer joined. Then all its records are new ones. */
+  #isNew({ topic, partition, topicId }: AssignedPartition): boolean {
+    if (this.#first === null) return false
+    const first = this.#first.get(topic) ?? null
+    return first === null || partition >= first.partitions.length || (topicId !== ZERO_UUID && topicId !== first.id)
+  }
+}
