@@ -6,10 +6,12 @@ import { expect } from 'vitest'
 import type { Driver } from '../harness/drivers/driver.ts'
 import { clients } from '../harness/drivers/index.ts'
 import { sleep, until } from '../harness/process.ts'
+import { describeDuplicates, type StoredRecord } from './duplicates.ts'
 
 const TOPIC = 'orders'
 const GROUP = 'billing'
 const PARTITIONS = 3
+const LIBRDKAFKA = 'confluent-python'
 /** A limit for a program that hangs, many times longer than the work takes. */
 const LIMIT_MS = 120_000
 
@@ -103,7 +105,7 @@ export class ClusterLoad {
   private constructor(kafka: Kafka, bootstrap: string, copies: number) {
     this.#kafka = kafka
     this.#copies = copies
-    this.#others = ['confluent-python', 'java-4.4.0'].map((name) => new OtherClient(name, bootstrap))
+    this.#others = [LIBRDKAFKA, 'java-4.4.0'].map((name) => new OtherClient(name, bootstrap))
     this.#probe = new Probe(kafka)
   }
 
@@ -164,30 +166,29 @@ export class ClusterLoad {
   /** Ends the writing, and compares the topic with everything that was acknowledged and read. */
   async end(): Promise<void> {
     await Promise.all([this.#probe.end(), ...this.#others.map((other) => other.endWriting())])
-    const values = await this.#readAll()
-    const counts = new Map<string, number>()
-    for (const value of values) counts.set(value, (counts.get(value) ?? 0) + 1)
+    const stored = Map.groupBy(await this.#readAll(), ({ value }) => value)
     const acknowledged = [...this.#others, this.#probe].flatMap((one) => one.acknowledged)
-    const lost = acknowledged.filter((value) => !counts.has(value))
-    const doubled = [...counts].filter(([, count]) => count > 1).map(([value]) => value)
+    const lost = acknowledged.filter((value) => !stored.has(value))
+    const doubled = await describeDuplicates(this.#kafka, TOPIC, stored, `${LIBRDKAFKA}-`)
     expect.soft(lost, `none of ${acknowledged.length} acknowledged records is lost`).toHaveLength(0)
-    expect.soft(doubled, 'no record is there twice').toHaveLength(0)
-    expect.soft(await this.#unread(counts), `the consumer group has read all ${counts.size} records`).toHaveLength(0)
+    expect.soft(doubled, 'no record is there twice').toEqual([])
+    expect.soft(await this.#unread(stored), `the consumer group has read all ${stored.size} records`).toHaveLength(0)
     await Promise.all(this.#others.map((other) => other.close()))
     await this.#kafka.close()
   }
 
-  async #readAll(): Promise<string[]> {
+  async #readAll(): Promise<StoredRecord[]> {
     const ends = await this.#kafka.admin().offsets.list(TOPIC, 'end')
     const total = ends.reduce((sum, { offset }) => sum + offset, 0)
-    const values: string[] = []
+    const records: StoredRecord[] = []
     await using consumer = this.#kafka.consumer({ topics: [TOPIC], autoOffsetReset: 'earliest' })
-    for await (const { value } of consumer) if (values.push(String(value)) === total) break
-    return values
+    for await (const { value, partition, offset } of consumer)
+      if (records.push({ value: String(value), partition, offset }) === total) break
+    return records
   }
 
   /** Waits until the group has read everything. Returns the records that it did not read. */
-  async #unread(records: ReadonlyMap<string, number>): Promise<string[]> {
+  async #unread(records: ReadonlyMap<string, unknown>): Promise<string[]> {
     let missing: string[] = []
     const reading = until('the group has read everything', LIMIT_MS, async () => {
       const seen = new Set((await Promise.all(this.#others.map((other) => other.seen()))).flat())

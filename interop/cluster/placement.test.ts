@@ -119,6 +119,12 @@ class Stage {
     const value = `cordoned.log.dirs=[${names.map((name) => this.#path(name)).join()}]`
     const entity = ['--entity-type', 'brokers', '--entity-name', String(broker)]
     await this.#tools!.print(CONFIGS, ['--alter', ...entity, '--add-config', value])
+    // The tool ends when the controller has stored the change. If a broker of Apache Kafka reads it together with a new
+    // topic, it creates the replicas first.
+    await until(`broker ${broker} has cordoned ${names.join()}`, LIMIT_MS, async () => {
+      const dirs = await this.#kafka!.admin().cluster.logDirectories(broker)
+      return dirs.filter(({ isCordoned }) => isCordoned).length === names.length ? true : undefined
+    })
   }
 
   async create(topic: string, partitions: number, copies: number): Promise<void> {

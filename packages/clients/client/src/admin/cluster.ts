@@ -66,6 +66,8 @@ export interface LogDirectory {
   /** The size of its file system. null if the broker is older than 3.3. */
   readonly totalBytes: number | null
   readonly usableBytes: number | null
+  /** True if it gets no new replicas (`cordoned.log.dirs`, KIP-1066). */
+  readonly isCordoned: boolean
   readonly replicas: readonly (TopicPartition & {
     readonly bytes: number
     /** The number of records that the replica does not have yet. During a move, this is the rest. */
@@ -210,6 +212,7 @@ export class Cluster {
             error: one.errorCode === ErrorCode.NONE ? null : brokerError(one.errorCode, null).code,
             totalBytes: one.totalBytes < 0 ? null : one.totalBytes,
             usableBytes: one.usableBytes < 0 ? null : one.usableBytes,
+            isCordoned: one.isCordoned,
             replicas: one.topics.flatMap(({ name: topic, partitions }) =>
               partitions.map(
                 ({ partitionIndex: partition, partitionSize: bytes, offsetLag: lag, isFutureKey: isFuture }) => ({
