@@ -125,7 +125,7 @@ export class Dispatcher<Services extends object> implements ConnectionHandler<Co
     let request: never
     let clientId: string
     try {
-      const reader = new Reader(frame.bytes)
+      const reader = Reader.ofRequest(frame.bytes)
       clientId = readRequestHeader(reader).clientId ?? ''
       // This can only be ApiVersions, because `policy` refuses unknown versions of other APIs. The server cannot read
       // the body of an unknown version.

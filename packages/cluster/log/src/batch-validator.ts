@@ -6,8 +6,6 @@
 import { crc32c } from '@ottla/base'
 import {
   BATCH_HEADER_SIZE,
-  BatchBuilder,
-  type BatchOptions,
   batchBaseOffset,
   batchBaseSequence,
   batchCodec,
@@ -16,23 +14,22 @@ import {
   batchLastOffsetDelta,
   batchMagic,
   batchMaxTimestamp,
-  batchProducerEpoch,
   batchProducerIdExact,
   batchRecordCount,
   CORRUPT_BATCH,
+  type Compression,
   CompressionCodec,
   CRC_START,
   ErrorCode,
   hasProducerId,
   isControlBatch,
   isLogAppendTime,
-  isTransactional,
   LOG_APPEND_TIME_FLAG,
   NO_TIMESTAMP,
+  needsRecompression,
   nextBatch,
-  RecordCursor,
-  type RecordHeader,
   type RecordSummary,
+  recompress,
   type SummaryRules,
   summarizeRecords,
 } from '@ottla/protocol'
@@ -46,8 +43,7 @@ const CRC_AT = 17
 /** Attribute bits that Kafka knows; it drops the others whenever it rewrites the field. */
 const KNOWN_ATTRIBUTES = 0x7f
 
-const CODEC_OF: Readonly<Record<LogConfig['compressionType'], number>> = {
-  producer: -1,
+const CODEC_OF: Readonly<Record<Exclude<LogConfig['compressionType'], 'producer'>, CompressionCodec>> = {
   uncompressed: CompressionCodec.NONE,
   gzip: CompressionCodec.GZIP,
   snappy: CompressionCodec.SNAPPY,
@@ -65,7 +61,6 @@ export class BatchValidator {
   /** `bytes` is a new buffer, which only the log holds. */
   rebuilt = false
   maxTimestamp: number = NO_TIMESTAMP
-  readonly #cursor = new RecordCursor({ borrows: true })
 
   /**
    * Checks the single batch in `records` and prepares it; false with `errorCode` set. `where` is `topic-partition`, for
@@ -92,19 +87,15 @@ export class BatchValidator {
       return this.#fail(read.fault.errorCode, read.fault.errorMessage)
     }
     this.maxTimestamp = read.maxTimestamp
-    const source = batchCodec(records, 0)
-    const configured = CODEC_OF[config.compressionType]
-    let target = configured < 0 ? source : configured
-    if (source === CompressionCodec.NONE && isControlBatch(records, 0)) target = CompressionCodec.NONE
+    const compression = compressionOf(config)
+    if (needsRecompression(records, compression)) {
+      this.#replace(records, read.recompressed, compression!, config, nowMs)
+      return this.size <= config.maxMessageBytes || this.#tooLarge(this.size, config, where)
+    }
     // If a compressed batch is stored unchanged, its offsets must be consecutive. Kafka wants to rewrite such a batch,
     // but has not read its keys and values at this point, and fails.
-    if (source === target && source !== CompressionCodec.NONE && !read.isConsecutive) {
+    if (batchCodec(records, 0) !== CompressionCodec.NONE && !read.isConsecutive) {
       return this.#fail(ErrorCode.UNKNOWN_SERVER_ERROR, `Offsets of a compressed batch are not consecutive in ${where}`)
-    }
-    if (source !== target) {
-      this.#rebuild(records, target, config, nowMs)
-      if (this.size > config.maxMessageBytes) return this.#tooLarge(this.size, config, where)
-      return true
     }
     if (config.timestampType === 'LogAppendTime') this.maxTimestamp = nowMs
     setTimestamps(records, config.timestampType === 'LogAppendTime', this.maxTimestamp)
@@ -191,53 +182,46 @@ export class BatchValidator {
     return true
   }
 
-  /** Writes the records again, with another codec. */
-  #rebuild(records: Buffer, codec: number, config: LogConfig, nowMs: number): void {
-    const cursor = this.#cursor
-    cursor.open(records, 0)
-    const builder = new BatchBuilder(this.#rebuildOptions(records, codec, config, nowMs))
-    while (cursor.next()) {
-      const timestamp = Number.isSafeInteger(cursor.timestamp) ? cursor.timestamp : cursor.timestampExact
-      builder.append(timestamp, cursor.key, cursor.value, headersOf(cursor))
-    }
-    this.bytes = builder.build()
+  /** Takes the batch with the other codec from the summary, unless the codec of the topic has changed since. */
+  #replace(records: Buffer, made: Uint8Array | null, compression: Compression, config: LogConfig, nowMs: number): void {
+    const bytes = made && Buffer.from(made.buffer, made.byteOffset, made.length)
+    this.bytes = bytes !== null && batchCodec(bytes, 0) === compression.codec ? bytes : recompress(records, compression)
     this.size = this.bytes.length
     this.rebuilt = true
-    if (config.timestampType === 'LogAppendTime') this.maxTimestamp = nowMs
-  }
-
-  #rebuildOptions(records: Buffer, codec: number, config: LogConfig, nowMs: number): BatchOptions {
-    const level =
-      codec === CompressionCodec.GZIP
-        ? config.compressionGzipLevel
-        : codec === CompressionCodec.LZ4
-          ? config.compressionLz4Level
-          : config.compressionZstdLevel
-    return {
-      codec: codec as CompressionCodec,
-      compressionLevel: level,
-      producerId: batchProducerIdExact(records, 0),
-      producerEpoch: batchProducerEpoch(records, 0),
-      baseSequence: batchBaseSequence(records, 0),
-      transactional: isTransactional(records, 0),
-      control: isControlBatch(records, 0),
-      initialCapacity: this.#cursor.bytes.length + BATCH_HEADER_SIZE,
-      ...(config.timestampType === 'LogAppendTime' ? { logAppendTimeMs: nowMs } : {}),
-    }
+    if (config.timestampType !== 'LogAppendTime') return
+    this.maxTimestamp = nowMs
+    setTimestamps(this.bytes, true, nowMs)
   }
 }
 
 /** What a log with this configuration demands of records at the time `nowMs`. */
 export function summaryRules(config: LogConfig, where: string, fromClient: boolean, nowMs: number): SummaryRules {
-  const { cleanupCompact: needsKeys, timestampBeforeMaxMs, timestampAfterMaxMs } = config
+  const { cleanupCompact: needsKeys, timestampBeforeMaxMs, timestampAfterMaxMs, maxRecordBytes } = config
   const createTime = config.timestampType === 'CreateTime'
-  return { where, fromClient, needsKeys, createTime, nowMs, timestampBeforeMaxMs, timestampAfterMaxMs }
+  return {
+    where,
+    fromClient,
+    needsKeys,
+    createTime,
+    nowMs,
+    timestampBeforeMaxMs,
+    timestampAfterMaxMs,
+    maxRecordBytes,
+    compression: compressionOf(config),
+  }
 }
 
-function headersOf(cursor: RecordCursor): RecordHeader[] {
-  const headers: RecordHeader[] = []
-  while (cursor.nextHeader()) headers.push({ key: cursor.headerKey, value: cursor.headerValue })
-  return headers
+/** null if the log keeps the codec of the producer. */
+function compressionOf(config: LogConfig): Compression | null {
+  const type = config.compressionType
+  if (type === 'producer') return null
+  const level =
+    type === 'gzip'
+      ? config.compressionGzipLevel
+      : type === 'lz4'
+        ? config.compressionLz4Level
+        : config.compressionZstdLevel
+  return { codec: CODEC_OF[type], level }
 }
 
 /**

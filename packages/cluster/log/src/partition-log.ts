@@ -3,7 +3,7 @@
  * `log-appender.ts`, `log-writer.ts`, `log-truncator.ts`, `log-retention.ts` and `log-reader.ts`.
  */
 
-import { assert, DiskError, parentOf, type Uuid } from '@ottla/base'
+import { assert, DiskError, LoopBudget, parentOf, type Uuid } from '@ottla/base'
 import type { SummaryRules } from '@ottla/protocol'
 import { ErrorCode } from '@ottla/protocol'
 import { summaryRules } from './batch-validator.ts'
@@ -394,6 +394,7 @@ export class PartitionLog {
     return {
       segments: log.segments.slice(),
       reader: log.reader,
+      budget: LoopBudget.of(log.world.clock),
       get logStartOffset() {
         return log.logStartOffset
       },

@@ -1,10 +1,15 @@
 /** Finds records by their time, for ListOffsets. */
+import type { LoopBudget } from '@ottla/base'
 import {
+  batchBaseOffset,
   batchMagic,
   batchSizeInBytes,
+  CompressionCodec,
   ErrorCode,
   leaderEpochOf,
   maxTimestampOf,
+  messageCodec,
+  READ_LIMITS,
   RecordCursor,
   readLegacyRecords,
 } from '@ottla/protocol'
@@ -21,6 +26,7 @@ const SEARCH_READ_BYTES: number = 1024 * 1024
 export interface TimeSearchView {
   readonly segments: readonly Segment[]
   readonly reader: LogReader
+  readonly budget: LoopBudget
   /** The current value. It may change while the search waits. */
   readonly logStartOffset: number
   readonly endOffset: number
@@ -41,7 +47,7 @@ export async function findByTimestamp(log: TimeSearchView, timestamp: number): P
     const isWanted = (record: FoundRecord): boolean =>
       record.timestamp >= timestamp && record.offset >= log.logStartOffset
     return await search(log, from, log.segments[at + 1]?.baseOffset ?? log.endOffset, (chunk, batch) =>
-      maxTimestampOf(chunk, batch) < timestamp ? undefined : (firstRecord(chunk, batch, isWanted) ?? undefined),
+      maxTimestampOf(chunk, batch) < timestamp ? undefined : (firstRecord(log, chunk, batch, isWanted) ?? undefined),
     )
   }
   return null
@@ -64,7 +70,9 @@ export async function findMaxTimestamp(log: TimeSearchView): Promise<TimestampOf
   const from = Math.max(segment.maxTimestampOffset, segment.baseOffset)
   return await search(log, from, log.segments[holder + 1]?.baseOffset ?? log.endOffset, (chunk, batch) => {
     if (maxTimestampOf(chunk, batch) !== latest) return undefined
-    return batchMagic(chunk, batch) === 0 ? null : firstRecord(chunk, batch, (record) => record.timestamp === latest)
+    return batchMagic(chunk, batch) === 0
+      ? null
+      : firstRecord(log, chunk, batch, (record) => record.timestamp === latest)
   })
 }
 
@@ -85,8 +93,10 @@ async function search(
       offset = log.logStartOffset
       continue
     }
-    for (const chunk of result.chunks) {
+    // The search may have to wait for the budget, so it needs a copy.
+    for (const chunk of result.chunks.map((bytes) => Buffer.from(bytes))) {
       for (let at = 0; at < chunk.length; at += batchSizeInBytes(chunk, at)) {
+        while (log.budget.isSpent) await log.budget.refilled()
         const found = judge(chunk, at)
         if (found !== undefined) return found
       }
@@ -101,16 +111,25 @@ interface FoundRecord {
   readonly offset: number
 }
 
-function firstRecord(chunk: Buffer, at: number, isWanted: (record: FoundRecord) => boolean): TimestampOffset | null {
-  for (const record of recordsOf(chunk, at)) {
-    if (!isWanted(record)) continue
-    return { timestamp: record.timestamp, offset: record.offset, leaderEpoch: leaderEpochOf(chunk, at) }
+function firstRecord(
+  log: TimeSearchView,
+  chunk: Buffer,
+  at: number,
+  isWanted: (record: FoundRecord) => boolean,
+): TimestampOffset | null {
+  let found: FoundRecord | undefined
+  if (batchMagic(chunk, at) < 2) {
+    found = readLegacyRecords(chunk, at).records?.find(isWanted)
+    if (messageCodec(chunk, at) !== CompressionCodec.NONE) log.budget.spend(READ_LIMITS.bytes)
+  } else {
+    cursor.open(chunk, at)
+    while (found === undefined && cursor.next()) if (isWanted(cursor)) found = cursor
+    log.budget.spend(cursor.work)
+    // The record is in a batch that exceeds the limits. A consumer that starts at its first offset misses nothing.
+    if (cursor.tooLarge || cursor.hasTooManyHeaders) {
+      found = { timestamp: maxTimestampOf(chunk, at), offset: Math.max(batchBaseOffset(chunk, at), log.logStartOffset) }
+    }
   }
-  return null
-}
-
-/** The records of a batch of any magic. None if the batch cannot be decompressed. */
-function* recordsOf(chunk: Buffer, at: number): Generator<FoundRecord> {
-  if (batchMagic(chunk, at) < 2) yield* readLegacyRecords(chunk, at).records ?? []
-  else if (cursor.open(chunk, at)) while (cursor.next()) yield cursor
+  if (found === undefined) return null
+  return { timestamp: found.timestamp, offset: found.offset, leaderEpoch: leaderEpochOf(chunk, at) }
 }

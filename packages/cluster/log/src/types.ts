@@ -29,6 +29,8 @@ export interface LogConfig {
   readonly flushMessages: number
   readonly flushMs: number
   readonly maxMessageBytes: number
+  /** `max.decompressed.message.bytes` */
+  readonly maxRecordBytes: number
   readonly cleanupCompact: boolean
   readonly cleanupDelete: boolean
   /** Compaction begins when more than this part of the log is new, from 0 to 1. */
@@ -64,6 +66,7 @@ export const DEFAULT_LOG_CONFIG: LogConfig = {
   flushMessages: Number.MAX_VALUE,
   flushMs: Number.MAX_VALUE,
   maxMessageBytes: 1_048_588,
+  maxRecordBytes: 2_147_483_639,
   cleanupCompact: false,
   cleanupDelete: true,
   minCleanableDirtyRatio: 0.5,

@@ -22,6 +22,7 @@ export { Heap } from './heap.ts'
 export { jsonNumber, jsonNumberText, parseJson, parseJsonNumbers } from './json-numbers.ts'
 export { LogLevels } from './log-levels.ts'
 export { type Logger, type LogLevel, silentLogger } from './logger.ts'
+export { LoopBudget } from './loop-budget.ts'
 export {
   type Histogram,
   type HistogramSummary,

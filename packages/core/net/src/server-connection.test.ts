@@ -186,6 +186,37 @@ describe('memory of frames', () => {
     expect(server.pool.lentBytes).toBe(0)
   })
 
+  it('frames that are declared but never sent do not stop other clients', async () => {
+    const server = await TestServer.start({}, { maxConnections: 200 })
+    const begin = request(PRODUCE, 1, Buffer.alloc(2_000_000)).subarray(0, 18)
+    for (let n = 0; n < 140; n++) (await server.connect(`slow-${n}`)).send(begin)
+    const client = await server.connect()
+    server.handler.onRequest = (each) => each.respond([answerTo(each)])
+    for (const id of [1, 2, 3]) {
+      await server.clock.runFor(100)
+      client.send(request(PRODUCE, id))
+    }
+    await server.clock.runFor(100)
+    expect(client.answers()).toHaveLength(3)
+  })
+
+  it('after slow requests from one read, timers run before the next ones', async () => {
+    const server = await TestServer.start()
+    const client = await server.connect()
+    const monotonic = server.clock.monotonic.bind(server.clock)
+    let busyMs = 0
+    server.clock.monotonic = () => monotonic() + busyMs
+    let handledAtTimer = 0
+    server.handler.onRequest = (each) => {
+      if (busyMs === 0) server.clock.schedule(0, () => (handledAtTimer = server.handler.handled.length))
+      busyMs += 10
+      each.respond([answerTo(each)])
+    }
+    client.send(Buffer.concat(Array.from({ length: 50 }, (_, id) => request(METADATA, id))))
+    await server.clock.runFor(1000)
+    expect([handledAtTimer, client.answers().length]).toEqual([2, 50])
+  })
+
   it('if all frames together use too much memory, only incomplete frames are read', async () => {
     const server = await TestServer.start({ maxFrameBytesTotal: 1_000_000 })
     server.handler.onRequest = (each) => each.allowNext()

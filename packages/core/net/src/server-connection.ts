@@ -92,6 +92,8 @@ export class ServerConnection<C> implements TransportOwner, FrameSink {
   #sendBlockedAt = Infinity
   #sendBlockedBytes = 0
   #mutedUntil = 0
+  /** The time that the handlers have taken since the last read. */
+  #busyMs = 0
   /** True if the connection does not read, because the frames of all connections together use too much memory. */
   #starved = false
   #timer: Timer | null = null
@@ -196,6 +198,7 @@ export class ServerConnection<C> implements TransportOwner, FrameSink {
   onRead(length: number): void {
     if (this.#closeReason !== null) return
     this.#activeAt = this.#host.clock.monotonic()
+    this.#busyMs = 0
     const wasMidFrame = this.#reader.midFrame
     const seen = this.#requestsSeen
     this.#reading = true
@@ -248,7 +251,8 @@ export class ServerConnection<C> implements TransportOwner, FrameSink {
       this.closeInOrder({ kind: 'protocol', detail })
       return null
     }
-    return policy.trusted
+    // A client can declare a length and never send the bytes. So such memory must not fill the pool.
+    return policy.trusted && this.#host.pool.lentBytes + length <= this.#host.limits.maxFrameBytesTotal / 4
   }
 
   wants(bytes: Buffer, start: number): boolean {
@@ -276,6 +280,11 @@ export class ServerConnection<C> implements TransportOwner, FrameSink {
     this.#requests.push(request)
     this.#requestBytes += request.size
     this.#host.handler.handle(request, this)
+    this.#busyMs += this.#host.clock.monotonic() - host.nowMs
+    if (this.#busyMs < MAX_BUSY_MS) return
+    // One read can bring thousands of requests. Other connections and timers get their turn in between.
+    this.#busyMs = 0
+    this.mute(1)
   }
 
   // --- The pump ---
@@ -431,6 +440,7 @@ function foreignProtocol(bytes: Buffer, start: number): string | null {
 
 /** The size of the API key, the version and the correlation id. */
 const MIN_REQUEST_BYTES = 8
+const MAX_BUSY_MS = 20
 const IDLE = 'idle'
 const DRAINED: CloseReason = { kind: 'shutdown', detail: 'the listener is closing' }
 /** How often to check in ms whether there is memory for frames again. */

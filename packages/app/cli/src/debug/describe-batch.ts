@@ -32,6 +32,7 @@ import {
   messageCrc,
   messageTimestampExact,
   printJson,
+  READ_LIMITS,
   RecordCursor,
   type RecordHeader,
   readHeaders,
@@ -115,7 +116,7 @@ function describeRecordBatch(buffer: Buffer, at: number, size: number, maxDecomp
   const cursor = new RecordCursor()
   const rebuilt = codec === CompressionCodec.NONE ? builderLike(buffer, at, size) : null
   const list = new RecordList()
-  if (cursor.open(buffer, at, maxDecompressed)) {
+  if (cursor.open(buffer, at, { ...READ_LIMITS, bytes: maxDecompressed })) {
     while (cursor.next() && !list.tooLong) {
       const headers = readHeaders(cursor)
       list.add(recordJson(cursor, headers, isControlBatch(buffer, at)))

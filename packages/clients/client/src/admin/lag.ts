@@ -1,5 +1,6 @@
 /** Finds out how far a group is behind, in records and in time. */
 import {
+  type BatchLimits,
   batchBaseTimestamp,
   batchMagic,
   isLogAppendTime,
@@ -24,7 +25,7 @@ import { type ShareOffset, shareOffsets } from './share-groups.ts'
  * A console asks for the lag every few seconds, and may share its thread with a broker. So it does not decompress huge
  * batches.
  */
-const MAX_OPENED_BYTES = 1024 * 1024
+const LIMITS: BatchLimits = { bytes: 1024 * 1024, objects: 1024 * 1024 }
 
 export interface PartitionLag extends TopicPartition {
   /**
@@ -146,10 +147,10 @@ async function timestampAt(
 /** Makes no objects for records and headers, because a small compressed batch can hold millions of them. */
 function timestampIn(bytes: Buffer, at: number, offset: number): number | null {
   if (batchMagic(bytes, at) < 2) {
-    return readRecords(bytes, at).records?.find((record) => record.offset >= offset)?.timestamp ?? null
+    return readRecords(bytes, at, LIMITS).records?.find((record) => record.offset >= offset)?.timestamp ?? null
   }
   const cursor = new RecordCursor()
-  if (!cursor.open(bytes, at, MAX_OPENED_BYTES)) {
+  if (!cursor.open(bytes, at, LIMITS)) {
     return cursor.tooLarge && !isLogAppendTime(bytes, at) ? batchBaseTimestamp(bytes, at) : null
   }
   while (cursor.next()) if (cursor.offset >= offset) return cursor.timestamp

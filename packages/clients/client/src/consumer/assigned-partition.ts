@@ -2,7 +2,7 @@ import { type Uuid, ZERO_UUID } from '@ottla/base'
 import { batchLastOffset, batchLeaderEpoch, batchMagic, ErrorCode, lastOffsetOf, nextBatch } from '@ottla/protocol'
 import { KafkaError } from '../errors.ts'
 import { BatchReader, type Chunk } from './batch-reader.ts'
-import type { StartOffset } from './options.ts'
+import type { OnOversizedBatch, StartOffset } from './options.ts'
 import type { ConsumerRecord } from './record.ts'
 
 /**
@@ -19,6 +19,7 @@ export class AssignedPartition {
   /** See `keyOf`. */
   readonly key: string
   readonly #reader: BatchReader
+  readonly #onOversizedBatch: OnOversizedBatch | null
   #chunks: Chunk[] = []
   #reading = false
   /**
@@ -92,7 +93,9 @@ export class AssignedPartition {
     start: StartOffset | 'reset',
     checkCrcs: boolean,
     maxHeaders: number = Infinity,
+    onOversizedBatch: OnOversizedBatch | null = null,
   ) {
+    this.#onOversizedBatch = onOversizedBatch
     this.topic = topic
     this.partition = partition
     this.key = keyOf(topic, partition)
@@ -145,6 +148,7 @@ export class AssignedPartition {
     this.fetchOffset = offset
     this.#reader.position = offset
     this.#reader.error = null
+    this.#reader.exceedsLimit = false
   }
 
   /** Adds the records from a response. */
@@ -178,10 +182,19 @@ export class AssignedPartition {
     while (records.length < limit && this.#chunks.length > 0) {
       if (!this.#reading) this.#reader.start(this.#chunks[0]!)
       this.#reading = this.#reader.read(records, limit)
+      if (this.#reader.exceedsLimit && this.#onOversizedBatch !== null) this.#skipBatch(this.#onOversizedBatch)
       if (this.#reader.error !== null) return this.#broken(records, this.#reader.error)
       if (!this.#reading) this.#bufferedBytes -= this.#chunks.shift()!.bytes.length
+      if (this.#reader.isListFull) break
     }
     return records
+  }
+
+  #skipBatch(report: OnOversizedBatch): void {
+    const { position: offset, batchEnd: nextOffset, error } = this.#reader
+    report({ topic: this.topic, partition: this.partition, offset, nextOffset, reason: error! })
+    this.#reader.skipBatch()
+    this.#reading = true
   }
 
   /** Takes back records that were not processed, to deliver them again. */
@@ -205,7 +218,7 @@ export class AssignedPartition {
     if (records.length > 0) return records
     const offset = this.#reader.position
     const times = this.#damage.offset === offset ? this.#damage.times + 1 : 1
-    if (times === MAX_FETCHES) throw this.#corrupt(error)
+    if (times === MAX_FETCHES || this.#reader.exceedsLimit) throw this.#corrupt(error)
     this.#damage = { offset, times }
     this.#fetchFrom(offset, -1)
     this.preferredReplica = -1
@@ -215,9 +228,10 @@ export class AssignedPartition {
   #corrupt(what: string): KafkaError {
     const { topic, partition } = this
     const at = this.#reader.position
-    const message =
-      `topic "${topic}" partition ${partition} cannot be read at offset ${at}: ${what}. The replica on this broker may be damaged. ` +
-      `To skip these records, seek to an offset after them.`
+    const advice = this.#reader.exceedsLimit
+      ? `To skip the batch, seek to offset ${this.#reader.batchEnd} or set onOversizedBatch.`
+      : 'The replica on this broker may be damaged. To skip these records, seek to an offset after them.'
+    const message = `topic "${topic}" partition ${partition} cannot be read at offset ${at}: ${what}. ${advice}`
     return new KafkaError('CORRUPT_MESSAGE', message, { errorCode: ErrorCode.CORRUPT_MESSAGE, topic, partition })
   }
 }

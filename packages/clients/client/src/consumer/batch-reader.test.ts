@@ -1,5 +1,6 @@
-import { BatchBuilder, ControlRecordType, endTxnMarkerBatch, setBaseOffset } from '@ottla/protocol'
+import { BatchBuilder, CompressionCodec, ControlRecordType, endTxnMarkerBatch, setBaseOffset } from '@ottla/protocol'
 import { expect, it } from 'vitest'
+import { AssignedPartition } from './assigned-partition.ts'
 import { BatchReader } from './batch-reader.ts'
 import type { ConsumerRecord } from './record.ts'
 
@@ -29,4 +30,41 @@ it('skips aborted transactions that the broker lists in the order of their ends'
   const records: ConsumerRecord[] = []
   reader.read(records, 10)
   expect(records.map(({ offset }) => offset)).toEqual([3])
+})
+
+function compressed(offset: number, value: Buffer | null, headers = 0): Buffer {
+  const builder = new BatchBuilder({ codec: CompressionCodec.ZSTD, baseOffset: offset })
+  builder.append(
+    1,
+    null,
+    value,
+    Array.from({ length: headers }, () => ({ key: '', value: null })),
+  )
+  return builder.build()
+}
+
+function partitionWith(batches: readonly Buffer[], skipped: object[] | null = null): AssignedPartition {
+  const partition = new AssignedPartition('orders', 0, 0, true, Infinity, skipped && ((batch) => skipped.push(batch)))
+  partition.add({ bytes: Buffer.concat(batches), aborted: null })
+  return partition
+}
+
+it.each([
+  { what: 'bytes', first: compressed(0, Buffer.alloc(33 << 20)), sizes: [2, 1] },
+  { what: 'headers', first: compressed(0, null, 65_536), sizes: [4, 1] },
+])('small batches with many $what come in several lists', ({ first, sizes }) => {
+  const batches = Array.from({ length: sizes[0]! + sizes[1]! }, () => Buffer.from(first))
+  for (const [offset, batch] of batches.entries()) setBaseOffset(batch, 0, offset)
+  const partition = partitionWith(batches)
+  expect(sizes.map(() => partition.read(Infinity).length)).toEqual(sizes)
+})
+
+it('a record with too many headers is an error, unless the application wants to skip it', () => {
+  const batches = [compressed(0, null), compressed(1, null, 65_537), compressed(2, null)]
+  const strict = partitionWith(batches)
+  expect(strict.read(10)).toHaveLength(1)
+  expect(() => strict.read(10)).toThrow(/at offset 1: A record has 65537 headers.*seek to offset 2/)
+  const skipped: object[] = []
+  expect(partitionWith(batches, skipped).read(10)).toMatchObject([{ offset: 0 }, { offset: 2 }])
+  expect(skipped).toMatchObject([{ topic: 'orders', offset: 1, nextOffset: 2 }])
 })

@@ -21,6 +21,14 @@ export interface Chunk {
   readonly aborted: readonly AbortedTransaction[] | null
 }
 
+/**
+ * One list of records gets no more when it keeps this much memory alive, in bytes. The response for one partition can
+ * hold hundreds of small batches that each grow to many megabytes.
+ */
+const MAX_LIST_BYTES = 64 * 1024 * 1024
+/** The memory for a record or a header, with its views. */
+const OBJECT_BYTES = 256
+
 /** Decodes the records of Fetch responses, a few at a time. It decompresses only one batch at a time to save memory. */
 export class BatchReader {
   readonly #topic: string
@@ -38,6 +46,9 @@ export class BatchReader {
   /** The offset of the next record. */
   position = 0
   error: string | null = null
+  /** True if the error is that a valid batch exceeds a limit. Another replica has the same batch. */
+  exceedsLimit = false
+  #listBytes = 0
 
   constructor(topic: string, partition: number, checkCrcs: boolean, maxHeaders: number = Infinity) {
     this.#topic = topic
@@ -50,6 +61,24 @@ export class BatchReader {
     return this.#leaderEpoch
   }
 
+  /** The offset after the current batch. */
+  get batchEnd(): number {
+    return this.#batchEnd
+  }
+
+  /** True if the list of the last `read` must get no more records. */
+  get isListFull(): boolean {
+    return this.#listBytes >= MAX_LIST_BYTES
+  }
+
+  /** Goes on after the batch that exceeds a limit. */
+  skipBatch(): void {
+    this.position = Math.max(this.position, this.#batchEnd)
+    this.error = null
+    this.exceedsLimit = false
+    this.#open = false
+  }
+
   /** Begins to read a chunk. Forgets the rest of the previous one. */
   start(chunk: Chunk): void {
     this.#chunk = chunk
@@ -59,11 +88,12 @@ export class BatchReader {
   }
 
   /**
-   * Adds records to `records` until it has `limit` of them. Returns false at the end of the chunk, or after an error,
+   * Adds records to `records` until it has `limit` of them or is full. Returns false at the end of the chunk, or after an error,
    * which is in `error`.
    */
   read(records: ConsumerRecord[], limit: number): boolean {
-    while (records.length < limit) {
+    if (records.length === 0) this.#listBytes = 0
+    while (records.length < limit && !this.isListFull) {
       if (!this.#open && !this.#openBatch(records)) return false
       if (this.#open) this.#readBatch(records, limit)
       if (this.error !== null) return false
@@ -76,20 +106,25 @@ export class BatchReader {
     const topic = this.#topic
     const partition = this.#partition
     const leaderEpoch = this.#leaderEpoch
-    while (records.length < limit) {
+    // A batch that has just filled the list gives at least one record, or the caller would make no progress.
+    let bytes = Math.min(this.#listBytes, MAX_LIST_BYTES - 1)
+    while (records.length < limit && bytes < MAX_LIST_BYTES) {
       if (!cursor.next()) {
-        this.error = cursor.error
+        this.#takeError()
+        cursor.close()
         this.#open = false
         // Compaction may have removed the last records of the batch.
         if (cursor.error === null) this.position = Math.max(this.position, this.#batchEnd)
-        return
+        break
       }
       const { offset } = cursor
       if (offset < this.position) continue
       if (cursor.headerCount > this.#maxHeaders) {
         this.error = `the record has ${cursor.headerCount} headers, but the limit is ${this.#maxHeaders}`
-        return
+        this.exceedsLimit = true
+        break
       }
+      bytes += OBJECT_BYTES * (1 + cursor.headerCount)
       this.position = offset + 1
       records.push({
         topic,
@@ -102,6 +137,13 @@ export class BatchReader {
         leaderEpoch,
       })
     }
+    this.#listBytes = Math.max(this.#listBytes, bytes)
+  }
+
+  #takeError(): void {
+    const { error, tooLarge, hasTooManyHeaders } = this.#cursor
+    this.error = error
+    this.exceedsLimit = tooLarge || hasTooManyHeaders
   }
 
   /**
@@ -128,7 +170,8 @@ export class BatchReader {
       this.#leaderEpoch = batchLeaderEpoch(bytes, at)
       if (this.#batchEnd > this.position && this.#isVisible(bytes, at)) {
         this.#open = this.#cursor.open(bytes, at)
-        this.error = this.#cursor.error
+        this.#takeError()
+        this.#listBytes += this.#cursor.work
         return this.#open
       }
       this.position = Math.max(this.position, this.#batchEnd)
@@ -141,6 +184,9 @@ export class BatchReader {
   #readOldBatch(bytes: Buffer, at: number, records: ConsumerRecord[]): void {
     const result = readRecords(bytes, at)
     this.error = result.error
+    for (const { key, value } of result.records ?? []) {
+      this.#listBytes += OBJECT_BYTES + (key?.length ?? 0) + (value?.length ?? 0)
+    }
     for (const record of result.records ?? []) if (record.offset >= this.position) records.push(this.#oldRecord(record))
     this.position = Math.max(this.position, lastOffsetOf(bytes, at) + 1)
   }

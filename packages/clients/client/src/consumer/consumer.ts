@@ -297,7 +297,14 @@ export class Consumer<R extends ConsumerRecord<unknown, unknown> = ConsumerRecor
 
   #add(topic: string, partition: number, start: StartOffset | 'reset'): void {
     this.#fetcher.add(
-      new AssignedPartition(topic, partition, start, this.#settings.checkCrcs, this.#settings.maxHeaders),
+      new AssignedPartition(
+        topic,
+        partition,
+        start,
+        this.#settings.checkCrcs,
+        this.#settings.maxHeaders,
+        this.#settings.onOversizedBatch,
+      ),
     )
   }
 

@@ -42,12 +42,24 @@ export interface FetchOptions {
   readonly bufferBytes?: number
   /** Checks the checksums of all batches. Default true. */
   readonly checkCrcs?: boolean
-  /**
-   * A record with more headers is an error. A small compressed batch can hold enough headers to use up all memory.
-   * Default: no limit.
-   */
+  /** A record with more headers is an error. Default and maximum: 65,536. */
   readonly maxHeaders?: number
+  /**
+   * Without it, a batch beyond the consumer's limits is a CORRUPT_MESSAGE error: more than 100 MiB after decompression,
+   * more than 4 million records and headers, or a record with more than `maxHeaders` headers. With it, the consumer
+   * calls this function and skips the rest of the batch.
+   */
+  readonly onOversizedBatch?: OnOversizedBatch | null
 }
+
+/** The records from `offset` to before `nextOffset` are skipped. */
+export type OnOversizedBatch = (batch: {
+  readonly topic: string
+  readonly partition: number
+  readonly offset: number
+  readonly nextOffset: number
+  readonly reason: string
+}) => void
 
 /** All settings, with defaults filled in. */
 export interface FetchSettings extends Required<FetchOptions> {
@@ -68,6 +80,7 @@ export function fetchSettingsOf(options: FetchOptions, lane: string): FetchSetti
     bufferBytes: options.bufferBytes ?? 64 * 1024 * 1024,
     checkCrcs: options.checkCrcs ?? true,
     maxHeaders: options.maxHeaders ?? Infinity,
+    onOversizedBatch: options.onOversizedBatch ?? null,
   }
 }
 

@@ -46,7 +46,11 @@ export class TopicLog {
   private constructor(kafka: Kafka, options: TopicLogOptions) {
     this.#kafka = kafka
     this.#options = options
-    this.#consumer = kafka.consumer({ isolationLevel: 'read_committed' })
+    this.#consumer = kafka.consumer({
+      isolationLevel: 'read_committed',
+      // Otherwise one such batch would stop every program that shares the topic, also after a restart.
+      onOversizedBatch: (batch) => kafka.engine.world.logger.log('warn', 'an oversized batch is skipped', batch),
+    })
     this.#producer = kafka.producer()
   }
 

@@ -165,7 +165,18 @@ export class ShareSession {
     const records: ConsumerRecord[] = []
     reader.position = data.acquiredRecords[0]!.firstOffset
     reader.start({ bytes: inOnePiece(data.records ?? []), aborted: null })
-    reader.read(records, Infinity)
+    const oversized: (readonly [from: number, to: number])[] = []
+    let hasMore = reader.read(records, Infinity)
+    for (; reader.exceedsLimit; hasMore = reader.read(records, Infinity)) {
+      oversized.push([reader.position, reader.batchEnd])
+      reader.skipBatch()
+    }
+    // Only an offset that was read can be a gap. The broker delivers released records again.
+    const readUntil = hasMore || reader.error !== null ? reader.position : Infinity
+    const missing = (offset: number): Acknowledge => {
+      if (offset >= readUntil) return Acknowledge.release
+      return oversized.some(([from, to]) => offset >= from && offset < to) ? Acknowledge.reject : Acknowledge.gap
+    }
     const byOffset = new Map(records.map((record) => [record.offset, record]))
     const acquired: AcquiredRecord[] = []
     const now = this.#engine.world.clock.monotonic()
@@ -174,7 +185,7 @@ export class ShareSession {
         const at = offset
         const record = byOffset.get(at)
         if (record === undefined) {
-          this.#note(partition, { offset: at, how: Acknowledge.gap })
+          this.#note(partition, { offset: at, how: missing(at) })
           continue
         }
         const unlock = this.#locks.add(partition, at, now)

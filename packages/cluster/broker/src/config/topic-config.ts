@@ -54,6 +54,7 @@ function logConfigOf(
     flushMessages: number('flush.messages'),
     flushMs: number('flush.ms'),
     maxMessageBytes: number('max.message.bytes'),
+    maxRecordBytes: number('max.decompressed.message.bytes'),
     cleanupCompact: policies.includes('compact'),
     cleanupDelete: policies.includes('delete'),
     minCleanableDirtyRatio: number('min.cleanable.dirty.ratio'),

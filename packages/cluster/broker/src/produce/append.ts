@@ -19,7 +19,7 @@ import {
 import { endpointOf, type NodeEndpoint } from '../cluster/leader-endpoint.ts'
 import { INTERNAL_TOPICS } from '../coordinators/internal-topics.ts'
 import type { Answered, Call } from '../handler.ts'
-import type { Refusal } from '../record-rules/record-checks.ts'
+import type { Refusal } from '../record-rules/batch-check.ts'
 import { ACKS_ALL, ACKS_NONE } from '../replication/partition.ts'
 import { Acknowledgements } from './acknowledgements.ts'
 import { recordsError } from './checks.ts'

@@ -1,6 +1,7 @@
 /**
- * To check a compressed batch, somebody must decompress it. Often another thread does that, so that other clients need
- * not wait. Meanwhile the connection may begin its next Produce requests, but their batches enter the logs in the order
+ * To check a compressed batch, somebody must decompress it. A topic with its own codec also needs it compressed again.
+ * Often another thread does that, so that other clients need not wait.
+ * Meanwhile the connection may begin its next Produce requests, but their batches enter the logs in the order
  * of the requests.
  */
 import type { PartitionLog } from '@ottla/log'
@@ -15,13 +16,15 @@ export const summarizeInOrder: Stage = (work) => {
   const { batchSummaries, appendOrder } = call.broker
   if (batchSummaries === null) return null
   const earlier = appendOrder.lastOf(call.connection)
-  const hasCompressed = request.topicData.some(({ partitionData }) => partitionData.some(isCompressed))
-  if (earlier === undefined && !hasCompressed) return null
+  const needsCodec = request.topicData.some((topic) =>
+    topic.partitionData.some((data) => isCompressed(data) || compresses(logOf(work, topic, data.index))),
+  )
+  if (earlier === undefined && !needsCodec) return null
   const summaries = new Map<ProduceRequestPartitionProduceData, RecordSummary>()
   work.summaries = summaries
   const waits = earlier === undefined ? [] : [earlier]
   for (const [log, data] of batchesToStore(work)) {
-    if (!isCompressed(data)) continue
+    if (!isCompressed(data) && !(compresses(log) && nextBatch(data.records!, 0) >= BATCH_HEADER_SIZE)) continue
     const summary = batchSummaries.summarize(data.records!, log.summaryRules())
     if (summary instanceof Promise) waits.push(summary.then((read) => read !== null && summaries.set(data, read)))
     else summaries.set(data, summary)
@@ -58,6 +61,11 @@ function logOf(work: ProduceWork, topic: ProduceRequestTopicProduceData, index: 
   const known = work.knownTopic(topic)
   if (work.problem !== null || typeof known === 'number') return null
   return work.call.broker.replicas.get(known.id, index)?.log ?? null
+}
+
+function compresses(log: PartitionLog | null): boolean {
+  const type = log?.config.compressionType ?? 'producer'
+  return type !== 'producer' && type !== 'uncompressed'
 }
 
 function isCompressed({ records }: ProduceRequestPartitionProduceData): boolean {

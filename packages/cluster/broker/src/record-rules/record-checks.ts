@@ -7,14 +7,13 @@
  * - After a start, all records wait until the rules are known, but not for long: one topic without a leader must not
  *   stop all others.
  */
-import { backoffMs, type Clock, type Logger, settledWithin, sleep } from '@ottla/base'
-import type { RecordError } from '@ottla/log'
+import { backoffMs, type Clock, type Logger, LoopBudget, settledWithin, sleep } from '@ottla/base'
 import type { TopicImage } from '@ottla/metadata'
-import { batchError, ErrorCode, readRecords } from '@ottla/protocol'
+import { ErrorCode } from '@ottla/protocol'
 import type { BrokerPeers } from '../cluster/broker-peers.ts'
 import type { MetadataView } from '../cluster/metadata-view.ts'
-import { recordsError } from '../produce/checks.ts'
-import type { RecordCheck, RecordRules, RecordRulesSource } from './rules.ts'
+import { checkBatch, type Refusal } from './batch-check.ts'
+import type { RecordRules, RecordRulesSource } from './rules.ts'
 import { EARLIEST, LATEST, offsetOf, readFrom } from './topic-reader.ts'
 
 /** The maximum time in ms that records wait after the start of a broker. */
@@ -22,20 +21,14 @@ const FIRST_READ_MS = 5_000
 const CATCH_UP_MS = 5_000
 /** The leader of the topic answers earlier if there is a new record. */
 const MAX_WAIT_MS = 5_000
+/** Parsing a record of the registry takes this many times as long as decompressing it. */
+const APPLY_COST = 16
 const RETRY_MS = 50
 const MAX_RETRY_MS = 1_000
-/** More bad records of a batch get no text. */
-const MAX_ERRORS = 100
 
 export interface WrittenBatch {
   readonly topic: string
   readonly records: Buffer
-}
-
-export interface Refusal {
-  readonly errorCode: number
-  readonly errorMessage: string
-  readonly recordErrors: readonly RecordError[]
 }
 
 export type Refusals = ReadonlyMap<Buffer, Refusal>
@@ -57,6 +50,8 @@ export interface RecordChecksOptions {
 export class RecordChecks {
   readonly #options: RecordChecksOptions
   readonly #source: RecordRulesSource | null
+  readonly #budget: LoopBudget
+  #lastCheck: Promise<void> = Promise.resolve()
   /** null: no topic has a rule. */
   #rules: RecordRules | null = null
   /** The rules that get the records. They replace `#rules` when they have read the whole topic. */
@@ -74,6 +69,7 @@ export class RecordChecks {
   constructor(options: RecordChecksOptions, source: RecordRulesSource | null) {
     this.#options = options
     this.#source = source
+    this.#budget = LoopBudget.of(options.clock)
   }
 
   /** Call this when clients can see a new image. */
@@ -96,14 +92,15 @@ export class RecordChecks {
   /** False if all topics may have their batches now. Otherwise ask `refusals`. */
   isInDoubt(batches: () => readonly WrittenBatch[]): boolean {
     if (this.#firstRead !== null) return batches().some(({ topic }) => topic !== this.#source?.topic)
-    return this.#rules !== null && this.#refusals(batches()).size > 0
+    // A check that pauses has no result yet, so its value is not null either.
+    return this.#rules !== null && batches().some((batch) => this.#check(batch).next().value !== null)
   }
 
   /** Resolves to the batches that their topics must not get. */
   async refusals(batches: readonly WrittenBatch[]): Promise<Refusals> {
     if (this.#firstRead !== null) await this.#firstRead
     if (this.#isClosed) return new Map(batches.map(({ records }) => [records, TRY_AGAIN]))
-    const refused = this.#refusals(batches)
+    const refused = await this.#refusals(batches)
     if (refused.size === 0) return refused
     const { clock, logger } = this.#options
     let isCurrent = false
@@ -114,7 +111,9 @@ export class RecordChecks {
       (error: unknown) => logger.log('debug', 'the newest schemas cannot be read', { error }),
     )
     await settledWithin(clock, CATCH_UP_MS, catchUp)
-    return isCurrent ? this.#refusals(batches) : new Map([...refused.keys()].map((records) => [records, TRY_AGAIN]))
+    return isCurrent
+      ? await this.#refusals(batches)
+      : new Map([...refused.keys()].map((records) => [records, TRY_AGAIN]))
   }
 
   close(): void {
@@ -123,14 +122,28 @@ export class RecordChecks {
     this.#moved()
   }
 
-  #refusals(batches: readonly WrittenBatch[]): Refusals {
+  /** Checks one batch at a time for all connections, so that only one decompressed batch waits in memory. */
+  async #refusals(batches: readonly WrittenBatch[]): Promise<Refusals> {
     const refusals = new Map<Buffer, Refusal>()
-    for (const { topic, records } of batches) {
-      const check = this.#rules?.checkOf(topic) ?? null
-      const refusal = check === null ? null : refusalOf(records, check)
-      if (refusal !== null) refusals.set(records, refusal)
+    for (const batch of batches) {
+      if ((this.#rules?.checkOf(batch.topic) ?? null) === null) continue
+      const checked = this.#lastCheck.then(async () => {
+        const steps = this.#check(batch)
+        let step = steps.next()
+        for (; step.done !== true; step = steps.next()) await this.#budget.refilled()
+        if (step.value !== null) refusals.set(batch.records, step.value)
+      })
+      this.#lastCheck = checked.catch(() => {})
+      await checked
     }
     return refusals
+  }
+
+  *#check({ topic, records }: WrittenBatch): Generator<void, Refusal | null> {
+    const check = this.#rules?.checkOf(topic) ?? null
+    if (check === null) return null
+    const { maxRecordBytes } = this.#options.metadata.topicConfig(topic).log
+    return yield* checkBatch(records, check, maxRecordBytes, this.#budget)
   }
 
   #topic(): TopicImage | undefined {
@@ -185,11 +198,15 @@ export class RecordChecks {
     const isWaiting = this.#firstRead === null && this.#reading === this.#rules
     let result: Awaited<ReturnType<typeof readFrom>>
     try {
-      result = await readFrom(this.#options.peers, topic, this.#next, isWaiting ? MAX_WAIT_MS : 0)
+      result = await readFrom(this.#options.peers, topic, this.#next, isWaiting ? MAX_WAIT_MS : 0, this.#budget)
     } catch (error) {
       // The leader may have lost or deleted the records at this place.
       if ((error as Error).message === 'OFFSET_OUT_OF_RANGE') this.#next = null
       throw error
+    }
+    if (result.error !== null) {
+      const fields = { topic: topic.name, offset: result.next - 1, reason: result.error }
+      this.#options.logger.log('warn', 'a batch of the schemas cannot be read and is skipped', fields)
     }
     const { marker, open } = this.#source!
     if (this.#reading === null && result.records.some(({ value }) => value?.includes(marker) === true)) {
@@ -198,6 +215,8 @@ export class RecordChecks {
       return
     }
     for (const { key, value, timestamp, offset } of result.records) {
+      while (this.#budget.isSpent) await this.#budget.refilled()
+      this.#budget.spend(APPLY_COST * ((key?.length ?? 0) + (value?.length ?? 0)))
       try {
         if (key !== null) this.#reading?.apply(String(key), value === null ? null : String(value), timestamp)
       } catch (error) {
@@ -214,18 +233,4 @@ export class RecordChecks {
     this.#firstRead = null
     this.#firstReadDone()
   }
-}
-
-/** Returns null if all records are good, and also for a damaged batch, which the log refuses. */
-function refusalOf(records: Buffer, check: RecordCheck): Refusal | null {
-  const isDamaged =
-    recordsError(records, Number.POSITIVE_INFINITY) !== ErrorCode.NONE || batchError(records, 0) !== null
-  const errors: RecordError[] = []
-  for (const [batchIndex, record] of (isDamaged ? [] : (readRecords(records, 0).records ?? [])).entries()) {
-    const message = check(record)
-    if (message !== null) errors.push({ batchIndex, message })
-    if (errors.length === MAX_ERRORS) break
-  }
-  if (errors.length === 0) return null
-  return { errorCode: ErrorCode.INVALID_RECORD, errorMessage: errors[0]!.message!, recordErrors: errors }
 }

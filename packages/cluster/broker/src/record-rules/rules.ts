@@ -1,7 +1,7 @@
 import type { BatchRecord } from '@ottla/protocol'
 
 /** Returns the reason why a topic refuses the record, or null. */
-export type RecordCheck = (record: BatchRecord) => string | null
+export type RecordCheck = (record: Pick<BatchRecord, 'key' | 'value' | 'headers'>) => string | null
 
 /** The rules that a schema registry has in its topic. */
 export interface RecordRules {

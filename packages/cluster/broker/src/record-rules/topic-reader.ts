@@ -1,9 +1,7 @@
 /** Reads a topic with one partition, from the broker that leads it. */
-import { NetworkError } from '@ottla/base'
+import { type LoopBudget, NetworkError } from '@ottla/base'
 import type { TopicImage } from '@ottla/metadata'
 import {
-  type BatchRecord,
-  batchNextOffset,
   createFetchRequest,
   createFetchRequestFetchPartition,
   createFetchRequestFetchTopic,
@@ -14,12 +12,10 @@ import {
   errorInfo,
   FetchRequestType,
   inOnePiece,
-  isControlBatch,
   ListOffsetsRequestType,
-  nextBatch,
-  readRecords,
 } from '@ottla/protocol'
 import type { BrokerPeers } from '../cluster/broker-peers.ts'
+import { type StoredRecords, storedRecords } from '../fetch/stored-records.ts'
 
 export const LATEST = -1n
 export const EARLIEST = -2n
@@ -29,10 +25,7 @@ const FETCH_BY_ID = 13
 const LIST_OFFSETS_VERSION = 1
 const MAX_BYTES = 1 << 20
 
-export interface ReadResult {
-  readonly records: readonly BatchRecord[]
-  /** The offset for the next call. */
-  readonly next: number
+export interface ReadResult extends StoredRecords {
   /** True if the topic has no later records. */
   readonly isAtEnd: boolean
 }
@@ -43,6 +36,7 @@ export async function readFrom(
   topic: TopicImage,
   offset: number,
   maxWaitMs: number,
+  budget: LoopBudget,
 ): Promise<ReadResult> {
   const wanted = createFetchRequestFetchPartition({ partition: 0, fetchOffset: offset, partitionMaxBytes: MAX_BYTES })
   const topics = [createFetchRequestFetchTopic({ topicId: topic.id, partitions: [wanted] })]
@@ -51,16 +45,8 @@ export async function readFrom(
   const partition = response.responses[0]?.partitions[0]
   check(response.errorCode === ErrorCode.NONE ? (partition?.errorCode ?? ErrorCode.NONE) : response.errorCode)
   const bytes = inOnePiece(partition?.records ?? Buffer.alloc(0))
-  const records: BatchRecord[] = []
-  let next = offset
-  for (let at = 0, size = nextBatch(bytes, 0); size > 0; at += size, size = nextBatch(bytes, at)) {
-    // A compressed batch may begin before the wanted offset.
-    if (!isControlBatch(bytes, at)) {
-      records.push(...(readRecords(bytes, at).records ?? []).filter((one) => one.offset >= offset))
-    }
-    next = batchNextOffset(bytes, at)
-  }
-  return { records, next, isAtEnd: next === offset || next >= (partition?.highWatermark ?? 0) }
+  const { records, next, error } = await storedRecords(bytes, offset, Number.POSITIVE_INFINITY, budget)
+  return { records, next, error, isAtEnd: next === offset || next >= (partition?.highWatermark ?? 0) }
 }
 
 /** The first or the next offset of the topic. Rejects if the leader does not answer or refuses. */

@@ -6,6 +6,7 @@
  * itself stays in its topic.
  */
 
+import { LoopBudget } from '@ottla/base'
 import type { ActiveController } from '@ottla/controller'
 import { ConfigResourceType } from '@ottla/metadata'
 import {
@@ -119,7 +120,9 @@ export class DeadLetterQueue {
     }
     const none: Original = { key: null, value: null }
     for (let offset = first; offset <= last; ) {
-      const found = copiesDeadLetters ? await originalsOf(source.log!, offset, last) : { records: null, end: last }
+      const found = copiesDeadLetters
+        ? await originalsOf(source.log!, offset, last, LoopBudget.of(clock))
+        : { records: null, end: last }
       for (; offset <= found.end; offset++) {
         const headers = headersOf(offset)
         const original = found.records?.get(offset) ?? none

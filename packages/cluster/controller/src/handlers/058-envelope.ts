@@ -51,7 +51,7 @@ async function open(
     if (!(error instanceof ProtocolError)) throw error
     return refused(ErrorCode.PRINCIPAL_DESERIALIZATION_FAILURE)
   }
-  const reader = new Reader(envelope.requestData)
+  const reader = Reader.ofRequest(envelope.requestData)
   try {
     const header = readRequestHeader(reader)
     const handler = handlers.get(header.requestApiKey)

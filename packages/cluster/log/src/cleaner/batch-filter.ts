@@ -1,4 +1,5 @@
 /** Decides which records of a batch remain, with Kafka's rules. */
+import type { LoopBudget } from '@ottla/base'
 import {
   batchDeleteHorizonMs,
   batchLastOffset,
@@ -21,6 +22,7 @@ import { withHorizon, withoutRecords, withRecords } from './rewritten-batch.ts'
 
 export interface BatchFilterOptions {
   readonly offsets: OffsetMap
+  readonly budget: LoopBudget
   readonly transactions: CleanedTransactions
   /**
    * The producers that the log remembers, by id. The last batch of a producer has its last sequence number, so at least
@@ -35,6 +37,7 @@ export interface BatchFilterOptions {
 /** `keep`: the batch stays as it is. `drop`: nothing remains. A buffer: the new bytes of the batch. */
 export type Filtered = 'keep' | 'drop' | Buffer
 
+const REWRITE_COST = 2
 const cursor = new RecordCursor()
 
 export class BatchFilter {
@@ -103,6 +106,8 @@ export class BatchFilter {
       if (cursor.valueLength < 0) retained.hasTombstone = true
       if (cursor.timestamp > maxTimestamp) maxTimestamp = cursor.timestamp
     }
+    // The batch may have to be written and compressed again.
+    this.#options.budget.spend(REWRITE_COST * cursor.work)
     if (cursor.error !== null) {
       throw new UncleanableError(
         `the batch that ends at offset ${batchLastOffset(buffer, at)} cannot be read: ${cursor.error}`,

@@ -3,6 +3,7 @@
  * each key. Then it writes new segments, from the beginning of the log to the last record that it has read. It leaves
  * out each record whose key has a later record.
  */
+import { LoopBudget } from '@ottla/base'
 import { BATCH_HEADER_SIZE, batchLastOffset, batchSizeInBytes, isControlBatch, RecordCursor } from '@ottla/protocol'
 import { LOG_SUFFIX } from '../format.ts'
 import type { LogCore } from '../log-core.ts'
@@ -50,6 +51,7 @@ export class Compaction {
   readonly #writer: LogWriter
   readonly #options: CompactionOptions
   readonly #isOver: () => boolean
+  readonly #budget: LoopBudget
   #buffer: Buffer
   #bytesRead = 0
   #bytesWritten = 0
@@ -58,6 +60,7 @@ export class Compaction {
     this.#log = log
     this.#writer = writer
     this.#options = options
+    this.#budget = LoopBudget.of(log.world.clock)
     const { fileChanges } = log
     this.#isOver = () => options.isOver() || log.state !== 'online' || log.fileChanges !== fileChanges
     this.#buffer = Buffer.allocUnsafeSlow(Math.max(BATCH_HEADER_SIZE, options.bufferBytes))
@@ -74,6 +77,7 @@ export class Compaction {
       const segments = before.filter(({ baseOffset }) => baseOffset < end)
       const filter = new BatchFilter({
         offsets,
+        budget: this.#budget,
         transactions: new CleanedTransactions(abortedFrom(log, 0)),
         producers: new Map(log.producers.snapshot().map((producer) => [producer.producerId, producer])),
         nowMs: log.world.clock.now(),
@@ -101,7 +105,8 @@ export class Compaction {
       let isFull = false
       await this.#read(segment, async ({ buffer, length }) => {
         for (let at = 0; at < length && !isFull; at += batchSizeInBytes(buffer, at)) {
-          isFull = !addKeys(buffer, at, firstDirtyOffset, offsets, transactions)
+          while (this.#budget.isSpent) await this.#nextTurn()
+          isFull = !addKeys(buffer, at, firstDirtyOffset, offsets, transactions, this.#budget)
         }
         return !isFull
       })
@@ -123,6 +128,7 @@ export class Compaction {
         let position = 0
         await this.#read(segment, async ({ buffer, length }) => {
           for (let at = 0; at < length; ) {
+            while (this.#budget.isSpent) await this.#nextTurn()
             const size = batchSizeInBytes(buffer, at)
             position += size
             // The last batch must stay. After a crash, its last offset shows which old segments the new one replaces.
@@ -145,6 +151,12 @@ export class Compaction {
       await cleaned.discard()
       throw error
     }
+  }
+
+  /** One window can hold hundreds of batches that each grow to many megabytes. */
+  async #nextTurn(): Promise<void> {
+    await this.#budget.refilled()
+    if (this.#isOver()) throw new Interrupted()
   }
 
   /** Calls `work` for each window of whole batches, until it returns false. */
@@ -175,6 +187,7 @@ function addKeys(
   firstDirtyOffset: number,
   offsets: OffsetMap,
   transactions: CleanedTransactions,
+  budget: LoopBudget,
 ): boolean {
   const lastOffset = batchLastOffset(buffer, at)
   if (isControlBatch(buffer, at)) transactions.end(buffer, at)
@@ -185,6 +198,7 @@ function addKeys(
       if (offset < firstDirtyOffset || keyLength < 0) continue
       if (!offsets.put(bytes, keyStart, keyLength, offset)) return false
     }
+    budget.spend(cursor.work)
     if (cursor.error !== null) {
       throw new UncleanableError(`the batch that ends at offset ${lastOffset} cannot be read: ${cursor.error}`)
     }

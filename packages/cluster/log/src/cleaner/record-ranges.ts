@@ -33,9 +33,20 @@ export class RecordRanges {
     return this.#next < bounds.length && bounds[this.#next]! <= start
   }
 
-  viewsOf(bytes: Buffer): Buffer[] {
-    const views: Buffer[] = []
-    for (let i = 0; i < this.#bounds.length; i += 2) views.push(bytes.subarray(this.#bounds[i], this.#bounds[i + 1]))
-    return views
+  /** The size of all ranges, in bytes. */
+  get size(): number {
+    const bounds = this.#bounds
+    let size = 0
+    for (let i = 0; i < bounds.length; i += 2) size += bounds[i + 1]! - bounds[i]!
+    return size
+  }
+
+  /** The remaining records of `bytes` in one buffer. */
+  joined(bytes: Buffer): Buffer {
+    const bounds = this.#bounds
+    if (bounds.length === 2) return bytes.subarray(bounds[0], bounds[1])
+    const joined = Buffer.allocUnsafe(this.size)
+    for (let i = 0, at = 0; i < bounds.length; i += 2) at += bytes.copy(joined, at, bounds[i], bounds[i + 1])
+    return joined
   }
 }

@@ -1,5 +1,5 @@
 /** The bytes of batches that lost records. Offsets, producer and sequence numbers never change. */
-import { sizeOfVarint, sizeOfVarlong, writeVarint, writeVarlong } from '@ottla/base'
+import { MAX_VARLONG_BYTES, sizeOfVarlong, writeVarint, writeVarlong } from '@ottla/base'
 import {
   BATCH_HEADER_SIZE,
   type BatchHeader,
@@ -38,8 +38,7 @@ export function withoutRecords(buffer: Buffer, at: number): Buffer {
 
 /** `records` has the remaining records, and `bytes` their bytes. */
 export function withRecords(buffer: Buffer, at: number, bytes: Buffer, records: RecordRanges): Buffer {
-  const parts = records.viewsOf(bytes)
-  return assemble(compressed(buffer, at, parts), {
+  return assemble(compressed(buffer, at, records.joined(bytes)), {
     ...headerOf(buffer, at),
     maxTimestamp: records.maxTimestamp ?? batchMaxTimestampExact(buffer, at),
     recordCount: records.count,
@@ -51,21 +50,21 @@ export function withRecords(buffer: Buffer, at: number, bytes: Buffer, records: 
  * markers. The batch stores it in place of the base timestamp. So the timestamps of the records must be written again.
  */
 export function withHorizon(buffer: Buffer, at: number, records: RecordRanges, horizonMs: number): Buffer {
-  const parts: Buffer[] = []
+  // The timestamp of a record can become longer, and with it the length field.
+  const bytes = Buffer.allocUnsafe(records.size + records.count * MAX_VARLONG_BYTES)
+  let end = 0
   cursor.open(buffer, at)
   while (cursor.next()) {
     if (!records.has(cursor.recordStart)) continue
     const exact = cursor.ownTimestampExact - BigInt(horizonMs)
     const delta = BigInt.asIntN(64, exact)
-    const rest = cursor.bytes.subarray(cursor.afterTimestamp, cursor.recordEnd)
-    const length = 1 + sizeOfVarlong(delta) + rest.length
-    const head = Buffer.allocUnsafe(sizeOfVarint(length) + length - rest.length)
-    const attributesAt = writeVarint(head, 0, length)
-    head[attributesAt] = 0
-    writeVarlong(head, attributesAt + 1, delta)
-    parts.push(head, rest)
+    const { afterTimestamp, recordEnd } = cursor
+    end = writeVarint(bytes, end, 1 + sizeOfVarlong(delta) + recordEnd - afterTimestamp)
+    bytes[end++] = 0
+    end = writeVarlong(bytes, end, delta)
+    end += cursor.bytes.copy(bytes, end, afterTimestamp, recordEnd)
   }
-  return assemble(compressed(buffer, at, parts), {
+  return assemble(compressed(buffer, at, bytes.subarray(0, end)), {
     ...headerOf(buffer, at),
     attributes: batchAttributes(buffer, at) | DELETE_HORIZON_FLAG,
     baseTimestamp: horizonMs,
@@ -74,9 +73,8 @@ export function withHorizon(buffer: Buffer, at: number, records: RecordRanges, h
   })
 }
 
-function compressed(buffer: Buffer, at: number, parts: readonly Buffer[]): Buffer {
+function compressed(buffer: Buffer, at: number, records: Buffer): Buffer {
   const codec = batchCodec(buffer, at)
-  const records = parts.length === 1 ? parts[0]! : Buffer.concat(parts)
   return codec === CompressionCodec.NONE ? records : compress(codec, records)
 }
 

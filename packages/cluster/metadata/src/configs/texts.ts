@@ -178,7 +178,7 @@ max.connection.creation.rate: The most new connections per second that the broke
 max.connections: The most connections that the broker has open at the same time.
 max.connections.per.ip: The most connections that one IP address may have open at the same time.
 max.connections.per.ip.overrides: Other limits for single IP addresses or host names, as name:limit pairs.
-max.decompressed.message.bytes: The largest size in bytes that a batch may have after the broker decompresses it.
+max.decompressed.message.bytes: The largest size in bytes that one record of a compressed batch may have after decompression.
 max.incremental.fetch.session.cache.slots: The most fetch sessions that the broker remembers.
 max.request.partition.size.limit: The most partitions that one DescribeTopicPartitions answer lists.
 message.max.bytes: The largest batch that the broker accepts, in bytes after compression.

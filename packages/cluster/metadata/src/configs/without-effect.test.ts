@@ -43,6 +43,7 @@ const FOLLOWED = [
   'max.connections',
   'max.connections.per.ip',
   'max.connections.per.ip.overrides',
+  'max.decompressed.message.bytes',
   'message.max.bytes',
   'min.insync.replicas',
   'producer.id.expiration.ms',

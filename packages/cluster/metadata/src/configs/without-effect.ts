@@ -17,10 +17,7 @@ const REASONS: readonly (readonly [reason: string, names: RegExp])[] = [
   ['Ottla reads it only from server.properties', /^sasl\./],
   ['Ottla runs no Java classes', /^(config\.providers|metric\.reporters|principal\.builder\.class)$/],
   ['Ottla uses the listeners of server.properties', /^(listeners|listener\.security\.protocol\.map)$/],
-  [
-    'Ottla has no such limit yet',
-    /^(max\.decompressed\.message\.bytes|(group|share)\.coordinator\.cached\.buffer\.max\.bytes)$/,
-  ],
+  ['Ottla has no such limit yet', /^(group|share)\.coordinator\.cached\.buffer\.max\.bytes$/],
   ['Ottla does not preallocate segments', /^log\.preallocate$/],
 ]
 

@@ -186,9 +186,9 @@ describe('batches', () => {
       return builder.build()
     }
     const peer = await stage.connect()
-    // The limit is 100 MiB of records. It also applies to everybody who reads the batch later.
-    expect(await stage.produceCode(peer, bomb(101 << 20))).toBe(ErrorCode.MESSAGE_TOO_LARGE)
-    expect(await stage.produceCode(peer, bomb(99 << 20))).toBe(ErrorCode.NONE)
+    // The limit is 16 MiB of records, plus 16 times the size of the batch.
+    expect(await stage.produceCode(peer, bomb(19 << 20))).toBe(ErrorCode.MESSAGE_TOO_LARGE)
+    expect(await stage.produceCode(peer, bomb(15 << 20))).toBe(ErrorCode.NONE)
     peer.close()
   })
 

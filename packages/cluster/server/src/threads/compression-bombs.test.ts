@@ -53,7 +53,7 @@ async function start(): Promise<Stage> {
   vi.spyOn(RecordCursor.prototype, 'open').mockImplementation(function (this: RecordCursor, buffer, at, limit) {
     const isOpen = open.call(this, buffer, at, limit)
     if (isInThread || batchCodec(buffer, at) === CompressionCodec.NONE) return isOpen
-    seen.loopBytes += isOpen ? this.bytes.length : (limit ?? 100 * MIB)
+    seen.loopBytes += isOpen ? this.bytes.length : (limit?.bytes ?? 100 * MIB)
     return isOpen
   })
   return {

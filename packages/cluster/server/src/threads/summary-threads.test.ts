@@ -13,6 +13,8 @@ const RULES: SummaryRules = {
   nowMs: 1000,
   timestampBeforeMaxMs: 100,
   timestampAfterMaxMs: 100,
+  maxRecordBytes: 2 ** 31,
+  compression: null,
 }
 
 /**

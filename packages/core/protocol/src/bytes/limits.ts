@@ -3,6 +3,11 @@
 /** The maximum number of elements in an array. */
 export const MAX_ARRAY_ELEMENTS = 1_000_000
 /**
+ * The maximum number of elements in all arrays of a request together. A handler does some work and makes some objects
+ * for each of them, and an element may be a single byte.
+ */
+export const MAX_REQUEST_ELEMENTS = 200_000
+/**
  * The maximum size of a string in bytes. This is the largest int16, the length field of non-compact strings. Kafka has
  * the same limit for compact strings.
  */

@@ -4,6 +4,7 @@ import type { Uuid } from '@ottla/base'
 import {
   ELEMENTS_BYTES,
   MAX_ARRAY_ELEMENTS,
+  MAX_REQUEST_ELEMENTS,
   MAX_STRING_BYTES,
   MAX_TAGGED_FIELDS,
   MEMORY_ALLOWANCE,
@@ -37,6 +38,7 @@ export class Reader {
   readonly end: number
   /** The memory that may still be used, in bytes. */
   #memory: number
+  #elementsLeft = Number.POSITIVE_INFINITY
   #wide: DataView | null = null
 
   /** `allowance` is memory in bytes, on top of `MEMORY_PER_BYTE` for each byte to read. */
@@ -45,6 +47,14 @@ export class Reader {
     this.position = start
     this.end = end
     this.#memory = (end - start) * MEMORY_PER_BYTE + allowance
+  }
+
+  /** A reader for a request to this node. Its budget does not grow with the records that a request carries. */
+  static ofRequest(buffer: Buffer): Reader {
+    const reader = new Reader(buffer)
+    reader.#elementsLeft = MAX_REQUEST_ELEMENTS
+    reader.#memory = Math.min(reader.#memory, 2 * MEMORY_ALLOWANCE)
+    return reader
   }
 
   get remaining(): number {
@@ -259,6 +269,8 @@ export class Reader {
     if (count * minimum > this.remaining) {
       throw new ProtocolError(`array of ${count} elements in ${this.remaining} bytes`)
     }
+    this.#elementsLeft -= count
+    if (this.#elementsLeft < 0) throw new ProtocolError(`request with more than ${MAX_REQUEST_ELEMENTS} array elements`)
     if (count > 0) this.#take(ELEMENTS_BYTES + count * memory)
     return count
   }

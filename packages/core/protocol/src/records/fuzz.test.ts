@@ -58,7 +58,7 @@ describe('damaged batches', () => {
         if (size <= 0) break
         if (batchError(bytes, at) === null) {
           const before = process.memoryUsage().arrayBuffers
-          const result = readRecords(bytes, at, MAX_DECOMPRESSED)
+          const result = readRecords(bytes, at, { bytes: MAX_DECOMPRESSED, objects: Infinity })
           most = Math.max(most, process.memoryUsage().arrayBuffers - before)
           if (result.error === null) read++
           else refused++
@@ -102,7 +102,7 @@ function expectSame(cursor: RecordCursor, bytes: Buffer, at: number, error: stri
   const where = `${bytes.toString('hex')} at ${at}`
   const read: SlowRecord[] = []
   const inBatch = batchCodec(bytes, at) === CompressionCodec.NONE
-  if (cursor.open(bytes, at, MAX_DECOMPRESSED)) {
+  if (cursor.open(bytes, at, { bytes: MAX_DECOMPRESSED, objects: Infinity })) {
     while (cursor.next()) {
       read.push({
         start: cursor.recordStart - (inBatch ? at : 0),

@@ -2,6 +2,7 @@ export { AbortedBatches, type AbortedTransaction } from './aborted-batches.ts'
 export { isHeaderWhole, lastOffsetOf, leaderEpochOf, maxTimestampOf, smallestBatch } from './any-magic.ts'
 export * from './batch.ts'
 export { BatchBuilder, type BatchOptions, endTxnMarkerBatch, type RecordHeader } from './batch-builder.ts'
+export { type BatchLimits, produceLimits, READ_LIMITS } from './batch-limits.ts'
 export {
   ControlRecordType,
   controlRecordKey,
@@ -21,5 +22,12 @@ export {
   readLegacyRecords,
 } from './legacy.ts'
 export { type BatchRecord, type RecordsResult, readHeaders, readRecords } from './read-records.ts'
+export { type Compression, recompress } from './recompress.ts'
 export { RecordCursor } from './record-cursor.ts'
-export { type RecordSummarizer, type RecordSummary, type SummaryRules, summarizeRecords } from './record-summary.ts'
+export {
+  needsRecompression,
+  type RecordSummarizer,
+  type RecordSummary,
+  type SummaryRules,
+  summarizeRecords,
+} from './record-summary.ts'

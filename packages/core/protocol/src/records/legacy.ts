@@ -20,6 +20,7 @@ import {
   readInt64,
   readInt64Exact,
 } from './batch.ts'
+import { MAX_LEGACY_RECORDS } from './batch-limits.ts'
 
 const ATTRIBUTES_AT = 17
 const TIMESTAMP_AT = 18
@@ -118,7 +119,8 @@ function readWrapped(bytes: Buffer, magic: number, outer: LegacyRecord, appendTi
     if (messageCodec(bytes, position) !== CompressionCodec.NONE) return failed('Inner messages must not be compressed')
     const record = readMessage(bytes, position, end, outer.timestampExact, appendTime)
     if (typeof record === 'string') return failed(record)
-    records.push(record)
+    if (records.push(record) > MAX_LEGACY_RECORDS)
+      return failed(`The message has more than ${MAX_LEGACY_RECORDS} records`)
     position = end
   }
   const last = records.at(-1)

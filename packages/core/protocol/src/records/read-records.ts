@@ -1,10 +1,10 @@
 /**
- * Reads the records of batches of any magic as objects: for tools, loaders and tests. Code that must be fast uses
- * `RecordCursor`.
+ * Reads the records of batches of any magic as objects: for tools, loaders and tests. Code that must be fast, or that
+ * reads batches of clients, uses `RecordCursor`.
  */
-import { MAX_DECOMPRESSED_BYTES } from '../compression/index.ts'
 import { batchMagic } from './batch.ts'
 import type { RecordHeader } from './batch-builder.ts'
+import { type BatchLimits, READ_LIMITS } from './batch-limits.ts'
 import { readLegacyRecords } from './legacy.ts'
 import { RecordCursor } from './record-cursor.ts'
 
@@ -28,19 +28,15 @@ export type RecordsResult =
   | { readonly error: null; readonly records: readonly BatchRecord[] }
 
 /** Reads all records of the batch at `position`. Check the batch with `batchError` first. */
-export function readRecords(
-  buffer: Buffer,
-  position: number,
-  maxDecompressed: number = MAX_DECOMPRESSED_BYTES,
-): RecordsResult {
+export function readRecords(buffer: Buffer, position: number, limits: BatchLimits = READ_LIMITS): RecordsResult {
   if (batchMagic(buffer, position) < 2) {
-    const legacy = readLegacyRecords(buffer, position, maxDecompressed)
+    const legacy = readLegacyRecords(buffer, position, limits.bytes)
     if (legacy.error !== null) return legacy
     return { error: null, records: legacy.records.map((record) => ({ ...record, sequence: -1, headers: [] })) }
   }
   const cursor = new RecordCursor()
   const records: BatchRecord[] = []
-  if (cursor.open(buffer, position, maxDecompressed)) {
+  if (cursor.open(buffer, position, limits)) {
     while (cursor.next()) {
       records.push({
         offset: cursor.offset,

@@ -1,7 +1,7 @@
 /**
  * Reads the records of a magic 2 batch one by one without creating an object for each. Create one cursor and reuse it
  * for all batches. It checks every length against the remaining bytes, like Kafka's iterator. It never throws: errors
- * are in `error`.
+ * are in `error`. All code that opens a batch uses it, so the limits of `batch-limits.ts` hold for every reader.
  *
  *     if (!cursor.open(buffer, position)) return cursor.error
  *     while (cursor.next()) use(cursor.offset, cursor.key)
@@ -9,7 +9,7 @@
  */
 import { type Position, readVarint, readVarlong, readVarlongExact, zigzagDecode } from '@ottla/base'
 import { CompressionCodec, CompressionError } from '../compression/codec.ts'
-import { decompress, MAX_DECOMPRESSED_BYTES } from '../compression/index.ts'
+import { decompress } from '../compression/index.ts'
 import {
   BATCH_HEADER_SIZE,
   batchBaseOffset,
@@ -26,6 +26,7 @@ import {
   isLogAppendTime,
   NO_SEQUENCE,
 } from './batch.ts'
+import { type BatchLimits, MAX_RECORD_HEADERS, OBJECT_WORK_BYTES, READ_LIMITS } from './batch-limits.ts'
 
 const EMPTY: Buffer = Buffer.alloc(0)
 /** The class of all buffers. It makes a view faster than `Buffer.from`. */
@@ -40,8 +41,10 @@ const MAX_PLAIN_TIME = 2 ** 52
 export class RecordCursor {
   /** The error of the batch, or null. Kafka answers it with CORRUPT_MESSAGE or INVALID_RECORD. */
   error: string | null = null
-  /** True if the error is that the decompressed data would be too large. The batch itself may be valid. */
+  /** True if the error is that the batch exceeds its `BatchLimits`. The batch itself may be valid. */
   tooLarge = false
+  /** True if the error is that a record has more than `MAX_RECORD_HEADERS` headers. */
+  hasTooManyHeaders = false
   /** The buffer for the positions below: the batch's own buffer, or the decompressed bytes. */
   bytes: Buffer = EMPTY
   /** The number of records in the header. */
@@ -90,6 +93,10 @@ export class RecordCursor {
   private timestampDeltaAt = 0
   private headersStart = 0
   private headersRead = 0
+  private maxObjects = 0
+  /** The records and headers that were read. */
+  private objects = 0
+  private openedBytes = 0
   private readonly borrows: boolean
 
   /**
@@ -101,13 +108,17 @@ export class RecordCursor {
   }
 
   /**
-   * Starts with the batch at `position`. Check the batch with `batchError` first. Decompresses at most
-   * `maxDecompressed` bytes. Returns false if that fails or the number of records is impossible.
+   * Starts with the batch at `position`. Check the batch with `batchError` first. Returns false if it cannot be
+   * decompressed within the limits, or if the number of records is impossible.
    */
-  open(buffer: Buffer, position: number, maxDecompressed: number = MAX_DECOMPRESSED_BYTES): boolean {
+  open(buffer: Buffer, position: number, limits: BatchLimits = READ_LIMITS): boolean {
     this.error = null
     this.tooLarge = false
+    this.hasTooManyHeaders = false
     this.recordsRead = 0
+    this.objects = 0
+    this.openedBytes = 0
+    this.maxObjects = limits.objects
     this.batchBuffer = buffer
     this.batchPosition = position
     this.baseOffset = batchBaseOffset(buffer, position)
@@ -124,18 +135,16 @@ export class RecordCursor {
     // A batch that compaction emptied keeps the codec in its attributes, but has no bytes to decompress.
     if (this.recordCount === 0) return this.start(EMPTY, 0, 0)
     try {
-      const bytes = decompress(
-        codec,
-        buffer.subarray(position + BATCH_HEADER_SIZE, end),
-        maxDecompressed,
-        2,
-        this.borrows,
-      )
+      const bytes = decompress(codec, buffer.subarray(position + BATCH_HEADER_SIZE, end), limits.bytes, 2, this.borrows)
       return this.start(bytes, 0, bytes.length)
     } catch (error) {
       if (!(error instanceof CompressionError)) throw error
+      // Nobody knows how far a damaged batch has grown.
+      this.openedBytes = limits.bytes
       this.tooLarge = error.tooLarge
-      return this.fail(error.message)
+      return this.fail(
+        error.tooLarge ? `The batch has more than ${limits.bytes} bytes after decompression` : error.message,
+      )
     }
   }
 
@@ -149,6 +158,8 @@ export class RecordCursor {
       return false
     }
     if (!this.readShortRecord() && !this.readAnyRecord()) return false
+    this.objects += 1 + this.headerCount
+    if (this.objects > this.maxObjects) return this.tooManyObjects()
     const { offsetDelta, timestampDelta } = this
     this.recordsRead++
     this.offset = this.baseOffset + offsetDelta
@@ -160,6 +171,18 @@ export class RecordCursor {
     return true
   }
 
+  /** Lets go of the batch, whose decompressed bytes may be large. */
+  close(): void {
+    this.batchBuffer = EMPTY
+    this.recordCount = 0
+    this.start(EMPTY, 0, 0)
+  }
+
+  /** The work on this batch so far, in the bytes of `LoopBudget`. */
+  get work(): number {
+    return this.openedBytes + OBJECT_WORK_BYTES * this.objects
+  }
+
   /** A view of the current record's key, or null. */
   get key(): Buffer | null {
     return this.keyLength < 0 ? null : this.view(this.keyStart, this.keyLength)
@@ -168,6 +191,11 @@ export class RecordCursor {
   /** A view of the current record's value. null for a tombstone. */
   get value(): Buffer | null {
     return this.valueLength < 0 ? null : this.view(this.valueStart, this.valueLength)
+  }
+
+  /** The size of the current record without its length field, in bytes. */
+  get recordLength(): number {
+    return this.recordEnd - this.timestampDeltaAt + 1
   }
 
   /** The exact offset. */
@@ -241,7 +269,13 @@ export class RecordCursor {
     this.bytes = bytes
     this.at.position = position
     this.limit = limit
+    this.openedBytes = limit - position
     return true
+  }
+
+  private tooManyObjects(): false {
+    this.tooLarge = true
+    return this.fail(`The batch has more than ${this.maxObjects} records and headers`)
   }
 
   private fail(message: string): false {
@@ -392,6 +426,9 @@ export class RecordCursor {
   private skipHeaders(count: number, end: number): boolean {
     // Each header takes at least two bytes. Refuse an impossible count before looping over it.
     if (count > end - this.at.position) return this.fail(`Found invalid number of record headers ${count}`)
+    this.hasTooManyHeaders = count > MAX_RECORD_HEADERS
+    if (this.hasTooManyHeaders)
+      return this.fail(`A record has ${count} headers, but the limit is ${MAX_RECORD_HEADERS}`)
     for (let n = 0; n < count; n++) {
       if (!this.readHeader(end)) return this.fail('Found invalid record structure')
     }

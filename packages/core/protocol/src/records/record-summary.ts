@@ -6,6 +6,8 @@
 import { CompressionCodec } from '../compression/codec.ts'
 import { ErrorCode } from '../generated/errors.ts'
 import { batchBaseOffset, batchCodec, isControlBatch, isLogAppendTime, NO_TIMESTAMP } from './batch.ts'
+import { type BatchLimits, produceLimits, READ_LIMITS } from './batch-limits.ts'
+import { type Compression, recompress } from './recompress.ts'
 import { RecordCursor } from './record-cursor.ts'
 
 /** What a log demands of records. */
@@ -19,6 +21,10 @@ export interface SummaryRules {
   readonly nowMs: number
   readonly timestampBeforeMaxMs: number
   readonly timestampAfterMaxMs: number
+  /** `max.decompressed.message.bytes`: the size of one record in a compressed batch. */
+  readonly maxRecordBytes: number
+  /** null: the log keeps the codec of the producer. */
+  readonly compression: Compression | null
 }
 
 /** The reason why a log must refuse a batch. */
@@ -41,8 +47,10 @@ export type RecordSummary =
       readonly maxTimestamp: number
       /** Each offset is one higher than the previous one. */
       readonly isConsecutive: boolean
-      /** The size of the records in bytes, after decompression. 0 if the batch is not compressed. */
-      readonly decompressedBytes: number
+      /** See `RecordCursor.work`. */
+      readonly work: number
+      /** The batch with the codec of the rules. null if it has that codec already. */
+      readonly recompressed: Uint8Array | null
     }
 
 /** Makes the summary of a batch outside of the event loop. */
@@ -59,20 +67,21 @@ const MAX_RECORD_ERRORS = 1000
 const cursor = new RecordCursor({ borrows: true })
 
 /**
- * Reads all records of the batch at the start of `batch`, whose header must be complete. If they need more than
- * `maxDecompressed` bytes, the fault is MESSAGE_TOO_LARGE.
+ * Reads all records of the batch at the start of `batch`, whose header must be complete. If they exceed the limits,
+ * the fault is MESSAGE_TOO_LARGE. After this error a producer splits the batch.
  */
-export function summarizeRecords(batch: Buffer, rules: SummaryRules, maxDecompressed?: number): RecordSummary {
-  // Readers could not decompress such a batch either. After this error the producer splits it.
-  if (!cursor.open(batch, 0, maxDecompressed)) {
-    const code = cursor.tooLarge ? ErrorCode.MESSAGE_TOO_LARGE : ErrorCode.UNKNOWN_SERVER_ERROR
-    return faulty(code, cursor.error ?? 'The batch cannot be decompressed')
-  }
+export function summarizeRecords(
+  batch: Buffer,
+  rules: SummaryRules,
+  limits: BatchLimits = rules.fromClient ? produceLimits(batch.length, rules.maxRecordBytes) : READ_LIMITS,
+): RecordSummary {
+  if (!cursor.open(batch, 0, limits)) return unreadable(ErrorCode.UNKNOWN_SERVER_ERROR)
   const { createTime } = rules
   const needsKeys = rules.needsKeys && !isControlBatch(batch, 0)
   const { earliest, latest } = timestampLimits(rules)
   const stamped = rules.fromClient && isLogAppendTime(batch, 0)
   const compressed = batchCodec(batch, 0) !== CompressionCodec.NONE
+  const maxRecordBytes = compressed ? rules.maxRecordBytes : Number.POSITIVE_INFINITY
   const told: WrongRecord[] = []
   let wrong = 0
   let hasInvalidTimestamp = false
@@ -81,6 +90,10 @@ export function summarizeRecords(batch: Buffer, rules: SummaryRules, maxDecompre
   let expected = batchBaseOffset(batch, 0)
   while (cursor.next()) {
     const { timestamp } = cursor
+    if (cursor.recordLength > maxRecordBytes) {
+      const message = `The record has ${cursor.recordLength} bytes after decompression, but max.decompressed.message.bytes is ${maxRecordBytes}`
+      return faulty(ErrorCode.INVALID_RECORD, message, [{ batchIndex: cursor.recordsRead - 1, message }])
+    }
     if (needsKeys && cursor.keyLength < 0) {
       if (++wrong <= MAX_RECORD_ERRORS) {
         tell(told, `Compacted topic cannot accept message without key in topic partition ${rules.where}`)
@@ -98,9 +111,25 @@ export function summarizeRecords(batch: Buffer, rules: SummaryRules, maxDecompre
     if (cursor.offset !== expected) isConsecutive = false
     expected++
   }
-  if (cursor.error !== null) return faulty(ErrorCode.INVALID_RECORD, cursor.error)
+  if (cursor.error !== null) return unreadable(ErrorCode.INVALID_RECORD)
   if (wrong > 0) return rejected(told, wrong, hasInvalidTimestamp)
-  return { fault: null, maxTimestamp, isConsecutive, decompressedBytes: compressed ? cursor.bytes.length : 0 }
+  const recompressed = needsRecompression(batch, rules.compression) ? recompress(batch, rules.compression!) : null
+  return { fault: null, maxTimestamp, isConsecutive, work: cursor.work, recompressed }
+}
+
+/** True if a log with this compression must write the batch again. Transaction markers are never compressed. */
+export function needsRecompression(batch: Buffer, compression: Compression | null): boolean {
+  if (compression === null) return false
+  const codec = batchCodec(batch, 0)
+  return codec !== compression.codec && !(codec === CompressionCodec.NONE && isControlBatch(batch, 0))
+}
+
+/** A response has a message only together with a wrong record. A producer cannot guess our limits, so it gets both. */
+function unreadable(errorCode: number): RecordSummary {
+  const message = cursor.error!
+  const recordErrors = [{ batchIndex: cursor.recordsRead, message }]
+  if (cursor.tooLarge) return faulty(ErrorCode.MESSAGE_TOO_LARGE, message, recordErrors)
+  return faulty(errorCode, message, cursor.hasTooManyHeaders ? recordErrors : [])
 }
 
 function faulty(errorCode: number, errorMessage: string, recordErrors: readonly WrongRecord[] = []): RecordSummary {

@@ -51,8 +51,8 @@ export class GroupStarts {
     committed: OffsetAndMetadata | null,
     former: AssignedPartition | undefined,
   ): AssignedPartition {
-    const { checkCrcs, maxHeaders } = this.#settings
-    const assigned = new AssignedPartition(topic, partition, 'reset', checkCrcs, maxHeaders)
+    const { checkCrcs, maxHeaders, onOversizedBatch } = this.#settings
+    const assigned = new AssignedPartition(topic, partition, 'reset', checkCrcs, maxHeaders, onOversizedBatch)
     assigned.topicId = this.#engine.metadata.topic(topic)?.id ?? ZERO_UUID
     assigned.committed = committed?.offset ?? -1
     // Nobody has committed since this member lost the partition, so it continues after what it has processed.

@@ -1,0 +1,71 @@
+/** Reads stored records for the broker itself. Any client may have written them, so each call has a budget. */
+import type { LoopBudget } from '@ottla/base'
+import {
+  batchMagic,
+  isControlBatch,
+  lastOffsetOf,
+  nextBatch,
+  READ_LIMITS,
+  RecordCursor,
+  readLegacyRecords,
+} from '@ottla/protocol'
+
+/** A call ends after the record that reaches one of these. */
+const MAX_RECORDS = 10_000
+const MAX_BYTES = 4 * 1024 * 1024
+
+export interface StoredRecord {
+  readonly offset: number
+  readonly timestamp: number
+  readonly key: Buffer | null
+  readonly value: Buffer | null
+}
+
+export interface StoredRecords {
+  readonly records: readonly StoredRecord[]
+  /** All offsets below this one are read. */
+  readonly next: number
+  /** The reason why the batch that ends before `next` lacks records here, or null. */
+  readonly error: string | null
+}
+
+/** Returns the first records from the offset `first` to `last` in the batches of `bytes`, without their headers. */
+export async function storedRecords(
+  bytes: Buffer,
+  first: number,
+  last: number,
+  budget: LoopBudget,
+): Promise<StoredRecords> {
+  const records: StoredRecord[] = []
+  const cursor = new RecordCursor()
+  let [next, kept] = [first, 0]
+  /** Returns false if the record is left for the next call. */
+  const add = ({ offset, timestamp, key, value }: StoredRecord): boolean => {
+    if (offset > last || records.length >= MAX_RECORDS || kept >= MAX_BYTES) return false
+    // A view would keep the whole decompressed batch in memory.
+    records.push({ offset, timestamp, key: key && Buffer.from(key), value: value && Buffer.from(value) })
+    kept += (key?.length ?? 0) + (value?.length ?? 0)
+    return true
+  }
+  for (let at = 0, size = nextBatch(bytes, 0); size > 0 && next <= last; at += size, size = nextBatch(bytes, at)) {
+    while (budget.isSpent) await budget.refilled()
+    let error: string | null = null
+    if (batchMagic(bytes, at) < 2) {
+      const legacy = readLegacyRecords(bytes, at)
+      error = legacy.error
+      budget.spend(READ_LIMITS.bytes)
+      const left = legacy.records?.find((record) => record.offset >= first && !add(record))
+      if (left !== undefined) return { records, next: left.offset, error }
+    } else if (!isControlBatch(bytes, at)) {
+      cursor.open(bytes, at)
+      let isFull = false
+      while (!isFull && cursor.next()) isFull = cursor.offset >= first && !add(cursor)
+      error = cursor.error
+      budget.spend(cursor.work)
+      if (isFull) return { records, next: cursor.offset, error }
+    }
+    next = Math.max(next, lastOffsetOf(bytes, at) + 1)
+    if (error !== null) return { records, next, error }
+  }
+  return { records, next, error: null }
+}

@@ -1,0 +1,45 @@
+import type { LoopBudget } from '@ottla/base'
+import type { RecordError } from '@ottla/log'
+import { batchError, ErrorCode, produceLimits, RecordCursor, readHeaders } from '@ottla/protocol'
+import { recordsError } from '../produce/checks.ts'
+import type { RecordCheck } from './rules.ts'
+
+/** More bad records of a batch get no message. */
+const MAX_ERRORS = 100
+/** Checking a record takes as long as decompressing its size times this factor, plus `RECORD_WORK_BYTES`. */
+const CHECK_COST = 8
+const RECORD_WORK_BYTES = 256
+
+export interface Refusal {
+  readonly errorCode: number
+  readonly errorMessage: string
+  readonly recordErrors: readonly RecordError[]
+}
+
+/**
+ * Checks the records of a batch against a rule. It pauses whenever the budget is spent. The result is null if all
+ * records are good, and also for a damaged batch, which the log refuses.
+ */
+export function* checkBatch(
+  batch: Buffer,
+  check: RecordCheck,
+  maxRecordBytes: number,
+  budget: LoopBudget,
+): Generator<void, Refusal | null> {
+  if (recordsError(batch, Number.POSITIVE_INFINITY) !== ErrorCode.NONE || batchError(batch, 0) !== null) return null
+  while (budget.isSpent) yield
+  const cursor = new RecordCursor()
+  cursor.open(batch, 0, produceLimits(batch.length, maxRecordBytes))
+  budget.spend(cursor.work)
+  const errors: RecordError[] = []
+  while (errors.length < MAX_ERRORS && cursor.next()) {
+    while (budget.isSpent) yield
+    const message = check({ key: cursor.key, value: cursor.value, headers: readHeaders(cursor) })
+    if (message !== null) errors.push({ batchIndex: cursor.recordsRead - 1, message })
+    budget.spend(RECORD_WORK_BYTES * (1 + cursor.headerCount) + CHECK_COST * (cursor.recordEnd - cursor.recordStart))
+  }
+  // The limit of the topic may grow before the log sees the batch, and then it would store unchecked records.
+  if (cursor.tooLarge) return { errorCode: ErrorCode.MESSAGE_TOO_LARGE, errorMessage: cursor.error!, recordErrors: [] }
+  if (errors.length === 0 || cursor.error !== null) return null
+  return { errorCode: ErrorCode.INVALID_RECORD, errorMessage: errors[0]!.message!, recordErrors: errors }
+}

@@ -1,0 +1,61 @@
+import type { Clock } from './clock.ts'
+
+/** The work in bytes that may begin until a timer has run. It takes about 10 ms. */
+const TURN_BYTES = 4 * 1024 * 1024
+/** The timer starts after this much work. A timer for each small step would cost too much. */
+const TIMER_BYTES = TURN_BYTES / 4
+
+const budgets = new WeakMap<Clock, LoopBudget>()
+
+/**
+ * Limits the work on untrusted bytes in one turn of the event loop, for all connections and tasks together. Work is
+ * counted in bytes and not measured in time, so a simulation behaves like a real process.
+ *
+ *     while (budget.isSpent) await budget.refilled()
+ *     budget.spend(step())
+ */
+export class LoopBudget {
+  readonly #clock: Clock
+  #usedBytes = 0
+  #waiting: (() => void)[] = []
+
+  private constructor(clock: Clock) {
+    this.#clock = clock
+  }
+
+  /** The budget of the event loop that runs the timers of this clock. */
+  static of(clock: Clock): LoopBudget {
+    let budget = budgets.get(clock)
+    if (budget === undefined) budgets.set(clock, (budget = new LoopBudget(clock)))
+    return budget
+  }
+
+  get isSpent(): boolean {
+    return this.#usedBytes >= TURN_BYTES
+  }
+
+  /** True if a step of this size fits into the rest of the turn. */
+  allows(bytes: number): boolean {
+    return this.#usedBytes + bytes <= TURN_BYTES
+  }
+
+  spend(bytes: number): void {
+    const hasTimer = this.#usedBytes >= TIMER_BYTES
+    this.#usedBytes += bytes
+    if (!hasTimer && this.#usedBytes >= TIMER_BYTES) this.#clock.schedule(1, () => this.#refill())
+  }
+
+  /** Call it only if the budget is spent. Another task may spend the new budget first, so check `isSpent` again. */
+  refilled(): Promise<void> {
+    return new Promise((resolve) => this.#waiting.push(resolve))
+  }
+
+  #refill(): void {
+    this.#usedBytes = 0
+    const [first, ...others] = this.#waiting
+    this.#waiting = []
+    // The task that had the last turn is the first in the list. If it stayed first, no other would get a turn.
+    for (const resolve of others) resolve()
+    first?.()
+  }
+}
