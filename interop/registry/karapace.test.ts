@@ -12,7 +12,7 @@ import { Kafka } from '@ottla/client'
 import { startKafka } from '@ottla/testing'
 import { expect, test } from 'vitest'
 import type { LazyService } from '../../packages/app/host/src/services/lazy-service.ts'
-import { startRegistry } from '../../packages/app/host/src/services/registry-server.ts'
+import { startRegistry } from '../../packages/app/host/src/services/registry-service.ts'
 import { runCommand } from '../harness/process.ts'
 import { DIFFERENCES } from './karapace-differences.ts'
 

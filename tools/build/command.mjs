@@ -23,6 +23,8 @@ export async function bundleCommand(outdir) {
   const { metafile } = await build({
     entryPoints: [
       { in: join(root, 'packages', 'app', 'cli', 'src', 'main.ts'), out: 'command' },
+      // The child processes for the console, the registry and Connect.
+      { in: join(root, 'packages', 'app', 'host', 'src', 'children', 'main.ts'), out: 'service' },
       // The worker of the console's searches. It needs a file with this name.
       { in: join(root, 'packages', 'services', 'console', 'src', 'search', 'worker.ts'), out: 'console-search' },
       // The threads of a broker for compressed batches.

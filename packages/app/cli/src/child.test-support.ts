@@ -11,6 +11,8 @@ import { program } from './program.ts'
 
 /** The bundle that the test runner has built, or the source if there is none. */
 export const MAIN: string = process.env['OTTLA_TEST_COMMAND'] ?? join(import.meta.dirname, 'main.ts')
+/** The code of child processes in the same bundle. */
+export const CHILD_CODE: string | undefined = MAIN.endsWith('.js') ? join(MAIN, '..', 'service.js') : undefined
 export const NODE: string = join(import.meta.dirname, '..', '..', '..', '..', 'node_modules', '.bin', 'node')
 
 export interface Ended {
@@ -64,6 +66,7 @@ export class Ottla {
   async json(): Promise<{
     kafka: string
     http: string
+    registry: string
     connect: string
     data: string | null
     clusterId: string

@@ -70,6 +70,7 @@ function addDev(root: Command): void {
     .option('--registry-port <port>', 'port of the schema registry (default: 8081); 0 takes a free one', port)
     .option('--connect-port <port>', 'port of Kafka Connect (default: 8083); 0 takes a free one', port)
     .option('--connector <file or package>', 'a connector of your own for Kafka Connect; may be repeated', collect, [])
+    .option('--no-connectors', 'runs no connectors, so that you can change or delete one that stops Kafka Connect')
     .addOption(new Option('--port <port>').hideHelp().argParser(whichPort))
     .addOption(new Option('--data <dir>', 'directory for the data (default: ./.ottla)').conflicts('memory'))
     .option('--memory', 'keep everything in memory')

@@ -6,7 +6,7 @@ export { checkServable, isLoopback, type NodeSettings, nodeSettingsOf, searchLim
 export { KafkaNode } from './kafka-node.ts'
 export { createTopics, TopicError, type TopicSpec } from './lifecycle/create-topics.ts'
 export { ListenError } from './listeners/bound-port.ts'
-export { ownCluster } from './listeners/own-cluster.ts'
+export { type OwnListener, ownListener, ownNetwork } from './listeners/own-cluster.ts'
 export type { KafkaNodeOptions, NodeWorld } from './node-options.ts'
 export { escapeControls, lineLogger } from './observability/line-logger.ts'
 export { addProcessMetrics } from './observability/process-metrics.ts'

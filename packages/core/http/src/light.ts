@@ -3,4 +3,4 @@
 export type { ServerResponse } from 'node:http'
 export { ask } from './ask.ts'
 export { HttpError } from './http-error.ts'
-export { respond, send } from './respond.ts'
+export { alreadySent, respond, send } from './respond.ts'

@@ -26,3 +26,8 @@ export async function send(outgoing: ServerResponse, response: Response): Promis
   const body = Buffer.from(await response.arrayBuffer())
   outgoing.writeHead(response.status, Object.fromEntries(response.headers)).end(body)
 }
+
+/** For a handler that has written to Node's response itself. The header is the sign for Hono's server. */
+export function alreadySent(): Response {
+  return new Response(null, { headers: { 'x-hono-already-sent': 'true' } })
+}

@@ -92,3 +92,13 @@ it('brings the lines of a file through a topic into another file, also after a r
     expect(await ask('GET', '/connectors/in/offsets')).toEqual([200, { offsets }])
   }, WAIT)
 })
+
+it.runIf(process.platform === 'linux')('fails only the task if the disk of a file is full', async () => {
+  const { ask, kafka } = await startConnect()
+  await kafka.producer().send('lines', { value: 'x' })
+  const converter = { 'value.converter': 'org.apache.kafka.connect.storage.StringConverter' }
+  const sink = { 'connector.class': 'FileStreamSink', file: '/dev/full', topics: 'lines', ...converter }
+  await ask('PUT', '/connectors/out/config', sink)
+  const failed = { tasks: [{ state: 'FAILED', trace: expect.stringContaining('ENOSPC') as string }] }
+  await vi.waitFor(async () => expect(await ask('GET', '/connectors/out/status')).toMatchObject([200, failed]), WAIT)
+})

@@ -1,5 +1,7 @@
 export type { OpenConnection } from './api-types.ts'
+export type { OwnBroker } from './brokers/facts.ts'
 export { Console, type ConsoleOptions } from './console.ts'
+export type { Rights } from './http/app.ts'
 export { sendPage } from './http/pages.ts'
 export { SearchLimit } from './records/search-limit.ts'
 export { type Alert, Alerts } from './watch/alerts.ts'

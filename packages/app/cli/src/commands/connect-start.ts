@@ -12,6 +12,8 @@ export interface ConnectStartOptions extends ClusterOptions {
   readonly port?: number
   readonly users?: string
   readonly connector: readonly string[]
+  /** False after --no-connectors. */
+  readonly connectors: boolean
 }
 
 const HOST = '127.0.0.1'
@@ -32,6 +34,7 @@ export async function connectStart(options: ConnectStartOptions): Promise<void> 
     connect: async () => new Kafka({ clientId: 'ottla-connect', logger: 'info', ...cluster }),
     login: await ServiceLogin.for({ ...cluster, logger: 'error' }, topic, options.users),
     connectors: options.connector,
+    runsConnectors: options.connectors,
     props: Object.fromEntries(all),
   })
   try {

@@ -37,6 +37,7 @@ function addStart(parent: Command): void {
   withCluster(parent.command('start').description('starts a worker'))
     .option('--port <port>', 'port of the HTTP interface (default: 8083)', Number)
     .option('--connector <file or package>', 'a connector of your own; may be repeated', collect, [])
+    .option('--no-connectors', 'runs no connectors, so that you can change or delete one that stops the worker')
     .option('--users <file>', 'who may use the HTTP interface: lines NAME=PASSWORD or NAME=PASSWORD,read')
     .addHelpText(
       'after',

@@ -3,6 +3,7 @@ import { join, resolve } from 'node:path'
 import { Kafka, partial } from '@ottla/client'
 import { CONNECTORS_TOPIC, runConnectors, startDevServices } from '@ottla/host'
 import { CliError, devCommand, ottlaCommand, StopWish, VERSION } from '@ottla/host/process'
+import { lineLogger, NodeClock } from '@ottla/server'
 import { type Style, styleFor } from '../dev/banner.ts'
 import { DEFAULT_DIR, type DevOptions, ignoreByGit, otherPort, shortest, topicOf } from '../dev/dev-options.ts'
 import { LocalBroker, RESTART_MS } from '../dev/local-broker.ts'
@@ -41,7 +42,9 @@ export async function devCluster(options: DevOptions): Promise<void> {
       }),
   )
   const addresses = (): string[] => brokers.map(({ kafka }) => kafka)
-  const { registry, connect } = await startDevServices(options, addresses)
+  const clock = new NodeClock()
+  const logger = lineLogger(clock, 'warn', (line) => process.stderr.write(line))
+  const { registry, connect } = await startDevServices(options, addresses, { clock, logger })
   // The brokers inherit them, so their consoles find the schemas of the records, and the connectors.
   process.env['OTTLA_REGISTRY'] = registry.url
   process.env['OTTLA_CONNECT'] = connect.url
@@ -64,7 +67,7 @@ export async function devCluster(options: DevOptions): Promise<void> {
         leader,
       }
       process.stdout.write(options.json === true ? json(ready) : banner(ready, styleFor(process.stdout, process.env)))
-      if (await hasConnectors(addresses())) runConnectors(connect)
+      if (options.connectors && (await hasConnectors(addresses()))) runConnectors(connect)
     }
     print(`  stopping (${await stop.wanted})\n`)
   } finally {

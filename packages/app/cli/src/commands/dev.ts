@@ -25,6 +25,7 @@ export async function dev(options: DevOptions): Promise<void> {
   const topics = options.topic.map(topicOf)
   const dataDir = options.memory === true ? null : resolve(options.data ?? DEFAULT_DIR)
   const clock = new NodeClock()
+  const logger = lineLogger(clock, 'warn', (line) => process.stderr.write(line))
   const isQuiet = options.json === true
   const running = await RunningNode.start({
     config: new BrokerConfig(
@@ -36,7 +37,7 @@ export async function dev(options: DevOptions): Promise<void> {
     ),
     clock,
     disk: dataDir === null ? await memoryDisk(clock) : new NodeDisk(),
-    logger: lineLogger(clock, 'warn', (line) => process.stderr.write(line)),
+    logger,
     consoleLogger: lineLogger(clock, 'info', (line) => process.stderr.write(line)),
     metrics: new MetricRegistry(),
     ...(isQuiet
@@ -64,14 +65,15 @@ export async function dev(options: DevOptions): Promise<void> {
   try {
     if (dataDir !== null && options.data === undefined) await ignoreByGit(dataDir)
     await createTopics(running.node.broker, topics)
-    services = await startServices(running, options)
+    services = await startServices(running, options, { clock, logger })
   } catch (error) {
     await running.close()
     throw error
   }
   const started = startedOf(running, services, dataDir, topics)
   process.stdout.write(isQuiet ? bannerJson(started) : banner(started, styleFor(process.stdout, process.env)))
-  if (running.node.broker.metadata.image.topics.topic(CONNECTORS_TOPIC) !== undefined) runConnectors(services.connect)
+  const hasConnectors = running.node.broker.metadata.image.topics.topic(CONNECTORS_TOPIC) !== undefined
+  if (hasConnectors && options.connectors) runConnectors(services.connect)
   process.exitCode = await running.untilStopped((why) => {
     if (!isQuiet) process.stdout.write(`  stopping (${why})\n`)
   })
@@ -94,8 +96,12 @@ function secondNode(options: DevOptions, port: number): string {
   return `${devCommand()} --kafka-port ${port} ${where}`
 }
 
-async function startServices(running: RunningNode, options: DevOptions): Promise<DevServices> {
-  const services = await startDevServices(options, () => [addressOf(running)])
+async function startServices(
+  running: RunningNode,
+  options: DevOptions,
+  world: Parameters<typeof startDevServices>[2],
+): Promise<DevServices> {
+  const services = await startDevServices(options, () => [addressOf(running)], world)
   running.useServices(services)
   // The user hears of a wrong file now, and not when the first request comes.
   if (options.connector.length > 0) await services.connect.open()

@@ -12,6 +12,8 @@ export interface DevOptions {
   readonly connectPort?: number
   /** Files or packages with connectors of the user. */
   readonly connector: readonly string[]
+  /** False after --no-connectors. */
+  readonly connectors: boolean
   readonly data?: string
   readonly memory?: boolean
   readonly topic: readonly string[]

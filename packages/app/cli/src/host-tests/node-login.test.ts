@@ -59,11 +59,9 @@ it('S57 S59 S61: shows each user what this user may see', async () => {
 })
 
 it('gives all sessions of a user one console, and ends only the responses of the session that ends', async () => {
-  const url = await serve()
+  const { node, http } = await startBroker()
+  const url = `http://127.0.0.1:${http!.port}`
   const json = { 'content-type': 'application/json' }
-  // Each console makes one producer.
-  const producer = vi.spyOn(Kafka.prototype, 'producer')
-  onTestFinished(() => producer.mockRestore())
   const topic = JSON.stringify({ name: 'orders', partitions: 1 })
   await fetch(`${url}/api/topics`, { method: 'POST', body: topic, headers: { ...json, ...ADMIN } })
   const follow = async (): Promise<{ cookie: string; lines: ReadableStreamDefaultReader }> => {
@@ -74,7 +72,15 @@ it('gives all sessions of a user one console, and ends only the responses of the
     return { cookie, lines: live.body!.getReader() }
   }
   const [first, second] = [await follow(), await follow()]
-  expect(producer).toHaveBeenCalledTimes(1)
+  // Each console has a producer of its own.
+  for (const { cookie } of [first, second]) {
+    const body = JSON.stringify({ value: 'x' })
+    const sent = await fetch(`${url}/api/topics/orders/records`, { method: 'POST', headers: { ...json, cookie }, body })
+    expect(sent.status).toBe(200)
+  }
+  const sasl = { mechanism: 'plain', username: 'admin', password: 'admin-secret' } as const
+  await using kafka = new Kafka({ brokers: [`127.0.0.1:${node.addresses.get('CLIENTS')!.port}`], sasl })
+  expect(await kafka.admin().transactions.producers('orders')).toHaveLength(1)
 
   await fetch(`${url}/api/session`, { method: 'DELETE', headers: { cookie: first.cookie } })
   const readAll = async (): Promise<void> => {

@@ -5,6 +5,7 @@ import { MemoryDisk } from '@ottla/io-sim'
 import { BrokerConfig } from '@ottla/metadata'
 import { devProperties, NodeClock } from '@ottla/server'
 import { onTestFinished } from 'vitest'
+import { CHILD_CODE } from '../child.test-support.ts'
 
 const PLAIN = 'org.apache.kafka.common.security.plain.PlainLoginModule required'
 export const USERS: string = `${PLAIN} username="admin" password="admin-secret" user_admin="admin-secret" user_alice="alice-secret";`
@@ -35,6 +36,7 @@ export async function start(config: Readonly<Record<string, string>>): Promise<R
     logger: silentLogger,
     metrics: new MetricRegistry(),
     http: { host: '127.0.0.1', port: 0 },
+    childCode: CHILD_CODE,
     remedies: { port: () => '', directory: '' },
     node: { formatIfEmpty: true, bindControllerListeners: config['process.roles'] === 'controller' },
   })

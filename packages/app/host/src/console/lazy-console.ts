@@ -1,10 +1,11 @@
-/** The console of a node. Its code is loaded when the first page is opened, so that it does not delay the start. */
+/**
+ * The console of a node. The node checks logins, and keeps what only a broker knows. All other work is in a child
+ * process (`user-consoles.ts`), which starts when the first page is opened.
+ */
 
 import type { ServerResponse } from 'node:http'
-import { type Clock, formatAddress, type Logger, type MetricRegistry } from '@ottla/base'
+import type { Clock, Logger, MetricRegistry } from '@ottla/base'
 import type { BrokerEvents } from '@ottla/broker'
-import type { Kafka } from '@ottla/client'
-import type { Console, SearchLimit } from '@ottla/console'
 import { MetricHistory, RecentAudit } from '@ottla/console/recorders'
 import type { App } from '@ottla/http'
 import {
@@ -14,18 +15,19 @@ import {
   type KnownUser,
   NodeRandom,
   nodeSettingsOf,
-  ownCluster,
-  type RealSecurity,
+  ownListener,
 } from '@ottla/server'
+import type { ChildService } from '../children/child-service.ts'
+import type { Exchange } from '../children/proxy.ts'
 import { NodeLogin } from '../login/node-login.ts'
 import { ottlaCommand } from '../process/own-command.ts'
 import { defaultConnect, defaultRegistry } from '../services/addresses.ts'
 import { ConnectedClients } from './connected-clients.ts'
+import type { ConsolesSettings, Sender, UserSettings } from './user-consoles.ts'
 
 export interface LazyConsoleOptions {
   readonly clock: Clock
   readonly logger: Logger
-  readonly security: RealSecurity
   readonly metrics: MetricRegistry
   /** Returns null while the node starts. */
   readonly node: () => KafkaNode | null
@@ -33,12 +35,8 @@ export interface LazyConsoleOptions {
   readonly hasLogin: boolean
   /** The address for clients without a login. */
   readonly address: (node: KafkaNode) => string
-}
-
-interface UsersConsole {
-  readonly opened: Promise<Console>
-  /** The responses that are not complete yet. Each session has its own user object. */
-  readonly sessions: Map<KnownUser | null, Set<ServerResponse>>
+  /** See `ChildOptions.code`. */
+  readonly childCode: string | undefined
 }
 
 export class LazyConsole {
@@ -52,13 +50,9 @@ export class LazyConsole {
   readonly #clients: ConnectedClients
   readonly #audit = new RecentAudit()
   readonly #history: MetricHistory
-  /**
-   * By `keyOf`. Each user has a console of their own, whose client logs in as this user. All sessions of the user share
-   * it, because it has a thread. Without a login, there is one for null.
-   */
-  readonly #consoles = new Map<string, UsersConsole>()
-  /** The consoles of all users share it. */
-  #searchLimit: SearchLimit | null = null
+  /** The responses that are not complete yet. Each session has its own user object. */
+  readonly #sessions = new Map<KnownUser, Set<ServerResponse>>()
+  #child: ChildService | null = null
   #app: Promise<App> | null = null
 
   constructor(options: LazyConsoleOptions) {
@@ -66,7 +60,7 @@ export class LazyConsole {
     const { node, clock, hasLogin, metrics } = options
     this.#clients = new ConnectedClients(clock)
     this.#history = new MetricHistory(clock, metrics, () => this.#clients.size)
-    this.login = hasLogin ? new NodeLogin(node, (user) => void this.#leave(user), clock, new NodeRandom()) : null
+    this.login = hasLogin ? new NodeLogin(node, (user) => this.#leave(user), clock, new NodeRandom()) : null
   }
 
   /** Begins to keep the values of the metrics for the charts. */
@@ -94,93 +88,75 @@ export class LazyConsole {
   }
 
   async app(): Promise<App> {
-    const { logger, node } = this.#options
-    this.#app ??= import('./app.ts').then(({ nodeConsoleApp }) =>
-      nodeConsoleApp({ logger, node, login: this.login, consoleOf: (...args) => this.#consoleOf(...args) }),
-    )
+    this.#app ??= this.#load()
     return await this.#app
-  }
-
-  async #leave(user: KnownUser): Promise<void> {
-    const key = keyOf(user)
-    const shared = this.#consoles.get(key)
-    if (shared === undefined) return
-    for (const response of shared.sessions.get(user) ?? []) response.destroy()
-    shared.sessions.delete(user)
-    const opened = await shared.opened
-    // A move of partitions may take longer than a session.
-    await opened.movesEnded()
-    if (shared.sessions.size > 0 || this.#consoles.get(key) !== shared) return
-    this.#consoles.delete(key)
-    await opened.close()
   }
 
   async close(): Promise<void> {
     this.login?.close()
     this.#history.stop()
-    await Promise.all(Array.from(this.#consoles.values(), async ({ opened }) => await (await opened).close()))
+    await this.#app
+    await this.#child?.close()
   }
 
-  /** `response` is cut off if the session ends first. */
-  async #consoleOf(user: KnownUser | null, node: KafkaNode, response: ServerResponse): Promise<Console> {
-    const key = keyOf(user)
-    const shared: UsersConsole = this.#consoles.get(key) ?? { opened: this.#open(user, node), sessions: new Map() }
-    this.#consoles.set(key, shared)
-    const responses = shared.sessions.get(user) ?? new Set()
-    shared.sessions.set(user, responses.add(response))
-    response.on('close', () => responses.delete(response))
-    return await shared.opened
-  }
-
-  async #open(user: KnownUser | null, node: KafkaNode): Promise<Console> {
-    const { clock, logger, address } = this.#options
-    const [{ Console: Opened, SearchLimit: Limit }, client, { nodeWorld }] = await Promise.all([
-      import('@ottla/console'),
-      import('@ottla/client'),
-      import('@ottla/client/internal'),
+  async #load(): Promise<App> {
+    const { clock, logger, node, childCode } = this.#options
+    const [{ nodeConsoleApp }, { ChildService: Child }] = await Promise.all([
+      import('./app.ts'),
+      import('../children/child-service.ts'),
     ])
-    const own = user === null ? null : ownCluster(node, user.listener!, this.#options.security)
-    const bootstrap = own === null ? address(node) : formatAddress(own.address)
-    const connect = (clientId: string): Kafka => {
-      const options = { brokers: [bootstrap], clientId, logger: 'error' } as const
-      if (user === null || own === null) return new client.Kafka(options)
-      const world = { ...nodeWorld({ logger: 'error' }), network: own.network }
-      return new client.Kafka({ ...options, sasl: user.sasl, world })
+    const functions = {
+      settingsOf: (user: KnownUser | null) => this.#settingsOf(user),
+      facts: () => ({ connections: this.#clients.list(), inFlight: node()!.broker.shares.partitions.deliveries() }),
+      history: (spanMs: number) => this.#history.last(spanMs),
+      audit: () => this.#audit.entries(),
+      log: (...line: Parameters<Logger['log']>) => logger.log(...line),
     }
-    this.#searchLimit ??= new Limit(clock, nodeSettingsOf(node.config).searchBytesPerSecond)
-    return new Opened({
-      connect,
-      clock,
-      logger: user === null ? logger : withUser(logger, user.principal),
-      bootstrap,
-      command: ottlaCommand(),
-      searchLimit: this.#searchLimit,
+    const settings = (): ConsolesSettings => settingsOf(node()!)
+    this.#child = new Child({ name: 'console', clock, logger, settings, functions, code: childCode })
+    return nodeConsoleApp({ logger, node, login: this.login, serve: (...args) => this.#serve(...args) })
+  }
+
+  /** The response is cut off if the session ends first. */
+  async #serve(exchange: Exchange, sender: Sender | null): Promise<Response> {
+    const { outgoing } = exchange
+    if (sender?.user != null) {
+      const responses = this.#sessions.get(sender.user) ?? new Set()
+      this.#sessions.set(sender.user, responses.add(outgoing))
+      outgoing.on('close', () => responses.delete(outgoing))
+    }
+    return await this.#child!.serve(exchange, sender)
+  }
+
+  #leave(user: KnownUser): void {
+    for (const response of this.#sessions.get(user) ?? []) response.destroy()
+    if (!this.#sessions.delete(user)) return
+    const key = JSON.stringify(user)
+    if (![...this.#sessions.keys()].some((other) => JSON.stringify(other) === key)) this.#child?.tell('leave', user)
+  }
+
+  #settingsOf(user: KnownUser | null): UserSettings {
+    const node = this.#options.node()!
+    return {
+      broker: user === null ? this.#options.address(node) : ownListener(node, user.listener!),
       registry: isNamed('OTTLA_REGISTRY') ? withLogin(this.registry, user) : this.registry,
       // A worker may have no login, and can read the files of its machine. So with a login, the operator must name the
       // worker.
       worker: user === null || isNamed('OTTLA_CONNECT') ? withLogin(this.worker, user) : null,
-      ...(user === null ? {} : { user: user.principal }),
-      authorizer: authorizerSettings(node.config),
-      own: {
-        id: node.nodeId,
-        facts: () => ({ connections: this.#clients.list(), inFlight: node.broker.shares.partitions.deliveries() }),
-        audit: this.#audit,
-        auditTopic: node.config.properties.get('ottla.audit.topic') || null,
-        history: this.#history,
-        authorization: user === null ? null : basicHeader(user),
-      },
-    })
+    }
   }
 }
 
-/** It contains the password, because the client of a console cannot change that. */
-function keyOf(user: KnownUser | null): string {
-  return JSON.stringify(user)
-}
-
-function basicHeader({ sasl }: KnownUser): string {
-  const { username, password } = sasl as { readonly username: string; readonly password: string }
-  return `Basic ${Buffer.from(`${username}:${password}`).toString('base64')}`
+function settingsOf({ nodeId, config }: KafkaNode): ConsolesSettings {
+  const { searchBytesPerSecond } = nodeSettingsOf(config)
+  return {
+    nodeId,
+    command: ottlaCommand(),
+    authorizer: authorizerSettings(config),
+    auditTopic: config.properties.get('ottla.audit.topic') || null,
+    searchBytesPerSecond: Number.isFinite(searchBytesPerSecond) ? searchBytesPerSecond : null,
+    properties: [...config.properties],
+  }
 }
 
 /**
@@ -202,9 +178,4 @@ function withLogin(address: string, user: KnownUser | null): string {
   url.username = encodeURIComponent(user.sasl.username)
   url.password = encodeURIComponent(user.sasl.password)
   return url.href
-}
-
-/** Each line says who has changed something. */
-function withUser(logger: Logger, user: string): Logger {
-  return { ...logger, log: (level, message, fields) => logger.log(level, message, { ...fields, user }) }
 }

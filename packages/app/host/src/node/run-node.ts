@@ -48,6 +48,8 @@ export interface RunOptions {
   readonly http: Address | null
   /** Advice for the case that another process uses a port or a directory of this node. It follows the error message. */
   readonly remedies: { readonly port: (port: number) => string; readonly directory: string }
+  /** See `ChildOptions.code`. */
+  readonly childCode?: string | undefined
   readonly node: Pick<KafkaNodeOptions, 'formatIfEmpty' | 'bindControllerListeners' | 'hostname'>
 }
 
@@ -103,7 +105,7 @@ export class RunningNode {
     const webConsole = new LazyConsole({
       clock,
       logger: options.consoleLogger ?? logger,
-      security,
+      childCode: options.childCode,
       metrics: options.metrics,
       node: () => node,
       hasLogin: knowsItsClients(config),

@@ -1,18 +1,16 @@
-/** The services that `ottla dev` runs beside its brokers: the schema registry and Kafka Connect. */
-import type { Kafka } from '@ottla/client'
+/**
+ * The services that `ottla dev` runs beside its brokers: the schema registry and Kafka Connect. This process has their
+ * ports, and passes the requests to a child process for each of them.
+ */
+import type { Clock, Logger } from '@ottla/base'
+import type { DevChildSettings } from '../children/dev-children.ts'
 import { errorText } from '../process/cli-error.ts'
 import { CONNECT_PORT, REGISTRY_PORT } from './addresses.ts'
-import { startConnect } from './connect-server.ts'
-import type { LazyService } from './lazy-service.ts'
-import { startRegistry } from './registry-server.ts'
+import { LazyService } from './lazy-service.ts'
 
 const HOST = '127.0.0.1'
-/** As in all topics of `ottla dev`, one partition is enough. The console shows at once how far a connector is. */
-const CONNECT_PROPS = {
-  'offset.storage.partitions': '1',
-  'status.storage.partitions': '1',
-  'offset.flush.interval.ms': '1000',
-}
+/** The `error_code` of a service that does not respond. */
+const ERROR_CODES = { registry: 50_001, connect: 500 }
 
 export interface DevServiceOptions {
   readonly httpPort: number
@@ -20,6 +18,8 @@ export interface DevServiceOptions {
   readonly connectPort?: number
   /** Files or packages with connectors of the user. */
   readonly connector: readonly string[]
+  /** False: the stored connectors do not run, but users can change and delete them. */
+  readonly connectors: boolean
 }
 
 export interface DevServices {
@@ -27,29 +27,33 @@ export interface DevServices {
   readonly connect: LazyService
 }
 
-/** `brokers` is called when a service opens its client. */
+/** `brokers` is called when a service starts. */
 export async function startDevServices(
-  { httpPort, registryPort, connectPort, connector }: DevServiceOptions,
+  { httpPort, registryPort, connectPort, connector, connectors }: DevServiceOptions,
   brokers: () => readonly string[],
+  world: { readonly clock: Clock; readonly logger: Logger },
 ): Promise<DevServices> {
-  const clientOf = (clientId: string) => async (): Promise<Kafka> => {
-    const { Kafka: Client } = await import('@ottla/client')
-    return new Client({ brokers: brokers(), clientId, logger: 'error' })
-  }
+  const start = (name: 'registry' | 'connect', port: number): Promise<LazyService> =>
+    LazyService.start({ host: HOST, port, errorCode: ERROR_CODES[name] }, async (address) => {
+      const { ChildService } = await import('../children/child-service.ts')
+      const settings = (): DevChildSettings => ({
+        address,
+        brokers: brokers(),
+        connectors: connector,
+        runsConnectors: connectors,
+      })
+      const child = new ChildService({ name, settings, ...world })
+      await child.open()
+      return {
+        app: { fetch: (_, env) => child.serve(env as Parameters<typeof child.serve>[0]) },
+        notReady: () => child.notReady(),
+        close: () => child.close(),
+      }
+    })
   // With --http-port 0, the other services take any free port, too.
   const defaultPort = (port: number): number => (httpPort === 0 ? 0 : port)
-  const registry = await startRegistry({
-    host: HOST,
-    port: registryPort ?? defaultPort(REGISTRY_PORT),
-    connect: clientOf('ottla-registry'),
-  })
-  const connect = await startConnect({
-    host: HOST,
-    port: connectPort ?? defaultPort(CONNECT_PORT),
-    connect: clientOf('ottla-connect'),
-    connectors: connector,
-    props: CONNECT_PROPS,
-  })
+  const registry = await start('registry', registryPort ?? defaultPort(REGISTRY_PORT))
+  const connect = await start('connect', connectPort ?? defaultPort(CONNECT_PORT))
   return { registry, connect }
 }
 

@@ -9,6 +9,10 @@ import { type HttpOptions, type HttpServer, type Served, startHttp } from '../ht
 
 export interface Service {
   readonly app: Served
+  /** null if the service is ready, otherwise the reason why it is not. Default: it is. */
+  notReady?(): string | null
+  /** In a child process: what the parent may call. */
+  readonly functions?: Readonly<Record<string, (...args: never[]) => unknown>>
   close(): Promise<void>
 }
 
@@ -28,6 +32,7 @@ export class LazyService<S extends Service = Service> {
   readonly #scheme: string
   #http: HttpServer | null = null
   #service: Promise<S> | null = null
+  #opened: S | null = null
 
   private constructor({ errorCode, tls }: LazyServiceOptions, load: (address: Address) => Promise<S>) {
     this.#errorCode = errorCode
@@ -46,8 +51,8 @@ export class LazyService<S extends Service = Service> {
       port,
       ...(tls === undefined ? {} : { tls }),
       metrics: new MetricRegistry(),
-      notReady: () => null,
-      others: () => server.#app(),
+      notReady: () => server.#notReady(),
+      others: () => ({ fetch: (...args) => server.#fetch(...args) }),
     })
     return server
   }
@@ -65,7 +70,8 @@ export class LazyService<S extends Service = Service> {
   async open(): Promise<S> {
     this.#service ??= this.#load(this.address)
     try {
-      return await this.#service
+      this.#opened = await this.#service
+      return this.#opened
     } catch (error) {
       this.#service = null
       throw error
@@ -78,12 +84,18 @@ export class LazyService<S extends Service = Service> {
     await this.#http?.close()
   }
 
-  async #app(): Promise<Served> {
+  /** A service that nobody has used yet is ready, because its first request starts it. */
+  #notReady(): string | null {
+    if (this.#opened === null) return this.#service === null ? null : 'starting'
+    return this.#opened.notReady?.() ?? null
+  }
+
+  async #fetch(...args: Parameters<Served['fetch']>): Promise<Response> {
     try {
-      return (await this.open()).app
+      return await (await this.open()).app.fetch(...args)
     } catch (error) {
       const message = error instanceof Error ? error.message : String(error)
-      return { fetch: () => respond(500, 'application/json', JSON.stringify({ error_code: this.#errorCode, message })) }
+      return respond(500, 'application/json', JSON.stringify({ error_code: this.#errorCode, message }))
     }
   }
 }

@@ -74,14 +74,13 @@ export const fileSink: Connector = sinkConnector({
   config: { file: string('The file for the values. New ones are added at its end.') },
   open: async ({ config: { file } }) => {
     const stream: WriteStream = createWriteStream(file, { flags: 'a' })
+    // `write` gets each error, too. Without a listener, a full disk would end the process.
+    stream.on('error', () => {})
     await once(stream, 'open')
     return {
       write: (records) =>
         written(stream, records.map(({ valueSchema, value }) => `${textOf(valueSchema, value)}\n`).join('')),
-      close: async () => {
-        stream.end()
-        await once(stream, 'close')
-      },
+      close: () => new Promise((resolve) => stream.close(() => resolve())),
     }
   },
 })

@@ -23,6 +23,8 @@ export interface WorkerOptions {
   readonly plugins: Plugins
   /** `host:port` of the HTTP interface. It names this worker in the states of connectors. */
   readonly address: string
+  /** False: the worker stays out of its group, so users can repair a connector that would crash it. Default: true. */
+  readonly runsConnectors?: boolean
   /** True if users must authenticate. Then the worker checks its peers. Default: false. */
   readonly hasAuthentication?: boolean
   /**
@@ -49,6 +51,7 @@ export class Worker {
   readonly host: TaskHost
   readonly configs: ConfigStore
   readonly #tasks: Running
+  readonly #runsConnectors: boolean
   /** The connectors whose tasks are known, with the version of their configuration. */
   readonly #divided = new Map<string, string>()
   readonly #pump: Pump
@@ -65,6 +68,7 @@ export class Worker {
     this.plugins = options.plugins
     this.resolve = options.resolve ?? (async (props) => props)
     this.host = host
+    this.#runsConnectors = options.runsConnectors ?? true
     this.#tasks = new Running(host.kafka.engine.world.clock, host.worker['task.shutdown.graceful.timeout.ms'])
     this.#pump = new Pump(() => this.#step())
     this.configs = configs
@@ -106,7 +110,7 @@ export class Worker {
     const { logger } = kafka.engine.world
     worker = new Worker(options, { kafka, worker: config, workerProps: props, offsets, statuses, logger }, configs)
     worker.#known = JSON.stringify(worker.#parts())
-    worker.#group.start()
+    if (worker.#runsConnectors) worker.#group.start()
     return worker
   }
 
@@ -122,7 +126,7 @@ export class Worker {
 
   /** null if the worker is a member of its group, and so can run connectors. Otherwise the reason why it cannot. */
   notReady(): string | null {
-    const { problem } = this.#group
+    const problem = this.#runsConnectors ? this.#group.problem : 'it was started with --no-connectors'
     return problem === null ? null : `this worker runs no connectors, because ${problem}`
   }
 

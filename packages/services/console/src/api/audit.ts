@@ -17,7 +17,12 @@ export const auditRoutes: readonly Route[] = [
       const { watcher, brokers, clock, signal } = call
       if (brokers === null) return { time: clock.now(), entries: null, topic: null, silent: [] }
       const { cluster } = await watcher.latest()
-      const { known, silent } = await brokers.gather(cluster, OWN_PATH, ownAudit(brokers, cluster.clusterId), signal)
+      const { known, silent } = await brokers.gather(
+        cluster,
+        OWN_PATH,
+        await ownAudit(brokers, cluster.clusterId),
+        signal,
+      )
       const entries = known.flatMap((one) => one.entries).sort((a, b) => b.time - a.time || b.id - a.id)
       return { time: clock.now(), entries: entries.slice(0, MAX_ENTRIES), topic: brokers.self.auditTopic, silent }
     },
@@ -29,7 +34,7 @@ export const auditRoutes: readonly Route[] = [
     answer: 'OwnAudit',
     run: async (call): Promise<OwnAudit> => {
       checkRights(call)
-      return ownAudit(...(await ownBroker(call)))
+      return await ownAudit(...(await ownBroker(call)))
     },
   },
 ]
@@ -40,6 +45,6 @@ function checkRights({ isAdministrator }: Call): void {
   throw new ApiError(403, 'CLUSTER_AUTHORIZATION_FAILED', 'the audit log needs the permission ALTER for the cluster')
 }
 
-function ownAudit({ self: { id, audit } }: AllBrokers, clusterId: string): OwnAudit {
-  return { broker: id, clusterId, entries: audit.entries().map((entry) => ({ ...entry, broker: id })) }
+async function ownAudit({ self: { id, audit } }: AllBrokers, clusterId: string): Promise<OwnAudit> {
+  return { broker: id, clusterId, entries: (await audit()).map((entry) => ({ ...entry, broker: id })) }
 }

@@ -33,7 +33,7 @@ export const chartRoutes: readonly Route[] = [
     summary: 'Metrics of only this broker over time',
     query: { span: SPAN },
     answer: 'OwnCharts',
-    run: async (call): Promise<OwnCharts> => ownCharts(...(await ownBroker(call)), SPANS_MS[spanOf(call)]!),
+    run: async (call): Promise<OwnCharts> => await ownCharts(...(await ownBroker(call)), SPANS_MS[spanOf(call)]!),
   },
 ]
 
@@ -47,7 +47,7 @@ async function charts(call: Call): Promise<Charts> {
   if (brokers === null) return { ...base, series: null, silent: [] }
   const chosen = query.has('broker') ? numberOf(query.get('broker')!, 'the id of a broker') : null
   if (chosen !== null && !ids.includes(chosen)) throw new ApiError(404, 'NOT_FOUND', `there is no broker ${chosen}`)
-  const own = ownCharts(brokers, cluster.clusterId, spanMs)
+  const own = await ownCharts(brokers, cluster.clusterId, spanMs)
   const { known } = await brokers.gather(cluster, `${OWN_PATH}?span=${span}`, own, signal)
   const wanted = chosen === null ? ids : [chosen]
   const all = known.filter(({ broker }) => wanted.includes(broker))
@@ -69,8 +69,8 @@ function spanOf({ query }: Call): string {
   throw new ApiError(400, 'INVALID_REQUEST', `\`span\` must be ${SPAN}`)
 }
 
-function ownCharts({ self: { id, history } }: AllBrokers, clusterId: string, spanMs: number): OwnCharts {
-  return { broker: id, clusterId, series: history.last(spanMs) }
+async function ownCharts({ self: { id, history } }: AllBrokers, clusterId: string, spanMs: number): Promise<OwnCharts> {
+  return { broker: id, clusterId, series: await history(spanMs) }
 }
 
 function together(all: readonly Recent[], isHighest: boolean): Recent {

@@ -29,7 +29,7 @@ export const clientRoutes: readonly Route[] = [
     answer: 'BrokerFacts',
     run: async (call): Promise<BrokerFacts> => {
       const [brokers, clusterId] = await ownBroker(call)
-      return brokers.own(clusterId)
+      return await brokers.own(clusterId)
     },
   },
   {

@@ -1,12 +1,13 @@
 import type { BrokerFacts } from '../api-types.ts'
-import type { MetricHistory, RecentAudit } from '../recorders/index.ts'
+import type { BrokerSeries } from '../operation-types.ts'
+import type { OwnEntry } from '../recorders/recent-audit.ts'
 
-/** What a console inside a broker knows about it. No Kafka client can ask for that. */
+/** What the console of a broker can ask that broker. No Kafka client can ask for that. */
 export interface OwnBroker {
   readonly id: number
-  readonly facts: () => Omit<BrokerFacts, 'broker' | 'clusterId'>
-  readonly history: MetricHistory
-  readonly audit: RecentAudit
+  readonly facts: () => Promise<Omit<BrokerFacts, 'broker' | 'clusterId'>>
+  readonly history: (spanMs: number) => Promise<BrokerSeries>
+  readonly audit: () => Promise<readonly OwnEntry[]>
   /** The value of `ottla.audit.topic`. */
   readonly auditTopic: string | null
   /** The header for HTTP requests to the other brokers. null if they do not ask for a login. */

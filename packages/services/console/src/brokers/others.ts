@@ -45,12 +45,12 @@ export class AllBrokers {
     this.self = own
   }
 
-  own(clusterId: string): BrokerFacts {
-    return { broker: this.self.id, clusterId, ...this.self.facts() }
+  async own(clusterId: string): Promise<BrokerFacts> {
+    return { broker: this.self.id, clusterId, ...(await this.self.facts()) }
   }
 
   async ask(cluster: ClusterDescription, signal: AbortSignal): Promise<AllResponses<BrokerFacts>> {
-    return await this.gather(cluster, '/api/broker', this.own(cluster.clusterId), signal)
+    return await this.gather(cluster, '/api/broker', await this.own(cluster.clusterId), signal)
   }
 
   /** Asks the consoles of the other brokers for `path`. `own` is the response of this broker. */

@@ -1,4 +1,4 @@
-/** Decompresses, decodes and filters records, so that the broker can go on meanwhile. */
+/** Decompresses, decodes and filters records, so that the console can serve other requests meanwhile. */
 import { readlinkSync } from 'node:fs'
 import { setPriority } from 'node:os'
 import { parentPort } from 'node:worker_threads'

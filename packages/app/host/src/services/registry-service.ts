@@ -1,8 +1,9 @@
 /** A schema registry on its own HTTP port. */
 import { hostname } from 'node:os'
+import type { Address } from '@ottla/base'
 import type { Kafka } from '@ottla/client'
 import type { ServiceLogin } from '../login/service-login.ts'
-import { LazyService } from './lazy-service.ts'
+import { LazyService, type Service } from './lazy-service.ts'
 
 /** "Error in the backend data store", as in Confluent's registry. */
 const STORE_ERROR = 50_001
@@ -29,31 +30,38 @@ export interface RegistryTls {
 }
 
 export async function startRegistry(options: RegistryServerOptions): Promise<LazyService> {
-  const { host, port, tls, connect, topic, groupId, login = null } = options
+  const { host, port, tls } = options
   const served = { host, port, errorCode: STORE_ERROR, ...(tls === undefined ? {} : { tls }) }
-  return await LazyService.start(served, async (address) => {
-    const { SchemaRegistry: Opened, TICKET } = await import('@ottla/registry')
-    const { registryWithLogin } = await import('./with-login.ts')
-    const kafka = await connect()
-    try {
-      const registry = await Opened.open(kafka, {
-        address: isEverywhere(host) ? { ...address, host: hostname() } : address,
-        ...(tls === undefined ? {} : { tls: { ca: tls.ca } }),
-        checksPeers: login !== null,
-        ...(topic === undefined ? {} : { topic }),
-        ...(groupId === undefined ? {} : { groupId }),
-      })
-      if (login === null) return registry
-      const close = async (): Promise<void> => {
-        login.close()
-        await registry.close()
-      }
-      return { app: registryWithLogin(registry.app, login, STORE_ERROR, TICKET), close }
-    } catch (error) {
-      await kafka.close()
-      throw error
+  return await LazyService.start(served, (address) => openRegistry(options, address))
+}
+
+/** `address` is that of its HTTP port. */
+export async function openRegistry(
+  options: Omit<RegistryServerOptions, 'host' | 'port'>,
+  address: Address,
+): Promise<Service> {
+  const { tls, connect, topic, groupId, login = null } = options
+  const { SchemaRegistry: Opened, TICKET } = await import('@ottla/registry')
+  const { registryWithLogin } = await import('./with-login.ts')
+  const kafka = await connect()
+  try {
+    const registry = await Opened.open(kafka, {
+      address: isEverywhere(address.host) ? { ...address, host: hostname() } : address,
+      ...(tls === undefined ? {} : { tls: { ca: tls.ca } }),
+      checksPeers: login !== null,
+      ...(topic === undefined ? {} : { topic }),
+      ...(groupId === undefined ? {} : { groupId }),
+    })
+    if (login === null) return registry
+    const close = async (): Promise<void> => {
+      login.close()
+      await registry.close()
     }
-  })
+    return { app: registryWithLogin(registry.app, login, STORE_ERROR, TICKET), close }
+  } catch (error) {
+    await kafka.close()
+    throw error
+  }
 }
 
 function isEverywhere(host: string): boolean {

@@ -1,11 +1,12 @@
 /** A worker of Kafka Connect with its HTTP port. */
 import { resolve } from 'node:path'
 import { pathToFileURL } from 'node:url'
+import type { Address } from '@ottla/base'
 import type { Kafka } from '@ottla/client'
 import type { Connector } from '@ottla/connect'
 import type { ServiceLogin } from '../login/service-login.ts'
 import { CliError } from '../process/cli-error.ts'
-import { LazyService } from './lazy-service.ts'
+import { LazyService, type Service } from './lazy-service.ts'
 
 export interface ConnectServerOptions {
   readonly host: string
@@ -13,6 +14,8 @@ export interface ConnectServerOptions {
   readonly connect: () => Promise<Kafka>
   /** Files or packages with connectors of the user. */
   readonly connectors: readonly string[]
+  /** False: no connector runs here, but users can change and delete them. Default: true. */
+  readonly runsConnectors?: boolean
   /** The settings of the worker. */
   readonly props: Readonly<Record<string, string>>
   /** null or missing: everybody who reaches the port may change connectors. */
@@ -20,35 +23,43 @@ export interface ConnectServerOptions {
 }
 
 export async function startConnect(options: ConnectServerOptions): Promise<LazyService> {
-  const { connect, connectors, props, login = null, ...address } = options
-  return await LazyService.start({ ...address, errorCode: 500 }, async ({ host, port }) => {
-    const { Plugins, Worker } = await import('@ottla/connect')
-    const { connectApp } = await import('@ottla/connect/http')
-    const { connectWithLogin } = await import('./with-login.ts')
-    const { resolveReferences } = await import('./config-providers.ts')
-    const plugins = new Plugins((await Promise.all(connectors.map(load))).flat())
-    const kafka = await connect()
-    try {
-      const worker = await Worker.start({
-        kafka,
-        props,
-        plugins,
-        address: `${host}:${port}`,
-        hasAuthentication: login !== null,
-        resolve: (given) => resolveReferences(props, given),
-      })
-      const close = async (): Promise<void> => {
-        login?.close()
-        await worker.close()
-        await kafka.close()
-      }
-      const app = connectApp(worker)
-      return { app: login === null ? app : connectWithLogin(app, login), close }
-    } catch (error) {
+  const { host, port } = options
+  return await LazyService.start({ host, port, errorCode: 500 }, (address) => openConnect(options, address))
+}
+
+/** The address is that of its HTTP port. */
+export async function openConnect(
+  options: Omit<ConnectServerOptions, 'host' | 'port'>,
+  { host, port }: Address,
+): Promise<Service> {
+  const { connect, connectors, runsConnectors = true, props, login = null } = options
+  const { Plugins, Worker } = await import('@ottla/connect')
+  const { connectApp } = await import('@ottla/connect/http')
+  const { connectWithLogin } = await import('./with-login.ts')
+  const { resolveReferences } = await import('./config-providers.ts')
+  const plugins = new Plugins((await Promise.all(connectors.map(load))).flat())
+  const kafka = await connect()
+  try {
+    const worker = await Worker.start({
+      kafka,
+      props,
+      plugins,
+      runsConnectors,
+      address: `${host}:${port}`,
+      hasAuthentication: login !== null,
+      resolve: (given) => resolveReferences(props, given),
+    })
+    const close = async (): Promise<void> => {
+      login?.close()
+      await worker.close()
       await kafka.close()
-      throw error
     }
-  })
+    const app = connectApp(worker)
+    return { app: login === null ? app : connectWithLogin(app, login), notReady: () => worker.notReady(), close }
+  } catch (error) {
+    await kafka.close()
+    throw error
+  }
 }
 
 /** Loads the connectors that a module exports. `name` is a file or an installed package. */

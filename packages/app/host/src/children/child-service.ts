@@ -1,0 +1,161 @@
+/**
+ * A service in a child process, so that no fault of it can stop or stall the broker. The process starts at its first
+ * use, and again after a crash or a hang. `main.ts` is its code.
+ */
+import { type ChildProcess, fork } from 'node:child_process'
+import { randomUUID } from 'node:crypto'
+import * as nodeModule from 'node:module'
+import { backoffMs, type Clock, type Logger, settledWithin, type Timer } from '@ottla/base'
+import { CliError } from '../process/cli-error.ts'
+import { openChannel } from './channel.ts'
+import { HEARTBEAT_MS, type ServiceName } from './messages.ts'
+import { type Exchange, proxy } from './proxy.ts'
+
+/** In the package, the build puts the code of the child beside this file. */
+const CODE = new URL(import.meta.url.endsWith('.ts') ? './main.ts' : './service.js', import.meta.url)
+/** A child hangs after so many missed heartbeats. They are counted in ticks, so a suspended machine is no reason. */
+const MAX_MISSED = 20
+const FIRST_RESTART_MS = 500
+const LAST_RESTART_MS = 30_000
+/** After a run of this time in ms, the next restart is fast again. */
+const STABLE_MS = 60_000
+/** The tasks of connectors have 5 s to stop. */
+const STOP_MS = 10_000
+
+export interface ChildOptions {
+  readonly name: ServiceName
+  readonly clock: Clock
+  readonly logger: Logger
+  /** Returns the JSON that the service gets at each start. */
+  readonly settings: () => object
+  /** The functions that the child may call. */
+  readonly functions?: object
+  /** The file that the child runs. Tests name the one of a bundle, because it starts faster. */
+  readonly code?: string | undefined
+}
+
+interface Child {
+  readonly process: ChildProcess
+  readonly call: ReturnType<typeof openChannel>
+  readonly token: string
+  /** Resolves when the child serves requests. */
+  readonly port: Promise<number>
+  readonly ended: Promise<string>
+}
+
+export class ChildService {
+  readonly #options: ChildOptions
+  #child: Child | null = null
+  #notReady: string | null = null
+  #missed = 0
+  #restart: Timer | null = null
+  /** null: it has never run. The caller then gets the error of the start, and a restart would only repeat it. */
+  #restarts: number | null = null
+  #isClosed = false
+
+  constructor(options: ChildOptions) {
+    this.#options = options
+  }
+
+  /** Resolves when the child serves requests. Rejects with CliError. */
+  async open(): Promise<void> {
+    await this.#current().port
+  }
+
+  /** The child gets `sender` with the request. Rejects if it sends no response. */
+  async serve(exchange: Exchange, sender: unknown = null): Promise<Response> {
+    const { port, token } = this.#current()
+    return await proxy({ port: await port, token }, exchange, sender).catch((error: Error) => {
+      throw new CliError(`the process of the ${this.#options.name} service has not responded: ${error.message}`)
+    })
+  }
+
+  /** Calls a function of the service, if it runs. */
+  tell(name: string, ...args: unknown[]): void {
+    this.#child?.call('tell', name, args).catch(() => {})
+  }
+
+  /** null if the service is ready, otherwise the reason why it is not. */
+  notReady(): string | null {
+    return this.#notReady
+  }
+
+  async close(): Promise<void> {
+    this.#isClosed = true
+    this.#restart?.cancel()
+    const child = this.#child
+    if (child === null) return
+    await settledWithin(
+      this.#options.clock,
+      STOP_MS,
+      child.call('close').catch(() => {}),
+    )
+    child.process.kill('SIGKILL')
+    await child.ended
+  }
+
+  #current(): Child {
+    if (this.#isClosed) throw new CliError('this process stops')
+    this.#child ??= this.#start()
+    return this.#child
+  }
+
+  #start(): Child {
+    const { name, settings, functions, code = CODE } = this.#options
+    const given = settings()
+    this.#restart?.cancel()
+    this.#notReady = 'starting'
+    this.#missed = 0
+    const cache = nodeModule.getCompileCacheDir?.()
+    const child = fork(code, [name, String(process.pid)], {
+      // Options such as --inspect are for the broker.
+      execArgv: [],
+      env: { ...(cache === undefined ? {} : { NODE_COMPILE_CACHE: cache }), ...process.env },
+      stdio: ['ignore', 'inherit', 'inherit', 'ipc'],
+    })
+    const ended = new Promise<string>((resolve) => {
+      child.once('exit', (status, signal) => resolve(signal ?? `exit code ${status}`))
+      child.on('error', (error) => resolve(error.message))
+    })
+    const heartbeat = (notReady: string | null): void => {
+      this.#missed = 0
+      this.#notReady = notReady
+    }
+    const call = openChannel(child, { ...functions, heartbeat })
+    const token = randomUUID()
+    const port = call('open', token, given) as Promise<number>
+    port.then(
+      () => (this.#restarts ??= 0),
+      () => child.kill('SIGKILL'),
+    )
+    void this.#watch(child, ended)
+    const explained = port.catch(async (error: unknown) => {
+      // The next use must not find this child.
+      const how = await ended
+      throw how === 'SIGKILL' ? error : new CliError(`the process of the ${name} service has ended (${how})`)
+    })
+    explained.catch(() => {})
+    return { process: child, call, token, port: explained, ended }
+  }
+
+  async #watch(child: ChildProcess, ended: Promise<string>): Promise<void> {
+    const { name, clock, logger } = this.#options
+    const startedAtMs = clock.monotonic()
+    const tick = (): void => {
+      if (++this.#missed === MAX_MISSED) child.kill('SIGKILL')
+      timer = clock.schedule(HEARTBEAT_MS, tick)
+    }
+    let timer = clock.schedule(HEARTBEAT_MS, tick)
+    const how = await ended
+    timer.cancel()
+    this.#child = null
+    if (this.#isClosed || this.#restarts === null) return
+    if (clock.monotonic() - startedAtMs > STABLE_MS) this.#restarts = 0
+    const delayMs = backoffMs(this.#restarts++, FIRST_RESTART_MS, LAST_RESTART_MS)
+    const what = this.#missed >= MAX_MISSED ? 'hung, and was killed' : `has ended (${how})`
+    this.#notReady = `the process of the ${name} service ${what}`
+    const advice = name === 'connect' ? { advice: 'if a connector is the cause, start with --no-connectors' } : {}
+    logger.log('warn', `${this.#notReady}; it starts again`, { delayMs, ...advice })
+    this.#restart = clock.schedule(delayMs, () => void this.open().catch(() => {}))
+  }
+}

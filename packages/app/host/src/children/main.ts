@@ -1,0 +1,67 @@
+/** The program of a child process. Its arguments are the name of its service and the process id of its parent. */
+import { timingSafeEqual } from 'node:crypto'
+import { once } from 'node:events'
+import { writeFile } from 'node:fs/promises'
+import { createServer } from 'node:http'
+import { flushCompileCache } from 'node:module'
+import type { AddressInfo } from 'node:net'
+import { Worker } from 'node:worker_threads'
+import { listenerOf } from '@ottla/http'
+import { outliveOutput, watchOutput } from '../process/output.ts'
+import type { Service } from '../services/lazy-service.ts'
+import { openChannel } from './channel.ts'
+import { HEARTBEAT_MS, type ServiceName, TOKEN_HEADER } from './messages.ts'
+
+type Open = (settings: never, parent: ReturnType<typeof openChannel>) => Promise<Service>
+
+const SERVICES: Readonly<Record<ServiceName, () => Promise<Open>>> = {
+  console: async () => (await import('../console/user-consoles.ts')).openConsoles,
+  registry: async () => (await import('./dev-children.ts')).openDevRegistry,
+  connect: async () => (await import('./dev-children.ts')).openDevConnect,
+}
+/** The parent limits the headers of clients. It adds some of its own. */
+const MAX_HEADER_BYTES = 128 * 1024
+/** A thread of its own notices the end of the parent also if the event loop hangs. */
+const ORPHAN_WATCH = `setInterval(() => {
+  if (process.ppid !== require('node:worker_threads').workerData) process.kill(process.pid, 'SIGKILL')
+}, 500)`
+
+const [name, parentId] = process.argv.slice(2) as [ServiceName, string]
+let service: Service | null = null
+
+async function open(token: string, settings: never): Promise<number> {
+  service = await (await SERVICES[name]())(settings, parent)
+  const listener = listenerOf(service.app)
+  const expected = Buffer.from(token)
+  const limits = { maxHeaderSize: MAX_HEADER_BYTES, keepAliveTimeout: 0 }
+  const server = createServer(limits, (request, response) => {
+    const given = Buffer.from(String(request.headers[TOKEN_HEADER]))
+    if (given.length === expected.length && timingSafeEqual(given, expected)) listener(request, response)
+    else response.writeHead(403, { connection: 'close' }).end()
+  })
+  await once(server.listen(0, '127.0.0.1'), 'listening')
+  heartbeat()
+  // This process is killed at its end, and then Node saves no compiled code.
+  setTimeout(flushCompileCache, HEARTBEAT_MS)
+  return (server.address() as AddressInfo).port
+}
+
+function heartbeat(): void {
+  parent('heartbeat', service === null ? 'starting' : (service.notReady?.() ?? null)).catch(() => {})
+}
+
+const parent = openChannel(process, {
+  open,
+  close: () => service?.close(),
+  tell: (what: string, args: never[]) => service?.functions?.[what]?.(...args),
+})
+setInterval(heartbeat, HEARTBEAT_MS)
+process.on('disconnect', () => process.kill(process.pid, 'SIGKILL'))
+new Worker(ORPHAN_WATCH, { eval: true, workerData: Number(parentId) }).unref()
+// A terminal or systemd sends its signal to all processes. The parent then stops them in the right order. Without a
+// listener, SIGUSR1 opens the debugger.
+for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP', 'SIGUSR1']) process.on(signal, () => {})
+watchOutput()
+outliveOutput()
+// If memory runs out, Linux kills this process and not the broker. Other systems have no such file.
+writeFile('/proc/self/oom_score_adj', '1000').catch(() => {})

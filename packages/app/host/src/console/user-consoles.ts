@@ -1,0 +1,161 @@
+/** The consoles of a node, inside their child process. */
+import { formatAddress, type Logger, silentLogger } from '@ottla/base'
+import { Kafka } from '@ottla/client'
+import { nodeWorld } from '@ottla/client/internal'
+import { Console, type ConsoleOptions, type OwnBroker, type Rights, SearchLimit, sendPage } from '@ottla/console'
+import { createApp } from '@ottla/http'
+import { NodeClock } from '@ottla/io-node'
+import type { KnownUser, OwnListener } from '@ottla/server'
+import { SENDER_HEADER } from '../children/messages.ts'
+import type { Service } from '../services/lazy-service.ts'
+
+/** What the consoles of all users have in common. */
+export interface ConsolesSettings extends Pick<ConsoleOptions, 'command' | 'authorizer'> {
+  readonly nodeId: number
+  readonly auditTopic: string | null
+  /** null: no limit. */
+  readonly searchBytesPerSecond: number | null
+  /** Those of the node. They name the certificates for connections to the brokers. */
+  readonly properties: readonly (readonly [string, string])[]
+}
+
+/** What differs between users. */
+export interface UserSettings extends Pick<ConsoleOptions, 'registry' | 'worker'> {
+  /** The listener that knows the user. Without a login, `host:port` for clients. */
+  readonly broker: OwnListener | string
+}
+
+/** The node has checked it. A request for a page has none. */
+export interface Sender {
+  /** null if the node has no login. */
+  readonly user: KnownUser | null
+  readonly rights?: Rights
+}
+
+type Parent = (name: string, ...args: unknown[]) => Promise<unknown>
+
+interface UsersConsole {
+  readonly opened: Promise<Console>
+  /** False after the last session of the user has ended. */
+  isUsed: boolean
+}
+
+export async function openConsoles(settings: ConsolesSettings, parent: Parent): Promise<Service> {
+  const consoles = new UserConsoles(settings, parent)
+  const app = createApp().all('*', async ({ req, env }) => {
+    const sender = JSON.parse(Buffer.from(req.header(SENDER_HEADER)!, 'base64').toString()) as Sender | null
+    if (sender === null) return await sendPage(req.path)
+    return await (await consoles.of(sender.user)).app.fetch(req.raw, { ...env, rights: sender.rights })
+  })
+  return { app, functions: { leave: (user: KnownUser) => consoles.leave(user) }, close: () => consoles.close() }
+}
+
+class UserConsoles {
+  readonly #settings: ConsolesSettings
+  readonly #parent: Parent
+  readonly #clock = new NodeClock()
+  /**
+   * Each user has a console of their own, whose client logs in as this user. All sessions of the user share it, because
+   * it has a thread. The key contains the password, because the client of a console cannot change that.
+   */
+  readonly #consoles = new Map<string, UsersConsole>()
+  /** The consoles of all users share it. */
+  readonly #searchLimit: SearchLimit
+
+  constructor(settings: ConsolesSettings, parent: Parent) {
+    this.#settings = settings
+    this.#parent = parent
+    this.#searchLimit = new SearchLimit(this.#clock, settings.searchBytesPerSecond ?? Infinity)
+  }
+
+  async of(user: KnownUser | null): Promise<Console> {
+    const key = JSON.stringify(user)
+    const shared = this.#consoles.get(key) ?? { opened: this.#open(user), isUsed: true }
+    this.#consoles.set(key, shared)
+    shared.isUsed = true
+    return await shared.opened.catch((error: unknown) => {
+      this.#consoles.delete(key)
+      throw error
+    })
+  }
+
+  /** Call it when the last session of the user has ended. */
+  async leave(user: KnownUser): Promise<void> {
+    const key = JSON.stringify(user)
+    const shared = this.#consoles.get(key)
+    if (shared === undefined) return
+    shared.isUsed = false
+    const opened = await shared.opened
+    // A move of partitions may take longer than a session.
+    await opened.movesEnded()
+    if (shared.isUsed || this.#consoles.get(key) !== shared) return
+    this.#consoles.delete(key)
+    await opened.close()
+  }
+
+  async close(): Promise<void> {
+    await Promise.all(Array.from(this.#consoles.values(), async ({ opened }) => await (await opened).close()))
+  }
+
+  async #open(user: KnownUser | null): Promise<Console> {
+    const { command, authorizer } = this.#settings
+    const { broker, registry, worker } = (await this.#parent('settingsOf', user)) as UserSettings
+    const bootstrap = typeof broker === 'string' ? broker : formatAddress(broker.advertised)
+    const login =
+      user === null || typeof broker === 'string' ? {} : { sasl: user.sasl, world: await this.#worldOf(broker) }
+    return new Console({
+      connect: (clientId) => new Kafka({ brokers: [bootstrap], clientId, logger: 'error', ...login }),
+      clock: this.#clock,
+      logger: this.#loggerOf(user),
+      bootstrap,
+      command,
+      searchLimit: this.#searchLimit,
+      registry,
+      worker,
+      ...(user === null ? {} : { user: user.principal }),
+      ...(authorizer === undefined ? {} : { authorizer }),
+      own: this.#ownBroker(user),
+    })
+  }
+
+  async #worldOf(listener: OwnListener): Promise<ReturnType<typeof nodeWorld>> {
+    const [{ nodeSecurity, ownNetwork }, { BrokerConfig }] = await Promise.all([
+      import('@ottla/server'),
+      import('@ottla/metadata'),
+    ])
+    // The node itself logs what is wrong with its certificates.
+    const security = nodeSecurity(new BrokerConfig(new Map(this.#settings.properties)), this.#clock, silentLogger)
+    return { ...nodeWorld({ logger: 'error' }), network: ownNetwork(listener, security) }
+  }
+
+  #ownBroker(user: KnownUser | null): OwnBroker {
+    const parent = this.#parent
+    return {
+      id: this.#settings.nodeId,
+      facts: () => parent('facts') as ReturnType<OwnBroker['facts']>,
+      history: (spanMs) => parent('history', spanMs) as ReturnType<OwnBroker['history']>,
+      audit: () => parent('audit') as ReturnType<OwnBroker['audit']>,
+      auditTopic: this.#settings.auditTopic,
+      authorization: user === null ? null : basicHeader(user),
+    }
+  }
+
+  /** The lines go to the log of the node. Each says who has changed something. */
+  #loggerOf(user: KnownUser | null): Logger {
+    const log: Logger['log'] = (level, message, fields) => {
+      const all = Object.entries({ ...fields, ...(user === null ? {} : { user: user.principal }) })
+      const plain = all.map(([name, value]: [string, unknown]) => [
+        name,
+        value instanceof Error ? value.message : value,
+      ])
+      this.#parent('log', level, message, Object.fromEntries(plain)).catch(() => {})
+    }
+    const logger: Logger = { enabled: () => true, log, child: () => logger }
+    return logger
+  }
+}
+
+function basicHeader({ sasl }: KnownUser): string {
+  const { username, password } = sasl as { readonly username: string; readonly password: string }
+  return `Basic ${Buffer.from(`${username}:${password}`).toString('base64')}`
+}
