@@ -35,11 +35,11 @@ const nodeParts: readonly string[] = below(
 )
 
 export const layers: Readonly<Record<string, Layer>> = {
-  base: { level: 0, pure: true, imports: [] },
+  base: { level: 0, pure: true, imports: [], entryPoints: ['/pattern'] },
   protocol: { level: 1, pure: true, imports: below('base') },
   'io-sim': { level: 1, pure: true, imports: below('base', 'protocol') },
   schema: { level: 1, pure: true, imports: below('base'), entryPoints: ['/avro', '/serdes'] },
-  http: { level: 1, pure: false, imports: [], entryPoints: ['/light'] },
+  http: { level: 1, pure: false, imports: below('base'), entryPoints: ['/light'] },
   net: { level: 2, pure: true, imports: below('base', 'protocol'), tests: below('io-node') },
   // Brokers and clients share the real clock and network. The disk has its own entry point, because a client must not
   // need its native package.
@@ -84,7 +84,7 @@ export const layers: Readonly<Record<string, Layer>> = {
   registry: {
     level: 4,
     pure: false,
-    imports: below('http', 'client', 'schema'),
+    imports: below('base', 'http', 'client', 'schema'),
     tests: below('testing'),
     entryPoints: ['/enforcement'],
   },

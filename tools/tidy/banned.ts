@@ -1,4 +1,4 @@
-/** Finds calls that a pure package must not make, with a replacement for each, and forgotten notes such as TODO. */
+/** Finds calls that a package must not make, with a replacement for each, and forgotten notes such as TODO. */
 import { layers } from '../layers.ts'
 import { type Finding, isTest, lineOf, packageOf, type SourceFile } from './files.ts'
 
@@ -27,6 +27,23 @@ const everywhere: readonly Ban[] = [
   { pattern: /\beval\s*\(|\bnew Function\b/g, instead: 'code that is generated ahead of time' },
 ]
 
+/** JavaScript's engine backtracks, so a pattern from outside can stop a process. A response can be endless. */
+const inProduction: readonly Ban[] = [
+  { pattern: /\bRegExp\s*\(|['"]re2js['"]/g, instead: 'Pattern of @ottla/base/pattern' },
+  { pattern: /(?<!\bthis)\.(?:match|matchAll|search)\(\s*`/g, instead: 'Pattern of @ottla/base/pattern' },
+  { pattern: /\bresponse\.(?:text|json)\(\)/g, instead: 'responseText of base, which has a limit' },
+]
+
+/** Files that may compile a pattern, with the reason. */
+const compilesPatterns: Readonly<Record<string, string>> = {
+  'packages/core/base/src/pattern.ts': 'it wraps RE2',
+  'packages/core/net/src/sasl/jaas.ts': 'joins constants',
+  'packages/clients/streams/src/topology/topology.ts': 'anchors a RegExp from the code of the application',
+  'packages/services/connect/src/connectors/s3/client.ts': 'joins constants',
+  'packages/services/connect/src/discover/how-to-read.ts': 'joins constants',
+  'packages/services/console/src/filter/text.ts': 'escapes all that the user has typed',
+}
+
 /** Files of pure packages that may make such a call, with the reason. */
 const exempt: Readonly<Record<string, string>> = {
   'packages/core/protocol/src/compression/zlib.ts': 'zlib, synchronous: a pure function of its input',
@@ -42,7 +59,11 @@ export function banned(files: readonly SourceFile[]): Finding[] {
     const name = packageOf(file.path)
     const pure = name !== null && layers[name]?.pure === true && !isTest(file.path) && exempt[file.path] === undefined
     const code = withoutComments(file.text)
-    for (const ban of pure ? [...everywhere, ...inPurePackages] : everywhere) {
+    const isChecked =
+      /^packages\/[^/]+\/[^/]+\/src\//.test(file.path) &&
+      !isTest(file.path) &&
+      compilesPatterns[file.path] === undefined
+    for (const ban of [...everywhere, ...(pure ? inPurePackages : []), ...(isChecked ? inProduction : [])]) {
       for (const match of code.matchAll(ban.pattern)) {
         findings.push({
           path: file.path,

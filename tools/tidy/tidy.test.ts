@@ -77,6 +77,15 @@ describe('banned', () => {
     expect(banned([file('packages/cluster/log/src/a.test.ts', 'Date.now()')])).toEqual([])
     expect(banned([file('packages/cluster/server/src/a.ts', 'Date.now()')])).toEqual([])
   })
+  it('keeps patterns from outside on RE2', () => {
+    const path = 'packages/services/connect/src/a.ts'
+    expect(
+      messages(banned([file(path, 'new RegExp(config.regex); name.match(`^${regex}`); /a+/.test(name)')])),
+    ).toEqual([
+      'RegExp( is banned here: use Pattern of @ottla/base/pattern',
+      '.match(` is banned here: use Pattern of @ottla/base/pattern',
+    ])
+  })
   it('finds forgotten notes in comments', () => {
     expect(banned([file('packages/cluster/server/src/a.ts', `// ${'TO'}${'DO'}: later`)])).toHaveLength(1)
   })

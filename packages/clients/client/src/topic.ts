@@ -1,5 +1,6 @@
 /** Typed topics. A typed topic has the serdes of its keys and values. Producers and consumers can use the same one. */
 
+import { checkJsonSize } from '@ottla/base'
 import type { RecordHeaders } from './consumer/record.ts'
 
 /** The result of a serializer. Strings are encoded as UTF-8. */
@@ -65,6 +66,7 @@ export function json<T>(): Serde<T> {
           'this is not JSON. It begins with the byte 0, like records with a schema: ottla/schema can read them',
         )
       }
+      checkJsonSize(value)
       return JSON.parse(value.toString('utf8')) as T
     },
   }

@@ -3,6 +3,7 @@
  */
 
 import { jsonNumber, jsonNumberText, parseJsonNumbers } from '@ottla/base'
+import { spend } from './work.ts'
 
 export type JsonObject = Readonly<Record<string, unknown>>
 
@@ -33,11 +34,14 @@ export function wholeOf(value: unknown): number | bigint | null {
   return /^-?\d+$/.test(text) ? BigInt(text) : BigInt(number)
 }
 
+const SORT_WORK = 10
+
 /** Returns the same JSON for objects whose keys have another order. */
 export function sortedJson(value: unknown): string {
+  spend(SORT_WORK + (typeof value === 'string' ? value.length : 0))
   if (Array.isArray(value)) return `[${value.map(sortedJson).join(',')}]`
   if (!isObject(value)) return JSON.stringify(value)
   const entries = Object.entries(value).filter(([, one]) => one !== undefined)
   entries.sort(([a], [b]) => (a < b ? -1 : 1))
-  return `{${entries.map(([key, one]) => `${JSON.stringify(key)}:${sortedJson(one)}`).join(',')}}`
+  return `{${entries.map(([key, one]) => `${sortedJson(key)}:${sortedJson(one)}`).join(',')}}`
 }

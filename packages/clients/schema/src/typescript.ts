@@ -1,4 +1,5 @@
 /** Writes a schema as types of TypeScript. */
+
 import { isAvro } from './avro/avro.ts'
 import { type Avro, isNamed, type NamedType, shortName } from './avro/types.ts'
 import type { Schema } from './format.ts'
@@ -7,12 +8,13 @@ import { isTyped, type Typed, type View } from './json/view.ts'
 import { isObject, sortedJson } from './json-text.ts'
 import { LABEL, mapEntry, oneofOf, type ProtoField, type ProtoMessage, TYPES } from './protobuf/descriptor.ts'
 import { isProtobuf, type ProtobufSchema } from './protobuf/protobuf.ts'
+import { STEP, spend, withBudget } from './work.ts'
 
-/** `name` is for a schema that has no name of its own. */
+/** `name` is for a schema that has no name of its own. Throws SchemaError if the types would be huge. */
 export function typeScriptOf(schema: Schema, name: string): string {
   if (isAvro(schema)) return avroTypes(schema.type, name)
   if (isProtobuf(schema)) return protoTypes(schema)
-  return isJson(schema) ? jsonTypes(schema, name) : ''
+  return isJson(schema) ? withBudget('writing the types', () => jsonTypes(schema, name)) : ''
 }
 
 /** `orders-value` -> `OrdersValue` */
@@ -81,6 +83,7 @@ function jsonTypes(schema: JsonSchema, name: string): string {
     above.add(view)
     const found = inner(view)
     above.delete(view)
+    spend(2 * STEP + found.length)
     return found
   }
   const inner = (view: View): string => {

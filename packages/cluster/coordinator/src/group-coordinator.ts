@@ -55,7 +55,6 @@ import { joinError, syncError } from './group/classic/group.ts'
 import type { Outcome } from './group/classic/scope.ts'
 import type { GroupConfig } from './group/config.ts'
 import type { DescribedConsumerGroup } from './group/consumer/consumer-group.ts'
-import { loadPatterns } from './group/consumer/patterns.ts'
 import type { ConsumerHeartbeat } from './group/consumer/scope.ts'
 import type { GroupRequestContext, TopicResolver } from './group/context.ts'
 import {
@@ -270,8 +269,7 @@ export class GroupCoordinator implements Coordinator<GroupRecord> {
 
   /** A heartbeat of a consumer group (KIP-848). The member also joins and leaves with it. */
   async consumerGroupHeartbeat(call: ConsumerHeartbeat): Promise<ConsumerGroupHeartbeatResponse> {
-    const { groupId, subscribedTopicRegex } = call.request
-    if (subscribedTopicRegex !== null && subscribedTopicRegex !== '') await loadPatterns()
+    const { groupId } = call.request
     const result = await this.#hosts.write(this.partitionFor(groupId), (shard, now) =>
       shard.consumerHeartbeat(call, now),
     )

@@ -1,5 +1,5 @@
 /** The audit log: who has changed the cluster, who was refused, and which logins have failed. */
-import type { Clock, Logger } from '@ottla/base'
+import { abridged, abridgedString, type Clock, crc32c, type Logger } from '@ottla/base'
 import { ApiKey, ErrorCode, errorInfo } from '@ottla/protocol'
 import type { Operation, ResourceKind } from './authorization.ts'
 
@@ -83,6 +83,7 @@ const REFUSALS: ReadonlySet<number> = new Set([
 /** Clients repeat refused requests many times a second. The log gets the same line again only after this time in ms. */
 const QUIET_MS = 60_000
 const MAX_QUIET = 10_000
+const MAX_PRINCIPAL = 1000
 
 export class AuditLog {
   readonly #clock: Clock
@@ -129,7 +130,12 @@ export class AuditLog {
     this.#add({ time: this.#clock.now(), event: 'login failed', principal, host, api: 'HTTP', errors, details })
   }
 
-  #add(event: AuditEvent): void {
+  #add(whole: AuditEvent): void {
+    const event = {
+      ...whole,
+      principal: abridgedString(whole.principal, MAX_PRINCIPAL),
+      details: abridged(whole.details),
+    }
     this.#publish?.(event)
     const { time: _, event: kind, details, errors, ...who } = event
     const fields = { ...who, errors: errors.join(), details }
@@ -137,7 +143,7 @@ export class AuditLog {
       const what = errors.length === 0 ? 'a client has changed the cluster' : 'a client tried to change the cluster'
       this.#logger.log('info', what, fields)
     } else if (kind === 'login failed') this.#logger.log('warn', 'a login failed', fields)
-    else if (this.#isNew(JSON.stringify(fields))) this.#logger.log('warn', 'a request was refused', fields)
+    else if (this.#isNew(keyOf(event))) this.#logger.log('warn', 'a request was refused', fields)
   }
 
   #isNew(text: string): boolean {
@@ -149,6 +155,11 @@ export class AuditLog {
     if (this.#refusedAt.size > MAX_QUIET) this.#refusedAt.delete(this.#refusedAt.keys().next().value!)
     return true
   }
+}
+
+/** The details are a checksum. A client can only make it collide with that of its own events. */
+function keyOf({ principal, host, api, errors, details }: AuditEvent): string {
+  return `${api} ${host} ${crc32c(Buffer.from(JSON.stringify([errors, details])))} ${principal}`
 }
 
 function errorCodesOf(value: unknown, found: Set<number> = new Set()): Set<number> {

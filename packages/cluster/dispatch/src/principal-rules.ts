@@ -3,6 +3,8 @@
  * (KIP-371).
  */
 
+import { Pattern } from '@ottla/base/pattern'
+
 /** Returns the name for a distinguished name, or null if no rule fits. Then the client is refused. */
 export type PrincipalRules = (distinguishedName: string) => string | null
 
@@ -28,18 +30,16 @@ export function parsePrincipalRules(text: string): PrincipalRules | null {
 
 function ruleOf([, isDefault, pattern, replacement, letters]: RegExpExecArray): PrincipalRules | null {
   if (isDefault !== undefined) return (name) => name
-  let whole: RegExp
-  let each: RegExp
+  let compiled: Pattern
   try {
-    whole = new RegExp(`^(?:${pattern})$`)
-    each = new RegExp(pattern!, 'g')
+    compiled = Pattern.ofConfig(pattern!)
   } catch {
     return null
   }
   const text = replacement!.replaceAll(/\\(.)/g, '$1')
   return (name) => {
-    if (!whole.test(name)) return null
-    const mapped = name.replace(each, text)
+    if (!compiled.matches(name)) return null
+    const mapped = compiled.replaceAll(name, text)
     return letters === 'L' ? mapped.toLowerCase() : letters === 'U' ? mapped.toUpperCase() : mapped
   }
 }

@@ -1,3 +1,4 @@
+export { abridged, abridgedString } from './abridged.ts'
 export { AssertionError, assert, unreachable } from './assert.ts'
 export { backoffMs } from './backoff.ts'
 export { BoundedDisk, type BoundedDiskOptions } from './bounded-disk.ts'
@@ -19,7 +20,15 @@ export {
   replaceWhole,
 } from './disk.ts'
 export { Heap } from './heap.ts'
-export { jsonNumber, jsonNumberText, parseJson, parseJsonNumbers } from './json-numbers.ts'
+export {
+  checkJsonSize,
+  countJsonValues,
+  hasMoreJsonValues,
+  jsonNumber,
+  jsonNumberText,
+  parseJson,
+  parseJsonNumbers,
+} from './json-numbers.ts'
 export { LogLevels } from './log-levels.ts'
 export { type Logger, type LogLevel, silentLogger } from './logger.ts'
 export { LoopBudget } from './loop-budget.ts'
@@ -45,6 +54,7 @@ export {
 export { parseProperties } from './properties.ts'
 export { Pump } from './pump.ts'
 export type { Random } from './random.ts'
+export { responseText } from './response-text.ts'
 export type {
   BearerToken,
   CustomSasl,

@@ -1,4 +1,4 @@
-/** JSON whose numbers keep all their digits. */
+/** JSON whose numbers keep all their digits, and whose size is limited. */
 
 /** Node has these functions, but TypeScript does not know them yet. */
 interface JsonWithSource {
@@ -14,15 +14,45 @@ const knowsSources = 'rawJSON' in JSON
 const MAY_LOSE_DIGITS = /\d{16}/
 const WHOLE_NUMBER = /^-?\d+$/
 
-/** `numberOf` gets each number with its text, and returns its value in the result. Throws SyntaxError. */
+/** `JSON.parse` cannot be stopped, and three bytes can become an object. */
+const MAX_VALUES = 1_000_000
+const [QUOTE, COMMA, BRACKET, BACKSLASH, BRACE] = [0x22, 0x2c, 0x5b, 0x5c, 0x7b]
+
+/** Counts objects, arrays and their entries without parsing. Stops counting above `max`. */
+export function countJsonValues(json: string | Uint8Array, max: number = Number.POSITIVE_INFINITY): number {
+  let values = 0
+  let isInString = false
+  for (let at = 0; at < json.length && values <= max; at++) {
+    const code = typeof json === 'string' ? json.charCodeAt(at) : json[at]
+    if (code === BACKSLASH) at++
+    else if (code === QUOTE) isInString = !isInString
+    else if (!isInString && (code === COMMA || code === BRACKET || code === BRACE)) values++
+  }
+  return values
+}
+
+export function hasMoreJsonValues(json: string | Uint8Array, max: number): boolean {
+  return json.length > max && countJsonValues(json, max) > max
+}
+
+/** Call it before `JSON.parse` of untrusted input. Throws RangeError. */
+export function checkJsonSize(json: string | Uint8Array): void {
+  if (hasMoreJsonValues(json, MAX_VALUES)) throw new RangeError(`the JSON has more than ${MAX_VALUES} values`)
+}
+
+/** `numberOf` gets each number with its text, and returns its value in the result. Throws SyntaxError or RangeError. */
 export function parseJsonNumbers(text: string, numberOf: (value: number, source: string) => unknown): unknown {
+  checkJsonSize(text)
   if (!knowsSources) return JSON.parse(text) as unknown
   return json.parse(text, (_key, value, { source }) => (typeof value === 'number' ? numberOf(value, source!) : value))
 }
 
-/** Integers beyond 2^53 become bigints. Throws SyntaxError. */
+/** Integers beyond 2^53 become bigints. Throws SyntaxError or RangeError. */
 export function parseJson(text: string): unknown {
-  if (!MAY_LOSE_DIGITS.test(text)) return JSON.parse(text) as unknown
+  if (!MAY_LOSE_DIGITS.test(text)) {
+    checkJsonSize(text)
+    return JSON.parse(text) as unknown
+  }
   return parseJsonNumbers(text, (value, source) =>
     !Number.isSafeInteger(value) && WHOLE_NUMBER.test(source) ? BigInt(source) : value,
   )

@@ -5,11 +5,13 @@ const TURN_BYTES = 4 * 1024 * 1024
 /** The timer starts after this much work. A timer for each small step would cost too much. */
 const TIMER_BYTES = TURN_BYTES / 4
 
+const BYTES_PER_MS = TURN_BYTES / 10
+
 const budgets = new WeakMap<Clock, LoopBudget>()
 
 /**
  * Limits the work on untrusted bytes in one turn of the event loop, for all connections and tasks together. Work is
- * counted in bytes and not measured in time, so a simulation behaves like a real process.
+ * counted in bytes, so a simulation behaves like a real process.
  *
  *     while (budget.isSpent) await budget.refilled()
  *     budget.spend(step())
@@ -43,6 +45,16 @@ export class LoopBudget {
     const hasTimer = this.#usedBytes >= TIMER_BYTES
     this.#usedBytes += bytes
     if (!hasTimer && this.#usedBytes >= TIMER_BYTES) this.#clock.schedule(1, () => this.#refill())
+  }
+
+  /** Runs a step whose work cannot be told from its size, and spends its time. In a simulation, that is none. */
+  timed<T>(step: () => T): T {
+    const beganMs = this.#clock.monotonic()
+    try {
+      return step()
+    } finally {
+      this.spend((this.#clock.monotonic() - beganMs) * BYTES_PER_MS)
+    }
   }
 
   /** Call it only if the budget is spent. Another task may spend the new budget first, so check `isSpent` again. */

@@ -1,10 +1,12 @@
+import { responseText } from '@ottla/base'
+
 const TIMEOUT_MS = 10_000
 
 /** Asks another server. Resolves to null if it does not respond. */
 export async function ask(url: string): Promise<{ readonly status: number; readonly text: string } | null> {
   try {
     const response = await fetch(url, { signal: AbortSignal.timeout(TIMEOUT_MS) })
-    return { status: response.status, text: await response.text() }
+    return { status: response.status, text: await responseText(response) }
   } catch {
     return null
   }

@@ -1,5 +1,9 @@
+import { hasMoreJsonValues } from '@ottla/base'
 import type { Context } from './app.ts'
 import { HttpError } from './http-error.ts'
+
+/** All bodies are JSON. Parsing this many values takes about 50 ms. */
+const MAX_VALUES = 250_000
 
 /**
  * Throws HttpError 413 if the body is too large, and an error if the client has not sent all of it. Hono's `bodyLimit`
@@ -17,5 +21,8 @@ export async function readBody({ req, env }: Pick<Context, 'req' | 'env'>, maxBy
   }
   // In Node 22, the body of an aborted request looks empty. An empty body can mean "delete all records".
   if (!env.incoming.complete) throw new HttpError(400, 'the body of the request is incomplete')
-  return Buffer.concat(chunks)
+  const bytes = Buffer.concat(chunks)
+  if (hasMoreJsonValues(bytes, MAX_VALUES))
+    throw new HttpError(413, `the request has more than ${MAX_VALUES} JSON values`)
+  return bytes
 }

@@ -1,4 +1,4 @@
-import type { Logger, LogLevel } from '@ottla/base'
+import { abridged, type Logger, type LogLevel } from '@ottla/base'
 
 const LEVELS: readonly LogLevel[] = ['debug', 'info', 'warn', 'error']
 
@@ -12,7 +12,7 @@ export function stderrLogger(least: LogLevel = 'warn', name = 'kafka'): Logger {
     enabled,
     log(level, message, fields = {}) {
       if (!enabled(level)) return
-      const shown = Object.entries(fields).map(([key, value]) => ` ${key}=${JSON.stringify(value)}`)
+      const shown = Object.entries(fields).map(([key, value]) => ` ${key}=${JSON.stringify(abridged(value))}`)
       process.stderr.write(`${new Date().toISOString()} ${level} ${name}: ${message}${shown.join('')}\n`)
     },
     child: (child) => stderrLogger(least, `${name}.${child}`),

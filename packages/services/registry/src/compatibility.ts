@@ -1,6 +1,11 @@
 /** Compares a new schema with older versions. */
-import type { Problem, Schema } from '@ottla/schema'
+
+import { type Problem, type Schema, SchemaError, withBudget } from '@ottla/schema'
 import type { Level, Version } from './entities.ts'
+import { invalidSchema } from './errors.ts'
+
+/** For all versions together, because a subject can have thousands. Each comparison may take a fifth of it. */
+const MAX_WORK = 250_000_000
 
 export interface Candidate {
   readonly schemaType: string
@@ -11,7 +16,15 @@ export interface Candidate {
  * Returns the broken rules as sentences. `versions` are sorted, the newest first. Levels that are not transitive look
  * only at the first one.
  */
-export function incompatibilities(
+export function incompatibilities(...all: Parameters<typeof firstProblems>): string[] {
+  try {
+    return withBudget('the comparison', () => firstProblems(...all), MAX_WORK)
+  } catch (error) {
+    throw error instanceof SchemaError ? invalidSchema(error.message) : error
+  }
+}
+
+function firstProblems(
   { schemaType, schema }: Candidate,
   versions: readonly Version[],
   level: Level,

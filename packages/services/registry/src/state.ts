@@ -1,4 +1,5 @@
 /** The content of `_schemas` in memory. */
+import { checkJsonSize } from '@ottla/base'
 import { isObject, type JsonObject, sortedJson } from '@ottla/schema'
 import type { Content, Metadata, Mode, Reference, RuleSet, Settings, Version } from './entities.ts'
 import { guidOf } from './guid.ts'
@@ -31,6 +32,8 @@ export class State {
 
   /** Ignores records of kinds that it does not know. Throws SyntaxError if a record is not JSON. */
   apply(keyText: string, valueText: string | null, timestamp: number): void {
+    checkJsonSize(keyText)
+    checkJsonSize(valueText ?? '')
     const key = JSON.parse(keyText) as unknown
     const value = valueText === null ? null : (JSON.parse(valueText) as unknown)
     if (!isObject(key) || key['keytype'] === 'NOOP' || (value !== null && !isObject(value))) return

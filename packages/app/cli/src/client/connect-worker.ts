@@ -1,5 +1,5 @@
 /** Talks to a worker of Kafka Connect, also of Apache Kafka. */
-import { webAddress } from '@ottla/base'
+import { responseText, webAddress } from '@ottla/base'
 import { defaultConnect } from '@ottla/host/addresses'
 import { CliError } from '@ottla/host/process'
 import type { Command } from 'commander'
@@ -55,7 +55,7 @@ export async function ask(
       },
     )
   })
-  const text = await response.text()
+  const text = await responseText(response)
   const answer = text === '' ? null : (JSON.parse(text) as { message?: string })
   const exitCode = exitCodeOfStatus(response.status)
   if (response.status === 401 && authorization === null) {

@@ -1,4 +1,5 @@
 /** `ottla consume`: prints records. */
+import { Pattern } from '@ottla/base/pattern'
 import type { ConsumerRecord, TopicPartition } from '@ottla/client'
 import { readRanges } from '@ottla/client/internal'
 import { CliError, StopWish } from '@ottla/host/process'
@@ -115,11 +116,11 @@ function printerOf({ json, format }: ConsumeOptions): (record: ConsumerRecord) =
 
 function matcherOf(pattern: string | undefined): (record: ConsumerRecord) => boolean {
   if (pattern === undefined) return () => true
-  let regex: RegExp
+  let regex: Pattern
   try {
-    regex = new RegExp(pattern)
+    regex = new Pattern(pattern)
   } catch (error) {
     throw new CliError(`--grep ${pattern}: ${(error as Error).message}`, { exitCode: 2 })
   }
-  return ({ key, value }) => regex.test(value?.toString() ?? '') || regex.test(key?.toString() ?? '')
+  return ({ key, value }) => regex.isFoundIn(value?.toString() ?? '') || regex.isFoundIn(key?.toString() ?? '')
 }

@@ -1,10 +1,12 @@
 /** `kafka-console-consumer`. */
+
 import type { ConsumerRecord, Kafka, StartOffset } from '@ottla/client'
 import { CliError, StopWish } from '@ottla/host/process'
 import { writeOut } from '../client/read-range.ts'
 import type { ToolOptions } from './options.ts'
 import { recordPrinter } from './record-printer.ts'
 import { CONNECTION, type Tool, withCluster, words } from './tool.ts'
+import { topicPattern } from './topic-pattern.ts'
 
 /** The other settings are about the connection. */
 const CONSUMER_SETTINGS = ['group.id', 'group.protocol', 'isolation.level', 'auto.offset.reset', 'enable.auto.commit']
@@ -81,8 +83,8 @@ async function topicsOf(kafka: Kafka, options: ToolOptions): Promise<string[]> {
   if ((topic === undefined) === (include === undefined))
     throw new CliError('Exactly one of --include/--topic is required.')
   if (topic !== undefined) return [topic]
-  const expression = new RegExp(`^(?:${include})$`)
-  const names = (await kafka.admin().topics.list()).map(({ name }) => name).filter((name) => expression.test(name))
+  const expression = topicPattern(include!)
+  const names = (await kafka.admin().topics.list()).map(({ name }) => name).filter((name) => expression.matches(name))
   if (names.length === 0) throw new CliError(`no topic has a name like ${include}`)
   return names
 }

@@ -1,10 +1,12 @@
 /** `kafka-topics`. */
+
 import { type Kafka, KafkaError, type NewTopic, type Reassignment, type TopicInfo } from '@ottla/client'
 import { anyBroker } from '@ottla/client/internal'
 import { CliError } from '@ottla/host/process'
 import { DescribeTopicPartitionsRequestType, type DescribeTopicPartitionsResponse } from '@ottla/protocol'
 import type { ToolOptions } from './options.ts'
 import { brokerMessage, CONNECTION, printLine, type Tool, withCluster } from './tool.ts'
+import { topicPattern } from './topic-pattern.ts'
 
 const ACTIONS = ['list', 'describe', 'create', 'alter', 'delete'] as const
 const REPORTS = [
@@ -54,8 +56,8 @@ async function selected(kafka: Kafka, options: ToolOptions, mustExist = false): 
   const id = options.value('topic-id')
   const pattern = options.value('topic')
   if (id === undefined && pattern === undefined) return all
-  const expression = new RegExp(`^(?:${(pattern ?? '').replaceAll(',', '|').replaceAll(/["' ]/g, '')})$`)
-  const found = all.filter((topic) => (id === undefined ? expression.test(topic.name) : topic.id === id))
+  const expression = topicPattern((pattern ?? '').replaceAll(',', '|').replaceAll(/["' ]/g, ''))
+  const found = all.filter((topic) => (id === undefined ? expression.matches(topic.name) : topic.id === id))
   if (found.length > 0 || !mustExist || options.has('if-exists')) return found
   throw new CliError(
     id === undefined ? `Topic '${pattern}' does not exist as expected` : `TopicId '${id}' does not exist as expected`,

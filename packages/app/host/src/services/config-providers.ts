@@ -6,6 +6,7 @@
 import { readFile, realpath } from 'node:fs/promises'
 import { join, sep } from 'node:path'
 import { parseProperties } from '@ottla/base'
+import { Pattern } from '@ottla/base/pattern'
 import { ConfigError, list } from '@ottla/connect'
 
 type Props = Readonly<Record<string, string>>
@@ -22,7 +23,7 @@ const PROVIDERS: Readonly<Record<string, Provider>> = {
     parseProperties(await readAllowed(path, param('allowed.paths'))).get(key),
   [`${PACKAGE}DirectoryConfigProvider`]: (path, key, param) => readAllowed(join(path, key), param('allowed.paths')),
   [`${PACKAGE}EnvVarConfigProvider`]: async (_path, key, param) =>
-    new RegExp(`^(?:${param('allowlist.pattern')})$`).test(key) ? process.env[key] : undefined,
+    Pattern.ofConfig(String(param('allowlist.pattern'))).matches(key) ? process.env[key] : undefined,
 }
 
 /**

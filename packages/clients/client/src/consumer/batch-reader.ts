@@ -88,8 +88,8 @@ export class BatchReader {
   }
 
   /**
-   * Adds records to `records` until it has `limit` of them or is full. Returns false at the end of the chunk, or after an error,
-   * which is in `error`.
+   * Adds records to `records` until it has `limit` of them or is full. Returns false at the end of the chunk, or
+   * after an error, which is in `error`.
    */
   read(records: ConsumerRecord[], limit: number): boolean {
     if (records.length === 0) this.#listBytes = 0

@@ -1,5 +1,7 @@
 import { type NamedSchema, type Problem, type Schema, SchemaError, type SchemaFormat } from '../format.ts'
 import { parseJson } from '../json-text.ts'
+import { checkJsonSchemaSize } from '../size.ts'
+import { withBudget } from '../work.ts'
 import { avroProblems } from './compatibility.ts'
 import { AvroParser } from './parse.ts'
 import type { Avro, NamedType } from './types.ts'
@@ -29,7 +31,7 @@ export class AvroSchema implements Schema {
   }
 
   problemsReading(writer: Schema): readonly Problem[] {
-    return avroProblems(this.type, (writer as AvroSchema).type)
+    return withBudget('the comparison', () => avroProblems(this.type, (writer as AvroSchema).type))
   }
 }
 
@@ -39,6 +41,7 @@ export function isAvro(schema: Schema): schema is AvroSchema {
 
 export const avroFormat: SchemaFormat = {
   parse(text: string, references: readonly NamedSchema[], isStored = false): AvroSchema {
+    checkJsonSchemaSize(text, references)
     let names: ReadonlyMap<string, NamedType> = new Map()
     for (const { schema } of references) {
       const parser = new AvroParser(names, false)

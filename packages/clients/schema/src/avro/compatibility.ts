@@ -1,5 +1,7 @@
 /** The rules of Avro for reading data with another schema than the one that wrote it. */
+
 import type { Problem } from '../format.ts'
+import { STEP, spend } from '../work.ts'
 import { type Avro, isNamed, type NamedType, type RecordType, shortName, type Union } from './types.ts'
 
 /** For each type of the writer the other types that can read it. */
@@ -24,6 +26,7 @@ class Comparison {
   readonly #known = new Map<NamedType, Map<NamedType, readonly Problem[]>>()
 
   compare(reader: Avro, writer: Avro, path: string): Problem[] {
+    spend(STEP)
     if (writer.kind === 'union') return this.#writtenUnion(reader, writer, path)
     if (reader.kind === 'union') return this.#readUnion(reader, writer, path)
     if (isNamed(reader) && isNamed(writer) && reader.kind === writer.kind) return this.#named(reader, writer, path)
@@ -62,6 +65,7 @@ class Comparison {
   }
 
   #definitions(reader: NamedType, writer: NamedType, path: string): Problem[] {
+    spend(reader.name.length + writer.name.length + reader.aliases.length)
     if (shortName(reader.name) !== shortName(writer.name) && !reader.aliases.includes(writer.name)) {
       return [problem('NAME_MISMATCH', `${path}/name`, `expected: ${writer.name}, but the reader has ${reader.name}`)]
     }
@@ -69,7 +73,9 @@ class Comparison {
       return [problem('FIXED_SIZE_MISMATCH', `${path}/size`, `expected: ${writer.size}, found: ${reader.size}`)]
     }
     if (reader.kind === 'enum' && writer.kind === 'enum' && reader.default === null) {
-      const missing = writer.symbols.filter((symbol) => !reader.symbols.includes(symbol))
+      spend(STEP * (reader.symbols.length + writer.symbols.length))
+      const symbols = new Set(reader.symbols)
+      const missing = writer.symbols.filter((symbol) => !symbols.has(symbol))
       const message = `the reader has no symbol ${missing.join(', ')}, and no default`
       return missing.length === 0 ? [] : [problem('MISSING_ENUM_SYMBOLS', `${path}/symbols`, message)]
     }
@@ -77,11 +83,12 @@ class Comparison {
   }
 
   #record(reader: RecordType, writer: RecordType, path: string): Problem[] {
+    spend(STEP * writer.fields.length)
+    const writtenFields = new Map(writer.fields.map((field) => [field.name, field]))
     return reader.fields.flatMap((field, at) => {
       const names = [field.name, ...field.aliases]
-      const written = names
-        .map((name) => writer.fields.find((one) => one.name === name))
-        .find((one) => one !== undefined)
+      spend(STEP * names.length)
+      const written = names.map((name) => writtenFields.get(name)).find((one) => one !== undefined)
       if (written !== undefined) return this.compare(field.type, written.type, `${path}/fields/${at}/type`)
       if (field.default !== undefined) return []
       const message = `the field "${field.name}" is not in the data and has no default`

@@ -2,7 +2,9 @@
  * Reads values in Avro's binary format. The schema of the writer says what the bytes are, and the one of the reader
  * says what the application wants.
  */
+
 import { ByteReader } from '../bytes.ts'
+import { budgetForData, found, STEP, spend, withBudget } from '../work.ts'
 import { avroProblems } from './compatibility.ts'
 import { fromDefault } from './defaults.ts'
 import type { ArrayType, Avro, Enum, MapType, RecordType } from './types.ts'
@@ -18,9 +20,10 @@ const MAX_EMPTY_CHECKED = 10_000
 /** A value with bytes may be inside some records that have no other field. */
 const MAX_VALUES_PER_BYTE = 100
 
-/** Without `reader`, the value has the form that the writer gave it. Throws RangeError or TypeError. */
+/** Without `reader`, the value has the form that the writer gave it. Throws RangeError, TypeError or SchemaError. */
 export function decodeAvro(bytes: Buffer, writer: Avro, reader: Avro = writer): unknown {
-  return new Decoder(new ByteReader(bytes)).read(writer, reader)
+  const decode = (): unknown => new Decoder(new ByteReader(bytes)).read(writer, reader)
+  return withBudget('decoding', decode, MAX_EMPTY_VALUES * STEP + budgetForData(bytes.length))
 }
 
 /** Returns the reason why the bytes are not a value of this type, with the name of the field, or null. */
@@ -58,6 +61,7 @@ class Decoder {
   read(writer: Avro, reader: Avro): unknown {
     if (++this.#depth > MAX_DEPTH) throw new RangeError(`the data has more than ${MAX_DEPTH} levels`)
     if (--this.#valuesLeft < 0) throw new RangeError(`the data has more than ${this.#maxEmpty} values without bytes`)
+    spend(STEP)
     const value = this.#value(writer, reader)
     this.#depth--
     return value
@@ -110,7 +114,9 @@ class Decoder {
   #symbol(writer: Enum, reader: Enum): string {
     const symbol = writer.symbols[Number(this.#in.long())]
     if (symbol === undefined) throw new RangeError(`the data has a symbol that "${writer.name}" does not have`)
-    return reader.symbols.includes(symbol) ? symbol : (reader.default ?? symbol)
+    return reader === writer || found(reader.symbols, (one) => one === symbol) !== undefined
+      ? symbol
+      : (reader.default ?? symbol)
   }
 
   /** Blocks with a negative count also have their size in bytes. */
@@ -136,11 +142,15 @@ class Decoder {
     const entries: [string, unknown][] = []
     for (const field of writer.fields) {
       this.field = field.name
-      const wanted = reader.fields.find(({ name, aliases }) => name === field.name || aliases.includes(field.name))
+      const wanted =
+        reader === writer
+          ? field
+          : found(reader.fields, ({ name, aliases }) => name === field.name || aliases.includes(field.name))
       const value = this.read(field.type, wanted?.type ?? field.type)
       if (wanted !== undefined) entries.push([wanted.name, value])
     }
     if (reader !== writer) {
+      spend(STEP * reader.fields.length)
       const known = new Set(entries.map(([name]) => name))
       for (const { name, type, default: fallback } of reader.fields) {
         if (!known.has(name)) entries.push([name, fromDefault(type, fallback)])

@@ -114,9 +114,11 @@ export class AvroParser {
   #enum(json: JsonObject, common: Named): Avro {
     const { symbols, default: fallback = null } = json
     if (!isTexts(symbols)) throw new SchemaError(`the symbols of "${common.name}" must be a list of strings`)
-    for (const [at, symbol] of symbols.entries()) {
+    const seen = new Set<string>()
+    for (const symbol of symbols) {
       checkName(symbol)
-      if (symbols.indexOf(symbol) !== at) throw new SchemaError(`"${common.name}" has the symbol "${symbol}" twice`)
+      if (seen.has(symbol)) throw new SchemaError(`"${common.name}" has the symbol "${symbol}" twice`)
+      seen.add(symbol)
     }
     if (fallback !== null && !symbols.includes(fallback as string)) {
       throw new SchemaError(`the default of "${common.name}" is not one of its symbols`)

@@ -1,6 +1,8 @@
 /** Compares two JSON Schemas: does the reader accept everything that the writer allows? */
+
 import type { Problem } from '../format.ts'
 import { numberOf, sortedJson } from '../json-text.ts'
+import { STEP, spend } from '../work.ts'
 import { arrayProblems } from './arrays.ts'
 import { type Compare, limit, limits, problem, same } from './limits.ts'
 import { objectProblems } from './objects.ts'
@@ -12,7 +14,7 @@ export function jsonProblems(reader: View, writer: View): readonly Problem[] {
 }
 
 /** The values of all enums together may need so many conditions. Otherwise, one schema could block a registry. */
-const MAX_CONDITIONS = 1_000_000
+const MAX_CONDITIONS = 200_000
 
 class Comparison {
   readonly #work = { left: MAX_CONDITIONS }
@@ -20,6 +22,7 @@ class Comparison {
   readonly #known = new Map<View, Map<View, readonly Problem[]>>()
 
   readonly compare: Compare = (reader, writer, path) => {
+    spend(2 * STEP)
     if (reader === writer || reader.kind === 'anything' || writer.kind === 'nothing') return []
     const pairs = this.#known.get(reader) ?? new Map<View, readonly Problem[]>()
     // One problem is enough the second time. All of them would make the list grow exponentially with nested schemas.

@@ -1,5 +1,7 @@
 /** What a JSON Schema says about the content of arrays and objects. */
+
 import { isObject } from '../json-text.ts'
+import { spend } from '../work.ts'
 import { matches } from './pattern.ts'
 import type { Typed, View } from './view.ts'
 
@@ -12,6 +14,7 @@ export function itemsOf({ keywords, inner }: Typed): { readonly first: readonly 
     : Array.isArray(prefixItems)
       ? (prefixItems as readonly unknown[])
       : []
+  spend(first.length)
   return { first: first.map(inner), rest: inner((hasList ? additionalItems : items) ?? true) }
 }
 
@@ -22,7 +25,9 @@ export type Rest = 'open' | 'closed' | View
 export function restFor({ keywords, inner }: Typed, name: string | null): Rest {
   const { patternProperties, additionalProperties, unevaluatedProperties } = keywords
   if (isObject(patternProperties) && name !== null) {
-    const pattern = Object.keys(patternProperties).find((one) => matches(one, name))
+    const patterns = Object.keys(patternProperties)
+    spend(patterns.length)
+    const pattern = patterns.find((one) => matches(one, name))
     if (pattern !== undefined) return inner(patternProperties[pattern])
   }
   const others = additionalProperties ?? unevaluatedProperties ?? true

@@ -1,5 +1,7 @@
 import type { NamedSchema, Problem, Schema, SchemaFormat } from '../format.ts'
 import { sortedJson } from '../json-text.ts'
+import { checkJsonSchemaSize } from '../size.ts'
+import { withBudget } from '../work.ts'
 import { jsonProblems } from './compatibility.ts'
 import { JsonDocument } from './document.ts'
 import { type View, Views } from './view.ts'
@@ -28,7 +30,7 @@ export class JsonSchema implements Schema {
   }
 
   problemsReading(writer: Schema): readonly Problem[] {
-    return jsonProblems(this.view, (writer as JsonSchema).view)
+    return withBudget('the comparison', () => jsonProblems(this.view, (writer as JsonSchema).view))
   }
 }
 
@@ -37,6 +39,8 @@ export function isJson(schema: Schema): schema is JsonSchema {
 }
 
 export const jsonFormat: SchemaFormat = {
-  parse: (text: string, references: readonly NamedSchema[]): JsonSchema =>
-    new JsonSchema(JsonDocument.withReferences(text, references)),
+  parse: (text: string, references: readonly NamedSchema[]): JsonSchema => {
+    checkJsonSchemaSize(text, references)
+    return withBudget('parsing', () => new JsonSchema(JsonDocument.withReferences(text, references)))
+  },
 }

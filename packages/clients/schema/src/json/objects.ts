@@ -1,6 +1,8 @@
 /** Objects: which properties each side allows, and with which values. */
+
 import type { Problem } from '../format.ts'
 import { isObject, type JsonObject, sortedJson } from '../json-text.ts'
+import { STEP, spend } from '../work.ts'
 import { restFor } from './content.ts'
 import { type Compare, limits, problem } from './limits.ts'
 import type { Typed, View } from './view.ts'
@@ -8,6 +10,7 @@ import type { Typed, View } from './view.ts'
 export function objectProblems(reader: Typed, writer: Typed, path: string, compare: Compare): Problem[] {
   const [now, old] = [propertiesOf(reader), propertiesOf(writer)]
   const names = new Set([...Object.keys(old), ...Object.keys(now)])
+  spend(STEP * names.size)
   return [
     ...[...names].flatMap((name): readonly Problem[] => {
       const at = `${path}/properties/${name}`
@@ -51,9 +54,10 @@ function added(name: string, reader: Typed, writer: Typed, path: string, compare
 }
 
 function requiredProblems(reader: Typed, writer: Typed, path: string, properties: JsonObject): Problem[] {
-  const old = requiredOf(writer)
+  const old = new Set(requiredOf(writer))
+  spend(STEP * (old.size + requiredOf(reader).length))
   return requiredOf(reader)
-    .filter((name) => !old.includes(name))
+    .filter((name) => !old.has(name))
     .filter((name) => {
       const property = properties[name as string]
       return !isObject(property) || property['default'] === undefined
@@ -87,6 +91,10 @@ function dependencyProblems(reader: Typed, writer: Typed, path: string): Problem
 }
 
 function isNarrower(now: unknown, old: unknown): boolean {
-  if (Array.isArray(now) && Array.isArray(old)) return now.every((name) => old.includes(name))
+  spend(STEP)
+  if (Array.isArray(now) && Array.isArray(old)) {
+    spend(now.length * old.length)
+    return now.every((name) => old.includes(name))
+  }
   return sortedJson(now) === sortedJson(old ?? null)
 }

@@ -1,55 +1,35 @@
-import { RE2JS } from 're2js'
+import { Pattern } from '@ottla/base/pattern'
 import { SchemaError } from '../format.ts'
+import { STEP, spend } from '../work.ts'
 
 const MAX_KNOWN = 1000
-/** For one pattern, and for all known patterns together. RE2 needs some hundred bytes for each step. */
-const MAX_STEPS = 100_000
-const TOKEN =
-  /\\Q.*?(?:\\E|$)|\\x\{\w+\}|\\.|\[\^?\]?(?:\[:\^?\w+:\]|\\.|[^\]\\])*\]?|\(\?[\w-]*\)|\{\d+(?:,\d*)?\}|./gs
-const known = new Map<string, RE2JS>()
-let knownSteps = 0
+/** For one pattern, and for all known patterns together. */
+const MAX_INSTRUCTIONS = 100_000
+/** The work for compiling one instruction. */
+const COMPILE_WORK = 2 * STEP
+const known = new Map<string, Pattern>()
+let knownInstructions = 0
 
-/**
- * True if a part of the text matches. RE2 needs linear time. With the patterns of JavaScript, a schema could stop the
- * process. Throws SchemaError for patterns that RE2 does not have, for example with `(?=`.
- */
-export function matches(pattern: string, text: string): boolean {
-  let compiled = known.get(pattern)
-  if (compiled === undefined) {
-    const steps = stepsOf(pattern)
-    if (steps > MAX_STEPS) throw new SchemaError(`the pattern ${pattern.slice(0, 80)} is too long or repeats too much`)
-    try {
-      compiled = RE2JS.compile(pattern)
-    } catch {
-      throw new SchemaError(`the pattern ${pattern} is not supported`)
-    }
-    if (known.size >= MAX_KNOWN || knownSteps + steps > MAX_STEPS) {
-      known.clear()
-      knownSteps = 0
-    }
-    knownSteps += steps
-    known.set(pattern, compiled)
-  }
-  return compiled.matcher(text).find()
+/** True if a part of the string matches. Throws SchemaError for patterns that RE2 does not have, such as `(?=`. */
+export function matches(source: string, text: string): boolean {
+  const pattern = known.get(source) ?? compiled(source)
+  spend(STEP + text.length * pattern.instructions)
+  return pattern.isFoundIn(text)
 }
 
-/** Estimates the size of the compiled pattern. RE2 makes 1000 copies of a part with `{1000}`. */
-function stepsOf(pattern: string): number {
-  const groupStarts: number[] = []
-  let [steps, lastPart] = [0, 0]
-  for (const [token] of pattern.matchAll(TOKEN)) {
-    if (token === '(') groupStarts.push(steps++)
-    else if (token === ')') lastPart = ++steps - (groupStarts.pop() ?? 0)
-    else if (/^\{\d/.test(token)) {
-      const copies = Math.max(1, ...token.slice(1, -1).split(',').map(Number))
-      steps += lastPart * (copies - 1)
-      lastPart *= copies
-    } else {
-      steps += token.startsWith('\\Q') ? token.length : 1
-      // These tokens are no parts, so a repetition after them counts for the part before them.
-      if (!/^(?:\(\?|\\Q\\E|[*+?])/.test(token)) lastPart = 1
-    }
-    if (steps > MAX_STEPS) break
+function compiled(source: string): Pattern {
+  let pattern: Pattern
+  try {
+    pattern = new Pattern(source, { maxInstructions: MAX_INSTRUCTIONS })
+  } catch (error) {
+    throw new SchemaError(`the pattern ${source.slice(0, 80)} is not supported: ${(error as Error).message}`)
   }
-  return steps
+  if (known.size >= MAX_KNOWN || knownInstructions + pattern.instructions > MAX_INSTRUCTIONS) {
+    known.clear()
+    knownInstructions = 0
+  }
+  knownInstructions += pattern.instructions
+  known.set(source, pattern)
+  spend(COMPILE_WORK * pattern.instructions)
+  return pattern
 }

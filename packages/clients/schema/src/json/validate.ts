@@ -2,7 +2,9 @@
  * Checks values against a JSON Schema. It interprets the schema, because a registry may contain schemas of anybody, and
  * those must not become code.
  */
+
 import { isObject, type JsonObject, numberOf, sortedJson } from '../json-text.ts'
+import { STEP, spend } from '../work.ts'
 import { itemsOf, restFor } from './content.ts'
 import { matches } from './pattern.ts'
 import { isTyped, type Typed, type View } from './view.ts'
@@ -31,6 +33,7 @@ export function violation(
   work: Work = { left: Number.POSITIVE_INFINITY },
 ): string | null {
   if (--work.left < 0) throw new RangeError(TOO_MUCH_WORK)
+  spend(STEP)
   if (isTyped(view)) return typedViolation(view, value, path, work)
   const at = path === '' ? 'the value' : path
   switch (view.kind) {
@@ -38,10 +41,12 @@ export function violation(
       return null
     case 'nothing':
       return `${at} is not allowed`
-    case 'enum':
-      return view.values.some((one) => sortedJson(one) === sortedJson(value))
+    case 'enum': {
+      const text = sortedJson(value)
+      return view.values.some((one) => sortedJson(one) === text)
         ? null
         : `${at} is not one of ${view.values.map(sortedJson).join(', ')}`
+    }
     case 'not':
       return accepts(view.part(), value, work) ? `${at} has a form that is forbidden` : null
     case 'allOf':
@@ -64,6 +69,8 @@ function typedViolation(view: Typed, value: unknown, path: string, work: Work): 
   const at = path === '' ? 'the value' : path
   const isImplied = view.keywords['type'] === undefined
   if (!hasType(view.kind, value)) return isImplied ? null : `${at} must have the type ${view.kind}`
+  if (typeof value === 'string') spend(value.length)
+  else if (isObject(value)) spend(2 * Object.keys(value).length)
   const limit = LIMITS.find(({ keyword, isBroken }) => {
     const wanted = numberOf(view.keywords[keyword])
     return wanted !== null && isBroken(value, wanted)
@@ -137,9 +144,11 @@ function objectViolation(view: Typed, value: JsonObject, path: string, work: Wor
       Object.hasOwn(value, name) && Array.isArray(needs) ? (needs as string[]) : [],
     ),
   ]
+  const entries = Object.entries(value)
+  spend(wanted.length + STEP * (dependent.length + entries.length))
   const missing = wanted.find((name) => !Object.hasOwn(value, name))
   if (missing !== undefined) return `${path === '' ? 'the value' : path} has no "${missing}"`
-  for (const [name, one] of Object.entries(value)) {
+  for (const [name, one] of entries) {
     const at = path === '' ? name : `${path}.${name}`
     const found = violation(propertyView(view, name), one, at, work)
     if (found !== null) return found

@@ -1,6 +1,8 @@
 /** A JSON Schema as a tree with one kind of condition in each node. */
+
 import { SchemaError } from '../format.ts'
 import { isObject, type JsonObject, sortedJson } from '../json-text.ts'
+import { STEP, spend } from '../work.ts'
 import type { JsonDocument } from './document.ts'
 
 const TYPES = ['null', 'boolean', 'string', 'number', 'integer', 'object', 'array'] as const
@@ -90,6 +92,7 @@ export class Views {
     const known = this.#known.get(schema)
     if (known !== undefined) return known
     const { $ref } = schema
+    spend(STEP + (typeof $ref === 'string' ? $ref.length : 0))
     let view: View
     if (typeof $ref === 'string') {
       // A schema that refers only to itself forbids nothing.

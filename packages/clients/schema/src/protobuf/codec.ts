@@ -1,7 +1,9 @@
 /** Reads and writes Protobuf messages as plain objects with the names of the `.proto` file. */
+
 import protobuf from 'protobufjs'
 import { isPlainObject } from '../plain-object.ts'
 import { isWhole, wholeRule } from '../whole-numbers.ts'
+import { budgetForData, found, STEP, spend, withBudget } from '../work.ts'
 import { ENUM, LABEL, MESSAGE, mapEntry, oneofOf, type ProtoField, type ProtoMessage, TYPES } from './descriptor.ts'
 import type { ParsedProto } from './parse.ts'
 
@@ -120,9 +122,10 @@ function shown(value: unknown): string {
   return typeof value === 'number' || typeof value === 'bigint' ? String(value) : `a ${typeof value}`
 }
 
-/** Throws RangeError. */
+/** Throws RangeError or SchemaError. */
 export function decodeProto(parsed: ParsedProto, message: ProtoMessage, bytes: Uint8Array): object {
-  return readMessage(parsed, message, protobuf.Reader.create(bytes), bytes.length, 0)
+  const decode = (): object => readMessage(parsed, message, protobuf.Reader.create(bytes), bytes.length, 0)
+  return withBudget('decoding', decode, budgetForData(bytes.length))
 }
 
 function readMessage(
@@ -133,10 +136,12 @@ function readMessage(
   depth: number,
 ): Record<string, unknown> {
   if (depth > MAX_DEPTH) throw new RangeError(`the message has more than ${MAX_DEPTH} levels`)
+  // Two bytes can stand for a message with all its empty fields.
+  spend(STEP * (1 + message.field.length))
   const values = new Map<string, unknown>()
   while (reader.pos < end) {
     const tag = reader.uint32()
-    const field = message.field.find(({ number }) => number === tag >>> 3)
+    const field = found(message.field, ({ number }) => number === tag >>> 3)
     if (field === undefined) {
       reader.skipType(tag & 7)
       continue
@@ -160,6 +165,7 @@ function readMessage(
       } else list.push(one())
     } else {
       const oneof = oneofOf(message, field)
+      if (oneof !== null) spend(message.field.length)
       // The last member of a oneof counts.
       for (const other of oneof === null ? [] : message.field) {
         if (oneofOf(message, other) === oneof) values.delete(other.name)
@@ -197,13 +203,14 @@ function readValue(
   reader: protobuf.Reader,
   depth: number,
 ): unknown {
+  spend(STEP)
   if (field.type === MESSAGE) {
     const length = reader.uint32()
     return readMessage(parsed, entry ?? parsed.message(field.typeName!)!, reader, reader.pos + length, depth + 1)
   }
   if (field.type === ENUM) {
     const number = reader.int32()
-    return parsed.enumeration(field.typeName!)!.value.find((one) => one.number === number)?.name ?? number
+    return found(parsed.enumeration(field.typeName!)!.value, (one) => one.number === number)?.name ?? number
   }
   const simple = reader as unknown as Simple
   const value = simple[TYPES[field.type]!]!.call(reader)

@@ -1,5 +1,7 @@
 /** Compares two `.proto` files. Readers find a field by its number, so its name does not count. */
+
 import type { Problem } from '../format.ts'
+import { found, STEP, spend } from '../work.ts'
 import {
   LABEL,
   MESSAGE,
@@ -47,7 +49,7 @@ class Comparison {
       .filter(({ options }) => options?.['mapEntry'] !== true)
       .flatMap((message) => {
         const at = `${path}/${message.name}`
-        const same = now.find(({ name }) => name === message.name)
+        const same = found(now, ({ name }) => name === message.name)
         if (same === undefined) return [problem('MESSAGE_REMOVED', at, `the message "${message.name}" is gone`)]
         const name = `${scope}.${message.name}`
         return this.#messages(same, message, at, name, name)
@@ -56,6 +58,7 @@ class Comparison {
 
   #messages(now: ProtoMessage, old: ProtoMessage, path: string, nameNow: string, nameOld: string): Problem[] {
     const pair = `${nameNow} ${nameOld}`
+    spend(STEP + pair.length)
     if (this.#begun.has(pair)) return []
     this.#begun.add(pair)
     return [
@@ -67,7 +70,7 @@ class Comparison {
   }
 
   #field(message: ProtoMessage, oldMessage: ProtoMessage, old: ProtoField, path: string): Problem[] {
-    const now = message.field.find(({ number }) => number === old.number)
+    const now = found(message.field, ({ number }) => number === old.number)
     if (now === undefined) return []
     const at = `${path}/${old.number}`
     const [entryNow, entryOld] = [mapEntry(message, now), mapEntry(oldMessage, old)]
@@ -115,7 +118,7 @@ function requiredProblems(now: ProtoMessage, old: ProtoMessage, path: string): P
   const required = ({ field }: ProtoMessage): readonly ProtoField[] =>
     field.filter(({ label }) => label === LABEL.required)
   const without = (fields: readonly ProtoField[], others: ProtoMessage): readonly ProtoField[] =>
-    fields.filter(({ number }) => !others.field.some((one) => one.number === number))
+    fields.filter(({ number }) => found(others.field, (one) => one.number === number) === undefined)
   return [
     ...without(required(now), old).map(({ name, number }) =>
       problem('REQUIRED_FIELD_ADDED', `${path}/${number}`, `the new field "${name}" is required`),
@@ -132,6 +135,7 @@ function oneofProblems(now: ProtoMessage, old: ProtoMessage, path: string): Prob
   return now.oneofDecl.flatMap(({ name }): Problem[] => {
     const at = `${path}/${name}`
     const [mine, before] = [members(now, name), members(old, name)]
+    spend((1 + mine.length + before.length) * (now.field.length + old.field.length))
     const gone = before.filter((number) => !now.field.some((field) => field.number === number))
     const moved = mine.filter(
       (number) => !before.includes(number) && old.field.some((field) => field.number === number),

@@ -1,3 +1,5 @@
+import { found } from '../work.ts'
+
 /**
  * A `.proto` file in the form of its descriptor. The names of the fields are those of
  * `google/protobuf/descriptor.proto`.
@@ -80,7 +82,7 @@ export function oneofOf(message: ProtoMessage, field: ProtoField): string | null
 export function mapEntry(message: ProtoMessage, field: ProtoField): ProtoMessage | null {
   if (field.type !== MESSAGE || field.label !== LABEL.repeated) return null
   const name = shortName(field.typeName!)
-  return message.nestedType.find((one) => one.name === name && one.options?.['mapEntry'] === true) ?? null
+  return found(message.nestedType, (one) => one.name === name && one.options?.['mapEntry'] === true) ?? null
 }
 
 export function shortName(typeName: string): string {

@@ -1,4 +1,6 @@
 import type { NamedSchema, Problem, Schema, SchemaFormat } from '../format.ts'
+import { checkSize } from '../size.ts'
+import { withBudget } from '../work.ts'
 import { protoProblems } from './compatibility.ts'
 import { fromSerialized, type ParsedProto, parseProto, toSerialized } from './parse.ts'
 import { writeProto } from './write.ts'
@@ -27,7 +29,7 @@ export class ProtobufSchema implements Schema {
   }
 
   problemsReading(writer: Schema): readonly Problem[] {
-    return protoProblems(this.parsed, (writer as ProtobufSchema).parsed)
+    return withBudget('the comparison', () => protoProblems(this.parsed, (writer as ProtobufSchema).parsed))
   }
 }
 
@@ -35,10 +37,19 @@ export function isProtobuf(schema: Schema): schema is ProtobufSchema {
   return schema instanceof ProtobufSchema
 }
 
+/** The parser of protobufjs needs quadratic time for the fields of a message. */
+const MAX_STATEMENTS = 10_000
+
+function statementsOf(text: string): number {
+  return text.length - text.replaceAll(/[;{]/g, '').length
+}
+
 export const protobufFormat: SchemaFormat = {
   parse: (given: string, references: readonly NamedSchema[]): ProtobufSchema => {
+    checkSize(given, references, MAX_STATEMENTS, statementsOf)
     const file = fromSerialized(given)
     const text = file === null ? given : writeProto(file)
+    if (file !== null) checkSize(text, references, MAX_STATEMENTS, statementsOf)
     return new ProtobufSchema(text, parseProto(text, references))
   },
 }

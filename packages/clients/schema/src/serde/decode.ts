@@ -1,4 +1,4 @@
-import { jsonNumber } from '@ottla/base'
+import { checkJsonSize, jsonNumber } from '@ottla/base'
 import { isAvro } from '../avro/avro.ts'
 import { avroMisfit, decodeAvro } from '../avro/decode.ts'
 import { isJson } from '../json/json.ts'
@@ -6,6 +6,7 @@ import { violation } from '../json/validate.ts'
 import { decodeProto } from '../protobuf/codec.ts'
 import type { ProtoMessage } from '../protobuf/descriptor.ts'
 import { isProtobuf, type ProtobufSchema } from '../protobuf/protobuf.ts'
+import { budgetForData, MAX_WORK, withBudget } from '../work.ts'
 import { type Frame, frameOf, headerName, readIndexes } from './frame.ts'
 import type { KnownSchema, RegistryClient } from './registry-client.ts'
 
@@ -65,6 +66,7 @@ function messageAt({ parsed }: ProtobufSchema, [first, ...others]: readonly numb
 export function decoded({ known: { schema }, data, message }: Framed): unknown {
   if (isAvro(schema)) return decodeAvro(data, schema.type)
   if (isProtobuf(schema)) return decodeProto(schema.parsed, message!, data)
+  checkJsonSize(data)
   return JSON.parse(data.toString()) as unknown
 }
 
@@ -74,6 +76,10 @@ const CONDITIONS_PER_BYTE = 100
 
 /** Returns the reason why the data do not fit their schema, or null. */
 export function mismatch(value: Framed): string | null {
+  return withBudget('the check', () => misfit(value), Math.min(MAX_WORK, budgetForData(value.data.length)))
+}
+
+function misfit(value: Framed): string | null {
   const { schema } = value.known
   if (isAvro(schema)) return avroMisfit(value.data, schema.type)
   try {

@@ -1,5 +1,6 @@
 /** Registers schemas and gets them, each only once. */
 
+import { responseText } from '@ottla/base'
 import { type NamedSchema, type Schema, SchemaError } from '../format.ts'
 import { formats } from '../formats.ts'
 import type { Registered, SchemaName } from './frame.ts'
@@ -87,7 +88,7 @@ export class RegistryClient {
         signal: this.#timeoutMs === null ? null : AbortSignal.timeout(this.#timeoutMs),
         ...(body === undefined ? {} : { body: JSON.stringify(body) }),
       })
-      text = await response.text()
+      text = await responseText(response)
     } catch (error) {
       const { cause } = error as { readonly cause?: { readonly code?: string } }
       throw new SchemaError(

@@ -1,6 +1,7 @@
 import type { Value } from '../language/syntax.ts'
 import { define, defineOpen, type SqlFunction } from './define.ts'
 import { jsonText } from './json.ts'
+import { isLike } from './like.ts'
 
 export const textFunctions: Readonly<Record<string, SqlFunction>> = {
   upper: define(['text'], (text) => text.toUpperCase()),
@@ -21,29 +22,18 @@ export const textFunctions: Readonly<Record<string, SqlFunction>> = {
     takesNull: true,
   }),
   '||': define(['any', 'any'], (left, right) => asText(left) + asText(right)),
-  like: define(['text', 'text'], (text, pattern) => likePattern(pattern, 'su').test(text)),
-  ilike: define(['text', 'text'], (text, pattern) => likePattern(pattern, 'sui').test(text)),
+  like: define(['text', 'text'], isLike),
+  ilike: define(['text', 'text'], (text, pattern) => isLike(folded(text), folded(pattern))),
+}
+
+/** The lower case of a whole word depends on the place of a letter, and can have more characters. */
+function folded(text: string): string {
+  return text.replaceAll(/./gsu, (character) => {
+    const lower = character.toLowerCase()
+    return lower.length === character.length ? lower : character
+  })
 }
 
 export function asText(value: Value): string {
   return typeof value === 'string' ? value : jsonText(value)
-}
-
-const patterns = new Map<string, RegExp>()
-const MOST_PATTERNS = 1000
-
-/** `%` is any text, `_` any character. */
-function likePattern(pattern: string, flags: string): RegExp {
-  const id = `${flags}:${pattern}`
-  const known = patterns.get(id)
-  if (known !== undefined) return known
-  const source = pattern
-    .replaceAll(/[\\^$.*+?()[\]{}|/]/g, '\\$&')
-    .replaceAll(/%+/g, '.*')
-    .replaceAll('_', '.')
-  const made = new RegExp(`^${source}$`, flags)
-  // Patterns can come from records.
-  if (patterns.size >= MOST_PATTERNS) patterns.clear()
-  patterns.set(id, made)
-  return made
 }

@@ -41,7 +41,7 @@ function truncated(unit: string, time: number): string | null {
     const sinceMonday = (new Date(time).getUTCDay() + 6) % 7
     return truncated('day', time - sinceMonday * 86_400_000)
   }
-  const length = LENGTHS[unit.toLowerCase()]
+  const length = Object.hasOwn(LENGTHS, unit.toLowerCase()) ? LENGTHS[unit.toLowerCase()] : undefined
   if (length === undefined) throw new SqlError(`date_trunc does not know the unit '${unit}'. ${UNITS}`)
   return iso.slice(0, length) + '0000-01-01T00:00:00.000Z'.slice(length)
 }
@@ -60,7 +60,7 @@ const PARTS: Readonly<Record<string, (date: Date) => number>> = {
 }
 
 function part(unit: string, time: number): number {
-  const read = PARTS[unit.toLowerCase()]
+  const read = Object.hasOwn(PARTS, unit.toLowerCase()) ? PARTS[unit.toLowerCase()] : undefined
   if (read === undefined)
     throw new SqlError(`date_part does not know '${unit}'. It knows ${Object.keys(PARTS).join(', ')}`)
   return read(new Date(time))

@@ -1,11 +1,14 @@
 import { SqlError } from '../errors.ts'
 import { type Token, tokensOf } from './tokens.ts'
 
+const MAX_NESTING = 100
+
 /** Reads the tokens of a query one after the other. Keywords can have any case. */
 export class Cursor {
   readonly query: string
   readonly #tokens: readonly Token[]
   #next = 0
+  #depth = 0
 
   constructor(query: string) {
     this.query = query
@@ -25,6 +28,14 @@ export class Cursor {
     const token = this.next
     if (token.type !== 'end') this.#next++
     return token
+  }
+
+  /** Parses a part inside another one. Throws before the stack would overflow. */
+  nested<T>(parse: () => T): T {
+    if (++this.#depth > MAX_NESTING) throw new SqlError(`the query has more than ${MAX_NESTING} levels`, this.next.at)
+    const parsed = parse()
+    this.#depth--
+    return parsed
   }
 
   /** Is this keyword or symbol the next one, or a later one? */

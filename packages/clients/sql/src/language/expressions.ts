@@ -1,3 +1,4 @@
+import { SqlError } from '../errors.ts'
 import { shortest } from '../functions/json.ts'
 import { isNumber } from '../functions/other.ts'
 import type { Cursor } from './cursor.ts'
@@ -18,12 +19,19 @@ const RESERVED = new Set('and as by case else end from in is on or select then w
 const EXAMPLE = 'select total * 2 from orders'
 
 export function expression(cursor: Cursor): Expression {
-  return repeated(cursor, ['or'], () => repeated(cursor, ['and'], () => negation(cursor)))
+  return cursor.nested(() => repeated(cursor, ['or'], () => repeated(cursor, ['and'], () => negation(cursor))))
 }
 
 function negation(cursor: Cursor): Expression {
   const { at } = cursor.next
-  return cursor.accept('not') ? call(cursor, at, 'not', negation(cursor)) : comparison(cursor)
+  return cursor.accept('not')
+    ? call(
+        cursor,
+        at,
+        'not',
+        cursor.nested(() => negation(cursor)),
+      )
+    : comparison(cursor)
 }
 
 function comparison(cursor: Cursor): Expression {
@@ -66,7 +74,7 @@ function operation(cursor: Cursor, level: number): Expression {
 function sign(cursor: Cursor): Expression {
   const { at } = cursor.next
   if (!cursor.accept('-')) return casts(cursor)
-  const operand = sign(cursor)
+  const operand = cursor.nested(() => sign(cursor))
   if (operand.type === 'value' && isNumber(operand.value)) return { ...operand, value: -operand.value, at }
   return call(cursor, at, 'negative', operand)
 }
@@ -86,7 +94,7 @@ function operand(cursor: Cursor): Expression {
   if (cursor.accept('(')) {
     const inner = expression(cursor)
     cursor.expect(')', 'select (total + 1) * 2 from orders')
-    return { ...inner, at, text: cursor.query.slice(at, cursor.end) }
+    return limited({ ...inner, at, text: cursor.query.slice(at, cursor.end) })
   }
   if (type === 'text') return value(cursor, cursor.take().text)
   if (type === 'number') return numberOrDuration(cursor)
@@ -157,7 +165,7 @@ function functionCall(cursor: Cursor): Expression {
     return call(cursor, at, name)
   }
   const isDistinct = cursor.accept('distinct')
-  return { type: 'call', name, args: list(cursor), isDistinct, at, text: cursor.query.slice(at, cursor.end) }
+  return limited({ type: 'call', name, args: list(cursor), isDistinct, at, text: cursor.query.slice(at, cursor.end) })
 }
 
 const TYPES: ReadonlyMap<string, string> = new Map(
@@ -221,5 +229,23 @@ function value(cursor: Cursor, value: Value, at = cursor.end): Expression {
 }
 
 function call(cursor: Cursor, at: number, name: string, ...args: readonly Expression[]): Expression {
-  return { type: 'call', name, args, isDistinct: false, at, text: cursor.query.slice(at, cursor.end) }
+  return limited({ type: 'call', name, args, isDistinct: false, at, text: cursor.query.slice(at, cursor.end) })
+}
+
+/** Later steps recurse over the tree. `between` and `case` use an operand twice, so each level can double its size. */
+const MAX_DEPTH = 1000
+const MAX_SIZE = 100_000
+const measures = new WeakMap<Expression, { readonly depth: number; readonly size: number }>()
+
+function limited(expression: Expression): Expression {
+  if (expression.type !== 'call') return expression
+  let [depth, size] = [1, 1]
+  for (const operand of expression.args) {
+    const inner = measures.get(operand) ?? { depth: 1, size: 1 }
+    depth = Math.max(depth, inner.depth + 1)
+    size += inner.size
+  }
+  if (depth > MAX_DEPTH || size > MAX_SIZE) throw new SqlError('this expression is too large', expression.at)
+  measures.set(expression, { depth, size })
+  return expression
 }

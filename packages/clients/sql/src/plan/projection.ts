@@ -21,12 +21,10 @@ export function projection<Input>(
     return [name, evaluator(item.expression, meaning)]
   })
   return (input) => {
-    const row: Record<string, JsonObject[string]> = {}
-    for (const column of columns) {
-      if (column === null) Object.assign(row, all(input))
-      else row[column[0]] = column[1](input)
-    }
-    return row
+    // An assignment would not create a column called `__proto__`.
+    return Object.fromEntries(
+      columns.flatMap((column) => (column === null ? Object.entries(all(input)) : [[column[0], column[1](input)]])),
+    )
   }
 }
 

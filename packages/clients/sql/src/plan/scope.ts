@@ -62,11 +62,11 @@ export class Scope {
 
   #has(at: number, name: string): boolean {
     const { shape } = this.sources[at]!
-    return shape === null || ABOUT[name] !== undefined || fieldNamed(shape, name) !== null
+    return shape === null || Object.hasOwn(ABOUT, name) || fieldNamed(shape, name) !== null
   }
 
   #of(at: number, path: readonly (string | number)[], column: ColumnExpression): Read {
-    const about = ABOUT[path[0]!]
+    const about = Object.hasOwn(ABOUT, path[0]!) ? ABOUT[path[0]!] : undefined
     if (about !== undefined) {
       const read = reader(path.slice(1))
       return (rows) => (rows[at] ? read(about(rows[at])) : null)

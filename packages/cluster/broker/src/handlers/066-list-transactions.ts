@@ -6,6 +6,7 @@
  * - v2: a pattern that must match the whole id. It has the syntax of RE2. For a wrong pattern the response is
  *   INVALID_REGULAR_EXPRESSION.
  */
+import { Pattern, PatternError } from '@ottla/base/pattern'
 import {
   createListTransactionsResponse,
   ErrorCode,
@@ -14,7 +15,6 @@ import {
   type ListTransactionsResponse,
   ListTransactionsResponseType,
 } from '@ottla/protocol'
-import { RE2JS, RE2JSSyntaxException } from 're2js'
 import { type AnyHandler, type Call, handler } from '../handler.ts'
 
 export const listTransactionsHandler: AnyHandler = handler<ListTransactionsRequest, ListTransactionsResponse>({
@@ -37,10 +37,10 @@ async function listTransactions(request: ListTransactionsRequest, call: Call): P
 function matcherOf(pattern: string | null): ((transactionalId: string) => boolean) | null {
   if (pattern === null || pattern === '') return () => true
   try {
-    const compiled = RE2JS.compile(pattern)
+    const compiled = new Pattern(pattern)
     return (transactionalId) => compiled.matches(transactionalId)
   } catch (error) {
-    if (error instanceof RE2JSSyntaxException) return null
+    if (error instanceof PatternError) return null
     throw error
   }
 }

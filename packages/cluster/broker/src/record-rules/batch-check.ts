@@ -1,4 +1,4 @@
-import type { LoopBudget } from '@ottla/base'
+import { abridgedString, type LoopBudget } from '@ottla/base'
 import type { RecordError } from '@ottla/log'
 import { batchError, ErrorCode, produceLimits, RecordCursor, readHeaders } from '@ottla/protocol'
 import { recordsError } from '../produce/checks.ts'
@@ -6,6 +6,8 @@ import type { RecordCheck } from './rules.ts'
 
 /** More bad records of a batch get no message. */
 const MAX_ERRORS = 100
+/** A message may quote the schema or the record. */
+const MAX_MESSAGE = 2000
 /** Checking a record takes as long as decompressing its size times this factor, plus `RECORD_WORK_BYTES`. */
 const CHECK_COST = 8
 const RECORD_WORK_BYTES = 256
@@ -14,6 +16,14 @@ export interface Refusal {
   readonly errorCode: number
   readonly errorMessage: string
   readonly recordErrors: readonly RecordError[]
+}
+
+/** Other batches wait for a check that pauses. After this error a producer splits the batch. */
+const MAX_TURNS = 200
+const TOO_SLOW: Refusal = {
+  errorCode: ErrorCode.MESSAGE_TOO_LARGE,
+  errorMessage: 'Checking this batch against its schema takes too long. Send smaller batches',
+  recordErrors: [],
 }
 
 /**
@@ -32,10 +42,13 @@ export function* checkBatch(
   cursor.open(batch, 0, produceLimits(batch.length, maxRecordBytes))
   budget.spend(cursor.work)
   const errors: RecordError[] = []
+  let turns = 0
   while (errors.length < MAX_ERRORS && cursor.next()) {
+    if (budget.isSpent && ++turns > MAX_TURNS) return TOO_SLOW
     while (budget.isSpent) yield
-    const message = check({ key: cursor.key, value: cursor.value, headers: readHeaders(cursor) })
-    if (message !== null) errors.push({ batchIndex: cursor.recordsRead - 1, message })
+    const message = budget.timed(() => check({ key: cursor.key, value: cursor.value, headers: readHeaders(cursor) }))
+    if (message !== null)
+      errors.push({ batchIndex: cursor.recordsRead - 1, message: abridgedString(message, MAX_MESSAGE) })
     budget.spend(RECORD_WORK_BYTES * (1 + cursor.headerCount) + CHECK_COST * (cursor.recordEnd - cursor.recordStart))
   }
   // The limit of the topic may grow before the log sees the batch, and then it would store unchecked records.

@@ -12,9 +12,10 @@ import {
 } from '@ottla/protocol'
 import { type TopicWriter, writeToTopic } from '../produce/write-to-topic.ts'
 
-/** More events than this do not wait for the topic. They are still in the log. */
-const MAX_WAITING = 10_000
-const MAX_IN_BATCH = 500
+/** Events beyond this size do not wait for the topic. They are still in the log. */
+const MAX_WAITING_BYTES = 16 * 1024 * 1024
+/** Half of the default of `max.message.bytes`, which leaves room for the event that exceeds it. */
+const MAX_BATCH_BYTES = 512 * 1024
 const CREATE_TIMEOUT_MS = 30_000
 
 export interface AuditTopicOptions extends TopicWriter {
@@ -24,7 +25,8 @@ export interface AuditTopicOptions extends TopicWriter {
 export class AuditTopic {
   readonly #options: AuditTopicOptions
   readonly #topic: string
-  #waiting: AuditEvent[] = []
+  readonly #waiting: { readonly time: number; readonly value: Buffer }[] = []
+  #waitingBytes = 0
   #isWriting = false
 
   constructor(options: AuditTopicOptions, topic: string) {
@@ -33,18 +35,24 @@ export class AuditTopic {
   }
 
   add(event: AuditEvent): void {
-    if (this.#waiting.length < MAX_WAITING) this.#waiting.push(event)
+    if (this.#waitingBytes >= MAX_WAITING_BYTES) return
+    const value = Buffer.from(JSON.stringify(event))
+    this.#waiting.push({ time: event.time, value })
+    this.#waitingBytes += value.length
     if (!this.#isWriting) void this.#write()
   }
 
   async #write(): Promise<void> {
     this.#isWriting = true
     while (this.#waiting.length > 0) {
-      const events = this.#waiting.splice(0, MAX_IN_BATCH)
+      let [count, bytes] = [0, 0]
+      while (count < this.#waiting.length && bytes < MAX_BATCH_BYTES) bytes += this.#waiting[count++]!.value.length
+      const events = this.#waiting.splice(0, count)
+      this.#waitingBytes -= bytes
       try {
         await this.#createTopic()
         const builder = new BatchBuilder()
-        for (const event of events) builder.append(event.time, null, Buffer.from(JSON.stringify(event)), [])
+        for (const { time, value } of events) builder.append(time, null, value)
         await writeToTopic(this.#options, this.#topic, this.#options.id, builder.build())
       } catch (error) {
         const fields = { topic: this.#topic, events: events.length, error }

@@ -2,7 +2,9 @@
  * Finds out which metrics a client should send. Every `client-metrics` resource whose patterns match the client adds
  * its metrics.
  */
+
 import { crc32c, type Uuid } from '@ottla/base'
+import { Pattern, PatternError } from '@ottla/base/pattern'
 import { type ConfigResolver, ConfigResourceType, type MetadataImage } from '@ottla/metadata'
 
 /** The properties of a client by their names in `match`. */
@@ -50,7 +52,13 @@ export function isWanted({ metrics }: Subscription, name: string): boolean {
 function matches(pattern: string, client: ClientProperties): boolean {
   const at = pattern.indexOf('=')
   const text = client[pattern.slice(0, at).trim()] ?? ''
-  return text.length <= MAX_MATCHED_LENGTH && new RegExp(`^(?:${pattern.slice(at + 1).trim()})$`).test(text)
+  try {
+    return text.length <= MAX_MATCHED_LENGTH && Pattern.ofConfig(pattern.slice(at + 1).trim()).matches(text)
+  } catch (error) {
+    // Only Apache Kafka can have stored a pattern that RE2 does not have. It selects no client here.
+    if (error instanceof PatternError) return false
+    throw error
+  }
 }
 
 function listOf(text = ''): string[] {

@@ -2,6 +2,7 @@
  * Checks which configs a resource may have, and with which values. Kafka's controller checks all configs of a resource
  * at every change, including old ones. A broker also checks its own.
  */
+import { Pattern } from '@ottla/base/pattern'
 import { type ConfigDefinition, ConfigError } from './definition.ts'
 import {
   brokerConfigOf,
@@ -87,10 +88,10 @@ export function validateClientMetricsConfigs(
 
 function isExpression(text: string): boolean {
   try {
-    RegExp(text)
+    Pattern.ofConfig(text)
     return true
   } catch {
-    // An invalid pattern gives a SyntaxError.
+    // An invalid pattern gives a PatternError.
     return false
   }
 }

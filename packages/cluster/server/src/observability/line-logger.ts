@@ -1,5 +1,8 @@
-/** Writes one line for each event. It escapes all values, so that no client can forge a line. */
-import { type Clock, type Logger, type LogLevel, LogLevels } from '@ottla/base'
+/** Writes one line for each event. Values are escaped and abridged, so no client can forge a line or make it huge. */
+import { abridged, abridgedString, type Clock, type Logger, type LogLevel, LogLevels } from '@ottla/base'
+
+/** For the message and for each value. */
+const MAX_LENGTH = 8000
 
 /** `level` is for all loggers whose level nobody changes. */
 export function lineLogger(clock: Clock, level: LogLevel, write: (line: string) => void): Logger {
@@ -15,7 +18,7 @@ function named(name: string, levels: LogLevels, clock: Clock, write: (line: stri
       const at = new Date(clock.now()).toISOString()
       const text = fields === undefined ? '' : fieldText(fields)
       write(
-        `${at} ${wanted.toUpperCase().padEnd(5)} ${name === '' ? '' : `[${name}] `}${escapeControls(message)}${text}\n`,
+        `${at} ${wanted.toUpperCase().padEnd(5)} ${name === '' ? '' : `[${name}] `}${escapeControls(abridgedString(message, MAX_LENGTH))}${text}\n`,
       )
     },
     child: (child) => {
@@ -34,12 +37,12 @@ function fieldText(fields: Readonly<Record<string, unknown>>): string {
 
 function valueText(value: unknown): string {
   if (typeof value === 'number' || typeof value === 'boolean' || value === null) return String(value)
-  if (value instanceof Error) return quoted(value.stack ?? value.message)
-  if (typeof value === 'string') return /^[\w.:/@-]+$/.test(value) ? value : quoted(value)
+  if (value instanceof Error) return quoted(abridgedString(value.stack ?? value.message, MAX_LENGTH))
+  if (typeof value === 'string') {
+    return value.length <= MAX_LENGTH && /^[\w.:/@-]+$/.test(value) ? value : quoted(abridgedString(value, MAX_LENGTH))
+  }
   if (typeof value === 'bigint') return String(value)
-  return quoted(
-    JSON.stringify(value, (_, inner: unknown) => (typeof inner === 'bigint' ? String(inner) : inner)) ?? 'undefined',
-  )
+  return quoted(JSON.stringify(abridged(value)) ?? 'undefined')
 }
 
 function quoted(text: string): string {

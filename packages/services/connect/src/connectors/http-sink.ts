@@ -1,6 +1,7 @@
 /** Sends records to an HTTP address. The settings are those of Aiven's HTTP sink. */
+
 import { setTimeout as pause } from 'node:timers/promises'
-import { webAddress } from '@ottla/base'
+import { responseText, webAddress } from '@ottla/base'
 import { boolean, int, long, password, string } from '../config/key.ts'
 import { type Connector, type SinkRecord, sinkConnector } from '../connector.ts'
 import { textOf } from '../converters/simple.ts'
@@ -36,7 +37,7 @@ export const httpSink: Connector = sinkConnector({
       const limit = AbortSignal.any([signal, AbortSignal.timeout(settings['http.timeout'] * 1000)])
       const response = await fetch(url, { method: 'POST', headers, body, signal: limit })
       // The connection is free for the next request when the response was read.
-      await response.arrayBuffer()
+      await responseText(response)
       if (!response.ok) throw new Error(`${host} responded with ${response.status}`)
     }
     const send = async (body: string): Promise<void> => {

@@ -1,6 +1,7 @@
 /** Asks an HTTP address for JSON again and again, and sends each item of the response. */
+
 import { setTimeout as pause } from 'node:timers/promises'
-import { parseJson, webAddress } from '@ottla/base'
+import { parseJson, responseText, webAddress } from '@ottla/base'
 import { int, long, password, string } from '../config/key.ts'
 import type { Config } from '../config/read.ts'
 import { type Connector, type SourceRecord, sourceConnector } from '../connector.ts'
@@ -69,7 +70,7 @@ async function itemsAfter(settings: Settings, offset: string, signal: AbortSigna
   const headers = { accept: 'application/json', ...(authorization === null ? {} : { authorization }) }
   const limit = AbortSignal.any([signal, AbortSignal.timeout(settings['http.timeout'] * 1000)])
   const [status, body] = await fetch(url, { headers, signal: limit })
-    .then(async (response) => [response.status, await response.text()] as const)
+    .then(async (response) => [response.status, await responseText(response)] as const)
     .catch((error: unknown) => {
       throw new RetriableError(`${host} does not respond`, { cause: error })
     })

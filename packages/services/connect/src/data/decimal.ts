@@ -5,9 +5,28 @@
 import { DataError } from '../errors.ts'
 import type { Schema } from './schema.ts'
 
+/**
+ * A schema or a record chooses scale and digits. With a large scale, one byte becomes a huge string, and the time for
+ * converting a bigint grows faster than its size. PostgreSQL allows a declared scale of 1000, and 131,072 digits.
+ */
+const MAX_SCALE = 1000
+const MAX_DIGITS = 150_000
+/** A byte holds 2.4 digits. */
+const MAX_BYTES = 62_500
+
+function checkScale(scale: number): void {
+  if (Math.abs(scale) > MAX_SCALE)
+    throw new DataError(`the scale of a decimal must be within ±${MAX_SCALE}, not ${scale}`)
+}
+
+function tooManyDigits(): DataError {
+  return new DataError(`a decimal may have at most ${MAX_DIGITS} digits`)
+}
+
 export function scaleOf(schema: Schema): number {
   const scale = Number(schema.parameters?.['scale'])
   if (!Number.isInteger(scale)) throw new DataError('the schema of a Decimal needs the parameter `scale`')
+  checkScale(scale)
   return scale
 }
 
@@ -17,6 +36,8 @@ export function decimalToBytes(text: string, scale: number): Buffer {
 }
 
 export function decimalToInteger(text: string, scale: number): bigint {
+  checkScale(scale)
+  if (text.length > MAX_DIGITS) throw tooManyDigits()
   const match = /^([+-]?)(\d+)(?:\.(\d*))?$/.exec(text)
   if (match === null) throw new DataError(`${JSON.stringify(text)} is not a decimal`)
   const [, sign, whole, fraction = ''] = match
@@ -28,6 +49,8 @@ export function decimalToInteger(text: string, scale: number): bigint {
 }
 
 export function decimalToText(bytes: Uint8Array, scale: number): string {
+  checkScale(scale)
+  if (bytes.length > MAX_BYTES) throw tooManyDigits()
   const unscaled = integerOf(bytes)
   if (scale <= 0) return String(unscaled * 10n ** BigInt(-scale))
   const digits = String(unscaled < 0n ? -unscaled : unscaled).padStart(scale + 1, '0')
@@ -35,7 +58,7 @@ export function decimalToText(bytes: Uint8Array, scale: number): string {
 }
 
 function bytesOf(integer: bigint): Buffer {
-  let size = 1
+  let size = Math.max(1, Math.floor((integer < 0n ? -integer : integer).toString(16).length / 2))
   while (BigInt.asIntN(size * 8, integer) !== integer) size++
   return Buffer.from(
     BigInt.asUintN(size * 8, integer)

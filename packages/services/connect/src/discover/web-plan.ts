@@ -1,4 +1,5 @@
 /** Settings for a web address. A search engine gets documents, and every other server requests. */
+import { parseJson, responseText } from '@ottla/base'
 import type { Props } from '../config/read.ts'
 import { ConfigError } from '../errors.ts'
 import { PLAIN_JSON, type Plan, safeName, TEXT } from './plan.ts'
@@ -52,6 +53,8 @@ async function isSearchEngine(url: URL, authorization: string | null): Promise<b
     throw new ConfigError(`nothing responds at ${url.href} (${code}). Start the web server, or correct the address`)
   })
   if (!isRoot || !/^application\/json\b/.test(response.headers.get('content-type') ?? '')) return false
-  const answer = (await response.json().catch(() => null)) as { cluster_name?: string; version?: object } | null
+  const answer = (await responseText(response)
+    .then(parseJson)
+    .catch(() => null)) as { cluster_name?: string; version?: object } | null
   return answer?.cluster_name !== undefined && answer.version !== undefined
 }

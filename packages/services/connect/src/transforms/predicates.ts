@@ -1,4 +1,5 @@
 /** Predicates decide which records a transformation changes. */
+import { Pattern } from '@ottla/base/pattern'
 import { string } from '../config/key.ts'
 import { type Config, type ConfigDef, type Props, readConfig } from '../config/read.ts'
 import { ConfigError } from '../errors.ts'
@@ -24,8 +25,8 @@ function predicate<D extends ConfigDef>(
 export const predicates: readonly PredicateType[] = [
   predicate('TopicNameMatches', { pattern: string('A regular expression for the whole name.') }, ({ pattern }) => {
     try {
-      const regex = new RegExp(`^(?:${pattern})$`)
-      return ({ topic }) => regex.test(topic)
+      const regex = Pattern.ofConfig(pattern)
+      return ({ topic }) => regex.matches(topic)
     } catch (error) {
       throw new ConfigError(`Invalid pattern: ${(error as Error).message}`)
     }

@@ -1,4 +1,5 @@
 /** Transformations that change the topic. */
+import { Pattern } from '@ottla/base/pattern'
 import { string } from '../config/key.ts'
 import { ConfigError, DataError } from '../errors.ts'
 import { dateFormat } from './date-format.ts'
@@ -11,19 +12,15 @@ const regexConfig = {
 
 export const regexRouter: TransformationType = onRecord('RegexRouter', regexConfig, ({ regex, replacement }) => {
   const pattern = patternOf(regex)
-  return (record) => ({ ...record, topic: record.topic.replace(pattern, replacement) })
+  return (record) => ({ ...record, topic: pattern.replaceAll(record.topic, replacement) })
 })
 
-function patternOf(regex: string): RegExp {
+function patternOf(regex: string): Pattern {
   try {
-    return new RegExp(`^(?:${regex})$`, 'v')
-  } catch {
-    try {
-      // Some characters need no backslash here.
-      return new RegExp(`^(?:${regex})$`)
-    } catch (error) {
-      throw new ConfigError(`Invalid regex: ${(error as Error).message}`)
-    }
+    // The first call refuses a pattern such as `a)(b`, which the brackets would make valid.
+    return new Pattern(`^(?:${Pattern.ofConfig(regex).source})$`)
+  } catch (error) {
+    throw new ConfigError(`Invalid regex: ${(error as Error).message}`)
   }
 }
 

@@ -2,7 +2,9 @@
  * Runs a task of a sink: reads records, converts and transforms them, gives them to the connector, and commits the
  * offsets.
  */
+
 import { backoffMs } from '@ottla/base'
+import { Pattern } from '@ottla/base/pattern'
 import { type Consumer, type ConsumerRecord, KafkaError, type RecordBatch } from '@ottla/client'
 import { readConfig } from '../config/read.ts'
 import type { SinkConnector, SinkRecord, SinkTask, TopicOffset } from '../connector.ts'
@@ -260,5 +262,9 @@ function topicsOf(config: SinkConfig): readonly (string | RegExp)[] {
   if ((pattern === '') === (config.topics.length === 0)) {
     throw new ConfigError('Must configure one of topics or topics.regex')
   }
-  return pattern === '' ? config.topics : [new RegExp(`^(?:${pattern})$`)]
+  try {
+    return pattern === '' ? config.topics : [Pattern.ofConfig(pattern).asSubscription()]
+  } catch (error) {
+    throw new ConfigError(`Invalid topics.regex: ${(error as Error).message}`)
+  }
 }

@@ -1,5 +1,7 @@
 /** Asks the consoles of all brokers for what only they know. */
+
 import type { Clock } from '@ottla/base'
+import { parseJson, responseText } from '@ottla/base'
 import type { Admin, ClusterDescription } from '@ottla/client'
 import type { BrokerFacts } from '../api-types.ts'
 import type { OwnBroker } from './facts.ts'
@@ -99,7 +101,7 @@ export class AllBrokers {
         redirect: 'error',
         signal: AbortSignal.any([signal, AbortSignal.timeout(TIMEOUT_MS)]),
       })
-      const facts = (await response.json()) as Signed
+      const facts = parseJson(await responseText(response)) as Signed
       // Another application may have the port now.
       if (facts.broker !== id || facts.clusterId !== clusterId) return null
       this.#last.set(`${id} ${path}`, { facts, atMs: this.#clock.monotonic() })

@@ -1,5 +1,5 @@
 /** Talks to a worker of Kafka Connect: of Ottla, or of Apache Kafka. */
-import { webAddress } from '@ottla/base'
+import { responseText, webAddress } from '@ottla/base'
 import { ApiError } from '../http/route.ts'
 
 const LIMIT_MS = 15_000
@@ -76,7 +76,7 @@ export class ConnectWorker {
       if (signal.aborted) throw error
       throw new ApiError(502, 'NO_WORKER', `no worker of Kafka Connect responds at ${this.#url}`)
     }
-    const text = await response.text()
+    const text = await responseText(response)
     const answer: unknown = text === '' ? null : JSON.parse(text)
     if (response.ok) return answer
     const { message = `the worker responds with ${response.status}` } = (answer ?? {}) as { message?: string }

@@ -13,11 +13,24 @@ export function containing(text: string): (record: Candidate) => boolean {
     has(value) || has(key) || headers.some((header) => header.key.toLowerCase().includes(wanted) || has(header.value))
 }
 
+const ESCAPE = /\\u([\da-f]{4})/gi
+const PIECE_LENGTH = 64 * 1024
+
 /** JSON may write a letter as `\u00fc`. */
 function readable(bytes: Buffer): string {
   const text = bytes.toString()
   if (!text.includes('\\u')) return text
-  return text.replace(/\\u([\da-f]{4})/gi, (_, code: string) => String.fromCharCode(Number.parseInt(code, 16)))
+  // `replace` holds all matches at once, so it gets the string in pieces. None ends inside an escape.
+  const pieces: string[] = []
+  for (let at = 0; at < text.length; ) {
+    const next = text.indexOf('\\u', at + PIECE_LENGTH)
+    const end = next < 0 ? text.length : next
+    pieces.push(
+      text.slice(at, end).replace(ESCAPE, (_, code: string) => String.fromCharCode(Number.parseInt(code, 16))),
+    )
+    at = end
+  }
+  return pieces.join('')
 }
 
 /** A name, a colon and a value. An object or a list as the value has its own pairs. */

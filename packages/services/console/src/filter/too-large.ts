@@ -3,12 +3,13 @@
  * thread inside `JSON.parse` or `JSON.stringify`. If the thread has no memory left there, Node aborts the whole broker.
  */
 
+import { hasMoreJsonValues } from '@ottla/base'
+
 /** In bytes or characters. */
 export const MAX_DECODED: number = 16 * 1024 * 1024
 /** A part is an object, a list, or one of their entries. */
 const MAX_PARTS = 250_000
 
-const [QUOTE, COMMA, BRACKET, BACKSLASH, BRACE] = Buffer.from('",[\\{')
 const BEGINS_WITH_BRACKET = /^\s*(?:[[{]|$)/
 
 export class TooLarge extends Error {
@@ -22,15 +23,7 @@ export function checkJson(bytes: Buffer): void {
   if (bytes.length <= MAX_PARTS) return
   if (bytes.length > MAX_DECODED) throw new TooLarge()
   if (!BEGINS_WITH_BRACKET.test(bytes.toString('latin1', 0, 100))) return
-  let parts = 0
-  let isInText = false
-  for (let at = 0; at < bytes.length; at++) {
-    const byte = bytes[at]
-    if (byte === BACKSLASH) at++
-    else if (byte === QUOTE) isInText = !isInText
-    else if (!isInText && (byte === COMMA || byte === BRACKET || byte === BRACE)) parts++
-  }
-  if (parts > MAX_PARTS) throw new TooLarge()
+  if (hasMoreJsonValues(bytes, MAX_PARTS)) throw new TooLarge()
 }
 
 /**

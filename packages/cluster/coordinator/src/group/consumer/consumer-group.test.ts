@@ -1,13 +1,10 @@
 import { SimRandom } from '@ottla/io-sim'
 import { ErrorCode } from '@ottla/protocol'
-import { beforeAll, describe, expect, it } from 'vitest'
+import { describe, expect, it } from 'vitest'
 import { beat, Member, settle, worldWith } from '../../test-support/consumer-member.ts'
 import type { ShardWorld } from '../../test-support/shard-world.ts'
-import { loadPatterns } from './patterns.ts'
 
 const stateOf = (world: ShardWorld): string => world.shard.describeConsumerGroup('g').groupState
-
-beforeAll(loadPatterns)
 
 describe('a consumer group', () => {
   it('gives all partitions to the first member in its first response', () => {

@@ -24,7 +24,7 @@ export function resolvePatterns(
   for (const pattern of used) {
     const before = group.patterns.get(pattern)
     const matches = compile(pattern)
-    if (matches === null || describable === null) {
+    if (describable === null) {
       isComplete = false
       patterns.set(pattern, before?.topics ?? [])
       continue

@@ -163,10 +163,13 @@ function mySqlGtid(from: BinlogCursor): BinlogBody {
   return { kind: 'begin', gtid, micros: here >> 55n === 0n ? here : time() }
 }
 
+/** The largest `max_allowed_packet` of a server. */
+const MAX_EVENT_BYTES = 1024 ** 3
+
 /** The lowest three bits of the first byte say how many bytes the length has. zlib does not need the length. */
 function decompressed(from: BinlogCursor): Buffer {
   from.skip(from.uint(1) & 7)
-  return inflateSync(from.rest())
+  return inflateSync(from.rest(), { maxOutputLength: MAX_EVENT_BYTES })
 }
 
 /** Columns that are not in the log are undefined. */

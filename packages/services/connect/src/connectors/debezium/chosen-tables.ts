@@ -31,7 +31,7 @@ export class ChosenTables {
   /** The chosen tables, in the order of `table.include.list`. */
   among<T>(tables: readonly T[], nameOf: (table: T) => Name): T[] {
     const patterns = this.#config['table.include.list'].map(patternOf)
-    const place = (table: T): number => patterns.findIndex((pattern) => pattern.test(nameOf(table).join('.')))
+    const place = (table: T): number => patterns.findIndex((pattern) => pattern.matches(nameOf(table).join('.')))
     return tables.filter((table) => this.has(nameOf(table))).sort((a, b) => place(a) - place(b))
   }
 
@@ -57,6 +57,6 @@ export class ChosenTables {
 function chooser(included: readonly string[], excluded: readonly string[]): Chooser {
   const [wanted, unwanted] = [included.map(patternOf), excluded.map(patternOf)]
   return (name) =>
-    (wanted.length === 0 || wanted.some((pattern) => pattern.test(name))) &&
-    !unwanted.some((pattern) => pattern.test(name))
+    (wanted.length === 0 || wanted.some((pattern) => pattern.matches(name))) &&
+    !unwanted.some((pattern) => pattern.matches(name))
 }

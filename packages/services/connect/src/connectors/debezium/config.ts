@@ -1,4 +1,5 @@
 /** The settings of all connectors that follow the log of a database. */
+import { Pattern } from '@ottla/base/pattern'
 import { boolean, type ConfigKey, int, list, string } from '../../config/key.ts'
 import type { ConfigDefOf } from '../../config/read.ts'
 
@@ -60,11 +61,11 @@ function problemOfPattern(pattern: string): string | null {
   try {
     patternOf(pattern)
     return null
-  } catch {
-    return `${pattern} is not a pattern`
+  } catch (error) {
+    return `${pattern} is not a pattern: ${(error as Error).message}`
   }
 }
 
-export function patternOf(pattern: string): RegExp {
-  return new RegExp(`^(?:${pattern})$`, 'i')
+export function patternOf(pattern: string): Pattern {
+  return Pattern.ofConfig(pattern, { ignoreCase: true })
 }

@@ -1,5 +1,5 @@
 /** Sends requests to Elasticsearch or OpenSearch. */
-import { parseJson, type WebAddress, webAddress } from '@ottla/base'
+import { parseJson, responseText, type WebAddress, webAddress } from '@ottla/base'
 import { RetriableError } from '../../errors.ts'
 import type { SearchConfig } from './config.ts'
 
@@ -39,7 +39,7 @@ export class SearchClient {
         ...(body === null ? {} : { 'content-type': type }),
       }
       const response = await fetch(`${server.url.replace(/\/$/, '')}${path}`, { method, headers, body, signal })
-      const text = await response.text()
+      const text = await responseText(response)
       answer = { status: response.status, body: text !== '' && isJson(response) ? parseJson(text) : text }
     } catch (error) {
       throw this.#away((error as Error).cause instanceof Error ? (error as { cause: Error }).cause : (error as Error))

@@ -2,6 +2,7 @@
  * Changes of MongoDB's documents. The settings, the records and the stored offsets are those of MongoDB's own
  * connector.
  */
+import { Pattern } from '@ottla/base/pattern'
 import type { ChangeStreamOptions, Document, MongoClient } from 'mongodb'
 import {
   type Connector,
@@ -146,12 +147,12 @@ class Changes {
   async #collections(client: MongoClient): Promise<readonly (readonly [database: string, collection: string])[]> {
     const { database, collection, 'copy.existing.namespace.regex': older } = this.#config
     if (collection !== '') return [[database, collection]]
-    const pattern = new RegExp(this.#config['startup.mode.copy.existing.namespace.regex'] || older)
+    const pattern = Pattern.ofConfig(this.#config['startup.mode.copy.existing.namespace.regex'] || older)
     const all =
       database === '' ? (await client.db().admin().listDatabases({ nameOnly: true })).databases : [{ name: database }]
     const found: [string, string][] = []
     for (const { name: db } of all.filter(({ name }) => !OWN_DATABASES.includes(name))) {
-      for (const name of await collectionsOf(client, db)) if (pattern.test(`${db}.${name}`)) found.push([db, name])
+      for (const name of await collectionsOf(client, db)) if (pattern.isFoundIn(`${db}.${name}`)) found.push([db, name])
     }
     return found
   }

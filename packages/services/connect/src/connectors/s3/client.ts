@@ -1,5 +1,7 @@
 /** Stores objects in S3 and in servers with the same interface. */
+
 import { createHash } from 'node:crypto'
+import { responseText } from '@ottla/base'
 import type { AwsClient } from 'aws4fetch'
 import { ConfigError, RetriableError } from '../../errors.ts'
 import { installed } from '../installed.ts'
@@ -51,7 +53,7 @@ export class S3Client {
     const url = new URL(this.#bucket)
     url.pathname += name.split('/').map(encodeURIComponent).join('/')
     const response = await this.#send('PUT', url, body)
-    const answer = await response.text()
+    const answer = await responseText(response)
     if (response.ok) return
     const [code, reason] = ['Code', 'Message'].map((tag) => new RegExp(`<${tag}>(.*?)</${tag}>`, 's').exec(answer)?.[1])
     const message = `the server did not store ${name}: ${code ?? response.status} ${reason ?? ''}`.trim()

@@ -1,0 +1,55 @@
+/** Small schemas and records that would take minutes or gigabytes. Without a budget, these tests do not end in time. */
+import { expect, it } from 'vitest'
+import { formats } from './formats.ts'
+import { isProtobuf } from './protobuf/protobuf.ts'
+import { decoded, type Framed, mismatch } from './serde/decode.ts'
+import { typeScriptOf } from './typescript.ts'
+
+const many = <T>(length: number, make: (n: number) => T): T[] => Array.from({ length }, (_, n) => make(n))
+const parse = (type: string, schema: unknown) =>
+  formats[type]!.parse(typeof schema === 'string' ? schema : JSON.stringify(schema), [])
+const proto = (fields: number): string =>
+  `syntax = "proto3"; message A { repeated A a = 1; ${many(fields, (n) => `int32 f${n} = ${20_000 + n};`).join('')}}`
+
+function record(schemaType: string, text: unknown, data: Buffer): Framed {
+  const schema = parse(schemaType, text)
+  return {
+    known: { schemaType, schema },
+    data,
+    message: isProtobuf(schema) ? schema.parsed.file.messageType[0]! : null,
+  }
+}
+
+it('refuses to parse huge schemas', () => {
+  const symbols = many(200_000, (n) => `s${n}`)
+  expect(() => parse('AVRO', { type: 'enum', name: 'A', symbols })).toThrow(/too large/)
+  expect(() => parse('JSON', { enum: symbols })).toThrow(/too large/)
+  expect(() => parse('PROTOBUF', proto(60_000))).toThrow(/too large/)
+})
+
+it('compares a large enum in linear time', () => {
+  const schema = () => parse('AVRO', { type: 'enum', name: 'A', symbols: many(90_000, (n) => `s${n}`) })
+  expect(schema().problemsReading(schema())).toEqual([])
+})
+
+it('has one budget for all patterns of a comparison', () => {
+  const patternProperties = Object.fromEntries(many(300, (n) => [`x${n}${'[a-z]{1000}'.repeat(60)}`, {}]))
+  const old = parse('JSON', { type: 'object', properties: { a: { type: 'string' } } })
+  expect(() => parse('JSON', { type: 'object', patternProperties }).problemsReading(old)).toThrow(/takes too long/)
+})
+
+it('gives up the types of a schema whose parts each use the next one twice', () => {
+  const part = (n: number) => ({ $ref: `#/$defs/d${n}` })
+  const $defs = Object.fromEntries(many(40, (n) => [`d${n}`, { allOf: [part(n + 1), part(n + 1)] }])) as object
+  const schema = parse('JSON', { type: 'object', properties: { a: part(0) }, $defs: { ...$defs, d40: {} } })
+  expect(() => typeScriptOf(schema, 'Deep')).toThrow(/takes too long/)
+})
+
+it('gives up a record whose bytes each stand for much work', () => {
+  const empty = Buffer.alloc(200_000, Buffer.from([0x0a, 0]))
+  expect(mismatch(record('PROTOBUF', proto(1000), empty))).toMatch(/takes too long/)
+  const items = { enum: many(20_000, (n) => 20_000 - n) }
+  const ones = Buffer.from(JSON.stringify(many(100_000, () => 1)))
+  expect(mismatch(record('JSON', { type: 'array', items }, ones))).toMatch(/takes too long/)
+  expect(() => decoded(record('JSON', {}, Buffer.from(`[${'0,'.repeat(1_000_001)}0]`)))).toThrow(/1000000 values/)
+})

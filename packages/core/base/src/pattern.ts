@@ -1,0 +1,95 @@
+/**
+ * Regular expressions from outside: from requests, schemas, configs and queries. JavaScript's engine backtracks, so a
+ * short pattern can stop a process. RE2 needs linear time. This file has its own entry point, because the client does
+ * not need the library.
+ */
+import { RE2JS } from 're2js'
+
+/** RE2 needs some hundred bytes for each instruction, and may run all of them for each character of the input. */
+const MAX_INSTRUCTIONS = 20_000
+const TOKEN =
+  /\\Q.*?(?:\\E|$)|\\x\{\w+\}|\\.|\[\^?\]?(?:\[:\^?\w+:\]|\\.|[^\]\\])*\]?|\(\?[\w-]*\)|\{\d+(?:,\d*)?\}|./gs
+/** A class such as `\pL` has hundreds of ranges, and the compiler copies them. */
+const UNICODE_CLASS_INSTRUCTIONS = 50
+
+/** A pattern that is not valid in RE2's syntax, or that is too large. */
+export class PatternError extends Error {
+  override readonly name = 'PatternError'
+}
+
+export interface PatternOptions {
+  readonly ignoreCase?: boolean
+  /** Default 20,000. */
+  readonly maxInstructions?: number
+}
+
+export class Pattern {
+  readonly source: string
+  /** An estimate of the compiled size. A match takes at most this many steps for each character. */
+  readonly instructions: number
+  readonly #compiled: RE2JS
+
+  /** Throws PatternError. RE2 has no lookaround and no backreferences. */
+  constructor(source: string, { ignoreCase = false, maxInstructions = MAX_INSTRUCTIONS }: PatternOptions = {}) {
+    this.source = source
+    this.instructions = source.length > maxInstructions ? source.length : instructionsOf(source, maxInstructions)
+    if (this.instructions > maxInstructions) throw new PatternError('the pattern is too long or repeats too much')
+    try {
+      this.#compiled = RE2JS.compile(source, ignoreCase ? RE2JS.CASE_INSENSITIVE : 0)
+    } catch (error) {
+      throw new PatternError((error as Error).message)
+    }
+  }
+
+  /** For a config that is written for Java. RE2 would read the intersection `[a-z&&[^x]]` as something else. */
+  static ofConfig(source: string, options?: PatternOptions): Pattern {
+    const pattern = new Pattern(source, options)
+    if ([...source.matchAll(TOKEN)].some(([token]) => token.startsWith('[') && token.includes('&&'))) {
+      throw new PatternError('RE2 has no intersection of character classes (&&)')
+    }
+    return pattern
+  }
+
+  /** True if the whole string matches. */
+  matches(text: string): boolean {
+    return this.#compiled.matches(text)
+  }
+
+  /** True if a part of the string matches. */
+  isFoundIn(text: string): boolean {
+    return this.#compiled.matcher(text).find()
+  }
+
+  /** `$1` in the replacement stands for the first group. */
+  replaceAll(text: string, replacement: string): string {
+    return this.#compiled.matcher(text).replaceAll(replacement)
+  }
+
+  /** For a consumer's subscription, which takes a RegExp and calls only `String.search` with it. */
+  asSubscription(): RegExp {
+    const search = (text: string): number => (this.matches(text) ? 0 : -1)
+    return Object.assign(/(?!)/, { [Symbol.search]: search, toString: () => `/${this.source}/` })
+  }
+}
+
+/** RE2 makes 1000 copies of a part with `{1000}`. Stops counting above `max`. */
+function instructionsOf(source: string, max: number): number {
+  const groupStarts: number[] = []
+  let [count, lastPart] = [0, 0]
+  for (const [token] of source.matchAll(TOKEN)) {
+    if (token === '(') groupStarts.push(count++)
+    else if (token === ')') lastPart = ++count - (groupStarts.pop() ?? 0)
+    else if (/^\{\d/.test(token)) {
+      const copies = Math.max(1, ...token.slice(1, -1).split(',').map(Number))
+      count += lastPart * (copies - 1)
+      lastPart *= copies
+    } else {
+      count += token.startsWith('\\Q') ? token.length : 1
+      count += UNICODE_CLASS_INSTRUCTIONS * (token.match(/\\p/gi)?.length ?? 0)
+      // These tokens are no parts, so a repetition after them counts for the part before them.
+      if (!/^(?:\(\?|\\Q\\E|[*+?])/.test(token)) lastPart = 1
+    }
+    if (count > max) break
+  }
+  return count
+}
