@@ -3,12 +3,15 @@ import { Kafka } from '@ottla/client'
 import { CONNECTORS_TOPIC, startConnect } from '@ottla/host'
 import { CONNECT_PORT } from '@ottla/host/addresses'
 import { ServiceLogin } from '@ottla/host/login'
-import { StopWish } from '@ottla/host/process'
+import { CliError, StopWish } from '@ottla/host/process'
+import { isLoopback } from '@ottla/server'
 import { type ClusterOptions, propertiesOf } from '../client/cluster.ts'
 import { DEFAULT_CLUSTER } from '../client/default-cluster.ts'
 import { kafkaOptionsOf } from '../client/properties.ts'
+import { type ServicePortOptions, serviceTls } from '../input/service-port.ts'
 
-export interface ConnectStartOptions extends ClusterOptions {
+export interface ConnectStartOptions extends ClusterOptions, ServicePortOptions {
+  readonly host?: string
   readonly port?: number
   readonly users?: string
   readonly connector: readonly string[]
@@ -26,13 +29,27 @@ export async function connectStart(options: ConnectStartOptions): Promise<void> 
   const { brokers, ...client } = await kafkaOptionsOf(clientProperties)
   const addresses = brokers as readonly string[]
   const cluster = { ...client, brokers: addresses.length === 0 ? [DEFAULT_CLUSTER] : addresses }
-  const wanted = options.port ?? portOf(all.get('listeners'))
+  const listener = listenerOf(all.get('listeners'))
+  const { host = listener.host, port: wanted = listener.port } = options
+  const tls = await serviceTls(host, options)
+  if (listener.hasTls && tls === undefined) {
+    throw new CliError('`listeners` has https: name a certificate with --certificate', { exitCode: 2 })
+  }
   const topic = all.get('config.storage.topic') ?? CONNECTORS_TOPIC
+  const login = await ServiceLogin.for({ ...cluster, logger: 'error' }, topic, options.users)
+  if (login === null && !isLoopback(host) && options.allowPlaintext !== true) {
+    throw new CliError(
+      `everybody who reaches ${host} could run connectors: name the users with --users, or use --allow-plaintext`,
+      { exitCode: 2 },
+    )
+  }
   const service = await startConnect({
-    host: HOST,
+    host,
+    advertisedHost: all.get('rest.advertised.host.name'),
+    tls,
     port: wanted,
     connect: async () => new Kafka({ clientId: 'ottla-connect', logger: 'info', ...cluster }),
-    login: await ServiceLogin.for({ ...cluster, logger: 'error' }, topic, options.users),
+    login,
     connectors: options.connector,
     runsConnectors: options.connectors,
     props: Object.fromEntries(all),
@@ -50,8 +67,9 @@ export async function connectStart(options: ConnectStartOptions): Promise<void> 
   }
 }
 
-/** Kafka's `listeners=http://:8083` names the port. */
-function portOf(listeners: string | undefined): number {
-  const [, port] = /:(\d+)\s*(?:,|$)/.exec(listeners ?? '') ?? []
-  return port === undefined ? CONNECT_PORT : Number(port)
+/** The first one of Kafka's `listeners`, such as `http://:8083`. Without a host, it is only for this machine. */
+function listenerOf(listeners = `http://:${CONNECT_PORT}`): { host: string; port: number; hasTls: boolean } {
+  const [, scheme, host, port] = /^\s*(https?):\/\/(\[[^\]]*\]|[^:,]*):(\d+)\s*(?:,|$)/i.exec(listeners) ?? []
+  if (port === undefined) throw new CliError(`listeners=${listeners}: write it as http://HOST:PORT`, { exitCode: 2 })
+  return { host: host!.replace(/^\[|\]$/g, '') || HOST, port: Number(port), hasTls: scheme!.toLowerCase() === 'https' }
 }

@@ -36,6 +36,9 @@ const ACTIONS = [
 function addStart(parent: Command): void {
   withCluster(parent.command('start').description('starts a worker'))
     .option('--port <port>', 'port of the HTTP interface (default: 8083)', Number)
+    .option('--host <address>', 'address of the HTTP interface (default: 127.0.0.1)')
+    .option('--certificate <file>', 'a PEM file with the certificate and its private key: the worker has HTTPS')
+    .option('--allow-plaintext', 'other machines may use the worker without TLS or without authentication')
     .option('--connector <file or package>', 'a connector of your own; may be repeated', collect, [])
     .option('--no-connectors', 'runs no connectors, so that you can change or delete one that stops the worker')
     .option('--users <file>', 'who may use the HTTP interface: lines NAME=PASSWORD or NAME=PASSWORD,read')

@@ -1,23 +1,20 @@
 /** `ottla registry`: a schema registry for any Kafka cluster. */
-import { readFile } from 'node:fs/promises'
-import { Kafka, type KafkaOptions } from '@ottla/client'
-import { type RegistryTls, startRegistry } from '@ottla/host'
+import { Kafka } from '@ottla/client'
+import { startRegistry } from '@ottla/host'
 import { REGISTRY_PORT } from '@ottla/host/addresses'
 import { ServiceLogin } from '@ottla/host/login'
-import { CliError, StopWish } from '@ottla/host/process'
-import { isLoopback } from '@ottla/server'
+import { StopWish } from '@ottla/host/process'
 import type { Command } from 'commander'
 import { type ClusterOptions, clusterOf, withCluster, withKafka } from '../client/cluster.ts'
 import { port } from '../input/port.ts'
+import { type ServicePortOptions, serviceTls } from '../input/service-port.ts'
 
-interface RegistryOptions extends ClusterOptions {
+interface RegistryOptions extends ClusterOptions, ServicePortOptions {
   readonly port: number
   readonly topic: string
   readonly group: string
   readonly host: string
-  readonly certificate?: string
   readonly users?: string
-  readonly allowPlaintext?: boolean
 }
 
 export function registry(command: Command): void {
@@ -48,22 +45,18 @@ Examples:
 }
 
 async function run(options: RegistryOptions): Promise<void> {
-  const { host, certificate, allowPlaintext = false } = options
-  if (!isLoopback(host) && certificate === undefined && !allowPlaintext) {
-    throw new CliError(
-      `other machines would reach ${host} without TLS: name a certificate with --certificate, or use --allow-plaintext`,
-      { exitCode: 2 },
-    )
-  }
+  const { host } = options
+  const tls = await serviceTls(host, options)
   // A wrong address is an error now, and not only when the first client comes.
   await withKafka(options, async () => {})
   const cluster = await clusterOf(options)
   const [bootstrap] = cluster.options.brokers as readonly [string]
+  const ca = typeof cluster.options.tls === 'object' ? (cluster.options.tls.ca as string | undefined) : undefined
   const server = await startRegistry({
     host,
     port: options.port,
     login: await ServiceLogin.for(cluster.options, options.topic, options.users),
-    ...(certificate === undefined ? {} : { tls: await tlsOf(certificate, cluster.options) }),
+    ...(tls === undefined ? {} : { tls: { ...tls, ca } }),
     connect: async () => new Kafka({ ...cluster.options, clientId: 'ottla-registry' }),
     topic: options.topic,
     groupId: options.group,
@@ -79,12 +72,4 @@ async function run(options: RegistryOptions): Promise<void> {
     stop.close()
     await server.close()
   }
-}
-
-async function tlsOf(file: string, { tls }: KafkaOptions): Promise<RegistryTls> {
-  const pem = await readFile(file, 'utf8').catch((error: Error) => {
-    throw new CliError(`--certificate: ${error.message}`, { cause: error, exitCode: 2 })
-  })
-  const ca = typeof tls === 'object' ? tls.ca : undefined
-  return { cert: pem, key: pem, ...(ca === undefined ? {} : { ca: ca as string }) }
 }

@@ -8,7 +8,7 @@ import { Kafka, type KafkaOptions } from '@ottla/client'
 import type { LazyService } from '@ottla/host'
 import { startRegistry } from '@ottla/host'
 import { ServiceLogin } from '@ottla/host/login'
-import { expect, it, onTestFinished } from 'vitest'
+import { expect, it, onTestFinished, vi } from 'vitest'
 import { Ottla, removeScratch, scratchDir } from '../child.test-support.ts'
 import { ask } from '../client/connect-worker.ts'
 import { run } from '../commands.test-support.ts'
@@ -106,6 +106,30 @@ it('S54: a service that logs in with a certificate needs a file of users', async
   expect(await ask(as('bob:b'), 'GET', '/connectors')).toEqual([])
   await expect(ask(as('bob:b'), 'DELETE', '/connectors/a')).rejects.toThrow('may only read')
   await expect(ask(as('alice:a,b'), 'DELETE', '/connectors/a')).rejects.toThrow('not found')
+})
+
+it('S54: a worker for other machines needs TLS and users, and says when it is ready', async () => {
+  const { args } = await startWithCertificates()
+  onTestFinished(removeScratch)
+  const users = join(scratchDir(), 'users')
+  writeFileSync(users, 'alice=a\n')
+  const start = ['connect', 'start', '--host', '0.0.0.0']
+  expect((await run(...start)).err).toContain('without TLS')
+  expect((await run(...start, '--certificate', pemFile('node'))).err).toContain('--users')
+  expect((await run('connect', 'start', '-X', 'listeners=https://:0')).err).toContain('--certificate')
+  const small = ['offset', 'status'].flatMap((name) => ['-X', `${name}.storage.partitions=1`])
+  const started = new Ottla(['connect', 'start', ...args, ...small, '--certificate', pemFile('node'), '--users', users])
+  onTestFinished(async () => {
+    started.child.kill()
+    await started.ended
+  })
+  const [url] = /https:\S+/.exec(await started.says('\n'))!
+  const status = async (path: string): Promise<number> => {
+    const [response] = (await once(request(url + path, { ca }).end(), 'response')) as [IncomingMessage]
+    return response.resume().statusCode!
+  }
+  await vi.waitFor(async () => expect(await status('/readyz')).toBe(200), { timeout: 30_000 })
+  expect(await status('/connectors')).toBe(401)
 })
 
 it('S61: `ottla console` with a certificate asks for the password that it prints', async () => {

@@ -1,16 +1,20 @@
 /** A worker of Kafka Connect with its HTTP port. */
 import { resolve } from 'node:path'
 import { pathToFileURL } from 'node:url'
-import type { Address } from '@ottla/base'
+import { type Address, formatAddress } from '@ottla/base'
 import type { Kafka } from '@ottla/client'
 import type { Connector } from '@ottla/connect'
 import type { ServiceLogin } from '../login/service-login.ts'
 import { CliError } from '../process/cli-error.ts'
-import { LazyService, type Service } from './lazy-service.ts'
+import { advertised, LazyService, type LazyServiceOptions, type Service } from './lazy-service.ts'
 
 export interface ConnectServerOptions {
   readonly host: string
   readonly port: number
+  /** The name under which other workers know this one. Default: see `advertised`. */
+  readonly advertisedHost?: string | undefined
+  /** Missing: HTTP without TLS. */
+  readonly tls?: LazyServiceOptions['tls']
   readonly connect: () => Promise<Kafka>
   /** Files or packages with connectors of the user. */
   readonly connectors: readonly string[]
@@ -23,8 +27,8 @@ export interface ConnectServerOptions {
 }
 
 export async function startConnect(options: ConnectServerOptions): Promise<LazyService> {
-  const { host, port } = options
-  return await LazyService.start({ host, port, errorCode: 500 }, (address) => openConnect(options, address))
+  const { host, port, tls } = options
+  return await LazyService.start({ host, port, tls, errorCode: 500 }, (address) => openConnect(options, address))
 }
 
 /** The address is that of its HTTP port. */
@@ -45,7 +49,8 @@ export async function openConnect(
       props,
       plugins,
       runsConnectors,
-      address: `${host}:${port}`,
+      address: formatAddress({ host: options.advertisedHost ?? advertised(host), port }),
+      hasTls: options.tls !== undefined,
       hasAuthentication: login !== null,
       resolve: (given) => resolveReferences(props, given),
     })

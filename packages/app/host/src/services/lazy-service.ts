@@ -3,6 +3,7 @@
  * start of a broker.
  */
 
+import { hostname } from 'node:os'
 import { type Address, formatAddress, MetricRegistry } from '@ottla/base'
 import { respond } from '@ottla/http/light'
 import { type HttpOptions, type HttpServer, type Served, startHttp } from '../http/server.ts'
@@ -24,6 +25,11 @@ export interface LazyServiceOptions {
   readonly errorCode: number
   /** The certificate and its private key as PEM. Missing: HTTP without TLS. */
   readonly tls?: HttpOptions['tls']
+}
+
+/** The name for the peers of a service that listens on `host`. */
+export function advertised(host: string): string {
+  return host === '0.0.0.0' || host === '::' ? hostname() : host
 }
 
 export class LazyService<S extends Service = Service> {

@@ -1,9 +1,8 @@
 /** A schema registry on its own HTTP port. */
-import { hostname } from 'node:os'
 import type { Address } from '@ottla/base'
 import type { Kafka } from '@ottla/client'
 import type { ServiceLogin } from '../login/service-login.ts'
-import { LazyService, type Service } from './lazy-service.ts'
+import { advertised, LazyService, type Service } from './lazy-service.ts'
 
 /** "Error in the backend data store", as in Confluent's registry. */
 const STORE_ERROR = 50_001
@@ -46,7 +45,7 @@ export async function openRegistry(
   const kafka = await connect()
   try {
     const registry = await Opened.open(kafka, {
-      address: isEverywhere(address.host) ? { ...address, host: hostname() } : address,
+      address: { ...address, host: advertised(address.host) },
       ...(tls === undefined ? {} : { tls: { ca: tls.ca } }),
       checksPeers: login !== null,
       ...(topic === undefined ? {} : { topic }),
@@ -62,8 +61,4 @@ export async function openRegistry(
     await kafka.close()
     throw error
   }
-}
-
-function isEverywhere(host: string): boolean {
-  return host === '0.0.0.0' || host === '::'
 }

@@ -7,6 +7,7 @@ import { setTimeout as pause } from 'node:timers/promises'
 import { int, string } from '../config/key.ts'
 import { type Connector, sinkConnector, sourceConnector } from '../connector.ts'
 import { textOf } from '../converters/simple.ts'
+import { allowedPath, problemOfPath } from '../worker/reach.ts'
 
 const PACKAGE = 'org.apache.kafka.connect.file'
 const LOOK_MS = 1000
@@ -21,6 +22,7 @@ export const fileSource: Connector = sourceConnector({
     topic: string('The topic for its lines.'),
     'batch.size': int('The number of lines that are read at once.', { default: 2000 }),
   },
+  validate: ({ file }) => problemOfPath('file', file),
   async *read({ config: { file, topic, 'batch.size': limit }, offsetOf, signal }) {
     const source = { filename: file }
     let position = Number(offsetOf(source)?.['position'] ?? 0)
@@ -59,7 +61,7 @@ export const fileSource: Connector = sourceConnector({
 async function untilThere(file: string, signal: AbortSignal): Promise<FileHandle | null> {
   while (!signal.aborted) {
     try {
-      return await open(file)
+      return await open(allowedPath(file))
     } catch (error) {
       if ((error as NodeJS.ErrnoException).code !== 'ENOENT') throw error
       await pause(LOOK_MS, undefined, { signal }).catch(() => {})
@@ -72,8 +74,9 @@ export const fileSink: Connector = sinkConnector({
   class: `${PACKAGE}.FileStreamSinkConnector`,
   version: '1.0.0',
   config: { file: string('The file for the values. New ones are added at its end.') },
+  validate: ({ file }) => problemOfPath('file', file),
   open: async ({ config: { file } }) => {
-    const stream: WriteStream = createWriteStream(file, { flags: 'a' })
+    const stream: WriteStream = createWriteStream(allowedPath(file), { flags: 'a' })
     // `write` gets each error, too. Without a listener, a full disk would end the process.
     stream.on('error', () => {})
     await once(stream, 'open')

@@ -134,6 +134,8 @@ export class Connectors {
       await this.#worker.configs.write({ type: 'restart-task', connector: name, task })
       return
     }
+    // The states do not say whether the owner has TLS, and a request must not go from HTTPS to HTTP.
+    if (this.#worker.hasTls) throw new HttpError(409, `The worker ${owner} runs this task. Send the request to it`)
     const target = new URL(`/connectors/${encodeURIComponent(name)}/tasks/${task}/restart`, `http://${owner}`)
     const signal = AbortSignal.timeout(RESTART_TIMEOUT_MS)
     const { ok, status } = await fetch(target, { method: 'POST', redirect: 'error', signal })

@@ -204,7 +204,11 @@ export const routes: readonly Route[] = [
   {
     method: 'GET',
     path: '/health',
-    run: () => ({ status: 'healthy', message: 'Worker has completed startup and is ready to handle requests.' }),
+    run: ({ worker }) => {
+      const message = worker.notReady()
+      if (message !== null) return json(503, { status: 'unhealthy', message })
+      return { status: 'healthy', message: 'Worker has completed startup and is ready to handle requests.' }
+    },
   },
   ...connectorRoutes,
   ...pluginRoutes,

@@ -38,12 +38,13 @@ const HIDDEN_REASON = 'the reason is hidden, because it could show the value of 
  * The values of references decide which settings are wrong. But every text of the response comes from `given`. A search
  * for the values in a string would not be enough, because a message can have a part of a value, or a changed one.
  */
-export async function validated({ plugins, resolve }: Worker, given: Props): Promise<Validation> {
+export async function validated({ plugins, resolve, reach }: Worker, given: Props): Promise<Validation> {
   const props = await resolve(given)
   const connector = connectorOf(plugins, props)
+  const errorsFor = (some: Props): Promise<Errors> => reach.run(() => errorsOf(plugins, connector, some))
   const errors = isDeepStrictEqual(props, given)
-    ? await errorsOf(plugins, connector, given)
-    : await errorsWithoutValues(plugins, connector, given, props)
+    ? await errorsFor(given)
+    : await errorsWithoutValues(errorsFor, given, props)
   const configs = keysOf(connector).map(([name, key], at) => {
     const value = props[name] === given[name] ? check(name, key, given).value : given[name]
     const text = shown(value)
@@ -80,16 +81,15 @@ async function errorsOf(plugins: Plugins, connector: Connector | null, props: Pr
 
 /** Shows a message only if the check gives the same message without the values of the references. */
 async function errorsWithoutValues(
-  plugins: Plugins,
-  connector: Connector | null,
+  errorsFor: (props: Props) => Promise<Errors>,
   given: Props,
   resolved: Props,
 ): Promise<Errors> {
-  const errors = await errorsOf(plugins, connector, resolved).catch(() => {
+  const errors = await errorsFor(resolved).catch(() => {
     throw new ConfigError(`The check of the settings has failed: ${HIDDEN_REASON}`)
   })
   if (Object.values(errors).flat().length === 0) return errors
-  const safe = await errorsOf(plugins, connector, given).catch((): Errors => ({}))
+  const safe = await errorsFor(given).catch((): Errors => ({}))
   return Object.fromEntries(
     Object.entries(errors).map(([name, messages]) => [
       name,

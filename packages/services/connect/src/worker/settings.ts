@@ -1,5 +1,5 @@
 /** The settings of a worker: Kafka's `connect-distributed.properties`. */
-import { boolean, type ConfigKey, className, int, long, string } from '../config/key.ts'
+import { boolean, type ConfigKey, className, int, list, long, string } from '../config/key.ts'
 import type { ConfigDefOf } from '../config/read.ts'
 
 const replicas = (topic: string): ConfigKey<number> =>
@@ -26,6 +26,8 @@ export interface WorkerConfig {
   readonly 'topic.tracking.enable': boolean
   readonly 'exactly.once.source.support': string
   readonly 'ottla.trust.group.members': boolean
+  readonly 'ottla.connector.allowed.paths': readonly string[] | null
+  readonly 'ottla.connector.allowed.addresses': readonly string[] | null
 }
 
 export const workerConfig: ConfigDefOf<WorkerConfig> = {
@@ -62,5 +64,13 @@ export const workerConfig: ConfigDefOf<WorkerConfig> = {
   'ottla.trust.group.members': boolean(
     'With authentication: whether every member of the group counts as a worker. Workers of Apache Kafka need it.',
     { default: false },
+  ),
+  'ottla.connector.allowed.paths': list(
+    'The files and directories that connectors may use. Default: none with authentication, otherwise all.',
+    { default: null },
+  ),
+  'ottla.connector.allowed.addresses': list(
+    'Where connectors may connect: HOST, HOST:PORT, *.DOMAIN or *. Default: nowhere with authentication, otherwise *.',
+    { default: null },
   ),
 }

@@ -9,6 +9,7 @@ import { WorkerGroup } from '../group/worker-group.ts'
 import { ConfigStore, type Restart, type StoredConnector } from './config-store.ts'
 import { OffsetStore } from './offset-store.ts'
 import type { Plugins } from './plugins.ts'
+import { Reach } from './reach.ts'
 import { Running } from './running.ts'
 import { workerConfig } from './settings.ts'
 import { runSink } from './sink-run.ts'
@@ -23,9 +24,11 @@ export interface WorkerOptions {
   readonly plugins: Plugins
   /** `host:port` of the HTTP interface. It names this worker in the states of connectors. */
   readonly address: string
+  /** True if the HTTP interface has TLS. Default: false. */
+  readonly hasTls?: boolean
   /** False: the worker stays out of its group, so users can repair a connector that would crash it. Default: true. */
   readonly runsConnectors?: boolean
-  /** True if users must authenticate. Then the worker checks its peers. Default: false. */
+  /** True if users must authenticate. Then the worker checks its peers, and limits connectors. Default: false. */
   readonly hasAuthentication?: boolean
   /**
    * Puts values in place of references such as `${env:PASSWORD}`. It may throw a ConfigError. Default: references stay
@@ -48,6 +51,9 @@ export class Worker {
   readonly plugins: Plugins
   /** Never store or show its result. */
   readonly resolve: (props: Props) => Promise<Props>
+  readonly hasTls: boolean
+  /** All code of connectors runs inside it. */
+  readonly reach: Reach
   readonly host: TaskHost
   readonly configs: ConfigStore
   readonly #tasks: Running
@@ -62,7 +68,9 @@ export class Worker {
   #known = ''
   #closed = false
 
-  private constructor(options: WorkerOptions, host: TaskHost, configs: ConfigStore) {
+  private constructor(options: WorkerOptions, host: TaskHost, configs: ConfigStore, reach: Reach) {
+    this.reach = reach
+    this.hasTls = options.hasTls ?? false
     this.address = options.address
     this.checksPeers = options.hasAuthentication === true && !host.worker['ottla.trust.group.members']
     this.plugins = options.plugins
@@ -81,7 +89,7 @@ export class Worker {
         rebalanceTimeoutMs: host.worker['rebalance.timeout.ms'],
       },
       proofs: this.checksPeers ? configs.proofs : null,
-      url: `http://${options.address}/`,
+      url: `${this.hasTls ? 'https' : 'http'}://${options.address}/`,
       allParts: async () => {
         await configs.catchUp()
         return this.#parts()
@@ -101,6 +109,7 @@ export class Worker {
   static async start(options: WorkerOptions): Promise<Worker> {
     const { kafka, props } = options
     const config = readConfig(workerConfig, props)
+    const reach = new Reach(config, options.hasAuthentication ?? false, kafka.engine.world.network)
     let worker: Worker | null = null
     const [configs, offsets, statuses] = await Promise.all([
       ConfigStore.open(kafka, config, (restart) => worker?.changed(restart)),
@@ -108,7 +117,12 @@ export class Worker {
       StatusStore.open(kafka, config),
     ])
     const { logger } = kafka.engine.world
-    worker = new Worker(options, { kafka, worker: config, workerProps: props, offsets, statuses, logger }, configs)
+    worker = new Worker(
+      options,
+      { kafka, worker: config, workerProps: props, offsets, statuses, logger },
+      configs,
+      reach,
+    )
     worker.#known = JSON.stringify(worker.#parts())
     if (worker.#runsConnectors) worker.#group.start()
     return worker
@@ -186,7 +200,8 @@ export class Worker {
     try {
       const connector = this.plugins.connector(config['connector.class']!)
       if (targetState !== 'STOPPED') resolved = await this.resolve(config)
-      const divided = targetState === 'STOPPED' ? [] : await taskConfigsOf(connector, config, resolved)
+      const divided =
+        targetState === 'STOPPED' ? [] : await this.reach.run(() => taskConfigsOf(connector, config, resolved))
       await this.#say(name, null, targetState === 'STARTED' ? 'RUNNING' : targetState)
       if (isDeepStrictEqual(divided, tasks)) return
       await this.configs.write(
@@ -251,9 +266,11 @@ export class Worker {
       await this.#say(name, task, 'RUNNING')
       const props = await this.resolve(tasks[task]!)
       hasReferences = !isDeepStrictEqual(props, tasks[task])
-      const one = { connector: name, task, props, signal, reportRetry }
       const connector = this.plugins.connector(props['connector.class']!)
-      await (connector.type === 'sink' ? runSink(this.host, connector, one) : runSource(this.host, connector, one))
+      await this.reach.run((refused) => {
+        const one = { connector: name, task, props, signal: AbortSignal.any([signal, refused]), reportRetry }
+        return connector.type === 'sink' ? runSink(this.host, connector, one) : runSource(this.host, connector, one)
+      })
     } catch (error) {
       if (!signal.aborted) await this.#fail(name, task, error, hasReferences)
     }

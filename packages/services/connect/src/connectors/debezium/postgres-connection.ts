@@ -1,5 +1,6 @@
 import { readFileSync } from 'node:fs'
 import pg from 'pg'
+import { allowedPath } from '../../worker/reach.ts'
 import { wrapped } from '../jdbc/postgres-errors.ts'
 import type { PostgresConfig } from './postgres-config.ts'
 
@@ -89,7 +90,7 @@ export class PostgresConnection {
 
 function tlsOf(config: PostgresConfig): pg.ClientConfig['ssl'] {
   const file = config['database.sslrootcert']
-  const ca = file === '' ? {} : { ca: readFileSync(file, 'utf8') }
+  const ca = file === '' ? {} : { ca: readFileSync(allowedPath(file), 'utf8') }
   switch (config['database.sslmode']) {
     case 'disable':
       return false

@@ -6,6 +6,7 @@ import { int, password, string } from '../../config/key.ts'
 import type { ConfigDefOf } from '../../config/read.ts'
 import type { Schema } from '../../data/schema.ts'
 import { ConfigError } from '../../errors.ts'
+import { allowedPath } from '../../worker/reach.ts'
 
 /**
  * `record`: the data of one record breaks a rule of the table. `passing`: the same statement may work later. `lasting`:
@@ -76,11 +77,14 @@ export async function openDatabase(config: ConnectionConfig): Promise<Database> 
   const problem = problemOfUrl(config['connection.url'])
   if (problem !== null) throw new ConfigError(`connection.url: ${problem}`)
   const url = config['connection.url'].replace(/^jdbc:/, '')
-  if (url.startsWith('sqlite:')) return (await import('./sqlite.ts')).openSqlite(url.slice('sqlite:'.length))
+  if (url.startsWith('sqlite:'))
+    return (await import('./sqlite.ts')).openSqlite(allowedPath(url.slice('sqlite:'.length)))
   if (!url.startsWith('postgres')) {
     const { MySql } = await import('./mysql.ts')
     return new MySql(new URL(url), config['connection.user'], config['connection.password'])
   }
+  // The driver reads the files that these parameters name.
+  for (const [name, file] of new URL(url).searchParams) if (/^ssl(?:root)?(?:cert|key)$/.test(name)) allowedPath(file)
   const { Postgres } = await import('./postgres.ts')
   return new Postgres(new URL(url), config['connection.user'], config['connection.password'])
 }

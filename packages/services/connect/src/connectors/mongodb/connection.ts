@@ -1,6 +1,7 @@
 /** What the connectors to MongoDB share. Their settings are those of MongoDB's own connector. */
 import type * as mongodb from 'mongodb'
 import { type ConfigKey, password, string } from '../../config/key.ts'
+import { allowedPath } from '../../worker/reach.ts'
 import { installed } from '../installed.ts'
 
 export type Driver = typeof mongodb
@@ -38,6 +39,9 @@ export async function loadDriver(): Promise<Driver> {
 
 /** The client connects with its first command. */
 export function clientOf({ MongoClient }: Driver, uri: string): mongodb.MongoClient {
+  // The driver reads the files that parameters such as `tlsCAFile` name.
+  const parameters = new URLSearchParams(uri.slice(uri.indexOf('?') + 1))
+  for (const [name, file] of parameters) if (/^tls\w+file$/i.test(name)) allowedPath(file)
   return new MongoClient(
     uri,
     /serverSelectionTimeoutMS=/i.test(uri) ? {} : { serverSelectionTimeoutMS: SERVER_WAIT_MS },

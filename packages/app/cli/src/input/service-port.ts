@@ -1,0 +1,27 @@
+/** The options with which `ottla registry` and `ottla connect start` open their port to other machines. */
+import { readFile } from 'node:fs/promises'
+import { CliError } from '@ottla/host/process'
+import { isLoopback } from '@ottla/server'
+
+export interface ServicePortOptions {
+  readonly certificate?: string
+  readonly allowPlaintext?: boolean
+}
+
+/** Resolves to the certificate and its private key, or to undefined for HTTP without TLS. Rejects with CliError. */
+export async function serviceTls(
+  host: string,
+  { certificate, allowPlaintext = false }: ServicePortOptions,
+): Promise<{ readonly cert: string; readonly key: string } | undefined> {
+  if (certificate === undefined) {
+    if (isLoopback(host) || allowPlaintext) return undefined
+    throw new CliError(
+      `other machines would reach ${host} without TLS: name a certificate with --certificate, or use --allow-plaintext`,
+      { exitCode: 2 },
+    )
+  }
+  const pem = await readFile(certificate, 'utf8').catch((error: Error) => {
+    throw new CliError(`--certificate: ${error.message}`, { cause: error, exitCode: 2 })
+  })
+  return { cert: pem, key: pem }
+}

@@ -1,0 +1,157 @@
+/**
+ * Limits the files and addresses that connectors can reach. Without it, whoever may create a connector could read the
+ * credentials of the worker, or send requests into its network. It limits settings from users. It is no sandbox for the
+ * code of a connector.
+ *
+ * Addresses are checked where Node opens a socket. A check of the settings would miss redirects, the other members of a
+ * replica set, and the many ways in which drivers read a URL.
+ */
+import { AsyncLocalStorage } from 'node:async_hooks'
+import { lstatSync, realpathSync } from 'node:fs'
+import { Socket } from 'node:net'
+import { basename, dirname, join, resolve, sep } from 'node:path'
+import type { Network } from '@ottla/base'
+import { ConfigError } from '../errors.ts'
+import type { WorkerConfig } from './settings.ts'
+
+const PATHS = 'ottla.connector.allowed.paths'
+const ADDRESSES = 'ottla.connector.allowed.addresses'
+/** `host`, `*.domain` or `[IPv6]`, each with an optional port. */
+const ADDRESS = /^(\*|(?:\*\.)?[\w.-]+|\[[\da-f:.]+\])(?::(\d{1,5}))?$/
+
+interface Scope {
+  /** null: all. */
+  readonly paths: readonly string[] | null
+  readonly addresses: readonly { readonly host: string; readonly port: number | null }[] | null
+  readonly refused: AbortController
+}
+
+const scopes = new AsyncLocalStorage<Scope>()
+let isGuarded = false
+/** True while the client of the worker opens a connection to a broker. */
+let isExempt = false
+
+export class Reach {
+  readonly #limits: Omit<Scope, 'refused'>
+
+  /** With authentication, a missing setting allows nothing. `brokers` is the network of the worker's own client. */
+  constructor(config: WorkerConfig, hasAuthentication: boolean, brokers: Network) {
+    const byDefault = hasAuthentication ? [] : null
+    const addresses = (config[ADDRESSES] ?? byDefault)?.map(addressOf) ?? null
+    this.#limits = { paths: config[PATHS] ?? byDefault, addresses }
+    if (addresses === null) return
+    guardSockets()
+    exempt(brokers)
+  }
+
+  /**
+   * Runs code of a connector. After a refused connection, the signal is aborted, and the result is a ConfigError.
+   * Otherwise the connector would take the refusal for an outage, and retry forever.
+   */
+  async run<T>(work: (refused: AbortSignal) => Promise<T>): Promise<T> {
+    const refused = new AbortController()
+    const isLimited = this.#limits.paths !== null || this.#limits.addresses !== null
+    const done = isLimited ? scopes.run({ ...this.#limits, refused }, work, refused.signal) : work(refused.signal)
+    return await done.finally(() => refused.signal.throwIfAborted())
+  }
+}
+
+/** Returns the path that the running connector must open in place of `path`. Throws a ConfigError. */
+export function allowedPath(path: string): string {
+  const paths = scopes.getStore()?.paths ?? null
+  if (paths === null) return path
+  const real = realOf(path)
+  const isInside = (allowed: string | null): boolean =>
+    allowed !== null && `${real}${sep}`.startsWith(join(allowed, sep))
+  if (
+    real !== null &&
+    paths
+      .filter((one) => one !== '')
+      .map(realOf)
+      .some(isInside)
+  )
+    return real
+  throw new ConfigError(`connectors may not use ${path}: it is not in ${PATHS} in the settings of the worker`)
+}
+
+/** For `validate` of a connector. */
+export function problemOfPath(setting: string, path: string): Readonly<Record<string, string>> {
+  try {
+    allowedPath(path)
+    return {}
+  } catch (error) {
+    return { [setting]: (error as Error).message }
+  }
+}
+
+/** Follows links. The end of the path need not exist yet. null if that is not possible, as for a link to nothing. */
+function realOf(given: string): string | null {
+  const missing: string[] = []
+  try {
+    let path = resolve(given)
+    for (; lstatSync(path, { throwIfNoEntry: false }) === undefined; path = dirname(path)) {
+      if (path === dirname(path)) return null
+      missing.unshift(basename(path))
+    }
+    return join(realpathSync(path), ...missing)
+  } catch {
+    return null
+  }
+}
+
+function addressOf(entry: string): NonNullable<Scope['addresses']>[number] {
+  const [, host, port] = ADDRESS.exec(entry.toLowerCase()) ?? []
+  if (host === undefined) throw new ConfigError(`${ADDRESSES} has "${entry}". Write HOST, HOST:PORT, *.DOMAIN or *`)
+  return { host: host.replace(/^\[|\]$/g, ''), port: port === undefined ? null : Number(port) }
+}
+
+/** `args` are those of `Socket.connect`. Node itself passes them as one array. Throws a ConfigError. */
+function checkConnect({ addresses }: Scope, args: readonly unknown[]): void {
+  const [first, second] = Array.isArray(args[0]) ? (args[0] as unknown[]) : args
+  const isPath = typeof first === 'string' && Number.isNaN(Number(first))
+  const loose = isPath ? { path: first } : { port: first, host: second }
+  const { path, host, port } = (typeof first === 'object' ? first : loose) as Record<string, unknown>
+  if (typeof path === 'string' && path !== '') return void allowedPath(path)
+  const name = typeof host === 'string' && host !== '' ? host.toLowerCase() : 'localhost'
+  // The resolver would stop reading at a NUL.
+  const hasName = (allowed: string): boolean =>
+    allowed.startsWith('*') ? name.endsWith(allowed.slice(1)) && !name.includes('\0') : name === allowed
+  if (addresses?.some((one) => hasName(one.host) && (one.port === null || one.port === Number(port))) !== false) return
+  const shown = `${name}:${Number(port)}`
+  throw new ConfigError(`connectors may not reach ${shown}: it is not in ${ADDRESSES} in the settings of the worker`)
+}
+
+/** TLS, `fetch` and all drivers connect with this method. Code outside of `Reach.run` is not affected. */
+function guardSockets(): void {
+  if (isGuarded) return
+  isGuarded = true
+  const connect = Reflect.get(Socket.prototype, 'connect') as (...args: unknown[]) => Socket
+  Socket.prototype.connect = function (this: Socket, ...args: unknown[]): Socket {
+    const scope = isExempt ? undefined : scopes.getStore()
+    try {
+      if (scope !== undefined) checkConnect(scope, args)
+    } catch (error) {
+      // As for any failed connection, writes wait, and the error comes when the caller has added its listeners.
+      Reflect.set(this, 'connecting', true)
+      setImmediate(() => {
+        this.destroy(error as Error)
+        scope!.refused.abort(error)
+      })
+      return this
+    }
+    return connect.apply(this, args)
+  }
+}
+
+/** The client connects on demand, so also while a task runs. */
+function exempt(network: Network): void {
+  const connect = network.connect.bind(network)
+  network.connect = (address) => {
+    isExempt = true
+    try {
+      return connect(address)
+    } finally {
+      isExempt = false
+    }
+  }
+}
