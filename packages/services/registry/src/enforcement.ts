@@ -1,15 +1,48 @@
+/** What every broker loads at its start. The code for the checks is loaded when the first schema asks for them. */
 import type { SchemaRules } from './rules.ts'
 
-/**
- * The option `recordRules` of a node. With it, brokers check the records of a topic whose schema asks for that.
- * The code for the checks is loaded when the first schema does.
- */
+const TOPIC = '_schemas'
+/** Brokers obey the property only in this spelling, so they need not parse a value to know that it has none. */
+export const MARKER = '"ottla.enforce"'
+/** Brokers ignore records with a longer key. */
+export const MAX_KEY_LENGTH = 4096
+/** The subjects of the records with which a registry says that it has checked the user of a request. */
+export const TICKETS = 'ottla.ticket.'
+
+type Rules = Pick<SchemaRules, 'apply' | 'checkOf' | 'hasRule'>
+
+/** The topic of the subject `TOPIC-key` or `TOPIC-value`, otherwise null. */
+export function topicOf(subject: string): string | null {
+  return /^([\w.-]{1,249})-(?:key|value)$/.exec(subject)?.[1] ?? null
+}
+
+/** The option `recordRules` of a node. With it, brokers check the records of a topic whose schema asks for that. */
 export const schemaRules: {
   readonly topic: string
   readonly marker: string
-  readonly open: () => Promise<Pick<SchemaRules, 'apply' | 'checkOf'>>
+  readonly open: () => Promise<Rules>
+  readonly configuredBy: typeof configuredBy
 } = {
-  topic: '_schemas',
-  marker: '"ottla.enforce"',
+  topic: TOPIC,
+  marker: MARKER,
   open: async () => new (await import('./rules.ts')).SchemaRules(),
+  configuredBy,
+}
+
+/** A ticket can make the primary registry change any rule, so it counts as a config of `_schemas` itself. */
+function configuredBy(key: Buffer, value: Buffer | null, hasRule: (topic: string) => boolean): string | null {
+  if (key.length > MAX_KEY_LENGTH) return null
+  const { keytype, subject } = fieldsOf(key.toString())
+  if (typeof subject !== 'string') return null
+  if (keytype === 'NOOP') return subject.startsWith(TICKETS) ? TOPIC : null
+  const topic = keytype === 'SCHEMA' || keytype === 'DELETE_SUBJECT' ? topicOf(subject) : null
+  return topic !== null && (value?.includes(MARKER) === true || hasRule(topic)) ? topic : null
+}
+
+function fieldsOf(json: string): Readonly<Record<string, unknown>> {
+  try {
+    return Object(JSON.parse(json)) as Record<string, unknown>
+  } catch {
+    return {}
+  }
 }

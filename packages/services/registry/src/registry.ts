@@ -17,7 +17,7 @@ import {
   schemaRecord,
 } from './records.ts'
 import { changedSettings, type SchemaRequest, type SettingsRequest } from './requests.ts'
-import { checkEnforcement } from './rules.ts'
+import { checkEnforcement, checkEnforcing, type Enforcing, levelOf } from './rules.ts'
 import { Schemas } from './schemas.ts'
 import type { State } from './state.ts'
 import { parseSubject } from './subject-name.ts'
@@ -50,7 +50,7 @@ export class Registry {
     await this.#log.catchUp()
   }
 
-  async register(subject: string, request: SchemaRequest, normalize: boolean): Promise<Version> {
+  async register(subject: string, request: SchemaRequest, normalize: boolean, may: Enforcing): Promise<Version> {
     return await this.#exclusive(async () => {
       const mode = this.#checkWritable(subject)
       const content = this.#contentOf(subject, request, normalize)
@@ -59,6 +59,10 @@ export class Registry {
       if (!isImport && request.id !== null) throw notPermitted(`Subject ${subject} is not in import mode`)
       const existing = request.version === null ? this.catalog.same(subject, content, options) : null
       if (existing !== null && (request.id === null || request.id === existing.id)) return existing
+      // An import can replace any version.
+      if (isImport) this.#checkNotEnforced(subject, may)
+      const before = isImport ? null : levelOf(this.catalog.versions(subject).at(-1))
+      if (levelOf(content) !== before) checkEnforcing(may, subject, content)
       if (!isImport) this.#checkCompatible(subject, content)
       const version = this.#nextVersion(subject, request, isImport)
       const { context } = parseSubject(subject)
@@ -100,8 +104,9 @@ export class Registry {
   }
 
   /** Returns the numbers of the deleted versions. */
-  async deleteSubject(subject: string, isPermanent: boolean): Promise<number[]> {
+  async deleteSubject(subject: string, isPermanent: boolean, may: Enforcing): Promise<number[]> {
     return await this.#exclusive(async () => {
+      this.#checkNotEnforced(subject, may)
       this.#checkWritable(subject)
       const all = this.catalog.versions(subject, { deleted: true })
       const live = all.filter(({ deleted }) => !deleted)
@@ -129,8 +134,9 @@ export class Registry {
     })
   }
 
-  async deleteVersion(subject: string, wanted: string, isPermanent: boolean): Promise<number> {
+  async deleteVersion(subject: string, wanted: string, isPermanent: boolean, may: Enforcing): Promise<number> {
     return await this.#exclusive(async () => {
+      this.#checkNotEnforced(subject, may)
       this.#checkWritable(subject)
       // The latest version is one that is not deleted yet. A number may also name a deleted one.
       const isNumber = /^\d+$/.test(wanted)
@@ -204,6 +210,11 @@ export class Registry {
     })()
     this.#last = done.catch(() => {})
     return await done
+  }
+
+  /** Without a version, brokers may refuse its records, or obey the rule of an older one. */
+  #checkNotEnforced(subject: string, may: Enforcing): void {
+    if (this.catalog.versions(subject).some(levelOf)) checkEnforcing(may, subject, undefined)
   }
 
   #checkWritable(subject: string): Mode {

@@ -1,15 +1,19 @@
 /** `_schemas` in a Kafka cluster: reads all records in order, and appends new ones. */
 import type { Kafka } from '@ottla/client'
 import { Proofs, TopicLog } from '@ottla/client/internal'
+import { TICKETS } from './enforcement.ts'
 import { proofIn, proofKey, type SchemaRecord } from './records.ts'
 import type { State } from './state.ts'
 
+const MEMBERS = 'ottla.member.'
+
 export class SchemaLog {
-  readonly proofs: Proofs
+  /** Brokers of Ottla ask for a higher permission to write a ticket. */
+  readonly proofs: { readonly members: Proofs; readonly tickets: Proofs }
   readonly #log: TopicLog
   readonly #state: State
 
-  private constructor(log: TopicLog, state: State, proofs: Proofs) {
+  private constructor(log: TopicLog, state: State, proofs: SchemaLog['proofs']) {
     this.proofs = proofs
     this.#log = log
     this.#state = state
@@ -18,15 +22,18 @@ export class SchemaLog {
   /** Creates the topic if it is missing. Resolves when the state has all records. */
   static async open(kafka: Kafka, topic: string, state: State): Promise<SchemaLog> {
     const { logger, cryptography } = kafka.engine.world
-    const proofs = new Proofs(cryptography, {
-      write: (hashes) => log.append(hashes.map((hash) => [proofKey(hash), null])),
-      catchUp: () => log.catchUp(),
-    })
+    const proofsOf = (kind: string): Proofs =>
+      new Proofs(cryptography, {
+        write: (hashes) => log.append(hashes.map((hash) => [proofKey(kind, hash), null])),
+        catchUp: () => log.catchUp(),
+      })
+    const proofs = { members: proofsOf(MEMBERS), tickets: proofsOf(TICKETS) }
     const log: TopicLog = await TopicLog.open(kafka, {
       topic,
       apply: (key, value, { offset, timestamp }) => {
-        const proof = proofIn(key)
-        if (proof !== null) return proofs.add(proof)
+        const [kind, hash] = proofIn(key)
+        if (kind === MEMBERS) proofs.members.add(hash!)
+        if (kind === TICKETS) proofs.tickets.add(hash!)
         try {
           state.apply(key, value, timestamp)
         } catch (error) {

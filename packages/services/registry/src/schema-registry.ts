@@ -45,10 +45,10 @@ export class SchemaRegistry {
   ): Promise<SchemaRegistry> {
     const state = new State()
     const log = await SchemaLog.open(kafka, topic, state)
-    const proofs = checksPeers ? log.proofs : null
-    const election = new Election(kafka, groupId, { ...address, scheme: tls === undefined ? 'http' : 'https' }, proofs)
+    const { members = null, tickets = null } = checksPeers ? log.proofs : {}
+    const election = new Election(kafka, groupId, { ...address, scheme: tls === undefined ? 'http' : 'https' }, members)
     election.start()
-    return new SchemaRegistry(kafka, new Registry(state, log), { election, proofs, tls })
+    return new SchemaRegistry(kafka, new Registry(state, log), { election, tickets, tls })
   }
 
   async close(): Promise<void> {

@@ -2,16 +2,19 @@
 import { formats, type NamedSchema, type Schema, SchemaError } from '@ottla/schema'
 import type { Reference, Version } from './entities.ts'
 import { invalidSchema, RegistryError } from './errors.ts'
-import type { State } from './state.ts'
 import { parseSubject, subjectIn } from './subject-name.ts'
 
 type Parsable = Pick<Version, 'schema' | 'schemaType' | 'references'>
+type Versions = { readonly subjects: ReadonlyMap<string, ReadonlyMap<number, Version>> }
+
+const MAX_REFERENCES = 1000
+const MAX_DEPTH = 100
 
 export class Schemas {
-  readonly #state: State
+  readonly #state: Versions
   readonly #parsed = new WeakMap<Version, Schema>()
 
-  constructor(state: State) {
+  constructor(state: Versions) {
     this.#state = state
   }
 
@@ -73,6 +76,9 @@ export class Schemas {
       const found = this.target(reference, from)
       // Registries refuse such a loop, but the topic may contain anything.
       if (above.has(found)) throw invalidSchema(`"${found.subject}" refers to itself`)
+      if (above.size >= MAX_DEPTH || into.size >= MAX_REFERENCES) {
+        throw invalidSchema(`it has more than ${MAX_REFERENCES} references, or more than ${MAX_DEPTH} levels of them`)
+      }
       this.#collect(found.references, found.subject, into, new Set([...above, found]))
       into.set(reference.name, { name: reference.name, schema: found.schema })
     }

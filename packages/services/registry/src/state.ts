@@ -141,7 +141,7 @@ function settingsOf(value: JsonObject): Settings {
   return Object.fromEntries(Object.entries(value).filter(([name]) => name !== 'subject'))
 }
 
-function contentOf(value: JsonObject): Content {
+export function contentOf(value: JsonObject): Content {
   return {
     schemaType: (value['schemaType'] as string | undefined) ?? 'AVRO',
     schema: value['schema'] as string,

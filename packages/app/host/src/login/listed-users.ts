@@ -13,6 +13,8 @@ import type { HttpUser } from './http-login.ts'
 export interface ServiceUser extends HttpUser {
   readonly mayRead: boolean
   readonly mayChange: boolean
+  /** The login of this user at the cluster. Missing for a user of a file. */
+  readonly client?: KafkaOptions
 }
 
 /** Resolves to null if the password is wrong. */

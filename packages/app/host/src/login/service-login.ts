@@ -6,7 +6,7 @@
  */
 import type { IncomingMessage } from 'node:http'
 import { Kafka, KafkaError, type KafkaOptions } from '@ottla/client'
-import { topicRights } from '@ottla/client/internal'
+import { rightsOfTopics, type TopicRights, topicRights } from '@ottla/client/internal'
 import { NodeClock, NodeRandom } from '@ottla/server'
 import { CliError } from '../process/cli-error.ts'
 import { HttpLogin } from './http-login.ts'
@@ -56,6 +56,12 @@ export class ServiceLogin {
   }
 }
 
+/** Asks the cluster what a user may do with these topics. Rejects with a KafkaError. */
+export async function rightsOf(client: KafkaOptions, topics: readonly string[]): Promise<TopicRights[]> {
+  await using kafka = new Kafka(client)
+  return await rightsOfTopics(kafka.engine, topics)
+}
+
 type PasswordOptions = Extract<NonNullable<KafkaOptions['sasl']>, { readonly password: string }>
 
 /** Resolves to null if the cluster does not accept the password. */
@@ -64,7 +70,7 @@ async function userOf(options: KafkaOptions, topic: string): Promise<ServiceUser
   try {
     const { mayRead, mayWrite } = await topicRights(kafka.engine, topic)
     const { username } = options.sasl as PasswordOptions
-    return { principal: `User:${username}`, mayRead, mayChange: mayWrite }
+    return { principal: `User:${username}`, mayRead, mayChange: mayWrite, client: options }
   } catch (error) {
     if (error instanceof KafkaError && error.code === 'SASL_AUTHENTICATION_FAILED') return null
     throw error

@@ -1,9 +1,9 @@
 /** The apps of the services behind their login. */
 import { type App, createApp, respond } from '@ottla/http'
 import type { Served } from '../http/server.ts'
-import type { ServiceLogin } from '../login/service-login.ts'
+import { rightsOf, type ServiceLogin } from '../login/service-login.ts'
 
-const NO_RIGHTS = { mayRead: false, mayChange: false }
+const NO_RIGHTS = { mayRead: false, mayChange: false, client: undefined }
 
 /**
  * The registry decides by the permissions of the user, because only it knows which requests change something. A request
@@ -12,7 +12,10 @@ const NO_RIGHTS = { mayRead: false, mayChange: false }
 export function registryWithLogin(registry: Served, login: ServiceLogin, errorCode: number, ticketHeader: string): App {
   return appOf(errorCode).all('*', async ({ req, env }) => {
     const user = req.raw.headers.has(ticketHeader) ? NO_RIGHTS : await login.userOf(env.incoming)
-    return user instanceof Response ? user : await registry.fetch(req.raw, { ...env, rights: user })
+    if (user instanceof Response) return user
+    const { mayRead, mayChange, client } = user
+    const ofTopics = client === undefined ? {} : { ofTopics: (topics: readonly string[]) => rightsOf(client, topics) }
+    return await registry.fetch(req.raw, { ...env, rights: { mayRead, mayChange, ...ofTopics } })
   })
 }
 

@@ -1,4 +1,4 @@
-import { createMetadataRequestTopic, MetadataRequestType } from '@ottla/protocol'
+import { createMetadataRequestTopic, ErrorCode, MetadataRequestType } from '@ottla/protocol'
 import { anyBroker } from './destination.ts'
 import type { Engine } from './engine.ts'
 
@@ -7,18 +7,35 @@ const WITH_PERMISSIONS = 8
 /** The bits of Kafka's operations. */
 const READ = 1 << 3
 const WRITE = 1 << 4
+const ALTER_CONFIGS = 1 << 11
 
-/**
- * Asks a broker what the user of this client may do with a topic. Both responses are false if the topic does not exist.
- * Rejects with a KafkaError.
- */
-export async function topicRights(engine: Engine, topic: string): Promise<{ mayRead: boolean; mayWrite: boolean }> {
+/** All permissions are false if the topic does not exist. */
+export interface TopicRights {
+  readonly mayRead: boolean
+  readonly mayWrite: boolean
+  readonly mayAlterConfigs: boolean
+  /** True if the user may know that the topic does not exist. */
+  readonly isMissing: boolean
+}
+
+/** Asks a broker what the user of this client may do with a topic. Rejects with a KafkaError. */
+export async function topicRights(engine: Engine, topic: string): Promise<TopicRights> {
+  return (await rightsOfTopics(engine, [topic]))[0]!
+}
+
+/** The same for several topics. The result has their order. */
+export async function rightsOfTopics(engine: Engine, names: readonly string[]): Promise<TopicRights[]> {
   const body = MetadataRequestType.create({
-    topics: [createMetadataRequestTopic({ name: topic })],
+    topics: names.map((name) => createMetadataRequestTopic({ name })),
     allowAutoTopicCreation: false,
     includeTopicAuthorizedOperations: true,
   })
   const { topics } = await engine.attempt({ ...MetadataRequestType, minVersion: WITH_PERMISSIONS }, body, anyBroker)
-  const operations = Math.max(0, topics[0]?.topicAuthorizedOperations ?? 0)
-  return { mayRead: (operations & READ) !== 0, mayWrite: (operations & WRITE) !== 0 }
+  const byName = new Map(topics.map((one) => [one.name, one]))
+  return names.map((name) => {
+    const found = byName.get(name)
+    const has = (bit: number): boolean => (Math.max(0, found?.topicAuthorizedOperations ?? 0) & bit) !== 0
+    const isMissing = found?.errorCode === ErrorCode.UNKNOWN_TOPIC_OR_PARTITION
+    return { mayRead: has(READ), mayWrite: has(WRITE), mayAlterConfigs: has(ALTER_CONFIGS), isMissing }
+  })
 }

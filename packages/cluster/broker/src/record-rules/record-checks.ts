@@ -13,7 +13,7 @@ import { ErrorCode } from '@ottla/protocol'
 import type { BrokerPeers } from '../cluster/broker-peers.ts'
 import type { MetadataView } from '../cluster/metadata-view.ts'
 import { checkBatch, type Refusal } from './batch-check.ts'
-import type { RecordRules, RecordRulesSource } from './rules.ts'
+import type { RecordCheck, RecordRules, RecordRulesSource } from './rules.ts'
 import { EARLIEST, LATEST, offsetOf, readFrom } from './topic-reader.ts'
 
 /** The maximum time in ms that records wait after the start of a broker. */
@@ -29,6 +29,8 @@ const MAX_RETRY_MS = 1_000
 export interface WrittenBatch {
   readonly topic: string
   readonly records: Buffer
+  /** True if the client has the permission ALTER_CONFIGS for this topic. */
+  readonly mayConfigure: (topic: string) => boolean
 }
 
 export type Refusals = ReadonlyMap<Buffer, Refusal>
@@ -91,9 +93,10 @@ export class RecordChecks {
 
   /** False if all topics may have their batches now. Otherwise ask `refusals`. */
   isInDoubt(batches: () => readonly WrittenBatch[]): boolean {
-    if (this.#firstRead !== null) return batches().some(({ topic }) => topic !== this.#source?.topic)
+    if (!this.#isRunning) return false
+    if (this.#firstRead !== null && batches().some(({ topic }) => topic !== this.#source?.topic)) return true
     // A check that pauses has no result yet, so its value is not null either.
-    return this.#rules !== null && batches().some((batch) => this.#check(batch).next().value !== null)
+    return batches().some((batch) => this.#checkOf(batch) !== null && this.#check(batch).next().value !== null)
   }
 
   /** Resolves to the batches that their topics must not get. */
@@ -126,7 +129,7 @@ export class RecordChecks {
   async #refusals(batches: readonly WrittenBatch[]): Promise<Refusals> {
     const refusals = new Map<Buffer, Refusal>()
     for (const batch of batches) {
-      if ((this.#rules?.checkOf(batch.topic) ?? null) === null) continue
+      if (this.#checkOf(batch) === null) continue
       const checked = this.#lastCheck.then(async () => {
         const steps = this.#check(batch)
         let step = steps.next()
@@ -139,8 +142,25 @@ export class RecordChecks {
     return refusals
   }
 
-  *#check({ topic, records }: WrittenBatch): Generator<void, Refusal | null> {
-    const check = this.#rules?.checkOf(topic) ?? null
+  /** A rule can stop all producers of a topic, so WRITE for the topic of the registry is not enough to change one. */
+  #checkOf({ topic, mayConfigure }: WrittenBatch): RecordCheck | null {
+    if (topic !== this.#source?.topic) return this.#rules?.checkOf(topic) ?? null
+    const { configuredBy } = this.#source
+    const known = new Map<string, boolean>()
+    const hasRule = (name: string): boolean => {
+      if (!known.has(name)) known.set(name, this.#rules?.hasRule(name) === true)
+      return known.get(name)!
+    }
+    return ({ key, value }) => {
+      const configured = key === null ? null : configuredBy(key, value, hasRule)
+      if (configured === null || mayConfigure(configured)) return null
+      return `this record of ${topic} needs the permission ALTER_CONFIGS for the topic ${configured}`
+    }
+  }
+
+  *#check(batch: WrittenBatch): Generator<void, Refusal | null> {
+    const { topic, records } = batch
+    const check = this.#checkOf(batch)
     if (check === null) return null
     const { maxRecordBytes } = this.#options.metadata.topicConfig(topic).log
     return yield* checkBatch(records, check, maxRecordBytes, this.#budget)

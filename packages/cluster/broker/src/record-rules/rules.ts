@@ -9,6 +9,8 @@ export interface RecordRules {
   apply(key: string, value: string | null, timestamp: number): void
   /** null: the topic accepts every record. */
   checkOf(topic: string): RecordCheck | null
+  /** True if a change of the schemas of this topic can change its check. */
+  hasRule(topic: string): boolean
 }
 
 export interface RecordRulesSource {
@@ -18,4 +20,6 @@ export interface RecordRulesSource {
   readonly marker: string
   /** Returns rules that know nothing yet. */
   readonly open: () => Promise<RecordRules>
+  /** The topic whose rule this record of the registry can change, or null. Its writer needs ALTER_CONFIGS for it. */
+  readonly configuredBy: (key: Buffer, value: Buffer | null, hasRule: (topic: string) => boolean) => string | null
 }

@@ -37,7 +37,12 @@ async function start(config: Record<string, string> = {}, partitions = 1) {
     apply: (_key: string, value: string | null) => void applied.push(value!),
     checkOf: (topic: string) => (topic === 'orders' ? () => (checkedAt.push(clock.monotonic()), null) : null),
   }
-  const recordRules = { topic: 'rules', marker: 'rule', open: () => Promise.resolve(rules) }
+  const recordRules = {
+    topic: 'rules',
+    marker: 'rule',
+    open: () => Promise.resolve({ ...rules, hasRule: () => false }),
+    configuredBy: () => null,
+  }
   const node = await clock.drive(machine.start(config, { recordRules }))
   await clock.drive(createTopics(node.broker, [{ name: 'orders', partitions }, { name: 'rules' }]))
   const peer = await clock.drive(machine.connect())

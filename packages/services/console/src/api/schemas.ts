@@ -123,7 +123,9 @@ export const schemaRoutes: readonly Route[] = [
  * The registry does not know who looks at the console. So the console asks a broker for the permission of this user.
  */
 export async function schemaRights(call: Call): Promise<{ mayRead: boolean; mayWrite: boolean }> {
-  return call.isAdministrator ? { mayRead: true, mayWrite: true } : await topicRights(call.kafka.engine, TOPIC)
+  if (call.isAdministrator) return { mayRead: true, mayWrite: true }
+  const { mayRead, mayWrite } = await topicRights(call.kafka.engine, TOPIC)
+  return { mayRead, mayWrite }
 }
 
 /**

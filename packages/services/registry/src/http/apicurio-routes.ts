@@ -16,16 +16,39 @@ const LATEST = 'branch=latest'
 const VERSION = `${APICURIO}/groups/:group/artifacts/:artifact/versions/:version`
 
 export const apicurioRoutes: readonly Route[] = [
-  { method: 'POST', changes: true, path: `${APICURIO}/groups/:group/artifacts`, run: register },
-  { method: 'POST', isText: true, path: `${APICURIO}/search/versions`, run: search },
-  { method: 'GET', path: VERSION, run: (call) => shown(named(call), call.path['group'], call.path['artifact']) },
-  ...textAndReferences(`${VERSION}/content`, `${VERSION}/references`, named),
+  {
+    method: 'POST',
+    changes: true,
+    path: `${APICURIO}/groups/:group/artifacts`,
+    run: register,
+    hasSubjectInBody: true,
+    subjects: ({ path, body }) => [subjectOf(path['group'], (body as { artifactId?: unknown } | null)?.artifactId)],
+  },
+  {
+    method: 'POST',
+    isText: true,
+    path: `${APICURIO}/search/versions`,
+    run: search,
+    subjects: ({ query }) => [subjectOf(query.get('groupId'), query.get('artifactId'))],
+  },
+  {
+    method: 'GET',
+    path: VERSION,
+    run: (call) => shown(named(call), call.path['group'], call.path['artifact']),
+    subjects: ofArtifact,
+  },
+  ...textAndReferences(`${VERSION}/content`, `${VERSION}/references`, named, ofArtifact),
   ...['contentIds', 'globalIds'].flatMap((kind) =>
-    textAndReferences(`${APICURIO}/ids/${kind}/:id`, `${APICURIO}/ids/${kind}/:id/references`, withId),
+    textAndReferences(`${APICURIO}/ids/${kind}/:id`, `${APICURIO}/ids/${kind}/:id/references`, withId, ofId),
   ),
 ]
 
-function textAndReferences(textPath: string, referencesPath: string, find: (call: Call) => Version): Route[] {
+function textAndReferences(
+  textPath: string,
+  referencesPath: string,
+  find: (call: Call) => Version,
+  subjects: (call: Call) => string[],
+): Route[] {
   const text = (call: Call): PlainText => {
     const found = find(call)
     if (call.query.get('references') === 'DEREFERENCE' && found.references.length > 0) {
@@ -44,8 +67,8 @@ function textAndReferences(textPath: string, referencesPath: string, find: (call
       version: String(version),
     }))
   return [
-    { method: 'GET', path: textPath, run: text },
-    { method: 'GET', path: referencesPath, run: references },
+    { method: 'GET', path: textPath, run: text, subjects },
+    { method: 'GET', path: referencesPath, run: references, subjects },
   ]
 }
 
@@ -56,6 +79,14 @@ function textAndReferences(textPath: string, referencesPath: string, find: (call
 function subjectOf(group: unknown, artifact: unknown): string {
   if (typeof artifact !== 'string') throw new RegistryError(400, 'the request needs an artifactId')
   return typeof group !== 'string' || group === DEFAULT_GROUP ? artifact : `${group}.${artifact}`
+}
+
+function ofArtifact({ path }: Call): string[] {
+  return [subjectOf(path['group'], path['artifact'])]
+}
+
+function ofId({ registry, path }: Call): string[] {
+  return registry.catalog.byId(Number(path['id']), null).map(({ subject }) => subject)
 }
 
 function named({ registry, path }: Call): Version {
@@ -95,7 +126,7 @@ const ArtifactBody = jsonObject({
   }),
 })
 
-async function register({ registry, path, query, body }: Call): Promise<object> {
+async function register({ registry, path, query, body, enforcing }: Call): Promise<object> {
   if (query.get('ifExists') !== 'FIND_OR_CREATE_VERSION') {
     throw new RegistryError(400, 'this registry has only the value FIND_OR_CREATE_VERSION for auto-register.if-exists')
   }
@@ -110,7 +141,7 @@ async function register({ registry, path, query, body }: Call): Promise<object> 
       version: Number(one.version),
     })),
   })
-  const found = await registry.register(subjectOf(path['group'], artifactId), request, false)
+  const found = await registry.register(subjectOf(path['group'], artifactId), request, false, enforcing)
   return { version: shown(found, path['group'], artifactId) }
 }
 

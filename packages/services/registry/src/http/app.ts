@@ -3,11 +3,13 @@ import { KafkaError } from '@ottla/client'
 import { type App, type Context, createApi, HttpError, readBody, respond } from '@ottla/http'
 import { RegistryError } from '../errors.ts'
 import type { Registry } from '../registry.ts'
+import type { Enforcing } from '../rules.ts'
 import { DEFAULT_CONTEXT, subjectIn } from '../subject-name.ts'
 import { APICURIO, apicurioRoutes } from './apicurio-routes.ts'
 import { type Call, PlainText, type Route } from './call.ts'
-import { forward, isFromPeer, type Peers } from './forward.ts'
+import { forward, type Peers, ticketOf } from './forward.ts'
 import { bodyText, responseType } from './media-types.ts'
+import { authorize, type Rights } from './rights.ts'
 import { schemaRoutes } from './schema-routes.ts'
 import { settingRoutes } from './setting-routes.ts'
 import { subjectRoutes } from './subject-routes.ts'
@@ -24,12 +26,6 @@ const routes: readonly Route[] = [
   ...apicurioRoutes,
 ]
 
-/** The rights of the user who has sent a request. */
-interface Rights {
-  readonly mayRead: boolean
-  readonly mayChange: boolean
-}
-
 /** Without `rights`, a request may do everything. */
 type Bindings = { readonly rights?: Rights }
 export type RegistryApp = App<Bindings>
@@ -43,14 +39,18 @@ export function registryApp(registry: Registry, peers: Peers): RegistryApp {
     const paths = [route.path, `/contexts/:context${route.path === '/' ? '' : route.path}`]
     app.on(route.method, paths, async (c) => {
       const type = responseType(c.req.header('accept'))
-      if (!(await isFromPeer(peers, c.req.raw))) checkRights(c.env.rights ?? EVERYTHING, route)
+      const check = (body: Buffer): Promise<Enforcing> =>
+        authorize(c.env.rights ?? EVERYTHING, route, callOf(c, registry, route, body))
+      let enforcing = await ticketOf(peers, c.req.raw)
+      if (route.hasSubjectInBody !== true) enforcing ??= await check(Buffer.alloc(0))
       const bytes = await readBody(c, MAX_BODY_BYTES)
+      enforcing ??= await check(bytes)
       const primary = route.changes === true ? await peers.election.primary() : null
       if (primary === null || primary.url === null) {
-        const result = await route.run(callOf(c, registry, route, bytes))
+        const result = await route.run({ ...callOf(c, registry, route, bytes), enforcing })
         return respond(200, type, result instanceof PlainText ? result.text : JSON.stringify(result))
       }
-      const { status, text } = await forward(peers, primary, c.req.raw, bytes)
+      const { status, text } = await forward(peers, primary, c.req.raw, bytes, enforcing)
       // The client may ask this registry for the result next.
       await registry.catchUp()
       return respond(status, type, text)
@@ -65,12 +65,6 @@ function onError(error: Error, path: string): Response {
   return respond(status, ERROR_TYPE, JSON.stringify(body))
 }
 
-function checkRights({ mayRead, mayChange }: Rights, { changes = false }: Route): void {
-  if (changes ? mayChange : mayRead) return
-  const needed = changes ? 'WRITE' : 'READ'
-  throw new RegistryError(40301, `This needs the permission ${needed} for the topic of the schemas`)
-}
-
 function callOf({ req }: Context<Bindings>, registry: Registry, { isText }: Route, bytes: Buffer): Call {
   const given: Call['path'] = req.param()
   const context = given['context']?.replaceAll(':', '') ?? DEFAULT_CONTEXT
@@ -78,7 +72,13 @@ function callOf({ req }: Context<Bindings>, registry: Registry, { isText }: Rout
   const path = { ...given, context, ...(subject === undefined ? {} : { subject: subjectIn(context, subject) }) }
   const query = new URL(req.url).searchParams
   if (query.has('subject')) query.set('subject', subjectIn(context, query.get('subject')!))
-  return { registry, path, query, body: isText === true ? bytes.toString() : jsonOf(bytes, req.header('content-type')) }
+  return {
+    registry,
+    path,
+    query,
+    enforcing: 'none',
+    body: isText === true ? bytes.toString() : jsonOf(bytes, req.header('content-type')),
+  }
 }
 
 function jsonOf(bytes: Buffer, contentType: string | undefined): unknown {

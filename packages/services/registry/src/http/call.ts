@@ -1,4 +1,5 @@
 import type { Registry } from '../registry.ts'
+import type { Enforcing } from '../rules.ts'
 
 /** A request, as the routes see it. */
 export interface Call {
@@ -7,6 +8,8 @@ export interface Call {
   readonly path: Readonly<Record<string, string>>
   readonly query: URLSearchParams
   readonly body: unknown
+  /** What the user may do with the enforcement of the subject. */
+  readonly enforcing: Enforcing
 }
 
 export interface Route {
@@ -14,6 +17,10 @@ export interface Route {
   readonly path: string
   /** True if only the primary registry may answer. */
   readonly changes?: boolean
+  /** Permissions for one of these subjects are enough. Missing: the user needs those for all subjects. */
+  readonly subjects?: (call: Call) => readonly string[]
+  /** True if `subjects` needs the body. Otherwise the body of a user without permissions is not read. */
+  readonly hasSubjectInBody?: boolean
   /** True if the body is a schema without JSON around it. Then `Call.body` is its text. */
   readonly isText?: boolean
   /** Returns the JSON of the response, `PlainText`, or undefined for an empty response. */

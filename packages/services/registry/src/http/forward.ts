@@ -10,6 +10,7 @@ import { text } from 'node:stream/consumers'
 import type { Proofs } from '@ottla/client/internal'
 import type { Election, Primary } from '../election.ts'
 import { RegistryError } from '../errors.ts'
+import type { Enforcing } from '../rules.ts'
 
 /**
  * Says that another registry has sent the request on. It must not go further, because two registries could send it to
@@ -24,17 +25,18 @@ const PASSED: readonly string[] = ['accept', 'content-type']
 export interface Peers {
   readonly election: Election
   /** null if the registries have no authentication. */
-  readonly proofs: Proofs | null
+  readonly tickets: Proofs | null
   /** Set if this registry has HTTPS. `ca` has signed the certificates of its peers. */
   readonly tls: { readonly ca?: string | Buffer | undefined } | undefined
 }
 
 /** Sends a request to the primary registry, and returns its response. */
 export async function forward(
-  { proofs, tls }: Peers,
+  { tickets, tls }: Peers,
   primary: Primary,
   request: Request,
   body: Buffer,
+  enforcing: Enforcing,
 ): Promise<{ readonly status: number; readonly text: string }> {
   const { method, headers } = request
   if (headers.has(FORWARDED)) {
@@ -50,9 +52,9 @@ export async function forward(
   }
   const passed: Record<string, string> = { [FORWARDED]: 'true', 'content-length': String(body.length) }
   for (const name of PASSED) if (headers.has(name)) passed[name] = headers.get(name)!
-  if (proofs !== null) {
-    passed[TICKET] = randomUUID()
-    await proofs.write([statementOf(primary.memberId, request, passed[TICKET])])
+  if (tickets !== null) {
+    passed[TICKET] = `${enforcing}.${randomUUID()}`
+    await tickets.write([statementOf(primary.memberId, request, passed[TICKET])])
   }
   // The path is not resolved against the address, because `//host/` would replace the host.
   const options = { method, path: pathOf(request), headers: passed, timeout: TIMEOUT_MS }
@@ -68,11 +70,14 @@ export async function forward(
   }
 }
 
-/** True if a peer has sent the request, and has checked its user. Throws RegistryError for a wrong ticket. */
-export async function isFromPeer({ election, proofs }: Peers, request: Request): Promise<boolean> {
+/**
+ * If a peer has sent the request, it has checked the user, and the ticket says what this user may do with enforcement.
+ * null for the request of a client. Rejects with RegistryError for a wrong ticket.
+ */
+export async function ticketOf({ election, tickets }: Peers, request: Request): Promise<Enforcing | null> {
   const ticket = request.headers.get(TICKET)
-  if (ticket === null || proofs === null) return false
-  if (await proofs.consume(statementOf(election.memberId, request, ticket))) return true
+  if (ticket === null || tickets === null) return null
+  if (await tickets.consume(statementOf(election.memberId, request, ticket))) return ticket.split('.')[0] as Enforcing
   throw new RegistryError(40101, 'the request is not from a registry of this cluster, or the primary has changed')
 }
 

@@ -36,6 +36,7 @@ export const schemaRoutes: readonly Route[] = [
   {
     method: 'GET',
     path: '/schemas/ids/:id',
+    subjects: (call) => versionsOf(call).map(({ subject }) => subject),
     run: (call) => {
       const [first] = versionsOf(call)
       const { context } = call.path
@@ -46,6 +47,7 @@ export const schemaRoutes: readonly Route[] = [
   {
     method: 'GET',
     path: '/schemas/ids/:id/schema',
+    subjects: (call) => versionsOf(call).map(({ subject }) => subject),
     run: (call) => new PlainText(call.registry.catalog.textOf(versionsOf(call)[0]!, call.query.get('format'))),
   },
   {
@@ -65,6 +67,10 @@ export const schemaRoutes: readonly Route[] = [
   {
     method: 'GET',
     path: '/schemas/guids/:guid',
+    subjects: (call) =>
+      idsOf(call)
+        .flatMap(({ context, id }) => call.registry.catalog.state.contexts.get(context)!.byId.get(id)!)
+        .map(({ subject }) => subject),
     run: (call) => {
       const [first] = idsOf(call)
       const { catalog } = call.registry

@@ -6,10 +6,13 @@ import { echoedSettings } from './show.ts'
 /** null for the whole registry. */
 const subjectOf = ({ path }: Call): string | null => path['subject'] ?? null
 
+const subjects = ({ path }: Call): string[] => [path['subject']!]
+
 /** Each setting has the same routes for one subject and for the whole registry. */
 const both = (path: string, method: Route['method'], run: Route['run']): Route[] => [
   { method, path, run, changes: method !== 'GET' },
-  { method, path: `${path}/:subject`, run, changes: method !== 'GET' },
+  // The mode IMPORT lets a user choose ids, and all subjects share those.
+  { method, path: `${path}/:subject`, run, changes: method !== 'GET', ...(path === '/mode' ? {} : { subjects }) },
 ]
 
 export const settingRoutes: readonly Route[] = [

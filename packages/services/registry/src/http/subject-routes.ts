@@ -8,7 +8,7 @@ const subjectOf = ({ registry, path }: Call): string => registry.catalog.aliased
 const versionOf = (call: Call): ReturnType<Call['registry']['catalog']['version']> =>
   call.registry.catalog.version(subjectOf(call), call.path['version']!, deletedOf(call))
 
-export const subjectRoutes: readonly Route[] = [
+const routes: readonly Route[] = [
   {
     method: 'GET',
     path: '/subjects',
@@ -27,7 +27,8 @@ export const subjectRoutes: readonly Route[] = [
     method: 'DELETE',
     changes: true,
     path: '/subjects/:subject',
-    run: async (call) => await call.registry.deleteSubject(call.path['subject']!, flag(call, 'permanent')),
+    run: async (call) =>
+      await call.registry.deleteSubject(call.path['subject']!, flag(call, 'permanent'), call.enforcing),
   },
   {
     method: 'GET',
@@ -56,7 +57,12 @@ export const subjectRoutes: readonly Route[] = [
     path: '/subjects/:subject/versions',
     run: async (call) => {
       const request = schemaRequest(call.body)
-      const found = await call.registry.register(call.path['subject']!, request, flag(call, 'normalize'))
+      const found = await call.registry.register(
+        call.path['subject']!,
+        request,
+        flag(call, 'normalize'),
+        call.enforcing,
+      )
       // Clients keep the text that they have sent. With a string in the response, they would keep that one, which may
       // have another format.
       return { id: found.id, version: found.version, guid: found.guid }
@@ -81,8 +87,13 @@ export const subjectRoutes: readonly Route[] = [
     method: 'DELETE',
     changes: true,
     path: '/subjects/:subject/versions/:version',
-    run: async ({ registry, path, ...call }) =>
-      await registry.deleteVersion(path['subject']!, path['version']!, flag({ registry, path, ...call }, 'permanent')),
+    run: async (call) =>
+      await call.registry.deleteVersion(
+        call.path['subject']!,
+        call.path['version']!,
+        flag(call, 'permanent'),
+        call.enforcing,
+      ),
   },
   {
     method: 'POST',
@@ -91,6 +102,13 @@ export const subjectRoutes: readonly Route[] = [
   },
   { method: 'POST', path: '/compatibility/subjects/:subject/versions', run: (call) => checked(call, null) },
 ]
+
+/** Reads follow an alias, and changes do not. */
+export const subjectRoutes: readonly Route[] = routes.map((route) =>
+  route.path.includes(':subject')
+    ? { ...route, subjects: (call) => [route.changes === true ? call.path['subject']! : subjectOf(call)] }
+    : route,
+)
 
 function checked(call: Call, version: string | null): object {
   const messages = call.registry.check(subjectOf(call), schemaRequest(call.body), version)

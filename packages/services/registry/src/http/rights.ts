@@ -1,0 +1,59 @@
+/**
+ * Who may do what. The permissions for the topic of the schemas apply to all subjects. A user without them has the
+ * permissions of a topic for its subjects `TOPIC-key` and `TOPIC-value`.
+ */
+import type { TopicRights } from '@ottla/client/internal'
+import { topicOf } from '../enforcement.ts'
+import { RegistryError } from '../errors.ts'
+import type { Enforcing } from '../rules.ts'
+import type { Call, Route } from './call.ts'
+
+/** The rights of the user who has sent a request. */
+export interface Rights {
+  readonly mayRead: boolean
+  readonly mayChange: boolean
+  /** Asks the cluster. Missing if the user is not one of the cluster. Then `mayChange` also allows enforcement. */
+  readonly ofTopics?: (topics: readonly string[]) => Promise<readonly TopicRights[]>
+}
+
+/** A schema can be in thousands of subjects. */
+const MAX_TOPICS = 1000
+
+/** Resolves to what the user may do with the enforcement of the subject. Rejects with RegistryError. */
+export async function authorize(
+  { mayRead, mayChange, ofTopics }: Rights,
+  route: Route,
+  call: Call,
+): Promise<Enforcing> {
+  const { changes = false } = route
+  const hasAll = changes ? mayChange : mayRead
+  if (hasAll && (!changes || ofTopics === undefined)) return 'any'
+  const topics = [...new Set(subjectsOf(route, call).flatMap((one) => topicOf(one) ?? []))].slice(0, MAX_TOPICS)
+  const found = topics.length === 0 ? [] : ((await ofTopics?.(topics)) ?? [])
+  const [needed, isEnough] = needs(route)
+  if (!hasAll && !found.some(isEnough)) {
+    const own =
+      route.subjects === undefined || ofTopics === undefined ? '' : `, or ${needed} for the topic of the subject`
+    throw new RegistryError(
+      40301,
+      `This needs the permission ${changes ? 'WRITE' : 'READ'} for the topic of the schemas${own}`,
+    )
+  }
+  return found[0]?.mayAlterConfigs === true ? 'any' : found[0]?.isMissing === true ? 'off' : 'none'
+}
+
+function needs({ changes, method }: Route): [string, (rights: TopicRights) => boolean] {
+  // A producer looks its schema up, too.
+  if (changes !== true) return ['READ or WRITE', ({ mayRead, mayWrite }) => mayRead || mayWrite]
+  return method === 'POST' ? ['WRITE', (one) => one.mayWrite] : ['ALTER_CONFIGS', (one) => one.mayAlterConfigs]
+}
+
+/** A user without rights must not learn which ids exist, so an unknown one is refused like a forbidden one. */
+function subjectsOf({ subjects }: Route, call: Call): readonly string[] {
+  try {
+    return subjects?.(call) ?? []
+  } catch (error) {
+    if (error instanceof RegistryError) return []
+    throw error
+  }
+}

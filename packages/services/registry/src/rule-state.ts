@@ -1,0 +1,89 @@
+/**
+ * What a broker keeps of `_schemas`: only the versions, within a budget. The topic may hold more than fits into memory,
+ * and a broker that dies of it would die again after each restart.
+ */
+import { checkJsonSize } from '@ottla/base'
+import { isObject } from '@ottla/schema'
+import { MARKER, MAX_KEY_LENGTH } from './enforcement.ts'
+import type { Version } from './entities.ts'
+import { guidOf } from './guid.ts'
+import { contentOf } from './state.ts'
+
+const MIB = 1024 * 1024
+/** Registries accept schemas of about 1 MB. */
+const MAX_VALUE_LENGTH = 2 * MIB
+const MAX_BYTES = 128 * MIB
+/** More for versions with the property, so that a full budget does not keep anybody from changing a rule. */
+const RESERVED_BYTES = 64 * MIB
+const MAX_VERSIONS = 10_000
+
+export interface KeptVersion extends Version {
+  /** True if its record has the property `ottla.enforce`. */
+  readonly isMarked: boolean
+  /** An estimate of its memory. */
+  readonly bytes: number
+}
+
+export class RuleState {
+  /** The versions are in no order. */
+  readonly subjects: Map<string, Map<number, KeptVersion>> = new Map()
+  #bytes = 0
+
+  /** Returns the subject that has changed, or null. Throws an error for a record that is damaged or not kept. */
+  apply(keyText: string, valueText: string | null, timestamp: number): string | null {
+    if (Buffer.byteLength(keyText) > MAX_KEY_LENGTH || (valueText?.length ?? 0) > MAX_VALUE_LENGTH) {
+      throw new Error('it is too large, so this broker ignores it')
+    }
+    const key = JSON.parse(keyText) as unknown
+    if (!isObject(key) || typeof key['subject'] !== 'string') return null
+    const { subject, keytype } = key
+    if (keytype === 'SCHEMA') this.#put(subject, Number(key['version']), valueText, timestamp)
+    else if (keytype === 'DELETE_SUBJECT' && valueText !== null) {
+      const last = Number(objectOf(valueText)['version'])
+      const versions = this.subjects.get(subject)
+      for (const [number, one] of versions ?? []) {
+        if (number <= last && !one.deleted) versions!.set(number, { ...one, deleted: true })
+      }
+    } else return null
+    return subject
+  }
+
+  #put(subject: string, version: number, text: string | null, timestamp: number): void {
+    const versions = this.subjects.get(subject) ?? new Map<number, KeptVersion>()
+    const freed = versions.get(version)?.bytes ?? 0
+    if (text === null) {
+      this.#bytes -= freed
+      versions.delete(version)
+      if (versions.size === 0) this.subjects.delete(subject)
+      return
+    }
+    const [isMarked, bytes] = [text.includes(MARKER), memoryOf(subject, text)]
+    const isFull = this.#bytes - freed + bytes > MAX_BYTES + (isMarked ? RESERVED_BYTES : 0)
+    if (isFull || (freed === 0 && versions.size >= MAX_VERSIONS)) {
+      throw new Error('this broker has no room for more schemas, and ignores it. Delete schemas permanently')
+    }
+    const value = objectOf(text)
+    const content = contentOf(value)
+    const stored = { subject, version, id: Number(value['id']), deleted: value['deleted'] === true, timestamp }
+    versions.set(version, { ...content, ...stored, guid: guidOf(content), isMarked, bytes })
+    this.subjects.set(subject, versions)
+    this.#bytes += bytes - freed
+  }
+}
+
+function objectOf(text: string): Parameters<typeof contentOf>[0] {
+  checkJsonSize(text)
+  const value = JSON.parse(text) as unknown
+  if (!isObject(value)) throw new Error('its value is not a JSON object')
+  return value
+}
+
+/** Each bracket or comma can become an object, also inside the schema when it is parsed. */
+function memoryOf(subject: string, text: string): number {
+  let objects = 0
+  for (let at = 0; at < text.length; at++) {
+    const char = text[at]
+    if (char === '{' || char === '[' || char === ',') objects++
+  }
+  return 1024 + 2 * (subject.length + text.length) + 32 * objects
+}
