@@ -17,5 +17,5 @@ it('a refused request with many long names makes a small event', () => {
     denials: [{ operation: 'DESCRIBE', kind: 'TOPIC', names }],
   })
   expect(events).toMatchObject([{ details: [{ operation: 'DESCRIBE', kind: 'TOPIC' }] }])
-  expect(JSON.stringify(events).length).toBeLessThan(110_000)
+  expect(JSON.stringify(events).length).toBeLessThan(30_000)
 })

@@ -125,7 +125,7 @@ export class Dispatcher<Services extends object> implements ConnectionHandler<Co
     let request: never
     let clientId: string
     try {
-      const reader = Reader.ofRequest(frame.bytes)
+      const reader = Reader.ofRequest(frame.bytes, WIDE_APIS.has(frame.apiKey))
       clientId = readRequestHeader(reader).clientId ?? ''
       // This can only be ApiVersions, because `policy` refuses unknown versions of other APIs. The server cannot read
       // the body of an unknown version.
@@ -287,6 +287,20 @@ export class Dispatcher<Services extends object> implements ConnectionHandler<Co
 const MAX_THROTTLE_MS = 2 ** 31 - 1
 /** The maximum number of times that a request may repeat names, see `Handler.asked`. */
 const MAX_REPEATS = 64
+/** Their requests can name all partitions of a broker or of a consumer. */
+const WIDE_APIS: ReadonlySet<number> = new Set([
+  ApiKey.Produce,
+  ApiKey.Fetch,
+  ApiKey.ListOffsets,
+  ApiKey.Metadata,
+  ApiKey.OffsetCommit,
+  ApiKey.OffsetFetch,
+  ApiKey.OffsetForLeaderEpoch,
+  ApiKey.AlterPartition,
+  ApiKey.AssignReplicasToDirs,
+  ApiKey.ConsumerGroupHeartbeat,
+  ApiKey.StreamsGroupHeartbeat,
+])
 /** JoinGroup and SyncGroup carry the subscriptions and assignments of whole groups. */
 const GROUP_REQUEST_BYTES = 16 * 1024 * 1024
 

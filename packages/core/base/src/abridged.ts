@@ -15,7 +15,8 @@ export function abridged(value: unknown, maxLength = 16_000): unknown {
     if (typeof one === 'bigint') return String(one)
     if (typeof one === 'string') {
       const kept = abridgedString(one, MAX_STRING_LENGTH)
-      left -= kept.length
+      // An escaped control character is six times as long.
+      left -= JSON.stringify(kept).length
       return kept
     }
     if (typeof one !== 'object' || one === null || one instanceof Date) return one

@@ -36,9 +36,10 @@ function describe({ users }: DescribeUserScramCredentialsRequest, call: Call): D
   const { mechanisms } = call.broker.metadata.image.scram
   const asked = users?.map(({ name }) => name) ?? []
   const names = asked.length > 0 ? asked : [...mechanisms.values()].flatMap((credentials) => [...credentials.keys()])
+  const seen = new Set<string>()
+  const repeated = new Set(asked.filter((user) => seen.size === seen.add(user).size))
   const results = Array.from(new Set(names), (user) => {
-    const isTwice = asked.indexOf(user) !== asked.lastIndexOf(user)
-    if (isTwice) {
+    if (repeated.has(user)) {
       const text = `Cannot describe SCRAM credentials for the same user twice in a single request: ${user}`
       return resultOf(user, ErrorCode.DUPLICATE_RESOURCE, text)
     }

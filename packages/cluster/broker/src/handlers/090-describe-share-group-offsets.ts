@@ -28,7 +28,13 @@ export const describeShareGroupOffsetsHandler: AnyHandler = handler<
 >({
   request: DescribeShareGroupOffsetsRequestType,
   response: DescribeShareGroupOffsetsResponseType,
-  asked: ({ groups }) => groups.map(({ groupId }) => groupId),
+  asked: ({ groups }) =>
+    groups.flatMap(({ groupId, topics }) => [
+      groupId,
+      ...(topics ?? []).flatMap(({ topicName, partitions }) =>
+        partitions.map((index) => `${groupId} ${topicName} ${index}`),
+      ),
+    ]),
   handle: async ({ groups }, call) => {
     const allowed = call.authorize(
       'DESCRIBE',

@@ -2,6 +2,7 @@
 import {
   BatchBuilder,
   CompressionCodec,
+  createDescribeGroupsRequest,
   createListOffsetsRequest,
   createListOffsetsRequestListOffsetsPartition,
   createListOffsetsRequestListOffsetsTopic,
@@ -10,6 +11,8 @@ import {
   createProduceRequest,
   createProduceRequestPartitionProduceData,
   createProduceRequestTopicProduceData,
+  DescribeGroupsRequestType,
+  DescribeGroupsResponseType,
   ErrorCode,
   ListOffsetsRequestType,
   ListOffsetsResponseType,
@@ -177,4 +180,12 @@ it('a request with too many array elements closes its connection', async () => {
   await expect(clock.drive(peer.request(MetadataRequestType, MetadataResponseType, 4, request))).rejects.toThrow(
     /closed/,
   )
+})
+
+it('requests that do not list partitions have a lower limit', async () => {
+  const { clock, peer } = await start()
+  const request = createDescribeGroupsRequest({ groups: Array.from({ length: 50_001 }, (_, n) => String(n)) })
+  await expect(
+    clock.drive(peer.request(DescribeGroupsRequestType, DescribeGroupsResponseType, 5, request)),
+  ).rejects.toThrow(/closed/)
 })

@@ -6,7 +6,9 @@ export const MAX_ARRAY_ELEMENTS = 1_000_000
  * The maximum number of elements in all arrays of a request together. A handler does some work and makes some objects
  * for each of them, and an element may be a single byte.
  */
-export const MAX_REQUEST_ELEMENTS = 200_000
+export const MAX_REQUEST_ELEMENTS = 50_000
+/** The same for requests that can name all partitions of a broker or of a consumer. */
+export const MAX_WIDE_REQUEST_ELEMENTS = 200_000
 /**
  * The maximum size of a string in bytes. This is the largest int16, the length field of non-compact strings. Kafka has
  * the same limit for compact strings.

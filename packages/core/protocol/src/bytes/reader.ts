@@ -7,6 +7,7 @@ import {
   MAX_REQUEST_ELEMENTS,
   MAX_STRING_BYTES,
   MAX_TAGGED_FIELDS,
+  MAX_WIDE_REQUEST_ELEMENTS,
   MEMORY_ALLOWANCE,
   MEMORY_PER_BYTE,
   SLOT_BYTES,
@@ -38,7 +39,8 @@ export class Reader {
   readonly end: number
   /** The memory that may still be used, in bytes. */
   #memory: number
-  #elementsLeft = Number.POSITIVE_INFINITY
+  #elements = 0
+  #maxElements = Number.POSITIVE_INFINITY
   #wide: DataView | null = null
 
   /** `allowance` is memory in bytes, on top of `MEMORY_PER_BYTE` for each byte to read. */
@@ -50,9 +52,9 @@ export class Reader {
   }
 
   /** A reader for a request to this node. Its budget does not grow with the records that a request carries. */
-  static ofRequest(buffer: Buffer): Reader {
+  static ofRequest(buffer: Buffer, isWide = false): Reader {
     const reader = new Reader(buffer)
-    reader.#elementsLeft = MAX_REQUEST_ELEMENTS
+    reader.#maxElements = isWide ? MAX_WIDE_REQUEST_ELEMENTS : MAX_REQUEST_ELEMENTS
     reader.#memory = Math.min(reader.#memory, 2 * MEMORY_ALLOWANCE)
     return reader
   }
@@ -269,8 +271,9 @@ export class Reader {
     if (count * minimum > this.remaining) {
       throw new ProtocolError(`array of ${count} elements in ${this.remaining} bytes`)
     }
-    this.#elementsLeft -= count
-    if (this.#elementsLeft < 0) throw new ProtocolError(`request with more than ${MAX_REQUEST_ELEMENTS} array elements`)
+    this.#elements += count
+    if (this.#elements > this.#maxElements)
+      throw new ProtocolError(`request with more than ${this.#maxElements} array elements`)
     if (count > 0) this.#take(ELEMENTS_BYTES + count * memory)
     return count
   }
