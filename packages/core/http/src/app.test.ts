@@ -52,6 +52,12 @@ it('limits bodies with and without a length', async () => {
   expect((await call('/size', { method: 'POST', body: 'x'.repeat(11) }))[0]).toBe(413)
 })
 
+it('refuses a body with too many JSON values before anybody parses it', async () => {
+  const raw = new Request('http://localhost/', { method: 'POST', body: '['.repeat(250_001) })
+  const context = { req: { raw }, env: { incoming: { complete: true } } } as Context
+  await expect(readBody(context, 1 << 20)).rejects.toThrow('more than 250000 JSON values')
+})
+
 it('refuses a body that was cut off before it is read', async () => {
   // In Node 22, the stream of such a request ends without bytes and without an error.
   const raw = new Request('http://localhost/', { method: 'DELETE', body: '' })

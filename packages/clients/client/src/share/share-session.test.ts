@@ -23,7 +23,11 @@ function records(): Buffer {
   return builder.build()
 }
 
-function answerWith(firstOffset: number, lastOffset: number): ReturnType<typeof ShareFetchResponseType.create> {
+function answerWith(
+  firstOffset: number,
+  lastOffset: number,
+  batches: Buffer = records(),
+): ReturnType<typeof ShareFetchResponseType.create> {
   const acquiredRecords = [{ firstOffset, lastOffset, deliveryCount: 2, unknownTags: null }]
   const nobody = { leaderId: -1, leaderEpoch: -1, unknownTags: null }
   const partition = {
@@ -33,7 +37,7 @@ function answerWith(firstOffset: number, lastOffset: number): ReturnType<typeof 
     acknowledgeErrorCode: 0,
     acknowledgeErrorMessage: null,
     currentLeader: nobody,
-    records: records(),
+    records: batches,
     acquiredRecords,
     unknownTags: null,
   }
@@ -90,4 +94,50 @@ it('delivers only acquired records, and acknowledges each of them', async () => 
     '15 2',
   ])
   expect(asked).toEqual(['fetch 0', 'fetch 1 11-12:1 13-13:0 14-14:3', 'fetch 2 15-15:1', 'fetch 0', 'acknowledge -1'])
+})
+
+it('rejects the records of an oversized batch, and releases those from a damaged batch on', async () => {
+  const batch = (baseOffset: number, headers = 0): Buffer => {
+    const builder = new BatchBuilder({ baseOffset })
+    builder.append(
+      1,
+      null,
+      null,
+      Array.from({ length: headers }, () => ({ key: '', value: null })),
+    )
+    return builder.build()
+  }
+  const damaged = batch(2).fill(0xff, 17, 21)
+  const batches = Buffer.concat([batch(0, 65_537), batch(1), damaged, batch(3)])
+  const sent: object[] = []
+  let fetches = 0
+  const attempt = async (type: object, body: ShareFetchRequest | ((version: number) => ShareFetchRequest)) => {
+    await Promise.resolve()
+    const { topics } = typeof body === 'function' ? body(1) : body
+    sent.push(...(topics[0]?.partitions[0]?.acknowledgementBatches ?? []))
+    if (type !== ShareFetchRequestType) return ShareAcknowledgeResponseType.create()
+    if (++fetches === 1) return answerWith(0, 3, batches)
+    session.close()
+    return ShareFetchResponseType.create()
+  }
+  const engine = { world: nodeWorld({ logger: silentLogger }), attempt, forget: () => {} } as unknown as Engine
+  const session = new ShareSession(engine, 1, {
+    groupId: 'g',
+    memberId: 'm',
+    lane: 'l',
+    maxRecords: 10,
+    maxLockMs: 1000,
+    hasRoom: () => true,
+    untilRoom: () => Promise.resolve(),
+    onRecords: (some) => {
+      for (const { acknowledge } of some) acknowledge(Acknowledge.accept)
+    },
+  })
+  session.read([{ topic: 't', topicId: TOPIC_ID, partition: 0 }])
+  await session.run()
+  expect(sent).toMatchObject([
+    { firstOffset: 0, lastOffset: 0, acknowledgeTypes: [Acknowledge.reject] },
+    { firstOffset: 1, lastOffset: 1, acknowledgeTypes: [Acknowledge.accept] },
+    { firstOffset: 2, lastOffset: 3, acknowledgeTypes: [Acknowledge.release] },
+  ])
 })

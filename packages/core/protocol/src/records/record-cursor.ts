@@ -94,8 +94,10 @@ export class RecordCursor {
   private headersStart = 0
   private headersRead = 0
   private maxObjects = 0
-  /** The records and headers that were read. */
-  private objects = 0
+  /** The headers of all records that were read. */
+  private allHeaders = 0
+  /** `next` stops after this many records: the last one, or the last that the limit allows. One check serves both. */
+  private maxRecords = 0
   private openedBytes = 0
   private readonly borrows: boolean
 
@@ -116,7 +118,7 @@ export class RecordCursor {
     this.tooLarge = false
     this.hasTooManyHeaders = false
     this.recordsRead = 0
-    this.objects = 0
+    this.allHeaders = 0
     this.openedBytes = 0
     this.maxObjects = limits.objects
     this.batchBuffer = buffer
@@ -128,6 +130,7 @@ export class RecordCursor {
     this.appendTime = isLogAppendTime(buffer, position)
     this.maxTimestamp = batchMaxTimestamp(buffer, position)
     this.recordCount = batchRecordCount(buffer, position)
+    this.maxRecords = Math.min(this.recordCount, limits.objects) | 0
     if (this.recordCount < 0) return this.fail(`Found invalid record count ${this.recordCount} in magic v2 batch`)
     const end = position + batchSizeInBytes(buffer, position)
     const codec = batchCodec(buffer, position)
@@ -151,15 +154,15 @@ export class RecordCursor {
   /** Moves to the next record. Returns false after the last one or after an error, which is then in `error`. */
   next(): boolean {
     if (this.error !== null) return false
-    if (this.recordsRead >= this.recordCount) {
+    if (this.recordsRead >= this.maxRecords) {
+      if (this.recordsRead < this.recordCount) return this.tooManyObjects()
       if (this.at.position !== this.limit) {
         this.fail('Incorrect declared batch size, records still remaining in file')
       }
       return false
     }
     if (!this.readShortRecord() && !this.readAnyRecord()) return false
-    this.objects += 1 + this.headerCount
-    if (this.objects > this.maxObjects) return this.tooManyObjects()
+    if (this.headerCount !== 0 && !this.countHeaders()) return false
     const { offsetDelta, timestampDelta } = this
     this.recordsRead++
     this.offset = this.baseOffset + offsetDelta
@@ -175,12 +178,13 @@ export class RecordCursor {
   close(): void {
     this.batchBuffer = EMPTY
     this.recordCount = 0
+    this.maxRecords = 0
     this.start(EMPTY, 0, 0)
   }
 
   /** The work on this batch so far, in the bytes of `LoopBudget`. */
   get work(): number {
-    return this.openedBytes + OBJECT_WORK_BYTES * this.objects
+    return this.openedBytes + OBJECT_WORK_BYTES * (this.recordsRead + this.allHeaders)
   }
 
   /** A view of the current record's key, or null. */
@@ -271,6 +275,13 @@ export class RecordCursor {
     this.limit = limit
     this.openedBytes = limit - position
     return true
+  }
+
+  private countHeaders(): boolean {
+    this.allHeaders += this.headerCount
+    const left = this.maxObjects - this.allHeaders
+    if (left < this.maxRecords) this.maxRecords = left
+    return this.recordsRead < left || this.tooManyObjects()
   }
 
   private tooManyObjects(): false {

@@ -81,7 +81,8 @@ export function summarizeRecords(
   const { earliest, latest } = timestampLimits(rules)
   const stamped = rules.fromClient && isLogAppendTime(batch, 0)
   const compressed = batchCodec(batch, 0) !== CompressionCodec.NONE
-  const maxRecordBytes = compressed ? rules.maxRecordBytes : Number.POSITIVE_INFINITY
+  const { maxRecordBytes } = rules
+  const mayBeTooLarge = compressed && cursor.bytes.length > maxRecordBytes
   const told: WrongRecord[] = []
   let wrong = 0
   let hasInvalidTimestamp = false
@@ -90,7 +91,7 @@ export function summarizeRecords(
   let expected = batchBaseOffset(batch, 0)
   while (cursor.next()) {
     const { timestamp } = cursor
-    if (cursor.recordLength > maxRecordBytes) {
+    if (mayBeTooLarge && cursor.recordLength > maxRecordBytes) {
       const message = `The record has ${cursor.recordLength} bytes after decompression, but max.decompressed.message.bytes is ${maxRecordBytes}`
       return faulty(ErrorCode.INVALID_RECORD, message, [{ batchIndex: cursor.recordsRead - 1, message }])
     }
