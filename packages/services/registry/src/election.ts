@@ -57,6 +57,8 @@ export class Election implements RebalanceHandler {
   /** null while the group chooses. */
   #chosen: Primary | null = null
   #waiting: (() => void)[] = []
+  /** The changes that this registry has begun as the primary. */
+  readonly #changes = new Set<Promise<unknown>>()
   #isClosed = false
 
   constructor(kafka: Kafka, groupId: string, self: Identity & { readonly scheme: string }, proofs: Proofs | null) {
@@ -73,8 +75,8 @@ export class Election implements RebalanceHandler {
     this.#group.start()
   }
 
-  /** Resolves to the registry that makes changes. Rejects if there is none for a long time. */
-  async primary(): Promise<Primary> {
+  /** Runs `here` if this registry makes the changes, and otherwise `there`. Rejects if none does for a long time. */
+  async change<T>(here: () => Promise<T>, there: (primary: Primary) => Promise<T>): Promise<T> {
     const { clock } = this.#kafka.engine.world
     const endMs = clock.monotonic() + WAIT_MS
     while (this.#chosen === null) {
@@ -92,7 +94,10 @@ export class Election implements RebalanceHandler {
         })
       })
     }
-    return this.#chosen
+    if (this.#chosen.url !== null) return await there(this.#chosen)
+    const change = here()
+    this.#changes.add(change)
+    return await change.finally(() => this.#changes.delete(change))
   }
 
   async close(): Promise<void> {
@@ -101,8 +106,10 @@ export class Election implements RebalanceHandler {
     await this.#group.leave()
   }
 
+  /** The next primary must see all changes of this one, or both would assign the same ids. So the round waits. */
   async prepare(): Promise<void> {
     this.#choose(null)
+    await Promise.allSettled(this.#changes)
   }
 
   protocols(): ReturnType<RebalanceHandler['protocols']> {
@@ -121,7 +128,7 @@ export class Election implements RebalanceHandler {
   }
 
   async release(): Promise<void> {
-    this.#choose(null)
+    await this.prepare()
   }
 
   async lost(): Promise<void> {

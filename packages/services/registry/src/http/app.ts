@@ -45,15 +45,17 @@ export function registryApp(registry: Registry, peers: Peers): RegistryApp {
       if (route.hasSubjectInBody !== true) enforcing ??= await check(Buffer.alloc(0))
       const bytes = await readBody(c, MAX_BODY_BYTES)
       enforcing ??= await check(bytes)
-      const primary = route.changes === true ? await peers.election.primary() : null
-      if (primary === null || primary.url === null) {
+      const here = async (): Promise<Response> => {
         const result = await route.run({ ...callOf(c, registry, route, bytes), enforcing })
         return respond(200, type, result instanceof PlainText ? result.text : JSON.stringify(result))
       }
-      const { status, text } = await forward(peers, primary, c.req.raw, bytes, enforcing)
-      // The client may ask this registry for the result next.
-      await registry.catchUp()
-      return respond(status, type, text)
+      if (route.changes !== true) return await here()
+      return await peers.election.change(here, async (primary) => {
+        const { status, text } = await forward(peers, primary, c.req.raw, bytes, enforcing)
+        // The client may ask this registry for the result next.
+        await registry.catchUp()
+        return respond(status, type, text)
+      })
     })
   }
   return app
