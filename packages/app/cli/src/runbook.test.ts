@@ -1,5 +1,5 @@
 /** Follows the commands of docs/runbook.md on three processes with TLS and authentication. */
-import { existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { existsSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterAll, expect, it } from 'vitest'
 import { Ottla, removeScratch, scratchDir, takenPort } from './child.test-support.ts'
@@ -19,6 +19,8 @@ const brokerOf = (id: number): string => `127.0.0.1:${taken[id - 1]!.port}`
 const controllerOf = (id: number): string => `127.0.0.1:${taken[id + 2]!.port}`
 const fileOf = (id: number): string => join(dir, `node-${id}.properties`)
 const dataOf = (id: number): string => join(dir, `node-${id}`)
+/** Only node 3 has two log directories. */
+const SECOND_DISK = join(dir, 'second-disk')
 const CLIENT = ['-b', IDS.map(brokerOf).join(), '--config', join(dir, 'client.properties')]
 const running = new Map<number, Ottla>()
 
@@ -38,7 +40,7 @@ function configure(): void {
   for (const id of IDS) {
     const own = `process.roles=broker,controller
 node.id=${id}
-log.dirs=${dataOf(id)}
+log.dirs=${dataOf(id)}${id === 3 ? `,${SECOND_DISK}` : ''}
 listeners=CLIENTS://${brokerOf(id)},CONTROLLER://${controllerOf(id)}
 listener.security.protocol.map=CLIENTS:SASL_SSL,CONTROLLER:SASL_SSL
 inter.broker.listener.name=CLIENTS
@@ -71,6 +73,7 @@ async function kill(...ids: number[]): Promise<void> {
 async function loseDisks(...ids: number[]): Promise<void> {
   await kill(...ids)
   for (const id of ids) rmSync(dataOf(id), { recursive: true })
+  if (ids.includes(3)) rmSync(SECOND_DISK, { recursive: true })
 }
 
 async function follow(heading: string): Promise<void> {
@@ -104,8 +107,13 @@ it('the commands of the runbook repair a cluster', { timeout: 600_000 }, async (
   for (const id of IDS) await output(...format(id), '--initial-controllers', voters)
   await Promise.all(IDS.map(start))
   await follow('Is the cluster healthy?')
-  await output('topic', 'create', 'orders', ...CLIENT)
+  await output('topic', 'create', 'orders', '--partitions', '2', ...CLIENT)
   await expect.poll(() => runWith('kept\n', 'produce', 'orders', ...CLIENT), WAIT).toMatchObject({ code: 0 })
+
+  await kill(3)
+  rmSync(SECOND_DISK, { recursive: true })
+  await follow('A dead log directory')
+  expect(readdirSync(SECOND_DISK).join()).toContain('orders-')
 
   await loseDisks(3)
   await showsProblem(/controller 3 +missing voter/)
