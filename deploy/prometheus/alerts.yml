@@ -49,6 +49,13 @@ groups:
           summary: A disk of {{ $labels.instance }} has failed
           description: The log of the broker says which one. Replace it, and start the broker again.
 
+      - alert: KafkaReplicaDamaged
+        expr: increase(ottla_repair_started_total[1h]) > 0 or ottla_repair_damagedreplicacount > 0
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.instance }} has found damaged records on its disk"
+          description: It copies them again if another replica has them. Check the disk. The log of the broker names the files.
+
       - alert: KafkaCertificateExpires
         expr: min by (instance, listener) (ottla_certificate_expiry_timestamp_seconds) - time() < 14 * 86400
         labels: { severity: warning }

@@ -21,7 +21,7 @@ export const onPurpose: readonly string[] = [
   'A tagged field must have exactly the length that it announces, and a message has at most 10,000 of them.',
   'After decompression, a produced batch may have 16 MiB (or `max.decompressed.message.bytes`, if that is set higher) plus 16 times its own size, and at most 100 MiB. It may have 500,000 records and headers plus one for each of its bytes. A larger one is refused with MESSAGE_TOO_LARGE. A record with more than 65,536 headers is refused with INVALID_RECORD.',
   'A request with more than 50,000 array elements closes its connection. Those of producers, consumers and replicas that list partitions may have 200,000.',
-  'If stored records are damaged, Ottla keeps the file aside and does not serve the partition. Apache Kafka cuts the log there and loses what follows.',
+  'If stored records are damaged, Ottla keeps the files aside and copies the partition again from another replica. Without one, it does not serve the partition. Apache Kafka cuts the log there and loses what follows.',
   'A consumer group whose members send unreadable metadata completes its join. In Apache Kafka it hangs.',
   'After a crash a single node serves clients as soon as its log is recovered. Apache Kafka waits until its old registration expires.',
   'DescribeConfigs, DescribeGroups, DescribeProducers and OffsetFetch close the connection if one request names the same things again more than 64 times.',

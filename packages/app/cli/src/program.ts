@@ -114,6 +114,7 @@ Keys that only Ottla has, in the same file:
   ottla.durability=fsync|interval|os    when records are flushed to disk (default fsync: before the acknowledgement; os: as in Apache Kafka)
   ottla.allow.remote.plaintext=true     other machines may connect, without authentication
   ottla.disk.timeout.ms=20000           a node whose disk takes longer for one call gives up its roles meanwhile
+  ottla.scrub.bytes.per.second=2000000  how fast a broker reads its logs to find damage; 0 switches it off
   ottla.audit.topic=audit               a topic that gets all changes, refused requests and failed logins (default: only the log)
   ottla.http.address=127.0.0.1:8080     the console, /metrics, /healthz and /readyz (default: none)
   ottla.console.search.bytes.per.second=50000000

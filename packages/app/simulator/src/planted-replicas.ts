@@ -1,9 +1,13 @@
 /** Leaders, followers and controllers with a bug on purpose. `planted.ts` describes the bugs. */
 
 import { NetworkError } from '@ottla/base'
+import { DirectoryAssignments } from '@ottla/broker'
 import { BrokerPeers, FollowerRole, InSyncReplicas, LeaderRole, Partition } from '@ottla/broker/simulation'
 import { PartitionControl } from '@ottla/controller/simulation'
 import { PartitionLog } from '@ottla/log'
+import { FlushMarkers } from '@ottla/log/simulation'
+import { DIRECTORY_UNASSIGNED } from '@ottla/metadata'
+import { StoredLog } from '@ottla/raft'
 import { replaceMethod, wrapMethod } from './replace-method.ts'
 
 const ACKS_LEADER = 1
@@ -95,10 +99,42 @@ export function keepsClients(): () => void {
 export function trustsUncleanBrokers(): () => void {
   return wrapMethod(
     PartitionControl.prototype,
-    'changesWithBroker',
+    'changesWithBrokers',
     (changes) =>
-      function (this: PartitionControl, brokerId, { unclean, ...change }) {
-        return changes.call(this, brokerId, unclean === undefined ? change : { remove: brokerId })
+      function (this: PartitionControl, { unclean, ...change }) {
+        return changes.call(this, unclean === undefined ? change : { remove: [unclean] })
       },
   )
+}
+
+/** Every crash counts as a loss of records, and the controller does not look at directories. */
+export function trustsEmptyReplicas(): () => void {
+  const undo = [
+    replaceMethod(FlushMarkers.prototype, 'promise', () => Promise.resolve()),
+    wrapMethod(
+      PartitionControl.prototype,
+      'change',
+      (change) =>
+        function (this: PartitionControl, topic, id, wish, brokers) {
+          const { replicas } = topic.partitions.get(id)!
+          const targetDirectories = new Map(replicas.map((broker) => [broker, DIRECTORY_UNASSIGNED]))
+          const isReport = wish.targetDirectories !== undefined
+          const blind = { ...wish, targetDirectories, isOnline: () => false }
+          return isReport ? null : change.call(this, topic, id, blind, brokers)
+        },
+    ),
+  ]
+  return () => {
+    for (const one of undo) one()
+  }
+}
+
+export function ignoresFullDisks(): () => void {
+  const isFull = Object.getOwnPropertyDescriptor(StoredLog.prototype, 'isFull')!
+  Object.defineProperty(StoredLog.prototype, 'isFull', { get: () => false })
+  const undo = replaceMethod(DirectoryAssignments.prototype, 'changed', () => {})
+  return () => {
+    undo()
+    Object.defineProperty(StoredLog.prototype, 'isFull', isFull)
+  }
 }

@@ -21,12 +21,14 @@ import { addsOffsetsToSnapshots, commitsByCount, takesSeveralVoterChanges } from
 import {
   appendsWithTooFewReplicas,
   ignoresBrokerEpochs,
+  ignoresFullDisks,
   keepsClients,
   overlooksDifferences,
   showsBeforeTruncation,
   shrinksIsrAlone,
   takesFollowersTooEarly,
   truncatesToWatermark,
+  trustsEmptyReplicas,
   trustsUncleanBrokers,
   waitsForNoFollower,
 } from './planted-replicas.ts'
@@ -90,6 +92,7 @@ const FAILOVERS: Partial<Swarm> = {
 }
 
 /** Brokers are away for so long that the ISR becomes too small. */
+const LOST_DISK: Partial<Swarm> = { ...FAILOVERS, faults: new Set(['outage-lost-disk']) }
 const OUTAGES: Partial<Swarm> = { ...FAILOVERS, faults: new Set(['pause', 'cut-off']), faultEveryMs: 200, thinkMs: 200 }
 
 const TRANSACTIONS: Partial<Swarm> = { ...RESETS, extraLoad: 'transactions', thinkMs: 20 }
@@ -177,7 +180,11 @@ export const PLANTS: Readonly<Record<string, Plant>> = {
     nodeConfig: { 'ottla.disk.timeout.ms': '999999999' },
   },
   /** The controller keeps brokers eligible that may have lost records. */
-  'unclean-brokers-trusted': { swarm: FAILOVERS, patch: trustsUncleanBrokers },
+  'unclean-brokers-trusted': { swarm: LOST_DISK, patch: trustsUncleanBrokers },
+  /** After a crash of all nodes, the last leader leads again whatever its disk has, like in Apache Kafka. */
+  'empty-replicas-trusted': { swarm: LOST_DISK, patch: trustsEmptyReplicas },
+  /** A replica on a full disk stays the leader. */
+  'full-disks-ignored': { swarm: { ...FAILOVERS, faults: new Set(['long-full-disk']) }, patch: ignoresFullDisks },
   /**
    * A former coordinator reports a commit as successful when its log is long enough again. But these are the records of
    * the next one.

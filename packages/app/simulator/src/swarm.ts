@@ -37,9 +37,6 @@ export type Disaster = (typeof DISASTERS)[number]
 export type Fault = (typeof SHORT_FAULTS)[number] | 'reassign' | Disaster
 export const FAULTS: readonly Fault[] = [...SHORT_FAULTS, 'reassign', ...DISASTERS]
 
-/** Nodes do not survive these yet. No seed draws them, but `--faults` runs them. */
-const NOT_SURVIVED: ReadonlySet<Fault> = new Set(['long-full-disk', 'outage', 'outage-lost-disk', 'outage-flipped-bit'])
-
 export function isDisaster(fault: Fault): fault is Disaster {
   return DISASTERS.includes(fault as Disaster)
 }
@@ -86,7 +83,7 @@ export function swarmOf(seed: number): Swarm {
   const faults = new Set<Fault>(SHORT_FAULTS.filter(() => random.chance(0.6)))
   if (random.fork('reassign').chance(0.5)) faults.add('reassign')
   const disaster = random.fork('disaster').pick(DISASTERS)
-  if (random.fork('has disaster').chance(0.6) && !NOT_SURVIVED.has(disaster)) faults.add(disaster)
+  if (random.fork('has disaster').chance(0.6)) faults.add(disaster)
   const shape = random.fork('shape').pick(['1', '1', '1', '3', '3+2', '3+3'] as const)
   const brokers = hostsOf(shape, 'broker').length
   return {
@@ -118,6 +115,7 @@ export function swarmOf(seed: number): Swarm {
       'compression.type': random.pick(['producer', 'producer', 'uncompressed', 'gzip', 'snappy', 'lz4', 'zstd']),
       'replica.lag.time.max.ms': random.fork('lag').pick(['500', '3000', '30000']),
       'ottla.disk.timeout.ms': random.fork('disk timeout').pick(['1000', '4000', '20000']),
+      'ottla.scrub.bytes.per.second': random.fork('scrub').pick(['0', '200000', '100000000']),
       'leader.imbalance.check.interval.seconds': random.fork('leader balance').pick(['1', '5', '300']),
       'log.retention.check.interval.ms': random.pick(['100', '1000', '300000']),
       'log.segment.delete.delay.ms': random.pick(['0', '500', '60000']),

@@ -8,6 +8,7 @@ export {
   type HealthProblem,
   isCaughtUp,
   NO_CONTROLLER,
+  offlineReplicasText,
   quorumProblems,
 } from './admin/health.ts'
 export { ClassicRounds, type RebalanceHandler } from './consumer/group/classic-rounds.ts'

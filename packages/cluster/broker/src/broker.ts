@@ -186,6 +186,13 @@ export class Broker implements MetadataPublisher {
     this.#applying = this.#applying.then(() => this.#apply(delta, image))
   }
 
+  /** Runs work on the partitions while no image is being applied. Its errors are logged. */
+  betweenImages(work: () => Promise<void>): void {
+    this.#applying = this.#applying.then(work).catch((error: unknown) => {
+      this.logger.log('error', 'a replica could not be repaired', { error })
+    })
+  }
+
   /**
    * Resolves when all images so far are applied. After `close`, also waits until replication does not use the logs any
    * more.
@@ -245,7 +252,7 @@ export class Broker implements MetadataPublisher {
     const { metadata, replicas } = this
     try {
       if (delta.configs !== null) {
-        for (const topic of metadata.forgetTopicConfigs()) replicas.logs.updateConfig(topic)
+        for (const topic of metadata.forgetTopicConfigs()) await replicas.logs.updateConfig(topic)
       }
       if (delta.topics !== null) await replicas.apply(delta.topics)
       if (delta.cluster !== null) this.#fetchers.refresh()

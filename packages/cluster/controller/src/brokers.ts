@@ -148,8 +148,16 @@ export class BrokerControl {
     const late = this.#partitions.awaited.delete(brokerId) ? this.#partitions.changesWithoutLeader({}) : []
     const broker = this.#state.brokers.get(brokerId)
     if (broker === undefined || broker.epoch !== epoch) return late
+    const wasSeen = this.#sessions.get(brokerId)?.seen === true
     this.#endSession(brokerId)
-    return broker.fenced ? late : this.#recordsOf(broker, 'fenced')
+    if (broker.fenced) return late
+    // After a crash of all nodes, all sessions end at the same time. If the brokers leave the ISRs together, all of
+    // them stay eligible leaders. One by one, only the last ones would, and those may never come back.
+    const gone = wasSeen ? [broker] : this.#unseen()
+    return [
+      ...this.#partitions.changesWithBrokers({ remove: gone.map(({ id }) => id) }),
+      ...gone.map((one) => this.#change(one, { fenced: 1 })),
+    ]
   }
 
   /**
@@ -177,7 +185,7 @@ export class BrokerControl {
     this.#sessions.delete(brokerId)
     const record = createUnregisterBrokerRecord({ brokerId, brokerEpoch: broker.epoch })
     return [
-      ...this.#partitions.changesWithBroker(brokerId, { remove: brokerId }),
+      ...this.#partitions.changesWithBrokers({ remove: [brokerId] }),
       versionedRecord('UnregisterBrokerRecord', record, this.#state.metadataVersion),
     ]
   }
@@ -241,6 +249,13 @@ export class BrokerControl {
     return broker
   }
 
+  /** The brokers that are not fenced, and have sent nothing since this controller became active. */
+  #unseen(): BrokerRegistration[] {
+    return [...this.#state.brokers.values()].filter(
+      ({ id, fenced }) => !fenced && this.#sessions.get(id)?.seen !== true,
+    )
+  }
+
   /** The broker says nothing any more. If it starts again, it may register at once. */
   #endSession(brokerId: number): void {
     const session = this.#sessions.get(brokerId)
@@ -274,8 +289,10 @@ export class BrokerControl {
     const session = this.#sessions.get(existing.id)
     const alive = session !== undefined && (!existing.fenced || session.seen) && !existing.inControlledShutdown
     // In a combined node, the broker runs in the same process as this controller. If it has sent nothing since this
-    // controller started, the registration belongs to an earlier process that no longer runs.
-    const ownPast = this.#options.isCombined && existing.id === this.#options.nodeId && session?.seen !== true
+    // controller started, the registration belongs to an earlier process that no longer runs. If other brokers are
+    // silent too, it waits with them: see `expire`.
+    const isOwn = this.#options.isCombined && existing.id === this.#options.nodeId
+    const ownPast = isOwn && session?.seen !== true && this.#unseen().every(({ id }) => id === existing.id)
     if (alive && !ownPast) {
       throw new ControllerError(
         ErrorCode.DUPLICATE_BROKER_REGISTRATION,
@@ -324,8 +341,8 @@ export class BrokerControl {
   #changesOfRestart(request: BrokerRegistrationRequest, existing: BrokerRegistration): MetadataRecord[] {
     const clean = !this.#state.isElrEnabled || existing.epoch === request.previousBrokerEpoch
     return clean
-      ? this.#partitions.changesWithBroker(existing.id, { remove: existing.id })
-      : this.#partitions.changesWithBroker(existing.id, { unclean: existing.id })
+      ? this.#partitions.changesWithBrokers({ remove: [existing.id] })
+      : this.#partitions.changesWithBrokers({ unclean: existing.id, uncleanDirectories: request.logDirs })
   }
 
   #nextState(
@@ -368,12 +385,12 @@ export class BrokerControl {
         if (broker.inControlledShutdown) return []
         return [
           this.#change(broker, { inControlledShutdown: 1 }),
-          ...this.#partitions.changesWithBroker(id, { remove: id }),
+          ...this.#partitions.changesWithBrokers({ remove: [id] }),
         ]
       case 'fenced':
       case 'shutdown':
         if (broker.fenced) return []
-        return [...this.#partitions.changesWithBroker(id, { remove: id }), this.#change(broker, { fenced: 1 })]
+        return [...this.#partitions.changesWithBrokers({ remove: [id] }), this.#change(broker, { fenced: 1 })]
     }
   }
 

@@ -1,5 +1,9 @@
-/** AssignReplicasToDirs (KIP-858): a broker with several log directories reports the directory of each replica. */
+/**
+ * AssignReplicasToDirs (KIP-858): a broker reports the directory of each replica. A replica in a directory that is not
+ * online leaves the ISR, and is not elected.
+ */
 import type { Uuid } from '@ottla/base'
+import { DIRECTORY_INCOMPLETE } from '@ottla/metadata'
 import {
   type AssignReplicasToDirsRequest,
   type AssignReplicasToDirsResponse,
@@ -61,8 +65,9 @@ export class DirectoryControl {
         election,
         targetDirectories: new Map([[brokerId, directory]]),
         targetIsr: isOnline ? partition.isr : partition.isr.filter((broker) => broker !== brokerId),
+        uncleanShutdownReplicas: directory === DIRECTORY_INCOMPLETE ? [brokerId] : [],
       },
-      isOnline ? {} : { remove: brokerId },
+      isOnline ? {} : { remove: [brokerId] },
     )
     if (record !== null) records.push(record)
     return ErrorCode.NONE

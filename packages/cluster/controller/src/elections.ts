@@ -3,6 +3,8 @@
  */
 import {
   changedPartition,
+  DIRECTORY_INCOMPLETE,
+  directoryOf,
   LEADER_NONE,
   LEADER_RECOVERED,
   LEADER_RECOVERING,
@@ -90,7 +92,9 @@ export class ElectionControl {
     const settled = type === PREFERRED ? partition.leader === partition.replicas[0] : partition.leader !== LEADER_NONE
     if (settled) return result(ErrorCode.ELECTION_NOT_NEEDED, 'Leader election not needed for topic partition.')
     const election = type === PREFERRED ? 'preferred' : 'unclean'
-    const record = this.#partitions.change(topic, partitionId, { election })
+    const record =
+      this.#partitions.change(topic, partitionId, { election }) ??
+      (type === UNCLEAN ? this.#electIncomplete(topic, partitionId, partition) : null)
     const leader = record?.type === 'PartitionChangeRecord' ? record.record.leader : -2
     if (record === null || leader < 0 || (type === PREFERRED && leader !== partition.replicas[0])) {
       return type === PREFERRED
@@ -99,6 +103,16 @@ export class ElectionControl {
     }
     records.push(record)
     return result(ErrorCode.NONE, null)
+  }
+
+  /** The last resort, which only an operator can ask for: a replica that has lost its records. */
+  #electIncomplete(topic: TopicState, id: number, partition: PartitionRegistration): MetadataRecord | null {
+    const broker = partition.replicas.find(
+      (one) => this.#state.isActive(one) && directoryOf(partition, one) === DIRECTORY_INCOMPLETE,
+    )
+    if (broker === undefined) return null
+    const targetDirectories = new Map([[broker, this.#partitions.defaultDirectory(broker)]])
+    return this.#partitions.change(topic, id, { election: 'unclean', targetDirectories })
   }
 
   /** Throws ControllerError if the broker is not registered with the epoch of the request. */

@@ -15,6 +15,10 @@ export type Election = 'online' | 'preferred' | 'unclean'
 export interface PartitionChangeRequest {
   readonly partition: PartitionRegistration
   readonly isAcceptableLeader: (broker: number) => boolean
+  /** False if the directory of the replica is offline, gone or marked by its broker. Default: true for all. */
+  readonly isOnline?: (broker: number) => boolean
+  /** True if the broker has reported that its replica has lost its records. Default: false for all. */
+  readonly isIncomplete?: (broker: number) => boolean
   /** Level of the feature metadata.version. */
   readonly metadataVersion: number
   /** The effective min.insync.replicas. It is at most the number of replicas. */
@@ -67,6 +71,7 @@ export function nextPartitionChange(request: PartitionChangeRequest): PartitionC
   }
   bumpEpochForShrink(request, change)
   updateLastKnownLeader(request, change)
+  replaceLastKnownLeader(request, target, change)
   setAssignment(request, target, change)
   const recovery = request.targetLeaderRecoveryState ?? partition.leaderRecoveryState
   if (recovery !== partition.leaderRecoveryState && change.leaderRecoveryState === undefined) {
@@ -126,7 +131,8 @@ function elect(request: PartitionChangeRequest, target: Targets, change: Partiti
   if (leader === partition.leader) return
   if (target.elr.includes(leader)) {
     target.isr = [leader]
-    target.elr = without(target.elr, [leader])
+    // If the leader alone can commit records, the others do not stay eligible.
+    target.elr = request.minIsr > 1 ? without(target.elr, [leader]) : []
   }
   change.leader = leader
   if (!unclean) return
@@ -154,12 +160,16 @@ function electedLeader(request: PartitionChangeRequest, target: Targets): { lead
   return { leader: LEADER_NONE, unclean: false }
 }
 
-/** If no replica is in the ISR or eligible, the last leader has the most records. Its election loses the fewest. */
+/**
+ * If no replica is in the ISR or eligible, the last leader has the most records. Its election loses the fewest. If it
+ * has lost its records, and only one replica has not, that one is the best.
+ */
 function lastKnownLeader(request: PartitionChangeRequest, target: Targets): number | null {
-  const { partition, elrEnabled, isAcceptableLeader } = request
+  const { partition, elrEnabled, isAcceptableLeader, isIncomplete = () => false } = request
   if (!elrEnabled || target.elr.length > 0 || target.isr.length > 0 || partition.lastKnownElr.length !== 1) return null
   const last = partition.lastKnownElr[0]!
-  return isAcceptableLeader(last) ? last : null
+  const best = isIncomplete(last) ? target.replicas.filter((broker) => !isIncomplete(broker)) : [last]
+  return best.length === 1 && isAcceptableLeader(best[0]!) ? best[0]! : null
 }
 
 /**
@@ -194,6 +204,22 @@ function updateLastKnownLeader(request: PartitionChangeRequest, change: Partitio
   }
   const leader = change.leader ?? partition.leader
   if (leader >= 0 && lastKnownElr.length > 0) change.lastKnownElr = []
+}
+
+/**
+ * The last leader may come back with an empty disk, and then nobody knows any more which replicas were in sync. So a
+ * replica that was eligible, and restarts uncleanly with its directory, takes that place. It does not if the last
+ * leader has already done the same.
+ */
+function replaceLastKnownLeader(request: PartitionChangeRequest, target: Targets, change: PartitionChange): void {
+  const { partition, elrEnabled, uncleanShutdownReplicas = [], isOnline = () => true } = request
+  const [restarted] = uncleanShutdownReplicas
+  const [last] = change.lastKnownElr ?? partition.lastKnownElr
+  if (!elrEnabled || restarted === undefined || last === undefined || restarted === last) return
+  const wasEligible = partition.isr.includes(restarted) || partition.elr.includes(restarted)
+  if (wasEligible && isOnline(restarted) && (target.elr.includes(last) || !isOnline(last))) {
+    change.lastKnownElr = [restarted]
+  }
 }
 
 function setAssignment(request: PartitionChangeRequest, target: Targets, change: PartitionChange): void {

@@ -1,10 +1,13 @@
 /** Finds the partitions that must change when brokers start, stop or lose directories, and makes the records. */
-import type { Uuid } from '@ottla/base'
+import { assert, type Uuid } from '@ottla/base'
 import {
   ConfigResourceType,
-  DIRECTORY_LOST,
+  changedPartition,
+  DIRECTORY_INCOMPLETE,
   DIRECTORY_MIGRATING,
   DIRECTORY_UNASSIGNED,
+  directoryOf,
+  isOnlineDirectory,
   LEADER_NONE,
   type PartitionRegistration,
   versionedRecord,
@@ -16,12 +19,14 @@ import type { ControllerState, TopicState } from './state.ts'
 
 /** The broker that an operation changes. The state still has its old status. */
 export interface BrokerChange {
-  /** This broker leaves all ISRs and leads no partition any more. */
-  readonly remove?: number
+  /** These brokers leave all ISRs and lead no partition any more. */
+  readonly remove?: readonly number[]
   /** This broker may lead partitions from now on. */
   readonly add?: number
   /** This broker restarted after an unclean stop. */
   readonly unclean?: number
+  /** The directories with which the `unclean` broker registers. */
+  readonly uncleanDirectories?: readonly Uuid[]
 }
 
 interface PartitionOf {
@@ -49,13 +54,15 @@ export class PartitionControl {
     return false
   }
 
-  /** Returns the changes of all partitions in which the broker is the leader, in the ISR or an eligible leader. */
-  changesWithBroker(brokerId: number, change: BrokerChange): MetadataRecord[] {
+  /**
+   * Returns the changes of all partitions in which a leaving broker is the leader, in the ISR or an eligible leader.
+   */
+  changesWithBrokers(change: BrokerChange): MetadataRecord[] {
     return this.#changes(
-      ({ partition }) =>
-        partition.isr.includes(brokerId) ||
-        partition.leader === brokerId ||
-        (change.unclean !== undefined && partition.elr.includes(brokerId)),
+      ({ partition: { isr, leader, elr } }) =>
+        isr.some((broker) => leaves(broker, change)) ||
+        leaves(leader, change) ||
+        (change.unclean !== undefined && elr.includes(change.unclean)),
       change,
     )
   }
@@ -73,7 +80,7 @@ export class PartitionControl {
         const affected = partition.isr.includes(brokerId) || partition.leader === brokerId
         return at >= 0 && affected && directories.includes(partition.directories[at]!)
       },
-      { remove: brokerId },
+      { remove: [brokerId] },
     )
   }
 
@@ -85,9 +92,13 @@ export class PartitionControl {
     brokers: BrokerChange = {},
   ): MetadataRecord | null {
     const partition = topic.partitions.get(id)!
+    const directory = (broker: number): Uuid => wish.targetDirectories?.get(broker) ?? directoryOf(partition, broker)
+    const isOnline = (broker: number): boolean => isOnlineDirectory(directory(broker), this.#dirsOf(broker, brokers))
     const change = nextPartitionChange({
       partition,
-      isAcceptableLeader: (broker) => this.#isAcceptable(broker, partition, brokers),
+      isAcceptableLeader: (broker) => this.#runs(broker, brokers) && isOnline(broker),
+      isOnline,
+      isIncomplete: (broker) => directory(broker) === DIRECTORY_INCOMPLETE,
       metadataVersion: this.#state.metadataVersion,
       minIsr: this.minIsr(topic),
       elrEnabled: this.#state.isElrEnabled,
@@ -96,6 +107,8 @@ export class PartitionControl {
     })
     if (change === null) return null
     const record = createPartitionChangeRecord({ topicId: topic.id, partitionId: id, ...change })
+    // Another controller may have left a partition in a state that this one would not make.
+    assert(isSound(changedPartition(partition, record)) || !isSound(partition), 'a change keeps a partition sound')
     return versionedRecord('PartitionChangeRecord', record, this.#state.metadataVersion)
   }
 
@@ -131,7 +144,7 @@ export class PartitionControl {
         id,
         {
           election: this.electionOf(topic, partition),
-          targetIsr: partition.isr.filter((broker) => broker !== brokers.remove && broker !== brokers.unclean),
+          targetIsr: partition.isr.filter((broker) => !leaves(broker, brokers)),
           uncleanShutdownReplicas: brokers.unclean === undefined ? [] : [brokers.unclean],
         },
         brokers,
@@ -147,17 +160,22 @@ export class PartitionControl {
     }
   }
 
-  #isAcceptable(broker: number, partition: PartitionRegistration, change: BrokerChange): boolean {
-    if (broker === change.remove || broker === change.unclean) return false
-    if (broker !== change.add && !this.#state.isActive(broker)) return false
-    const at = partition.replicas.indexOf(broker)
-    return at < 0 || this.#isOnline(broker, partition.directories[at] ?? DIRECTORY_MIGRATING)
+  #runs(broker: number, change: BrokerChange): boolean {
+    return !leaves(broker, change) && (broker === change.add || this.#state.isActive(broker))
   }
 
-  #isOnline(brokerId: number, directory: Uuid): boolean {
-    if (directory === DIRECTORY_LOST) return false
-    if (directory === DIRECTORY_MIGRATING || directory === DIRECTORY_UNASSIGNED) return true
-    const directories = this.#state.brokers.get(brokerId)?.directories ?? []
-    return directories.length === 0 || directories.includes(directory)
+  #dirsOf(broker: number, { unclean, uncleanDirectories }: BrokerChange): readonly Uuid[] {
+    return (broker === unclean ? uncleanDirectories : undefined) ?? this.#state.brokers.get(broker)?.directories ?? []
   }
+}
+
+/** ISR and ELR are different replicas of the partition, and the leader is in the ISR. */
+function isSound({ leader, isr, elr, replicas }: PartitionRegistration): boolean {
+  const members = [...isr, ...elr]
+  const areReplicas = new Set(members).size === members.length && members.every((id) => replicas.includes(id))
+  return areReplicas && (leader === LEADER_NONE || isr.includes(leader))
+}
+
+function leaves(broker: number, { remove, unclean }: BrokerChange): boolean {
+  return broker === unclean || remove?.includes(broker) === true
 }

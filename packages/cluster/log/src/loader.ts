@@ -104,7 +104,7 @@ async function readSegments(
   epochs: EpochRecovery,
   producers: ProducerRecovery,
 ): Promise<void> {
-  const { cleanShutdown: isClean = false, recoveryPoint = 0, config, world } = options
+  const { cleanShutdown: isClean = false, recoveryPoint = 0, config, world, beforeDoubtfulLoss } = options
   const active = segments.at(-1)!
   const scanned = new Set(damaged)
   for (const segment of segments) {
@@ -126,7 +126,7 @@ async function readSegments(
       const { indexIntervalBytes } = config
       const isActive = segment === active
       const scan = { files, logger, segment, isActive, recoveryPoint, previousEpoch, indexIntervalBytes, see }
-      previousEpoch = await scanSegment(scan)
+      previousEpoch = await scanSegment({ ...scan, beforeDoubtfulLoss })
     } else if (segment.nextOffset > producers.replayFrom || !epochs.isKnown) {
       await replaySegment(files, segment, see)
     }
@@ -136,6 +136,7 @@ async function readSegments(
       `${files.dir} ends at offset ${active.nextOffset}, but was flushed up to offset ${recoveryPoint}: records are missing`,
     )
   }
+  if ((options.highWatermark ?? 0) > active.nextOffset) await beforeDoubtfulLoss?.()
 }
 
 async function replaySegment(

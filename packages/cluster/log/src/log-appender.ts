@@ -2,6 +2,7 @@
  * Appends batches: checks them, gives them offsets, updates the producer state, and puts them into the tail. The writer
  * writes them later.
  */
+import { assert } from '@ottla/base'
 import {
   batchBaseOffset,
   batchError,
@@ -179,6 +180,7 @@ export class LogAppender {
     const aborted = applyBatch(log.producers, batch, 0)
     if (aborted !== null) segment.aborted.push(aborted)
     segment.addBatch(size, lastOffset, maxTimestamp, log.config.indexIntervalBytes)
+    assert(lastOffset >= log.endOffset, 'a batch gets offsets after the end of the log')
     log.endOffset = lastOffset + 1
   }
 

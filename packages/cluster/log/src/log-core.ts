@@ -2,7 +2,7 @@
  * The state that the parts of one log share: its ends, its segments, and whether it accepts records. Callers use
  * PartitionLog.
  */
-import { type Disk, replaceWhole, type Timer, type Uuid } from '@ottla/base'
+import { assert, type Disk, replaceWhole, type Timer, type Uuid } from '@ottla/base'
 import { LEADER_EPOCH_FILE } from './format.ts'
 import type { LeaderEpochs } from './leader-epochs.ts'
 import type { LoadedLog } from './loader.ts'
@@ -41,6 +41,8 @@ export class LogCore {
   durability: Durability
   state: LogState = 'online'
   problem: Error | null = null
+  /** What is wrong with the first damaged batch that a read has found. null if there is none. */
+  damage: string | null = null
   /** True during a truncation. Appends are refused. */
   truncating = false
   /**
@@ -116,6 +118,17 @@ export class LogCore {
     this.cleanedOffset = options.cleanedOffset ?? null
     this.highWatermark = clamp(options.highWatermark ?? loaded.logStartOffset, loaded.logStartOffset, loaded.endOffset)
     this.producers.onHighWatermark(this.highWatermark)
+    this.assertOffsets()
+  }
+
+  /** Call this after each change of an offset. A wrong order would become wrong records for a client. */
+  assertOffsets(): void {
+    if (this.truncating) return
+    assert(this.logStartOffset <= this.endOffset, 'a log does not start after its end')
+    assert(this.highWatermark <= this.endOffset, 'the high watermark is not after the end of the log')
+    assert(this.writtenOffset <= this.endOffset, 'only appended records are written')
+    assert(this.recoveryPoint <= this.writtenOffset, 'only written records are flushed')
+    assert(this.active.nextOffset === this.endOffset, 'the active segment ends where the log ends')
   }
 
   get flushedOffset(): number {
@@ -164,8 +177,16 @@ export class LogCore {
     if (this.active.size === 0) this.recoveryPoint = offset
   }
 
+  foundDamage(problem: string): void {
+    if (this.damage !== null) return
+    this.damage = problem
+    this.world.logger.log('error', 'a batch on the disk is damaged', { log: this.where, dir: this.dir, problem })
+    this.options.onConditionChanged?.()
+  }
+
   /** Calls the listeners after `flushedOffset` moved or the state changed. */
   notify(): void {
+    this.assertOffsets()
     for (const listener of this.listeners) listener()
   }
 

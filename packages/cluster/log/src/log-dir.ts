@@ -4,10 +4,11 @@ import { formatOffsetCheckpoint, parseOffsetCheckpoint } from './checkpoint-file
 import {
   CLEAN_SHUTDOWN_FILE,
   type CleanShutdownMarker,
+  FLUSH_MARKER_FILE,
   type MetaProperties,
-  readCleanShutdown,
+  readMarker,
   readMetaProperties,
-  writeCleanShutdown,
+  writeMarker,
 } from './meta-properties.ts'
 import type { CheckpointEntry, LogWorld } from './types.ts'
 
@@ -30,6 +31,8 @@ export class LogDir {
   readonly #world: LogWorld
   readonly #lock: DiskLock
   #failure: Error | null = null
+  #intactEpoch = -1
+  #hasFlushMarker = false
   /** Running writes. A second write of the same file waits for the first. */
   readonly #writing = new Map<CheckpointName, Promise<void>>()
   /** Checkpoints without a line. They are not written again as long as they stay empty. */
@@ -59,12 +62,16 @@ export class LogDir {
     try {
       const meta = await readMetaProperties(disk, path)
       if (meta === null) throw new Error(`${path} has no meta.properties: it is not formatted`)
-      const marker = await readCleanShutdown(disk, path)
+      const marker = await readMarker(disk, `${path}/${CLEAN_SHUTDOWN_FILE}`)
+      const flushed = await readMarker(disk, `${path}/${FLUSH_MARKER_FILE}`)
       if (marker !== null) {
         await disk.remove(`${path}/${CLEAN_SHUTDOWN_FILE}`)
         await disk.syncDir(path)
       }
-      return new LogDir(options, lock, meta, marker)
+      const dir = new LogDir(options, lock, meta, marker)
+      dir.#intactEpoch = (marker ?? flushed)?.brokerEpoch ?? -1
+      dir.#hasFlushMarker = flushed !== null
+      return dir
     } catch (error) {
       await lock.release()
       throw error
@@ -126,7 +133,27 @@ export class LogDir {
   }
 
   async writeCleanShutdown(brokerEpoch: number): Promise<void> {
-    await writeCleanShutdown(this.#world.disk, this.path, brokerEpoch)
+    await writeMarker(this.#world.disk, `${this.path}/${CLEAN_SHUTDOWN_FILE}`, brokerEpoch)
+  }
+
+  /** The broker epoch at whose end this directory had all records that it had acknowledged. -1 if there is none. */
+  get intactEpoch(): number {
+    return this.#intactEpoch
+  }
+
+  /** See `FLUSH_MARKER_FILE`. Throws DiskError. */
+  async writeFlushMarker(brokerEpoch: number): Promise<void> {
+    this.#hasFlushMarker = true
+    await writeMarker(this.#world.disk, `${this.path}/${FLUSH_MARKER_FILE}`, brokerEpoch)
+  }
+
+  /** Call this and wait for it before anything that may lose acknowledged records unnoticed. Throws DiskError. */
+  async distrust(): Promise<void> {
+    this.#intactEpoch = -1
+    if (!this.#hasFlushMarker) return
+    await this.#world.disk.remove(`${this.path}/${FLUSH_MARKER_FILE}`)
+    await this.#world.disk.syncDir(this.path)
+    this.#hasFlushMarker = false
   }
 
   async close(): Promise<void> {

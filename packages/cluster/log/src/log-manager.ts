@@ -7,6 +7,7 @@ import { type CleanerSettings, DEFAULT_CLEANER_SETTINGS, LogCleaner } from './cl
 import { type FoundPartition, scanDir } from './dir-scan.ts'
 import { DiskRoom } from './disk-room.ts'
 import { DEFAULT_CONCURRENT_FLUSHES, FlushGate } from './flush-gate.ts'
+import { FlushMarkers } from './flush-markers.ts'
 import { DELETE_DIR_SUFFIX, STRAY_DIR_SUFFIX } from './format.ts'
 import { GoneLogs } from './gone-logs.ts'
 import { HeldLogs, type PartitionName } from './held-logs.ts'
@@ -17,6 +18,7 @@ import { isNoSpace } from './no-space.ts'
 import { OffsetCheckpoints } from './offset-checkpoints.ts'
 import { PartitionLog } from './partition-log.ts'
 import { DEFAULT_IDLE_READ_BYTES, ReadBuffers } from './read-buffers.ts'
+import { Scrubber } from './scrub.ts'
 import { DEFAULT_TAIL_BYTES, TailBudget } from './tail-budget.ts'
 import { Tasks } from './tasks.ts'
 import type { LogConfig, LogWorld, OpenLogOptions, SharedLimits } from './types.ts'
@@ -42,8 +44,10 @@ export interface LogManagerOptions {
   readonly onDirFailure?: (dir: LogDir, error: Error) => void
   /** The limit for moves between directories, in bytes per second. Default: no limit. */
   readonly moveBytesPerSecond?: () => number
-  /** Called when a partition has moved to another directory. */
-  readonly onMoved?: (partition: PartitionName) => void
+  /** Called when a log has moved to another directory, is found damaged, or its disk is full or has space again. */
+  readonly onChanged?: (partition: PartitionName) => void
+  /** How fast the logs are read in the background to find damage. Default: 0, which means never. */
+  readonly scrubBytesPerSecond?: number
 }
 
 const DEFAULT_RETENTION_CHECK_MS = 300_000
@@ -62,6 +66,7 @@ export class DuplicateLogError extends Error {
 export class LogManager {
   readonly dirs: readonly LogDir[]
   readonly limits: SharedLimits
+  readonly flushMarkers: FlushMarkers
   readonly #options: LogManagerOptions
   readonly #logs: HeldLogs
   readonly #checkpoints: OffsetCheckpoints
@@ -74,6 +79,7 @@ export class LogManager {
   /** Moves that the last process did not finish. */
   readonly #interrupted: { readonly name: string; readonly dir: LogDir; readonly path: string }[] = []
   readonly #cleaner: LogCleaner
+  readonly #scrubber: Scrubber
   readonly #rooms: ReadonlyMap<LogDir, DiskRoom>
   #isRetaining = false
 
@@ -90,6 +96,8 @@ export class LogManager {
     this.#logs = new HeldLogs(world.metrics)
     this.#checkpoints = new OffsetCheckpoints(this.#logs, onFailure)
     this.#tasks = new Tasks(world)
+    this.flushMarkers = new FlushMarkers(options.dirs, onFailure)
+    this.#scrubber = new Scrubber(world, () => this.logs(), options.scrubBytesPerSecond ?? 0)
     this.#rooms = new Map(options.dirs.map((dir) => [dir, new DiskRoom(world.disk, dir.path)]))
     this.#newLogs = new NewLogs(world.disk)
     const { checkpoints, tasks, logs } = { checkpoints: this.#checkpoints, tasks: this.#tasks, logs: this.#logs }
@@ -102,7 +110,7 @@ export class LogManager {
       optionsIn: (dir, partition) => this.#openOptions(dir, partition),
       onFailure,
       bytesPerSecond: options.moveBytesPerSecond ?? (() => Number.POSITIVE_INFINITY),
-      onMoved: options.onMoved ?? (() => {}),
+      onMoved: options.onChanged ?? (() => {}),
     })
     this.#cleaner = new LogCleaner({
       world,
@@ -157,6 +165,8 @@ export class LogManager {
     this.#logs.count(dir, 1)
     try {
       const options = { ...this.#openOptions(dir, { topic, partition }), topicId, cleanShutdown: true }
+      const admitted = this.flushMarkers.admit(options.config)
+      if (admitted !== null) await admitted
       const log = await this.#newLogs.make(dir, () => this.#make(dir, options))
       this.#logs.add({ log, dir, loaded: {} })
       return log
@@ -206,10 +216,20 @@ export class LogManager {
     )
   }
 
+  /** Renames the directory of a damaged log to `-stray`, and resolves to the new path. Throws DiskError. */
+  async setAside(log: PartitionLog): Promise<string> {
+    let kept = log.dir
+    await this.#goneLogs.letGo([log], STRAY_DIR_SUFFIX, (_dir, path) => (kept = path))
+    return kept
+  }
+
   /** Applies new settings to the logs of a topic. */
-  updateConfig(topic: string): void {
+  async updateConfig(topic: string): Promise<void> {
     const config = this.#options.configFor(topic)
-    for (const log of this.#logs.ofTopic(topic)) log.updateConfig(config)
+    const logs = [...this.#logs.ofTopic(topic)]
+    const admitted = logs.length === 0 ? null : this.flushMarkers.admit(config)
+    if (admitted !== null) await admitted
+    for (const log of logs) log.updateConfig(config)
   }
 
   /** Starts the periodic tasks, and continues interrupted moves. */
@@ -223,6 +243,7 @@ export class LogManager {
       this.#movingLogs.start(held, dir)
     }
     this.#cleaner.start(tasks)
+    this.#scrubber.start(tasks)
     tasks.every(options.retentionCheckIntervalMs ?? DEFAULT_RETENTION_CHECK_MS, () => this.#retention())
     tasks.every(FULL_DISK_CHECK_MS, async () => {
       for (const { state } of this.logs()) if (state === 'full') return await this.#retention()
@@ -247,6 +268,8 @@ export class LogManager {
     this.#tasks.stop()
     await this.#movingLogs.stop()
     await this.#cleaner.stop()
+    await this.#scrubber.stop()
+    await this.flushMarkers.whenIdle()
     for (const dir of this.dirs) {
       const logs = [...this.#logs.values()].filter((held) => held.dir === dir).map(({ log }) => log)
       try {
@@ -302,11 +325,14 @@ export class LogManager {
     const log = await PartitionLog.open({
       ...this.#openOptions(dir, found),
       cleanShutdown: dir.cleanShutdown !== null,
+      beforeDoubtfulLoss: () => dir.distrust(),
       recoveryPoint: offsets['recovery-point-offset-checkpoint'] ?? 0,
       ...(highWatermark === undefined ? {} : { highWatermark }),
       ...(logStartOffset === undefined ? {} : { logStartOffset }),
       ...(cleanedOffset === undefined ? {} : { cleanedOffset }),
     })
+    if (log.state === 'corrupt') await dir.distrust()
+    await this.flushMarkers.admit(log.config)
     this.#logs.count(dir, 1)
     this.#logs.add({ log, dir, loaded: offsets })
   }
@@ -335,6 +361,7 @@ export class LogManager {
       shared: this.limits,
       room: this.#rooms.get(dir)!,
       onFailure: (error) => this.#dirFailed(dir, error),
+      onConditionChanged: () => this.#options.onChanged?.({ topic, partition }),
       persistLogStart: () => this.#checkpoints.write(dir, 'log-start-offset-checkpoint'),
       persistCleanedOffset: () => this.#checkpoints.write(dir, 'cleaner-offset-checkpoint'),
       persistRecoveryPoint: () => this.#checkpoints.write(dir, 'recovery-point-offset-checkpoint'),

@@ -31,8 +31,8 @@ async function start(
   const mounted = { ...world, disk: world.sim.mount() }
   const dirs: LogDir[] = []
   for (const path of ['/a', '/b']) dirs.push(await world.clock.drive(LogDir.open({ path, world: mounted })))
-  const onMoved = ({ topic, partition }: typeof NAME): void => void moved.push(`${topic}-${partition}`)
-  const options = { dirs, configFor: () => config(overrides), world: mounted, onMoved }
+  const onChanged = ({ topic, partition }: typeof NAME): void => void moved.push(`${topic}-${partition}`)
+  const options = { dirs, configFor: () => config(overrides), world: mounted, onChanged }
   return await world.clock.drive(LogManager.open(options))
 }
 

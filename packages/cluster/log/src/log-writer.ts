@@ -266,6 +266,7 @@ export class LogWriter {
     }
     this.rejectFlushes(error)
     log.notify()
+    log.options.onConditionChanged?.()
     this.watchRoom()
   }
 
@@ -291,6 +292,7 @@ export class LogWriter {
     log.state = 'online'
     log.world.logger.log('info', 'the disk has space again, appends are accepted', { log: log.where })
     log.notify()
+    log.options.onConditionChanged?.()
     this.#pump.pump()
   }
 

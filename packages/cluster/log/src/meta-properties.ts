@@ -1,6 +1,6 @@
 /**
  * `meta.properties` contains the ids of the cluster, the node and the directory, as written by `kafka-storage format`.
- * `.kafka_cleanshutdown` is the marker of a clean stop.
+ * `.kafka_cleanshutdown` is the marker of a clean stop. `.ottla_flushed` has the same format: see `FLUSH_MARKER_FILE`.
  */
 import { type Disk, parseProperties, parseUuid, readWhole, replaceWhole, type Uuid } from '@ottla/base'
 
@@ -20,6 +20,11 @@ export interface CleanShutdownMarker {
 
 const META_PROPERTIES_FILE = 'meta.properties'
 export const CLEAN_SHUTDOWN_FILE = '.kafka_cleanshutdown'
+/**
+ * Only in Ottla: in this broker epoch, all logs flushed their records before they acknowledged them. So a crash loses
+ * nothing. Apache Kafka ignores the file, and it gets another epoch when it registers.
+ */
+export const FLUSH_MARKER_FILE = '.ottla_flushed'
 
 /** null if the directory is not formatted. Throws if the text is invalid. */
 export async function readMetaProperties(disk: Disk, logDir: string): Promise<MetaProperties | null> {
@@ -73,9 +78,9 @@ function javaDate(ms: number): string {
   return `${weekday} ${month} ${day} ${time} UTC ${year}`
 }
 
-/** The marker. null after a crash. A damaged marker, or one from an old Kafka, has no epoch. */
-export async function readCleanShutdown(disk: Disk, logDir: string): Promise<CleanShutdownMarker | null> {
-  const bytes = await readWhole(disk, `${logDir}/${CLEAN_SHUTDOWN_FILE}`)
+/** null if there is no such marker. A damaged marker, or one from an old Kafka, has no epoch. */
+export async function readMarker(disk: Disk, path: string): Promise<CleanShutdownMarker | null> {
+  const bytes = await readWhole(disk, path)
   if (bytes === null) return null
   try {
     const json = JSON.parse(bytes.toString('utf8')) as { brokerEpoch?: unknown } | null
@@ -86,7 +91,7 @@ export async function readCleanShutdown(disk: Disk, logDir: string): Promise<Cle
   }
 }
 
-export async function writeCleanShutdown(disk: Disk, logDir: string, brokerEpoch: number): Promise<void> {
+export async function writeMarker(disk: Disk, path: string, brokerEpoch: number): Promise<void> {
   const text = JSON.stringify({ version: 0, brokerEpoch })
-  await replaceWhole(disk, `${logDir}/${CLEAN_SHUTDOWN_FILE}`, Buffer.from(text))
+  await replaceWhole(disk, path, Buffer.from(text))
 }

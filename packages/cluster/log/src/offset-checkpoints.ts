@@ -85,7 +85,7 @@ function offsetOf({ log, loaded }: HeldLog, name: CheckpointName): number | unde
   // Keep the old offsets of a damaged log, so that the next start still notices missing records.
   if (log.state === 'corrupt') return loaded[name]
   if (name === 'recovery-point-offset-checkpoint') return log.recoveryPoint
-  if (name === 'replication-offset-checkpoint') return log.highWatermark
+  if (name === 'replication-offset-checkpoint') return Math.min(log.highWatermark, log.flushedOffset)
   if (name === 'cleaner-offset-checkpoint') return log.cleanedOffset ?? undefined
   // Segments before the log start may come back after a power cut, until the directory is flushed.
   return log.logStartOffset > log.firstOffsetOnDisk ? log.logStartOffset : undefined

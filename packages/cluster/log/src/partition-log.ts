@@ -9,19 +9,21 @@ import { ErrorCode } from '@ottla/protocol'
 import { summaryRules } from './batch-validator.ts'
 import { type Cleanable, findCleanable } from './cleaner/cleanable.ts'
 import { Compaction, type CompactionOptions, type CompactionResult } from './cleaner/compaction.ts'
+import { FileReads } from './file-reads.ts'
+import { keepRecords } from './kept-records.ts'
 import type { EpochEnd } from './leader-epochs.ts'
 import { emptyLog, type LoadedLog, loadLog } from './loader.ts'
 import { LogAppender } from './log-appender.ts'
 import { durabilityOf, LogCore } from './log-core.ts'
 import { LogMove, type LogMoveOptions } from './log-move.ts'
-import { DamagedBatchError, type FoundBatches } from './log-reader.ts'
 import { LogRetention } from './log-retention.ts'
 import { LogTruncator } from './log-truncator.ts'
 import { LogWriter } from './log-writer.ts'
 import { isNoSpace } from './no-space.ts'
 import { CorruptLogError } from './partition-files.ts'
 import { encodeProducerSnapshot } from './producer-snapshot.ts'
-import { found as foundBatches, nothingAt } from './results.ts'
+import { nothingAt } from './results.ts'
+import { scrub } from './scrub.ts'
 import { finishSegmentFiles, writeSnapshot } from './segment-files.ts'
 import { findByTimestamp, findMaxTimestamp, type TimeSearchView } from './time-search.ts'
 import type {
@@ -47,11 +49,17 @@ const noop = (): void => {}
 export class PartitionLog {
   readonly topic: string
   readonly partition: number
+  /**
+   * True if clients can get the records from another replica. Then a read of a damaged batch fails with the retriable
+   * KAFKA_STORAGE_ERROR. Otherwise the client gets the batch, and can see which offsets it must skip.
+   */
+  hasOtherReplica: () => boolean = () => false
   readonly #log: LogCore
   readonly #truncator: LogTruncator
   readonly #writer: LogWriter
   readonly #appender: LogAppender
   readonly #retention: LogRetention
+  readonly #files: FileReads
 
   private constructor(options: OpenLogOptions, loaded: LoadedLog) {
     this.topic = options.topic
@@ -61,6 +69,7 @@ export class PartitionLog {
     this.#writer = new LogWriter(this.#log, this.#truncator)
     this.#appender = new LogAppender(this.#log, this.#writer)
     this.#retention = new LogRetention(this.#log, this.#writer, this.#appender)
+    this.#files = new FileReads(this.#log, this.#writer, () => this.hasOtherReplica())
   }
 
   /**
@@ -127,13 +136,13 @@ export class PartitionLog {
   get config(): LogConfig {
     return this.#log.config
   }
-  /** Applies new settings from the next append on. */
   /** What this log demands now of the records of a client. See `AppendOptions.summary`. */
   summaryRules(): SummaryRules {
     const { config, where, world } = this.#log
     return summaryRules(config, where, true, world.clock.now())
   }
 
+  /** Applies new settings from the next append on. */
   updateConfig(config: LogConfig): void {
     const log = this.#log
     log.config = config
@@ -149,6 +158,12 @@ export class PartitionLog {
   /** The error that led to the state `corrupt` or `failed`. null in other states. */
   get problem(): Error | null {
     return this.#log.problem
+  }
+
+  /** What is wrong with the stored bytes, or null. The rest of the log still works unless it is `corrupt`. */
+  get damage(): string | null {
+    const { state, problem, damage } = this.#log
+    return state === 'corrupt' ? problem!.message : damage
   }
 
   get logStartOffset(): number {
@@ -239,6 +254,7 @@ export class PartitionLog {
     if (next > log.highWatermark) {
       log.highWatermark = next
       log.producers.onHighWatermark(next)
+      log.assertOffsets()
     }
     return log.highWatermark
   }
@@ -296,48 +312,7 @@ export class PartitionLog {
     const log = this.#log
     const chunk = log.tail.chunkOf(offset)
     if (chunk >= 0) return log.tail.read(chunk, offset, maxBytes, limitOffset, minOneBatch)
-    return this.#readFiles(offset, maxBytes, limitOffset, minOneBatch)
-  }
-
-  async #readFiles(offset: number, maxBytes: number, limitOffset: number, minOneBatch: boolean): Promise<ReadResult> {
-    const log = this.#log
-    while (log.replacing !== null) await log.replacing
-    const { dir, segments } = log
-    for (let at = log.segmentOf(offset); at < segments.length; at++) {
-      const segment = segments[at]!
-      // A compaction may have removed all batches of the segment, or the last ones.
-      if (segment.writtenSize === 0) continue
-      let found: FoundBatches | null
-      try {
-        found = await log.reader.read(segment, offset, maxBytes, limitOffset, minOneBatch)
-        if (segment.replaced) {
-          // An empty result has already returned its buffer.
-          if (found !== null && found.bytes.length > 0) found.hold.drop()
-          return await this.#readFiles(offset, maxBytes, limitOffset, minOneBatch)
-        }
-      } catch (error) {
-        // During the read, a compaction replaced the file, or the log moved to another directory.
-        if (segment.replaced || log.dir !== dir)
-          return await this.#readFiles(offset, maxBytes, limitOffset, minOneBatch)
-        // Retention removed the file during the read.
-        if (!log.segments.includes(segment)) return nothingAt(offset, ErrorCode.OFFSET_OUT_OF_RANGE)
-        if (error instanceof DamagedBatchError) {
-          const fields = { topic: this.topic, partition: this.partition, offset, problem: error.message }
-          log.world.logger.log('error', 'a batch is damaged and cannot be served', fields)
-          return nothingAt(offset, ErrorCode.CORRUPT_MESSAGE)
-        }
-        // EBADF means that a truncation closed the file during the read. The client reads again. All other errors are
-        // disk errors.
-        if (!(error instanceof DiskError && error.code === 'EBADF')) await this.#writer.onError(error as Error)
-        return nothingAt(offset, ErrorCode.KAFKA_STORAGE_ERROR)
-      }
-      if (found === null) continue
-      const { bytes, baseOffset, nextOffset, cut, hold } = found
-      return bytes.length === 0
-        ? nothingAt(offset, ErrorCode.NONE)
-        : foundBatches([bytes], bytes.length, baseOffset, nextOffset, cut, hold)
-    }
-    return nothingAt(offset, ErrorCode.NONE)
+    return this.#files.read({ offset, maxBytes, limitOffset, minOneBatch })
   }
 
   /** True if the log checks the sequence numbers of this producer. An unknown producer may begin with any number. */
@@ -486,6 +461,19 @@ export class PartitionLog {
     }
     assert(offset >= this.#log.logStartOffset, 'a log is not truncated below its start')
     await this.#writer.exclusively(() => this.#truncator.truncateTo(offset))
+  }
+
+  /**
+   * Copies the records from `offset` on into a new directory beside the log, and resolves to its path. Call it before a
+   * truncation that removes committed records. Throws DiskError, also if the disk has no space for the copy.
+   */
+  keepFrom(offset: number): Promise<string> {
+    return keepRecords(this.#log, offset)
+  }
+
+  /** Reads the files and checks every batch. See `scrub`. Never rejects. */
+  async scrub(pause: (bytes: number) => Promise<boolean>): Promise<void> {
+    await scrub(this.#log, pause).catch((error: Error) => this.#writer.onError(error))
   }
 
   /** Removes everything. The next record gets `offset`. */

@@ -65,7 +65,7 @@ export interface ScanEnd {
 
 /** Calls `visit` for each valid batch with its buffer, its position in the buffer, and its position in the file. */
 export async function scanBatches(
-  file: DiskFile,
+  file: Pick<DiskFile, 'read'>,
   options: ScanOptions,
   visit: (buffer: Buffer, at: number, position: number) => void,
 ): Promise<ScanEnd> {
@@ -162,6 +162,28 @@ export function judge(fault: BatchFault, rest: Buffer, position: number, expecte
     if (size <= rest.length && isSumOfMagic2Right(rest, size)) return 'corrupt'
   }
   return 'torn'
+}
+
+/**
+ * True if the bad bytes at the end of a log can only come from a write that did not finish. A complete batch with a
+ * wrong checksum may also be an acknowledged one in which a bit has flipped. So may a batch whose length is wrong.
+ */
+export function isSurelyTorn(fault: BatchFault, rest: Buffer, position: number): boolean {
+  if (fault === 'zero' || fault === 'short') return true
+  if (fault === 'cut') return rest.length < BATCH_HEADER_SIZE || !isCrcValid(rest, 0, rest.length)
+  return hasLostSector(rest, position)
+}
+
+/** The first batches of `bytes` that are valid. `bytes` has only complete batches of `segment`. */
+export function validBatches(bytes: Buffer, segment: Segment): Omit<ScanEnd, 'lastEpoch'> {
+  const options = { ...scanOf(segment, 0), verifyCrc: true }
+  let lastOffset = options.previousLastOffset
+  for (let at = 0; at < bytes.length; at += batchSizeInBytes(bytes, at)) {
+    const fault = faultAt(bytes, at, bytes.length, options, lastOffset, -1)
+    if (fault !== null) return { end: at, fault, lastOffset }
+    lastOffset = lastOffsetOf(bytes, at)
+  }
+  return { end: bytes.length, fault: null, lastOffset }
 }
 
 function isSumOfMagic2Right(rest: Buffer, size: number): boolean {

@@ -7,7 +7,7 @@ import { batchSizeInBytes, lastOffsetOf, maxTimestampOf } from '@ottla/protocol'
 import { INDEX_SUFFIX, LOG_SUFFIX, segmentFileName, TIME_INDEX_SUFFIX, TXN_INDEX_SUFFIX } from './format.ts'
 import { isNoSpace } from './no-space.ts'
 import type { PartitionFiles } from './partition-files.ts'
-import { type BatchFault, judge, readRest, scanBatches, scanOf } from './scan.ts'
+import { type BatchFault, isSurelyTorn, judge, readRest, scanBatches, scanOf } from './scan.ts'
 import { Segment } from './segment.ts'
 import { finishSegmentFiles } from './segment-files.ts'
 import type { AbortedTransaction } from './types.ts'
@@ -23,6 +23,7 @@ export interface SegmentScan {
   /** The epoch of the last batch before this segment. -1 if there is none. */
   readonly previousEpoch: number
   readonly indexIntervalBytes: number
+  readonly beforeDoubtfulLoss: (() => Promise<void>) | undefined
   /** Called for each valid batch. Returns the transaction that it aborts, or null. */
   readonly see: (buffer: Buffer, at: number) => AbortedTransaction | null
 }
@@ -66,13 +67,15 @@ interface BadTail {
   readonly mayBeTorn: boolean
 }
 
-async function cutTail({ files, logger, segment }: SegmentScan, file: DiskFile, tail: BadTail): Promise<void> {
+async function cutTail(scan: SegmentScan, file: DiskFile, tail: BadTail): Promise<void> {
+  const { files, logger, segment } = scan
   const { position, fault, nextOffset, mayBeTorn } = tail
   const rest = await readRest(file, position, segment.size)
   if (!mayBeTorn || judge(fault, rest, position, nextOffset) === 'corrupt') {
     await file.close()
     await files.setAside(segment.baseOffset, position, fault)
   }
+  if (!isSurelyTorn(fault, rest, position)) await scan.beforeDoubtfulLoss?.()
   logger.log('warn', 'the last write before the crash was incomplete; its bytes are removed', {
     segment: segment.path(files.dir, LOG_SUFFIX),
     position,

@@ -1,4 +1,5 @@
 /** Only for the simulator. It puts bugs into these classes, to check that it finds them. */
 export { OffsetMap } from './cleaner/offset-map.ts'
+export { FlushMarkers } from './flush-markers.ts'
 export { LogCore } from './log-core.ts'
 export { ProducerState } from './producer-state.ts'

@@ -259,6 +259,10 @@ export interface OpenLogOptions {
   readonly cleanShutdown?: boolean
   /** Called once for a disk error that takes the whole log directory offline. */
   readonly onFailure?: (error: Error) => void
+  /** Called when damage is found, when the disk is full, and when it has space again. */
+  readonly onConditionChanged?: () => void
+  /** Called while the log is opened, before it gives up records that may have been acknowledged. */
+  readonly beforeDoubtfulLoss?: () => Promise<void>
   /** Writes the recovery point to its checkpoint. The log calls it before it truncates flushed records. */
   readonly persistRecoveryPoint?: (() => Promise<void>) | null
   /**

@@ -43,9 +43,12 @@ export { EMPTY_PROVENANCE, type MetadataProvenance } from './image/provenance.ts
 export { type ScramCredential, ScramDelta, ScramImage, type ScramMechanism } from './image/scram.ts'
 export {
   changedPartition,
+  DIRECTORY_INCOMPLETE,
   DIRECTORY_LOST,
   DIRECTORY_MIGRATING,
   DIRECTORY_UNASSIGNED,
+  directoryOf,
+  isOnlineDirectory,
   LEADER_NONE,
   LEADER_RECOVERED,
   LEADER_RECOVERING,

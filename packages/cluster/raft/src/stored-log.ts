@@ -143,6 +143,11 @@ export class StoredLog {
     return this.#voters.latest
   }
 
+  /** True while the disk has no space for more records. */
+  get isFull(): boolean {
+    return this.#log.state === 'full'
+  }
+
   get closed(): boolean {
     return this.#closed
   }

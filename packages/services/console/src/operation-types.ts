@@ -34,6 +34,10 @@ export interface BrokerSeries {
   /** Partitions that miss a replica, and those with fewer replicas than `min.insync.replicas`. */
   readonly underReplicated: Recent
   readonly underMinIsr: Recent
+  /** Replicas with a damaged batch, which are not being repaired yet. */
+  readonly damagedReplicas: Recent
+  /** Replicas that are being copied again. Also a repair that took less than one step counts. */
+  readonly repairedReplicas: Recent
   readonly connections: Recent
   /** The part of the time in which the main thread works, from 0 to 1. */
   readonly busy: Recent

@@ -54,10 +54,12 @@ export class MetadataRules {
     })
   }
 
+  /** A broker that has crashed leads nothing. It stays an eligible leader only with all committed records. */
   #mustBeOut({ topics }: MetadataImage, broker: number): void {
-    for (const { name, partitions } of topics.topicsById.values()) {
+    for (const { id, name, partitions } of topics.topicsById.values()) {
       for (const [index, { leader, isr, elr }] of partitions) {
-        const isOut = leader !== broker && !isr.includes(broker) && !elr.includes(broker)
+        const isRightInElr = !elr.includes(broker) || this.#isComplete(broker, id, `${name}-${index}`, index)
+        const isOut = leader !== broker && !isr.includes(broker) && isRightInElr
         const text = (): string => `${name}-${index} has the ISR ${isr.join()} and the ELR ${elr.join()}`
         this.#rules.must('I7', isOut, () => `${text()} when broker ${broker} returns`)
       }
@@ -78,10 +80,10 @@ export class MetadataRules {
     // A reassignment can end in the same change in which a new replica joins the ISR.
     const mayBeOther = eligible.every((broker) => back.includes(broker)) || before.addingReplicas.includes(leader)
     const text = (): string =>
-      mayBeOther
+      mayBeOther || eligible.includes(leader)
         ? `${name} gets the leader ${leader}, which lacks committed records`
         : `${name} gets the leader ${leader}, but the brokers ${eligible.join()} are eligible`
-    const isRight = eligible.includes(leader) || (mayBeOther && this.#isComplete(leader, topicId, name, index))
+    const isRight = (eligible.includes(leader) || mayBeOther) && this.#isComplete(leader, topicId, name, index)
     this.#rules.must('I14', isRight, text)
   }
 

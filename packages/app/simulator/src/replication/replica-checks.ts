@@ -4,7 +4,13 @@
  * down must also have them on its disk.
  */
 import { sleep } from '@ottla/base'
-import type { MetadataImage, PartitionRegistration, TopicImage } from '@ottla/metadata'
+import {
+  DIRECTORY_LOST,
+  directoryOf,
+  type MetadataImage,
+  type PartitionRegistration,
+  type TopicImage,
+} from '@ottla/metadata'
 import { BrokenRules } from '../broken-rules.ts'
 import { deletableBelow, deletionsOf, expiringSince } from '../checkers/checker.ts'
 import type { Violation } from '../checkers/index.ts'
@@ -118,9 +124,14 @@ export class ReplicaChecks {
     // The only replica is the best one. Other checkers find what it has lost.
     if (!this.#history.isReplicated) return true
     this.#learnCommitted()
-    const log = this.#logOf(this.#cluster.brokers.find(({ id }) => id === brokerId)!, name)
+    const node = this.#cluster.brokers.find(({ id }) => id === brokerId)!
+    const log = this.#logOf(node, name)
     log.read()
-    return log.endOffset >= (this.#committed.get(`${topicId}/${partition}`) ?? 0)
+    if (log.endOffset >= (this.#committed.get(`${topicId}/${partition}`) ?? 0)) return true
+    // The controller may elect a broker that is dead. It loses the leadership when it registers again.
+    const excuse = this.harm.excuseOf(node, name)
+    if (excuse !== null) this.#history.excuses.use(excuse)
+    return excuse !== null
   }
 
   #checkBrokers(): void {
@@ -182,7 +193,9 @@ export class ReplicaChecks {
     const { leader, isr, elr, replicas } = registration
     let longest = 0
     for (const node of this.#cluster.brokers) {
-      const rule = node.id === leader ? 'I3' : isr.includes(node.id) ? 'I1' : elr.includes(node.id) ? 'I2' : null
+      // The controller does not elect a replica that is reported as lost. I14 checks it again when it is elected.
+      const isEligible = elr.includes(node.id) && directoryOf(registration, node.id) !== DIRECTORY_LOST
+      const rule = node.id === leader ? 'I3' : isr.includes(node.id) ? 'I1' : isEligible ? 'I2' : null
       if (!replicas.includes(node.id)) continue
       const log = this.#logOf(node, `${name}-${partition}`)
       const batches = log.read()

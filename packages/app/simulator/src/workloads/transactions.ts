@@ -31,6 +31,8 @@ export class Transactions implements ExtraLoad {
   /** Ends the reading of the consumer that reads during the whole run. */
   #reading: Promise<Op<LedgerOp>> | null = null
   #over = false
+  /** The readers wait for these records. A long fault can delay them by minutes after the last transaction. */
+  #hasLastRecords = false
 
   constructor(world: World, history: History, thinkMs: number) {
     this.#world = world
@@ -59,6 +61,7 @@ export class Transactions implements ExtraLoad {
     const kafka = new ClientProcess(this.#world, 'treasurer').kafka
     const producer = kafka.producer()
     for (let partition = 0; partition < PARTITIONS; partition++) await producer.send(TOPIC, { value: END, partition })
+    this.#hasLastRecords = true
     await kafka.close()
     const [witness, auditor] = [await this.#reading!, await this.#read('auditor')]
     auditor.undelivered = await this.#undelivered()
@@ -148,9 +151,9 @@ export class Transactions implements ExtraLoad {
     return op
   }
 
-  /** Calls `stop` if the reading takes too long after the last transaction. */
+  /** Calls `stop` if the reading takes too long after the last records. */
   async #limit(stop: () => void): Promise<void> {
-    while (!this.#over) await sleep(this.#world.clock, 1_000)
+    while (!this.#hasLastRecords) await sleep(this.#world.clock, 1_000)
     await sleep(this.#world.clock, READ_LIMIT_MS)
     stop()
   }

@@ -109,7 +109,7 @@ export async function checkHealth(engine: Engine, admin: Admin): Promise<HealthP
   const type = MetadataRequestType
   const { topics } = await engine.call(type, type.create({ topics: null }), broker(source.id))
   const infos = topics.filter(({ errorCode }) => errorCode === ErrorCode.NONE).map((topic) => topicInfo(topic))
-  return [...problems, ...infos.flatMap(partitionProblems)]
+  return [...problems, ...infos.flatMap((info) => partitionProblems(info, running))]
 }
 
 /** The brokers that are controllers too. Without DESCRIBE_CONFIGS on the cluster, their roles are unknown. */
@@ -146,13 +146,26 @@ function brokerProblem(id: number, problem: string, details: string): HealthProb
   return { kind: 'broker', subject: `broker ${id}`, problem, details }
 }
 
-function partitionProblems({ name, partitions }: TopicInfo): HealthProblem[] {
+/** A sentence about the offline replicas on brokers that run, with a space before it. Empty if there are none. */
+export function offlineReplicasText(partitions: TopicInfo['partitions'], running: readonly number[]): string {
+  const ids = running.filter((id) => partitions.some(({ offline }) => offline.includes(id)))
+  if (ids.length === 0) return ''
+  const brokers = `${ids.length === 1 ? 'broker' : 'brokers'} ${ids.join(', ')}`
+  return ` On ${brokers}, a replica is being copied again after damage or loss, or its disk is full or has failed.`
+}
+
+function partitionProblems({ name, partitions }: TopicInfo, running: readonly number[]): HealthProblem[] {
   return partitions
     .filter(({ leader, isr, replicas }) => leader < 0 || isr.length < replicas.length)
-    .map(({ index, leader, isr, replicas }) => ({
-      kind: 'partition',
-      subject: `${name}-${index}`,
-      problem: leader < 0 ? 'no leader' : 'under-replicated',
-      details: `has the replicas ${replicas.join(',')}. In sync: ${isr.join(',') || 'none'}`,
-    }))
+    .map((partition) => {
+      const { index, leader, isr, replicas } = partition
+      const reason = offlineReplicasText([partition], running)
+      const state = `has the replicas ${replicas.join(',')}. In sync: ${isr.join(',') || 'none'}`
+      return {
+        kind: 'partition',
+        subject: `${name}-${index}`,
+        problem: leader < 0 ? 'no leader' : 'under-replicated',
+        details: reason === '' ? state : `${state}.${reason.slice(0, -1)}`,
+      }
+    })
 }

@@ -41,8 +41,10 @@ export interface BrokerLifecycleOptions {
   readonly listeners: readonly AdvertisedListener[]
   /** Ids of the log directories that are online. */
   readonly logDirs: readonly Uuid[]
-  /** The broker epoch before the last clean stop. -1 after an unclean stop. */
+  /** The last broker epoch, if the broker has lost no acknowledged record since. Otherwise -1. */
   readonly previousBrokerEpoch: number
+  /** Runs after the broker has read its registration, while it is still fenced. Must not reject. */
+  readonly registered?: () => Promise<void>
   /** The ids of directories that went offline since the start. */
   readonly offlineLogDirs: () => readonly Uuid[]
   /** The ids of directories that should get no new replicas. */
@@ -109,12 +111,12 @@ export class BrokerLifecycle {
     const deadline = broker.clock.monotonic() + broker.config.number('initial.broker.registration.timeout.ms')
     broker.brokerEpoch = await this.#register(deadline)
     // The epoch is the offset of the registration. The controller unfences a broker that has read it.
-    await broker.metadata.reached(broker.brokerEpoch)
+    do await broker.metadata.reached(broker.brokerEpoch)
+    while (broker.metadata.appliedOffset < broker.brokerEpoch && this.#mayWait(deadline))
+    if (!this.#closed) await this.#options.registered?.()
     while (!this.#closed) {
       await this.#beat(false)
-      if (!this.#fenced) break
-      if (broker.clock.monotonic() >= deadline)
-        throw new RegistrationError('the controller does not unfence the broker')
+      if (!this.#fenced || !this.#mayWait(deadline)) break
       await sleep(broker.clock, RETRY_MS)
     }
     // Clients see only brokers that are not fenced. Wait until they see this broker before the first request.
@@ -149,6 +151,12 @@ export class BrokerLifecycle {
   close(): void {
     this.#closed = true
     this.#timer?.cancel()
+  }
+
+  /** Throws RegistrationError after the deadline. */
+  #mayWait(deadline: number): boolean {
+    if (this.#options.broker.clock.monotonic() < deadline) return !this.#closed
+    throw new RegistrationError('the controller does not unfence the broker')
   }
 
   async #leave(): Promise<void> {

@@ -20,6 +20,8 @@ export interface StandingOptions {
   }
   /** The reason why this broker's storage does not work, or null. */
   readonly storageFault: () => string | null
+  /** True while this broker cannot store new metadata. Its metadata gets old, like without a controller. */
+  readonly isMetadataDiskFull: () => boolean
   /** Closes the connections of all clients. */
   readonly disconnectClients: (reason: string) => void
 }
@@ -60,12 +62,13 @@ export class Standing {
   }
 
   get #noContact(): string {
+    if (this.#options.isMetadataDiskFull()) return 'the disk of the metadata log is full'
     return `no contact to the active controller for more than ${this.#sessionMs} ms`
   }
 
   #hasContact(): boolean {
-    const { broker, lifecycle } = this.#options
-    return broker.clock.monotonic() - lifecycle.contactAtMs <= this.#sessionMs
+    const { broker, lifecycle, isMetadataDiskFull } = this.#options
+    return !isMetadataDiskFull() && broker.clock.monotonic() - lifecycle.contactAtMs <= this.#sessionMs
   }
 
   #schedule(): void {

@@ -1,14 +1,6 @@
 /** The data about a partition in Metadata and DescribeTopicPartitions, for the listener that the client uses. */
-import type { Uuid } from '@ottla/base'
 import { ControllerError, validateTopicName } from '@ottla/controller'
-import {
-  type BrokerRegistration,
-  type ClusterImage,
-  DIRECTORY_LOST,
-  DIRECTORY_MIGRATING,
-  DIRECTORY_UNASSIGNED,
-  type PartitionRegistration,
-} from '@ottla/metadata'
+import { type ClusterImage, directoryOf, isOnlineDirectory, type PartitionRegistration } from '@ottla/metadata'
 import { ErrorCode } from '@ottla/protocol'
 
 /**
@@ -24,10 +16,10 @@ export function hasListener(cluster: ClusterImage, brokerId: number, listener: s
  * listener, or has lost the directory.
  */
 export function offlineReplicas(cluster: ClusterImage, partition: PartitionRegistration, listener: string): number[] {
-  return partition.replicas.filter((id, at) => {
+  return partition.replicas.filter((id) => {
     const broker = cluster.broker(id)
     if (broker === undefined || broker.fenced || !broker.listeners.has(listener)) return true
-    return !isOnline(broker, partition.directories[at] ?? DIRECTORY_MIGRATING)
+    return !isOnlineDirectory(directoryOf(partition, id), broker.directories)
   })
 }
 
@@ -40,10 +32,4 @@ export function missingTopicError(name: string): number {
     if (!(error instanceof ControllerError)) throw error
     return error.errorCode
   }
-}
-
-function isOnline(broker: BrokerRegistration, directory: Uuid): boolean {
-  if (directory === DIRECTORY_UNASSIGNED || directory === DIRECTORY_MIGRATING) return true
-  if (directory === DIRECTORY_LOST) return false
-  return broker.directories.length === 0 || broker.directories.includes(directory)
 }

@@ -24,14 +24,14 @@ export interface ControllerReportOptions {
 
 export class ControllerReport {
   readonly #options: ControllerReportOptions
-  readonly #retries = new Set<Timer>()
+  readonly #retries = new Map<Timer, () => void>()
   #closed = false
 
   constructor(options: ControllerReportOptions) {
     this.#options = options
   }
 
-  /** Never rejects. */
+  /** Resolves when the controller has accepted the report, or after `close`. Never rejects. */
   async tell(partitions: readonly LocalPartition[]): Promise<void> {
     const { broker, subject, send } = this.#options
     if (partitions.length === 0) return
@@ -39,7 +39,7 @@ export class ControllerReport {
     await broker.whenIdle()
     if (this.#closed) return
     // The controller accepts reports of registered brokers only.
-    if (broker.brokerEpoch < 0) return this.#retry(partitions)
+    if (broker.brokerEpoch < 0) return await this.#retry(partitions)
     try {
       const response = await send(partitions)
       if (response === null || response.errorCode === ErrorCode.NONE) return
@@ -48,21 +48,27 @@ export class ControllerReport {
     } catch (error) {
       broker.logger.log('error', `${subject} could not be reported to the controller; trying again`, { error })
     }
-    this.#retry(partitions)
+    await this.#retry(partitions)
   }
 
   close(): void {
     this.#closed = true
-    for (const timer of this.#retries) timer.cancel()
+    for (const [timer, wake] of this.#retries) {
+      timer.cancel()
+      wake()
+    }
     this.#retries.clear()
   }
 
-  #retry(partitions: readonly LocalPartition[]): void {
+  async #retry(partitions: readonly LocalPartition[]): Promise<void> {
     if (this.#closed) return
-    const timer = this.#options.broker.clock.schedule(RETRY_MS, () => {
-      this.#retries.delete(timer)
-      void this.tell(partitions)
+    await new Promise<void>((wake) => {
+      const timer = this.#options.broker.clock.schedule(RETRY_MS, () => {
+        this.#retries.delete(timer)
+        wake()
+      })
+      this.#retries.set(timer, wake)
     })
-    this.#retries.add(timer)
+    await this.tell(partitions)
   }
 }

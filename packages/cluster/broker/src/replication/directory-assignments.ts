@@ -1,10 +1,18 @@
 /**
- * A broker with several log directories chooses the directory of each new replica and reports it to the controller
- * (KIP-858). If a directory fails later, the controller knows which partitions are affected.
+ * Reports the directory of each replica to the controller (KIP-858). If a directory fails later, the controller knows
+ * which partitions are affected. A replica that cannot work is withdrawn in the same way: see `replica-standing.ts`.
  */
 import type { Uuid } from '@ottla/base'
-import type { LogDir } from '@ottla/log'
-import type { LocalPartition, MetadataDelta, MetadataImage, MetadataPublisher } from '@ottla/metadata'
+import type { LogDir, PartitionLog } from '@ottla/log'
+import {
+  DIRECTORY_INCOMPLETE,
+  DIRECTORY_LOST,
+  directoryOf,
+  LEADER_NONE,
+  type LocalPartition,
+  type MetadataDelta,
+  type MetadataPublisher,
+} from '@ottla/metadata'
 import {
   AssignReplicasToDirsRequestType,
   type AssignReplicasToDirsResponse,
@@ -15,21 +23,31 @@ import {
 } from '@ottla/protocol'
 import type { Broker } from '../broker.ts'
 import { ControllerReport, type Reporter } from './controller-report.ts'
+import type { Partition } from './partition.ts'
+import { ReplicaRepairs } from './replica-repairs.ts'
+import { type ReplicaFacts, standingOf } from './replica-standing.ts'
 
 /** 3.7-IV2: partition records contain directories. */
 const DIRECTORY_ASSIGNMENTS = 17
 
-type Uses = Reporter & Pick<Broker, 'id' | 'controller' | 'metadata' | 'replicas'>
+type Uses = Reporter & Pick<Broker, 'id' | 'controller' | 'metadata' | 'replicas' | 'metrics' | 'betweenImages'>
 
 export class DirectoryAssignments implements MetadataPublisher {
   readonly name = 'directory-assignments'
   readonly #broker: Uses
   readonly #idOf: (dir: LogDir) => Uuid
   readonly #report: ControllerReport
+  readonly #repairs: ReplicaRepairs
+  readonly #missing: Set<string>
+  /** False until the broker has read its own registration. Before that, the metadata may be old. */
+  #isRegistered = false
 
-  constructor(broker: Uses, idOf: (dir: LogDir) => Uuid) {
+  /** `missing` are the partitions (`topic-partition`) whose logs should have existed at the start. */
+  constructor(broker: Uses, idOf: (dir: LogDir) => Uuid, missing: readonly string[] = []) {
     this.#broker = broker
     this.#idOf = idOf
+    this.#missing = new Set(missing)
+    this.#repairs = new ReplicaRepairs(broker)
     this.#report = new ControllerReport({
       broker,
       subject: 'the directories of replicas',
@@ -37,18 +55,26 @@ export class DirectoryAssignments implements MetadataPublisher {
     })
   }
 
-  onMetadataUpdate(delta: MetadataDelta, image: MetadataImage): void {
-    if (delta.topics === null || (image.features.metadataVersion ?? 0) < DIRECTORY_ASSIGNMENTS) return
+  /**
+   * Call it when the broker has read its registration, and wait for it before the broker is unfenced. Resolves when the
+   * controller knows all replicas that must not lead. Never rejects.
+   */
+  async registered(): Promise<void> {
+    this.#isRegistered = true
+    await this.#report.tell([...this.#broker.replicas.all()].map(localOf))
+    this.#missing.clear()
+  }
+
+  onMetadataUpdate(delta: MetadataDelta): void {
+    if (delta.topics === null || !this.#isRegistered) return
     const { leaders, followers } = delta.topics.localChanges(this.#broker.id)
     void this.#report.tell([...leaders, ...followers])
   }
 
-  /** Call it when a partition has moved to another directory. */
-  moved({ topic: name, partition }: { readonly topic: string; readonly partition: number }): void {
-    const topic = this.#broker.metadata.newest.topics.topic(name)
-    const registration = topic?.partitions.get(partition)
-    if (topic === undefined || registration === undefined) return
-    void this.#report.tell([{ topic: name, topicId: topic.id, partition, registration }])
+  /** Call it when a log has moved to another directory, or its condition has changed. */
+  changed({ topic, partition }: { readonly topic: string; readonly partition: number }): void {
+    const replica = this.#broker.replicas.findByName(topic, partition)
+    if (typeof replica !== 'number' && this.#isRegistered) void this.#report.tell([localOf(replica)])
   }
 
   close(): void {
@@ -56,37 +82,57 @@ export class DirectoryAssignments implements MetadataPublisher {
   }
 
   #send(partitions: readonly LocalPartition[]): Promise<AssignReplicasToDirsResponse> | null {
-    const byDirectory = new Map<Uuid, LocalPartition[]>()
+    const { metadata, replicas, controller } = this.#broker
+    if ((metadata.image.features.metadataVersion ?? 0) < DIRECTORY_ASSIGNMENTS) return null
+    const byDirectory = new Map<Uuid, Partition[]>()
     for (const local of partitions) {
-      const directory = this.#misplaced(local)
-      if (directory === null) continue
+      const replica = replicas.get(local.topicId, local.partition)
+      const directory = replica === undefined ? null : this.#news(replica)
+      if (replica === undefined || directory === null) continue
       const list = byDirectory.get(directory) ?? []
       byDirectory.set(directory, list)
-      list.push(local)
+      list.push(replica)
     }
-    return byDirectory.size === 0
-      ? null
-      : this.#broker.controller.send(AssignReplicasToDirsRequestType, this.#request(byDirectory))
+    return byDirectory.size === 0 ? null : controller.send(AssignReplicasToDirsRequestType, this.#request(byDirectory))
   }
 
   /** Returns the directory to report, or null if the controller already knows it or the replica has no log. */
-  #misplaced({ topic, partition, registration }: LocalPartition): Uuid | null {
-    const dir = this.#broker.replicas.logs.dirOf(topic, partition)
-    if (dir === null || !dir.online) return null
-    const actual = this.#idOf(dir)
-    return registration.directories[registration.replicas.indexOf(this.#broker.id)] === actual ? null : actual
+  #news(replica: Partition): Uuid | null {
+    const { id, replicas } = this.#broker
+    const { topic, index, registration, log } = replica
+    const dir = replicas.logs.dirOf(topic, index)
+    if (log === null || dir === null || !dir.online) return null
+    const known = directoryOf(registration, id)
+    if (known === DIRECTORY_INCOMPLETE) this.#missing.delete(`${topic}-${index}`)
+    const standing = standingOf(this.#factsOf(replica, log))
+    this.#repairs.see(replica, standing, () => this.changed({ topic, partition: index }))
+    const wanted = { online: this.#idOf(dir), lost: DIRECTORY_LOST, incomplete: DIRECTORY_INCOMPLETE }[standing]
+    // The leader may have added the replica to the ISR again, before it knew the report.
+    const isBackInIsr = standing === 'lost' && registration.leader !== LEADER_NONE && registration.isr.includes(id)
+    return wanted !== known || isBackInIsr ? wanted : null
   }
 
-  #request(
-    byDirectory: ReadonlyMap<Uuid, readonly LocalPartition[]>,
-  ): ReturnType<typeof createAssignReplicasToDirsRequest> {
+  #factsOf({ topic, index, registration }: Partition, log: PartitionLog): ReplicaFacts {
+    const { id, metadata } = this.#broker
+    return {
+      brokerId: id,
+      registration,
+      directories: metadata.image.cluster.broker(id)?.directories ?? [],
+      minInsyncReplicas: metadata.topicConfig(topic).minInsyncReplicas,
+      condition: conditionOf(log),
+      isNew: log.endOffset === 0,
+      wasMissing: this.#missing.size > 0 && this.#missing.has(`${topic}-${index}`),
+    }
+  }
+
+  #request(byDirectory: ReadonlyMap<Uuid, readonly Partition[]>): ReturnType<typeof createAssignReplicasToDirsRequest> {
     const { id: brokerId, brokerEpoch } = this.#broker
     const directories = [...byDirectory].map(([id, partitions]) => {
       const byTopic = Map.groupBy(partitions, ({ topicId }) => topicId)
       const topics = [...byTopic].map(([topicId, list]) =>
         createAssignReplicasToDirsRequestTopicData({
           topicId,
-          partitions: list.map(({ partition: partitionIndex }) =>
+          partitions: list.map(({ index: partitionIndex }) =>
             createAssignReplicasToDirsRequestPartitionData({ partitionIndex }),
           ),
         }),
@@ -95,4 +141,14 @@ export class DirectoryAssignments implements MetadataPublisher {
     })
     return createAssignReplicasToDirsRequest({ brokerId, brokerEpoch, directories })
   }
+}
+
+function conditionOf({ state, damage }: PartitionLog): ReplicaFacts['condition'] {
+  if (state === 'corrupt') return 'unreadable'
+  if (damage !== null) return 'damaged'
+  return state === 'full' ? 'full' : 'good'
+}
+
+function localOf({ topic, topicId, index, registration }: Partition): LocalPartition {
+  return { topic, topicId, partition: index, registration }
 }

@@ -6,10 +6,21 @@ import type { PartitionLog } from '@ottla/log'
 import { batchBaseOffset, ErrorCode } from '@ottla/protocol'
 import { isServing } from './leader-role.ts'
 
+/** Records that a truncation has removed from the log, and where they are now. */
+export interface KeptRecords {
+  readonly from: number
+  readonly to: number
+  /** This replica knew that some of them were committed. */
+  readonly wereCommitted: boolean
+  readonly path: string
+}
+
 export class FollowerRole {
   readonly #log: PartitionLog
   readonly #moved: () => void
   #ended = false
+  /** After an unclean election, this replica may have committed records above its own high watermark. */
+  #distrustsLeader = false
   #truncating: Promise<void> = Promise.resolve()
   /**
    * One function for each caller that waits in `stored`. It ends the wait if the records are stored, or if the role has
@@ -21,6 +32,10 @@ export class FollowerRole {
   constructor(log: PartitionLog, moved: () => void) {
     this.#log = log
     this.#moved = moved
+  }
+
+  sawUncleanElection(): void {
+    this.#distrustsLeader = true
   }
 
   get ended(): boolean {
@@ -37,6 +52,7 @@ export class FollowerRole {
       const { errorCode } = this.#log.append(records, { origin: 'raft', leaderEpoch })
       if (errorCode !== ErrorCode.NONE) return errorCode
     }
+    this.#distrustsLeader = false
     const before = this.#log.highWatermark
     this.#log.updateHighWatermark(leaderHighWatermark)
     if (this.#log.highWatermark !== before) this.#moved()
@@ -68,18 +84,28 @@ export class FollowerRole {
    * leader's last epoch that is not above the follower's epoch, and the end of this epoch in the leader's log. If older
    * records differ too, the next response says so.
    */
-  truncate(diverging: { readonly epoch: number; readonly endOffset: number }): Promise<void> {
-    const log = this.#log
-    return this.#exclusively(() => {
-      const ours = log.endOffsetForEpoch(diverging.epoch)
-      return log.truncateTo(Math.max(log.logStartOffset, Math.min(ours.endOffset, diverging.endOffset)))
-    })
+  truncate(diverging: { readonly epoch: number; readonly endOffset: number }): Promise<KeptRecords | null> {
+    const ours = this.#log.endOffsetForEpoch(diverging.epoch)
+    return this.truncateTo(Math.min(ours.endOffset, diverging.endOffset))
   }
 
-  /** Removes the records from `offset` on. A log that starts later is empty afterwards. */
-  truncateTo(offset: number): Promise<void> {
+  /**
+   * Removes the records from `offset` on. A log that starts later is empty afterwards. Records that may have been
+   * committed are copied first. If that fails, this throws DiskError and removes nothing.
+   */
+  async truncateTo(offset: number): Promise<KeptRecords | null> {
     const log = this.#log
-    return this.#exclusively(() => log.truncateTo(Math.max(log.logStartOffset, offset)))
+    let kept: KeptRecords | null = null
+    await this.#exclusively(async () => {
+      const [from, to] = [Math.max(log.logStartOffset, offset), log.endOffset]
+      const wereCommitted = from < log.highWatermark
+      // The high watermark on the disk is some seconds old. So a leader that knows none of the records is suspect, too.
+      if (from < to && (wereCommitted || this.#distrustsLeader || from === log.logStartOffset)) {
+        kept = { from, to, wereCommitted, path: await log.keepFrom(from) }
+      }
+      await log.truncateTo(from)
+    })
+    return kept
   }
 
   /** The leader has deleted the next records. Removes all records; the next one gets `offset`. */

@@ -6,7 +6,8 @@
  * controller may elect a new leader from either of them. So a record is committed only when all replicas of both have
  * it.
  */
-import type { PartitionRegistration } from '@ottla/metadata'
+import { assert } from '@ottla/base'
+import { DIRECTORY_LOST, directoryOf, type PartitionRegistration } from '@ottla/metadata'
 
 /** The clock, the settings and the cluster state that leaders need. */
 export interface ReplicationRules {
@@ -112,8 +113,9 @@ export class InSyncReplicas {
     if (this.#proposed !== null || follower === undefined || isr.includes(brokerId)) return false
     if (!replicas.includes(brokerId) || follower.endOffset < requiredEnd) return false
     if (mustKeepUp && !follower.keepsUp) return false
+    if (directoryOf(this.#registration, brokerId) === DIRECTORY_LOST) return false
     if (!this.#rules.isEligible(brokerId, follower.brokerEpoch)) return false
-    this.#proposed = [...isr, brokerId]
+    this.#propose([...isr, brokerId])
     return true
   }
 
@@ -126,7 +128,7 @@ export class InSyncReplicas {
     if (this.#proposed !== null || isr.length < 2) return false
     const left = isr.filter((id) => id === this.#brokerId || this.#isCaughtUp(this.#followers.get(id), leaderEnd))
     if (left.length === isr.length) return false
-    this.#proposed = left
+    this.#propose(left)
     return true
   }
 
@@ -156,8 +158,15 @@ export class InSyncReplicas {
     for (const id of this.#registration.isr) if (id !== this.#brokerId) this.#followers.set(id, unknownFollower(now))
   }
 
+  #propose(isr: readonly number[]): void {
+    assert(this.#proposed === null, 'a leader has one open proposal at a time')
+    assert(isr.includes(this.#brokerId), 'a leader stays in its ISR')
+    this.#proposed = isr
+  }
+
   #isJoining(id: number, follower: Follower | undefined, leaderEnd: number): boolean {
     if (follower === undefined || follower.endOffset < 0) return false
+    if (directoryOf(this.#registration, id) === DIRECTORY_LOST) return false
     return this.#isCaughtUp(follower, leaderEnd) && this.#rules.isEligible(id, follower.brokerEpoch)
   }
 

@@ -1,5 +1,5 @@
-/** Checks if the metadata assigns a log on this broker's disks to this broker. */
-import type { PartitionLog } from '@ottla/log'
+/** Compares the logs on this broker's disks with the replicas that the metadata assigns to it. */
+import type { LogManager, PartitionLog } from '@ottla/log'
 import type { TopicsImage } from '@ottla/metadata'
 
 /** If the topic id of a log cannot be read, its topic name is used. */
@@ -7,4 +7,14 @@ export function isReplicaOf(topics: TopicsImage, brokerId: number, log: Partitio
   const topic = topics.topic(log.topic)
   if (topic === undefined || (log.topicId !== null && log.topicId !== topic.id)) return false
   return topic.partitions.get(log.partition)?.replicas.includes(brokerId) === true
+}
+
+/** The partitions (`topic-partition`) whose replica on this broker could be elected, but has no log. */
+export function missingLogs(topics: TopicsImage, brokerId: number, logs: LogManager): string[] {
+  return [...topics.topicsById.values()].flatMap(({ name, partitions }) =>
+    [...partitions].flatMap(([index, { replicas, isr, elr, lastKnownElr }]) => {
+      if (replicas.length === 1 || logs.get(name, index) !== null) return []
+      return [isr, elr, lastKnownElr].some((ids) => ids.includes(brokerId)) ? `${name}-${index}` : []
+    }),
+  )
 }

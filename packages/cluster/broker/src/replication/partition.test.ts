@@ -171,14 +171,17 @@ describe('a partition that leads', () => {
     await clock.settle()
     partition.becomeLeader(registration({ partitionEpoch: 1 }))
     expect(partition.epochStartOffset).toBe(0)
-    partition.becomeLeader(registration({ leaderEpoch: EPOCH + 2 }))
+    partition.becomeLeader(registration({ leaderEpoch: EPOCH + 2, partitionEpoch: 2 }))
     expect([log.latestEpoch, partition.epochStartOffset]).toEqual([EPOCH + 2, 1])
     expect(log.endOffsetForEpoch(EPOCH)).toEqual({ epoch: EPOCH, endOffset: 1 })
   })
 
   it('answers waiting requests when it is no longer leader or is deleted', async () => {
     for (const [end, errorCode] of [
-      [(of: Partition) => of.becomeFollower(registration({ leader: 2 })), ErrorCode.NOT_LEADER_OR_FOLLOWER],
+      [
+        (of: Partition) => of.becomeFollower(registration({ leader: 2, leaderEpoch: EPOCH + 1 })),
+        ErrorCode.NOT_LEADER_OR_FOLLOWER,
+      ],
       [(of: Partition) => of.close(ErrorCode.UNKNOWN_TOPIC_OR_PARTITION), ErrorCode.UNKNOWN_TOPIC_OR_PARTITION],
     ] as const) {
       const { clock, partition, moved } = await led()
@@ -204,7 +207,7 @@ describe('a partition that leads', () => {
     expect(await partition.deleteRecordsTo(1)).toBe(0)
     expect(log.logStartOffset).toBe(1)
     expect(moved.count).toBeGreaterThan(before)
-    partition.becomeFollower(registration({ leader: 2 }))
+    partition.becomeFollower(registration({ leader: 2, leaderEpoch: EPOCH + 1 }))
     expect(await partition.deleteRecordsTo(1)).toBe(ErrorCode.NOT_LEADER_OR_FOLLOWER)
   })
 })

@@ -10,9 +10,9 @@
  * Only `becomeLeader`, `becomeFollower` and `close` change the role. `ReplicaManager` calls them when it applies an
  * image.
  */
-import type { Uuid } from '@ottla/base'
+import { assert, type Uuid } from '@ottla/base'
 import type { AppendResult, PartitionLog, Retainer } from '@ottla/log'
-import type { PartitionRegistration } from '@ottla/metadata'
+import { LEADER_RECOVERING, type PartitionRegistration } from '@ottla/metadata'
 import { ErrorCode, type RecordSummary } from '@ottla/protocol'
 import type { EndTransaction } from '@ottla/state-machine'
 import { TransactionJoins } from '../transactions/joins.ts'
@@ -69,6 +69,7 @@ export class Partition {
     this.log = log
     this.#options = options
     this.#registration = registration
+    if (log !== null) log.hasOtherReplica = () => this.#registration.isr.some((id) => id !== options.brokerId)
   }
 
   get registration(): PartitionRegistration {
@@ -110,7 +111,8 @@ export class Partition {
 
   becomeLeader(registration: PartitionRegistration): void {
     const { log } = this
-    this.#registration = registration
+    assert(registration.leader === this.#options.brokerId, 'a broker leads only what the controller has given it')
+    this.#register(registration)
     void this.#follower?.end()
     this.#follower = null
     if (this.#leader !== null) {
@@ -127,9 +129,10 @@ export class Partition {
   }
 
   becomeFollower(registration: PartitionRegistration): void {
-    this.#registration = registration
+    this.#register(registration)
     this.#endLeading(ErrorCode.NOT_LEADER_OR_FOLLOWER)
     if (this.log !== null) this.#follower ??= new FollowerRole(this.log, () => this.#options.listener.moved(this))
+    if (registration.leaderRecoveryState === LEADER_RECOVERING) this.#follower?.sawUncleanElection()
     this.#roleChanged()
   }
 
@@ -203,6 +206,14 @@ export class Partition {
     const result = await this.log!.deleteRecordsTo(offset)
     this.#options.listener.moved(this)
     return result
+  }
+
+  #register(next: PartitionRegistration): void {
+    const { leader, leaderEpoch, partitionEpoch } = this.#registration
+    assert(next.partitionEpoch >= partitionEpoch, 'the partition epoch never goes back')
+    assert(next.leaderEpoch >= leaderEpoch, 'the leader epoch never goes back')
+    assert(next.leader === leader || next.leaderEpoch > leaderEpoch, 'a new leader has a new leader epoch')
+    this.#registration = next
   }
 
   #roleChanged(): void {

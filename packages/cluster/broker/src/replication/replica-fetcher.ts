@@ -17,7 +17,7 @@ import {
   type Random,
   sleep,
 } from '@ottla/base'
-import type { BrokerConfig } from '@ottla/metadata'
+import { type BrokerConfig, DIRECTORY_INCOMPLETE, directoryOf, isOnlineDirectory } from '@ottla/metadata'
 import { type Authenticate, Channel } from '@ottla/net'
 import {
   batchBaseOffset,
@@ -35,14 +35,16 @@ import {
   inOnePiece,
   ListOffsetsRequestType,
 } from '@ottla/protocol'
+import type { MetadataView } from '../cluster/metadata-view.ts'
 import type { ReplicationQuota } from '../quotas/replication-quota.ts'
 import { FollowerFetchSession, type WantedPartition } from './follower-fetch-session.ts'
-import type { FollowerRole } from './follower-role.ts'
+import type { FollowerRole, KeptRecords } from './follower-role.ts'
 import type { Partition } from './partition.ts'
 
 export interface ReplicaFetcherOptions {
   readonly brokerId: number
   readonly brokerEpoch: () => number
+  readonly metadata: MetadataView
   readonly quota: ReplicationQuota
   readonly config: BrokerConfig
   readonly network: Network
@@ -136,15 +138,19 @@ export class ReplicaFetcher {
   }
 
   #wanted(): Asked[] {
-    const { clock, quota, brokerId, brokerEpoch } = this.#options
+    const { clock, quota, brokerId, brokerEpoch, metadata } = this.#options
+    const self = metadata.image.cluster.broker(brokerId)
     // Without the epoch, the controller cannot notice that this broker has restarted, and could add it to the ISR
     // although it lost records.
-    if (brokerEpoch() < 0) return []
+    if (self === undefined || self.epoch !== brokerEpoch()) return []
     const now = clock.monotonic()
     return [...this.#followed.values()].flatMap((followed) => {
       const { partition, notBeforeMs } = followed
       const { log, followerRole: role } = partition
       if (log === null || role === null || notBeforeMs > now || log.state !== 'online') return []
+      // A new log stays empty until the controller knows that it is incomplete. After a crash, nothing else would tell.
+      const directory = directoryOf(partition.registration, brokerId)
+      if (directory !== DIRECTORY_INCOMPLETE && !isOnlineDirectory(directory, self.directories)) return []
       // After a change of the leader, the last records of the old one may not be stored yet. The new leader must not
       // count them.
       if (log.flushedOffset < log.endOffset || quota.holdsBack(partition, brokerId)) return []
@@ -222,7 +228,8 @@ export class ReplicaFetcher {
     if (errorCode === ErrorCode.OFFSET_OUT_OF_RANGE) return await this.#startAgain(asked)
     if (errorCode !== ErrorCode.NONE) return errorCode
     if (divergingEpoch.epoch >= 0) {
-      await role.truncate({ epoch: divergingEpoch.epoch, endOffset: Number(divergingEpoch.endOffset) })
+      const diverging = { epoch: divergingEpoch.epoch, endOffset: Number(divergingEpoch.endOffset) }
+      this.#tellOf(await role.truncate(diverging), asked.followed)
       return ErrorCode.NONE
     }
     const bytes = records === null ? Buffer.alloc(0) : inOnePiece(records)
@@ -253,8 +260,25 @@ export class ReplicaFetcher {
       leaderEnd: end.offset,
     })
     if (start.offset > fetchOffset) await role.startAt(start.offset)
-    else await role.truncateTo(end.offset)
+    else this.#tellOf(await role.truncateTo(end.offset), followed)
     return ErrorCode.NONE
+  }
+
+  #tellOf(kept: KeptRecords | null, { partition }: Followed): void {
+    if (kept === null) return
+    const { from, to, wereCommitted, path } = kept
+    const what = wereCommitted ? 'committed records' : 'records that may have been committed'
+    this.#options.logger.log(
+      wereCommitted ? 'error' : 'warn',
+      `the leader does not have ${what}. This replica has truncated its log, and keeps a copy of them`,
+      {
+        partition: `${partition.topic}-${partition.index}`,
+        leader: partition.registration.leader,
+        from,
+        to,
+        kept: path,
+      },
+    )
   }
 
   async #askLeader(

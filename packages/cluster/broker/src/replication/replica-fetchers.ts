@@ -2,16 +2,11 @@
  * Divides the partitions that this broker follows among fetchers. There are `num.replica.fetchers` of them for each
  * leader broker.
  */
-import type { MetadataView } from '../cluster/metadata-view.ts'
 import type { Partition } from './partition.ts'
 import { ReplicaFetcher, type ReplicaFetcherOptions } from './replica-fetcher.ts'
 
-export interface ReplicaFetchersOptions extends ReplicaFetcherOptions {
-  readonly metadata: MetadataView
-}
-
 export class ReplicaFetchers {
-  readonly #options: ReplicaFetchersOptions
+  readonly #options: ReplicaFetcherOptions
   /** The key consists of the leader's id and the number of the fetcher. */
   readonly #fetchers = new Map<string, ReplicaFetcher>()
   /**
@@ -21,7 +16,7 @@ export class ReplicaFetchers {
   readonly #fetcherOf = new Map<Partition, ReplicaFetcher | null>()
   readonly #closing = new Set<Promise<void>>()
 
-  constructor(options: ReplicaFetchersOptions) {
+  constructor(options: ReplicaFetcherOptions) {
     this.#options = options
   }
 

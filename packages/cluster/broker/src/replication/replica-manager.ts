@@ -5,7 +5,7 @@
 import type { Clock, Logger, Metrics, Timer, Uuid } from '@ottla/base'
 import { DiskError } from '@ottla/base'
 import type { LogManager, PartitionLog } from '@ottla/log'
-import { DIRECTORY_UNASSIGNED, type LocalPartition, type TopicsDelta } from '@ottla/metadata'
+import { DIRECTORY_UNASSIGNED, directoryOf, type LocalPartition, type TopicsDelta } from '@ottla/metadata'
 import { ErrorCode } from '@ottla/protocol'
 import type { MetadataView } from '../cluster/metadata-view.ts'
 import type { ReplicationRules } from './in-sync-replicas.ts'
@@ -80,6 +80,24 @@ export class ReplicaManager {
   }
 
   /**
+   * Sets the log of a follower aside, and follows with a new one. Resolves to the path of the old files, or to null if
+   * the broker stops. Must not run during `apply`. Throws DiskError.
+   */
+  async copyAgain(old: Partition): Promise<string | null> {
+    const { topic, topicId, index, registration, log } = old
+    if (this.#closing !== null || log === null) return null
+    await this.#end(old, ErrorCode.NOT_LEADER_OR_FOLLOWER)
+    try {
+      const kept = await this.logs.setAside(log)
+      await this.logs.create(topic, index, topicId)
+      return kept
+    } finally {
+      this.#byTopicId.get(topicId)?.delete(index)
+      if (this.#closing === null) await this.#follow({ topic, topicId, partition: index, registration })
+    }
+  }
+
+  /**
    * Call this when the broker stops. Waiting requests are answered. The logs stay open. Their owner closes them after
    * `whenClosed`.
    */
@@ -138,12 +156,7 @@ export class ReplicaManager {
     const known = this.get(topicId, index)
     if (known !== undefined) return known
     const { brokerId, listener, metadata, rules } = this.#options
-    const log = await this.#openLog(
-      topic,
-      topicId,
-      index,
-      registration.directories[registration.replicas.indexOf(brokerId)],
-    )
+    const log = await this.#openLog(topic, topicId, index, directoryOf(registration, brokerId))
     const minInsyncReplicas = (): number => metadata.topicConfig(topic).minInsyncReplicas
     const partition = new Partition({
       topic,
@@ -163,12 +176,7 @@ export class ReplicaManager {
   }
 
   /** null if the log cannot be created. Then the partition answers KAFKA_STORAGE_ERROR. */
-  async #openLog(
-    topic: string,
-    topicId: Uuid,
-    index: number,
-    directory: Uuid | undefined,
-  ): Promise<PartitionLog | null> {
+  async #openLog(topic: string, topicId: Uuid, index: number, directory: Uuid): Promise<PartitionLog | null> {
     const { logs, logger } = this.#options
     try {
       const found = logs.get(topic, index)
@@ -199,7 +207,7 @@ export class ReplicaManager {
    * True if a log that the metadata has in this directory may be in one that is offline. A new empty log would hide its
    * records, and the partition would be in two directories after the repair.
    */
-  #mayBeOffline(directory: Uuid | undefined): boolean {
+  #mayBeOffline(directory: Uuid): boolean {
     const { dirs } = this.logs
     if (directory === DIRECTORY_UNASSIGNED || dirs.every(({ online }) => online)) return false
     return !dirs.some(({ online, directoryId }) => online && directoryId === directory)
@@ -254,6 +262,6 @@ export class ReplicaManager {
     gauge('UnderReplicatedPartitions', (partition) => partition.isUnderReplicated)
     gauge('UnderMinIsrPartitionCount', (partition) => partition.isLeader && sparesOf(partition) < 0)
     gauge('AtMinIsrPartitionCount', (partition) => partition.isLeader && sparesOf(partition) === 0)
-    gauge('OfflineReplicaCount', (partition) => partition.log === null)
+    gauge('OfflineReplicaCount', ({ log }) => log === null || log.state === 'corrupt')
   }
 }

@@ -210,10 +210,10 @@ const SCRIPTS: readonly Script[] = [
     old: () => {
       change(
         PartitionControl.prototype,
-        'changesWithBroker',
-        (changesWithBroker) =>
-          function (this: PartitionControl, id, { unclean, ...change }) {
-            return unclean === undefined ? changesWithBroker.call(this, id, change) : []
+        'changesWithBrokers',
+        (changesWithBrokers) =>
+          function (this: PartitionControl, { unclean, ...change }) {
+            return unclean === undefined ? changesWithBrokers.call(this, change) : []
           },
       )
     },

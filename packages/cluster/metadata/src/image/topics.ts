@@ -66,7 +66,25 @@ export class TopicsImage {
 export const DIRECTORY_UNASSIGNED: Uuid = 'AAAAAAAAAAAAAAAAAAAAAQ'
 /** The broker registered without directories. */
 export const DIRECTORY_MIGRATING: Uuid = 'AAAAAAAAAAAAAAAAAAAAAA'
+/** The replica cannot work. Ottla's brokers report it for a replica that is damaged or whose disk is full. */
 export const DIRECTORY_LOST: Uuid = 'AAAAAAAAAAAAAAAAAAAAAg'
+/**
+ * Only in Ottla: the replica has lost its records and has not copied them again yet. For Apache Kafka it is the id of a
+ * directory that is offline. It reads as "ottla-incomplete" in the output of tools.
+ */
+export const DIRECTORY_INCOMPLETE: Uuid = 'ottla-incomplete-copyA'
+
+/** The directory that the metadata has for the replica of a broker. */
+export function directoryOf({ replicas, directories }: PartitionRegistration, brokerId: number): Uuid {
+  return directories[replicas.indexOf(brokerId)] ?? DIRECTORY_MIGRATING
+}
+
+/** True if a replica in `directory` may lead. `registered` are the online directories of its broker (KIP-858). */
+export function isOnlineDirectory(directory: Uuid, registered: readonly Uuid[]): boolean {
+  if (directory === DIRECTORY_LOST || directory === DIRECTORY_INCOMPLETE) return false
+  if (directory === DIRECTORY_MIGRATING || directory === DIRECTORY_UNASSIGNED) return true
+  return registered.length === 0 || registered.includes(directory)
+}
 
 /** In PartitionChangeRecord: the leader does not change. */
 const NO_LEADER_CHANGE = -2

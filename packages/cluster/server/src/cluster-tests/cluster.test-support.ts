@@ -30,6 +30,7 @@ interface Member {
   clock: ProcessClock | null
   /** null while the node starts. */
   node: KafkaNode | null
+  metrics?: MetricRegistry
 }
 
 export class SimCluster {
@@ -72,12 +73,19 @@ export class SimCluster {
     await this.#add(id, roles, identity)
   }
 
+  /** Gives a node that does not run a new disk, formatted as `ottla storage format --no-initial-controllers` does. */
+  async replaceDisk(id: number): Promise<void> {
+    await this.#add(id, this.#members.get(id)!.roles, {}, `new disk ${this.#starts++}`)
+  }
+
   /** Resolves when the node is ready. Drive the clock, or await another start that this one waits for. */
   async start(id: number): Promise<KafkaNode> {
     const member = this.#members.get(id)
     assert(member !== undefined && member.clock === null, 'the node is formatted and does not run')
     const clock = new ProcessClock(this.clock)
+    const metrics = new MetricRegistry()
     member.clock = clock
+    member.metrics = metrics
     const config = new BrokerConfig(this.#propertiesOf(id, member.roles))
     const hasSasl = config.securityProtocols.get('USERS') === 'SASL_PLAINTEXT'
     const node = await KafkaNode.start({
@@ -91,7 +99,7 @@ export class SimCluster {
         logger: this.logger,
         ...(hasSasl && { security: nodeSecurity(config, clock, this.logger) }),
       },
-      metrics: new MetricRegistry(),
+      metrics,
     })
     if (member.clock === clock) member.node = node
     return node
@@ -140,6 +148,10 @@ export class SimCluster {
     const node = this.#members.get(id)?.node
     assert(node !== null && node !== undefined, `node ${id} runs`)
     return node
+  }
+
+  metrics(id: number): MetricRegistry {
+    return this.#members.get(id)!.metrics!
   }
 
   disk(id: number): SimDisk {
@@ -195,7 +207,7 @@ export class SimCluster {
 
   #firstPartitionOf(topic: string): PartitionRegistration {
     const { node } = [...this.#members.values()].find((member) => member.node !== null)!
-    return node!.broker.metadata.image.topics.topic(topic)!.partitions.get(0)!
+    return node!.metadataImage.topics.topic(topic)!.partitions.get(0)!
   }
 
   #votersOf(roles: ReadonlyMap<number, Roles>): VoterSet {
@@ -211,6 +223,7 @@ export class SimCluster {
     id: number,
     roles: Roles,
     { initialVoters, ...identity }: Partial<Identity> & { readonly initialVoters?: VoterSet },
+    formatName = `format ${id}`,
   ): Promise<void> {
     const { clock } = this
     const disk = new SimDisk({ clock, random: this.#random.fork(`disk ${id}`), latency: () => 0.5 })
@@ -218,7 +231,7 @@ export class SimCluster {
     const format = formatStorage({
       disk,
       clock,
-      random: this.#random.fork(`format ${id}`),
+      random: this.#random.fork(formatName),
       logDirs: ['/kafka'],
       metadataLogDir: '/kafka',
       nodeId: id,

@@ -20,12 +20,15 @@ export interface NodeSettings {
   readonly allowRemotePlaintext: boolean
   /** `ottla.disk.timeout.ms`: a disk hangs if one call takes longer. */
   readonly diskTimeoutMs: number
+  /** `ottla.scrub.bytes.per.second`: how fast the logs are read in the background to find damage. 0 means never. */
+  readonly scrubBytesPerSecond: number
   /** `ottla.console.search.bytes.per.second`: for all searches of the console together. `Infinity` is no limit. */
   readonly searchBytesPerSecond: number
 }
 
 const SEARCH_LIMIT = 'ottla.console.search.bytes.per.second'
 const DISK_TIMEOUT = 'ottla.disk.timeout.ms'
+const SCRUB_LIMIT = 'ottla.scrub.bytes.per.second'
 const DURABILITIES: readonly Durability[] = ['fsync', 'interval', 'os']
 const OWN_KEYS: ReadonlySet<string> = new Set([
   'ottla.durability',
@@ -33,6 +36,7 @@ const OWN_KEYS: ReadonlySet<string> = new Set([
   'ottla.http.address',
   'ottla.audit.topic',
   DISK_TIMEOUT,
+  SCRUB_LIMIT,
   SEARCH_LIMIT,
 ])
 
@@ -60,7 +64,14 @@ export function nodeSettingsOf(config: BrokerConfig): NodeSettings {
     allowRemotePlaintext: remote === 'true',
     searchBytesPerSecond,
     diskTimeoutMs: diskTimeoutOf(config),
+    scrubBytesPerSecond: scrubLimitOf(config),
   }
+}
+
+function scrubLimitOf({ properties }: BrokerConfig): number {
+  const value = properties.get(SCRUB_LIMIT)?.trim() ?? '2000000'
+  if (/^(?:0|[1-9]\d{4,14})$/.test(value)) return Number(value)
+  throw ConfigError.invalid(SCRUB_LIMIT, value, 'write a number of bytes from 10000 on, or 0 for no scrub')
 }
 
 function diskTimeoutOf({ properties }: BrokerConfig): number {

@@ -7,6 +7,7 @@ import {
   isCordoned,
   isReplicaOf,
   MetadataView,
+  missingLogs,
   RecoveredPartitions,
   Standing,
 } from '@ottla/broker'
@@ -16,6 +17,7 @@ import { logWorldOf, type NodeContext } from '../lifecycle/parts.ts'
 import type { NodeListeners } from '../listeners/listeners.ts'
 import { tokenHmacOf } from '../security/delegation-tokens.ts'
 import type { Storage } from '../storage/storage.ts'
+import { tieredTopicsGuard } from '../storage/tiered-topics.ts'
 import type { NodeCluster } from './cluster-link.ts'
 import { hangOf } from './hanging-disk.ts'
 import type { NodeMetadata } from './metadata.ts'
@@ -26,15 +28,23 @@ export class NodeBroker {
   readonly #context: NodeContext
   readonly #storage: Storage
   readonly #cluster: NodeCluster
+  readonly #assignments: DirectoryAssignments
   #lifecycle: BrokerLifecycle | null = null
   #standing: Standing | null = null
 
-  private constructor(context: NodeContext, storage: Storage, cluster: NodeCluster, broker: Broker, logs: LogManager) {
+  private constructor(
+    context: NodeContext,
+    storage: Storage,
+    cluster: NodeCluster,
+    broker: Broker,
+    assignments: DirectoryAssignments,
+  ) {
     this.#context = context
     this.#storage = storage
     this.#cluster = cluster
     this.broker = broker
-    this.logs = logs
+    this.logs = broker.replicas.logs
+    this.#assignments = assignments
   }
 
   /**
@@ -58,9 +68,9 @@ export class NodeBroker {
       clock: world.clock,
       committedMetadataOffset: () => cluster.committedOffset(),
     })
-    // A move that ends while the logs are opened is reported with the first image.
+    // Changes before the registration are reported with it.
     let assignments: DirectoryAssignments | null = null
-    const logs = await openLogs(context, storage, view, (partition) => assignments?.moved(partition))
+    const logs = await openLogs(context, storage, view, (partition) => assignments?.changed(partition))
     const broker = new Broker({
       config,
       clusterId: storage.clusterId,
@@ -78,12 +88,15 @@ export class NodeBroker {
       recordRules: context.options.recordRules,
       summarizer: world.summarizer ?? null,
     })
-    assignments = new DirectoryAssignments(broker, storage.idOf)
     closeDirectories(() => closeLogs(logs, storage, broker))
     const { topics } = loader.image
     await logs.setStraysAside((stored) => isReplicaOf(topics, config.nodeId, stored))
+    const missing = missingLogs(topics, config.nodeId, logs)
+    // The broker is about to create these logs. If it crashes then, the next start cannot see that they were missing.
+    if (missing.length > 0) await logs.flushMarkers.distrust()
+    assignments = new DirectoryAssignments(broker, storage.idOf, missing)
     const reports = [new RecoveredPartitions(broker), assignments]
-    const publishers = [broker, ...reports]
+    const publishers = [tieredTopicsGuard(config.nodeId, broker, (error) => context.failure.report(error)), ...reports]
     for (const publisher of publishers) loader.addPublisher(publisher)
     closers.add('broker', async () => {
       for (const publisher of publishers) loader.removePublisher(publisher)
@@ -91,7 +104,7 @@ export class NodeBroker {
       broker.close()
       await broker.whenIdle()
     })
-    return new NodeBroker(context, storage, cluster, broker, logs)
+    return new NodeBroker(context, storage, cluster, broker, assignments)
   }
 
   /** The reason why new clients should not use this broker, or null. */
@@ -100,20 +113,24 @@ export class NodeBroker {
   }
 
   /** Registers with the active controller, and resolves when clients may use this broker. Throws RegistrationError. */
-  async join(listeners: NodeListeners, { quorum }: NodeMetadata): Promise<Standing> {
+  async join(listeners: NodeListeners, { quorum, log, loader }: NodeMetadata): Promise<Standing> {
     const { options, closers, failure, disk } = this.#context
     const { config, world, hostname } = options
-    const { logDirs, idOf, previousBrokerEpoch } = this.#storage
+    const { logDirs, idOf } = this.#storage
     const registered = logDirs.filter((dir) => dir.online)
     const lifecycle = new BrokerLifecycle({
       broker: this.broker,
       random: world.random.fork('lifecycle'),
       listeners: listeners.advertised(config, hostname ?? 'localhost'),
       logDirs: registered.map(idOf),
-      previousBrokerEpoch,
+      previousBrokerEpoch: this.logs.flushMarkers.intactEpoch,
+      registered: async () => {
+        await this.#assignments.registered()
+        await promiseFlushes(this.broker)
+      },
       offlineLogDirs: () => registered.filter((dir) => !dir.online).map(idOf),
       // Without other brokers, a fence would only take away the reads that still work.
-      wantFence: () => hangOf(disk) !== null && this.#hasOtherBrokers(),
+      wantFence: () => (hangOf(disk) !== null || log.isFull) && this.#hasOtherBrokers(),
       isQuorumLost: () => quorum.isLost(),
       cordonedLogDirs: () => registered.filter((dir) => isCordoned(this.broker.metadata.configs, dir.path)).map(idOf),
     })
@@ -122,10 +139,14 @@ export class NodeBroker {
     await failure.unless(lifecycle.start())
     closers.add('membership in the cluster', () => this.#leave())
     this.logs.start()
+    const joining = { name: 'other brokers', onMetadataUpdate: () => void promiseFlushes(this.broker) }
+    loader.addPublisher(joining)
+    closers.add('other brokers', () => loader.removePublisher(joining))
     const standing = new Standing({
       broker: this.broker,
       lifecycle,
       storageFault: () => hangOf(disk),
+      isMetadataDiskFull: () => log.isFull,
       disconnectClients: (reason) => listeners.disconnectClients(reason),
     })
     this.#standing = standing
@@ -154,11 +175,16 @@ export class NodeBroker {
   }
 }
 
+/** Only the choice between several replicas needs the promise. A single node starts faster without it. */
+async function promiseFlushes({ metadata, replicas, brokerEpoch }: Broker): Promise<void> {
+  if (metadata.newest.cluster.brokers.size > 1) await replicas.logs.flushMarkers.promise(brokerEpoch)
+}
+
 async function openLogs(
   { options, failure }: NodeContext,
   storage: Storage,
   metadata: MetadataView,
-  onMoved: DirectoryAssignments['moved'],
+  onChanged: DirectoryAssignments['changed'],
 ): Promise<LogManager> {
   const { config, tailBytes } = options
   return await LogManager.open({
@@ -173,7 +199,8 @@ async function openLogs(
     logStartCheckpointIntervalMs: config.number('log.flush.start.offset.checkpoint.interval.ms'),
     highWatermarkCheckpointIntervalMs: config.number('replica.high.watermark.checkpoint.interval.ms'),
     moveBytesPerSecond: () => Number(metadata.configs.brokerValue('replica.alter.log.dirs.io.max.bytes.per.second')),
-    onMoved,
+    onChanged,
+    scrubBytesPerSecond: nodeSettingsOf(config).scrubBytesPerSecond,
     onDirFailure: (_dir, error) => {
       if (storage.logDirs.every((dir) => !dir.online)) failure.report(error)
     },
@@ -181,8 +208,8 @@ async function openLogs(
 }
 
 async function closeLogs(logs: LogManager, storage: Storage, { brokerEpoch }: Broker): Promise<void> {
-  const { metadataDir, logDirs, previousBrokerEpoch } = storage
+  const { metadataDir, logDirs } = storage
   // If the broker never registered, keep the epoch of the previous run.
-  await logs.shutdown(brokerEpoch < 0 ? previousBrokerEpoch : brokerEpoch)
+  await logs.shutdown(brokerEpoch < 0 ? logs.flushMarkers.intactEpoch : brokerEpoch)
   if (!logDirs.includes(metadataDir)) await metadataDir.close()
 }

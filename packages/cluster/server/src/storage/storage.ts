@@ -154,8 +154,6 @@ export interface Storage {
   readonly logDirs: readonly LogDir[]
   readonly metadataDir: LogDir
   readonly idOf: (dir: LogDir) => Uuid
-  /** The previous broker epoch, if the broker has stopped cleanly in every directory. Otherwise -1. */
-  readonly previousBrokerEpoch: number
   /**
    * Restores the directories to their state before the start, and unlocks them. Call it if a start fails before the
    * logs are opened.
@@ -207,7 +205,6 @@ export async function openStorage(config: BrokerConfig, world: LogWorld): Promis
     logDirs,
     metadataDir: opened.get(config.metadataLogDir)!,
     idOf: (dir) => ids.get(dir)!,
-    previousBrokerEpoch: lastEpochOf(logDirs),
     release,
   }
 }
@@ -222,11 +219,6 @@ async function giveId(dir: LogDir, { disk, random, clock }: LogWorld): Promise<U
   const directoryId = randomUuid(random)
   await writeMetaProperties(disk, dir.path, { ...dir.meta, version: 1, directoryId }, clock.now())
   return directoryId
-}
-
-function lastEpochOf(dirs: readonly LogDir[]): number {
-  const epochs = new Set(dirs.map(({ cleanShutdown }) => cleanShutdown?.brokerEpoch ?? -1))
-  return epochs.size === 1 ? [...epochs][0]! : -1
 }
 
 /** Returns the reason why a directory without meta.properties is refused, with advice for the user. */

@@ -3,7 +3,7 @@
  * the first local segment. Apache Kafka finds its remote segments by these epochs, and deletes the segments without
  * one.
  */
-import { ConfigResourceType, type MetadataImage } from '@ottla/metadata'
+import { ConfigResourceType, type MetadataImage, type MetadataPublisher } from '@ottla/metadata'
 import { StorageError } from './storage.ts'
 
 const NAMED_TOPICS = 5
@@ -21,4 +21,28 @@ export function refuseTieredTopics({ topics, configs }: MetadataImage, brokerId:
   throw new StorageError(
     `this broker has replicas of topics with remote.storage.enable=true (${names.slice(0, NAMED_TOPICS).join(', ')}${more}), and Ottla does not have tiered storage. No partition was changed. Run this broker with Apache Kafka, or first move these replicas to other brokers`,
   )
+}
+
+/**
+ * Passes images on to `broker`, until it gets a replica of a tiered topic. That can happen while it runs, in a cluster
+ * with brokers of Apache Kafka. Then `stop` gets a StorageError, and the broker sees no more images.
+ */
+export function tieredTopicsGuard(
+  brokerId: number,
+  broker: MetadataPublisher,
+  stop: (error: Error) => void,
+): MetadataPublisher {
+  let isStopped = false
+  return {
+    name: broker.name,
+    onMetadataUpdate: (delta, image, manifest) => {
+      try {
+        if (!isStopped && (delta.topics !== null || delta.configs !== null)) refuseTieredTopics(image, brokerId)
+      } catch (error) {
+        isStopped = true
+        stop(error as Error)
+      }
+      if (!isStopped) broker.onMetadataUpdate(delta, image, manifest)
+    },
+  }
 }

@@ -3510,6 +3510,14 @@ export const schemas: Readonly<Record<string, object>> = {
       "underMinIsr": {
         "$ref": "#/components/schemas/Recent"
       },
+      "damagedReplicas": {
+        "$ref": "#/components/schemas/Recent",
+        "description": "Replicas with a damaged batch, which are not being repaired yet."
+      },
+      "repairedReplicas": {
+        "$ref": "#/components/schemas/Recent",
+        "description": "Replicas that are being copied again. Also a repair that took less than one step counts."
+      },
       "connections": {
         "$ref": "#/components/schemas/Recent"
       },
@@ -3532,6 +3540,8 @@ export const schemas: Readonly<Record<string, object>> = {
       "slowWriteMs",
       "underReplicated",
       "underMinIsr",
+      "damagedReplicas",
+      "repairedReplicas",
       "connections",
       "busy",
       "memory"

@@ -1,5 +1,5 @@
 /** Decides what a person should look at. */
-import { directoryProblems, type HealthProblem } from '@ottla/client/internal'
+import { directoryProblems, type HealthProblem, offlineReplicasText } from '@ottla/client/internal'
 import type { Problem } from '../api-types.ts'
 import { isDeadLetterTopic } from '../failures/headers.ts'
 import { LATE_MS, lateMsOf, statusOf, timeLagOf, unreadOf } from './group-status.ts'
@@ -33,7 +33,7 @@ export function problemsOf(round: Round, watcher: Watcher): ClusterProblem[] {
     ...Array.from(round.silent, ([id, { since }]) => silentBroker(id, since)),
     ...watcher.quorum.problems.map((problem) => nodeProblem('controller', problem)),
     ...directoryProblems(round.slow.directories).map((problem) => nodeProblem('directory', problem)),
-    ...Array.from(round.topics.values(), topicProblem).filter((one) => one !== null),
+    ...Array.from(round.topics.values(), (topic) => topicProblem(topic, round)).filter((one) => one !== null),
     ...Array.from(round.groups.values(), (group) => groupProblem(group, watcher)).filter((one) => one !== null),
     ...Array.from(round.topics.values(), (topic) => failedRecords(topic, watcher)).filter((one) => one !== null),
   ]
@@ -59,7 +59,9 @@ function silentBroker(id: number, since: number): ClusterProblem {
   return { kind: 'broker', isBad: true, subject: String(id), text, since }
 }
 
-function topicProblem({ info }: TopicState): ClusterProblem | null {
+function topicProblem({ info }: TopicState, { cluster }: Round): ClusterProblem | null {
+  const running = cluster.brokers.filter(({ isFenced }) => !isFenced).map(({ id }) => id)
+  const reason = offlineReplicasText(info.partitions, running)
   const offline = info.partitions.filter(({ leader }) => leader < 0).length
   const all = info.partitions.length
   const base = { subject: info.name, since: null }
@@ -68,12 +70,12 @@ function topicProblem({ info }: TopicState): ClusterProblem | null {
       offline === all
         ? 'cannot be written or read: no partition has a leader.'
         : `has no leader for ${offline} of ${all} partitions. Clients can write and read only the other ${all - offline}.`
-    return { ...base, kind: 'offline', isBad: true, text }
+    return { ...base, kind: 'offline', isBad: true, text: text + reason }
   }
   const missing = info.partitions.filter(({ isr, replicas }) => isr.length < replicas.length).length
   if (missing === 0) return null
   const text = `is under-replicated: ${missing} of ${all} partitions ${missing === 1 ? 'misses' : 'miss'} a replica.`
-  return { ...base, kind: 'replicas', isBad: false, text }
+  return { ...base, kind: 'replicas', isBad: false, text: text + reason }
 }
 
 function failedRecords({ info, starts, ends }: TopicState, { history }: Watcher): ClusterProblem | null {

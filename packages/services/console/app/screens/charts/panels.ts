@@ -57,6 +57,15 @@ export const brokerPanels: readonly Panel<BrokerSeries>[] = [
     ...whole,
     isTrouble: true,
   },
+  {
+    title: 'Repairs of replicas',
+    lines: [
+      ['damagedReplicas', 'damaged'],
+      ['repairedReplicas', 'copied again'],
+    ],
+    ...whole,
+    isTrouble: true,
+  },
   { title: 'Connections', lines: [['connections', 'open']], ...whole },
   { title: 'Event loop', lines: [['busy', 'busy']], ...share },
   { title: 'Memory', lines: [['memory', 'resident']], ...size },

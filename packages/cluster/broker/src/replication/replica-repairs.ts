@@ -1,0 +1,75 @@
+/**
+ * Repairs a damaged replica: its directory is set aside, and a new log copies the partition from the leader. This
+ * begins only when the controller knows that the replica must not lead, and another replica does.
+ */
+import type { Meter } from '@ottla/base'
+import { DIRECTORY_INCOMPLETE, directoryOf, LEADER_NONE } from '@ottla/metadata'
+import type { Broker } from '../broker.ts'
+import type { Partition } from './partition.ts'
+import { isWithdrawn, type ReplicaStanding } from './replica-standing.ts'
+
+type Uses = Pick<Broker, 'id' | 'logger' | 'metrics' | 'replicas' | 'betweenImages'>
+
+export class ReplicaRepairs {
+  readonly #broker: Uses
+  readonly #started: Meter
+  readonly #completed: Meter
+  /** The last standing of the replicas that are not online, so that each change is logged once. */
+  readonly #standings = new WeakMap<Partition, ReplicaStanding>()
+
+  constructor(broker: Uses) {
+    const { metrics, replicas, id } = broker
+    const group = { group: 'ottla', type: 'Repair' }
+    const count = (test: (replica: Partition) => boolean) => () => [...replicas.all()].filter(test).length
+    this.#broker = broker
+    this.#started = metrics.meter({ ...group, name: 'Started' })
+    this.#completed = metrics.meter({ ...group, name: 'Completed' })
+    metrics.gauge(
+      { ...group, name: 'DamagedReplicaCount' },
+      count(({ log }) => log !== null && log.damage !== null),
+    )
+    metrics.gauge(
+      { ...group, name: 'IncompleteReplicaCount' },
+      count(({ registration }) => directoryOf(registration, id) === DIRECTORY_INCOMPLETE),
+    )
+  }
+
+  /** Call it whenever the standing of a replica is decided. `replaced` is called when the replica has a new log. */
+  see(replica: Partition, standing: ReplicaStanding, replaced: () => void): void {
+    this.#explain(replica, standing)
+    if (standing === 'online' || !this.#isDue(replica)) return
+    const { replicas, logger } = this.#broker
+    this.#broker.betweenImages(async () => {
+      if (replicas.get(replica.topicId, replica.index) !== replica || !this.#isDue(replica)) return
+      const kept = await replicas.copyAgain(replica)
+      if (kept === null) return
+      this.#started.mark(1)
+      const message = 'a damaged replica is copied again from its leader. Remove the kept files when it is back in sync'
+      logger.log('warn', message, { partition: `${replica.topic}-${replica.index}`, kept })
+      replaced()
+    })
+  }
+
+  #isDue({ log, registration }: Partition): boolean {
+    const { id } = this.#broker
+    if (log === null || log.damage === null || registration.leader === LEADER_NONE) return false
+    return isWithdrawn(registration, id) && !registration.isr.includes(id)
+  }
+
+  #explain(replica: Partition, standing: ReplicaStanding): void {
+    const before = this.#standings.get(replica) ?? 'online'
+    if (standing === before) return
+    this.#standings.set(replica, standing)
+    const { logger } = this.#broker
+    const fields = { partition: `${replica.topic}-${replica.index}` }
+    if (standing === 'lost') {
+      const problem = replica.log?.damage ?? 'the disk is full'
+      logger.log('warn', 'a replica cannot work; it leaves the ISR, and another replica leads', { ...fields, problem })
+    } else if (standing === 'incomplete') {
+      logger.log('info', 'a replica has lost its records; it cannot lead until it has copied them again', fields)
+    } else {
+      if (before === 'incomplete') this.#completed.mark(1)
+      logger.log('info', 'a replica may lead again', fields)
+    }
+  }
+}

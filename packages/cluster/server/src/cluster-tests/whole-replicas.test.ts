@@ -1,0 +1,227 @@
+/** Crashes of all nodes, lost disks, damage and full disks. A replica with all records leads, and the others heal. */
+import { type Logger, silentLogger } from '@ottla/base'
+import { describe, expect, it } from 'vitest'
+import { type Roles, SimCluster } from './cluster.test-support.ts'
+
+const IDS = [1, 2, 3]
+const COMBINED: ReadonlyMap<number, Roles> = new Map(IDS.map((id) => [id, 'broker,controller']))
+const SEPARATE: ReadonlyMap<number, Roles> = new Map([[9, 'controller'], ...IDS.map((id) => [id, 'broker'] as const)])
+const SEGMENT = '/kafka/orders-0/00000000000000000000.log'
+const VALUES = Array.from({ length: 20 }, (_, at) => `order ${at}`)
+
+/** Broker 1 leads the topic `orders`, which has VALUES in one batch each. */
+async function start(properties: Record<string, string> = {}, roles = COMBINED, replicas = IDS) {
+  const cluster = await SimCluster.format(1, roles, { 'min.insync.replicas': '2', ...properties })
+  const lines: string[] = []
+  const logger: Logger = {
+    ...silentLogger,
+    log: (level, message, fields) => void lines.push(`${level} ${message} ${JSON.stringify(fields)}`),
+    child: () => logger,
+  }
+  cluster.logger = logger
+  await cluster.startAll()
+  const kafka = cluster.client()
+  await cluster.clock.drive(kafka.admin().topics.create({ name: 'orders', assignments: [replicas] }))
+  const producer = kafka.producer()
+  for (const value of VALUES) await cluster.clock.drive(producer.send('orders', { value }))
+  await cluster.clock.drive(producer.close())
+  return { cluster, lines }
+}
+
+async function read(cluster: SimCluster, count = VALUES.length): Promise<string[]> {
+  const values: string[] = []
+  const consumer = cluster.client().consumer({ topics: ['orders'], autoOffsetReset: 'earliest' })
+  const running = consumer.run({ eachRecord: ({ value }) => void values.push(String(value)) })
+  await Promise.race([running, cluster.until(() => values.length >= count)])
+  await cluster.clock.drive(consumer.close())
+  return values
+}
+
+const startEach = (cluster: SimCluster, ids: readonly number[]) =>
+  cluster.clock.drive(Promise.all(ids.map((id) => cluster.start(id))))
+const write = (cluster: SimCluster) =>
+  cluster.clock.drive(cluster.client().producer({ deliveryTimeoutMs: 20_000 }).send('orders', { value: 'later' }))
+const keptOn = (cluster: SimCluster, id: number) =>
+  cluster
+    .disk(id)
+    .paths()
+    .filter((path) => /-stray\/\d+\.log/.test(path))
+
+/** Waits until all replicas are in the ISR, may lead, and have the same bytes. */
+async function healed(cluster: SimCluster): Promise<void> {
+  const files = () => IDS.map((id) => cluster.disk(id).peek(SEGMENT))
+  await cluster.until(() => cluster.isInSync('orders') && files().every((file) => file?.equals(files()[0]!)))
+  await cluster.clock.runFor(1000)
+  const [topic] = await cluster.clock.drive(cluster.client().admin().topics.describe('orders'))
+  expect(topic!.partitions).toMatchObject([{ offline: [] }])
+}
+
+describe('after a crash of all nodes', () => {
+  const cases = ['fsync', 'os'].flatMap((durability) =>
+    ['1', '2'].flatMap((minIsr) => IDS.map((lost) => ({ durability, minIsr, lost }))),
+  )
+  it.for(cases)('node $lost with an empty disk does not lead ($durability, min ISR $minIsr)', async (given) => {
+    const { cluster } = await start({ 'ottla.durability': given.durability, 'min.insync.replicas': given.minIsr })
+    for (const id of IDS) cluster.kill(id)
+    await cluster.replaceDisk(given.lost)
+    await cluster.startAll()
+    expect(await read(cluster)).toEqual(VALUES)
+    await healed(cluster)
+  })
+
+  it.for(cases.filter(({ durability }) => durability === 'fsync'))(
+    'two nodes serve without node $lost (min ISR $minIsr)',
+    async ({ minIsr, lost }) => {
+      const { cluster } = await start({ 'min.insync.replicas': minIsr })
+      for (const id of IDS) cluster.kill(id)
+      for (const id of IDS) cluster.disk(id).powerCut()
+      await startEach(
+        cluster,
+        IDS.filter((id) => id !== lost),
+      )
+      await write(cluster)
+      expect(await read(cluster, 21)).toEqual([...VALUES, 'later'])
+    },
+  )
+
+  it('brokers that do not flush are not trusted, also if a topic has stopped flushing since their start', async () => {
+    const { cluster } = await start()
+    const topic = { type: 'topic', name: 'orders' } as const
+    await cluster.clock.drive(
+      cluster
+        .client()
+        .admin()
+        .configs.change(topic, { set: { 'flush.ms': '60000' } }),
+    )
+    await cluster.clock.runFor(1000)
+    for (const id of IDS) cluster.kill(id)
+    await startEach(cluster, [2, 3])
+    await cluster.clock.runFor(15_000)
+    expect(cluster.leaderOf('orders')).toBe(-1)
+  })
+
+  const harms: Record<string, (disk: ReturnType<SimCluster['disk']>) => void> = {
+    'a flipped bit in the last batch': (disk) => disk.flipBit(SEGMENT, 8 * disk.peek(SEGMENT)!.length - 20),
+    'a flipped bit in an earlier batch': (disk) => disk.flipBit(SEGMENT, 8 * 70),
+    'a deleted partition': (disk) => void disk.removeDir('/kafka/orders-0'),
+  }
+  it.for(Object.keys(harms))('the last leader does not lead with %s', async (harm) => {
+    const { cluster } = await start()
+    for (const id of IDS) cluster.kill(id)
+    harms[harm]!(cluster.disk(1))
+    await cluster.clock.runFor(10)
+    await cluster.startAll()
+    expect(await read(cluster)).toEqual(VALUES)
+    await healed(cluster)
+  })
+
+  it('an empty broker does not lead while the others are down, also after it has crashed again', async () => {
+    const { cluster } = await start({ 'min.insync.replicas': '2' }, SEPARATE)
+    for (const id of [3, 2, 1]) await cluster.stop(id)
+    await cluster.replaceDisk(1)
+    await startEach(cluster, [1])
+    cluster.kill(1)
+    await startEach(cluster, [1])
+    await cluster.clock.runFor(15_000)
+    expect(cluster.node(9).metadataImage.topics.topic('orders')!.partitions.get(0)!.leader).toBe(-1)
+    await startEach(cluster, [2])
+    expect(await read(cluster)).toEqual(VALUES)
+  })
+
+  it('if all disks are lost, the partition begins again', async () => {
+    const { cluster } = await start({}, SEPARATE)
+    for (const id of IDS) cluster.kill(id)
+    for (const id of IDS) await cluster.replaceDisk(id)
+    await startEach(cluster, IDS)
+    await write(cluster)
+    expect(await read(cluster, 1)).toEqual(['later'])
+  })
+})
+
+it('replicas keep the committed records that an unclean election removes, and say so', async () => {
+  const { cluster, lines } = await start({}, SEPARATE)
+  const before = cluster.disk(2).peek(SEGMENT)
+  for (const id of IDS) await cluster.stop(id)
+  await cluster.replaceDisk(1)
+  await startEach(cluster, [1])
+  await cluster.clock.drive(
+    cluster
+      .client()
+      .admin()
+      .replicas.electLeaders('unclean', [{ topic: 'orders', partition: 0 }]),
+  )
+  await startEach(cluster, [2, 3])
+  await healed(cluster)
+  expect(keptOn(cluster, 2).map((path) => cluster.disk(2).peek(path))).toEqual([before])
+  expect(lines).toContainEqual(expect.stringMatching(/^error the leader does not have committed records.*"to":20/))
+})
+
+describe('damage', () => {
+  /** After a clean stop, the start does not read this batch. */
+  async function damageAtRest(cluster: SimCluster, id: number): Promise<void> {
+    await cluster.stop(id)
+    cluster.disk(id).flipBit(SEGMENT, 4 * cluster.disk(id).peek(SEGMENT)!.length + 8 * 65)
+    await startEach(cluster, [id])
+    await cluster.until(() => cluster.isInSync('orders'))
+  }
+  const SMALL_INDEX = { 'log.index.interval.bytes': '1' }
+
+  it('on a follower is repaired at its start', async () => {
+    const { cluster } = await start()
+    cluster.kill(2)
+    cluster.disk(2).flipBit(SEGMENT, 8 * 70)
+    await startEach(cluster, [2])
+    await healed(cluster)
+    expect(keptOn(cluster, 2)).toHaveLength(1)
+  })
+
+  it('on the leader never reaches a consumer', async () => {
+    const { cluster, lines } = await start({ ...SMALL_INDEX, 'ottla.scrub.bytes.per.second': '0' })
+    await damageAtRest(cluster, 1)
+    await cluster.clock.drive(cluster.client().admin().replicas.electLeaders('preferred'))
+    await cluster.until(() => cluster.leaderOf('orders') === 1)
+    expect(await read(cluster)).toEqual(VALUES)
+    await healed(cluster)
+    expect(lines).toContainEqual(expect.stringMatching(/^error a batch on the disk is damaged.*from offset 10 /))
+  })
+
+  it('is found by the scrub without any consumer, and counted', async () => {
+    const { cluster } = await start(SMALL_INDEX)
+    await damageAtRest(cluster, 3)
+    await healed(cluster)
+    const count = (name: string) => cluster.metrics(3).sample({ group: 'ottla', type: 'Repair', name })!.value
+    expect(['Started', 'Completed', 'DamagedReplicaCount', 'IncompleteReplicaCount'].map(count)).toEqual([1, 1, 0, 0])
+  })
+
+  it('on all replicas leaves one of them as the leader, with its files', async () => {
+    const { cluster } = await start(SMALL_INDEX)
+    for (const id of IDS) await damageAtRest(cluster, id).then(() => cluster.disk(id).flipBit(SEGMENT, 8 * 70))
+    await cluster.clock.runFor(90_000)
+    expect(keptOn(cluster, cluster.leaderOf('orders'))).toEqual([])
+  })
+})
+
+describe('a full disk', () => {
+  const fill = (cluster: SimCluster, id: number, freeBytes: number): void => {
+    cluster.disk(id).capacityBytes = cluster.disk(id).usedBytes + freeBytes
+  }
+  it.for([1, 2])('on node %i does not stop writes, and the node comes back when it has space', async (id) => {
+    const { cluster } = await start()
+    fill(cluster, id, 0)
+    await write(cluster)
+    expect(await read(cluster, 21)).toEqual([...VALUES, 'later'])
+    fill(cluster, id, 1e9)
+    await healed(cluster)
+    expect(keptOn(cluster, id)).toEqual([])
+  })
+
+  it('on all brokers does not stop reads', async () => {
+    const { cluster } = await start({}, SEPARATE)
+    for (const id of IDS) fill(cluster, id, 0)
+    await expect(write(cluster)).rejects.toThrow()
+    expect(await read(cluster)).toEqual(VALUES)
+    for (const id of IDS) fill(cluster, id, 1e9)
+    await write(cluster)
+    await healed(cluster)
+  })
+})
