@@ -35,7 +35,7 @@ import { scramUsers } from './security/sasl-settings.ts'
 import { NodeUsers } from './security/users.ts'
 import { withFewDescriptors } from './storage/open-files.ts'
 import { formatIfEmpty, openStorage } from './storage/storage.ts'
-import { refuseTieredTopics } from './storage/tiered-topics.ts'
+import { refuseUnknownFeatures } from './storage/unknown-features.ts'
 import { WatchedDisk } from './storage/watched-disk.ts'
 
 /** When the node stops, open requests get this time in ms to finish. */
@@ -211,7 +211,7 @@ async function open(context: NodeContext): Promise<Opened> {
   // Wait for the latest metadata. With old metadata, the broker would not know its newest partitions, and would set
   // their logs aside.
   await failure.unless(cluster.caughtUp())
-  refuseTieredTopics(metadata.loader.image, config.nodeId)
+  refuseUnknownFeatures(metadata.loader.image, config.nodeId)
   const broker = await NodeBroker.open(context, storage, metadata, cluster, closeDirectories)
   const standing = await broker.join(listeners, metadata)
   await listeners.serve('broker', {

@@ -17,7 +17,7 @@ import { logWorldOf, type NodeContext } from '../lifecycle/parts.ts'
 import type { NodeListeners } from '../listeners/listeners.ts'
 import { tokenHmacOf } from '../security/delegation-tokens.ts'
 import type { Storage } from '../storage/storage.ts'
-import { tieredTopicsGuard } from '../storage/tiered-topics.ts'
+import { guardedFromUnknownFeatures } from '../storage/unknown-features.ts'
 import type { NodeCluster } from './cluster-link.ts'
 import { hangOf } from './hanging-disk.ts'
 import type { NodeMetadata } from './metadata.ts'
@@ -96,7 +96,10 @@ export class NodeBroker {
     if (missing.length > 0) await logs.flushMarkers.distrust()
     assignments = new DirectoryAssignments(broker, storage.idOf, missing)
     const reports = [new RecoveredPartitions(broker), assignments]
-    const publishers = [tieredTopicsGuard(config.nodeId, broker, (error) => context.failure.report(error)), ...reports]
+    const publishers = [
+      guardedFromUnknownFeatures(config.nodeId, broker, (error) => context.failure.report(error)),
+      ...reports,
+    ]
     for (const publisher of publishers) loader.addPublisher(publisher)
     closers.add('broker', async () => {
       for (const publisher of publishers) loader.removePublisher(publisher)

@@ -253,6 +253,12 @@ async function checkIdentity(
       giveUp(dir, error)
       continue
     }
+    // A broker that is migrated from ZooKeeper has the old file, but also a copy of the metadata log.
+    if (meta.version === 0 && (await disk.stat(`${config.metadataLogDir}/${METADATA_LOG_DIR}`)) === null) {
+      throw new StorageError(
+        `${dir} belongs to a cluster that keeps its metadata in ZooKeeper, so Ottla would not know its topics. Nothing was changed. First migrate the cluster to KRaft with Apache Kafka 3.9`,
+      )
+    }
     if (meta.nodeId !== config.nodeId) {
       throw new StorageError(`${dir} belongs to node ${meta.nodeId}, but node.id is ${config.nodeId}`)
     }
