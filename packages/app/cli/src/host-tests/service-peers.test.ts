@@ -35,8 +35,11 @@ interface Intruder {
   readonly assignment: (ownId: string) => string
 }
 
-/** Resolves after its first round. It takes part in all later ones. */
-async function intrude({ engine }: Kafka, { group, protocolType, protocol, ...sent }: Intruder): Promise<void> {
+/** Resolves after its first round. It takes part in all later ones, until it leaves. */
+async function intrude(
+  { engine }: Kafka,
+  { group, protocolType, protocol, ...sent }: Intruder,
+): Promise<ClassicRounds> {
   const joined = Promise.withResolvers<void>()
   const nothing = async (): Promise<void> => {}
   const handler: RebalanceHandler = {
@@ -63,6 +66,7 @@ async function intrude({ engine }: Kafka, { group, protocolType, protocol, ...se
   onTestFinished(() => rounds.leave())
   rounds.start()
   await joined.promise
+  return rounds
 }
 
 async function send(service: LazyService, path: string, body?: object, more = {}): Promise<[number, string]> {
@@ -134,4 +138,25 @@ it.each(['before', 'after'])('S54: a member that joins %s the workers gets no wo
   onTestFinished(() => requests.mockRestore())
   for (const task of [0, 1]) expect((await send(workers[0]!, `/connectors/out/tasks/${task}/restart`, {}))[0]).toBe(204)
   expect(requests).toHaveBeenCalledTimes(2)
+})
+
+it('a worker that trusts its group is not ready after a wrong assignment, and joins again', async () => {
+  const { admin, alice } = await cluster()
+  const wrong = { metadata: 'wrong', assignment: () => 'wrong' }
+  const leader = await intrude(alice, {
+    group: 'connect-cluster',
+    protocolType: 'connect',
+    protocol: 'compatible',
+    ...wrong,
+  })
+  const worker = await startWorker(admin, {})
+  onTestFinished(() => worker.close())
+  await worker.open()
+  await vi.waitFor(async () => {
+    for (const path of ['/health', '/readyz']) {
+      expect(await send(worker, path)).toEqual([503, expect.stringContaining('cannot join the group')])
+    }
+  }, WAIT)
+  await leader.leave()
+  await vi.waitFor(async () => expect(await send(worker, '/readyz')).toEqual([200, 'ready\n']), WAIT)
 })
