@@ -36,6 +36,8 @@ it('S57 S59 S61: shows each user what this user may see', async () => {
   }
   expect(await topics(ADMIN)).toEqual(['orders'])
   expect(await topics({ cookie })).toEqual([])
+  // The process of the console knows the super users of its node.
+  expect(await (await send('/api/topics/orders/access', { headers: ADMIN })).text()).toContain('User:admin')
   const { user } = (await (await send('/api/overview', { headers: { cookie } })).json()) as { user: string }
   expect(user).toBe('User:alice')
   const refused = await send('/api/topics', { ...create, headers: { ...json, cookie } })

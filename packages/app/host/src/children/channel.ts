@@ -1,4 +1,4 @@
-/** Calls functions in the process at the other end of Node's IPC channel. Arguments and results are JSON. */
+/** Calls functions in the process at the other end of Node's IPC channel. Arguments and results are cloned. */
 import { CliError, errorText } from '../process/cli-error.ts'
 
 type Message =

@@ -26,7 +26,7 @@ export interface ChildOptions {
   readonly name: ServiceName
   readonly clock: Clock
   readonly logger: Logger
-  /** Returns the JSON that the service gets at each start. */
+  /** Returns the data that the service gets at each start. */
   readonly settings: () => object
   /** The functions that the child may call. */
   readonly functions?: object
@@ -110,6 +110,8 @@ export class ChildService {
     const child = fork(code, [name, String(process.pid)], {
       // Options such as --inspect are for the broker.
       execArgv: [],
+      // JSON would turn a Set or a Map into an empty object, without an error.
+      serialization: 'advanced',
       env: { ...(cache === undefined ? {} : { NODE_COMPILE_CACHE: cache }), ...process.env },
       stdio: ['ignore', 'inherit', 'inherit', 'ipc'],
     })

@@ -148,14 +148,13 @@ export class LazyConsole {
 }
 
 function settingsOf({ nodeId, config }: KafkaNode): ConsolesSettings {
-  const { searchBytesPerSecond } = nodeSettingsOf(config)
   return {
     nodeId,
     command: ottlaCommand(),
     authorizer: authorizerSettings(config),
     auditTopic: config.properties.get('ottla.audit.topic') || null,
-    searchBytesPerSecond: Number.isFinite(searchBytesPerSecond) ? searchBytesPerSecond : null,
-    properties: [...config.properties],
+    searchBytesPerSecond: nodeSettingsOf(config).searchBytesPerSecond,
+    properties: new Map(config.properties),
   }
 }
 

@@ -13,10 +13,9 @@ import type { Service } from '../services/lazy-service.ts'
 export interface ConsolesSettings extends Pick<ConsoleOptions, 'command' | 'authorizer'> {
   readonly nodeId: number
   readonly auditTopic: string | null
-  /** null: no limit. */
-  readonly searchBytesPerSecond: number | null
+  readonly searchBytesPerSecond: number
   /** Those of the node. They name the certificates for connections to the brokers. */
-  readonly properties: readonly (readonly [string, string])[]
+  readonly properties: ReadonlyMap<string, string>
 }
 
 /** What differs between users. */
@@ -65,7 +64,7 @@ class UserConsoles {
   constructor(settings: ConsolesSettings, parent: Parent) {
     this.#settings = settings
     this.#parent = parent
-    this.#searchLimit = new SearchLimit(this.#clock, settings.searchBytesPerSecond ?? Infinity)
+    this.#searchLimit = new SearchLimit(this.#clock, settings.searchBytesPerSecond)
   }
 
   async of(user: KnownUser | null): Promise<Console> {
@@ -124,7 +123,7 @@ class UserConsoles {
       import('@ottla/metadata'),
     ])
     // The node itself logs what is wrong with its certificates.
-    const security = nodeSecurity(new BrokerConfig(new Map(this.#settings.properties)), this.#clock, silentLogger)
+    const security = nodeSecurity(new BrokerConfig(this.#settings.properties), this.#clock, silentLogger)
     return { ...nodeWorld({ logger: 'error' }), network: ownNetwork(listener, security) }
   }
 

@@ -4,7 +4,7 @@ import { isEveryAddress } from '../config/settings.ts'
 import type { KafkaNode } from '../kafka-node.ts'
 import type { RealSecurity } from '../security/node-security.ts'
 
-/** A listener of a broker, as JSON for another process of its machine. */
+/** A listener of a broker, as data for another process of its machine. */
 export interface OwnListener {
   readonly name: string
   readonly hasTls: boolean
