@@ -101,7 +101,7 @@ describe('ottla debug batches', () => {
     const bomb = Buffer.concat([small.subarray(0, 61), gzipSync(Buffer.alloc(80 * 1024 * 1024))])
     bomb.writeInt32BE(bomb.length - 12, 8)
     bomb.writeUInt32BE(computeCrc(bomb, 0), 17)
-    expect(answerTo(lineOf(bomb))['error']).toContain('larger than')
+    expect(answerTo(lineOf(bomb))['error']).toContain('bytes after decompression')
   })
 
   it('prints batches or an error for every damaged line', () => {

@@ -17,11 +17,11 @@ const PARTITION = {
 
 type Change = Partial<PartitionRegistration>
 
-/** The metadata with one partition. Broker 2 has this epoch. */
-function imageOf(change: Change, epoch = 7): MetadataImage {
+/** The metadata with one partition. The broker `returning` has this epoch. */
+function imageOf(change: Change, epoch = 7, returning = 2): MetadataImage {
   const topic = { name: 'orders', partitions: new Map([[0, { ...PARTITION, ...change }]]) }
   const topics = { topicsById: new Map([['id', topic]]), topicById: () => topic }
-  const cluster = { broker: (id: number) => ({ epoch: id === 2 ? epoch : 1 }) }
+  const cluster = { broker: (id: number) => ({ epoch: id === returning ? epoch : 7 }) }
   return { topics, cluster } as unknown as MetadataImage
 }
 
@@ -30,7 +30,8 @@ function broken(...images: readonly MetadataImage[]): string[] {
   const brokers = [1, 2, 3].map((id) => ({ id, stops: 0, running: null }))
   const rules = new BrokenRules(REPLICA_RULES)
   const metadata = new MetadataRules({ brokers } as unknown as Cluster, rules, (broker) => broker !== 1)
-  for (const [at, image] of images.entries()) metadata.changed(images[at - 1] ?? imageOf({}, -1), image)
+  const unregistered = { ...images[0], cluster: { broker: () => undefined } } as unknown as MetadataImage
+  for (const [at, image] of images.entries()) metadata.changed(images[at - 1] ?? unregistered, image)
   return rules.violations.map(({ invariant }) => invariant)
 }
 
@@ -47,9 +48,11 @@ describe('the rules of the metadata', () => {
     expect(broken(gone, imageOf({ leader: 3, isr: [3] }))).toEqual([])
   })
 
-  it('a broker that comes back after an unclean stop is in no ISR', () => {
+  it('a broker that comes back after a crash is in no ISR, and in an ELR only with all committed records', () => {
     expect(broken(imageOf({}), imageOf({ isr: [1] }, 8))).toEqual([])
     expect(broken(imageOf({}), imageOf({}, 8))).toEqual(['I7'])
-    expect(broken(imageOf({}), imageOf({ isr: [1], elr: [2] }, 8))).toEqual(['I7'])
+    expect(broken(imageOf({}), imageOf({ isr: [1], elr: [2] }, 8))).toEqual([])
+    const others = { leader: 3, isr: [3] }
+    expect(broken(imageOf(others), imageOf({ ...others, elr: [1] }, 8, 1))).toEqual(['I7'])
   })
 })
