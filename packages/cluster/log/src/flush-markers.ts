@@ -48,6 +48,11 @@ export class FlushMarkers {
     return this.#inEachDir((dir) => dir.distrust())
   }
 
+  /** A crash before the next promise counts as an unclean stop. `intactEpoch` stays. Never rejects. */
+  remove(): Promise<void> {
+    return this.#inEachDir((dir) => dir.removeFlushMarker())
+  }
+
   /** Resolves when no marker is being written or removed. */
   whenIdle(): Promise<void> {
     return this.#working

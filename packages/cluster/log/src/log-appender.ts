@@ -109,7 +109,10 @@ export class LogAppender {
     for (let at = 0; at < end; ) {
       const size = nextBatch(records, at)
       if (batchMagic(records, at) === 2) {
-        log.epochs.assign(batchLeaderEpoch(records, at), batchBaseOffset(records, at))
+        const epoch = batchLeaderEpoch(records, at)
+        // This replica may have led in a later epoch without writing a record. That epoch must not claim the batch.
+        if (epoch < log.epochs.latestEpoch) log.epochs.truncateFromEnd(log.endOffset)
+        log.epochs.assign(epoch, batchBaseOffset(records, at))
         log.endOffset = batchBaseOffset(records, at)
       } else {
         // A message from before Kafka 0.11 has no epoch. Older epochs would claim it, and the follower might remove it

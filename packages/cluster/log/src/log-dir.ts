@@ -150,6 +150,11 @@ export class LogDir {
   /** Call this and wait for it before anything that may lose acknowledged records unnoticed. Throws DiskError. */
   async distrust(): Promise<void> {
     this.#intactEpoch = -1
+    await this.removeFlushMarker()
+  }
+
+  /** Only the next start is affected. Throws DiskError. */
+  async removeFlushMarker(): Promise<void> {
     if (!this.#hasFlushMarker) return
     await this.#world.disk.remove(`${this.path}/${FLUSH_MARKER_FILE}`)
     await this.#world.disk.syncDir(this.path)

@@ -1,7 +1,7 @@
 /** A broker's log directories: start, stop, create, delete, checkpoints, failures. */
 import { randomUuid } from '@ottla/base'
 import { SimDisk, Trace } from '@ottla/io-sim'
-import { ErrorCode } from '@ottla/protocol'
+import { ErrorCode, setLeaderEpoch } from '@ottla/protocol'
 import { describe, expect, it } from 'vitest'
 import { LogDir } from './log-dir.ts'
 import { LogManager, type LogManagerOptions } from './log-manager.ts'
@@ -55,6 +55,17 @@ describe('log manager', () => {
     const found = again.get('orders', 3)!
     expect([found.topicId, found.endOffset, found.highWatermark]).toEqual([id, 2, 2])
     expect(await readValues(found)).toEqual(['a', 'b'])
+  })
+
+  it('an epoch without records does not claim the older records that the replica copies later', async () => {
+    const world = makeWorld()
+    await format(world)
+    const log = await world.clock.drive((await start(world)).create('orders', 0, randomUuid(world.random)))
+    log.assignLeaderEpoch(5)
+    const copied = batch(['a'])
+    setLeaderEpoch(copied, 0, 2)
+    expect(log.append(copied, { origin: 'raft', leaderEpoch: 6 }).errorCode).toBe(ErrorCode.NONE)
+    expect([log.epochForOffset(0), log.latestEpoch]).toEqual([2, 2])
   })
 
   it('a log without its flushed end is refused at every start', async () => {

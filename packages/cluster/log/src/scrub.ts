@@ -78,10 +78,14 @@ export async function scrub(log: LogCore, pause: Pause): Promise<void> {
       if (!goesOn) return
       if (problem !== null && isCurrent()) log.foundDamage(problem)
     } catch (error) {
-      while (log.replacing !== null) await log.replacing
+      await whenReplaced(log)
       if (isCurrent()) throw error
     }
   }
+}
+
+async function whenReplaced(log: LogCore): Promise<void> {
+  while (log.replacing !== null) await log.replacing
 }
 
 /** Opens the file itself, because the log's reader would keep it open and load its indexes. */

@@ -115,6 +115,22 @@ describe('after a crash of all nodes', () => {
     await healed(cluster)
   })
 
+  it('two nodes serve without the third, also if they lack the log of another topic', async () => {
+    const { cluster } = await start()
+    await cluster.clock.drive(
+      cluster
+        .client()
+        .admin()
+        .topics.create({ name: 'new', assignments: [IDS] }),
+    )
+    await cluster.clock.runFor(1000)
+    for (const id of IDS) cluster.kill(id)
+    for (const id of [2, 3]) void cluster.disk(id).removeDir('/kafka/new-0')
+    await cluster.clock.runFor(10)
+    await startEach(cluster, [2, 3])
+    expect(await read(cluster)).toEqual(VALUES)
+  })
+
   it('an empty broker does not lead while the others are down, also after it has crashed again', async () => {
     const { cluster } = await start({ 'min.insync.replicas': '2' }, SEPARATE)
     for (const id of [3, 2, 1]) await cluster.stop(id)

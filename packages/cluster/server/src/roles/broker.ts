@@ -92,8 +92,9 @@ export class NodeBroker {
     const { topics } = loader.image
     await logs.setStraysAside((stored) => isReplicaOf(topics, config.nodeId, stored))
     const missing = missingLogs(topics, config.nodeId, logs)
-    // The broker is about to create these logs. If it crashes then, the next start cannot see that they were missing.
-    if (missing.length > 0) await logs.flushMarkers.distrust()
+    // The broker withdraws these replicas, and the others stay eligible. But it is about to create these logs. If it
+    // crashes then, the next start cannot see that they were missing.
+    if (missing.length > 0) await logs.flushMarkers.remove()
     assignments = new DirectoryAssignments(broker, storage.idOf, missing)
     const reports = [new RecoveredPartitions(broker), assignments]
     const publishers = [
