@@ -30,7 +30,7 @@ function broken(...images: readonly MetadataImage[]): string[] {
   const brokers = [1, 2, 3].map((id) => ({ id, stops: 0, running: null }))
   const rules = new BrokenRules(REPLICA_RULES)
   const metadata = new MetadataRules({ brokers } as unknown as Cluster, rules, (broker) => broker !== 1)
-  const unregistered = { ...images[0], cluster: { broker: () => undefined } } as unknown as MetadataImage
+  const unregistered = { topics: images[0]?.topics, cluster: { broker: () => undefined } } as unknown as MetadataImage
   for (const [at, image] of images.entries()) metadata.changed(images[at - 1] ?? unregistered, image)
   return rules.violations.map(({ invariant }) => invariant)
 }
