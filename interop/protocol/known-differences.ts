@@ -7,8 +7,6 @@ export const notYet: readonly string[] = [
   'Changing `listeners` while the broker runs: the response is INVALID_REQUEST.',
   'Some configurations that can change while the broker runs are accepted and have no effect, for example the numbers of threads. The broker logs a warning when one is set, and DescribeConfigs says it in their documentation. `packages/cluster/metadata/src/configs/without-effect.ts` lists them.',
   'The SASL mechanism GSSAPI in the broker.',
-  'ACLs whose host is a network (KIP-1276): they are stored, but match nothing.',
-  'SaslHandshake version 0, which clients before Kafka 1.0 use: the response is UNSUPPORTED_VERSION.',
 ]
 
 /** Cases in which Ottla is stricter than Apache Kafka, or guarantees more. */
@@ -27,6 +25,10 @@ export const onPurpose: readonly string[] = [
   'DescribeConfigs, DescribeGroups, DescribeProducers and OffsetFetch close the connection if one request names the same things again more than 64 times.',
   'All fetch sessions together hold at most 500,000 partitions. After that a client works without a session.',
   'A zstd stream has at most 64 frames with content.',
+  'An ACL whose host is a network (KIP-1276) is accepted as soon as all nodes support `metadata.version` 4.4-IV1, also if the cluster uses an older one.',
+  'When a SCRAM user is deleted, its open connections close. After a wrong password, the next attempt for this user from this address waits before it is compared.',
+  'A client must authenticate within 30 s, with requests of at most 64 KiB. A listener has at most 1,000 connections that have not authenticated.',
+  'At `max.connections`, a new connection replaces one that has not authenticated or is idle. In Apache Kafka it waits.',
 ]
 
 /** How many of KafkaJS's tests pass with `ottla/kafkajs`. `kafkajs-suite.ts` runs them. */

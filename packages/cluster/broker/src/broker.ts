@@ -59,6 +59,8 @@ export interface BrokerOptions {
   readonly kraftVersion: () => number
   /** Returns the secret of a delegation token. Missing or null if the cluster has no delegation tokens. */
   readonly tokenHmac?: ((tokenId: string) => Buffer) | null
+  /** Throws ConfigError if these dynamic configs of the broker name a wrong keystore or truststore. */
+  readonly checkSecurityConfigs?: ((dynamic: ReadonlyMap<string, string>) => void) | undefined
   /** Missing: topics accept all records. */
   readonly recordRules?: RecordRulesSource | undefined
   /**
@@ -178,6 +180,11 @@ export class Broker implements MetadataPublisher {
   /** Returns the secret of a delegation token. null if the cluster has none. */
   get tokenHmac(): ((tokenId: string) => Buffer) | null {
     return this.#options.tokenHmac ?? null
+  }
+
+  /** See `BrokerOptions.checkSecurityConfigs`. */
+  checkSecurityConfigs(dynamic: ReadonlyMap<string, string>): void {
+    this.#options.checkSecurityConfigs?.(dynamic)
   }
 
   /** Called by the loader for each image, in order. The image is applied after the previous one. */

@@ -251,7 +251,10 @@ function checkDynamic(type: number, changed: readonly [string, string | null][])
   // Other brokers trust what a broker says about its own keys, so only its file may set them.
   const fixed = keys.filter((key) => key.startsWith('ottla.'))
   if (fixed.length > 0) throw invalidRequest(`Cannot update these configs dynamically: [${fixed.join(', ')}]`)
-  const secrets = keys.filter((key) => brokerConfigOf(key)?.type === 'password')
+  // A truststore has only public certificates, so its password opens nothing.
+  const secrets = keys.filter(
+    (key) => brokerConfigOf(key)?.type === 'password' && !key.endsWith('.ssl.truststore.password'),
+  )
   if (secrets.length === 0) return
   throw invalidRequest(
     `The metadata log would have these secrets in the clear, so write them into server.properties: [${secrets.join(', ')}]`,

@@ -12,7 +12,16 @@ import {
   type RequestPolicy,
   type ServerConnection,
 } from '@ottla/net'
-import { ApiKey, apiInfo, ProtocolError, Reader, readRequestHeader, Writer, writeResponseFrame } from '@ottla/protocol'
+import {
+  ApiKey,
+  apiInfo,
+  ProtocolError,
+  Reader,
+  readRequestHeader,
+  type SaslAuthenticateResponse,
+  Writer,
+  writeResponseFrame,
+} from '@ottla/protocol'
 import { ActiveCall, type CallSurroundings } from './active-call.ts'
 import { AUDITED_APIS, type AuditLog } from './audit.ts'
 import { type Authentication, noAuthentication } from './authentication.ts'
@@ -25,6 +34,7 @@ import type { NodeFacts } from './node-facts.ts'
 import { adviceFor } from './not-served.ts'
 import { offeredApis } from './offered-apis.ts'
 import type { RequestCost } from './request-cost.ts'
+import { HEADERLESS_POLICY, headerlessResponse } from './sasl/headerless.ts'
 import { SaslSession } from './sasl/session.ts'
 
 export interface DispatcherOptions<Services extends object> {
@@ -97,8 +107,13 @@ export class Dispatcher<Services extends object> implements ConnectionHandler<Co
     }
   }
 
+  principalOf({ principal }: ConnectionContext): string | null {
+    return principal === '' ? null : principal
+  }
+
   policy(apiKey: number, apiVersion: number, connection: Connection): RequestPolicy | null {
     const { principal, sasl } = connection.context
+    if (sasl?.expectsHeaderless === true) return HEADERLESS_POLICY
     if (sasl === null ? principal === '' : !sasl.admits(apiKey)) {
       connection.closeInOrder({
         kind: 'refused',
@@ -208,6 +223,10 @@ export class Dispatcher<Services extends object> implements ConnectionHandler<Co
     const sent = call?.holdsMemory === true ? () => call.release() : undefined
     if (response === null) {
       frame.respond(null, sent)
+      return
+    }
+    if (frame.apiKey === ApiKey.SaslAuthenticate && frame.connection.context.sasl?.isHeaderless === true) {
+      frame.respond(headerlessResponse(response as SaslAuthenticateResponse), sent)
       return
     }
     const writer = new Writer()

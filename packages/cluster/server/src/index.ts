@@ -2,7 +2,14 @@ export { NodeClock, NodeNetwork, type NodeNetworkOptions, NodeRandom, nodeCrypto
 export { NodeDisk } from '@ottla/io-node/disk'
 export { type DevOptions, devProperties } from './config/dev-properties.ts'
 export { replicationAdvice } from './config/replication-advice.ts'
-export { checkServable, isLoopback, type NodeSettings, nodeSettingsOf, searchLimitOf } from './config/settings.ts'
+export {
+  checkServable,
+  isLoopback,
+  type NodeSettings,
+  networksOf,
+  nodeSettingsOf,
+  searchLimitOf,
+} from './config/settings.ts'
 export { KafkaNode } from './kafka-node.ts'
 export { createTopics, TopicError, type TopicSpec } from './lifecycle/create-topics.ts'
 export { ListenError } from './listeners/bound-port.ts'

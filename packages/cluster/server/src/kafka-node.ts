@@ -30,6 +30,7 @@ import { registerController } from './roles/controller-registration.ts'
 import { hangOf, watchForHangs } from './roles/hanging-disk.ts'
 import { NodeMetadata } from './roles/metadata.ts'
 import { authorizerOf } from './security/authorizer.ts'
+import { followSecurity } from './security/follow-metadata.ts'
 import { accessToBrokers, accessToControllers } from './security/listener-security.ts'
 import { scramUsers } from './security/sasl-settings.ts'
 import { NodeUsers } from './security/users.ts'
@@ -199,6 +200,7 @@ async function open(context: NodeContext): Promise<Opened> {
     addControllerMetrics(metrics, () => metadata.loader.image, isActive)
   }
   const cluster = new NodeCluster(context, metadata, controller)
+  followSecurity(context, metadata, listeners)
   await metadata.follow()
   const common = { config, world, metrics, events, image: () => metadata.loader.image }
   const node = metadata.facts(clusterId)

@@ -22,6 +22,10 @@ export interface TokenRules {
 export interface NodeSecurity {
   /** Returns the network of a listener with TLS. Throws ConfigError. */
   readonly tlsNetwork: (listener: string) => Network
+  /** Throws ConfigError if these dynamic configs of the node name a wrong keystore or truststore. */
+  readonly checkConfigs: (dynamic: ReadonlyMap<string, string>) => void
+  /** New connections use the keystores and truststores in these dynamic configs of the node. */
+  readonly reconfigure: (dynamic: ReadonlyMap<string, string>) => void
   readonly cryptography: Cryptography
   readonly signedTokens: (rules: TokenRules) => TokenCheck
 }

@@ -2,6 +2,7 @@ export { abridged, abridgedString } from './abridged.ts'
 export { AssertionError, assert, unreachable } from './assert.ts'
 export { backoffMs } from './backoff.ts'
 export { BoundedDisk, type BoundedDiskOptions } from './bounded-disk.ts'
+export { ByAddress } from './by-address.ts'
 export { type Clock, settledWithin, sleep, type Timer } from './clock.ts'
 export { crc32, crc32c, crc32cByTable, hasNativeCrc32c } from './crc32c.ts'
 export type { Cryptography, HashAlgorithm } from './cryptography.ts'
@@ -20,6 +21,7 @@ export {
   replaceWhole,
 } from './disk.ts'
 export { Heap } from './heap.ts'
+export { type IpAddress, type IpNetwork, isInNetwork, parseIpAddress, parseIpNetwork } from './ip-network.ts'
 export {
   checkJsonSize,
   countJsonValues,

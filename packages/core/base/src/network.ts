@@ -35,6 +35,11 @@ export interface Transport {
    * The distinguished name (RFC 2253) in the certificate that the other side has sent. Missing or null if it sent none.
    */
   readonly peerSubject?: string | null
+  /**
+   * Only on a connection that a TLS listener has accepted, so that limits can apply before the handshake costs
+   * anything. Call it instead of `start`. Resolves to the encrypted connection, or to null if this one has closed.
+   */
+  readonly handshake?: () => Promise<Transport | null>
   start(owner: TransportOwner): void
   /** Sends the chunks in order. Do not change them until they are sent. After a close this does nothing. */
   write(chunks: readonly Uint8Array[]): void

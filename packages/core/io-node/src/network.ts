@@ -1,7 +1,7 @@
 import net from 'node:net'
 import tls, { type ConnectionOptions } from 'node:tls'
 import { type Address, formatAddress, type Listener, type Network, NetworkError, type Transport } from '@ottla/base'
-import { type SecureListening, secureServer } from './secure-server.ts'
+import { type SecureListening, tlsHandshakes } from './secure-server.ts'
 import { NO_CERTIFICATE, NodeTransport, stripMapped } from './transport.ts'
 
 export interface NodeNetworkOptions {
@@ -41,16 +41,15 @@ export class NodeNetwork implements Network {
 
   /** An empty host means every address of the machine. */
   listen(address: Address, accept: (transport: Transport) => void): Promise<Listener> {
+    const handshake = this.#secureListening === null ? null : tlsHandshakes(this.#secureListening)
     const onSocket = (socket: net.Socket): void => {
       // The client may have disconnected before the connection is accepted. The socket is paused, so it does not notice
       // that and stays open.
       if (socket.remoteAddress === undefined) socket.destroy()
-      else accept(new NodeTransport(socket))
+      else if (handshake === null) accept(new NodeTransport(socket))
+      else accept(Object.assign(new NodeTransport(socket), { handshake: () => handshake(socket) }))
     }
-    const server =
-      this.#secureListening === null
-        ? new net.Server({ pauseOnConnect: true, noDelay: true, keepAlive: true }).on('connection', onSocket)
-        : secureServer(this.#secureListening, onSocket)
+    const server = new net.Server({ pauseOnConnect: true, noDelay: true, keepAlive: true }).on('connection', onSocket)
     return new Promise((resolve, reject) => {
       const onError = (error: NodeJS.ErrnoException): void =>
         reject(networkError(`listen ${formatAddress(address)}`, error))

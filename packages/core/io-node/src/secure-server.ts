@@ -1,5 +1,7 @@
-import type { Server, Socket } from 'node:net'
+import type { Socket } from 'node:net'
 import tls, { type SecureContextOptions } from 'node:tls'
+import type { Transport } from '@ottla/base'
+import { NodeTransport } from './transport.ts'
 
 export interface SecureListening {
   /** Returns the certificates. It is called for each new connection, and returns the same object until they change. */
@@ -10,18 +12,13 @@ export interface SecureListening {
   readonly onRefused: (client: string, error: Error) => void
 }
 
-/** A client must finish the handshake in this time in ms. */
-const HANDSHAKE_MS = 30_000
-
-/** A server that accepts TLS connections. `accept` gets each connection when it is secure. */
-export function secureServer(options: SecureListening, accept: (socket: Socket) => void): Server {
+/** Returns the function that does the server's handshake on an accepted socket. See `Transport.handshake`. */
+export function tlsHandshakes(options: SecureListening): (socket: Socket) => Promise<Transport | null> {
+  const waiting = new Map<string, (secure: Transport) => void>()
   const { clientCertificate, onRefused } = options
   let context = options.context()
   const server = tls.createServer({
     ...context,
-    noDelay: true,
-    keepAlive: true,
-    handshakeTimeout: HANDSHAKE_MS,
     requestCert: clientCertificate !== 'none',
     rejectUnauthorized: clientCertificate === 'required',
   })
@@ -42,8 +39,23 @@ export function secureServer(options: SecureListening, accept: (socket: Socket) 
       socket.destroy()
       return
     }
-    accept(socket)
+    const resolve = waiting.get(connectionKey(socket))
+    if (resolve === undefined) socket.destroy()
+    else resolve(new NodeTransport(socket))
   })
   server.on('tlsClientError', (error, socket) => onRefused(socket.remoteAddress ?? '', error))
-  return server
+  return (socket) => {
+    if (socket.destroyed) return Promise.resolve(null)
+    const key = connectionKey(socket)
+    return new Promise<Transport | null>((resolve) => {
+      waiting.set(key, resolve)
+      socket.once('close', () => resolve(null))
+      server.emit('connection', socket)
+    }).finally(() => waiting.delete(key))
+  }
+}
+
+/** It is the same for a TCP socket and for the TLS socket on top of it. Node has no other link between them. */
+export function connectionKey({ remoteAddress, remotePort, localAddress }: Socket): string {
+  return `${remoteAddress} ${remotePort} ${localAddress}`
 }

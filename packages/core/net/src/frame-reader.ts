@@ -47,6 +47,16 @@ export class FrameReader {
     return this.#held !== null || (this.#own !== null && this.#filled === this.#total)
   }
 
+  /** The declared size of the incomplete frame. 0 if there is none, or if only its first bytes have arrived. */
+  get expectedBytes(): number {
+    return this.#own === null ? 0 : this.#total
+  }
+
+  /** The memory for the bytes that the sink does not have yet. */
+  get bufferedBytes(): number {
+    return (this.#own?.bytes.length ?? 0) + (this.#held?.bytes.length ?? 0)
+  }
+
   readTarget(): Uint8Array {
     this.#readsOwn = this.#own !== null && this.#filled < this.#total
     if (!this.#readsOwn) return this.#shared.target

@@ -11,6 +11,10 @@ export interface ConnectionLimits {
   readonly frameMs: number
   /** The maximum time from the start of a connection to the first byte of its first request. */
   readonly firstRequestMs: number
+  /** The maximum time from the start of a connection to the end of its TLS handshake and its authentication. */
+  readonly loginMs: number
+  /** The maximum number of connections of a listener that are not authenticated yet. */
+  readonly maxUnauthenticated: number
   /** If a client does not read its responses for this time, its connection is closed. */
   readonly drainMs: number
   /** The maximum number of open requests of a connection, if their API allows more than one (Produce). */
@@ -18,8 +22,8 @@ export interface ConnectionLimits {
   /** The maximum size of the frames of these requests together. */
   readonly maxPipelinedBytes: number
   /**
-   * `queued.max.request.bytes`: if the frames of all connections together have more bytes, connections do not read new
-   * frames. In Kafka, there is no limit by default.
+   * `queued.max.request.bytes`: if the frames of all connections together have more bytes, the clients with the most
+   * wait (see `RequestMemory`). In Kafka, there is no limit by default.
    */
   readonly maxFrameBytesTotal: number
   /** If more than this number of bytes waits to be sent, no further request is handled. */
@@ -31,6 +35,8 @@ export const DEFAULT_CONNECTION_LIMITS: ConnectionLimits = {
   idleMs: 600_000,
   frameMs: 30_000,
   firstRequestMs: 10_000,
+  loginMs: 30_000,
+  maxUnauthenticated: 1000,
   drainMs: 60_000,
   maxPipelinedRequests: 64,
   maxPipelinedBytes: 8 * 1024 * 1024,

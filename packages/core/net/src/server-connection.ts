@@ -1,13 +1,19 @@
 import { assert, type Clock, type NetworkError, type Timer, type Transport, type TransportOwner } from '@ottla/base'
 import type { BufferPool, FrameBuffer } from './buffer-pool.ts'
 import { FrameReader, type FrameSink, type ReadBuffer } from './frame-reader.ts'
-import type { ConnectionLimits } from './limits.ts'
+import { type ConnectionLimits, MAX_UNAUTHENTICATED_REQUEST_BYTES } from './limits.ts'
 import { RequestFrame } from './request-frame.ts'
+import type { MemoryUser, RequestMemory } from './request-memory.ts'
 
 /** Handles the requests of all connections of a listener. `C` is the context that it keeps for each connection. */
 export interface ConnectionHandler<C> {
   /** Creates the context of a new connection. */
   open(connection: ServerConnection<C>): C
+  /**
+   * The principal of a new connection. null if it must authenticate first: then the handler calls `authenticated`.
+   * Missing if all clients are the same.
+   */
+  principalOf?(context: C): string | null
   /**
    * Decides by API key and version how to read a request, before its frame is read. null means that this listener does
    * not have the API, and the connection is closed. `connection.context` has information about the client.
@@ -33,6 +39,8 @@ export interface RequestPolicy {
   readonly borrow: boolean
   /** True if the client is authenticated. Then its frames get memory for their whole length at once, up to a limit. */
   readonly trusted: boolean
+  /** For a frame without a request header. Returns the frame that the handler gets. */
+  readonly addHeader?: (frame: Buffer) => Buffer
 }
 
 /** The reason why a connection was closed. `kind` is for metrics and log levels, and `detail` is for people. */
@@ -44,7 +52,7 @@ export interface CloseReason {
     | 'timeout' // one of the deadlines of ConnectionLimits
     | 'refused' // by a handler: bad request, failed authentication, acks=0 with an error
     | 'idle' // for longer than `connections.max.idle.ms`
-    | 'limit' // too many connections
+    | 'limit' // too many connections, or too much memory
     | 'shutdown'
   readonly detail: string
 }
@@ -52,11 +60,13 @@ export interface CloseReason {
 export interface ConnectionHost<C> {
   readonly clock: Clock
   readonly pool: BufferPool
+  readonly memory: RequestMemory
   readonly readBuffer: ReadBuffer
   readonly limits: ConnectionLimits
   readonly handler: ConnectionHandler<C>
   /** Name of the listener (`PLAINTEXT`, `CONTROLLER`). */
   readonly listenerName: string
+  connectionAuthenticated(connection: ServerConnection<C>): void
   connectionClosed(connection: ServerConnection<C>, reason: CloseReason): void
 }
 
@@ -65,7 +75,7 @@ export interface ConnectionHost<C> {
  * time. Only Produce can have several open requests, up to the limits. If the connection cannot accept another request,
  * it stops reading, so that the client has to wait.
  */
-export class ServerConnection<C> implements TransportOwner, FrameSink {
+export class ServerConnection<C> implements TransportOwner, FrameSink, MemoryUser {
   readonly id: number
   readonly transport: Transport
   readonly listenerName: string
@@ -74,6 +84,7 @@ export class ServerConnection<C> implements TransportOwner, FrameSink {
   readonly #reader: FrameReader
   /** Requests whose responses are not sent yet, oldest first. A response waits for those of earlier requests. */
   readonly #requests: RequestFrame<C>[] = []
+  #principal: string | null
   #requestBytes = 0
   #paused = false
   /** True while the frame reader is running. It calls `wants` by itself. */
@@ -108,6 +119,7 @@ export class ServerConnection<C> implements TransportOwner, FrameSink {
     this.#openedAt = host.clock.monotonic()
     this.#activeAt = this.#openedAt
     this.context = host.handler.open(this)
+    this.#principal = host.handler.principalOf === undefined ? '' : host.handler.principalOf(this.context)
   }
 
   /** Starts to read. Until then, the client has to wait. */
@@ -121,6 +133,38 @@ export class ServerConnection<C> implements TransportOwner, FrameSink {
 
   get closed(): boolean {
     return this.#closeReason !== null
+  }
+
+  /** null until the client has authenticated. */
+  get principal(): string | null {
+    return this.#principal
+  }
+
+  get address(): string {
+    return this.transport.remote.host
+  }
+
+  get bufferedBytes(): number {
+    return this.#reader.bufferedBytes
+  }
+
+  get expectedBytes(): number {
+    return this.#reader.expectedBytes
+  }
+
+  get requestBytes(): number {
+    return this.#requestBytes
+  }
+
+  get bufferedSince(): number {
+    if (this.#starved && this.#reader.midFrame) return Infinity
+    return this.#reader.midFrame ? this.#frameStartedAt : this.#activeAt
+  }
+
+  /** The handler calls it when the client has proved who it is. */
+  authenticated(principal: string): void {
+    this.#principal = principal
+    this.#host.connectionAuthenticated(this)
   }
 
   /** The number of unanswered requests. */
@@ -229,7 +273,11 @@ export class ServerConnection<C> implements TransportOwner, FrameSink {
   // --- The frames' side ---
 
   admitLength(length: number, bytes: Buffer, start: number): boolean {
-    if (length >= MIN_REQUEST_BYTES && length <= this.#host.limits.maxRequestBytes) return true
+    const isInRange =
+      this.#principal === null
+        ? length >= MIN_HEADERLESS_BYTES && length <= MAX_UNAUTHENTICATED_REQUEST_BYTES
+        : length >= MIN_REQUEST_BYTES
+    if (isInRange && length <= this.#host.limits.maxRequestBytes) return true
     this.closeInOrder({ kind: 'protocol', detail: foreignProtocol(bytes, start) ?? `a frame of ${length} bytes` })
     return false
   }
@@ -267,15 +315,20 @@ export class ServerConnection<C> implements TransportOwner, FrameSink {
     return this.#policyOf(bytes, start)?.pipelined === true
   }
 
-  onFrame(frame: Buffer, buffer: FrameBuffer | null): void {
-    const policy = this.#policyOf(frame, -4)
+  onFrame(bytes: Buffer, buffer: FrameBuffer | null): void {
+    const policy = this.#policyOf(bytes, -4)
     if (policy === null) {
       // The policy has changed after the first bytes of this frame arrived.
-      this.closeInOrder({ kind: 'protocol', detail: `API key ${frame.readInt16BE(0)} is no longer served here` })
+      this.closeInOrder({ kind: 'protocol', detail: `API key ${bytes.readInt16BE(0)} is no longer served here` })
+      return
+    }
+    const frame = policy.addHeader?.(bytes) ?? bytes
+    if (frame.length < MIN_REQUEST_BYTES) {
+      this.closeInOrder({ kind: 'protocol', detail: `a frame of ${frame.length} bytes` })
       return
     }
     const host = { pool: this.#host.pool, nowMs: this.#host.clock.monotonic(), borrow: policy.borrow }
-    const request = new RequestFrame<C>(this, frame, buffer, host)
+    const request = new RequestFrame<C>(this, frame, frame === bytes ? buffer : null, host)
     this.#requestsSeen++
     this.#requests.push(request)
     this.#requestBytes += request.size
@@ -322,13 +375,24 @@ export class ServerConnection<C> implements TransportOwner, FrameSink {
    */
   #pauseOrResume(): void {
     const { pool, clock, limits } = this.#host
-    this.#starved = !this.#reader.midFrame && pool.lentBytes > limits.maxFrameBytesTotal
+    // The time that a frame waits for memory is not the client's fault.
+    if (this.#starved) this.#frameStartedAt = clock.monotonic()
+    this.#starved = pool.lentBytes > limits.maxFrameBytesTotal && this.#mustWaitForMemory()
+    if (this.closed) return
     if (this.#starved) this.#arm(clock.monotonic() + STARVED_LOOK_MS)
     const pause = this.#reader.holds || this.#starved || this.#endsBy !== null
     if (pause === this.#paused) return
     this.#paused = pause
     if (pause) this.transport.pause()
     else this.transport.resume()
+  }
+
+  /** A client above its share can still send one small request at a time, such as a heartbeat. */
+  #mustWaitForMemory(): boolean {
+    const { memory, limits, clock } = this.#host
+    const verdict = memory.review(this, limits, clock.monotonic())
+    if (verdict === 'may-read') return false
+    return verdict === 'exhausted' || this.#requests.length > 0 || this.#reader.expectedBytes > SMALL_FRAME_BYTES
   }
 
   #sendResponses(): void {
@@ -440,6 +504,9 @@ function foreignProtocol(bytes: Buffer, start: number): string | null {
 
 /** The size of the API key, the version and the correlation id. */
 const MIN_REQUEST_BYTES = 8
+/** The shortest message of SASL PLAIN. */
+const MIN_HEADERLESS_BYTES = 4
+const SMALL_FRAME_BYTES = 64 * 1024
 const MAX_BUSY_MS = 20
 const IDLE = 'idle'
 const DRAINED: CloseReason = { kind: 'shutdown', detail: 'the listener is closing' }

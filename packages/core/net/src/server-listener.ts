@@ -13,7 +13,9 @@ import {
 import type { BufferPool } from './buffer-pool.ts'
 import type { ReadBuffer } from './frame-reader.ts'
 import type { ConnectionLimits } from './limits.ts'
+import { largestClient, RequestMemory } from './request-memory.ts'
 import { type CloseReason, type ConnectionHandler, type ConnectionHost, ServerConnection } from './server-connection.ts'
+import { Unauthenticated } from './unauthenticated.ts'
 
 /** A decision about a new connection: it has to wait for this time, and then it is served or closed. */
 export interface Admission {
@@ -33,8 +35,10 @@ export interface ServerListenerOptions<C> {
   readonly limits: ConnectionLimits
   /** Shared by all listeners of the process. */
   readonly pool: BufferPool
+  /** Shared by all listeners of the pool. Missing if there is only this one. */
+  readonly memory?: RequestMemory
   readonly readBuffer: ReadBuffer
-  /** `max.connections`. At the limit a new connection replaces the one that has been idle for the longest time. */
+  /** `max.connections`. At the limit a new connection replaces one that is not authenticated, or else an idle one. */
   readonly maxConnections: number | (() => number)
   /** `max.connections.per.ip`, which may depend on the address. Further connections are closed at once. */
   readonly maxConnectionsPerIp: number | ((ip: string) => number)
@@ -46,12 +50,16 @@ export interface ServerListenerOptions<C> {
 export class ServerListener<C> implements ConnectionHost<C> {
   readonly clock: Clock
   readonly pool: BufferPool
+  readonly memory: RequestMemory
   readonly readBuffer: ReadBuffer
   readonly limits: ConnectionLimits
   readonly handler: ConnectionHandler<C>
   readonly listenerName: string
   readonly #options: ServerListenerOptions<C>
   readonly #connections = new Set<ServerConnection<C>>()
+  /** Connections whose TLS handshake is not complete. */
+  readonly #handshakes = new Set<Transport>()
+  readonly #unauthenticated: Unauthenticated
   readonly #perIp = new Map<string, number>()
   readonly #created: Meter
   readonly #closed: Meter
@@ -67,6 +75,8 @@ export class ServerListener<C> implements ConnectionHost<C> {
     this.#options = options
     this.clock = options.clock
     this.pool = options.pool
+    this.memory = options.memory ?? new RequestMemory(options.pool)
+    this.#unauthenticated = new Unauthenticated(options.clock)
     this.readBuffer = options.readBuffer
     this.limits = options.limits
     this.handler = options.handler
@@ -94,6 +104,11 @@ export class ServerListener<C> implements ConnectionHost<C> {
     return this.#connections
   }
 
+  /** The number of connections, with those in their TLS handshake. */
+  get connectionCount(): number {
+    return this.#connections.size + this.#handshakes.size
+  }
+
   /** The number of connections from this address. */
   connectionsFrom(ip: string): number {
     return this.#perIp.get(ip) ?? 0
@@ -106,6 +121,7 @@ export class ServerListener<C> implements ConnectionHost<C> {
       transport.destroy()
     }
     this.#refusedLater.clear()
+    for (const transport of this.#handshakes) this.#abandon(transport, CLOSING)
     await this.#listener!.close()
   }
 
@@ -130,16 +146,26 @@ export class ServerListener<C> implements ConnectionHost<C> {
     await stopped
   }
 
+  connectionAuthenticated(connection: ServerConnection<C>): void {
+    this.#unauthenticated.delete(connection.transport)
+  }
+
   connectionClosed(connection: ServerConnection<C>, reason: CloseReason): void {
     this.#connections.delete(connection)
+    this.memory.users.delete(connection)
+    this.#forget(connection.transport, reason)
+    if (this.#connections.size > 0) return
+    for (const resolve of this.#whenEmpty.splice(0)) resolve()
+  }
+
+  #forget(transport: Transport, reason: CloseReason): void {
+    this.#unauthenticated.delete(transport)
     this.#closed.mark(1)
-    const ip = connection.transport.remote.host
+    const ip = transport.remote.host
     const left = (this.#perIp.get(ip) ?? 1) - 1
     if (left === 0) this.#perIp.delete(ip)
     else this.#perIp.set(ip, left)
-    this.#logClose(connection.transport, reason)
-    if (this.#connections.size > 0) return
-    for (const resolve of this.#whenEmpty.splice(0)) resolve()
+    this.#logClose(transport, reason)
   }
 
   #accept(transport: Transport): void {
@@ -154,16 +180,50 @@ export class ServerListener<C> implements ConnectionHost<C> {
       this.#refuse(transport, `${fromIp} connections from ${ip}`)
       return
     }
-    if (this.#connections.size >= this.#maxConnections() && !this.#makeRoom()) {
-      this.#refuse(transport, `${this.#connections.size} connections, none of them idle`)
+    if (this.#unauthenticated.size >= this.limits.maxUnauthenticated && !this.#unauthenticated.makeRoom(ip)) {
+      this.#refuse(transport, `${this.#unauthenticated.size} connections have not authenticated yet`)
       return
     }
-    this.#perIp.set(ip, fromIp + 1)
+    if (this.connectionCount >= this.#maxConnections() && !this.#makeRoom(ip)) {
+      this.#refuse(transport, `${this.connectionCount} connections, and none can make room`)
+      return
+    }
+    this.#perIp.set(ip, this.connectionsFrom(ip) + 1)
     this.#created.mark(1)
+    const deadline = this.clock.monotonic() + waitMs + this.limits.loginMs
+    const begin =
+      transport.handshake === undefined ? this.#open(transport, deadline) : this.#secure(transport, deadline)
+    if (waitMs > 0) this.clock.schedule(waitMs, begin)
+    else begin()
+  }
+
+  /** Returns the function that starts to read. `deadline` is for the authentication. */
+  #open(transport: Transport, deadline: number): () => void {
     const connection = new ServerConnection(this.#nextId++, transport, this)
     this.#connections.add(connection)
-    if (waitMs > 0) this.clock.schedule(waitMs, () => connection.start())
-    else connection.start()
+    this.memory.users.add(connection)
+    if (connection.principal === null) this.#unauthenticated.add(transport, deadline, (why) => connection.close(why))
+    return () => connection.start()
+  }
+
+  /** Returns the function that starts the TLS handshake. */
+  #secure(transport: Transport, deadline: number): () => void {
+    this.#handshakes.add(transport)
+    this.#unauthenticated.add(transport, deadline, (why) => this.#abandon(transport, why))
+    const finish = (secure: Transport | null): void => {
+      if (secure === null) this.#abandon(transport, { kind: 'broken', detail: 'the TLS handshake has failed' })
+      else if (this.#handshakes.delete(transport)) {
+        this.#unauthenticated.delete(transport)
+        this.#open(secure, deadline)()
+      } else secure.destroy()
+    }
+    return () => void transport.handshake!().then(finish)
+  }
+
+  #abandon(transport: Transport, reason: CloseReason): void {
+    if (!this.#handshakes.delete(transport)) return
+    transport.destroy()
+    this.#forget(transport, reason)
   }
 
   #maxConnections(): number {
@@ -176,13 +236,17 @@ export class ServerListener<C> implements ConnectionHost<C> {
     return typeof maxConnectionsPerIp === 'number' ? maxConnectionsPerIp : maxConnectionsPerIp(ip)
   }
 
-  #makeRoom(): boolean {
-    let oldest: ServerConnection<C> | null = null
-    for (const connection of this.#connections) {
-      if (connection.idle && (oldest === null || connection.activeAt < oldest.activeAt)) oldest = connection
-    }
-    oldest?.close({ kind: 'limit', detail: 'the longest idle connection makes room for a new one' })
-    return oldest !== null
+  /** A client that has not authenticated must not push out one after the other of those that have. */
+  #makeRoom(ip: string): boolean {
+    if (this.#unauthenticated.size > 0) return this.#unauthenticated.makeRoom(ip)
+    const all = [...this.#connections]
+    const most = largestClient(all, () => 1)
+    // A client with more than half of the connections cannot keep them by keeping them busy.
+    const isGreedy = most.length > Math.max(1, all.length / 2) && most[0]!.address !== ip
+    const candidates = [most.filter(({ idle }) => idle), isGreedy ? most : [], all.filter(({ idle }) => idle)]
+    const spare = candidates.find(({ length }) => length > 0)?.reduce((a, b) => (b.activeAt < a.activeAt ? b : a))
+    spare?.close({ kind: 'limit', detail: 'the longest idle connection makes room for a new one' })
+    return spare !== undefined
   }
 
   #refuseLater(transport: Transport, waitMs: number, detail: string): void {
@@ -199,9 +263,7 @@ export class ServerListener<C> implements ConnectionHost<C> {
   }
 
   #closeAll(): void {
-    for (const connection of this.#connections) {
-      connection.close({ kind: 'shutdown', detail: 'the listener is closing' })
-    }
+    for (const connection of this.#connections) connection.close(CLOSING)
   }
 
   /** Limits the number of lines per time, so that a client cannot fill the log. */
@@ -230,6 +292,7 @@ export class ServerListener<C> implements ConnectionHost<C> {
   }
 }
 
+const CLOSING: CloseReason = { kind: 'shutdown', detail: 'the listener is closing' }
 const AT_ONCE: Admission = { waitMs: 0, isRefused: false }
 const EXPECTED_CLOSES: ReadonlySet<CloseReason['kind']> = new Set(['client', 'broken', 'idle', 'shutdown'])
 const CLOSE_LINES_PER_WINDOW = 20

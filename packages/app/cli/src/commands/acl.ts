@@ -91,7 +91,7 @@ function forAcl(command: Command): Command {
     .option('--transactional-id <id>', 'the transactional.id of producers')
     .addOption(new Option('--cluster', 'the cluster itself').conflicts('prefix'))
     .option('--prefix', 'all names that begin with the given one')
-    .option('--host <address>', 'only from this address', '*')
+    .option('--host <address>', 'only from this address or network, such as 10.0.0.0/8', '*')
     .option('--deny', 'an ACL that denies the operation. It wins over those that allow it')
 }
 

@@ -14,6 +14,7 @@ export interface ConnectStartOptions extends ClusterOptions, ServicePortOptions 
   readonly host?: string
   readonly port?: number
   readonly users?: string
+  readonly trustedProxies?: string
   readonly connector: readonly string[]
   /** False after --no-connectors. */
   readonly connectors: boolean
@@ -36,7 +37,7 @@ export async function connectStart(options: ConnectStartOptions): Promise<void> 
     throw new CliError('`listeners` has https: name a certificate with --certificate', { exitCode: 2 })
   }
   const topic = all.get('config.storage.topic') ?? CONNECTORS_TOPIC
-  const login = await ServiceLogin.for({ ...cluster, logger: 'error' }, topic, options.users)
+  const login = await ServiceLogin.for({ ...cluster, logger: 'error' }, topic, options.users, options.trustedProxies)
   if (login === null && !isLoopback(host) && options.allowPlaintext !== true) {
     throw new CliError(
       `everybody who reaches ${host} could run connectors: name the users with --users, or use --allow-plaintext`,

@@ -42,6 +42,7 @@ function addStart(parent: Command): void {
     .option('--connector <file or package>', 'a connector of your own; may be repeated', collect, [])
     .option('--no-connectors', 'runs no connectors, so that you can change or delete one that stops the worker')
     .option('--users <file>', 'who may use the HTTP interface: lines NAME=PASSWORD or NAME=PASSWORD,read')
+    .option('--trusted-proxies <networks>', 'proxies whose X-Forwarded-For counts for logins, such as 10.0.0.0/8')
     .addHelpText(
       'after',
       `

@@ -15,6 +15,7 @@ interface RegistryOptions extends ClusterOptions, ServicePortOptions {
   readonly group: string
   readonly host: string
   readonly users?: string
+  readonly trustedProxies?: string
 }
 
 export function registry(command: Command): void {
@@ -31,6 +32,7 @@ export function registry(command: Command): void {
     .option('--host <address>', 'the address of the registry for its clients', '127.0.0.1')
     .option('--certificate <file>', 'a PEM file with the certificate and its private key: the registry has HTTPS')
     .option('--users <file>', 'who may use the registry: lines NAME=PASSWORD or NAME=PASSWORD,read')
+    .option('--trusted-proxies <networks>', 'proxies whose X-Forwarded-For counts for logins, such as 10.0.0.0/8')
     .option('--allow-plaintext', 'other machines may use the registry without TLS')
     .addHelpText(
       'after',
@@ -55,7 +57,7 @@ async function run(options: RegistryOptions): Promise<void> {
   const server = await startRegistry({
     host,
     port: options.port,
-    login: await ServiceLogin.for(cluster.options, options.topic, options.users),
+    login: await ServiceLogin.for(cluster.options, options.topic, options.users, options.trustedProxies),
     ...(tls === undefined ? {} : { tls: { ...tls, ca } }),
     connect: async () => new Kafka({ ...cluster.options, clientId: 'ottla-registry' }),
     topic: options.topic,

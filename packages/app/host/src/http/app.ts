@@ -10,7 +10,7 @@ const onlyGet = (): Response => text(405, 'only GET and HEAD')
 
 export function serverListener(options: HttpOptions): RequestListener {
   const { host, metrics, notHealthy, notReady, checkReader, others } = options
-  const isOnlyHere = checkReader === undefined && isLoopback(host)
+  const isOnlyHere = isLoopback(host) && (checkReader === undefined || options.isBehindProxy !== true)
   const app = createApp()
   app.onError(() => text(500, 'the request has failed'))
   app.get('/metrics', async ({ env: { incoming } }) => {

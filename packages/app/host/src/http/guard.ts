@@ -16,7 +16,7 @@ const PRIVATE_HOST =
 export function refusal({ headers }: IncomingMessage, isOnlyHere: boolean): string | null {
   const { host = '' } = headers
   if (isOnlyHere && !LOOPBACK.test(host)) {
-    return `This page is for this machine only. Open it as http://127.0.0.1 and not as http://${host.slice(0, 100)}`
+    return `This page is for this machine only. Open it as http://127.0.0.1 and not as http://${host.slice(0, 100)}. A broker with a login behind a proxy needs ottla.http.trusted.proxies`
   }
   return isFromOtherSite({ headers }) ? 'Another website has sent this request' : null
 }

@@ -1,4 +1,6 @@
+import { once } from 'node:events'
 import { get } from 'node:http'
+import { connect } from 'node:net'
 import { MetricRegistry } from '@ottla/base'
 import { expect, it, onTestFinished } from 'vitest'
 import { startHttp } from './server.ts'
@@ -36,4 +38,40 @@ it('a probe fails with the reason', async () => {
     return `${response.status} ${await response.text()}`
   })
   expect(await Promise.all(responses)).toEqual(['503 the disk hangs\n', '503 fenced\n'])
+})
+
+it('silent connections keep no probe out, and push out only each other', async () => {
+  const { promise: mayRespond, resolve: respond } = Promise.withResolvers<null>()
+  const { promise: isAsked, resolve: asked } = Promise.withResolvers<void>()
+  const checkReader = (): Promise<null> => {
+    asked()
+    return mayRespond
+  }
+  const metrics = new MetricRegistry()
+  const http = await startHttp({ host: '127.0.0.1', port: 0, metrics, notReady: () => null, checkReader })
+  onTestFinished(() => http.close())
+  const url = `http://127.0.0.1:${http.address.port}`
+  const slow = fetch(`${url}/metrics`)
+  await isAsked
+  const silent = Array.from({ length: 250 }, () =>
+    connect(http.address)
+      .on('error', () => {})
+      .resume(),
+  )
+  await Promise.all(silent.map((socket) => once(socket, 'connect')))
+  expect((await fetch(`${url}/healthz`)).status).toBe(200)
+  respond(null)
+  expect((await slow).status).toBe(200)
+  await expect.poll(() => silent.filter(({ closed }) => closed).length, { timeout: 5000 }).toBeGreaterThan(50)
+})
+
+it.each([
+  [false, 403],
+  [true, 200],
+])('S57: a port for this machine with a login checks the host (behind a proxy: %s)', async (isBehindProxy, status) => {
+  const options = { isBehindProxy, notReady: () => null, checkReader: () => Promise.resolve(null) }
+  const http = await startHttp({ host: '127.0.0.1', port: 0, metrics: new MetricRegistry(), ...options })
+  onTestFinished(() => http.close())
+  const sent = get({ ...http.address, path: '/metrics', headers: { host: 'evil.example' } })
+  expect(await once(sent, 'response')).toMatchObject([{ statusCode: status }])
 })

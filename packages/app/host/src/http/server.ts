@@ -7,10 +7,12 @@ import { createServer as createSecureServer } from 'node:https'
 import type { Duplex } from 'node:stream'
 import { type Address, type MetricRegistry, NetworkError } from '@ottla/base'
 import type { App } from '@ottla/http'
+import { limitConnections } from './connection-limit.ts'
 
 const MAX_HEADER_BYTES = 16 * 1024
 const REQUEST_TIMEOUT_MS = 10_000
-const MAX_CONNECTIONS = 100
+/** How often Node looks for requests that are past their time, in ms. */
+const TIMEOUT_CHECK_MS = 5000
 /**
  * If the port is in use, the search for a free one begins here. 8081 and 8083 belong to the Schema Registry and
  * Connect.
@@ -34,6 +36,8 @@ export interface HttpOptions {
   readonly notReady: () => string | null
   /** Resolves to the refusal, or to null if the sender may read the metrics. Default: everybody may. */
   readonly checkReader?: (request: IncomingMessage) => Promise<Response | null>
+  /** True if a proxy passes requests on. Then a port with a login accepts every name in `Host`. */
+  readonly isBehindProxy?: boolean
   /** The certificate and its private key as PEM. Missing: HTTP without TLS. */
   readonly tls?: { readonly cert: string | Buffer; readonly key: string | Buffer }
   /** Returns the app for all other paths. It is called for each request, so it can load the app with the first one. */
@@ -54,6 +58,7 @@ export async function startHttp(options: HttpOptions): Promise<HttpServer> {
     maxHeaderSize: MAX_HEADER_BYTES,
     requestTimeout: REQUEST_TIMEOUT_MS,
     headersTimeout: REQUEST_TIMEOUT_MS,
+    connectionsCheckingInterval: TIMEOUT_CHECK_MS,
   }
   // Hono and Node's `Response` take tens of ms to load, so they must not delay the start of a broker.
   let listener: Promise<RequestListener> | null = null
@@ -64,8 +69,8 @@ export async function startHttp(options: HttpOptions): Promise<HttpServer> {
   const server =
     options.tls === undefined
       ? createServer(limits, onRequest)
-      : createSecureServer({ ...limits, ...options.tls }, onRequest)
-  server.maxConnections = MAX_CONNECTIONS
+      : createSecureServer({ ...limits, handshakeTimeout: REQUEST_TIMEOUT_MS, ...options.tls }, onRequest)
+  limitConnections(server)
   let isKafkaClientKnown = false
   server.on('clientError', (error: ClientError, socket) => {
     if (isFromKafkaClient(error) && !isKafkaClientKnown) {
@@ -133,6 +138,11 @@ const REFUSALS: Readonly<Record<string, string>> = {
 }
 
 function refuse(socket: Duplex, { code }: ClientError): void {
-  if (!socket.writable) socket.destroy()
-  else socket.end(`HTTP/1.1 ${REFUSALS[code ?? ''] ?? '400 Bad Request'}\r\nConnection: close\r\n\r\n`)
+  if (!socket.writable || code === 'ERR_TLS_HANDSHAKE_TIMEOUT') {
+    socket.destroy()
+    return
+  }
+  socket.end(`HTTP/1.1 ${REFUSALS[code ?? ''] ?? '400 Bad Request'}\r\nConnection: close\r\n\r\n`)
+  // A client need not close its side.
+  setTimeout(() => socket.destroy(), TIMEOUT_CHECK_MS).unref()
 }

@@ -25,7 +25,7 @@ export class ConsoleLogin {
     const password = own?.password ?? random.bytes(18).toString('base64url')
     this.principal = `User:${name}`
     this.advice = `log in as ${name} with the password ${own === null ? password : 'of this user'}`
-    this.#login = new HttpLogin({ find: findAmong([{ name, password, mayChange: true }], clock), clock, random })
+    this.#login = new HttpLogin({ find: findAmong([{ name, password, mayChange: true }]), clock, random })
   }
 
   /** Returns the console behind the login. The pages contain no data, so only the API needs it. */

@@ -6,17 +6,25 @@
 import { createHash } from 'node:crypto'
 import type { IncomingMessage } from 'node:http'
 import { isDeepStrictEqual } from 'node:util'
-import type { Clock, Random, Timer } from '@ottla/base'
+import type { Clock, IpNetwork, Random, Timer } from '@ottla/base'
+import { LoginThrottle, THROTTLED } from '@ottla/dispatch'
 import { respond } from '@ottla/http/light'
-import { stripMapped } from '@ottla/io-node'
 import { isFromOtherSite } from '../http/guard.ts'
-import { LoginQueue } from './login-queue.ts'
+import { clientHostOf } from './client-host.ts'
 
 /** A session ends after this time in ms without a request. */
 const IDLE_MS = 30 * 60_000
 const LONGEST_MS = 12 * 3_600_000
-/** Then the password is checked again. So a user who was removed is out after this time in ms. */
+/** After this time in ms the password is checked again, also without a request. */
 const CHECK_MS = 5 * 60_000
+/** Without `isDeleted`, each change repeats the check. A read repeats one that is older than this, in ms. */
+const FRESH_MS = 1000
+/** A request that only reads waits so long for that check, in ms. So reading goes on while the cluster is down. */
+const READER_WAIT_MS = 1000
+/** How often `isDeleted` is asked without a request, in ms. */
+const WATCH_MS = 1000
+/** The default of `connection.failed.authentication.delay.ms`. */
+const FIRST_DELAY_MS = 100
 const MAX_SESSIONS = 1000
 
 export interface HttpUser {
@@ -25,8 +33,12 @@ export interface HttpUser {
 }
 
 export interface HttpLoginOptions<U extends HttpUser> {
-  /** Resolves to null if the password is wrong. That answer must come late, so that guessing passwords takes long. */
+  /** Resolves to null if the password is wrong. */
   readonly find: (name: string, password: string, clientHost: string) => Promise<U | null>
+  /** True if a user from `find` no longer exists. Missing if only `find` can tell. */
+  readonly isDeleted?: (user: U) => boolean
+  /** The proxies whose `X-Forwarded-For` is believed. Default: none. */
+  readonly trustedProxies?: () => readonly IpNetwork[]
   /**
    * Called when the session of a user ends, and when a check has found other rights. Then the session goes on with a
    * new user object.
@@ -46,6 +58,9 @@ interface Session<U> extends Credentials {
   readonly host: string
   user: U
   readonly endsAtMs: number
+  /** When the last check that has given a result began. */
+  checkedAtMs: number
+  checking: Promise<void> | null
   check: Timer | null
   idle: Timer | null
 }
@@ -54,34 +69,41 @@ export class HttpLogin<U extends HttpUser> {
   readonly #options: HttpLoginOptions<U>
   /** By `cookieKey` or `basicKey`. */
   readonly #sessions = new Map<string, Session<U>>()
-  readonly #queue = new LoginQueue()
-  /** The logins that are being checked, by the same keys. Requests with the same header need only one check. */
-  readonly #starting = new Map<string, Promise<U | null>>()
+  readonly #throttle: LoginThrottle
 
   constructor(options: HttpLoginOptions<U>) {
     this.#options = options
+    this.#throttle = new LoginThrottle(options.clock, FIRST_DELAY_MS)
+  }
+
+  /** The address of the sender, as ACLs have it. */
+  clientHostOf(request: IncomingMessage): string {
+    return clientHostOf(request, this.#options.trustedProxies?.() ?? [])
   }
 
   /** Resolves to the user who has sent the request, or to the response that refuses it. */
   async userOf(request: IncomingMessage): Promise<U | Response> {
     if (isFromOtherSite(request)) return otherSite()
     const { authorization } = request.headers
-    const key = authorization === undefined ? cookieKey(tokenOf(request)) : basicKey(authorization, request)
-    const known = this.#current(key)
-    if (known !== null) return known
-    const given = authorization === undefined ? null : basicCredentials(authorization)
+    const arrivedMs = this.#options.clock.monotonic()
+    if (authorization === undefined) {
+      return (await this.#fresh(cookieKey(tokenOf(request)), request, arrivedMs)) ?? askForLogin(request, false)
+    }
+    const given = basicCredentials(authorization)
     if (given === null) return askForLogin(request, false)
-    const login = this.#begin(key, given, request)
-    return login === null ? refuseForNow() : ((await login) ?? askForLogin(request, true))
+    const host = this.clientHostOf(request)
+    const key = basicKey(authorization, host)
+    const user = await this.#attempt(key, given, host)
+    if (user === THROTTLED) return refuseForNow()
+    return (user === null ? null : await this.#fresh(key, request, arrivedMs)) ?? askForLogin(request, true)
   }
 
   /** Begins a session with a cookie. */
   async logIn(request: IncomingMessage, given: Credentials): Promise<Response> {
     if (isFromOtherSite(request)) return otherSite()
     const token = this.#options.random.bytes(32).toString('base64url')
-    const login = this.#begin(cookieKey(token), given, request)
-    if (login === null) return refuseForNow()
-    const user = await login
+    const user = await this.#attempt(cookieKey(token), given, this.clientHostOf(request))
+    if (user === THROTTLED) return refuseForNow()
     if (user === null) return refuse(401, 'WRONG_PASSWORD', 'The name or the password is wrong')
     return json(200, { user: user.principal }, { 'set-cookie': cookie(request, token, LONGEST_MS / 1000) })
   }
@@ -96,27 +118,25 @@ export class HttpLogin<U extends HttpUser> {
     for (const key of this.#sessions.keys()) this.#end(key)
   }
 
-  /** Returns null if too many logins wait. Otherwise it resolves to null if the password is wrong. */
-  #begin(key: string, given: Credentials, request: IncomingMessage): Promise<U | null> | null {
-    const known = this.#starting.get(key)
-    if (known !== undefined) return known
-    const host = clientHostOf(request)
-    const login = this.#queue.add(host, async () => {
-      try {
-        const user = await this.#options.find(given.name, given.password, host)
-        if (user !== null) this.#open(key, given, host, user)
-        return user
-      } finally {
-        this.#starting.delete(key)
-      }
-    })
-    if (login !== null) this.#starting.set(key, login)
-    return login
+  /**
+   * Resolves to null if the password is wrong. Looking for the session compares the password too, so it has to wait for
+   * its turn like every other comparison.
+   */
+  #attempt(key: string, given: Credentials, host: string): Promise<U | null | typeof THROTTLED> {
+    const compare = async (): Promise<U | null> => {
+      const known = this.#current(key)
+      if (known !== null) return known
+      const user = await this.#options.find(given.name, given.password, host)
+      if (user !== null) this.#open(key, given, host, user)
+      return user
+    }
+    return this.#throttle.attempt(given.name, host, compare, (user) => user === null)
   }
 
   #open(key: string, { name, password }: Credentials, host: string, user: U): void {
-    const endsAtMs = this.#options.clock.monotonic() + LONGEST_MS
-    const session = { name, password, host, user, endsAtMs, check: null, idle: null }
+    const checkedAtMs = this.#options.clock.monotonic()
+    const endsAtMs = checkedAtMs + LONGEST_MS
+    const session = { name, password, host, user, endsAtMs, checkedAtMs, checking: null, check: null, idle: null }
     this.#sessions.set(key, session)
     this.#stay(key, session)
     this.#checkLater(key, session)
@@ -133,7 +153,7 @@ export class HttpLogin<U extends HttpUser> {
   #current(key: string): U | null {
     const session = this.#sessions.get(key)
     if (session === undefined) return null
-    if (this.#options.clock.monotonic() >= session.endsAtMs) {
+    if (this.#options.clock.monotonic() >= session.endsAtMs || this.#options.isDeleted?.(session.user) === true) {
       this.#end(key)
       return null
     }
@@ -142,18 +162,54 @@ export class HttpLogin<U extends HttpUser> {
   }
 
   /**
-   * The check does not wait for a request, because one answer can go on for long. If it fails, the next one decides.
+   * The check does not wait for a request, because one response can go on for long. If it fails, the next one decides.
    */
   #checkLater(key: string, session: Session<U>): void {
-    session.check = this.#options.clock.schedule(CHECK_MS, () => {
+    const { clock, isDeleted } = this.#options
+    session.check = clock.schedule(isDeleted === undefined ? CHECK_MS : WATCH_MS, () => {
       this.#checkLater(key, session)
-      this.#check(key, session).catch(() => {})
+      if (isDeleted?.(session.user) === true) this.#end(key)
+      else if (isDeleted === undefined || clock.monotonic() >= session.checkedAtMs + CHECK_MS) {
+        this.#check(key, session).catch(() => {})
+      }
     })
   }
 
-  async #check(key: string, session: Session<U>): Promise<void> {
-    const { find, ended } = this.#options
+  /** Returns the user of a session after a recent check. Rejects if the check is needed and fails. */
+  async #fresh(key: string, { method }: IncomingMessage, arrivedMs: number): Promise<U | null> {
+    const { clock, isDeleted } = this.#options
+    const session = this.#sessions.get(key)
+    const ageMs = arrivedMs - (session?.checkedAtMs ?? 0)
+    const isFresh = ageMs <= 0 || (method === 'GET' && ageMs < FRESH_MS)
+    if (session === undefined || isDeleted !== undefined || isFresh) return this.#current(key)
+    const check = this.#check(key, session)
+    if (method !== 'GET' || ageMs > IDLE_MS) await check
+    else {
+      await new Promise<void>((resolve) => {
+        const timer = clock.schedule(READER_WAIT_MS, resolve)
+        void check
+          .catch(() => {})
+          .then(() => {
+            timer.cancel()
+            resolve()
+          })
+      })
+    }
+    return this.#current(key)
+  }
+
+  #check(key: string, session: Session<U>): Promise<void> {
+    session.checking ??= this.#findAgain(key, session).finally(() => {
+      session.checking = null
+    })
+    return session.checking
+  }
+
+  async #findAgain(key: string, session: Session<U>): Promise<void> {
+    const { find, ended, clock } = this.#options
+    const beganMs = clock.monotonic()
     const user = await find(session.name, session.password, session.host)
+    session.checkedAtMs = beganMs
     if (this.#sessions.get(key) !== session) return
     if (user === null) this.#end(key)
     // The rights of the user may have changed. An equal user stays the same object, because `ended` closes what belongs
@@ -183,17 +239,9 @@ function cookieKey(token: string): string {
   return `cookie ${token}`
 }
 
-/**
- * A request that finds a session skips the slow check of its password. So other addresses must not find it, or they
- * could guess passwords quickly.
- */
-function basicKey(authorization: string, request: IncomingMessage): string {
-  return `basic ${clientHostOf(request)} ${createHash('sha256').update(authorization).digest('base64url')}`
-}
-
-/** The address of the sender, as ACLs have it. */
-export function clientHostOf({ socket }: IncomingMessage): string {
-  return stripMapped(socket.remoteAddress ?? '')
+/** A session belongs to one address, because its checks are for that address. */
+function basicKey(authorization: string, host: string): string {
+  return `basic ${host} ${createHash('sha256').update(authorization).digest('base64url')}`
 }
 
 /** Browsers send a cookie to all ports of a machine, so each port has its own name. */
@@ -229,7 +277,7 @@ function askForLogin(request: IncomingMessage, isWrong: boolean): Response {
 }
 
 function refuseForNow(): Response {
-  const message = 'Too many logins from this address wait for their check. Try again in a minute'
+  const message = 'Too many logins from this address have failed. Try again in a minute'
   return refuse(429, 'TOO_MANY_LOGINS', message, { 'retry-after': '60' })
 }
 

@@ -4,9 +4,8 @@
  */
 import { createHash, timingSafeEqual } from 'node:crypto'
 import { readFile } from 'node:fs/promises'
-import { type Clock, parseProperties, sleep } from '@ottla/base'
+import { parseProperties } from '@ottla/base'
 import type { KafkaOptions } from '@ottla/client'
-import { FailedLogins } from '@ottla/dispatch'
 import { CliError } from '../process/cli-error.ts'
 import type { HttpUser } from './http-login.ts'
 
@@ -26,8 +25,6 @@ export interface ListedUser {
   readonly mayChange: boolean
 }
 
-/** The default of `connection.failed.authentication.delay.ms`. */
-const FIRST_DELAY_MS = 100
 const ONLY_READS = /,\s*read$/
 
 /** True if a client with these options proves who it is. */
@@ -49,16 +46,11 @@ export async function readUsers(file: string): Promise<ListedUser[]> {
   throw new CliError(`--users ${file}: write a line NAME=PASSWORD for each user`, { exitCode: 2 })
 }
 
-/** Wrong passwords wait longer and longer, as on a broker. */
-export function findAmong(users: readonly ListedUser[], clock: Clock): FindUser {
-  const failedLogins = new FailedLogins(clock, FIRST_DELAY_MS)
+export function findAmong(users: readonly ListedUser[]): FindUser {
   const hash = (text: string): Buffer => createHash('sha256').update(text).digest()
-  return async (name, password, clientHost) => {
+  return (name, password) => {
     const user = users.find((one) => one.name === name)
-    if (timingSafeEqual(hash(password), hash(user?.password ?? '')) && user !== undefined) {
-      return { principal: `User:${name}`, mayRead: true, mayChange: user.mayChange }
-    }
-    await sleep(clock, failedLogins.delayMs(clientHost))
-    return null
+    const isRight = timingSafeEqual(hash(password), hash(user?.password ?? '')) && user !== undefined
+    return Promise.resolve(isRight ? { principal: `User:${name}`, mayRead: true, mayChange: user.mayChange } : null)
   }
 }

@@ -3,8 +3,8 @@
 import type { IncomingMessage } from 'node:http'
 import type { Clock, Random } from '@ottla/base'
 import { respond } from '@ottla/http/light'
-import type { KafkaNode, KnownUser } from '@ottla/server'
-import { clientHostOf, HttpLogin } from './http-login.ts'
+import { type KafkaNode, type KnownUser, nodeSettingsOf } from '@ottla/server'
+import { HttpLogin } from './http-login.ts'
 
 export class NodeLogin {
   readonly sessions: HttpLogin<KnownUser>
@@ -15,6 +15,11 @@ export class NodeLogin {
     this.#node = node
     this.sessions = new HttpLogin({
       find: async (name, password, host) => (await node()?.users?.find(name, password, host)) ?? null,
+      isDeleted: (user) => node()?.users?.isDeleted(user) === true,
+      trustedProxies: () => {
+        const config = node()?.config
+        return config === undefined ? [] : nodeSettingsOf(config).trustedProxies
+      },
       ended,
       clock,
       random,
@@ -33,11 +38,11 @@ export class NodeLogin {
   }
 
   maySeeCluster(user: KnownUser, request: IncomingMessage): boolean {
-    return this.#node()?.users?.maySeeCluster(user, clientHostOf(request)) === true
+    return this.#node()?.users?.maySeeCluster(user, this.sessions.clientHostOf(request)) === true
   }
 
   isAdministrator(user: KnownUser, request: IncomingMessage): boolean {
-    return this.#node()?.users?.isAdministrator(user, clientHostOf(request)) === true
+    return this.#node()?.users?.isAdministrator(user, this.sessions.clientHostOf(request)) === true
   }
 
   /** Returns the response that says why nobody can log in, or null. */

@@ -5,9 +5,10 @@
  * Then the users are in a file.
  */
 import type { IncomingMessage } from 'node:http'
+import type { IpNetwork } from '@ottla/base'
 import { Kafka, KafkaError, type KafkaOptions } from '@ottla/client'
 import { rightsOfTopics, type TopicRights, topicRights } from '@ottla/client/internal'
-import { NodeClock, NodeRandom } from '@ottla/server'
+import { NodeClock, NodeRandom, networksOf } from '@ottla/server'
 import { CliError } from '../process/cli-error.ts'
 import { HttpLogin } from './http-login.ts'
 import { type FindUser, findAmong, hasCredentials, readUsers, type ServiceUser } from './listed-users.ts'
@@ -17,17 +18,28 @@ export class ServiceLogin {
   readonly #topic: string | null
   readonly #login: HttpLogin<ServiceUser>
 
-  private constructor(find: FindUser, topic: string | null) {
+  private constructor(find: FindUser, topic: string | null, proxies: readonly IpNetwork[]) {
     this.#topic = topic
-    this.#login = new HttpLogin({ find, clock: new NodeClock(), random: new NodeRandom() })
+    this.#login = new HttpLogin({
+      find,
+      trustedProxies: () => proxies,
+      clock: new NodeClock(),
+      random: new NodeRandom(),
+    })
   }
 
   /**
    * Resolves to null if the service itself needs no credentials. Rejects with CliError if it has some, and cannot check
    * those of its users.
    */
-  static async for(options: KafkaOptions, topic: string, usersFile?: string): Promise<ServiceLogin | null> {
-    if (usersFile !== undefined) return new ServiceLogin(findAmong(await readUsers(usersFile), new NodeClock()), null)
+  static async for(
+    options: KafkaOptions,
+    topic: string,
+    usersFile?: string,
+    trustedProxies?: string,
+  ): Promise<ServiceLogin | null> {
+    const proxies = networksOf('--trusted-proxies', trustedProxies)
+    if (usersFile !== undefined) return new ServiceLogin(findAmong(await readUsers(usersFile)), null, proxies)
     if (!hasCredentials(options)) return null
     const { sasl } = options
     if (sasl === undefined || !('password' in sasl)) {
@@ -37,7 +49,7 @@ export class ServiceLogin {
       )
     }
     const find: FindUser = (username, password) => userOf({ ...options, sasl: { ...sasl, username, password } }, topic)
-    return new ServiceLogin(find, topic)
+    return new ServiceLogin(find, topic, proxies)
   }
 
   /** Says why the user may not do something. */

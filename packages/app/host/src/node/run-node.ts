@@ -24,6 +24,7 @@ import {
   NodeNetwork,
   NodeRandom,
   nodeSecurity,
+  nodeSettingsOf,
   SummaryThreads,
 } from '@ottla/server'
 import { LazyConsole } from '../console/lazy-console.ts'
@@ -247,6 +248,7 @@ async function openHttp(
       avoid,
       onKafkaClient,
       ...(login === null ? {} : { checkReader: login.checkReader }),
+      isBehindProxy: nodeSettingsOf(config).trustedProxies.length > 0,
       ...(hasConsole ? { others: () => webConsole.app() } : {}),
     })
   } catch (error) {

@@ -88,6 +88,7 @@ export function brokerRefusal(broker: Broker, name: string, after: ReadonlyMap<s
     const layers = { ...broker.metadata.configLayers(), ...changed }
     checkDynamicChange(broker.metadata.configs, new ConfigResolver(() => layers), broker.config.logDirs)
     checkDynamicListeners(broker.metadata.configs, layers)
+    if (name !== '') broker.checkSecurityConfigs(after)
     warnOfNoEffect(broker, name, after)
     return null
   } catch (error) {

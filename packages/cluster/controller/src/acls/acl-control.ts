@@ -1,5 +1,5 @@
 /** CreateAcls and DeleteAcls. */
-import { type Random, randomUuid, type Uuid } from '@ottla/base'
+import { parseIpNetwork, type Random, randomUuid, type Uuid } from '@ottla/base'
 import { CLUSTER_NAME } from '@ottla/dispatch'
 import { type StandardAcl, versionedRecord } from '@ottla/metadata'
 import {
@@ -25,6 +25,8 @@ import { filterRefusal, isMatching } from './filter.ts'
 
 /** Kafka's limit for the records of one request. */
 const MAX_RECORDS = 10_000
+/** A node that supports 4.4-IV1 matches ACLs whose host is a network (KIP-1276). An older one ignores them. */
+const NETWORKS_LEVEL = 32
 
 export class AclControl {
   readonly #state: ControllerState
@@ -47,6 +49,8 @@ export class AclControl {
       if (errorMessage !== null) {
         return createCreateAclsResponseAclCreationResult({ errorCode: ErrorCode.INVALID_REQUEST, errorMessage })
       }
+      const wrongHost = hostRefusal(creation.host, this.#state)
+      if (wrongHost !== null) return createCreateAclsResponseAclCreationResult(wrongHost)
       const acl = aclOf(creation)
       if (!known.has(keyOf(acl))) {
         known.add(keyOf(acl))
@@ -126,6 +130,21 @@ function refusalOf(creation: CreateAclsRequestAclCreation): string | null {
   }
   if (principal.includes(':')) return null
   return `Could not parse principal from \`${principal}\` (no colon is present separating the principal type from the principal name)`
+}
+
+function hostRefusal(host: string, state: ControllerState): { errorCode: number; errorMessage: string } | null {
+  if (host === '') return { errorCode: ErrorCode.INVALID_REQUEST, errorMessage: 'The host is empty: write * for all' }
+  if (!host.includes('/')) return null
+  const old = [...state.brokers.values(), ...state.controllers.values()].find(
+    ({ supportedFeatures }) => (supportedFeatures.get('metadata.version')?.max ?? 0) < NETWORKS_LEVEL,
+  )
+  if (old !== undefined) {
+    const errorMessage = `Node ${old.id} would ignore an ACL for a network: upgrade it to support metadata.version 4.4-IV1`
+    return { errorCode: ErrorCode.UNSUPPORTED_VERSION, errorMessage }
+  }
+  if (parseIpNetwork(host) !== null) return null
+  const errorMessage = `Invalid CIDR notation '${host}': write a network such as 10.0.0.0/8 or 2001:db8::/32`
+  return { errorCode: ErrorCode.INVALID_REQUEST, errorMessage }
 }
 
 function nameOf(code: number): string {

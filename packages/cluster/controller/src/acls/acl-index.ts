@@ -1,3 +1,4 @@
+import { type IpAddress, type IpNetwork, isInNetwork, parseIpAddress, parseIpNetwork } from '@ottla/base'
 import type { AclsImage, StandardAcl } from '@ottla/metadata'
 import { PatternType, WILDCARD } from './codes.ts'
 
@@ -9,9 +10,14 @@ interface OfType {
   readonly lengths: Set<number>
 }
 
+const MAX_CLIENT_HOSTS = 10_000
+
 /** Finds the ACLs of a resource. Every request needs them, so they are sorted once for each change of the ACLs. */
 export class AclIndex {
   readonly #types = new Map<number, OfType>()
+  /** The hosts of the ACLs. null for one that is neither an address nor a network. */
+  readonly #networks = new Map<string, IpNetwork | null>()
+  readonly #clientHosts = new Map<string, IpAddress | null>()
 
   constructor({ acls }: AclsImage) {
     for (const acl of acls.values()) this.#add(acl)
@@ -33,7 +39,21 @@ export class AclIndex {
     return this.#types.get(resourceType)?.all ?? []
   }
 
+  /** True if the host of an ACL is this address in any notation, or a network that contains it (KIP-1276). */
+  isAtHost(clientHost: string, aclHost: string): boolean {
+    const network = this.#networks.get(aclHost) ?? null
+    if (network === null) return false
+    let address = this.#clientHosts.get(clientHost)
+    if (address === undefined) {
+      if (this.#clientHosts.size >= MAX_CLIENT_HOSTS) this.#clientHosts.clear()
+      address = parseIpAddress(clientHost)
+      this.#clientHosts.set(clientHost, address)
+    }
+    return isInNetwork(address, network)
+  }
+
   #add(acl: StandardAcl): void {
+    if (!this.#networks.has(acl.host)) this.#networks.set(acl.host, parseIpNetwork(acl.host))
     let type = this.#types.get(acl.resourceType)
     if (type === undefined) {
       type = { all: [], literal: new Map(), prefixed: new Map(), lengths: new Set() }

@@ -9,7 +9,6 @@ import {
 import type { AclsImage, MetadataImage, StandardAcl } from '@ottla/metadata'
 import { AclIndex } from './acl-index.ts'
 import { AclOperation, PatternType, PermissionType, ResourceType, WILDCARD } from './codes.ts'
-import { javaAddress } from './java-address.ts'
 
 export interface StandardAuthorizerOptions {
   readonly image: () => MetadataImage
@@ -51,7 +50,7 @@ export class StandardAuthorizer implements Authorizer {
     const code = OPERATION_CODES[operation]
     const own = this.#current()
       .ofType(ResourceType[kind])
-      .filter((acl) => isFor(acl, who) && (acl.operation === code || acl.operation === AclOperation.ALL))
+      .filter((acl) => this.#isFor(acl, who) && (acl.operation === code || acl.operation === AclOperation.ALL))
     const denied = own.filter(({ permissionType }) => permissionType === PermissionType.DENY)
     const isDenied = ({ resourceName, patternType }: StandardAcl): boolean =>
       denied.some((deny) =>
@@ -72,11 +71,16 @@ export class StandardAuthorizer implements Authorizer {
     if (acls.length === 0) return allowsWithoutAcl
     let isAllowed = false
     for (const acl of acls) {
-      if (!isFor(acl, who) || !isAbout(acl, OPERATION_CODES[operation])) continue
+      if (!this.#isFor(acl, who) || !isAbout(acl, OPERATION_CODES[operation])) continue
       if (acl.permissionType === PermissionType.DENY) return false
       isAllowed = true
     }
     return isAllowed
+  }
+
+  #isFor({ principal, host }: StandardAcl, who: Requester): boolean {
+    if (principal !== who.principal && principal !== 'User:*') return false
+    return host === WILDCARD || host === who.clientHost || this.#index!.isAtHost(who.clientHost, host)
   }
 
   get #isLoaded(): boolean {
@@ -91,13 +95,6 @@ export class StandardAuthorizer implements Authorizer {
     }
     return this.#index
   }
-}
-
-function isFor({ principal, host }: StandardAcl, who: Requester): boolean {
-  return (
-    (principal === who.principal || principal === 'User:*') &&
-    (host === WILDCARD || host === who.clientHost || host === javaAddress(who.clientHost))
-  )
 }
 
 /** An ACL that denies an operation denies only this operation, but one that allows it may include others. */

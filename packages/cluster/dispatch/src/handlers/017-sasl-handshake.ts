@@ -4,8 +4,7 @@
  * - If the listener does not have the mechanism, the response lists those that it has, and the connection closes.
  * - ILLEGAL_SASL_STATE: the listener has no SASL, or the client has already logged in and its session does not end
  *   (KIP-368).
- * - v0: the messages of the login follow without a header. Only clients from before Kafka 1.0 need this. They get
- *   UNSUPPORTED_VERSION.
+ * - v0: the messages of the login follow without a header. Only clients from before Kafka 1.0 need this.
  */
 import {
   createSaslHandshakeResponse,
@@ -24,7 +23,7 @@ export const saslHandshakeHandler: AnyHandler = handler<SaslHandshakeRequest, Sa
     const { sasl } = call.connection
     if (sasl === null || !sasl.mayBegin) return createSaslHandshakeResponse({ errorCode: ErrorCode.ILLEGAL_SASL_STATE })
     const { mechanisms } = sasl
-    if (call.apiVersion === 0) return refused(call, ErrorCode.UNSUPPORTED_VERSION, mechanisms, 'SaslHandshake v0')
+    sasl.isHeaderless = call.apiVersion === 0
     if (sasl.begin(mechanism)) return createSaslHandshakeResponse({ mechanisms })
     return refused(call, ErrorCode.UNSUPPORTED_SASL_MECHANISM, mechanisms, `SASL mechanism ${mechanism} is not enabled`)
   },

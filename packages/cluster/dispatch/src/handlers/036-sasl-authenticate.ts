@@ -14,6 +14,7 @@ import {
   SaslAuthenticateResponseType,
 } from '@ottla/protocol'
 import { type AnyHandler, type BaseCall, handler } from '../handler.ts'
+import { THROTTLED } from '../sasl/login-throttle.ts'
 
 export const saslAuthenticateHandler: AnyHandler = handler<SaslAuthenticateRequest, SaslAuthenticateResponse>({
   request: SaslAuthenticateRequestType,
@@ -30,6 +31,11 @@ async function authenticate({ authBytes }: SaslAuthenticateRequest, call: BaseCa
       errorMessage: 'SaslAuthenticate request received after successful authentication',
     })
   }
+  if (result === THROTTLED) {
+    // Clients give up after SASL_AUTHENTICATION_FAILED, but the password may be right. So the connection only closes.
+    call.frame.connection.close({ kind: 'refused', detail: 'too many failed logins from this address' })
+    return createSaslAuthenticateResponse({ errorCode: ErrorCode.NETWORK_EXCEPTION })
+  }
   if ('error' in result) {
     call.frame.connection.closeInOrder({ kind: 'refused', detail: result.error })
     return createSaslAuthenticateResponse({
@@ -38,6 +44,9 @@ async function authenticate({ authBytes }: SaslAuthenticateRequest, call: BaseCa
     })
   }
   const { answer, user, sessionMs } = result
-  if (user !== null) connection.principal = `User:${user}`
+  if (user !== null) {
+    connection.principal = `User:${user}`
+    call.frame.connection.authenticated(connection.principal)
+  }
   return createSaslAuthenticateResponse({ authBytes: answer, sessionLifetimeMs: sessionMs })
 }

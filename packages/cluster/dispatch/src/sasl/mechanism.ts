@@ -1,5 +1,7 @@
 /** One login with a SASL mechanism. Each message of the client gets a response. */
 export interface SaslExchange {
+  /** The name of the user, if this message has a password or its proof. Missing or null if it has none. */
+  claimedUser?(message: Buffer): string | null
   /** Rejects with SaslError if the client does not prove who it is. */
   evaluate(message: Buffer): Promise<SaslResponse>
 }
@@ -12,6 +14,8 @@ export interface SaslResponse {
   readonly expiresAtMs?: number
   /** True if the credentials are a delegation token. */
   readonly isByToken?: boolean
+  /** True as soon as the user is deleted. Missing if that cannot happen while the node runs. */
+  readonly isDeleted?: () => boolean
 }
 
 /** Starts a login. */

@@ -32,7 +32,9 @@ class OAuthBearerExchange implements SaslExchange {
     const [first = '', ...fields] = message.toString().split('\x01')
     const header = HEADER.exec(first)
     const token = fields.map((field) => BEARER.exec(field)?.[1]).find((found) => found !== undefined)
-    if (header === null || token === undefined) {
+    // `auth` is reserved for the token, so no extension may have this name (KIP-342).
+    const hasOneToken = fields.filter((field) => /^auth=/i.test(field)).length === 1
+    if (header === null || token === undefined || !hasOneToken) {
       throw new SaslError(
         'Authentication failed during authentication due to invalid credentials with SASL mechanism OAUTHBEARER',
       )

@@ -5,6 +5,7 @@ import { isSameSecret, SaslError, type SaslMechanism } from './mechanism.ts'
 export function plainMechanism(cryptography: Cryptography, passwords: ReadonlyMap<string, string>): SaslMechanism {
   const hash = (text: string): Buffer => cryptography.hash('sha256', Buffer.from(text))
   return () => ({
+    claimedUser: (message) => message.toString().split('\0', 2)[1] ?? '',
     evaluate: (message) => {
       const [authorizationId, user = '', password = '', ...rest] = message.toString().split('\0')
       const expected = passwords.get(user)

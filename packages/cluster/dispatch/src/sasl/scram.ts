@@ -74,6 +74,10 @@ class ScramExchange implements SaslExchange {
     this.#hash = options.name === 'SCRAM-SHA-256' ? 'sha256' : 'sha512'
   }
 
+  claimedUser(): string | null {
+    return this.#begun?.user ?? null
+  }
+
   async evaluate(message: Buffer): Promise<SaslResponse> {
     const text = message.toString()
     const result = this.#begun === null ? await this.#first(text) : this.#final(text, this.#begun)
@@ -123,8 +127,10 @@ class ScramExchange implements SaslExchange {
     const clientKey = proof.map((byte, i) => byte ^ signature[i]!)
     if (!isSameSecret(cryptography.hash(this.#hash, clientKey), credential.storedKey)) return null
     const answer = Buffer.from(`v=${hmac(credential.serverKey, signed).toString('base64')}`)
-    return token === null
-      ? { answer, user }
-      : { answer, user: token.owner, expiresAtMs: token.expiresAtMs, isByToken: true }
+    if (token !== null) return { answer, user: token.owner, expiresAtMs: token.expiresAtMs, isByToken: true }
+    const { credential: current } = this.#options
+    // The user may have been deleted, or may have got a new password, since the first message.
+    if (!isSameSecret(current(user)?.storedKey ?? new Uint8Array(), credential.storedKey)) return null
+    return { answer, user, isDeleted: () => current(user) === undefined }
   }
 }

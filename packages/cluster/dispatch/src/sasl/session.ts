@@ -1,20 +1,21 @@
-import { type Clock, sleep } from '@ottla/base'
+import type { Clock } from '@ottla/base'
 import { ApiKey } from '@ottla/protocol'
-import type { FailedLogins } from './failed-logins.ts'
-import { SaslError, type SaslExchange, type SaslMechanism } from './mechanism.ts'
+import { type LoginThrottle, THROTTLED } from './login-throttle.ts'
+import { SaslError, type SaslExchange, type SaslMechanism, type SaslResponse } from './mechanism.ts'
 
 /** The SASL settings of one listener. */
 export interface SaslServer {
   readonly mechanisms: ReadonlyMap<string, SaslMechanism>
   /** `connections.max.reauth.ms`: a client must authenticate again after this time. 0 means never. */
   readonly sessionMs: number
-  readonly failedLogins: FailedLogins
+  readonly throttle: LoginThrottle
   readonly clock: Clock
 }
 
 export type LoginResult =
   | { readonly answer: Buffer; readonly user: string | null; readonly sessionMs: number }
   | { readonly error: string }
+  | typeof THROTTLED
 
 /** Kafka accepts a new login on the same connection only after this time in ms. */
 const LEAST_SESSION_MS = 1000
@@ -23,6 +24,8 @@ const BEFORE_LOGIN: ReadonlySet<number> = new Set([ApiKey.ApiVersions, ApiKey.Sa
 
 /** The login of one connection. */
 export class SaslSession {
+  /** True after SaslHandshake v0. Then the messages of the login are frames without a header. */
+  isHeaderless = false
   readonly #server: SaslServer
   readonly #clientHost: string
   #exchange: SaslExchange | null = null
@@ -32,6 +35,7 @@ export class SaslSession {
   #renewableAtMs = Infinity
   #isByToken = false
   #failedUser: string | null = null
+  #isDeleted: (() => boolean) | undefined
 
   constructor(server: SaslServer, clientHost: string) {
     this.#server = server
@@ -46,6 +50,16 @@ export class SaslSession {
   /** The user whose login has failed. null if none has failed, or if there is no such user. */
   get failedUser(): string | null {
     return this.#failedUser
+  }
+
+  /** True if the user has authenticated, and was deleted later. */
+  get isDeleted(): boolean {
+    return this.#isDeleted?.() === true
+  }
+
+  /** True if the next frame is a message of the login without a header. */
+  get expectsHeaderless(): boolean {
+    return this.isHeaderless && this.#exchange !== null
   }
 
   get mechanisms(): string[] {
@@ -78,38 +92,51 @@ export class SaslSession {
     return true
   }
 
-  /**
-   * Evaluates the next message of the login. Returns null if the client has not started one. An error comes late, so
-   * that guessing passwords takes long.
-   */
+  /** Evaluates the next message of the login. Returns null if the client has not started one. */
   async evaluate(message: Buffer): Promise<LoginResult | null> {
-    const { clock, failedLogins } = this.#server
-    if (this.#exchange === null) return null
+    const { throttle } = this.#server
+    const exchange = this.#exchange
+    if (exchange === null) return null
+    const claimed = exchange.claimedUser?.(message) ?? null
+    const step = (): Promise<LoginResult> => this.#step(exchange, message)
+    const isWrong = (result: LoginResult): boolean => result !== THROTTLED && 'error' in result
+    if (claimed !== null) return await throttle.attempt(claimed, this.#clientHost, step, isWrong)
+    const result = await step()
+    if (isWrong(result)) await throttle.failedWithoutUser(this.#clientHost)
+    return result
+  }
+
+  async #step(exchange: SaslExchange, message: Buffer): Promise<LoginResult> {
     try {
-      const { answer, user, expiresAtMs, isByToken = false } = await this.#exchange.evaluate(message)
-      if (user === null) return { answer, user, sessionMs: 0 }
-      if (this.#user !== null && this.#user !== user) {
-        throw new SaslError(`Cannot change principals during re-authentication from User.${this.#user}: User.${user}`)
-      }
-      this.#exchange = null
-      this.#user = user
-      this.#isByToken = isByToken
-      const limits = [
-        ...(this.#server.sessionMs > 0 ? [this.#server.sessionMs] : []),
-        ...(expiresAtMs === undefined ? [] : [Math.max(0, expiresAtMs - clock.now())]),
-      ]
-      const sessionMs = limits.length === 0 ? 0 : Math.min(...limits)
-      if (limits.length > 0) {
-        this.#endsAtMs = clock.monotonic() + sessionMs
-        this.#renewableAtMs = clock.monotonic() + LEAST_SESSION_MS
-      }
-      return { answer, user, sessionMs }
+      const response = await exchange.evaluate(message)
+      const { answer, user } = response
+      return { answer, user, sessionMs: user === null ? 0 : this.#open(user, response) }
     } catch (error) {
       if (!(error instanceof SaslError)) throw error
       this.#failedUser = error.user
-      await sleep(clock, failedLogins.delayMs(this.#clientHost))
       return { error: error.message }
     }
+  }
+
+  /** Returns the length of the session in ms, or 0 if it does not end. Throws SaslError. */
+  #open(user: string, { expiresAtMs, isByToken = false, isDeleted }: SaslResponse): number {
+    const { clock } = this.#server
+    if (this.#user !== null && this.#user !== user) {
+      throw new SaslError(`Cannot change principals during re-authentication from User.${this.#user}: User.${user}`)
+    }
+    this.#exchange = null
+    this.#user = user
+    this.#isByToken = isByToken
+    this.#isDeleted = isDeleted
+    const limits = [
+      ...(this.#server.sessionMs > 0 ? [this.#server.sessionMs] : []),
+      ...(expiresAtMs === undefined ? [] : [Math.max(0, expiresAtMs - clock.now())]),
+    ]
+    if (limits.length === 0) return 0
+    const sessionMs = Math.min(...limits)
+    this.#endsAtMs = clock.monotonic() + sessionMs
+    this.#renewableAtMs = clock.monotonic() + LEAST_SESSION_MS
+    return sessionMs
   }
 }
 

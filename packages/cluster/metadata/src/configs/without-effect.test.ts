@@ -2,7 +2,7 @@ import { expect, it } from 'vitest'
 import { dynamicBrokerConfigs } from './definitions.ts'
 import { withoutEffect } from './without-effect.ts'
 
-/** The dynamic broker configs that the broker follows while it runs. All of them are read through `ConfigResolver`. */
+/** The dynamic broker configs that the broker follows while it runs. */
 const FOLLOWED = [
   'compression.gzip.level',
   'compression.lz4.level',
@@ -48,6 +48,9 @@ const FOLLOWED = [
   'min.insync.replicas',
   'producer.id.expiration.ms',
   'replica.alter.log.dirs.io.max.bytes.per.second',
+  'ssl.keystore.location',
+  'ssl.truststore.location',
+  'ssl.truststore.password',
   'transaction.partition.verification.enable',
   'unclean.leader.election.enable',
 ]
@@ -55,6 +58,6 @@ const FOLLOWED = [
 it('every dynamic broker config is either followed or has a reason why it has no effect', () => {
   const followed = [...dynamicBrokerConfigs.keys()].filter((name) => withoutEffect(name) === null)
   expect(followed.sort()).toEqual(FOLLOWED)
-  expect(withoutEffect('listener.name.internal.ssl.keystore.location')).toContain('new certificates')
+  expect(withoutEffect('listener.name.internal.ssl.cipher.suites')).toContain('server.properties')
   expect(withoutEffect('listener.name.internal.max.connections')).toBe(null)
 })

@@ -2,6 +2,7 @@
  * Reads the `ottla.*` keys of server.properties, decides where listeners bind, and refuses settings that this release
  * does not serve. Each refusal says what to change.
  */
+import { type IpNetwork, parseIpNetwork } from '@ottla/base'
 import type { Durability } from '@ottla/log'
 import {
   type BrokerConfig,
@@ -24,9 +25,12 @@ export interface NodeSettings {
   readonly scrubBytesPerSecond: number
   /** `ottla.console.search.bytes.per.second`: for all searches of the console together. `Infinity` is no limit. */
   readonly searchBytesPerSecond: number
+  /** `ottla.http.trusted.proxies`: the HTTP port believes their `X-Forwarded-For`. */
+  readonly trustedProxies: readonly IpNetwork[]
 }
 
 const SEARCH_LIMIT = 'ottla.console.search.bytes.per.second'
+const PROXIES = 'ottla.http.trusted.proxies'
 const DISK_TIMEOUT = 'ottla.disk.timeout.ms'
 const SCRUB_LIMIT = 'ottla.scrub.bytes.per.second'
 const DURABILITIES: readonly Durability[] = ['fsync', 'interval', 'os']
@@ -35,6 +39,7 @@ const OWN_KEYS: ReadonlySet<string> = new Set([
   'ottla.allow.remote.plaintext',
   'ottla.http.address',
   'ottla.audit.topic',
+  PROXIES,
   DISK_TIMEOUT,
   SCRUB_LIMIT,
   SEARCH_LIMIT,
@@ -63,9 +68,20 @@ export function nodeSettingsOf(config: BrokerConfig): NodeSettings {
     durability: durability as Durability,
     allowRemotePlaintext: remote === 'true',
     searchBytesPerSecond,
+    trustedProxies: networksOf(PROXIES, config.properties.get(PROXIES)),
     diskTimeoutMs: diskTimeoutOf(config),
     scrubBytesPerSecond: scrubLimitOf(config),
   }
+}
+
+/** Parses addresses and networks with commas between them. Throws a ConfigError about `name`. */
+export function networksOf(name: string, value = ''): IpNetwork[] {
+  if (value.trim() === '') return []
+  return value.split(',').map((one) => {
+    const network = parseIpNetwork(one.trim())
+    if (network !== null) return network
+    throw ConfigError.invalid(name, value, 'write addresses or networks, such as 127.0.0.1,10.0.0.0/8')
+  })
 }
 
 function scrubLimitOf({ properties }: BrokerConfig): number {

@@ -2,7 +2,7 @@
  * The listeners of a node. All ports are opened first. Each kind of listener answers requests when its part of the node
  * is ready.
  */
-import { type Address, type Metrics, silentLogger } from '@ottla/base'
+import { type Address, type Clock, type Metrics, silentLogger } from '@ottla/base'
 import { type AdvertisedListener, AuditTopic, type Broker, brokerHandlers } from '@ottla/broker'
 import { type ControllerServices, controllerHandlers } from '@ottla/controller'
 import {
@@ -23,6 +23,7 @@ import {
   type ConnectionLimits,
   DEFAULT_CONNECTION_LIMITS,
   ReadBuffer,
+  RequestMemory,
   ServerListener,
 } from '@ottla/net'
 import { bindHostOf, isEveryAddress } from '../config/settings.ts'
@@ -32,6 +33,9 @@ import { authenticationOf, knowsItsClients, networkOf, protocolCodeOf } from '..
 import { BoundPort } from './bound-port.ts'
 import { connectionQuota, type OtherConnections, staticConfigs } from './connection-quota.ts'
 import { ConnectionRates } from './connection-rates.ts'
+
+/** The time in ms for the open requests of a deleted user, such as the one that has deleted this user. */
+const LAST_REQUESTS_MS = 500
 
 interface Bound {
   readonly config: ListenerConfig
@@ -69,6 +73,7 @@ export class NodeListeners {
   readonly #bound: readonly Bound[]
   readonly #metadata: CurrentMetadata
   readonly #pool = new BufferPool()
+  readonly #memory = new RequestMemory(this.#pool)
   readonly #readBuffer = new ReadBuffer()
   #rates: ConnectionRates | null = null
 
@@ -124,6 +129,7 @@ export class NodeListeners {
         handler,
         limits,
         pool: this.#pool,
+        memory: this.#memory,
         readBuffer: this.#readBuffer,
         ...connectionQuota(configs, name, this.#connectionsOfOthers(one), isForBrokers),
         admit: (ip) => rates.admit(ip, name, configs, serving.image().clientQuotas, isForBrokers),
@@ -146,7 +152,7 @@ export class NodeListeners {
     const sum = (countOf: (listener: ServerListener<ConnectionContext>) => number): number =>
       others.reduce((total, { listener }) => total + (listener === null ? 0 : countOf(listener)), 0)
     return {
-      count: () => sum(({ connections }) => connections.size),
+      count: () => sum(({ connectionCount }) => connectionCount),
       from: (ip) => sum((one) => one.connectionsFrom(ip)),
     }
   }
@@ -175,6 +181,16 @@ export class NodeListeners {
     for (const { kind, listener } of this.#bound) {
       if (kind !== 'broker') continue
       for (const connection of listener?.connections ?? []) connection.close({ kind: 'shutdown', detail })
+    }
+  }
+
+  /** The connections of users who no longer exist take no more requests, and close. */
+  disconnectDeletedUsers(clock: Clock): void {
+    const reason = { kind: 'refused', detail: 'its user was deleted' } as const
+    for (const connection of this.#bound.flatMap(({ listener }) => [...(listener?.connections ?? [])])) {
+      if (connection.context.sasl?.isDeleted !== true) continue
+      connection.closeInOrder(reason)
+      if (!connection.closed) clock.schedule(LAST_REQUESTS_MS, () => connection.close(reason))
     }
   }
 

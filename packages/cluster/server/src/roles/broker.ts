@@ -85,6 +85,7 @@ export class NodeBroker {
       logs,
       kraftVersion: () => log.voters.kraftVersion,
       tokenHmac: tokenHmacOf(config, world),
+      checkSecurityConfigs: world.security?.checkConfigs,
       recordRules: context.options.recordRules,
       summarizer: world.summarizer ?? null,
     })

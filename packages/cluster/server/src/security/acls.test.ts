@@ -106,3 +106,18 @@ it('refuses ACLs without an authorizer, because they would have no effect', asyn
   const acl = { resource: 'topic', name: 'a', principal: 'User:a', operation: 'read' } as const
   await expect(admin.acls.create(acl)).rejects.toMatchObject({ code: 'SECURITY_DISABLED' })
 })
+
+it('the host of an ACL can be a network (KIP-1276)', async () => {
+  const { acls, topics } = login('admin', 'a').admin()
+  const producer = login('carol', 'c').producer()
+  await topics.create('orders')
+  const write = { resource: 'topic', name: 'orders', principal: 'User:carol', operation: 'write' } as const
+  await acls.create({ ...write, host: '127.0.0.0/8' })
+  await acls.create({ ...write, host: '127.0.0.4/30', permission: 'deny' })
+  expect((await producer.send('orders', { value: 'x' })).offset).toBe(0)
+  await acls.create({ ...write, host: '127.0.0.0/30', permission: 'deny' })
+  await expect(producer.send('orders', { value: 'x' })).rejects.toMatchObject({ code: 'TOPIC_AUTHORIZATION_FAILED' })
+  for (const host of ['', '127.0.0.0/33', 'kafka/8']) {
+    await expect(acls.create({ ...write, host })).rejects.toMatchObject({ code: 'INVALID_REQUEST' })
+  }
+})

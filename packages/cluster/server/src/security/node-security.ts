@@ -1,18 +1,15 @@
 /**
  * The networks of listeners with TLS, and cryptography. The listeners use new certificates as soon as the files change.
  */
-import { statSync } from 'node:fs'
 import type { Clock, Logger, Metrics, Network } from '@ottla/base'
 import { NodeNetwork, nodeCryptography, type SecureContextOptions, type SecureListening } from '@ottla/io-node'
 import type { BrokerConfig } from '@ottla/metadata'
 import type { NodeSecurity } from '../node-options.ts'
 import { watchExpiry } from '../tls/certificate-expiry.ts'
-import { openKeyFile, readStores, storeFiles } from '../tls/key-stores.ts'
+import { ListenerCertificates } from '../tls/listener-certificates.ts'
 import { usesSasl } from './listener-security.ts'
 import { signedTokens } from './signed-tokens.ts'
 
-/** The time in ms between two looks at the files. They happen when a connection opens. */
-const LOOK_MS = 1000
 /** At most one refused client per listener gets a line in the log in this time in ms. */
 const REFUSED_LINE_MS = 10_000
 
@@ -25,8 +22,19 @@ export interface RealSecurity extends NodeSecurity {
 
 /** Returns TLS and cryptography for a node with this configuration. */
 export function nodeSecurity(config: BrokerConfig, clock: Clock, logger: Logger): RealSecurity {
-  const contextOf = once((listener) => freshContext(config, listener, clock, logger))
+  const used: ListenerCertificates[] = []
+  const contextOf = once((listener) => {
+    const certificates = new ListenerCertificates(config, listener, clock, logger)
+    used.push(certificates)
+    return certificates.context
+  })
   return {
+    checkConfigs: (dynamic) => {
+      for (const certificates of used) certificates.check(dynamic)
+    },
+    reconfigure: (dynamic) => {
+      for (const certificates of used) certificates.reconfigure(dynamic)
+    },
     tlsNetwork: once((listener) => tlsNetwork(config, listener, contextOf(listener), clock, logger)),
     ownNetwork: (listener) => {
       const context = contextOf(listener)
@@ -82,42 +90,4 @@ function clientCertificate(config: BrokerConfig, listener: string): SecureListen
   const isOwn = config.properties.has(`listener.name.${listener.toLowerCase()}.ssl.client.auth`)
   if (usesSasl(config, listener) && !isOwn) return 'none'
   return config.ofListener(listener, 'ssl.client.auth') as SecureListening['clientCertificate']
-}
-
-function freshContext(
-  config: BrokerConfig,
-  listener: string,
-  clock: Clock,
-  logger: Logger,
-): () => SecureContextOptions {
-  const files = storeFiles(config, listener)
-  let context = readStores(config, listener, clock.now())
-  const open = openKeyFile(config, listener)
-  if (open !== null)
-    logger.log('warn', `all users of this machine can read the private key: run chmod o-r ${open}`, { listener })
-  let seen = stateOf(files)
-  let lookAtMs = clock.monotonic() + LOOK_MS
-  return () => {
-    if (clock.monotonic() < lookAtMs) return context
-    lookAtMs = clock.monotonic() + LOOK_MS
-    const state = stateOf(files)
-    if (state === seen) return context
-    seen = state
-    try {
-      context = readStores(config, listener, clock.now())
-      logger.log('info', 'new certificates are in use', { listener, files: files.join(',') })
-    } catch (error) {
-      logger.log('error', 'the new certificates cannot be used; the old ones stay in use', { listener, error })
-    }
-    return context
-  }
-}
-
-function stateOf(files: readonly string[]): string {
-  return files
-    .map((file) => {
-      const stat = statSync(file, { throwIfNoEntry: false })
-      return stat === undefined ? 'missing' : `${stat.ino} ${stat.size} ${stat.mtimeMs}`
-    })
-    .join()
 }

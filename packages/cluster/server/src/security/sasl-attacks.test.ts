@@ -3,13 +3,14 @@
  */
 import type { Clock, Random } from '@ottla/base'
 import {
-  FailedLogins,
+  LoginThrottle,
   oauthBearerMechanism,
   plainMechanism,
   type SaslExchange,
   SaslSession,
   scramKeys,
   scramMechanism,
+  THROTTLED,
 } from '@ottla/dispatch'
 import { nodeCryptography as cryptography, NodeRandom } from '@ottla/io-node'
 import { SimClock } from '@ottla/io-sim'
@@ -93,8 +94,8 @@ it('S21: nobody can authenticate with one name and act with another', async () =
   await expect(say(bearer(), 'n,a=bob,\x01auth=Bearer x\x01\x01')).rejects.toThrow('authorization id')
 })
 
-function sessionOf(clock: Clock, failedLogins: FailedLogins): SaslSession {
-  return new SaslSession({ mechanisms: new Map([['PLAIN', plain]]), sessionMs: 5000, failedLogins, clock }, '10.0.0.1')
+function sessionOf(clock: Clock, throttle: LoginThrottle): SaslSession {
+  return new SaslSession({ mechanisms: new Map([['PLAIN', plain]]), sessionMs: 5000, throttle, clock }, '10.0.0.1')
 }
 
 function logIn(session: SaslSession, user: string, password: string): Promise<unknown> {
@@ -106,7 +107,7 @@ const newClock = (): SimClock => new SimClock({ barrier: () => new Promise((reso
 
 it('S26: after its session, a client may only authenticate again, and only as the same user', async () => {
   const clock = newClock()
-  const session = sessionOf(clock, new FailedLogins(clock, 100))
+  const session = sessionOf(clock, new LoginThrottle(clock, 100))
   const admitted = (): boolean[] => [ApiKey.Produce, ApiKey.SaslHandshake].map((key) => session.admits(key))
   await logIn(session, 'alice', 'a')
   expect(admitted()).toEqual([true, true])
@@ -118,15 +119,20 @@ it('S26: after its session, a client may only authenticate again, and only as th
   expect(session.admits(ApiKey.Produce)).toBe(false)
 })
 
-it('S28: each wrong password from an address waits longer, and the right one never waits', async () => {
+it('S28: a guesser who hangs up cannot tell the right password by a quick response', async () => {
   const clock = newClock()
-  const failed = new FailedLogins(clock, 100)
-  const delays = Array.from({ length: 8 }, () => failed.delayMs('10.0.0.1'))
-  expect(delays).toEqual([100, 200, 400, 800, 1600, 3200, 6400, 6400])
-  expect(failed.delayMs('10.0.0.2')).toBe(100)
+  const throttle = new LoginThrottle(clock, 100)
+  const results: unknown[] = []
+  for (let n = 0; n < 20; n++) void logIn(sessionOf(clock, throttle), 'alice', `wrong-${n}`)
+  void logIn(sessionOf(clock, throttle), 'alice', 'a').then((result) => results.push(result))
   // Nobody drives the clock here, so an authentication attempt that waits would never end.
-  expect(await logIn(sessionOf(clock, failed), 'alice', 'a')).toMatchObject({ user: 'alice' })
-  const before = clock.monotonic()
-  await clock.drive(logIn(sessionOf(clock, failed), 'alice', 'wrong'))
-  expect(clock.monotonic() - before).toBeGreaterThanOrEqual(6400)
+  expect(await logIn(sessionOf(clock, throttle), 'bob', 'b')).toMatchObject({ user: 'bob' })
+  await clock.runFor(60_000)
+  expect(results).toEqual([THROTTLED])
+})
+
+it('OAUTHBEARER refuses an extension with the name auth', async () => {
+  const bearer = oauthBearerMechanism(() => Promise.resolve({ user: 'alice', expiresAtMs: Infinity }))
+  expect(await say(bearer(), 'n,,\x01auth=Bearer x\x01trace=1\x01\x01')).toBe('')
+  await expect(say(bearer(), 'n,,\x01auth=Bearer x\x01auth=1\x01\x01')).rejects.toThrow('invalid credentials')
 })

@@ -2,7 +2,7 @@
 
 import { type SaslOptions } from '@ottla/base'
 import {
-  FailedLogins,
+  LoginThrottle,
   oauthBearerMechanism,
   plainMechanism,
   type SaslMechanism,
@@ -58,7 +58,7 @@ export function scramUsers(config: BrokerConfig, world: NodeWorld, image: () => 
 
 function saslServer(config: BrokerConfig, { clock }: NodeWorld, mechanisms: SaslServer['mechanisms']): SaslServer {
   const delayMs = config.number('connection.failed.authentication.delay.ms')
-  return { mechanisms, sessionMs: 0, failedLogins: new FailedLogins(clock, delayMs), clock }
+  return { mechanisms, sessionMs: 0, throttle: new LoginThrottle(clock, delayMs), clock }
 }
 
 function scramOf(

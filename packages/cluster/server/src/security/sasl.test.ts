@@ -17,6 +17,7 @@ import {
 } from '@ottla/protocol'
 import { afterEach, describe, expect, it } from 'vitest'
 import type { KafkaNode } from '../kafka-node.ts'
+import { RawPeer } from '../raw-peer.test-support.ts'
 import { addressOf, certificate, startSecured, TLS } from './secured.test-support.ts'
 
 const PLAIN_KEY = 'listener.name.clients.plain.sasl.jaas.config'
@@ -194,4 +195,42 @@ describe('a listener with SASL', () => {
     expect(failure).toContain(text)
     expect(failure).not.toContain('secret')
   })
+})
+
+it('a deleted user loses open connections at once, and other users keep theirs', async () => {
+  const node = await start()
+  await using admin = clientOf(node, ADMIN)
+  const mechanism = 'scram-sha-256'
+  await addUser(admin, 'bob', 'secret')
+  await addUser(admin, 'eve', 'secret')
+  await using bob = clientOf(node, { mechanism, username: 'bob', password: 'secret' })
+  await using eve = clientOf(node, { mechanism, username: 'eve', password: 'secret' })
+  for (const kafka of [bob, eve]) await kafka.admin().topics.list()
+  const known = (await node.users!.find('eve', 'secret', '127.0.0.1'))!
+  // As in Kafka, a new password is only for new connections.
+  await addUser(admin, 'bob', 'new')
+  expect(node.users!.isDeleted(known)).toBe(false)
+  await admin.admin().users.delete('eve', mechanism)
+  await expect.poll(() => node.users!.isDeleted(known)).toBe(true)
+  await expect(eve.admin().topics.list()).rejects.toThrow('invalid credentials')
+  await bob.admin().topics.list()
+})
+
+it('after SaslHandshake v0, the messages of the login have no header', async () => {
+  const node = await start()
+  const frame = (text: string): Buffer => Buffer.from(`\0\0\0${String.fromCharCode(text.length)}${text}`, 'latin1')
+  const logIn = async (password: string): Promise<RawPeer> => {
+    const peer = await RawPeer.connect(new NodeNetwork(), node.addresses.get('CLIENTS')!)
+    peer.send(frame('\0\x11\0\0\0\0\0\x01\0\0\0\x05PLAIN'))
+    expect((await peer.next())!.readInt16BE(4)).toBe(0)
+    peer.send(frame(`\0admin\0${password}`))
+    return peer
+  }
+  expect(await (await logIn('')).next()).toBeNull()
+  const peer = await logIn(ADMIN.password)
+  expect(await peer.next()).toHaveLength(0)
+  // Metadata v1 without topics.
+  peer.send(frame('\0\x03\0\x01\0\0\0\x02\0\0\0\0\0\0'))
+  expect((await peer.next())!.readInt32BE(0)).toBe(2)
+  peer.destroy()
 })

@@ -2,13 +2,14 @@
  * The users of a node with their passwords and rights, for its HTTP interfaces. They are the same as for Kafka clients.
  */
 
-import { type Address, type SaslOptions, sleep } from '@ottla/base'
+import { type Address, type SaslOptions } from '@ottla/base'
 import {
   type AuditLog,
   type Authorizer,
   CLUSTER_NAME,
   SaslError,
   type SaslMechanism,
+  type SaslResponse,
   type SaslServer,
 } from '@ottla/dispatch'
 import { saslExchange } from '@ottla/net'
@@ -29,6 +30,7 @@ export class NodeUsers {
   readonly #authorizer: Authorizer
   readonly #audit: AuditLog | null
   readonly #world: NodeWorld
+  readonly #deletions = new WeakMap<KnownUser, SaslResponse['isDeleted']>()
   /**
    * The last check of a password. A check uses a thread that Node also needs for files, so there is only one at a time.
    */
@@ -63,15 +65,18 @@ export class NodeUsers {
     return this.#authorizer.authorize({ principal, clientHost }, operation, 'CLUSTER', [CLUSTER_NAME]).has(CLUSTER_NAME)
   }
 
-  /** Resolves to null if the password is wrong, but late, so that guessing passwords takes long. */
+  /** True if the user, which `find` has returned, was deleted since. */
+  isDeleted(user: KnownUser): boolean {
+    return this.#deletions.get(user)?.() === true
+  }
+
+  /** Resolves to null if the password is wrong. The caller must slow down guessing, with a `LoginThrottle`. */
   async find(username: string, password: string, clientHost: string): Promise<KnownUser | null> {
     const check = this.#lastCheck.then(() => this.#check(username, password))
     this.#lastCheck = check.catch(() => {})
     const found = await check
     if ('principal' in found) return found
     this.#audit?.httpLoginFailed(found.exists ? username : null, clientHost)
-    const [server] = this.#servers.values()
-    await sleep(this.#world.clock, server!.failedLogins.delayMs(clientHost))
     return null
   }
 
@@ -82,26 +87,29 @@ export class NodeUsers {
         // Its clients have a token and no password.
         if (name === 'OAUTHBEARER') continue
         const sasl = { mechanism: name.toLowerCase(), username, password } as SaslOptions
-        const user = await this.#logIn(mechanism, sasl)
-        if (user instanceof SaslError) exists ||= user.user !== null
-        else if (user !== null) return { principal: `User:${user}`, listener, sasl }
+        const last = await this.#logIn(mechanism, sasl)
+        if (last instanceof SaslError) exists ||= last.user !== null
+        else if (last !== null && last.user !== null) {
+          const user = { principal: `User:${last.user}`, listener, sasl }
+          this.#deletions.set(user, last.isDeleted)
+          return user
+        }
       }
     }
     return { exists }
   }
 
-  async #logIn(mechanism: SaslMechanism, sasl: SaslOptions): Promise<string | SaslError | null> {
+  async #logIn(mechanism: SaslMechanism, sasl: SaslOptions): Promise<SaslResponse | SaslError | null> {
     const { random, security } = this.#world
     const exchange = mechanism()
-    let known: string | null = null
+    let last: SaslResponse | null = null
     const send = async (message: Buffer): Promise<Buffer> => {
-      const { answer, user } = await exchange.evaluate(message)
-      known = user
-      return answer
+      last = await exchange.evaluate(message)
+      return last.answer
     }
     try {
       await saslExchange(sasl, { random, cryptography: security!.cryptography }, send, HERE)
-      return known
+      return last
     } catch (error) {
       if (error instanceof SaslError) return error
       throw error

@@ -10,6 +10,7 @@ import { pemBlocks } from './pem.ts'
 import { pkcs12Certificates } from './pkcs12-certificates.ts'
 
 const VERSIONS: readonly string[] = ['TLSv1.2', 'TLSv1.3']
+const MAX_STORE_BYTES = 16 * 1024 * 1024
 
 /** The files with the certificates of a listener. */
 export function storeFiles(config: BrokerConfig, listener: string): string[] {
@@ -126,10 +127,13 @@ function protocols(config: BrokerConfig, listener: string): SecureContextOptions
 
 function readStore(file: string, key: string): Buffer {
   try {
-    return readFileSync(file)
+    // A client can name the file, and reading a device or a pipe may never end.
+    const stat = statSync(file)
+    if (stat.isFile() && stat.size <= MAX_STORE_BYTES) return readFileSync(file)
   } catch (error) {
     throw new ConfigError(`${key}: cannot read ${file}: ${(error as NodeJS.ErrnoException).code}`)
   }
+  throw new ConfigError(`${key}: ${file} is not a regular file of at most ${MAX_STORE_BYTES} bytes`)
 }
 
 /** True for PKCS12. Like Java, this looks at the file and not at `ssl.keystore.type`. */

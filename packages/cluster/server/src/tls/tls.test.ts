@@ -9,6 +9,7 @@ import { NodeClock, NodeNetwork } from '@ottla/io-node'
 import { PeerConnection } from '@ottla/net'
 import { afterEach, describe, expect, it } from 'vitest'
 import type { KafkaNode } from '../kafka-node.ts'
+import { RawPeer } from '../raw-peer.test-support.ts'
 import { nodeSecurity } from '../security/node-security.ts'
 import { addressOf, certificate, startSecured, TLS } from '../security/secured.test-support.ts'
 
@@ -134,9 +135,10 @@ describe('a listener with SSL', () => {
     const dir = mkdtempSync(join(tmpdir(), 'ottla-tls-'))
     const file = join(dir, 'keystore.pem')
     copyFileSync(certificate('node.pem'), file)
-    const node = await start({ ...TLS, 'ssl.keystore.location': file })
+    const node = await start({ ...TLS, 'ssl.keystore.location': file, 'ssl.allow.dn.changes': 'true' })
     expect(await shownBy(node)).toBe('node')
-    copyFileSync(certificate('ca.pem'), file)
+    // This certificate is valid, but lacks the names that clients connect to.
+    copyFileSync(certificate('alice.pem'), file)
     await new Promise((resolve) => setTimeout(resolve, 1100))
     expect(await shownBy(node)).toBe('node')
     copyFileSync(certificate('node-2.pem'), file)
@@ -161,4 +163,46 @@ describe('a listener with SSL', () => {
   ])('does not start with wrong settings (%#)', async (config, text) => {
     await expect(start(config)).rejects.toThrow(text)
   })
+})
+
+describe('dynamic configs', () => {
+  const change = async (node: KafkaNode, set: Record<string, string>): Promise<void> => {
+    await using kafka = new Kafka({ brokers: [addressOf(node)], tls: { ca }, logger: 'error' })
+    const own = Object.entries(set).map(([key, value]) => [`listener.name.clients.ssl.${key}`, value] as const)
+    await kafka.admin().configs.change({ type: 'broker', name: '1' }, { set: Object.fromEntries(own) })
+  }
+
+  it('S25: a wrong keystore is refused, and the old one stays', async () => {
+    const node = await start(TLS)
+    for (const [key, file, why] of [
+      ['keystore', '/no/such.pem', 'ENOENT'],
+      ['keystore', tmpdir(), 'not a regular file'],
+      ['keystore', certificate('README.md'), 'needs a private key'],
+      ['keystore', certificate('expired.pem'), 'has expired'],
+      ['keystore', certificate('alice.pem'), 'ssl.allow.dn.changes'],
+      ['truststore', certificate('other-ca.pem'), 'nodes would refuse each other'],
+    ] as const) {
+      const refusal = { code: 'INVALID_REQUEST', message: expect.stringContaining(why) as string }
+      await expect(change(node, { [`${key}.location`]: file })).rejects.toMatchObject(refusal)
+    }
+    expect(await shownBy(node)).toBe('node')
+  })
+
+  it('S25: new connections use a new keystore, and a new truststore with its password', async () => {
+    const node = await start({ ...TLS, 'ssl.allow.dn.changes': 'true', 'ssl.client.auth': 'requested' })
+    await expect(change(node, { 'keystore.location': certificate('alice.pem') })).rejects.toThrow('lacks the names')
+    await change(node, { 'keystore.location': certificate('node-2.pem') })
+    expect(await shownBy(node)).toBe('node-2')
+    await change(node, { 'truststore.location': certificate('ca.p12'), 'truststore.password': 'secret' })
+    await sends(node, { ca, cert: alice, key: alice })
+  })
+})
+
+it('the limit of an address counts connections before their TLS handshake', async () => {
+  const node = await start({ ...TLS, 'max.connections.per.ip': '3' })
+  const address = node.addresses.get('CLIENTS')!
+  const silent = await Promise.all(Array.from({ length: 10 }, () => RawPeer.connect(new NodeNetwork(), address)))
+  await expect.poll(() => silent.filter(({ closed }) => closed).length, { timeout: 20_000 }).toBe(7)
+  for (const peer of silent) peer.destroy()
+  await expect.poll(() => isServed(node, { ca }), { timeout: 20_000 }).toBe(true)
 })

@@ -31,3 +31,13 @@ it.each<[string, Acl[], number | null]>([
 ])('%s decides', (_, acls, index) => {
   expect(decide(acls, question)).toBe(index === null ? null : acls[index])
 })
+
+it.each([
+  ['10.1.2.3', 'deny'],
+  ['10.1.0.0/16', 'deny'],
+  ['10.0.0.0/7', 'allow'],
+  ['11.0.0.1', 'allow'],
+])('with a rule that denies the network 10.0.0.0/8, %s gets %s', (host, permission) => {
+  const acls = [rule('all'), rule('all', { host: '10.0.0.0/8', permission: 'deny' })]
+  expect(decide(acls, { ...question, host })?.permission).toBe(permission)
+})

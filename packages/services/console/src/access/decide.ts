@@ -1,9 +1,10 @@
 /** Answers "may this user do that?" with the rule that decides, like Apache Kafka's authorizer. */
+import { isInNetwork, parseIpNetwork } from '@ottla/base'
 import type { Acl } from '@ottla/client'
 import type { Verdict } from '../api-types.ts'
 
 export interface AccessQuestion extends Pick<Acl, 'principal' | 'operation' | 'resource' | 'name'> {
-  /** The address of the client. null means any address. */
+  /** The address of the client, or a network of clients. null means any address. */
   readonly host: string | null
 }
 
@@ -54,5 +55,11 @@ export function isAbout(acl: Acl, { resource, name }: Pick<AccessQuestion, 'reso
 
 function isFor({ principal, host }: Acl, question: AccessQuestion): boolean {
   const isUser = principal === question.principal || principal === 'User:*'
-  return isUser && (host === '*' || host === question.host)
+  return isUser && (host === '*' || host === question.host || contains(host, question.host ?? ''))
+}
+
+/** True if each address of `inner` is in `outer`. Both are addresses or networks (KIP-1276). */
+function contains(outer: string, inner: string): boolean {
+  const [network, part] = [parseIpNetwork(outer), parseIpNetwork(inner)]
+  return network !== null && part !== null && part.prefixLength >= network.prefixLength && isInNetwork(part, network)
 }

@@ -1,0 +1,51 @@
+import type { IncomingMessage, Server, ServerResponse } from 'node:http'
+import type { Socket } from 'node:net'
+import { ByAddress } from '@ottla/base'
+import { connectionKey } from '@ottla/io-node'
+
+const MAX_CONNECTIONS = 200
+/** So many of the newest connections of an address may still be sending their first request. */
+const NEWEST = 20
+
+interface Connection {
+  readonly socket: Socket
+  readonly forget: () => void
+  /** The response to its latest request. */
+  response: ServerResponse | null
+}
+
+/**
+ * Limits the connections of a server from the moment they are accepted, before TLS. A new connection is never refused,
+ * so probes always get in. Instead, the address with the most connections loses one: the oldest that is not being
+ * served, or else its oldest.
+ */
+export function limitConnections(server: Server): void {
+  const byAddress = new ByAddress<Connection>()
+  const byKey = new Map<string, Connection>()
+  server.prependListener('connection', (socket: Socket) => {
+    if (byAddress.size >= MAX_CONNECTIONS) {
+      const busiest = [...byAddress.busiest()]
+      const spare = busiest.slice(0, -NEWEST).find((one) => !isServed(one)) ?? busiest[0]!
+      spare.forget()
+      spare.socket.destroy()
+    }
+    const [address, key] = [socket.remoteAddress ?? '', connectionKey(socket)]
+    const forget = (): void => {
+      byAddress.delete(address, connection)
+      if (byKey.get(key) === connection) byKey.delete(key)
+    }
+    const connection: Connection = { socket, forget, response: null }
+    byAddress.add(address, connection)
+    byKey.set(key, connection)
+    socket.once('close', forget)
+  })
+  server.prependListener('request', (request: IncomingMessage, response: ServerResponse) => {
+    const connection = byKey.get(connectionKey(request.socket))
+    if (connection !== undefined) connection.response = response
+  })
+}
+
+/** True if a whole request has arrived, and its response is not complete yet. */
+function isServed({ response }: Connection): boolean {
+  return response !== null && response.req.complete && !response.writableFinished
+}

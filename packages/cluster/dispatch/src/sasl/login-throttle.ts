@@ -1,0 +1,129 @@
+import { backoffMs, type Clock, sleep } from '@ottla/base'
+
+/** The result of an attempt whose password was not compared, because too many others wait. */
+export const THROTTLED: unique symbol = Symbol('throttled')
+
+/** After this time in ms without a failure, the failures before it are forgotten. */
+const FORGET_MS = 60_000
+/** The delay doubles at most this many times. */
+const MAX_DOUBLINGS = 6
+/** An attempt that would wait longer, in ms, or behind more attempts, is throttled. */
+const MAX_WAIT_MS = 20_000
+const MAX_WAITING = 100
+/** An address is suspect if more users than this have failed there, and so is a user who has at more addresses. */
+const FREE_FAILURES = 10
+const SUSPECT_DELAY_MS = 2000
+/** After a failure at an address, the time in ms between its attempts for users who have not logged in there. */
+const NEW_USER_GAP_MS = 50
+const MAX_ENTRIES = 10_000
+const MAX_NAME_LENGTH = 256
+
+/**
+ * Makes guessing passwords slow. The wait comes before the comparison, so neither hanging up nor more connections help.
+ *
+ * - The attempts for one user from one address are compared one after the other. After a failure the next one waits,
+ *   twice as long each time. Other users at this address, and this user at other addresses, are not in that queue.
+ * - Against one guess for each of many users or from many addresses, suspects wait too. That never applies to a user at
+ *   an address where they have logged in before.
+ */
+export class LoginThrottle {
+  readonly #clock: Clock
+  readonly #firstDelayMs: number
+  /** By user and address, by address, and by user. The last two count a pair only once. */
+  readonly #failures = new Map<string, { readonly count: number; readonly atMs: number }>()
+  /** The pairs of user and address that have logged in. */
+  readonly #proven = new Map<string, true>()
+  /** By pair, the attempts that are under way. */
+  readonly #queues = new Map<string, { length: number; last: Promise<unknown> }>()
+  /** By address, the time from which it may try another new user. */
+  readonly #nextUserAtMs = new Map<string, number>()
+
+  /** `firstDelayMs` is `connection.failed.authentication.delay.ms`. */
+  constructor(clock: Clock, firstDelayMs: number) {
+    this.#clock = clock
+    this.#firstDelayMs = firstDelayMs
+  }
+
+  /** Calls `compare` when it is the turn of this attempt. A wrong result is returned after its delay. */
+  async attempt<T>(
+    name: string,
+    address: string,
+    compare: () => Promise<T>,
+    isWrong: (result: T) => boolean,
+  ): Promise<T | typeof THROTTLED> {
+    const user = name.slice(0, MAX_NAME_LENGTH)
+    const pair = `pair ${address} ${user}`
+    const wider = [`address ${address}`, `user ${user}`] as const
+    const waiting = this.#queues.get(pair)?.length ?? 0
+    if (waiting >= MAX_WAITING && this.#count(pair) > 0) return THROTTLED
+    const nowMs = this.#clock.monotonic()
+    const isNew = !this.#proven.has(pair)
+    const isSuspect = isNew && wider.some((key) => this.#count(key) > FREE_FAILURES)
+    let earliestMs = isSuspect ? nowMs + SUSPECT_DELAY_MS : nowMs
+    if (isNew && waiting === 0 && this.#count(wider[0]) > 0) {
+      const turnMs = Math.max(nowMs, this.#nextUserAtMs.get(address) ?? 0)
+      if (turnMs > nowMs + MAX_WAIT_MS) return THROTTLED
+      remember(this.#nextUserAtMs, address, turnMs + NEW_USER_GAP_MS)
+      earliestMs = Math.max(earliestMs, turnMs)
+    }
+    let delayMs = 0
+    const result = await this.#inTurn(pair, async () => {
+      const atMs = Math.max(this.#freeAtMs(pair), earliestMs)
+      if (atMs > nowMs + MAX_WAIT_MS) return THROTTLED
+      if (atMs > this.#clock.monotonic()) await sleep(this.#clock, atMs - this.#clock.monotonic())
+      const compared = await compare()
+      if (isWrong(compared)) {
+        if (this.#count(pair) === 0) for (const key of wider) this.#fail(key)
+        delayMs = this.#fail(pair)
+      } else remember(this.#proven, pair, true)
+      return compared
+    })
+    if (delayMs > 0) await sleep(this.#clock, delayMs)
+    return result
+  }
+
+  /** Resolves after the delay for a failure that is no guess of a password, such as an invalid token. */
+  async failedWithoutUser(address: string): Promise<void> {
+    await sleep(this.#clock, this.#fail(`other ${address}`))
+  }
+
+  #inTurn<T>(pair: string, run: () => Promise<T>): Promise<T> {
+    const queue = this.#queues.get(pair) ?? { length: 0, last: Promise.resolve() }
+    this.#queues.set(pair, queue)
+    queue.length++
+    const done = queue.last.then(run).finally(() => {
+      if (--queue.length === 0) this.#queues.delete(pair)
+    })
+    // The caller gets the error. The next attempt must run nevertheless.
+    queue.last = done.catch(() => {})
+    return done
+  }
+
+  #count(key: string): number {
+    const last = this.#failures.get(key)
+    return last === undefined || last.atMs + FORGET_MS < this.#clock.monotonic() ? 0 : last.count
+  }
+
+  #freeAtMs(key: string): number {
+    const last = this.#failures.get(key)
+    return last === undefined ? 0 : last.atMs + this.#delayMs(last.count)
+  }
+
+  /** Counts a failure, and returns its delay in ms. */
+  #fail(key: string): number {
+    const count = this.#count(key) + 1
+    remember(this.#failures, key, { count, atMs: this.#clock.monotonic() })
+    return this.#delayMs(count)
+  }
+
+  #delayMs(count: number): number {
+    return backoffMs(Math.min(count - 1, MAX_DOUBLINGS), this.#firstDelayMs, Infinity)
+  }
+}
+
+/** Keeps the newest entries. */
+function remember<T>(map: Map<string, T>, key: string, value: T): void {
+  map.delete(key)
+  map.set(key, value)
+  if (map.size > MAX_ENTRIES) map.delete(map.keys().next().value!)
+}

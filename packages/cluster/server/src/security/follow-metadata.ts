@@ -1,0 +1,24 @@
+import { ConfigResourceType, type MetadataPublisher } from '@ottla/metadata'
+import type { NodeContext } from '../lifecycle/parts.ts'
+import type { NodeListeners } from '../listeners/listeners.ts'
+import type { NodeMetadata } from '../roles/metadata.ts'
+
+/** Lets the listeners follow the metadata: they use new keystores, and disconnect users who were deleted. */
+export function followSecurity(
+  { options, closers }: NodeContext,
+  { loader }: NodeMetadata,
+  listeners: NodeListeners,
+): void {
+  const { config, world } = options
+  const { security, clock } = world
+  if (security === undefined) return
+  const publisher: MetadataPublisher = {
+    name: 'security',
+    onMetadataUpdate: ({ image: before }, { configs, scram }) => {
+      if (configs !== before.configs) security.reconfigure(configs.of(ConfigResourceType.BROKER, `${config.nodeId}`))
+      if (scram !== before.scram) listeners.disconnectDeletedUsers(clock)
+    },
+  }
+  loader.addPublisher(publisher)
+  closers.add('security', () => loader.removePublisher(publisher))
+}

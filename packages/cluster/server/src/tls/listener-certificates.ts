@@ -1,0 +1,103 @@
+import { statSync } from 'node:fs'
+import type { SecureContextOptions } from 'node:tls'
+import type { Clock, Logger } from '@ottla/base'
+import { BrokerConfig } from '@ottla/metadata'
+import { openKeyFile, readStores, storeFiles } from './key-stores.ts'
+import { checkReplacement } from './replacement.ts'
+
+/** The time in ms between two looks at the files. They happen when a connection opens. */
+const LOOK_MS = 1000
+
+/** The certificates of one listener. They follow the files and the dynamic configs, unless the new ones are wrong. */
+export class ListenerCertificates {
+  readonly #static: BrokerConfig
+  readonly #listener: string
+  readonly #clock: Clock
+  readonly #logger: Logger
+  #config: BrokerConfig
+  /** The dynamic configs in `#config`, as JSON. */
+  #dynamic = '[]'
+  #context: SecureContextOptions
+  #seen: string
+  #lookAtMs: number
+
+  /** Throws ConfigError. */
+  constructor(config: BrokerConfig, listener: string, clock: Clock, logger: Logger) {
+    this.#static = config
+    this.#config = config
+    this.#listener = listener
+    this.#clock = clock
+    this.#logger = logger
+    this.#context = readStores(config, listener, clock.now())
+    this.#seen = this.#state()
+    this.#lookAtMs = clock.monotonic() + LOOK_MS
+    const open = openKeyFile(config, listener)
+    if (open === null) return
+    logger.log('warn', `all users of this machine can read the private key: run chmod o-r ${open}`, { listener })
+  }
+
+  /** Returns the same object until the certificates change. */
+  readonly context = (): SecureContextOptions => {
+    if (this.#clock.monotonic() >= this.#lookAtMs) this.#look()
+    return this.#context
+  }
+
+  /** Throws ConfigError if these dynamic configs of the node name certificates that must not be used. */
+  check(dynamic: ReadonlyMap<string, string>): void {
+    const own = this.#own(dynamic)
+    if (JSON.stringify(own) !== this.#dynamic) this.#read(this.#with(own))
+  }
+
+  reconfigure(dynamic: ReadonlyMap<string, string>): void {
+    const own = this.#own(dynamic)
+    if (JSON.stringify(own) === this.#dynamic) return
+    this.#dynamic = JSON.stringify(own)
+    this.#config = this.#with(own)
+    this.#look()
+  }
+
+  #own(dynamic: ReadonlyMap<string, string>): [string, string][] {
+    const prefix = `listener.name.${this.#listener.toLowerCase()}.ssl.`
+    const isOwn = (key: string): boolean => key.startsWith(prefix) && /^(key|trust)/.test(key.slice(prefix.length))
+    return [...dynamic].filter(([key]) => isOwn(key)).sort(([a], [b]) => (a < b ? -1 : 1))
+  }
+
+  #with(own: readonly [string, string][]): BrokerConfig {
+    return new BrokerConfig(new Map([...this.#static.properties, ...own]))
+  }
+
+  #read(config: BrokerConfig): SecureContextOptions {
+    const next = readStores(config, this.#listener, this.#clock.now())
+    checkReplacement(config, this.#listener, this.#context, next, this.#clock.now())
+    return next
+  }
+
+  #look(): void {
+    const listener = this.#listener
+    this.#lookAtMs = this.#clock.monotonic() + LOOK_MS
+    const state = this.#state()
+    if (state === this.#seen) return
+    this.#seen = state
+    try {
+      this.#context = this.#read(this.#config)
+      const files = storeFiles(this.#config, listener).join(',')
+      this.#logger.log('info', 'new certificates are in use', { listener, files })
+    } catch (error) {
+      this.#logger.log('error', 'the new certificates cannot be used; the old ones stay in use', { listener, error })
+    }
+  }
+
+  #state(): string {
+    return [this.#dynamic, ...storeFiles(this.#config, this.#listener).map(stateOf)].join()
+  }
+}
+
+function stateOf(file: string): string {
+  try {
+    const { ino, size, mtimeMs } = statSync(file)
+    return `${ino} ${size} ${mtimeMs}`
+  } catch {
+    // Reading the file gives the reason.
+    return 'missing'
+  }
+}

@@ -1,0 +1,64 @@
+/** The checks of new certificates, before they replace those that work. */
+import { X509Certificate } from 'node:crypto'
+import type { SecureContextOptions } from 'node:tls'
+import { type BrokerConfig, ConfigError } from '@ottla/metadata'
+import { certificateOf } from './key-stores.ts'
+import { pkcs12Certificates } from './pkcs12-certificates.ts'
+
+/** Throws ConfigError if clients or nodes that accept the old certificate would refuse the new one (KIP-978). */
+export function checkReplacement(
+  config: BrokerConfig,
+  listener: string,
+  before: SecureContextOptions,
+  after: SecureContextOptions,
+  nowMs: number,
+): void {
+  const [old, next] = [certificateOf(before), certificateOf(after)]
+  const refuse = (why: string): ConfigError => new ConfigError(`listener ${listener}: the new certificate ${why}`)
+  if (old === undefined) return
+  if (next === undefined) throw refuse('is missing')
+  if (next.validFromDate.getTime() > nowMs) throw refuse(`is not valid before ${next.validFromDate.toISOString()}`)
+  const allows = (key: string): boolean => config.ofListener(listener, key) === true
+  if (subjectOf(old).toLowerCase() !== subjectOf(next).toLowerCase() && !allows('ssl.allow.dn.changes')) {
+    throw refuse(`is for ${subjectOf(next)}, not ${subjectOf(old)}: set ssl.allow.dn.changes=true if that is meant`)
+  }
+  const lost = namesOf(old).filter((name) => !namesOf(next).includes(name))
+  if (lost.length > 0 && !allows('ssl.allow.san.changes')) {
+    throw refuse(`lacks the names ${lost.join(', ')}: set ssl.allow.san.changes=true if that is meant`)
+  }
+  const isForNodes = listener === config.interBrokerListenerName || config.controllerListenerNames.includes(listener)
+  if (isForNodes && isTrusted(old, before) && !isTrusted(next, after)) {
+    throw new ConfigError(
+      `listener ${listener}: the truststore would not trust the certificate, so nodes would refuse each other: add the new authority to the truststore first, and remove the old one last`,
+    )
+  }
+}
+
+function subjectOf({ subject }: X509Certificate): string {
+  // Node has no subject for a certificate that has only alternative names.
+  return ((subject as string | undefined) ?? '').replaceAll('\n', ',')
+}
+
+function namesOf({ subjectAltName }: X509Certificate): string[] {
+  return subjectAltName?.split(', ') ?? []
+}
+
+/** Without a truststore, the authorities of the system decide. They are not checked here. */
+function isTrusted(own: X509Certificate, { ca, cert, pfx, passphrase }: SecureContextOptions): boolean {
+  if (ca === undefined) return true
+  const roots = certificatesIn(ca)
+  const others = new Set(certificatesIn(Buffer.isBuffer(pfx) ? pkcs12Certificates(pfx, passphrase ?? '') : cert))
+  const chain = [own]
+  for (const one of chain) {
+    const hasSigned = (issuer: X509Certificate): boolean => one.checkIssued(issuer) && one.verify(issuer.publicKey)
+    if (roots.some((root) => root.raw.equals(one.raw) || hasSigned(root))) return true
+    for (const other of others) if (hasSigned(other) && others.delete(other)) chain.push(other)
+  }
+  return false
+}
+
+function certificatesIn(pem: unknown): X509Certificate[] {
+  const blocks =
+    typeof pem === 'string' ? pem.match(/-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----/g) : null
+  return (blocks ?? []).map((block) => new X509Certificate(block))
+}

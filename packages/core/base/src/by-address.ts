@@ -1,0 +1,33 @@
+/** Connections by the address of their client, oldest first. When a server is full, the busiest address makes room. */
+export class ByAddress<T> {
+  readonly #addresses = new Map<string, Set<T>>()
+  #size = 0
+
+  get size(): number {
+    return this.#size
+  }
+
+  countOf(address: string): number {
+    return this.#addresses.get(address)?.size ?? 0
+  }
+
+  add(address: string, item: T): void {
+    const items = this.#addresses.get(address) ?? new Set()
+    if (!items.has(item)) this.#size++
+    this.#addresses.set(address, items.add(item))
+  }
+
+  delete(address: string, item: T): void {
+    const items = this.#addresses.get(address)
+    if (items?.delete(item) !== true) return
+    this.#size--
+    if (items.size === 0) this.#addresses.delete(address)
+  }
+
+  /** The items of the address that has the most. */
+  busiest(): ReadonlySet<T> {
+    let most = new Set<T>()
+    for (const items of this.#addresses.values()) if (items.size > most.size) most = items
+    return most
+  }
+}

@@ -1,0 +1,56 @@
+/** An IP address as a number, or the first address of a network. */
+export interface IpAddress {
+  readonly bits: 32 | 128
+  readonly value: bigint
+}
+
+export interface IpNetwork extends IpAddress {
+  readonly prefixLength: number
+}
+
+/** Returns null if the string is no IPv4 or IPv6 address. An IPv4-mapped address (`::ffff:10.0.0.1`) gives IPv4. */
+export function parseIpAddress(text: string): IpAddress | null {
+  if (!text.includes(':')) {
+    const value = ipv4(text)
+    return value === null ? null : { bits: 32, value: BigInt(value) }
+  }
+  const value = ipv6(text.split('%', 1)[0]!)
+  if (value === null) return null
+  return value >> 32n === 0xffffn ? { bits: 32, value: value & 0xffff_ffffn } : { bits: 128, value }
+}
+
+/** Parses CIDR notation, such as `10.0.0.0/8`. An address alone is a network of one. Returns null if it is invalid. */
+export function parseIpNetwork(text: string): IpNetwork | null {
+  const [host = '', length, ...rest] = text.split('/', 3)
+  const address = parseIpAddress(host)
+  if (address === null || rest.length > 0) return null
+  if (length === undefined) return { ...address, prefixLength: address.bits }
+  // The prefix of an IPv4-mapped network could count from either beginning.
+  const isMapped = address.bits === 32 && host.includes(':')
+  if (isMapped || !/^\d{1,3}$/.test(length) || Number(length) > address.bits) return null
+  return { ...address, prefixLength: Number(length) }
+}
+
+export function isInNetwork(address: IpAddress | null, network: IpNetwork): boolean {
+  if (address?.bits !== network.bits) return false
+  return (address.value ^ network.value) >> BigInt(network.bits - network.prefixLength) === 0n
+}
+
+function ipv4(text: string): number | null {
+  if (!/^\d{1,3}\.\d{1,3}\.\d{1,3}\.\d{1,3}$/.test(text)) return null
+  const bytes = text.split('.').map(Number)
+  return bytes.some((byte) => byte > 255) ? null : bytes.reduce((sum, byte) => sum * 256 + byte)
+}
+
+function ipv6(text: string): bigint | null {
+  const lastAt = text.lastIndexOf(':') + 1
+  const last = ipv4(text.slice(lastAt))
+  const hex =
+    last === null ? text : `${text.slice(0, lastAt)}${(last >>> 16).toString(16)}:${(last & 0xffff).toString(16)}`
+  const [head = [], tail, ...rest] = hex.split('::', 3).map((part) => (part === '' ? [] : part.split(':', 9)))
+  const zeros = 8 - head.length - (tail?.length ?? 0)
+  if (rest.length > 0 || (tail === undefined ? zeros !== 0 : zeros < 1)) return null
+  const groups = [...head, ...Array.from({ length: zeros }, () => '0'), ...(tail ?? [])]
+  if (!groups.every((group) => /^[\da-f]{1,4}$/i.test(group))) return null
+  return BigInt(`0x${groups.map((group) => group.padStart(4, '0')).join('')}`)
+}

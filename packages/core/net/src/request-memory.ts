@@ -1,0 +1,145 @@
+import type { BufferPool } from './buffer-pool.ts'
+import type { ConnectionLimits } from './limits.ts'
+import type { CloseReason } from './server-connection.ts'
+
+interface Client {
+  /** null before the authentication, so all such connections together have one share. */
+  readonly principal: string | null
+  readonly address: string
+}
+
+export interface MemoryUser extends Client {
+  /** The memory of frames that are incomplete, or wait for earlier requests. Closing the connection frees it. */
+  readonly bufferedBytes: number
+  /** The declared size of the incomplete frame, or 0. */
+  readonly expectedBytes: number
+  /** The time since when these frames wait for the client. Infinity if they wait for memory. */
+  readonly bufferedSince: number
+  /** The size of the requests that are being handled. */
+  readonly requestBytes: number
+  close(reason: CloseReason): void
+}
+
+/** The time in ms for which a count is valid. */
+const COUNT_MS = 20
+/** While the memory is full, a client above its share has this time in ms for a frame. */
+const STALLED_MS = 2000
+/** One count closes connections of at most so many clients. That bounds its work. */
+const CLIENTS_PER_COUNT = 16
+
+/**
+ * Shares out the memory for requests when it is full. Until then nothing is counted, so requests cost nothing more.
+ *
+ * Each principal that uses memory has an equal share, and each of its addresses an equal part of that. The shares add
+ * up to half of the limit. Clients above their share wait, and their stalled frames are closed. A few of their
+ * incomplete frames go on, because only its end frees the memory of a frame.
+ */
+export class RequestMemory {
+  readonly users: Set<MemoryUser> = new Set()
+  readonly #pool: BufferPool
+  /** By principal, the addresses that are above their share. */
+  #aboveShare = new Map<string | null, Set<string>>()
+  /** The connections above their share that may read their incomplete frame to its end. */
+  readonly #finishing = new Set<MemoryUser>()
+  #countedAt = -Infinity
+  #countedBytes = 0
+
+  constructor(pool: BufferPool) {
+    this.#pool = pool
+  }
+
+  /** Call it only while the memory is full. It may close connections, also that of `user`. */
+  review(user: MemoryUser, limits: ConnectionLimits, nowMs: number): 'may-read' | 'above-share' | 'exhausted' {
+    const limit = limits.maxFrameBytesTotal
+    // The largest request must fit, however low the limit is.
+    const room = Math.max(limit, limits.maxRequestBytes)
+    if (nowMs >= this.#countedAt + COUNT_MS || this.#pool.lentBytes > this.#countedBytes + room / 8) {
+      this.#countedAt = nowMs
+      this.#count(limit / 2)
+      this.#closeDownTo(limit / 2, (one) => one.bufferedSince + STALLED_MS <= nowMs && this.#isAboveShare(one))
+      this.#closeDownTo(2 * room, () => true)
+      this.#chooseFinishing(limit / 2, 1.5 * room)
+      this.#countedBytes = this.#pool.lentBytes
+    }
+    if (user.expectedBytes > 0 && (missingOf(user) === 0 || this.#finishing.has(user))) return 'may-read'
+    this.#finishing.delete(user)
+    // Requests of closed connections are in no share.
+    if (this.#pool.lentBytes > 4 * room) return 'exhausted'
+    return this.#pool.lentBytes > limit && this.#isAboveShare(user) ? 'above-share' : 'may-read'
+  }
+
+  #isAboveShare({ principal, address }: Client): boolean {
+    return this.#aboveShare.get(principal)?.has(address) === true
+  }
+
+  #count(sharedBytes: number): void {
+    const bytesOf = (user: MemoryUser): number => user.bufferedBytes + user.requestBytes
+    const principals = Map.groupBy(
+      [...this.users].filter((user) => bytesOf(user) > 0),
+      ({ principal }) => principal,
+    )
+    this.#aboveShare = new Map()
+    for (const [principal, users] of principals) {
+      const addresses = Map.groupBy(users, ({ address }) => address)
+      const share = sharedBytes / principals.size / addresses.size
+      const above = [...addresses].filter(([, own]) => sum(own, bytesOf) > share)
+      this.#aboveShare.set(principal, new Set(above.map(([address]) => address)))
+    }
+  }
+
+  /**
+   * Chooses the frames that fit below `ceiling` bytes of buffered frames, and at least one. Below `floor`, the requests
+   * that are being handled will free enough memory.
+   */
+  #chooseFinishing(floor: number, ceiling: number): void {
+    this.#finishing.clear()
+    const users = [...this.users]
+    let taken = sum(users, ({ bufferedBytes }) => bufferedBytes)
+    if (taken <= floor) return
+    const waiting = users.filter((user) => user.expectedBytes > 0 && this.#isAboveShare(user))
+    for (const user of waiting.sort((a, b) => missingOf(a) - missingOf(b))) {
+      taken += missingOf(user)
+      if (taken > ceiling && this.#finishing.size > 0) return
+      this.#finishing.add(user)
+    }
+  }
+
+  /** Closes the largest frames of the largest client, until the buffered frames of all have at most `limit` bytes. */
+  #closeDownTo(limit: number, mayClose: (user: MemoryUser) => boolean): void {
+    const bytesOf = ({ bufferedBytes }: MemoryUser): number => bufferedBytes
+    let excess = sum([...this.users], bytesOf) - limit
+    if (excess <= 0) return
+    for (let round = 0; round < CLIENTS_PER_COUNT; round++) {
+      const candidates = [...this.users].filter((user) => bytesOf(user) > 0 && mayClose(user))
+      if (candidates.length === 0) return
+      for (const user of largestClient(candidates, bytesOf).sort((a, b) => bytesOf(b) - bytesOf(a))) {
+        excess -= bytesOf(user)
+        user.close({ kind: 'limit', detail: 'its unfinished requests use memory that other clients need' })
+        if (excess <= 0) return
+      }
+    }
+  }
+}
+
+/** Returns the connections of the principal with the largest weight, from its address with the largest weight. */
+export function largestClient<T extends Client>(all: readonly T[], weightOf: (one: T) => number): T[] {
+  const largest = (some: readonly T[], keyOf: (one: T) => string | null): T[] => {
+    let most = { group: [] as T[], weight: 0 }
+    for (const group of Map.groupBy(some, keyOf).values()) {
+      const weight = sum(group, weightOf)
+      if (weight > most.weight) most = { group, weight }
+    }
+    return most.group
+  }
+  const ofPrincipal = largest(all, ({ principal }) => principal)
+  return largest(ofPrincipal, ({ address }) => address)
+}
+
+/** The further memory that the incomplete frame needs. */
+function missingOf({ expectedBytes, bufferedBytes }: MemoryUser): number {
+  return Math.max(0, expectedBytes - bufferedBytes)
+}
+
+function sum<T>(all: readonly T[], numberOf: (one: T) => number): number {
+  return all.reduce((total, one) => total + numberOf(one), 0)
+}

@@ -1,0 +1,56 @@
+import { ByAddress, type Clock, type Timer, type Transport } from '@ottla/base'
+import type { CloseReason } from './server-connection.ts'
+
+/** A connection keeps its place for this time in ms. Otherwise, if many clients connect at once, none could finish. */
+const GRACE_MS = 2000
+
+interface Entry {
+  readonly since: number
+  readonly timer: Timer
+  readonly close: (reason: CloseReason) => void
+}
+
+/** The connections of a listener that are in their TLS handshake or their authentication. */
+export class Unauthenticated {
+  readonly #clock: Clock
+  readonly #entries = new Map<Transport, Entry>()
+  readonly #byAddress = new ByAddress<Entry>()
+
+  constructor(clock: Clock) {
+    this.#clock = clock
+  }
+
+  get size(): number {
+    return this.#entries.size
+  }
+
+  /** `close` is called at the deadline, or to make room. It must lead to `delete`. */
+  add(transport: Transport, deadline: number, close: Entry['close']): void {
+    const since = this.#clock.monotonic()
+    const timer = this.#clock.schedule(Math.max(0, deadline - since), () =>
+      close({ kind: 'timeout', detail: 'the client has not authenticated in time' }),
+    )
+    const entry = { since, timer, close }
+    this.#entries.set(transport, entry)
+    this.#byAddress.add(transport.remote.host, entry)
+  }
+
+  delete(transport: Transport): void {
+    const entry = this.#entries.get(transport)
+    if (entry === undefined) return
+    entry.timer.cancel()
+    this.#entries.delete(transport)
+    this.#byAddress.delete(transport.remote.host, entry)
+  }
+
+  /** Closes the oldest connection of the busiest address for a new one from `ip`. False if the new one has to go. */
+  makeRoom(ip: string): boolean {
+    const busiest = this.#byAddress.busiest()
+    const [oldest] = busiest
+    if (oldest === undefined) return false
+    const hasMore = busiest.size > this.#byAddress.countOf(ip) + 1
+    if (!hasMore && this.#clock.monotonic() < oldest.since + GRACE_MS) return false
+    oldest.close({ kind: 'limit', detail: 'a connection that has not authenticated makes room for a new one' })
+    return true
+  }
+}
