@@ -1,8 +1,20 @@
 /** Lists the partitions in a log directory with their offsets from the checkpoints. */
 import type { Disk } from '@ottla/base'
-import { DELETE_DIR_SUFFIX, FUTURE_DIR_SUFFIX, parsePartitionDir } from './format.ts'
+import {
+  CORRUPT_SUFFIX,
+  DELETE_DIR_SUFFIX,
+  FUTURE_DIR_SUFFIX,
+  LOG_SUFFIX,
+  offsetOfFileName,
+  PARTITION_METADATA_FILE,
+  parsePartitionDir,
+  STRAY_DIR_SUFFIX,
+  SWAP_SUFFIX,
+  suffixedDirName,
+} from './format.ts'
 import type { LoadedOffsets, PartitionName } from './held-logs.ts'
 import type { CheckpointName, LogDir } from './log-dir.ts'
+import type { LogWorld } from './types.ts'
 
 /** The metadata log: Raft opens it. */
 const METADATA_DIR = '__cluster_metadata-0'
@@ -52,4 +64,30 @@ export async function scanDir(disk: Disk, dir: LogDir): Promise<DirScan> {
     partitions.push({ ...partition, name, offsets })
   }
   return { partitions, deleted, future }
+}
+
+/**
+ * Takes away a directory without a segment, and returns true if it did. Its segments were lost, or a crash came before
+ * the first one was created. Either way it counts as a missing log, which does not lead before it is copied again.
+ */
+export async function dropIfNoSegment(
+  { disk, random, logger }: LogWorld,
+  dir: LogDir,
+  found: FoundPartition,
+): Promise<boolean> {
+  const path = `${dir.path}/${found.name}`
+  const names = (await disk.list(path)).map(({ name }) => name)
+  const suffixes = [LOG_SUFFIX, LOG_SUFFIX + CORRUPT_SUFFIX, LOG_SUFFIX + SWAP_SUFFIX]
+  if (names.some((name) => suffixes.some((suffix) => offsetOfFileName(name, suffix) !== null))) return false
+  if (names.every((name) => name.startsWith(PARTITION_METADATA_FILE))) {
+    logger.log('warn', 'a partition has no files; its directory is removed', { dir: path })
+    await disk.removeDir(path)
+  } else {
+    const unique = random.bytes(16).toString('hex')
+    const kept = `${dir.path}/${suffixedDirName(found.topic, found.partition, unique, STRAY_DIR_SUFFIX)}`
+    logger.log('error', 'all segments of a partition are missing; its directory is renamed and kept', { dir: kept })
+    await disk.rename(path, kept)
+  }
+  await disk.syncDir(dir.path)
+  return true
 }

@@ -22,8 +22,9 @@ export class EpochRecovery {
     this.#logStartOffset = logStartOffset
   }
 
-  /** `isNew` means that the log has no segment yet, so a missing checkpoint is correct. */
-  static async load(files: PartitionFiles, isNew: boolean, logStartOffset: number): Promise<EpochRecovery> {
+  static async load(files: PartitionFiles, logStartOffset: number): Promise<EpochRecovery> {
+    // A log without a segment needs no checkpoint.
+    const isNew = files.offsetsOf(LOG_SUFFIX).length === 0
     const bytes = await files.read(LEADER_EPOCH_FILE)
     const entries = bytes === null ? null : parseEpochCheckpoint(bytes.toString('utf8'))
     const epochs = entries === null ? (isNew ? new LeaderEpochs([]) : null) : new LeaderEpochs(entries)
@@ -39,6 +40,13 @@ export class EpochRecovery {
     const [epoch, offset] = [batchLeaderEpoch(buffer, at), batchBaseOffset(buffer, at)]
     this.epochs.assign(epoch, offset)
     if (offset >= this.#logStartOffset && this.epochs.epochForOffset(offset) !== epoch) this.#isWrong = true
+  }
+
+  /** False if the checkpoint could be read, and has another epoch for this batch. */
+  agreesWith(buffer: Buffer, at: number): boolean {
+    const offset = batchBaseOffset(buffer, at)
+    if (!this.isKnown || batchMagic(buffer, at) < 2 || offset < this.#logStartOffset) return true
+    return this.epochs.epochForOffset(offset) === batchLeaderEpoch(buffer, at)
   }
 
   /** Rebuilds the epochs from all batches if a batch contradicted the checkpoint. Returns true if it did. */

@@ -4,8 +4,17 @@
  */
 import type { Uuid } from '@ottla/base'
 import { EpochRecovery } from './epoch-recovery.ts'
-import { CORRUPT_SUFFIX, INDEX_SUFFIX, LOG_SUFFIX, PARTITION_METADATA_FILE, TIME_INDEX_SUFFIX } from './format.ts'
+import {
+  CORRUPT_SUFFIX,
+  INDEX_SUFFIX,
+  LOG_SUFFIX,
+  PARTITION_METADATA_FILE,
+  segmentFileName,
+  TIME_INDEX_SUFFIX,
+} from './format.ts'
 import { type FoundSegments, findSegments } from './found-segments.ts'
+import { type Finding, findGap, restoreStart } from './gaps.ts'
+import { LastBatch } from './last-batch.ts'
 import { LeaderEpochs } from './leader-epochs.ts'
 import { CorruptLogError, PartitionFiles } from './partition-files.ts'
 import { formatPartitionMetadata, parsePartitionMetadata } from './partition-metadata.ts'
@@ -16,7 +25,7 @@ import { scanBatches, scanOf } from './scan.ts'
 import { scanSegment } from './scanned-segment.ts'
 import { Segment } from './segment.ts'
 import type { OpenLogOptions } from './types.ts'
-import { finishSwaps, removeLeftovers } from './unfinished-work.ts'
+import { finishSwaps, removeLeftovers, removeOrphanedIndexes } from './unfinished-work.ts'
 
 export interface LoadedLog {
   /** At least one. The last one is active and open for writing. */
@@ -30,6 +39,7 @@ export interface LoadedLog {
   readonly recoveryPoint: number
   /** The newest producer snapshot on disk. -1 if there is none. */
   readonly lastSnapshotOffset: number
+  readonly finding: Finding | null
 }
 
 /** Throws CorruptLogError and DiskError. */
@@ -42,10 +52,20 @@ export async function loadLog(options: OpenLogOptions): Promise<LoadedLog> {
   await removeLeftovers(files)
   const topicId = await loadTopicId(files, options.topicId ?? null)
 
+  const epochs = await EpochRecovery.load(files, checkpointStart)
+  // The metadata log has no checkpoints. Raft compares it with its snapshots.
+  const hasCheckpoints = options.persistLogStart != null
+  const lostStart = hasCheckpoints ? await restoreStart(files, epochs.epochs, checkpointStart) : null
   const found = await findSegments(files, clock.now())
-  const epochs = await EpochRecovery.load(files, found.segments.length === 0, checkpointStart)
+  const gap = hasCheckpoints ? await findGap(files, found.segments, options) : null
+  // Indexes are created after their segment and removed before it. So the last segment was lost.
+  if (files.offsetsOf(INDEX_SUFFIX).some((base) => base > (found.segments.at(-1)?.baseOffset ?? -1))) {
+    await options.beforeDoubtfulLoss?.()
+  }
+  if (gap?.witness === undefined) await removeOrphanedIndexes(files)
   const producers = new ProducerRecovery(files)
-  if (found.segments.length > 0) await readSegments(options, files, found, epochs, producers)
+  const badEnd = await readSegments(options, files, found, gap?.witness, epochs, producers)
+  const findings = [lostStart, gap, badEnd].filter((finding) => finding !== null)
   if (await epochs.repair(files, found.segments)) {
     logger.log('warn', 'leader-epoch-checkpoint was wrong and is rebuilt from the batches', { dir: files.dir })
   }
@@ -62,6 +82,7 @@ export async function loadLog(options: OpenLogOptions): Promise<LoadedLog> {
   const lastSnapshotOffset = await producers.finish(endOffset)
   await epochs.finish(files, logStartOffset, endOffset)
   await files.flushNames()
+  if (isNew) await files.emptyIndexes(active.baseOffset)
   active.file ??= await disk.open(active.path(files.dir, LOG_SUFFIX), 'write')
   return {
     segments,
@@ -72,6 +93,7 @@ export async function loadLog(options: OpenLogOptions): Promise<LoadedLog> {
     endOffset,
     recoveryPoint: endOffset,
     lastSnapshotOffset,
+    finding: findings.find(({ mayBeCompaction }) => !mayBeCompaction) ?? findings[0] ?? null,
   }
 }
 
@@ -95,28 +117,32 @@ async function loadTopicId(files: PartitionFiles, expected: Uuid | null): Promis
 /**
  * Reads as little as is safe. A segment is scanned if it may contain unflushed bytes or if an index is missing. Others
  * are read only if their batches are needed for the producer state or the epochs. Afterwards the active segment is
- * ready for appends.
+ * ready for appends. Resolves to what is wrong with the last batch.
  */
 async function readSegments(
   options: OpenLogOptions,
   files: PartitionFiles,
   { segments, damaged }: FoundSegments,
+  witness: Segment | undefined,
   epochs: EpochRecovery,
   producers: ProducerRecovery,
-): Promise<void> {
+): Promise<Finding | null> {
   const { cleanShutdown: isClean = false, recoveryPoint = 0, config, world, beforeDoubtfulLoss } = options
-  const active = segments.at(-1)!
+  const active = segments.at(-1)
+  if (active === undefined) return null
+  const last = new LastBatch(epochs.epochs)
   const scanned = new Set(damaged)
   for (const segment of segments) {
     const isIndexed = files.has(segment.baseOffset, INDEX_SUFFIX) && files.has(segment.baseOffset, TIME_INDEX_SUFFIX)
-    const isFlushed = isClean || (segment !== active && segment.nextOffset <= recoveryPoint)
+    const isFlushed = isClean || segment === witness || (segment !== active && segment.nextOffset <= recoveryPoint)
     if (!isIndexed || !isFlushed) scanned.add(segment)
   }
-  if (!scanned.has(active) && !(await resumeSegment(files, active, epochs))) scanned.add(active)
+  if (!scanned.has(active) && !(await resumeSegment(files, active, epochs, recoveryPoint))) scanned.add(active)
   await producers.load(segments.find((segment) => scanned.has(segment))?.baseOffset ?? active.nextOffset, options)
 
   const see = (buffer: Buffer, at: number): ReturnType<typeof producers.see> => {
     epochs.see(buffer, at)
+    last.see(buffer, at)
     return producers.see(buffer, at)
   }
   let previousEpoch = -1
@@ -136,7 +162,9 @@ async function readSegments(
       `${files.dir} ends at offset ${active.nextOffset}, but was flushed up to offset ${recoveryPoint}: records are missing`,
     )
   }
-  if ((options.highWatermark ?? 0) > active.nextOffset) await beforeDoubtfulLoss?.()
+  const { highWatermark = 0 } = options
+  if (Math.max(highWatermark, recoveryPoint) > active.nextOffset) await beforeDoubtfulLoss?.()
+  return scanned.has(active) ? last.judge(active, highWatermark) : null
 }
 
 async function replaySegment(
@@ -169,14 +197,14 @@ async function startAtCheckpoint(
       `${files.dir} ends at offset ${endOffset} after a clean stop, but log-start-offset-checkpoint says that it begins at ${logStartOffset}`,
     )
   }
-  // A crash may have lost unflushed records after the log start.
-  for (const segment of segments) {
-    await segment.file?.close()
-    await files.removeSegment(segment.baseOffset)
-  }
   const segment = new Segment(logStartOffset, world.clock.now())
-  await files.emptyIndexes(logStartOffset)
-  segment.file = await files.disk.open(segment.path(files.dir, LOG_SUFFIX), 'replace')
+  await files.addEmpty(segmentFileName(logStartOffset, LOG_SUFFIX))
+  // A crash may have lost unflushed records after the log start. Another one must not leave the log without a segment.
+  if (segments.length > 0) await files.flushNames()
+  for (const old of segments) {
+    await old.file?.close()
+    await files.removeSegment(old.baseOffset)
+  }
   return [segment]
 }
 
@@ -191,5 +219,6 @@ export function emptyLog(offset: number, topicId: Uuid | null): LoadedLog {
     endOffset: offset,
     recoveryPoint: offset,
     lastSnapshotOffset: -1,
+    finding: null,
   }
 }

@@ -22,6 +22,7 @@ import {
   setLeaderEpoch,
 } from '@ottla/protocol'
 import { BatchValidator } from './batch-validator.ts'
+import { MAX_LEADING_GAP } from './gaps.ts'
 import type { LogCore } from './log-core.ts'
 import type { LogWriter } from './log-writer.ts'
 import { encodeProducerSnapshot } from './producer-snapshot.ts'
@@ -159,7 +160,9 @@ export class LogAppender {
     const previous = log.active
     previous.addLastTimeEntry()
     previous.sealed = true
-    const segment = new Segment(log.endOffset, log.world.clock.now())
+    // A copied batch may follow a gap. The gap belongs to the new segment, or it would look like lost records.
+    const isNear = log.endOffset - previous.nextOffset <= MAX_LEADING_GAP
+    const segment = new Segment(isNear ? previous.nextOffset : log.endOffset, log.world.clock.now())
     segment.pendingSnapshot = encodeProducerSnapshot(log.producers.snapshot())
     log.segments.push(segment)
     log.active = segment

@@ -3,7 +3,7 @@
  * PartitionLog.
  */
 import { assert, type Disk, replaceWhole, type Timer, type Uuid } from '@ottla/base'
-import { LEADER_EPOCH_FILE } from './format.ts'
+import { INDEX_SUFFIX, LEADER_EPOCH_FILE, TIME_INDEX_SUFFIX } from './format.ts'
 import type { LeaderEpochs } from './leader-epochs.ts'
 import type { LoadedLog } from './loader.ts'
 import { LogReader } from './log-reader.ts'
@@ -177,10 +177,10 @@ export class LogCore {
     if (this.active.size === 0) this.recoveryPoint = offset
   }
 
-  foundDamage(problem: string): void {
+  foundDamage(problem: string, message = 'a batch on the disk is damaged'): void {
     if (this.damage !== null) return
     this.damage = problem
-    this.world.logger.log('error', 'a batch on the disk is damaged', { log: this.where, dir: this.dir, problem })
+    this.world.logger.log('error', message, { log: this.where, dir: this.dir, problem })
     this.options.onConditionChanged?.()
   }
 
@@ -223,7 +223,17 @@ export class LogCore {
     await this.reader.forget(segment)
     await segment.file?.close()
     segment.file = null
+    // A power cut must not leave an index without its segment, which would mean that the segment was lost.
+    for (const suffix of [INDEX_SUFFIX, TIME_INDEX_SUFFIX]) await this.disk.remove(segment.path(this.dir, suffix))
+    await this.disk.syncDir(this.dir)
     for (const path of segmentPaths(this.dir, segment)) await this.disk.remove(path)
+  }
+
+  /** Removes the checkpoint of the epochs until the next `writeEpochs`. A start rebuilds it from the batches. */
+  async removeEpochs(): Promise<void> {
+    this.epochs.dirty = true
+    await this.disk.remove(`${this.dir}/${LEADER_EPOCH_FILE}`)
+    await this.disk.syncDir(this.dir)
   }
 
   async writeEpochs(): Promise<void> {

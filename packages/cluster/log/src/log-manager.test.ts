@@ -177,7 +177,13 @@ describe('log manager', () => {
         .catch(() => {})
       await world.clock.runFor(seed / 2)
       world.sim.powerCut({ names: 'any', writes: 'none' })
-      const { state, logStartOffset, endOffset } = (await start(world)).get('t', 0)!
+      const found = (await start(world)).get('t', 0)
+      if (found === null) {
+        // Between the old segments and the new one, the log counts as missing. Nothing is kept aside.
+        expect(world.sim.paths().filter((path) => path.includes('/t-0'))).toEqual([])
+        continue
+      }
+      const { state, logStartOffset, endOffset } = found
       expect([state, logStartOffset === 100], `seed ${seed}`).toEqual(['online', endOffset === 100])
     }
   })

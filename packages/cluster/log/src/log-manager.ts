@@ -4,7 +4,7 @@
  */
 import { DiskError, type Uuid } from '@ottla/base'
 import { type CleanerSettings, DEFAULT_CLEANER_SETTINGS, LogCleaner } from './cleaner/log-cleaner.ts'
-import { type FoundPartition, scanDir } from './dir-scan.ts'
+import { dropIfNoSegment, type FoundPartition, scanDir } from './dir-scan.ts'
 import { DiskRoom } from './disk-room.ts'
 import { DEFAULT_CONCURRENT_FLUSHES, FlushGate } from './flush-gate.ts'
 import { FlushMarkers } from './flush-markers.ts'
@@ -318,6 +318,7 @@ export class LogManager {
   }
 
   async #loadOne(dir: LogDir, found: FoundPartition): Promise<void> {
+    if (await dropIfNoSegment(this.#options.world, dir, found)) return
     const { offsets } = found
     const highWatermark = offsets['replication-offset-checkpoint']
     const logStartOffset = offsets['log-start-offset-checkpoint']

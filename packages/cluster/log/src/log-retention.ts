@@ -143,6 +143,7 @@ export class LogRetention {
       // After a power cut, some removed segments may be back and others not. The log start in the checkpoint hides
       // them.
       const isKept = await this.#keepStart()
+      await this.#keepEpochs()
       for (const segment of gone) {
         if (deleteDelayMs === 0) await log.removeFiles(segment)
         else await this.#removeLater(segment, deleteDelayMs)
@@ -166,6 +167,18 @@ export class LogRetention {
     } catch (error) {
       if (!isNoSpace(error)) throw error
       return false
+    }
+  }
+
+  /** Epochs before the first segment would mean that segments were lost. See `restoreStart`. */
+  async #keepEpochs(): Promise<void> {
+    const log = this.#log
+    if (!log.epochs.dirty) return
+    try {
+      await log.writeEpochs()
+    } catch (error) {
+      if (!isNoSpace(error)) throw error
+      await log.removeEpochs()
     }
   }
 

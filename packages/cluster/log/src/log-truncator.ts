@@ -67,6 +67,8 @@ export class LogTruncator {
     await this.#forgetOldEnd(offset)
     log.tail.clear()
     log.epochs.clear()
+    // Old epochs before the new segment would mean that segments were lost.
+    await log.removeEpochs()
     // Remove the newest file first, so that a crash leaves no gap.
     for (const segment of old.toReversed()) await log.removeFiles(segment)
     // Flush the removals first. Otherwise a power cut could leave old segments beside the new one.
@@ -110,6 +112,7 @@ export class LogTruncator {
     const { disk, dir } = log
     // Remove the newest file first, so that a crash leaves no gap.
     for (const gone of dropped.reverse()) await log.removeFiles(gone)
+    if (dropped.length > 0) await disk.syncDir(dir)
     if (segment.file === null) segment.file = await disk.open(segment.path(dir, LOG_SUFFIX), 'create')
     await segment.file.truncate(position)
     await segment.file.sync()

@@ -139,6 +139,8 @@ export class LogWriter {
     const log = this.#log
     const segment = this.#oldestUnfinished()
     if (segment.file === null || segment.pendingSnapshot !== null) await log.createFiles(segment)
+    // No batch is on the disk before its epoch. So a start can check the epochs of batches, which have no checksum.
+    while (log.epochs.dirty) await log.writeEpochs()
     const file = segment.file!
     const sealed = segment.sealed
     const target = segment.size
@@ -155,7 +157,6 @@ export class LogWriter {
     }
     const flushed = await this.#flushIfDue(segment, offset, sealed)
     if (log.flushedOffset > before) log.notify()
-    if (log.epochs.dirty) await log.writeEpochs()
     if (sealed && segment.writtenSize === segment.size) {
       await this.#finish(segment)
       return true

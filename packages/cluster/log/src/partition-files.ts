@@ -70,9 +70,15 @@ export class PartitionFiles {
   }
 
   async removeSegment(baseOffset: number): Promise<void> {
-    for (const suffix of [LOG_SUFFIX, INDEX_SUFFIX, TIME_INDEX_SUFFIX, TXN_INDEX_SUFFIX]) {
+    for (const suffix of [INDEX_SUFFIX, TIME_INDEX_SUFFIX, TXN_INDEX_SUFFIX, LOG_SUFFIX]) {
       await this.remove(segmentFileName(baseOffset, suffix))
     }
+  }
+
+  async addEmpty(name: string): Promise<void> {
+    await (await this.disk.open(this.path(name), 'replace')).close()
+    this.names.add(name)
+    this.#isChanged = true
   }
 
   /** The content of a small file, or null if it is missing. */

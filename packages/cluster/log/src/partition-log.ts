@@ -10,6 +10,7 @@ import { summaryRules } from './batch-validator.ts'
 import { type Cleanable, findCleanable } from './cleaner/cleanable.ts'
 import { Compaction, type CompactionOptions, type CompactionResult } from './cleaner/compaction.ts'
 import { FileReads } from './file-reads.ts'
+import type { Finding } from './gaps.ts'
 import { keepRecords } from './kept-records.ts'
 import type { EpochEnd } from './leader-epochs.ts'
 import { emptyLog, type LoadedLog, loadLog } from './loader.ts'
@@ -60,11 +61,13 @@ export class PartitionLog {
   readonly #appender: LogAppender
   readonly #retention: LogRetention
   readonly #files: FileReads
+  #finding: Finding | null
 
   private constructor(options: OpenLogOptions, loaded: LoadedLog) {
     this.topic = options.topic
     this.partition = options.partition
     this.#log = new LogCore(options, loaded)
+    this.#finding = loaded.finding
     this.#truncator = new LogTruncator(this.#log)
     this.#writer = new LogWriter(this.#log, this.#truncator)
     this.#appender = new LogAppender(this.#log, this.#writer)
@@ -140,6 +143,17 @@ export class PartitionLog {
   summaryRules(): SummaryRules {
     const { config, where, world } = this.#log
     return summaryRules(config, where, true, world.clock.now())
+  }
+
+  /**
+   * Turns what the start has found into `damage`: missing records, or a changed header. Call it when the settings of
+   * the topic are known, because compaction explains some gaps.
+   */
+  judgeFindings({ cleanupCompact }: LogConfig): void {
+    const finding = this.#finding
+    this.#finding = null
+    if (finding === null || (finding.mayBeCompaction && cleanupCompact)) return
+    this.#log.foundDamage(finding.problem, 'the files of a log are damaged')
   }
 
   /** Applies new settings from the next append on. */

@@ -12,10 +12,15 @@ import { latestOf } from './segment-indexes.ts'
 import { TimeIndex } from './time-index.ts'
 
 /**
- * Makes the segment ready for appends. Returns false if an index or a batch is damaged. Then the segment has to be
- * scanned.
+ * Makes the segment ready for appends. Returns false if an index or a batch is damaged, or if the segment ends after
+ * the recovery point, or with another epoch than the checkpoint. Then the segment has to be scanned.
  */
-export async function resumeSegment(files: PartitionFiles, active: Segment, epochs: EpochRecovery): Promise<boolean> {
+export async function resumeSegment(
+  files: PartitionFiles,
+  active: Segment,
+  epochs: EpochRecovery,
+  recoveryPoint: number,
+): Promise<boolean> {
   const offsetBytes = await files.read(segmentFileName(active.baseOffset, INDEX_SUFFIX))
   const timeBytes = await files.read(segmentFileName(active.baseOffset, TIME_INDEX_SUFFIX))
   const offsetIndex = offsetBytes && OffsetIndex.parse(offsetBytes, active.baseOffset, active.size, Infinity)
@@ -29,7 +34,10 @@ export async function resumeSegment(files: PartitionFiles, active: Segment, epoc
   active.firstTimestamp = active.size === 0 ? -1 : null
   const timesFrom = timeIndex.entries === 0 ? 0 : Math.min(from, offsetIndex.lookup(timeIndex.lastOffset))
   const tail = { ...scanOf(active, from), verifyCrc: true }
-  const seeEpoch = (buffer: Buffer, at: number): void => epochs.see(buffer, at)
+  let areEpochsRight = true
+  const seeEpoch = (buffer: Buffer, at: number): void => {
+    areEpochsRight &&= epochs.agreesWith(buffer, at)
+  }
   // Nearly always both indexes end with the same batch, so one read is enough.
   const isOne = timesFrom === from
   const latest = await latestOf(file, timeIndex, isOne ? tail : scanOf(active, timesFrom), isOne ? seeEpoch : undefined)
@@ -41,6 +49,8 @@ export async function resumeSegment(files: PartitionFiles, active: Segment, epoc
   const isSound =
     end.fault === null &&
     latest.isSound &&
+    areEpochsRight &&
+    (recoveryPoint === 0 || active.nextOffset <= recoveryPoint) &&
     offsetIndex.lastOffset < active.nextOffset &&
     timeIndex.lastOffset < Math.max(active.baseOffset + 1, active.nextOffset)
   if (!isSound) {

@@ -21,7 +21,7 @@ export interface RetentionView {
  * are below the log start. With `cleanup.policy=delete` it can also be removed if its newest record is older than
  * `retention.ms`, or if at least `retention.bytes` remain without it. For a segment without timestamps, the time of the
  * last write to its file counts. Segments with records at or above the high watermark are kept. So is an empty active
- * segment.
+ * segment. Any other empty segment does not keep later ones, because its file may be newer than their records.
  */
 export async function countDeletable(view: RetentionView): Promise<number> {
   const { segments, config, nowMs } = view
@@ -37,9 +37,10 @@ export async function countDeletable(view: RetentionView): Promise<number> {
       drop = nowMs - (latest >= 0 ? latest : await view.modifiedMs(segment)) > config.retentionMs
     }
     if (!drop && excess >= segment.size && excess > 0) drop = true
+    if (!drop && segment.size === 0) continue
     if (!drop) break
     excess -= segment.size
-    deletable++
+    deletable = i + 1
   }
   return deletable
 }

@@ -37,14 +37,17 @@ export async function writeFlushed(disk: Disk, path: string, content: Uint8Array
   }
 }
 
-/** Creates the files of a new segment. The directory is flushed before a record is written. */
+/**
+ * Creates the files of a new segment. The directory is flushed before a record is written, and before the indexes are
+ * created: an index without its segment means that the segment was lost.
+ */
 export async function createSegmentFiles(disk: Disk, dir: string, segment: Segment): Promise<void> {
-  for (const suffix of [INDEX_SUFFIX, TIME_INDEX_SUFFIX]) {
-    await (await disk.open(segment.path(dir, suffix), 'replace')).close()
-  }
   const file = await disk.open(segment.path(dir, LOG_SUFFIX), 'replace')
   await disk.syncDir(dir)
   segment.file = file
+  for (const suffix of [INDEX_SUFFIX, TIME_INDEX_SUFFIX]) {
+    await (await disk.open(segment.path(dir, suffix), 'replace')).close()
+  }
 }
 
 /** The paths of all files of a segment, including the producer snapshot. */

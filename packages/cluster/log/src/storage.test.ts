@@ -109,13 +109,16 @@ describe('durability', () => {
     const shared = { flushGate: gate, tailBudget: new TailBudget(1 << 20) }
     const logs: PartitionLog[] = []
     for (let i = 0; i < 6; i++) logs.push(await openLog(world, { dir: `/logs/t-${i}`, partition: i, shared }))
+    // The first record also waits for the checkpoint of its epoch.
+    for (const log of logs) put(log, 'first')
+    await world.clock.runFor(100)
     for (const log of logs) put(log, 'a')
     await world.clock.runFor(9)
     expect(gate.running).toBe(2)
     await world.clock.runFor(11)
-    expect(logs.filter((log) => log.flushedOffset === 1)).toHaveLength(4)
+    expect(logs.filter((log) => log.flushedOffset === 2)).toHaveLength(4)
     await world.clock.runFor(10)
-    expect(logs.every((log) => log.flushedOffset === 1)).toBe(true)
+    expect(logs.every((log) => log.flushedOffset === 2)).toBe(true)
     expect(gate.running).toBe(0)
   })
 })

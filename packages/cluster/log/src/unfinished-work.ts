@@ -30,6 +30,8 @@ export async function finishSwaps(files: PartitionFiles): Promise<void> {
     const base = offsetOfFileName(targetOf(swap), LOG_SUFFIX)
     if (base !== null) await removeCovered(files, swap, base)
   }
+  // The indexes of replaced segments would look like those of lost ones.
+  if (swapsIn(files).length > 0) await removeOrphanedIndexes(files)
   // Flush the removals first. Otherwise a power cut could bring back an old segment beside the one that replaces it.
   await files.flushNames()
   for (const swap of swapsIn(files)) await files.rename(swap, targetOf(swap))
@@ -62,13 +64,20 @@ async function removeCovered(files: PartitionFiles, swap: string, base: number):
   for (const other of files.offsetsOf(LOG_SUFFIX)) if (other >= base && other < end) await files.removeSegment(other)
 }
 
-/** Removes files that were marked for deletion, unfinished files, and indexes without a segment. */
+/** Removes files that were marked for deletion, and unfinished files. */
 export async function removeLeftovers(files: PartitionFiles): Promise<void> {
   for (const name of files.names) {
     if (name.endsWith(DELETED_SUFFIX) || name.endsWith(CLEANED_SUFFIX) || isOurTemporary(name)) await files.remove(name)
+  }
+}
+
+/** Removes the indexes without a segment. */
+export async function removeOrphanedIndexes(files: PartitionFiles): Promise<void> {
+  for (const name of files.names) {
     for (const suffix of [INDEX_SUFFIX, TIME_INDEX_SUFFIX, TXN_INDEX_SUFFIX]) {
       const base = offsetOfFileName(name, suffix)
-      if (base !== null && !files.has(base, LOG_SUFFIX)) await files.remove(name)
+      if (base === null || files.has(base, LOG_SUFFIX) || files.has(base, LOG_SUFFIX + SWAP_SUFFIX)) continue
+      await files.remove(name)
     }
   }
 }

@@ -60,6 +60,8 @@ export class DirectoryAssignments implements MetadataPublisher {
    * controller knows all replicas that must not lead. Never rejects.
    */
   async registered(): Promise<void> {
+    const { replicas, metadata } = this.#broker
+    for (const log of replicas.logs.logs()) log.judgeFindings(metadata.topicConfig(log.topic).log)
     this.#isRegistered = true
     await this.#report.tell([...this.#broker.replicas.all()].map(localOf))
     this.#missing.clear()

@@ -120,8 +120,9 @@ class Case {
       metrics: new MetricRegistry(),
     }
     const options = { dir: DIR, topic: 't', partition: 0, config: config(this.#settings), world, ...this.#checkpoints }
-    this.#log = await this.#clock.drive(PartitionLog.open(options))
-    check(this.#log.state === 'online', `${this.#name}: ${this.#log.problem?.message}`)
+    this.#log = await this.#clock.drive(PartitionLog.open({ ...options, persistLogStart: async () => {} }))
+    this.#log.judgeFindings({ ...options.config, cleanupCompact: true })
+    check(this.#log.state === 'online' && this.#log.damage === null, `${this.#name}: ${this.#log.damage}`)
   }
 
   /** Everything is flushed and acknowledged afterwards. */

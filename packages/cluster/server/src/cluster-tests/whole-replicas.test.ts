@@ -9,6 +9,13 @@ const SEPARATE: ReadonlyMap<number, Roles> = new Map([[9, 'controller'], ...IDS.
 const SEGMENT = '/kafka/orders-0/00000000000000000000.log'
 const VALUES = Array.from({ length: 20 }, (_, at) => `order ${at}`)
 
+const LAST_OFFSET = Buffer.from('000000000000001300', 'hex')
+
+type Disk = ReturnType<SimCluster['disk']>
+function deleteFiles(disk: Disk, prefix: string): void {
+  for (const path of disk.paths()) if (path.startsWith(prefix)) disk.deleteAtRest(path)
+}
+
 /** Broker 1 leads the topic `orders`, which has VALUES in one batch each. */
 async function start(properties: Record<string, string> = {}, roles = COMBINED, replicas = IDS) {
   const cluster = await SimCluster.format(1, roles, { 'min.insync.replicas': '2', ...properties })
@@ -100,10 +107,16 @@ describe('after a crash of all nodes', () => {
     expect(cluster.leaderOf('orders')).toBe(-1)
   })
 
-  const harms: Record<string, (disk: ReturnType<SimCluster['disk']>) => void> = {
+  const harms: Record<string, (disk: Disk) => void> = {
     'a flipped bit in the last batch': (disk) => disk.flipBit(SEGMENT, 8 * disk.peek(SEGMENT)!.length - 20),
     'a flipped bit in an earlier batch': (disk) => disk.flipBit(SEGMENT, 8 * 70),
     'a deleted partition': (disk) => void disk.removeDir('/kafka/orders-0'),
+    'a flipped leader epoch in the last batch': (disk) =>
+      disk.flipBit(SEGMENT, 8 * (disk.peek(SEGMENT)!.lastIndexOf(LAST_OFFSET) + 14)),
+    'no segment': (disk) => disk.deleteAtRest(SEGMENT),
+    'no file': (disk) => deleteFiles(disk, '/kafka/orders-0/'),
+    'a flipped base offset in the last batch': (disk) =>
+      disk.flipBit(SEGMENT, 8 * (disk.peek(SEGMENT)!.lastIndexOf(LAST_OFFSET) + 6)),
   }
   it.for(Object.keys(harms))('the last leader does not lead with %s', async (harm) => {
     const { cluster } = await start()
@@ -129,6 +142,26 @@ describe('after a crash of all nodes', () => {
     await cluster.clock.runFor(10)
     await startEach(cluster, [2, 3])
     expect(await read(cluster)).toEqual(VALUES)
+  })
+
+  const segmentsOn = (disk: Disk) =>
+    disk
+      .paths()
+      .filter((path) => /orders-0\/\d+\.log$/.test(path))
+      .sort()
+  it.for([0, 1])('the last leader does not lead without its segment %i, and gets it again', async (at) => {
+    const { cluster } = await start({ 'log.roll.ms': '1000' })
+    for (const _ of [1, 2]) await cluster.clock.runFor(2000).then(() => write(cluster))
+    for (const id of IDS) cluster.kill(id)
+    const segments = segmentsOn(cluster.disk(1))
+    expect(segments).toHaveLength(3)
+    deleteFiles(cluster.disk(1), segments[at]!.replace('.log', ''))
+    await cluster.clock.runFor(10)
+    await cluster.startAll()
+    expect(await read(cluster, 22)).toEqual([...VALUES, 'later', 'later'])
+    const bytesOn = (id: number) =>
+      Buffer.concat(segmentsOn(cluster.disk(id)).map((path) => cluster.disk(id).peek(path)!))
+    await cluster.until(() => cluster.isInSync('orders') && bytesOn(1).equals(bytesOn(2)))
   })
 
   it('an empty broker does not lead while the others are down, also after it has crashed again', async () => {
