@@ -1,4 +1,5 @@
-# A cluster of three nodes with a replication factor of 3. Clients inside of Kubernetes use kafka:9092.
+# A cluster of three nodes with a replication factor of 3. Clients in the same namespace use kafka:9092.
+# It has no TLS and no authentication. The chart in deploy/helm has both.
 #   kubectl apply --filename deploy/kubernetes/ottla.yaml
 apiVersion: v1
 kind: Service
@@ -46,6 +47,29 @@ spec:
     matchLabels:
       app.kubernetes.io/name: ottla
 ---
+# Only the nodes reach the controllers, and only pods of this namespace reach the brokers and the metrics.
+apiVersion: networking.k8s.io/v1
+kind: NetworkPolicy
+metadata:
+  name: kafka
+  labels:
+    app.kubernetes.io/name: ottla
+spec:
+  podSelector:
+    matchLabels:
+      app.kubernetes.io/name: ottla
+  policyTypes: [Ingress]
+  ingress:
+    - from:
+        - podSelector:
+            matchLabels:
+              app.kubernetes.io/name: ottla
+    - from:
+        - podSelector: {}
+      ports:
+        - port: 9092
+        - port: 8080
+---
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:
@@ -69,6 +93,8 @@ spec:
         prometheus.io/port: "8080"
     spec:
       terminationGracePeriodSeconds: 180
+      # The service kafka would add variables such as KAFKA_PORT, which become settings.
+      enableServiceLinks: false
       securityContext:
         runAsNonRoot: true
         runAsUser: 1000

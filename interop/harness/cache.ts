@@ -28,6 +28,8 @@ export const pythonSchemaModules: string = join(cacheDir, 'python-schemas')
 export const pythonFileModules: string = join(cacheDir, 'python-files')
 /** OpenTelemetry's own definitions of its messages. */
 export const pythonOtlpModules: string = join(cacheDir, 'python-otlp')
+/** The schemas of Kubernetes, and a parser for YAML. */
+export const pythonKubernetesModules: string = join(cacheDir, 'python-kubernetes')
 
 /** The folder of a package that `install.ts` has from conda-forge. Its programs are in `bin`. */
 export function condaFolder(name: string): string {

@@ -1,16 +1,17 @@
 // Builds the root file system of the container image, and starts it as containers are started: by Testcontainers for
-// Java and for Node, by Compose, by Kubernetes, and without any settings. The network of this program has no connection
-// to the machine. Needs root.
+// Java and for Node, by Compose, by Kubernetes with and without Helm, and without any settings. The network of this
+// program has no connection to the machine. Needs root.
 
 import { execFileSync } from 'node:child_process'
-import { chmodSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs'
+import { chmodSync, mkdirSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
-import { join } from 'node:path'
-import { beforeEach, test } from 'vitest'
+import { dirname, join } from 'node:path'
+import { beforeEach, expect, test } from 'vitest'
 import { rootDir } from '../harness/cache.ts'
 import { cannotMakeNetworks, makePlaces } from '../harness/own-network.ts'
 import { until } from '../harness/process.ts'
 import { Container, type Settings } from './container.ts'
+import { type Pod, parseManifests, plainManifests, podsOf, renderChart } from './manifests.ts'
 
 const LIMIT_MS = 60_000
 const RUN = ['/etc/kafka/docker/run']
@@ -41,8 +42,8 @@ const TESTCONTAINERS: Settings = {
 }
 
 /** Writes a record and reads it again, both through the address that the broker advertises. */
-async function works(container: Container, address: string): Promise<void> {
-  const topic = `--bootstrap-server ${address} --topic orders`
+async function works(container: Container, address: string, login = ''): Promise<void> {
+  const topic = `--bootstrap-server ${address}${login} --topic orders`
   await container.run(`kafka-console-producer ${topic}`, 'a book\n')
   await reads(container, topic)
 }
@@ -74,11 +75,25 @@ async function withContainer(container: Container, check: () => Promise<void>): 
   }
 }
 
+interface Secured {
+  /** The path of the client.properties in each container. */
+  readonly config: string
+  readonly check: (node: Container) => Promise<void>
+}
+
 /**
  * Starts three containers, each in a network of its own, where they know each other by `names`. All must copy the
  * records of the others.
  */
-async function cluster(names: readonly string[], settings: readonly Settings[], address: string): Promise<void> {
+async function cluster(
+  names: readonly string[],
+  pods: readonly Pod[],
+  address: string,
+  secured?: Secured,
+): Promise<void> {
+  const settings = pods.map((pod) => pod.settings)
+  const option = (name: string): string => (secured === undefined ? '' : ` ${name} ${secured.config}`)
+  const login = option('--command-config')
   const hosts = places.map(({ host }, at) => `${host} ${names[at]}\n`).join('')
   writeFileSync(join(root, 'etc', 'hosts'), `127.0.0.1 localhost\n${hosts}`)
   const nodes = places.map(({ namespace }, at) => {
@@ -86,20 +101,27 @@ async function cluster(names: readonly string[], settings: readonly Settings[], 
     // The copies share their files with the image, and each node writes a configuration of its own.
     execFileSync('cp', ['-al', root, own])
     rmSync(join(own, 'opt', 'kafka', 'config', 'server.properties'), { force: true })
+    for (const [path, content] of Object.entries(pods[at]!.files ?? {})) {
+      mkdirSync(dirname(join(own, path)), { recursive: true })
+      writeFileSync(join(own, path), content)
+    }
     return new Container(own, settings[at]!, RUN, namespace)
   })
   try {
     await Promise.all(nodes.map((node) => node.logs('Kafka Server started')))
-    await works(nodes[0]!, address)
+    await works(nodes[0]!, address, login)
     await until('all nodes have a copy', LIMIT_MS, async () => {
-      const described = await nodes[1]!.run(`kafka-topics --bootstrap-server ${address} --describe --topic orders`)
+      const described = await nodes[1]!.run(
+        `kafka-topics --bootstrap-server ${address}${login} --describe --topic orders`,
+      )
       return /Isr: \d,\d,\d/.test(described) ? true : undefined
     })
     const healthy = (): Promise<string> =>
       until('all nodes vote', LIMIT_MS, () =>
-        nodes[1]!.run(`ottla cluster health -b ${address}`).catch(() => undefined),
+        nodes[1]!.run(`ottla cluster health -b ${address}${option('--config')}`).catch(() => undefined),
       )
     await healthy()
+    await secured?.check(nodes[1]!)
     // The first node has begun the cluster. With an empty volume, it must not begin another one.
     await nodes[0]!.kill()
     const data = join(dir, names[0]!, settings[0]!['KAFKA_LOG_DIRS']!)
@@ -107,30 +129,20 @@ async function cluster(names: readonly string[], settings: readonly Settings[], 
     nodes[0] = new Container(join(dir, names[0]!), settings[0]!, RUN, places[0]!.namespace)
     await nodes[0].logs('Kafka Server started')
     await healthy()
-    await reads(nodes[0], `--bootstrap-server ${address} --topic orders`)
+    await reads(nodes[0], `--bootstrap-server ${address}${login} --topic orders`)
   } finally {
     for (const node of nodes) await node.kill()
   }
 }
 
 /** The environment of each service in a Compose file of ours: first the shared settings, and then its own. */
-function composeSettings(file: string): Settings[] {
+function composeSettings(file: string): Pod[] {
   const [shared = '', ...services] = readFileSync(join(rootDir, 'deploy', 'compose', file), 'utf8').split(
     /^ {2}kafka.*:$/m,
   )
   const pairs = (text: string): Settings =>
     Object.fromEntries(Array.from(text.matchAll(/^ +(KAFKA_\w+): "?(.*?)"?$/gm), ([, name, value]) => [name!, value!]))
-  return services.map((service) => ({ ...pairs(shared), ...pairs(service) }))
-}
-
-/** The environment of the pods, as Kubernetes makes it. */
-function podSettings(names: readonly string[]): Settings[] {
-  const manifest = readFileSync(join(rootDir, 'deploy', 'kubernetes', 'ottla.yaml'), 'utf8')
-  const given = Array.from(manifest.matchAll(/- name: (KAFKA_\w+)\n +value: "?(.*?)"?$/gm))
-  return names.map((name, at) => ({
-    KAFKA_NODE_ID: String(at),
-    ...Object.fromEntries(given.map(([, key, value]) => [key!, value!.replaceAll('$(POD_NAME)', name.split('.')[0]!)])),
-  }))
+  return services.map((service) => ({ settings: { ...pairs(shared), ...pairs(service) } }))
 }
 
 const places = reason === null ? makePlaces(3) : []
@@ -185,7 +197,42 @@ test('the three nodes of the Compose file', async () => {
 
 test('the three pods of the Kubernetes manifest', async () => {
   const names = [0, 1, 2].map((at) => `kafka-${at}.kafka-nodes`)
-  await cluster(names, podSettings(names), 'kafka-0.kafka-nodes:9092')
+  await cluster(names, podsOf(parseManifests(plainManifests())), 'kafka-0.kafka-nodes:9092')
+})
+
+test('the three pods of the Helm chart refuse clients without a password', async () => {
+  // The last name is that of the service.
+  const names = [0, 1, 2].map((at) => `kafka-${at}.kafka-nodes.shop.svc${at === 2 ? ' kafka.shop.svc' : ''}`)
+  const pods = podsOf(parseManifests(renderChart()))
+  const config = '/etc/kafka/admin/client.properties'
+  const check = async (node: Container): Promise<void> => {
+    const list = (port: number, lines: readonly string[]): Promise<string> => {
+      const trust = ['ssl.truststore.type=PEM', 'ssl.truststore.location=/etc/kafka/secrets/ca.crt']
+      writeFileSync(join(dir, names[1]!, 'tmp', 'client.properties'), [...trust, ...lines].join('\n'))
+      return node.run(`ottla topic ls -b kafka.shop.svc:${port} --config /tmp/client.properties`)
+    }
+    const alice = (password: string): string[] => [
+      'security.protocol=SASL_SSL',
+      'sasl.mechanism=SCRAM-SHA-512',
+      `sasl.jaas.config=org.apache.kafka.common.security.scram.ScramLoginModule required username="alice" password="${password}";`,
+    ]
+    const user = '--entity-type users --entity-name alice --add-config SCRAM-SHA-512=[password=alice-secret]'
+    await node.run(`kafka-configs --bootstrap-server kafka.shop.svc:9092 --command-config ${config} --alter ${user}`)
+    const seen = await until('alice can log in', LIMIT_MS, () =>
+      list(9092, alice('alice-secret')).catch(() => undefined),
+    )
+    expect(seen).not.toContain('orders')
+    expect(await node.run(`ottla topic ls --config ${config}`)).toContain('orders')
+    await expect(list(9092, alice('wrong'))).rejects.toThrow(/authentication failed/i)
+    await expect(list(9092, ['security.protocol=SSL'])).rejects.toThrow(/closed the connection/)
+    for (const port of [9093, 9094])
+      await expect(list(port, ['security.protocol=SSL'])).rejects.toThrow(/wants a client certificate/)
+    const http = `http://${places[0]!.host}:8080`
+    const headers = { authorization: `Basic ${btoa(`admin:${pods[0]!.settings['ADMIN_PASSWORD']!}`)}` }
+    expect((await fetch(`${http}/readyz`)).status).toBe(200)
+    for (const path of ['/api/topics', '/metrics']) expect((await fetch(http + path, { headers })).status).toBe(403)
+  }
+  await cluster(names, pods, 'kafka.shop.svc:9092', { config, check })
 })
 
 // It changes the scripts of the image, so it is the last one.

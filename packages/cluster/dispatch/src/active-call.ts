@@ -1,7 +1,8 @@
 import type { Clock } from '@ottla/base'
 import type { RequestFrame } from '@ottla/net'
 import type { ApiVersionsResponseApiVersion } from '@ottla/protocol'
-import type { AuditLog, Denial } from './audit.ts'
+import type { AuditLog } from './audit/audit-log.ts'
+import type { Denial } from './audit/requests.ts'
 import type { AllowedNames, Authorizer, Operation, ResourceKind } from './authorization.ts'
 import type { ClientEvents, NotServed } from './client-events.ts'
 import { type ConnectionContext, clientOf } from './connection-context.ts'
@@ -79,6 +80,10 @@ export class ActiveCall implements BaseCall {
     if (audit !== null) {
       const denied = names.filter((name) => !allowed.has(name))
       if (denied.length > 0) this.#denials = [...this.#denials, { operation, kind, names: denied }]
+      const api = kind === 'TOPIC' ? audit.accessApi(this.frame.apiKey, operation) : null
+      if (api !== null) {
+        for (const name of names) if (allowed.has(name)) audit.accessed(api, name, this.principal, this.clientHost)
+      }
     }
     return allowed
   }

@@ -1,4 +1,4 @@
-import type { AuditEvent } from './audit.ts'
+import type { AuditEvent } from './audit/event.ts'
 
 export interface ClientDescription {
   /** The `client.id`. Empty if it is unknown. */

@@ -23,7 +23,8 @@ import {
   writeResponseFrame,
 } from '@ottla/protocol'
 import { ActiveCall, type CallSurroundings } from './active-call.ts'
-import { AUDITED_APIS, type AuditLog } from './audit.ts'
+import type { AuditLog } from './audit/audit-log.ts'
+import { auditCall, FAILED } from './audit/call.ts'
 import { type Authentication, noAuthentication } from './authentication.ts'
 import type { Authorizer } from './authorization.ts'
 import type { ClientEvents } from './client-events.ts'
@@ -91,10 +92,12 @@ export class Dispatcher<Services extends object> implements ConnectionHandler<Co
   open(connection: Connection): ConnectionContext {
     const { local, remote } = connection.transport
     const { principalOf, sasl } = this.#options.authentication ?? noAuthentication
+    const principal = sasl === null ? (principalOf(connection.transport) ?? '') : ''
+    this.#options.audit?.loggedIn('TLS', principal, remote.host)
     return {
       listenerName: connection.listenerName,
       listenerKind: this.#options.listenerKind,
-      principal: sasl === null ? (principalOf(connection.transport) ?? '') : '',
+      principal,
       sasl: sasl === null ? null : new SaslSession(sasl, remote.host),
       clientHost: remote.host,
       clientPort: remote.port,
@@ -176,22 +179,26 @@ export class Dispatcher<Services extends object> implements ConnectionHandler<Co
       this.#close(frame, connection, 'refused', `${row.name}: ${detail}`),
     )
     const call: ActiveCall & Services = Object.assign(active, this.#options.services)
-    const { clock } = this.#options
+    const { clock, audit } = this.#surroundings
     const beganMs = clock.monotonic()
     let busyMs = 0
     const finish = (response: object | null): void => {
+      if (audit !== null) auditCall(audit, active, request, response)
       if (active.refused) return active.release()
-      if (response !== null) this.#audit(row, request, response, active)
       this.#holdBack(active, request, busyMs, response, connection)
       this.#answer(row, frame, frame.apiVersion, response, active)
+    }
+    const fail = (error: unknown): void => {
+      this.#unexpected(row, frame, connection, error, active)
+      if (audit !== null) auditCall(audit, active, request, FAILED)
     }
     try {
       const answered = row.handler.handle(request, call)
       busyMs = clock.monotonic() - beganMs
       if (!(answered instanceof Promise)) return finish(answered)
-      answered.then(finish).catch((error: unknown) => this.#unexpected(row, frame, connection, error, active))
+      answered.then(finish).catch(fail)
     } catch (error) {
-      this.#unexpected(row, frame, connection, error, active)
+      fail(error)
     }
   }
 
@@ -206,16 +213,6 @@ export class Dispatcher<Services extends object> implements ConnectionHandler<Co
     if (delayMs === 0) return
     if (answer?.throttleTimeMs !== undefined) answer.throttleTimeMs = Math.min(delayMs, MAX_THROTTLE_MS)
     connection.mute(Math.min(delayMs, MAX_THROTTLE_MS))
-  }
-
-  #audit(row: Row<Services>, request: object, response: object, call: ActiveCall): void {
-    const { audit } = this.#options
-    if (audit === undefined || audit === null) return
-    const { clientHost, denials, frame } = call
-    if (denials.length === 0 && !AUDITED_APIS.has(frame.apiKey)) return
-    const failedUser = call.connection.sasl?.failedUser ?? null
-    const principal = failedUser === null ? call.principal : `User:${failedUser}`
-    audit.answered({ apiKey: frame.apiKey, api: row.name, request, response, principal, host: clientHost, denials })
   }
 
   #answer(row: Row<Services>, frame: Frame, version: number, response: object | null, call: ActiveCall | null): void {

@@ -1,4 +1,5 @@
-export { type AuditEvent, AuditLog } from './audit.ts'
+export { AuditLog } from './audit/audit-log.ts'
+export { type AuditEvent, type AuditFacts, senderOf } from './audit/event.ts'
 export { ANONYMOUS, type Authentication, noAuthentication } from './authentication.ts'
 export {
   type Access,

@@ -14,7 +14,7 @@
  */
 import type { Address } from '@ottla/base'
 import { type Broker, factsOf } from '@ottla/broker'
-import type { SaslServer } from '@ottla/dispatch'
+import type { AuditLog, SaslServer } from '@ottla/dispatch'
 import type { BrokerConfig, MetadataImage } from '@ottla/metadata'
 import { checkServable, nodeSettingsOf } from './config/settings.ts'
 import { Closers } from './lifecycle/closers.ts'
@@ -114,6 +114,11 @@ export class KafkaNode {
     const { broker } = this.#opened
     if (broker === null) throw new Error(`node ${this.nodeId} is no broker: process.roles=controller`)
     return broker.broker
+  }
+
+  /** The audit log for clients. null if nobody reads it. */
+  get audit(): AuditLog | null {
+    return this.#opened.listeners.audits.get(this.config.isBroker ? 'broker' : 'controller') ?? null
   }
 
   get nodeId(): number {

@@ -112,7 +112,16 @@ export interface OwnAudit {
 }
 
 /** `checked` means that the client only asked whether the change is possible. */
-export type AuditResult = 'done' | 'checked' | 'failed' | 'refused' | 'login failed'
+export type AuditResult =
+  | 'done'
+  | 'checked'
+  | 'failed'
+  | 'refused'
+  | 'login'
+  | 'login failed'
+  | 'access'
+  | 'export'
+  | 'dropped'
 
 export interface AuditEntry {
   /** The broker that got the request. */
@@ -128,9 +137,9 @@ export interface AuditEntry {
   /** For example `User:alice`. Empty before the login. */
   readonly principal: string
   readonly host: string
-  /** The name of Kafka's request, for example `CreateTopics`. */
+  /** The name of Kafka's request, for example `CreateTopics`, or the route of a service. */
   readonly api: string
-  /** The first names of topics, groups, users or settings that the request is about. */
+  /** The resource of the event first. Then the topic of an offset, or the principal of an ACL. */
   readonly names: readonly string[]
   readonly result: AuditResult
   readonly errors: readonly string[]

@@ -47,12 +47,19 @@ it('S57 S59 S61: shows each user what this user may see', async () => {
   for (const path of ['/api/audit', '/api/broker/audit', '/api/broker/charts', '/api/connectors']) {
     expect((await send(path, { headers: { cookie } })).status).toBe(403)
   }
-  const { entries } = (await (await send('/api/audit', { headers: ADMIN })).json()) as { entries: { api: string }[] }
+  await (await send('/api/topics/orders/export', { headers: ADMIN })).text()
+  const { entries } = (await (await send('/api/audit', { headers: ADMIN })).json()) as {
+    entries: { api: string; result: string }[]
+  }
   expect(entries.filter(({ api }) => api === 'CreateTopics')).toMatchObject([
     { principal: 'User:alice', result: 'refused', names: ['orders'] },
     { principal: 'User:admin', result: 'done', names: ['orders'] },
   ])
-  expect(entries.filter(({ api }) => api === 'HTTP')).toMatchObject([{ principal: 'User:alice' }])
+  expect(entries.filter(({ result }) => result === 'login failed')).toMatchObject([{ principal: 'User:alice' }])
+  expect(entries).toContainEqual(expect.objectContaining({ api: 'HTTP', result: 'login', principal: 'User:admin' }))
+  expect(entries).toContainEqual(
+    expect.objectContaining({ result: 'export', principal: 'User:admin', names: ['orders'] }),
+  )
 
   const other = { cookie, origin: 'http://127.0.0.1:1' }
   expect((await send('/api/session', { method: 'DELETE', headers: other })).status).toBe(403)

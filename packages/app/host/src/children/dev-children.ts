@@ -4,6 +4,10 @@ import { Kafka } from '@ottla/client'
 import { openConnect } from '../services/connect-service.ts'
 import type { Service } from '../services/lazy-service.ts'
 import { openRegistry } from '../services/registry-service.ts'
+import { withAudit } from '../services/with-audit.ts'
+import type { openChannel } from './channel.ts'
+
+type Parent = ReturnType<typeof openChannel>
 
 export interface DevChildSettings {
   /** The port that the parent has for this service. */
@@ -21,12 +25,25 @@ const CONNECT_PROPS = {
   'offset.flush.interval.ms': '1000',
 }
 
-export async function openDevRegistry({ address, brokers }: DevChildSettings): Promise<Service> {
-  return await openRegistry({ connect: clientOf(brokers, 'ottla-registry') }, address)
+export async function openDevRegistry({ address, brokers }: DevChildSettings, parent: Parent): Promise<Service> {
+  return reporting(await openRegistry({ connect: clientOf(brokers, 'ottla-registry') }, address), parent)
 }
 
-export async function openDevConnect({ address, brokers, ...rest }: DevChildSettings): Promise<Service> {
-  return await openConnect({ ...rest, connect: clientOf(brokers, 'ottla-connect'), props: CONNECT_PROPS }, address)
+export async function openDevConnect(
+  { address, brokers, ...rest }: DevChildSettings,
+  parent: Parent,
+): Promise<Service> {
+  const options = { ...rest, connect: clientOf(brokers, 'ottla-connect'), props: CONNECT_PROPS }
+  return reporting(await openConnect(options, address), parent)
+}
+
+/** The changes at the service go to the audit log of a broker. */
+function reporting(service: Service, parent: Parent): Service {
+  return {
+    app: withAudit(service.app, (facts) => void parent('record', facts).catch(() => {})),
+    notReady: () => service.notReady?.() ?? null,
+    close: () => service.close(),
+  }
 }
 
 function clientOf(brokers: readonly string[], clientId: string): () => Promise<Kafka> {

@@ -23,7 +23,7 @@ export function nodeConsoleApp({ logger, login, node, serve }: Options): App {
   })
   app.use(async (_, next) => (node() === null ? starting() : (login?.unavailable() ?? (await next()))))
   if (login === null) {
-    app.all('*', ({ env }) => serve(env, { user: null }))
+    app.all('*', ({ env }) => serve(env, { user: null, host: env.incoming.socket.remoteAddress ?? '' }))
     return app
   }
   addSessionRoutes(app, login.sessions)
@@ -34,7 +34,7 @@ export function nodeConsoleApp({ logger, login, node, serve }: Options): App {
       maySeeCluster: login.maySeeCluster(user, env.incoming),
       isAdministrator: login.isAdministrator(user, env.incoming),
     }
-    return await serve(env, { user, rights })
+    return await serve(env, { user, rights, host: login.sessions.clientHostOf(env.incoming) })
   })
   // The pages contain no data. Without a user, they ask for the name and the password.
   app.all('*', ({ env }) => serve(env, null))

@@ -7,6 +7,7 @@ import type { ServerResponse } from 'node:http'
 import type { Clock, Logger, MetricRegistry } from '@ottla/base'
 import type { BrokerEvents } from '@ottla/broker'
 import { MetricHistory, RecentAudit } from '@ottla/console/recorders'
+import { type AuditFacts, senderOf } from '@ottla/dispatch'
 import type { App } from '@ottla/http'
 import {
   authorizerSettings,
@@ -79,7 +80,7 @@ export class LazyConsole {
         this.#clients.add(client)
         events.clientConnected?.(client)
       },
-      audited: (event) => this.#audit.add(event),
+      audited: (event) => this.#audit.add(event, senderOf(event)),
       clientDisconnected: (client) => {
         this.#clients.delete(client)
         events.clientDisconnected?.(client)
@@ -110,6 +111,7 @@ export class LazyConsole {
       facts: () => ({ connections: this.#clients.list(), inFlight: node()!.broker.shares.partitions.deliveries() }),
       history: (spanMs: number) => this.#history.last(spanMs),
       audit: () => this.#audit.entries(),
+      record: (facts: AuditFacts) => node()!.audit?.record(facts),
       log: (...line: Parameters<Logger['log']>) => logger.log(...line),
     }
     const settings = (): ConsolesSettings => settingsOf(node()!)
@@ -153,6 +155,7 @@ function settingsOf({ nodeId, config }: KafkaNode): ConsolesSettings {
     command: ottlaCommand(),
     authorizer: authorizerSettings(config),
     auditTopic: config.properties.get('ottla.audit.topic') || null,
+    allowPlaintextPasswords: nodeSettingsOf(config).allowPlaintextPasswords,
     searchBytesPerSecond: nodeSettingsOf(config).searchBytesPerSecond,
     properties: new Map(config.properties),
   }

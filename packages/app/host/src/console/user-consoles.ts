@@ -3,6 +3,7 @@ import { formatAddress, type Logger, silentLogger } from '@ottla/base'
 import { Kafka } from '@ottla/client'
 import { nodeWorld } from '@ottla/client/internal'
 import { Console, type ConsoleOptions, type OwnBroker, type Rights, SearchLimit, sendPage } from '@ottla/console'
+import type { AuditFacts } from '@ottla/dispatch'
 import { createApp } from '@ottla/http'
 import { NodeClock } from '@ottla/io-node'
 import type { KnownUser, OwnListener } from '@ottla/server'
@@ -13,6 +14,7 @@ import type { Service } from '../services/lazy-service.ts'
 export interface ConsolesSettings extends Pick<ConsoleOptions, 'command' | 'authorizer'> {
   readonly nodeId: number
   readonly auditTopic: string | null
+  readonly allowPlaintextPasswords: boolean
   readonly searchBytesPerSecond: number
   /** Those of the node. They name the certificates for connections to the brokers. */
   readonly properties: ReadonlyMap<string, string>
@@ -29,6 +31,8 @@ export interface Sender {
   /** null if the node has no login. */
   readonly user: KnownUser | null
   readonly rights?: Rights
+  /** The address of the browser. */
+  readonly host: string
 }
 
 type Parent = (name: string, ...args: unknown[]) => Promise<unknown>
@@ -44,7 +48,13 @@ export async function openConsoles(settings: ConsolesSettings, parent: Parent): 
   const app = createApp().all('*', async ({ req, env }) => {
     const sender = JSON.parse(Buffer.from(req.header(SENDER_HEADER)!, 'base64').toString()) as Sender | null
     if (sender === null) return await sendPage(req.path)
-    return await (await consoles.of(sender.user)).app.fetch(req.raw, { ...env, rights: sender.rights })
+    const onExport = (name: string, details: object, error: string | null): void => {
+      const who = { principal: sender.user?.principal ?? 'User:ANONYMOUS', host: sender.host }
+      const event = error?.endsWith('AUTHORIZATION_FAILED') === true ? 'refused' : 'export'
+      const what = { api: 'Export', resource: { type: 'TOPIC', name }, errors: error === null ? [] : [error], details }
+      parent('record', { event, ...who, ...what } satisfies AuditFacts).catch(() => {})
+    }
+    return await (await consoles.of(sender.user)).app.fetch(req.raw, { ...env, rights: sender.rights, onExport })
   })
   return { app, functions: { leave: (user: KnownUser) => consoles.leave(user) }, close: () => consoles.close() }
 }
@@ -135,6 +145,7 @@ class UserConsoles {
       history: (spanMs) => parent('history', spanMs) as ReturnType<OwnBroker['history']>,
       audit: () => parent('audit') as ReturnType<OwnBroker['audit']>,
       auditTopic: this.#settings.auditTopic,
+      allowPlaintextPasswords: this.#settings.allowPlaintextPasswords,
       authorization: user === null ? null : basicHeader(user),
     }
   }

@@ -7,7 +7,7 @@ import { createHash } from 'node:crypto'
 import type { IncomingMessage } from 'node:http'
 import { isDeepStrictEqual } from 'node:util'
 import type { Clock, IpNetwork, Random, Timer } from '@ottla/base'
-import { LoginThrottle, THROTTLED } from '@ottla/dispatch'
+import { type AuditLog, LoginThrottle, THROTTLED } from '@ottla/dispatch'
 import { respond } from '@ottla/http/light'
 import { isFromOtherSite } from '../http/guard.ts'
 import { clientHostOf } from './client-host.ts'
@@ -44,6 +44,8 @@ export interface HttpLoginOptions<U extends HttpUser> {
    * new user object.
    */
   readonly ended?: (user: U) => void
+  /** Gets a login for each new session. */
+  readonly audit?: () => AuditLog | null
   readonly clock: Clock
   readonly random: Random
 }
@@ -138,6 +140,7 @@ export class HttpLogin<U extends HttpUser> {
     const endsAtMs = checkedAtMs + LONGEST_MS
     const session = { name, password, host, user, endsAtMs, checkedAtMs, checking: null, check: null, idle: null }
     this.#sessions.set(key, session)
+    this.#options.audit?.()?.loggedIn('HTTP', session.user.principal, session.host)
     this.#stay(key, session)
     this.#checkLater(key, session)
     if (this.#sessions.size > MAX_SESSIONS) this.#end(this.#spareKey())

@@ -21,6 +21,7 @@ export class NodeLogin {
         return config === undefined ? [] : nodeSettingsOf(config).trustedProxies
       },
       ended,
+      audit: () => node()?.audit ?? null,
       clock,
       random,
     })

@@ -8,8 +8,10 @@ import type { IncomingMessage } from 'node:http'
 import type { IpNetwork } from '@ottla/base'
 import { Kafka, KafkaError, type KafkaOptions } from '@ottla/client'
 import { rightsOfTopics, type TopicRights, topicRights } from '@ottla/client/internal'
-import { NodeClock, NodeRandom, networksOf } from '@ottla/server'
+import { AuditLog } from '@ottla/dispatch'
+import { lineLogger, NodeClock, NodeRandom, networksOf } from '@ottla/server'
 import { CliError } from '../process/cli-error.ts'
+import type { Auditor } from '../services/with-audit.ts'
 import { HttpLogin } from './http-login.ts'
 import { type FindUser, findAmong, hasCredentials, readUsers, type ServiceUser } from './listed-users.ts'
 
@@ -17,13 +19,18 @@ export class ServiceLogin {
   /** The ACLs of this topic decide. null if the users are in a file. */
   readonly #topic: string | null
   readonly #login: HttpLogin<ServiceUser>
+  readonly #audit: AuditLog
 
   private constructor(find: FindUser, topic: string | null, proxies: readonly IpNetwork[]) {
     this.#topic = topic
+    const clock = new NodeClock()
+    const logger = lineLogger(clock, 'info', (line) => process.stderr.write(line)).child('audit')
+    this.#audit = new AuditLog({ clock, logger })
     this.#login = new HttpLogin({
       find,
       trustedProxies: () => proxies,
-      clock: new NodeClock(),
+      audit: () => this.#audit,
+      clock,
       random: new NodeRandom(),
     })
   }
@@ -52,6 +59,11 @@ export class ServiceLogin {
     return new ServiceLogin(find, topic, proxies)
   }
 
+  /** Records the events of a request in the log of this process. */
+  auditor({ principal }: Pick<ServiceUser, 'principal'>, request: IncomingMessage): Auditor {
+    return { principal, host: this.#login.clientHostOf(request), record: (facts) => this.#audit.record(facts) }
+  }
+
   /** Says why the user may not do something. */
   refusal({ principal }: ServiceUser, operation: 'READ' | 'WRITE'): string {
     if (this.#topic === null) return `${principal} may only read, because the file of the users says so`
@@ -65,6 +77,7 @@ export class ServiceLogin {
 
   close(): void {
     this.#login.close()
+    this.#audit.flush()
   }
 }
 

@@ -27,8 +27,10 @@ import {
   nodeSettingsOf,
   SummaryThreads,
 } from '@ottla/server'
+import type { Exchange } from '../children/proxy.ts'
 import { LazyConsole } from '../console/lazy-console.ts'
-import { type HttpServer, startHttp } from '../http/server.ts'
+import { plaintextRefusal, plaintextWarning } from '../http/plaintext-passwords.ts'
+import { type HttpServer, type Served, startHttp } from '../http/server.ts'
 import { otlpSettings } from '../otlp/settings.ts'
 import { CliError, errorText } from '../process/cli-error.ts'
 import { outliveOutput } from '../process/output.ts'
@@ -164,8 +166,10 @@ export class RunningNode {
     return failed ? 1 : 0
   }
 
-  /** The console uses these services, too. */
-  useServices({ registry, connect }: DevServices): void {
+  /** The console uses these services, too. The audit log of the first node that calls it gets their changes. */
+  useServices(services: DevServices): void {
+    const { registry, connect } = services
+    services.audit ??= this.node.audit
     this.#services.push(registry, connect)
     this.#console.registry = registry.url
     this.#console.worker = connect.url
@@ -239,6 +243,13 @@ async function openHttp(
     // Without a login, the console is only for this machine.
     const { login } = webConsole
     const hasConsole = config.isBroker && (login !== null || isLoopback(http.host))
+    const { allowPlaintextPasswords } = nodeSettingsOf(config)
+    if (login !== null && !isLoopback(http.host)) logger.log('warn', plaintextWarning(allowPlaintextPasswords))
+    const refusal = login === null || allowPlaintextPasswords ? () => null : plaintextRefusal
+    const others = async (): Promise<Served> => {
+      const app = await webConsole.app()
+      return { fetch: (request, env) => refusal((env as Exchange).incoming) ?? app.fetch(request, env) }
+    }
     return await startHttp({
       host: http.host,
       port: http.port,
@@ -247,9 +258,11 @@ async function openHttp(
       notReady,
       avoid,
       onKafkaClient,
-      ...(login === null ? {} : { checkReader: login.checkReader }),
       isBehindProxy: nodeSettingsOf(config).trustedProxies.length > 0,
-      ...(hasConsole ? { others: () => webConsole.app() } : {}),
+      ...(login === null
+        ? {}
+        : { checkReader: async (request) => refusal(request) ?? (await login.checkReader(request)) }),
+      ...(hasConsole ? { others } : {}),
     })
   } catch (error) {
     if (!(error instanceof NetworkError)) throw error

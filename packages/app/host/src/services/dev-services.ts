@@ -3,6 +3,7 @@
  * ports, and passes the requests to a child process for each of them.
  */
 import type { Clock, Logger } from '@ottla/base'
+import type { AuditFacts, AuditLog } from '@ottla/dispatch'
 import type { DevChildSettings } from '../children/dev-children.ts'
 import { errorText } from '../process/cli-error.ts'
 import { CONNECT_PORT, REGISTRY_PORT } from './addresses.ts'
@@ -25,6 +26,8 @@ export interface DevServiceOptions {
 export interface DevServices {
   readonly registry: LazyService
   readonly connect: LazyService
+  /** Gets the changes at both services. */
+  audit: AuditLog | null
 }
 
 /** `brokers` is called when a service starts. */
@@ -33,6 +36,7 @@ export async function startDevServices(
   brokers: () => readonly string[],
   world: { readonly clock: Clock; readonly logger: Logger },
 ): Promise<DevServices> {
+  const functions = { record: (facts: AuditFacts) => services.audit?.record(facts) }
   const start = (name: 'registry' | 'connect', port: number): Promise<LazyService> =>
     LazyService.start({ host: HOST, port, errorCode: ERROR_CODES[name] }, async (address) => {
       const { ChildService } = await import('../children/child-service.ts')
@@ -42,7 +46,7 @@ export async function startDevServices(
         connectors: connector,
         runsConnectors: connectors,
       })
-      const child = new ChildService({ name, settings, ...world })
+      const child = new ChildService({ name, settings, functions, ...world })
       await child.open()
       return {
         app: { fetch: (_, env) => child.serve(env as Parameters<typeof child.serve>[0]) },
@@ -54,7 +58,8 @@ export async function startDevServices(
   const defaultPort = (port: number): number => (httpPort === 0 ? 0 : port)
   const registry = await start('registry', registryPort ?? defaultPort(REGISTRY_PORT))
   const connect = await start('connect', connectPort ?? defaultPort(CONNECT_PORT))
-  return { registry, connect }
+  const services: DevServices = { registry, connect, audit: null }
+  return services
 }
 
 /** If this topic exists, somebody has created connectors. */

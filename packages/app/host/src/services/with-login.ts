@@ -2,8 +2,9 @@
 import { type App, createApp, respond } from '@ottla/http'
 import type { Served } from '../http/server.ts'
 import { rightsOf, type ServiceLogin } from '../login/service-login.ts'
+import { audited } from './with-audit.ts'
 
-const NO_RIGHTS = { mayRead: false, mayChange: false, client: undefined }
+const NO_RIGHTS = { principal: '', mayRead: false, mayChange: false, client: undefined }
 
 /**
  * The registry decides by the permissions of the user, because only it knows which requests change something. A request
@@ -15,7 +16,8 @@ export function registryWithLogin(registry: Served, login: ServiceLogin, errorCo
     if (user instanceof Response) return user
     const { mayRead, mayChange, client } = user
     const ofTopics = client === undefined ? {} : { ofTopics: (topics: readonly string[]) => rightsOf(client, topics) }
-    return await registry.fetch(req.raw, { ...env, rights: { mayRead, mayChange, ...ofTopics } })
+    const rights = { mayRead, mayChange, ...ofTopics }
+    return await audited(registry, req.raw, { ...env, rights }, login.auditor(user, env.incoming))
   })
 }
 
@@ -24,8 +26,9 @@ export function connectWithLogin(connect: Served, login: ServiceLogin): App {
     const user = await login.userOf(env.incoming)
     if (user instanceof Response) return user
     const isReading = req.method === 'GET'
-    if (isReading ? user.mayRead : user.mayChange) return await connect.fetch(req.raw, env)
-    return failure(403, 403, login.refusal(user, isReading ? 'READ' : 'WRITE'))
+    const refusing = { fetch: () => failure(403, 403, login.refusal(user, isReading ? 'READ' : 'WRITE')) }
+    const isAllowed = isReading ? user.mayRead : user.mayChange
+    return await audited(isAllowed ? connect : refusing, req.raw, env, login.auditor(user, env.incoming))
   })
 }
 

@@ -11,9 +11,8 @@ import {
   errorInfo,
 } from '@ottla/protocol'
 import { type TopicWriter, writeToTopic } from '../produce/write-to-topic.ts'
+import { AuditQueue } from './audit-queue.ts'
 
-/** Events beyond this size do not wait for the topic. They are still in the log. */
-const MAX_WAITING_BYTES = 16 * 1024 * 1024
 /** Half of the default of `max.message.bytes`, which leaves room for the event that exceeds it. */
 const MAX_BATCH_BYTES = 512 * 1024
 const CREATE_TIMEOUT_MS = 30_000
@@ -25,8 +24,7 @@ export interface AuditTopicOptions extends TopicWriter {
 export class AuditTopic {
   readonly #options: AuditTopicOptions
   readonly #topic: string
-  readonly #waiting: { readonly time: number; readonly value: Buffer }[] = []
-  #waitingBytes = 0
+  readonly #queue = new AuditQueue()
   #isWriting = false
 
   constructor(options: AuditTopicOptions, topic: string) {
@@ -35,20 +33,14 @@ export class AuditTopic {
   }
 
   add(event: AuditEvent): void {
-    if (this.#waitingBytes >= MAX_WAITING_BYTES) return
-    const value = Buffer.from(JSON.stringify(event))
-    this.#waiting.push({ time: event.time, value })
-    this.#waitingBytes += value.length
+    this.#queue.add(event)
     if (!this.#isWriting) void this.#write()
   }
 
   async #write(): Promise<void> {
     this.#isWriting = true
-    while (this.#waiting.length > 0) {
-      let [count, bytes] = [0, 0]
-      while (count < this.#waiting.length && bytes < MAX_BATCH_BYTES) bytes += this.#waiting[count++]!.value.length
-      const events = this.#waiting.splice(0, count)
-      this.#waitingBytes -= bytes
+    while (!this.#queue.isEmpty) {
+      const events = this.#queue.take(MAX_BATCH_BYTES)
       try {
         await this.#createTopic()
         const builder = new BatchBuilder()

@@ -19,6 +19,10 @@ export interface NodeSettings {
   readonly durability: Durability
   /** `ottla.allow.remote.plaintext`: other machines may connect without authentication. */
   readonly allowRemotePlaintext: boolean
+  /** `ottla.http.allow.plaintext.passwords`: HTTP may carry passwords between machines. */
+  readonly allowPlaintextPasswords: boolean
+  /** `ottla.audit.first.access`: the first read and write of each user to each topic is an event. */
+  readonly auditsFirstAccess: boolean
   /** `ottla.disk.timeout.ms`: a disk hangs if one call takes longer. */
   readonly diskTimeoutMs: number
   /** `ottla.scrub.bytes.per.second`: how fast the logs are read in the background to find damage. 0 means never. */
@@ -38,6 +42,8 @@ const OWN_KEYS: ReadonlySet<string> = new Set([
   'ottla.durability',
   'ottla.allow.remote.plaintext',
   'ottla.http.address',
+  'ottla.http.allow.plaintext.passwords',
+  'ottla.audit.first.access',
   'ottla.audit.topic',
   PROXIES,
   DISK_TIMEOUT,
@@ -56,17 +62,15 @@ export function nodeSettingsOf(config: BrokerConfig): NodeSettings {
     }
   }
   const durability = config.properties.get('ottla.durability') ?? 'fsync'
-  const remote = config.properties.get('ottla.allow.remote.plaintext') ?? 'false'
   if (!DURABILITIES.includes(durability as Durability)) {
     throw ConfigError.invalid('ottla.durability', durability, `choose one of ${DURABILITIES.join(', ')}`)
-  }
-  if (remote !== 'true' && remote !== 'false') {
-    throw ConfigError.invalid('ottla.allow.remote.plaintext', remote, 'choose true or false')
   }
   const searchBytesPerSecond = searchLimitOf(SEARCH_LIMIT, config.properties.get(SEARCH_LIMIT))
   return {
     durability: durability as Durability,
-    allowRemotePlaintext: remote === 'true',
+    allowRemotePlaintext: flagOf(config, 'ottla.allow.remote.plaintext'),
+    allowPlaintextPasswords: flagOf(config, 'ottla.http.allow.plaintext.passwords'),
+    auditsFirstAccess: flagOf(config, 'ottla.audit.first.access'),
     searchBytesPerSecond,
     trustedProxies: networksOf(PROXIES, config.properties.get(PROXIES)),
     diskTimeoutMs: diskTimeoutOf(config),
@@ -88,6 +92,12 @@ function scrubLimitOf({ properties }: BrokerConfig): number {
   const value = properties.get(SCRUB_LIMIT)?.trim() ?? '2000000'
   if (/^(?:0|[1-9]\d{4,14})$/.test(value)) return Number(value)
   throw ConfigError.invalid(SCRUB_LIMIT, value, 'write a number of bytes from 10000 on, or 0 for no scrub')
+}
+
+function flagOf({ properties }: BrokerConfig, key: string): boolean {
+  const value = properties.get(key) ?? 'false'
+  if (value !== 'true' && value !== 'false') throw ConfigError.invalid(key, value, 'choose true or false')
+  return value === 'true'
 }
 
 function diskTimeoutOf({ properties }: BrokerConfig): number {

@@ -2,7 +2,7 @@
  * The listeners of a node. All ports are opened first. Each kind of listener answers requests when its part of the node
  * is ready.
  */
-import { type Address, type Clock, type Metrics, silentLogger } from '@ottla/base'
+import { type Address, type Clock, type Metrics, silentLogger, type Uuid } from '@ottla/base'
 import { type AdvertisedListener, AuditTopic, type Broker, brokerHandlers } from '@ottla/broker'
 import { type ControllerServices, controllerHandlers } from '@ottla/controller'
 import {
@@ -26,7 +26,7 @@ import {
   RequestMemory,
   ServerListener,
 } from '@ottla/net'
-import { bindHostOf, isEveryAddress } from '../config/settings.ts'
+import { bindHostOf, isEveryAddress, nodeSettingsOf } from '../config/settings.ts'
 import type { NodeWorld } from '../node-options.ts'
 import { authorizerOf } from '../security/authorizer.ts'
 import { authenticationOf, knowsItsClients, networkOf, protocolCodeOf } from '../security/listener-security.ts'
@@ -203,10 +203,11 @@ export class NodeListeners {
         else await listener.drain(timeoutMs)
       }),
     )
+    this.audits.get(kind)?.flush()
   }
 }
 
-function auditOf(listenerKind: ListenerKind, { config, events, broker, world }: Serving): AuditLog | null {
+function auditOf(listenerKind: ListenerKind, { config, events, broker, world, image }: Serving): AuditLog | null {
   const topic = config.properties.get('ottla.audit.topic') ?? ''
   const auditTopic = topic === '' || broker === null ? null : new AuditTopic(broker, topic)
   const publish = (event: AuditEvent): void => {
@@ -217,7 +218,15 @@ function auditOf(listenerKind: ListenerKind, { config, events, broker, world }: 
   // Without users, a line in the log could not say who it was.
   const auditLogger = knowsItsClients(config) ? world.logger.child('audit') : silentLogger
   const isAudited = knowsItsClients(config) || auditTopic !== null || events.audited !== undefined
-  return isAudited ? new AuditLog(world.clock, auditLogger, publish) : null
+  if (!isAudited) return null
+  const isTopic = (name: string): boolean => image().topics.topic(name) !== undefined
+  return new AuditLog({
+    clock: world.clock,
+    logger: auditLogger,
+    publish,
+    topicName: (id) => image().topics.topicById(id as Uuid)?.name,
+    watchedTopic: nodeSettingsOf(config).auditsFirstAccess ? isTopic : undefined,
+  })
 }
 
 /** Each kind of listener has its own handlers. */

@@ -19,6 +19,7 @@ beforeAll(async () => {
       'authorizer.class.name': 'org.apache.kafka.metadata.authorizer.StandardAuthorizer',
       'super.users': 'User:alice;User:ANONYMOUS',
       'ottla.audit.topic': 'audit',
+      'ottla.audit.first.access': 'true',
     },
     { events: { audited: (event) => audited.push(event) } },
   )
@@ -44,7 +45,7 @@ it('S42: the audit topic gets changes, refused requests and failed logins, witho
     texts.push(String(value))
     const event = JSON.parse(String(value)) as Record<string, unknown>
     events.set(event['event'], event)
-    if (events.size === 3) break
+    if (['change', 'refused', 'login', 'login failed'].every((kind) => events.has(kind))) break
   }
   expect(events.get('change')).toMatchObject({ principal: 'User:alice', api: 'CreateTopics', errors: [] })
   expect(JSON.stringify(events.get('change'))).toContain('orders')
@@ -71,6 +72,20 @@ it('S42: a topic that a producer creates by writing to it is a change of this us
   await using alice = clientOf('alice', 'a')
   audited.length = 0
   await alice.producer().send('returns', { value: 'a book' })
-  const details = { topics: [{ name: 'returns' }], automatic: true }
+  const details = { name: 'returns', automatic: true }
   expect(audited.filter(({ event }) => event === 'change')).toMatchObject([{ principal: 'User:alice', details }])
+})
+
+it('S42: the first write to a topic, a reset of offsets and a deletion are events of their resource', async () => {
+  await using alice = clientOf('alice', 'a')
+  await alice.admin().topics.create({ name: 'payments' })
+  audited.length = 0
+  for (const value of ['1', '2']) await alice.producer().send('payments', { value })
+  await alice.admin().groups.commit('billing', { topic: 'payments', partition: 0, offset: 1 })
+  await alice.admin().topics.delete('payments')
+  expect(audited.filter(({ event, errors }) => event !== 'login' && errors.length === 0)).toMatchObject([
+    { event: 'access', api: 'Produce', resource: { type: 'TOPIC', name: 'payments' } },
+    { api: 'OffsetCommit', resource: { type: 'GROUP', name: 'billing' }, details: { topic: 'payments' } },
+    { api: 'DeleteTopics', resource: { type: 'TOPIC', name: 'payments' } },
+  ])
 })

@@ -76,7 +76,7 @@ export class NodeUsers {
     this.#lastCheck = check.catch(() => {})
     const found = await check
     if ('principal' in found) return found
-    this.#audit?.httpLoginFailed(found.exists ? username : null, clientHost)
+    this.#audit?.loginFailed('HTTP', found.exists ? username : null, clientHost, 'the name or the password is wrong')
     return null
   }
 

@@ -7,18 +7,28 @@ import { json, routes } from './routes.ts'
 
 const MAX_BODY_BYTES = 8 * 1024 * 1024
 
-export function connectApp(worker: Worker): App {
+type Bindings = {
+  /** Called for a request that wants to change something, with its route and the name of its connector. */
+  readonly onChange?: (route: string, type: 'CONNECTOR', name: string | undefined) => void
+}
+
+export function connectApp(worker: Worker): App<Bindings> {
   const connectors = new Connectors(worker)
-  const app = createApi({ onError })
+  const app = createApi<Bindings>({ onError })
   for (const { method, path, run } of routes) {
     app.on(method, path, async (c) => {
       const { req } = c
+      const body = await bodyOf(c)
+      if (method !== 'GET' && !path.endsWith('/validate')) {
+        const name = req.param('connector') ?? (body as { readonly name?: unknown } | null | undefined)?.name
+        c.env.onChange?.(`${method} ${path}`, 'CONNECTOR', typeof name === 'string' ? name : undefined)
+      }
       const result = await run({
         worker,
         connectors,
         path: req.param(),
         query: new URL(req.url).searchParams,
-        body: await bodyOf(c),
+        body,
       })
       return result instanceof Response ? result : json(200, result)
     })
@@ -31,7 +41,7 @@ function onError(error: Error): Response {
   return json(status, { error_code: status, message })
 }
 
-async function bodyOf(c: Context): Promise<unknown> {
+async function bodyOf(c: Context<Bindings>): Promise<unknown> {
   const bytes = await readBody(c, MAX_BODY_BYTES)
   if (bytes.length === 0) return undefined
   if (!/^application\/json\b/.test(c.req.header('content-type') ?? '')) {

@@ -4,7 +4,10 @@ import type { VNode } from 'preact'
 export function Silent({ brokers }: { readonly brokers: readonly number[] }): VNode | null {
   if (brokers.length === 0) return null
   return (
-    <span class="is warn" title="Their consoles do not respond. See ottla.http.address in the server.properties.">
+    <span
+      class="is warn"
+      title="Their consoles do not respond. See ottla.http.address and ottla.http.allow.plaintext.passwords in the server.properties."
+    >
       without {brokers.length === 1 ? 'broker' : 'brokers'} {brokers.join(', ')}
     </span>
   )

@@ -1,6 +1,6 @@
 import type { AllBrokers } from '../brokers/others.ts'
 import { ApiError, type Call, type Route } from '../http/route.ts'
-import type { AuditList, OwnAudit } from '../operation-types.ts'
+import type { AuditEntry, AuditList, OwnAudit } from '../operation-types.ts'
 import { ownBroker } from './clients.ts'
 
 const OWN_PATH = '/api/broker/audit'
@@ -10,7 +10,7 @@ export const auditRoutes: readonly Route[] = [
   {
     method: 'GET',
     path: '/api/audit',
-    summary: 'The newest changes, refused requests and failed logins of all brokers',
+    summary: 'The newest events of the audit logs of all brokers',
     answer: 'AuditList',
     run: async (call): Promise<AuditList> => {
       checkRights(call)
@@ -23,8 +23,8 @@ export const auditRoutes: readonly Route[] = [
         await ownAudit(brokers, cluster.clusterId),
         signal,
       )
-      const entries = known.flatMap((one) => one.entries).sort((a, b) => b.time - a.time || b.id - a.id)
-      return { time: clock.now(), entries: entries.slice(0, MAX_ENTRIES), topic: brokers.self.auditTopic, silent }
+      const entries = newestOfEach(known.flatMap((one) => one.entries))
+      return { time: clock.now(), entries, topic: brokers.self.auditTopic, silent }
     },
   },
   {
@@ -38,6 +38,18 @@ export const auditRoutes: readonly Route[] = [
     },
   },
 ]
+
+/** If there are too many entries, the principal with the most loses its oldest. */
+function newestOfEach(all: readonly AuditEntry[]): AuditEntry[] {
+  const newestFirst = (a: AuditEntry, b: AuditEntry): number => b.time - a.time || b.id - a.id
+  const shares = Map.groupBy(all.toSorted(newestFirst), ({ result, principal }) => `${result} ${principal}`)
+  const ranked = [...shares.values()].flatMap((entries) => entries.map((entry, rank) => ({ entry, rank })))
+  ranked.sort((a, b) => a.rank - b.rank)
+  return ranked
+    .slice(0, MAX_ENTRIES)
+    .map(({ entry }) => entry)
+    .sort(newestFirst)
+}
 
 /** The log names topics and users that the sender may not know otherwise. */
 function checkRights({ isAdministrator }: Call): void {

@@ -12,4 +12,6 @@ export interface OwnBroker {
   readonly auditTopic: string | null
   /** The header for HTTP requests to the other brokers. null if they do not ask for a login. */
   readonly authorization: string | null
+  /** True if that header may go to other machines. The requests have no TLS. */
+  readonly allowPlaintextPasswords?: boolean
 }

@@ -2,7 +2,7 @@ import { createServer } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import type { Admin, ClusterDescription, ConfigSource } from '@ottla/client'
 import { NodeClock } from '@ottla/server'
-import { expect, it, onTestFinished } from 'vitest'
+import { expect, it, onTestFinished, vi } from 'vitest'
 import type { OwnBroker } from './facts.ts'
 import { AllBrokers } from './others.ts'
 
@@ -26,4 +26,27 @@ it('sends the password only to addresses from the files of the brokers', async (
   expect(received).toEqual([])
   await ask('static-broker')
   expect(received).toEqual(['Basic secret'])
+})
+
+it('sends the password to another machine only if a setting allows it', async () => {
+  const sent = vi.spyOn(globalThis, 'fetch').mockImplementation(() => Promise.resolve(new Response('{}')))
+  onTestFinished(() => sent.mockRestore())
+  const brokers = [1, 2].map((id) => ({ id, host: `192.0.2.${id}`, port: 9092, rack: null, isFenced: false }))
+  const cluster = { clusterId: 'c', brokers } as unknown as ClusterDescription
+  const requests = async (value: string, settings: Partial<OwnBroker>): Promise<unknown[]> => {
+    sent.mockClear()
+    const admin = { configs: { describe: () => Promise.resolve([{ entries: [{ value, source: 'static-broker' }] }]) } }
+    const own = { id: 1, facts: () => ({ connections: [], inFlight: [] }), authorization: 'Basic secret', ...settings }
+    const all = new AllBrokers(admin as unknown as Admin, new NodeClock(), own as unknown as OwnBroker)
+    const { signal } = new AbortController()
+    await all.ask(cluster, signal)
+    await all.deleteAtOthers(cluster, '/api/demo', signal)
+    return sent.mock.calls.map(([url]) => url)
+  }
+  const both = ['http://192.0.2.2:8080/api/broker', 'http://192.0.2.2:8080/api/demo']
+  for (const address of ['0.0.0.0:8080', '[::]:8080', '192.0.2.2:8080']) {
+    expect(await requests(address, {})).toEqual([])
+    expect(await requests(address, { allowPlaintextPasswords: true })).toEqual(both)
+    expect(await requests(address, { authorization: null })).toEqual(both)
+  }
 })

@@ -137,7 +137,10 @@ export class AllBrokers {
       const isOnlyThere = LOOPBACK.test(name)
       // Only a broker on the same machine can be reached there. Another one must not get the password.
       if (isOnlyThere && host !== own?.host) continue
-      found.set(id, `${name === '0.0.0.0' || name === '[::]' ? host : name || '127.0.0.1'}:${port!}`)
+      const target = name === '0.0.0.0' || name === '[::]' ? host : name || '127.0.0.1'
+      const { authorization, allowPlaintextPasswords = false } = this.self
+      if (authorization === null || allowPlaintextPasswords || LOOPBACK.test(target))
+        found.set(id, `${target}:${port!}`)
     }
     this.#addresses = found
   }

@@ -3783,7 +3783,19 @@ export const schemas: Readonly<Record<string, object>> = {
         "const": "refused"
       },
       {
+        "const": "login"
+      },
+      {
         "const": "login failed"
+      },
+      {
+        "const": "access"
+      },
+      {
+        "const": "export"
+      },
+      {
+        "const": "dropped"
       }
     ],
     "description": "`checked` means that the client only asked whether the change is possible."
@@ -3818,14 +3830,14 @@ export const schemas: Readonly<Record<string, object>> = {
       },
       "api": {
         "type": "string",
-        "description": "The name of Kafka's request, for example `CreateTopics`."
+        "description": "The name of Kafka's request, for example `CreateTopics`, or the route of a service."
       },
       "names": {
         "type": "array",
         "items": {
           "type": "string"
         },
-        "description": "The first names of topics, groups, users or settings that the request is about."
+        "description": "The resource of the event first. Then the topic of an offset, or the principal of an ACL."
       },
       "result": {
         "$ref": "#/components/schemas/AuditResult"

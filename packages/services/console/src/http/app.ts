@@ -19,8 +19,12 @@ export interface Rights {
   readonly isAdministrator: boolean
 }
 
-/** Without `rights`, a request may do everything. */
-type Bindings = { readonly rights?: Rights }
+type Bindings = {
+  /** Without it, a request may do everything. */
+  readonly rights?: Rights
+  /** Called when an export begins, or fails with `error` before its first record. */
+  readonly onExport?: (topic: string, query: Readonly<Record<string, string>>, error: string | null) => void
+}
 export type ConsoleApp = App<Bindings>
 
 const ALL_RIGHTS: Rights = { maySeeCluster: true, isAdministrator: true }
@@ -29,6 +33,11 @@ export function consoleApp(routes: readonly Route[], surroundings: (rights: Righ
   const app = createApp<Bindings>()
   app.onError((error) => json(...failureOf(error)))
   app.use('/api/*', checkPath)
+  app.get('/api/topics/:topic/export', async (c, next) => {
+    await next()
+    const error = c.error === undefined ? null : failureOf(c.error)[1].error.code
+    c.env.onExport?.(c.req.param('topic'), c.req.query(), error)
+  })
   for (const { method, path, run } of routes) {
     // The table has the notation of OpenAPI.
     app.on(method, path.replace(/\{(\w+)\}/g, ':$1'), async (c) => {

@@ -2,72 +2,96 @@
 import type { AuditEntry, AuditResult } from '../operation-types.ts'
 
 /** An event as the audit topic has it. */
-interface AuditEvent extends Pick<AuditEntry, 'time' | 'principal' | 'host' | 'api' | 'errors'> {
-  readonly event: 'change' | 'refused' | 'login failed'
+interface AuditEvent extends Pick<AuditEntry, 'time' | 'principal' | 'host' | 'api' | 'errors' | 'count'> {
+  readonly event: 'change' | Exclude<AuditResult, 'done' | 'checked' | 'failed'>
+  readonly resource: { readonly type: string; readonly name: string } | null
   readonly details: unknown
 }
 
 export type OwnEntry = Omit<AuditEntry, 'broker'>
 
 /** For each result. So somebody who guesses passwords cannot push the changes out of the list. */
-const MAX_ENTRIES = 500
+const MAX_BYTES = 256 * 1024
+/** What an entry counts besides its strings. */
+const ENTRY_BYTES = 200
 const MAX_DETAILS = 2000
-const MAX_NAMES = 10
-const MAX_NAME_LENGTH = 255
-/** Fields of requests that name what they are about. */
-const NAMING =
-  /^(?:names?|topic|topicNames|resourceName(?:Filter)?|principal(?:Filter)?|entityName|groupId|groupsNames)$/
+/** Fields of the details that name something else than the resource. */
+const NAMING = ['topic', 'principal', 'principalFilter']
+
+/** The entries of one sender with one result. The newest is the last. */
+interface Share {
+  readonly entries: Map<string, OwnEntry>
+  bytes: number
+}
+
+interface Pool {
+  /** By sender. The one with the newest entry is the last. */
+  readonly shares: Map<string, Share>
+  bytes: number
+}
 
 export class RecentAudit {
-  /** In each map, the newest entry is the last. */
-  readonly #entries = new Map<AuditResult, Map<string, OwnEntry>>()
+  readonly #pools = new Map<AuditResult, Pool>()
   #lastId = 0
 
-  add(event: AuditEvent): void {
+  /** If the list is full, the sender with the most bytes loses its oldest entry. */
+  add(event: AuditEvent, sender: string): void {
     const { time, principal, host, api, errors } = event
     const result = resultOf(event)
     const text = typeof event.details === 'string' ? event.details : JSON.stringify(event.details)
     // A slice would keep the whole text in memory.
     const details = text.length > MAX_DETAILS ? `${structuredClone(text.slice(0, MAX_DETAILS))}…` : text
     const id = ++this.#lastId
-    const entries = this.#entries.get(result) ?? new Map<string, OwnEntry>()
-    this.#entries.set(result, entries)
+    const pool = this.#pools.get(result) ?? { shares: new Map<string, Share>(), bytes: 0 }
+    const share = pool.shares.get(sender) ?? { entries: new Map<string, OwnEntry>(), bytes: 0 }
     // Clients repeat a request that fails. That is one entry. Each change has its own, except when a streams
     // application cleans its repartition topics. It does that twice a minute, which would soon fill the list.
-    const names = namesIn(event.details, api)
-    const isCleanup =
-      api === 'DeleteRecords' && names.length > 0 && names.every((name) => name.endsWith('-repartition'))
-    const same = JSON.stringify([principal, host, api, errors, isCleanup ? names : details])
-    const key = result === 'done' && !isCleanup ? String(id) : same
-    const before = entries.get(key)
-    const first = before ?? { id, firstTime: time, count: 0, names }
-    entries.delete(key)
-    entries.set(key, { ...first, count: first.count + 1, time, principal, host, api, errors, result, details })
-    if (entries.size > MAX_ENTRIES) entries.delete(entries.keys().next().value!)
+    const names = namesOf(event)
+    const isCleanup = api === 'DeleteRecords' && names[0]?.endsWith('-repartition') === true
+    const same = JSON.stringify([principal, host, api, errors, names, isCleanup ? '' : details])
+    const key = (result === 'done' && !isCleanup) || result === 'export' ? String(id) : same
+    const first = remove(pool, share, key) ?? { id, firstTime: time, count: 0, names }
+    const entry = { ...first, count: first.count + event.count, time, principal, host, api, errors, result, details }
+    share.entries.set(key, entry)
+    share.bytes += bytesOf(entry)
+    pool.bytes += bytesOf(entry)
+    pool.shares.delete(sender)
+    this.#pools.set(result, pool)
+    pool.shares.set(sender, share)
+    while (pool.bytes > MAX_BYTES) {
+      const [name, largest] = [...pool.shares].reduce((a, b) => (b[1].bytes > a[1].bytes ? b : a))
+      remove(pool, largest, largest.entries.keys().next().value!)
+      if (largest.entries.size === 0) pool.shares.delete(name)
+    }
   }
 
   entries(): OwnEntry[] {
-    return [...this.#entries.values()].flatMap((entries) => [...entries.values()])
+    return [...this.#pools.values()].flatMap(({ shares }) =>
+      [...shares.values()].flatMap((one) => [...one.entries.values()]),
+    )
   }
+}
+
+function remove(pool: Pool, share: Share, key: string): OwnEntry | undefined {
+  const entry = share.entries.get(key)
+  if (entry === undefined) return undefined
+  share.entries.delete(key)
+  share.bytes -= bytesOf(entry)
+  pool.bytes -= bytesOf(entry)
+  return entry
+}
+
+function bytesOf({ principal, api, names, details }: OwnEntry): number {
+  return [principal, api, details, ...names].reduce((sum, one) => sum + Buffer.byteLength(one), ENTRY_BYTES)
 }
 
 function resultOf({ event, errors, details }: AuditEvent): AuditResult {
+  if (errors.length > 0 && (event === 'change' || event === 'export')) return 'failed'
   if (event !== 'change') return event
-  if (errors.length > 0) return 'failed'
   return (details as { readonly validateOnly?: boolean }).validateOnly === true ? 'checked' : 'done'
 }
 
-function namesIn(details: unknown, api: string): string[] {
-  const names = new Set<string>()
-  const visit = (value: unknown, field: string): void => {
-    // The settings of a new topic are only details.
-    if (names.size === MAX_NAMES || (field === 'configs' && api === 'CreateTopics')) return
-    if (Array.isArray(value)) for (const one of value) visit(one, field)
-    else if (typeof value === 'object' && value !== null)
-      for (const [key, one] of Object.entries(value)) visit(one, key)
-    else if (typeof value === 'string' && value !== '' && value.length <= MAX_NAME_LENGTH && NAMING.test(field))
-      names.add(value)
-  }
-  visit(details, '')
-  return [...names]
+function namesOf({ resource, details }: AuditEvent): string[] {
+  const names = [resource?.name, ...NAMING.map((field) => (details as Readonly<Record<string, unknown>>)[field])]
+  return [...new Set(names.filter((name) => typeof name === 'string' && name !== '') as string[])]
 }

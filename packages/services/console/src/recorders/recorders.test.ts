@@ -44,18 +44,18 @@ it('keeps rates as means and times as peaks, and forgets them after a day', () =
   expect(new Set(history.last(DAY).recordsIn)).toEqual(new Set([0]))
 })
 
-it('counts a repeated refusal as one entry, and failed logins do not push out changes', () => {
+it('counts a repeated refusal as one entry, and nobody pushes out the entries of another', () => {
   const audit = new RecentAudit()
-  const who = { principal: 'User:alice', host: '10.0.0.7', errors: [] }
-  const details = { topics: [{ name: 'orders', configs: [{ name: 'retention.ms' }] }] }
-  audit.add({ ...who, time: 1, event: 'change', api: 'CreateTopics', details })
-  audit.add({ ...who, time: 2, event: 'change', api: 'CreateTopics', details: { ...details, validateOnly: true } })
-  for (const time of [3, 4]) audit.add({ ...who, time, event: 'refused', api: 'Fetch', details: [{ names: ['pay'] }] })
-  for (let n = 0; n < 2000; n++) {
-    audit.add({ ...who, host: `host-${n}`, time: 5, event: 'login failed', api: 'SaslAuthenticate', details: 'wrong' })
+  const add = (principal: string, time: number, event: 'change' | 'refused', name: string, details = {}): void => {
+    const rest = { host: '10.0.0.7', api: 'CreateTopics', errors: [], count: 1 }
+    audit.add({ ...rest, principal, time, event, resource: { type: 'TOPIC', name }, details }, principal)
   }
-  expect(audit.entries()).toHaveLength(503)
-  expect(audit.entries().slice(0, 3)).toMatchObject([
+  add('User:alice', 1, 'change', 'orders')
+  add('User:alice', 2, 'change', 'orders', { validateOnly: true })
+  for (const time of [3, 4]) add('User:alice', time, 'refused', 'pay')
+  for (let n = 0; n < 2000; n++) for (const event of ['change', 'refused'] as const) add('User:eve', 5, event, `${n}`)
+  expect(audit.entries().length).toBeLessThan(2500)
+  expect(audit.entries().filter(({ principal }) => principal === 'User:alice')).toMatchObject([
     { result: 'done', names: ['orders'] },
     { result: 'checked' },
     { result: 'refused', names: ['pay'], count: 2, firstTime: 3, time: 4 },

@@ -26,8 +26,12 @@ const routes: readonly Route[] = [
   ...apicurioRoutes,
 ]
 
-/** Without `rights`, a request may do everything. */
-type Bindings = { readonly rights?: Rights }
+type Bindings = {
+  /** Without it, a request may do everything. */
+  readonly rights?: Rights
+  /** Called for a request that wants to change something, with its route and its subject. */
+  readonly onChange?: (route: string, type: 'SUBJECT', name: string | undefined) => void
+}
 export type RegistryApp = App<Bindings>
 
 const EVERYTHING: Rights = { mayRead: true, mayChange: true }
@@ -39,8 +43,18 @@ export function registryApp(registry: Registry, peers: Peers): RegistryApp {
     const paths = [route.path, `/contexts/:context${route.path === '/' ? '' : route.path}`]
     app.on(route.method, paths, async (c) => {
       const type = responseType(c.req.header('accept'))
-      const check = (body: Buffer): Promise<Enforcing> =>
-        authorize(c.env.rights ?? EVERYTHING, route, callOf(c, registry, route, body))
+      // A request with a ticket is not checked here. The registry that has forwarded it reports it, with its user.
+      const check = (body: Buffer): Promise<Enforcing> => {
+        const call = callOf(c, registry, route, body)
+        if (route.changes === true) {
+          c.env.onChange?.(
+            `${route.method} ${route.path}`,
+            'SUBJECT',
+            route.subjects?.(call)[0] ?? call.path['subject'],
+          )
+        }
+        return authorize(c.env.rights ?? EVERYTHING, route, call)
+      }
       let enforcing = await ticketOf(peers, c.req.raw)
       if (route.hasSubjectInBody !== true) enforcing ??= await check(Buffer.alloc(0))
       const bytes = await readBody(c, MAX_BODY_BYTES)

@@ -1,4 +1,4 @@
-/** Who has changed the cluster, who was refused, and which logins have failed. */
+/** Who has logged in, who has changed or exported what, and who was refused. */
 import type { VNode } from 'preact'
 import type { AuditEntry, AuditList } from '../../../src/operation-types.ts'
 import { count, moment, plural, UNKNOWN } from '../../format.ts'
@@ -50,8 +50,13 @@ const KINDS = [
   { id: 'done', label: 'Changes' },
   { id: 'failed', label: 'Errors' },
   { id: 'refused', label: 'Refused' },
+  { id: 'read', label: 'Access' },
+  { id: 'login', label: 'Logins' },
   { id: 'login failed', label: 'Failed logins' },
 ]
+
+/** The results that are in the tab of another name. */
+const TABS: Readonly<Record<string, string>> = { access: 'read', export: 'read', dropped: 'failed' }
 
 export function Audit(): VNode {
   const { data, error } = useLive<AuditList>('/api/audit').value
@@ -75,7 +80,7 @@ export function Audit(): VNode {
           {data?.entries.length === 0 ? (
             <Empty
               title="Nothing has happened yet"
-              text="An entry appears when somebody changes the cluster, is refused, or has a wrong password."
+              text="An entry appears when somebody logs in, changes the cluster, exports records, or is refused."
             />
           ) : (
             (data !== null || error === null) && <Entries all={data?.entries ?? null} />
@@ -116,10 +121,10 @@ function Entries({ all }: { readonly all: readonly AuditEntry[] | null }): VNode
     all?.filter(
       (entry) =>
         ['', userOf(entry)].includes(query('user')) &&
-        isWanted(actionOf(entry), entry.api, entry.principal, entry.host, entry.details),
+        isWanted(actionOf(entry), entry.api, entry.principal, entry.host, entry.details, ...entry.names),
     ) ?? null
   const withResult = (id: string): AuditEntry[] | null =>
-    found?.filter(({ result }) => id === '' || result === id) ?? null
+    found?.filter(({ result }) => id === '' || (TABS[result] ?? result) === id) ?? null
   const shown = withResult(query('result'))
   const chosen = all?.find((entry) => keyOf(entry) === query('entry'))
   const users = [...new Set([query('user'), ...(all ?? []).map(userOf)])].filter(Boolean).sort()

@@ -8,16 +8,16 @@ import { JsonTree } from '../../parts/json-tree.tsx'
 import { actionOf } from './words.ts'
 
 export function Entry({ entry }: { readonly entry: AuditEntry }): VNode {
-  const { time, firstTime, count: times, principal, host, broker, api, errors, result, details } = entry
+  const { time, firstTime, count: times, principal, host, broker, api, names, errors, details } = entry
   const facts = [
     ['Time', moment(time)],
     ['Repeated', times > 1 ? `${count(times)} times since ${moment(firstTime)}` : ''],
     ['User', principal],
     ['Address', host],
-    ['Request', `${api} to broker ${broker}`],
+    ['About', names.join(', ')],
+    ['Request', api === '' ? '' : `${api} to broker ${broker}`],
     ['Errors', errors.join(', ')],
   ].filter(([, value]) => value !== '')
-  const json = parseJson(details)
   return (
     <aside class="detail" aria-label="Selected entry">
       <div class="bar">
@@ -33,13 +33,17 @@ export function Entry({ entry }: { readonly entry: AuditEntry }): VNode {
           </li>
         ))}
       </ul>
-      <h3>
-        {result === 'login failed'
-          ? 'Reason'
-          : details.startsWith('[')
-            ? 'Missing permissions'
-            : 'The request, without values'}
-      </h3>
+      {details !== '{}' && <Details entry={entry} />}
+    </aside>
+  )
+}
+
+function Details({ entry: { result, details } }: { readonly entry: AuditEntry }): VNode {
+  const json = parseJson(details)
+  const title = details.startsWith('[') ? 'Missing permissions' : 'The request, without values'
+  return (
+    <>
+      <h3>{result === 'login failed' ? 'Reason' : result === 'dropped' ? 'The kind of the dropped events' : title}</h3>
       {json === null ? (
         <pre class="data" tabIndex={0}>
           {details}
@@ -47,6 +51,6 @@ export function Entry({ entry }: { readonly entry: AuditEntry }): VNode {
       ) : (
         <JsonTree json={json} />
       )}
-    </aside>
+    </>
   )
 }

@@ -1,0 +1,170 @@
+{{- $host := printf "$(POD_NAME).%s" (include "ottla.domain" .) }}
+{{- if and (not .Values.tls.existingSecret) (ne .Values.tls.subject "CN=node") }}
+{{- fail "tls.subject describes your own certificate: set tls.existingSecret too" }}
+{{- end }}
+apiVersion: apps/v1
+kind: StatefulSet
+metadata:
+  name: {{ .Release.Name }}
+  labels: {{- include "ottla.labels" . | nindent 4 }}
+spec:
+  serviceName: {{ .Release.Name }}-nodes
+  replicas: {{ .Values.replicas }}
+  # The nodes elect a leader together, so none of them can be ready alone.
+  podManagementPolicy: Parallel
+  selector:
+    matchLabels: {{- include "ottla.selector" . | nindent 6 }}
+  template:
+    metadata:
+      labels: {{- include "ottla.labels" . | nindent 8 }}
+      annotations:
+        # A change of the config restarts one node after the other.
+        checksum/config: {{ toJson .Values.config | sha256sum | quote }}
+    spec:
+      terminationGracePeriodSeconds: 180
+      automountServiceAccountToken: false
+      # A service with the name kafka would add variables such as KAFKA_PORT, which become settings.
+      enableServiceLinks: false
+      securityContext:
+        runAsNonRoot: true
+        runAsUser: 1000
+        runAsGroup: 1000
+        fsGroup: 1000
+        fsGroupChangePolicy: OnRootMismatch
+        seccompProfile:
+          type: RuntimeDefault
+      imagePullSecrets: {{ toJson .Values.imagePullSecrets }}
+      nodeSelector: {{ toJson .Values.nodeSelector }}
+      tolerations: {{ toJson .Values.tolerations }}
+      topologySpreadConstraints:
+        - maxSkew: 1
+          topologyKey: kubernetes.io/hostname
+          whenUnsatisfiable: ScheduleAnyway
+          labelSelector:
+            matchLabels: {{- include "ottla.selector" . | nindent 14 }}
+      containers:
+        - name: kafka
+          image: {{ .Values.image | quote }}
+          imagePullPolicy: {{ .Values.imagePullPolicy }}
+          securityContext:
+            allowPrivilegeEscalation: false
+            capabilities:
+              drop: [ALL]
+          ports:
+            - name: clients
+              containerPort: 9092
+            - name: controller
+              containerPort: 9093
+            - name: nodes
+              containerPort: 9094
+            - name: http
+              containerPort: 8080
+          env:
+            - name: POD_NAME
+              valueFrom:
+                fieldRef:
+                  fieldPath: metadata.name
+            - name: KAFKA_NODE_ID
+              valueFrom:
+                fieldRef:
+                  fieldPath: metadata.labels['apps.kubernetes.io/pod-index']
+            - name: ADMIN_PASSWORD
+              valueFrom:
+                secretKeyRef:
+                  name: {{ include "ottla.adminSecret" . }}
+                  key: password
+            - name: CLUSTER_ID
+              value: {{ include "ottla.clusterId" . | quote }}
+            - name: KAFKA_PROCESS_ROLES
+              value: broker,controller
+            - name: KAFKA_LOG_DIRS
+              value: /var/lib/kafka/data/logs
+            # The first one begins the cluster, and the others join. A node with an emptied volume joins again.
+            - name: KAFKA_CONTROLLER_QUORUM_BOOTSTRAP_SERVERS
+              value: {{ include "ottla.controllers" . }}
+            - name: KAFKA_CONTROLLER_QUORUM_AUTO_JOIN_ENABLE
+              value: "true"
+            # Clients authenticate with a password. Nodes use NODES and CONTROLLER, with their certificate.
+            - name: KAFKA_LISTENERS
+              value: CLIENTS://:9092,CONTROLLER://:9093,NODES://:9094
+            - name: KAFKA_ADVERTISED_LISTENERS
+              value: CLIENTS://{{ $host }}:9092,CONTROLLER://{{ $host }}:9093,NODES://{{ $host }}:9094
+            - name: KAFKA_LISTENER_SECURITY_PROTOCOL_MAP
+              value: CLIENTS:SASL_SSL,CONTROLLER:SSL,NODES:SSL
+            - name: KAFKA_CONTROLLER_LISTENER_NAMES
+              value: CONTROLLER
+            - name: KAFKA_INTER_BROKER_LISTENER_NAME
+              value: NODES
+            - name: KAFKA_SSL_CLIENT_AUTH
+              value: required
+            - name: KAFKA_SSL_KEYSTORE_TYPE
+              value: PEM
+            - name: KAFKA_SSL_KEYSTORE_LOCATION
+              value: /etc/kafka/secrets/tls-combined.pem
+            - name: KAFKA_SSL_TRUSTSTORE_TYPE
+              value: PEM
+            - name: KAFKA_SSL_TRUSTSTORE_LOCATION
+              value: /etc/kafka/secrets/ca.crt
+            # admin uses PLAIN, so the Secret is the only place of its password. Other users are in the cluster.
+            - name: KAFKA_SASL_ENABLED_MECHANISMS
+              value: SCRAM-SHA-512,PLAIN
+            - name: KAFKA_LISTENER_NAME_CLIENTS_PLAIN_SASL_JAAS_CONFIG
+              value: org.apache.kafka.common.security.plain.PlainLoginModule required user_admin="$(ADMIN_PASSWORD)";
+            - name: KAFKA_LISTENER_NAME_CLIENTS_SCRAM___SHA___512_SASL_JAAS_CONFIG
+              value: org.apache.kafka.common.security.scram.ScramLoginModule required;
+            - name: KAFKA_AUTHORIZER_CLASS_NAME
+              value: org.apache.kafka.metadata.authorizer.StandardAuthorizer
+            - name: KAFKA_SUPER_USERS
+              value: {{ printf "User:admin;User:%s" .Values.tls.subject | quote }}
+          startupProbe:
+            httpGet:
+              path: /readyz
+              port: http
+            periodSeconds: 2
+            failureThreshold: 450
+          readinessProbe:
+            httpGet:
+              path: /readyz
+              port: http
+            periodSeconds: 5
+          livenessProbe:
+            httpGet:
+              path: /healthz
+              port: http
+            periodSeconds: 10
+            timeoutSeconds: 5
+            failureThreshold: 6
+          resources: {{ toJson .Values.resources }}
+          volumeMounts:
+            - name: data
+              mountPath: /var/lib/kafka/data
+            - name: config
+              mountPath: /mnt/shared/config
+            - name: tls
+              mountPath: /etc/kafka/secrets
+            - name: admin
+              mountPath: /etc/kafka/admin
+      volumes:
+        - name: config
+          configMap:
+            name: {{ .Release.Name }}-config
+        # 288 is the mode 0440.
+        - name: tls
+          secret:
+            secretName: {{ include "ottla.tlsSecret" . }}
+            defaultMode: 288
+        - name: admin
+          secret:
+            secretName: {{ include "ottla.adminSecret" . }}
+            defaultMode: 288
+  volumeClaimTemplates:
+    - metadata:
+        name: data
+      spec:
+        accessModes: [ReadWriteOnce]
+        {{- with .Values.storage.className }}
+        storageClassName: {{ quote . }}
+        {{- end }}
+        resources:
+          requests:
+            storage: {{ .Values.storage.size | quote }}

@@ -1,0 +1,50 @@
+# Build deploy/image/Dockerfile, and push the image to your registry.
+image: ottla
+imagePullPolicy: IfNotPresent
+imagePullSecrets: []
+
+# Each node is a broker and a controller. Before you lower the number, move the partitions and remove the controller.
+replicas: 3
+
+# Empty: an id from the namespace and the name of the release. It must not change while the volumes exist.
+clusterId: ""
+
+# Lines of server.properties. The chart sets the listeners, the quorum, the keystore and the authorizer itself.
+config:
+  default.replication.factor: 3
+  min.insync.replicas: 2
+
+tls:
+  # A Secret with the keys tls-combined.pem (private key and certificate) and ca.crt.
+  # Empty: the chart makes a certificate for ten years, and keeps it at each upgrade.
+  existingSecret: ""
+  # The subject of the certificate in that Secret. Whoever has a certificate with it from ca.crt is a super user.
+  subject: CN=node
+
+admin:
+  # A Secret with the key password, for the super user admin. The password must not contain " or \.
+  # Empty: the chart makes a random password, and keeps it at each upgrade.
+  existingSecret: ""
+
+networkPolicy:
+  enabled: true
+  # Who may connect to port 9092, as peers of a NetworkPolicy. The default is every pod of the namespace.
+  clients:
+    - podSelector: {}
+  # Who may connect to port 8080, besides the nodes. The probes need no rule.
+  http: []
+
+storage:
+  size: 10Gi
+  # Empty: the default class of the cluster.
+  className: ""
+
+resources:
+  requests:
+    cpu: 500m
+    memory: 1Gi
+  limits:
+    memory: 2Gi
+
+nodeSelector: {}
+tolerations: []

@@ -1,0 +1,74 @@
+// Checks the Helm chart and the plain manifests with Helm and the schemas of Kubernetes. `image.test.ts` starts their
+// pods.
+import { expect, test } from 'vitest'
+import { CHART, dataOf, helm, parseManifests, plainManifests, renderChart, withManifests } from './manifests.ts'
+
+const MONITORING = [{ namespaceSelector: { matchLabels: { 'kubernetes.io/metadata.name': 'monitoring' } } }]
+const OWN_VALUES = {
+  replicas: 5,
+  imagePullSecrets: [{ name: 'registry' }],
+  config: { 'log.segment.bytes': 1 << 30, 'auto.create.topics.enable': false, 'compression.type': 'zstd' },
+  tls: { existingSecret: 'own-tls', subject: 'CN=kafka,O=Shop' },
+  admin: { existingSecret: 'own-admin' },
+  networkPolicy: { clients: [], http: MONITORING },
+  storage: { className: 'fast' },
+  nodeSelector: { disk: 'ssd' },
+  tolerations: [{ key: 'kafka', operator: 'Exists' }],
+}
+
+function validate(yaml: string): void {
+  withManifests(
+    yaml,
+    "import kubernetes_validate\nfor one in manifests: kubernetes_validate.validate(one, '1.37', strict=True)",
+  )
+}
+
+function ingressOf(yaml: string): unknown {
+  return parseManifests(yaml).find(({ kind }) => kind === 'NetworkPolicy')?.spec?.ingress
+}
+
+test('helm lint finds nothing', () => {
+  expect(helm('lint', '--strict', CHART)).toContain('0 chart(s) failed')
+})
+
+test('all manifests fit the schemas of Kubernetes', () => {
+  for (const yaml of [renderChart(), renderChart(OWN_VALUES), plainManifests()]) validate(yaml)
+  expect(() => validate(renderChart({ resources: { limit: {} } }))).toThrow(/'limit' was unexpected/)
+})
+
+test('the chart refuses wrong values', () => {
+  expect(() => renderChart({ replicas: 2 })).toThrow(/replicas/)
+  expect(() => renderChart({ tls: { secret: 'own-tls' } })).toThrow(/'secret' not allowed/)
+  expect(() => renderChart({ tls: { subject: 'CN=kafka' } })).toThrow(/set tls.existingSecret too/)
+})
+
+test('only the nodes reach the ports of the nodes, and an empty list allows nobody', () => {
+  const from = (matchLabels: object): object => ({ from: [{ podSelector: { matchLabels } }] })
+  const name = { 'app.kubernetes.io/name': 'ottla' }
+  const nodes = from({ ...name, 'app.kubernetes.io/instance': 'kafka' })
+  const clients = { from: [{ podSelector: {} }], ports: [{ port: 9092 }] }
+  expect(ingressOf(renderChart())).toEqual([nodes, clients])
+  expect(ingressOf(renderChart(OWN_VALUES))).toEqual([nodes, { from: MONITORING, ports: [{ port: 8080 }] }])
+  expect(ingressOf(plainManifests())).toEqual([from(name), { ...clients, ports: [{ port: 9092 }, { port: 8080 }] }])
+})
+
+test('each installation has its own password and key, unless it brings Secrets', () => {
+  const [one, other] = [parseManifests(renderChart()), parseManifests(renderChart())]
+  for (const name of ['kafka-admin', 'kafka-tls'])
+    expect(dataOf(one, 'Secret', name)).not.toEqual(dataOf(other, 'Secret', name))
+  expect(dataOf(one, 'ConfigMap', 'kafka-ca')).toEqual({ 'ca.crt': dataOf(one, 'Secret', 'kafka-tls')['ca.crt'] })
+  const own = renderChart(OWN_VALUES)
+  expect(own).not.toMatch(/kind: Secret|kafka-admin|kafka-tls/)
+  expect(renderChart(OWN_VALUES)).toBe(own)
+})
+
+test('values of all types become lines of server.properties', () => {
+  const file = dataOf(parseManifests(renderChart(OWN_VALUES)), 'ConfigMap', 'kafka-config')['server.properties']!
+  expect(file.trim().split('\n').slice(1)).toEqual([
+    'auto.create.topics.enable=false',
+    'compression.type=zstd',
+    'default.replication.factor=3',
+    'log.segment.bytes=1073741824',
+    'min.insync.replicas=2',
+  ])
+})

@@ -1,0 +1,60 @@
+/** The events that wait for the audit topic. Each sender has a share of the queue. */
+import { type AuditEvent, senderOf } from '@ottla/dispatch'
+
+const SHARE_BYTES = 8 * 1024 * 1024
+/** If all senders together have so much waiting, each has only the small share. */
+const QUEUE_BYTES = 32 * 1024 * 1024
+const SMALL_SHARE_BYTES = 64 * 1024
+
+export interface Waiting {
+  readonly time: number
+  readonly sender: string
+  readonly value: Buffer
+}
+
+export class AuditQueue {
+  readonly #waiting: Waiting[] = []
+  /** By sender. */
+  readonly #bytes = new Map<string, number>()
+  /** For each sender whose events did not fit, the event that says so. */
+  readonly #dropped = new Map<string, AuditEvent>()
+  #allBytes = 0
+
+  get isEmpty(): boolean {
+    return this.#waiting.length === 0
+  }
+
+  add(event: AuditEvent): void {
+    const sender = senderOf(event)
+    const limit = this.#allBytes < QUEUE_BYTES ? SHARE_BYTES : SMALL_SHARE_BYTES
+    if ((this.#bytes.get(sender) ?? 0) < limit) return this.#push(sender, event)
+    const principal = sender === event.principal ? sender : ''
+    const count = (this.#dropped.get(sender)?.count ?? 0) + event.count
+    const rest = { api: '', resource: null, errors: [], details: { from: 'the audit topic' } }
+    this.#dropped.set(sender, { time: event.time, event: 'dropped', principal, host: event.host, ...rest, count })
+  }
+
+  /** Removes the oldest events, until they have `maxBytes` or more. */
+  take(maxBytes: number): Waiting[] {
+    let [count, bytes] = [0, 0]
+    while (count < this.#waiting.length && bytes < maxBytes) bytes += this.#waiting[count++]!.value.length
+    const taken = this.#waiting.splice(0, count)
+    for (const { sender, value } of taken) this.#count(sender, -value.length)
+    for (const [sender, event] of this.#dropped) this.#push(sender, event)
+    this.#dropped.clear()
+    return taken
+  }
+
+  #push(sender: string, event: AuditEvent): void {
+    const value = Buffer.from(JSON.stringify(event))
+    this.#waiting.push({ time: event.time, sender, value })
+    this.#count(sender, value.length)
+  }
+
+  #count(sender: string, bytes: number): void {
+    const own = (this.#bytes.get(sender) ?? 0) + bytes
+    if (own === 0) this.#bytes.delete(sender)
+    else this.#bytes.set(sender, own)
+    this.#allBytes += bytes
+  }
+}

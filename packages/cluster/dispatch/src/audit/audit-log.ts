@@ -1,0 +1,235 @@
+/**
+ * The audit log: who has logged in, who has changed what, and who was refused. A successful change or export is
+ * always recorded. Any client can cause the other events at will, so each sender has a share of bytes for each kind.
+ */
+import { abridged, abridgedString, type Clock, type Logger, type Timer } from '@ottla/base'
+import { ApiKey } from '@ottla/protocol'
+import { ANONYMOUS } from '../authentication.ts'
+import { isCommit, type TopicName } from './changes.ts'
+import { type AuditEvent, type AuditFacts, hasChanged, senderOf } from './event.ts'
+import { type AuditedRequest, changeOutcomes, refusalOutcomes, withoutSecrets } from './requests.ts'
+
+/** At the end of this time in ms, repeats and dropped events are reported, and all shares are new. */
+const WINDOW_MS = 60_000
+const SHARE_BYTES = 256 * 1024
+/** After all senders together have used so much in a window, each has only the small share. */
+const WINDOW_BYTES = 16 * 1024 * 1024
+const SMALL_SHARE_BYTES = 4096
+const MAX_NAME = 1000
+/** With more pairs of user and topic, all are forgotten, and their next access is an event again. */
+const MAX_ACCESSES = 100_000
+
+const MESSAGES: Readonly<Record<AuditEvent['event'], readonly ['info' | 'warn', string]>> = {
+  change: ['info', 'a client tried to change the cluster'],
+  refused: ['warn', 'a request was refused'],
+  login: ['info', 'a client has logged in'],
+  'login failed': ['warn', 'a login failed'],
+  access: ['info', 'a user has used a topic for the first time'],
+  export: ['info', 'a user has exported records'],
+  dropped: ['warn', 'events were dropped, because their sender has caused too many'],
+}
+
+export interface AuditOptions {
+  readonly clock: Clock
+  readonly logger: Logger
+  /** Gets each event that the logger gets. */
+  readonly publish?: (event: AuditEvent) => void
+  readonly topicName?: TopicName
+  /** Returns whether a topic exists. With it, the first read and write of each user to each topic is an event. */
+  readonly watchedTopic?: ((name: string) => boolean) | undefined
+}
+
+interface Share {
+  readonly first: Pick<AuditFacts, 'event' | 'principal' | 'host'>
+  bytes: number
+  dropped: number
+}
+
+interface Repeats {
+  last: AuditEvent
+  /** The repeats that are not reported yet. */
+  count: number
+}
+
+export class AuditLog {
+  readonly #options: AuditOptions
+  readonly #shares = new Map<string, Share>()
+  readonly #repeats = new Map<string, Repeats>()
+  readonly #accesses = new Set<string>()
+  #windowBytes = 0
+  #timer: Timer | null = null
+
+  constructor(options: AuditOptions) {
+    this.#options = options
+  }
+
+  /** For a request for which `isChange` is true. */
+  changed(audited: AuditedRequest): void {
+    const { apiKey, api, principal, host } = audited
+    for (const outcome of changeOutcomes(audited, this.#options.topicName ?? (() => undefined))) {
+      const facts = { principal, host, api, ...outcome }
+      if (isCommit(apiKey) && hasChanged(facts)) this.#committed(this.#eventOf(facts))
+      else this.record(facts)
+    }
+  }
+
+  /** For another request, if the client did not have a permission. */
+  denied(audited: AuditedRequest): void {
+    const { api, principal, host } = audited
+    for (const outcome of refusalOutcomes(audited)) this.record({ principal, host, api, ...outcome })
+  }
+
+  /** For a topic that a client has created by using it. The event looks like that of a CreateTopics request. */
+  createdAutomatically(name: string, principal: string, host: string): void {
+    const [resource, details] = [
+      { type: 'TOPIC', name },
+      { name, automatic: true },
+    ]
+    this.record({ event: 'change', principal, host, api: 'CreateTopics', resource, errors: [], details })
+  }
+
+  loggedIn(api: 'SaslAuthenticate' | 'TLS' | 'HTTP', principal: string, host: string): void {
+    if (principal === '' || principal === ANONYMOUS) return
+    this.record({ event: 'login', principal, host, api, resource: null, errors: [], details: {} })
+  }
+
+  /** `user` is null if there is no such user. */
+  loginFailed(api: 'SaslAuthenticate' | 'HTTP', user: string | null, host: string, reason: string): void {
+    const [principal, errors] = [user === null ? '' : `User:${user}`, ['SASL_AUTHENTICATION_FAILED']]
+    this.record({ event: 'login failed', principal, host, api, resource: null, errors, details: reason })
+  }
+
+  /** Returns the name of the API if its permitted requests must be passed to `accessed`, or null. */
+  accessApi(apiKey: number, operation: string): string | null {
+    if (this.#options.watchedTopic === undefined) return null
+    if (operation === 'WRITE') return apiKey === ApiKey.Produce ? 'Produce' : null
+    return operation === 'READ' && (apiKey === ApiKey.Fetch || apiKey === ApiKey.ShareFetch) ? 'Fetch' : null
+  }
+
+  accessed(api: string, name: string, principal: string, host: string): void {
+    const key = `${api} ${name} ${principal}`
+    if (this.#accesses.has(key) || !this.#options.watchedTopic!(name)) return
+    const resource = { type: 'TOPIC', name }
+    if (this.#accesses.size >= MAX_ACCESSES) this.#accesses.clear()
+    if (this.record({ event: 'access', principal, host, api, resource, errors: [], details: {} }))
+      this.#accesses.add(key)
+  }
+
+  /** Returns false if the event is dropped. */
+  record(facts: AuditFacts): boolean {
+    if (hasChanged(facts) || (facts.event === 'export' && facts.errors.length === 0))
+      return this.#emit(this.#eventOf(facts))
+    const share = this.#shareOf(facts)
+    // This comes first, so that a request with thousands of names costs little.
+    if (this.#isFull(share)) {
+      share.dropped++
+      return false
+    }
+    const event = this.#eventOf(facts)
+    const key = JSON.stringify({ ...event, time: 0 })
+    const before = this.#repeats.get(key)
+    if (before !== undefined) {
+      before.last = event
+      before.count++
+      return true
+    }
+    this.#use(share, Buffer.byteLength(key))
+    // Clients repeat refused requests many times a second, and some log in for each request.
+    if (event.event === 'refused' || event.event === 'login') this.#repeats.set(key, { last: event, count: 0 })
+    return this.#emit(event)
+  }
+
+  /** Reports the repeats and the dropped events now. Call it last, because it also stops the timer. */
+  flush(): void {
+    this.#timer?.cancel()
+    this.#timer = null
+    for (const repeats of this.#repeats.values()) this.#report(repeats)
+    for (const { first, dropped: count } of this.#shares.values()) {
+      if (count === 0) continue
+      const principal = senderOf(first) === first.principal ? first.principal : ''
+      const facts = { principal, host: first.host, api: '', resource: null, errors: [], details: { of: first.event } }
+      this.#emit({ ...this.#eventOf({ event: 'dropped', ...facts }), count })
+    }
+    this.#repeats.clear()
+    this.#shares.clear()
+    this.#windowBytes = 0
+  }
+
+  /**
+   * A consumer that assigns its partitions itself commits like a tool that resets offsets, but all the time. So after
+   * its first commit in a window, only a step back is reported at once.
+   */
+  #committed(event: AuditEvent): void {
+    const key = JSON.stringify({ ...event, time: 0 }, (name, value: unknown) => (VARYING.has(name) ? 0 : value))
+    const before = this.#repeats.get(key)
+    if (before === undefined) {
+      const share = this.#shareOf(event)
+      if (!this.#isFull(share)) this.#repeats.set(key, { last: event, count: 0 })
+      this.#use(share, Buffer.byteLength(key))
+      this.#emit(event)
+      return
+    }
+    const earlier = offsetsOf(before.last)
+    // The end of a long list of partitions is cut off, so a step back would not show there.
+    const mayGoBack = offsetsOf(event).some((offset, at) => offset === undefined || offset < earlier[at]!)
+    if (mayGoBack) this.#report(before)
+    before.last = event
+    before.count++
+    if (mayGoBack) this.#report(before)
+  }
+
+  #report(repeats: Repeats): void {
+    if (repeats.count > 0) this.#emit({ ...repeats.last, count: repeats.count })
+    repeats.count = 0
+  }
+
+  #shareOf({ event, principal, host }: AuditFacts): Share {
+    const first = { event, principal, host }
+    const key = `${event} ${senderOf(first)}`
+    if (!this.#shares.has(key)) this.#shares.set(key, { first, bytes: 0, dropped: 0 })
+    this.#timer ??= this.#options.clock.schedule(WINDOW_MS, () => this.flush())
+    return this.#shares.get(key)!
+  }
+
+  #isFull({ bytes }: Share): boolean {
+    return bytes >= (this.#windowBytes < WINDOW_BYTES ? SHARE_BYTES : SMALL_SHARE_BYTES)
+  }
+
+  #use(share: Share, bytes: number): void {
+    share.bytes += bytes
+    this.#windowBytes += bytes
+  }
+
+  #eventOf({ event, principal, host, api, resource, errors, details }: AuditFacts): AuditEvent {
+    return {
+      time: this.#options.clock.now(),
+      event,
+      principal: abridgedString(principal, MAX_NAME),
+      host,
+      api: abridgedString(api, MAX_NAME),
+      resource: resource === null ? null : { type: resource.type, name: abridgedString(resource.name, MAX_NAME) },
+      errors,
+      details: abridged(withoutSecrets(details)),
+      count: 1,
+    }
+  }
+
+  #emit(event: AuditEvent): true {
+    const { principal, host, api, resource, errors, details, count } = event
+    const [level, message] = hasChanged(event)
+      ? (['info', 'a client has changed the cluster'] as const)
+      : MESSAGES[event.event]
+    const about = resource === null ? {} : { resource: `${resource.type}:${resource.name}` }
+    const fields = { principal, host, api, ...about, errors: errors.join(), details, ...(count > 1 ? { count } : {}) }
+    this.#options.logger.log(level, message, fields)
+    this.#options.publish?.(event)
+    return true
+  }
+}
+
+const VARYING: ReadonlySet<string> = new Set(['committedOffset', 'committedLeaderEpoch'])
+
+function offsetsOf({ details }: AuditEvent): (number | undefined)[] {
+  const { partitions = [] } = details as { readonly partitions?: readonly { readonly committedOffset?: number }[] }
+  return partitions.map(({ committedOffset }) => committedOffset)
+}

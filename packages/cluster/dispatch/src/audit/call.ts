@@ -1,0 +1,29 @@
+import { ApiKey, apiInfo, ErrorCode, type SaslAuthenticateResponse } from '@ottla/protocol'
+import type { ActiveCall } from '../active-call.ts'
+import type { AuditLog } from './audit-log.ts'
+import { type Fields, isChange } from './changes.ts'
+
+/** Stands for the response of a request that failed unexpectedly. It may be partly executed. */
+export const FAILED: object = { errorCode: ErrorCode.UNKNOWN_SERVER_ERROR }
+
+/** Records the events of a finished request. `response` is null if the client gets none. */
+export function auditCall(audit: AuditLog, call: ActiveCall, request: object, response: object | null): void {
+  const { frame, connection, principal, clientHost: host, denials } = call
+  const { apiKey } = frame
+  if (apiKey === ApiKey.SaslAuthenticate) {
+    const { errorCode, errorMessage } = response as SaslAuthenticateResponse
+    const { sasl } = connection
+    if (errorCode === ErrorCode.SASL_AUTHENTICATION_FAILED) {
+      audit.loginFailed('SaslAuthenticate', sasl!.failedUser, host, errorMessage ?? '')
+    } else if (errorCode === ErrorCode.NONE && sasl!.admits(ApiKey.SaslHandshake)) {
+      // A session admits a handshake again only after the last message of its login.
+      audit.loggedIn('SaslAuthenticate', connection.principal, host)
+    }
+    return
+  }
+  const changes = isChange(apiKey, request as Fields, call.clientId)
+  if (!changes && denials.length === 0) return
+  const audited = { apiKey, api: apiInfo(apiKey)!.name, request, response, principal, host, denials }
+  if (changes) audit.changed({ ...audited, response: response ?? FAILED })
+  else audit.denied(audited)
+}

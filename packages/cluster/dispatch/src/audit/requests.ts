@@ -1,0 +1,117 @@
+/** Makes the events for a request from its response. */
+import { ErrorCode, errorInfo } from '@ottla/protocol'
+import type { Operation, ResourceKind } from '../authorization.ts'
+import { changesOf, type Fields, type TopicName } from './changes.ts'
+import type { AuditFacts } from './event.ts'
+
+/** A permission that the client does not have. */
+export interface Denial {
+  readonly operation: Operation
+  readonly kind: ResourceKind
+  readonly names: readonly string[]
+}
+
+export interface AuditedRequest {
+  readonly apiKey: number
+  readonly api: string
+  readonly request: object
+  /** null if the client gets none. */
+  readonly response: object | null
+  readonly principal: string
+  readonly host: string
+  readonly denials: readonly Denial[]
+}
+
+type Outcome = Pick<AuditFacts, 'event' | 'resource' | 'errors' | 'details'>
+
+interface Missing {
+  readonly operation: Operation
+  readonly kind: ResourceKind
+  readonly name: string
+}
+
+const REFUSALS: Readonly<Record<ResourceKind, number>> = {
+  TOPIC: ErrorCode.TOPIC_AUTHORIZATION_FAILED,
+  GROUP: ErrorCode.GROUP_AUTHORIZATION_FAILED,
+  CLUSTER: ErrorCode.CLUSTER_AUTHORIZATION_FAILED,
+  TRANSACTIONAL_ID: ErrorCode.TRANSACTIONAL_ID_AUTHORIZATION_FAILED,
+  DELEGATION_TOKEN: ErrorCode.DELEGATION_TOKEN_AUTHORIZATION_FAILED,
+  USER: ErrorCode.DELEGATION_TOKEN_AUTHORIZATION_FAILED,
+}
+const REFUSAL_CODES: ReadonlySet<number> = new Set(Object.values(REFUSALS))
+/** The fields that name a resource in responses. */
+const NAMES = ['name', 'topic', 'topicName', 'groupId', 'resourceName', 'transactionalId', 'key']
+/** Bytes may be keys. The values of configs may be passwords, and the metadata of an offset belongs to its consumer. */
+const HIDDEN: ReadonlySet<string> = new Set(['value', 'committedMetadata', 'unknownTags', 'timeoutMs'])
+
+/** For a request that changes something. */
+export function changeOutcomes(audited: AuditedRequest, topicName: TopicName): Outcome[] {
+  const { apiKey, request, response, denials } = audited
+  const missing = missingByResource(denials)
+  return changesOf(apiKey, request as Fields, response as Fields, topicName).map(({ resource, errorCode, details }) => {
+    const errors = errorCode === ErrorCode.NONE ? [] : [errorInfo(errorCode).name]
+    if (!REFUSAL_CODES.has(errorCode)) return { event: 'change', resource, errors, details }
+    const own = missing.get(`${resource.type} ${resource.name}`) ?? missing.get(`TOPIC ${String(details['topic'])}`)
+    return { event: 'refused', resource, errors, details: own ?? details }
+  })
+}
+
+/** For all other requests. Many checks only decide what a response lists, so a denial counts only with its error. */
+export function refusalOutcomes({ request, response, denials }: AuditedRequest): Outcome[] {
+  const refusedNames = new Map<string, boolean>()
+  const codes = response === null ? REFUSAL_CODES : refusalsIn(response, refusedNames)
+  const outcomes: Outcome[] = []
+  for (const details of missingByResource(denials).values()) {
+    const { kind, name } = details[0]!
+    if (!codes.has(REFUSALS[kind]) || refusedNames.get(name) === false) continue
+    outcomes.push({
+      event: 'refused',
+      resource: { type: kind, name },
+      errors: [errorInfo(REFUSALS[kind]).name],
+      details,
+    })
+  }
+  if (outcomes.length > 0 || response === null || codes.size === 0) return outcomes
+  return [
+    { event: 'refused', resource: null, errors: Array.from(codes, (code) => errorInfo(code).name), details: request },
+  ]
+}
+
+function missingByResource(denials: readonly Denial[]): Map<string, Missing[]> {
+  const missing = new Map<string, Missing[]>()
+  for (const { operation, kind, names } of denials) {
+    for (const name of names) {
+      const own = missing.get(`${kind} ${name}`) ?? []
+      if (!own.some((one) => one.operation === operation)) own.push({ operation, kind, name })
+      missing.set(`${kind} ${name}`, own)
+    }
+  }
+  return missing
+}
+
+/** Returns the codes of the refusals in a response. `byName` learns whether the entry of a name has one. */
+function refusalsIn(response: object, byName: Map<string, boolean>): Set<number> {
+  const codes = new Set<number>()
+  const visit = (value: unknown): boolean => {
+    if (typeof value !== 'object' || value === null || ArrayBuffer.isView(value)) return false
+    const { errorCode } = value as { readonly errorCode?: number }
+    let isRefused = errorCode !== undefined && REFUSAL_CODES.has(errorCode)
+    if (isRefused) codes.add(errorCode!)
+    for (const field of Object.values(value)) if (visit(field)) isRefused = true
+    const name = NAMES.map((field) => (value as Fields)[field]).find((one) => typeof one === 'string')
+    if (name !== undefined) byName.set(name, isRefused || byName.get(name) === true)
+    return isRefused
+  }
+  visit(response)
+  return codes
+}
+
+export function withoutSecrets(value: unknown): unknown {
+  if (typeof value === 'bigint') return Number(value)
+  if (typeof value !== 'object' || value === null) return value
+  if (Array.isArray(value)) return value.map(withoutSecrets)
+  const kept = Object.entries(value).filter(
+    ([key, field]) => field !== null && field !== undefined && !ArrayBuffer.isView(field) && !HIDDEN.has(key),
+  )
+  return Object.fromEntries(kept.map(([key, field]) => [key, withoutSecrets(field)]))
+}
