@@ -171,7 +171,7 @@ async function topicLife({ page }: Shown): Promise<void> {
   if (problems.length > 0) throw new Error(problems.join('; '))
   await page.getByLabel('to go on').fill('returns')
   await confirm.click()
-  await page.getByRole('heading', { name: 'Topics' }).waitFor()
+  await page.getByRole('heading', { name: 'Topics', exact: true }).waitFor()
   await page.getByRole('link', { name: 'returns' }).waitFor({ state: 'detached' })
 }
 
