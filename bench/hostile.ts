@@ -1,0 +1,80 @@
+/**
+ * Sends small inputs with a large effect to one node, while a quiet client writes and reads:
+ * `npm run fuzz:hostile -- [--seed N] [--inputs N]`. An input depends only on its seed, but its effect may depend on
+ * what earlier inputs have stored. Fails if the broker ends or the quiet client gets an error. Linux only.
+ */
+import { parseArgs } from 'node:util'
+import { SimRandom } from '@ottla/io-sim'
+import { sleep } from '../interop/harness/process.ts'
+import { compressedBatch, readOfStoredBatches } from './hostile/batches.ts'
+import { hostileDocument, hostileSchema, unfinished } from './hostile/http.ts'
+import type { Generator } from './hostile/input.ts'
+import { WatchedNode } from './hostile/node.ts'
+import { wideRequest } from './hostile/requests.ts'
+
+const AIM_STRETCH_MS = 100
+const AIM_EXTRA_MEGABYTES = 256
+const QUIET_MS = 5000
+const PROGRESS_EVERY = 500
+/** Each generator with its share of 100 inputs. */
+const SHARES: readonly (readonly [Generator, number])[] = [
+  [wideRequest, 66],
+  [compressedBatch, 12],
+  [readOfStoredBatches, 6],
+  [hostileSchema, 6],
+  [hostileDocument, 8],
+  [unfinished, 2],
+]
+
+interface Row {
+  inputs: number
+  'above the aim': number
+  'longest stretch (ms)': number
+  'highest latency (ms)': number
+}
+
+const { values } = parseArgs({
+  options: { seed: { type: 'string', default: '1' }, inputs: { type: 'string', default: '10000' } },
+})
+const [first, count] = [Number(values.seed), Number(values.inputs)]
+const generators = SHARES.flatMap(([generator, share]) => Array.from({ length: share }, () => generator))
+const rows: Record<string, Row> = {}
+const node = await WatchedNode.start()
+await sleep(QUIET_MS)
+const quietMegabytes = node.peakMegabytes
+let peakMegabytes = quietMegabytes
+node.take()
+
+for (let seed = first; seed < first + count; seed++) {
+  const random = new SimRandom(seed)
+  const { way, description, send } = random.pick(generators)(random)
+  await send(node.target)
+  // The probe reports after the stretch that has sent the response.
+  await sleep(3)
+  if (node.lastWords !== null) {
+    console.log(`seed ${seed}: the broker has ended after ${description}\n${node.lastWords}`)
+    await node.stop()
+    process.exit(1)
+  }
+  const { stretchMs, latencyMs } = node.take()
+  const row = (rows[way] ??= { inputs: 0, 'above the aim': 0, 'longest stretch (ms)': 0, 'highest latency (ms)': 0 })
+  row.inputs++
+  row['longest stretch (ms)'] = Math.max(row['longest stretch (ms)'], Math.round(stretchMs))
+  row['highest latency (ms)'] = Math.max(row['highest latency (ms)'], Math.round(latencyMs))
+  if (stretchMs > AIM_STRETCH_MS) {
+    row['above the aim']++
+    console.log(`seed ${seed}: a stretch of ${stretchMs.toFixed(0)} ms at ${description}`)
+  }
+  const before = peakMegabytes
+  peakMegabytes = node.peakMegabytes
+  if (peakMegabytes > before + 50) console.log(`seed ${seed}: ${peakMegabytes.toFixed(0)} MB at ${description}`)
+  if ((seed - first + 1) % PROGRESS_EVERY === 0) console.log(`${seed - first + 1} of ${count} inputs`)
+}
+
+await node.stop()
+console.table(rows)
+const aimMegabytes = 2 * quietMegabytes + AIM_EXTRA_MEGABYTES
+console.log(`The aim for a stretch of the event loop is ${AIM_STRETCH_MS} ms of processor time.`)
+console.log(`Peak memory: ${peakMegabytes.toFixed(0)} MB. The aim is ${aimMegabytes.toFixed(0)} MB.`)
+for (const error of new Set(node.errors)) console.log(`The quiet client failed: ${error}`)
+process.exitCode = node.errors.length > 0 ? 1 : 0
