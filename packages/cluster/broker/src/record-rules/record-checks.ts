@@ -14,7 +14,7 @@ import type { BrokerPeers } from '../cluster/broker-peers.ts'
 import type { MetadataView } from '../cluster/metadata-view.ts'
 import { checkBatch, type Refusal } from './batch-check.ts'
 import type { RecordCheck, RecordRules, RecordRulesSource } from './rules.ts'
-import { EARLIEST, LATEST, offsetOf, readFrom } from './topic-reader.ts'
+import { EARLIEST, LATEST, offsetOf, type ReadResult, readFrom } from './topic-reader.ts'
 
 /** The maximum time in ms that records wait after the start of a broker. */
 const FIRST_READ_MS = 5_000
@@ -216,7 +216,7 @@ export class RecordChecks {
       this.#next = await offsetOf(this.#options.peers, topic, EARLIEST)
     }
     const isWaiting = this.#firstRead === null && this.#reading === this.#rules
-    let result: Awaited<ReturnType<typeof readFrom>>
+    let result: ReadResult
     try {
       result = await readFrom(this.#options.peers, topic, this.#next, isWaiting ? MAX_WAIT_MS : 0, this.#budget)
     } catch (error) {
@@ -234,18 +234,28 @@ export class RecordChecks {
       this.#next = await offsetOf(this.#options.peers, topic, EARLIEST)
       return
     }
-    for (const { key, value, timestamp, offset } of result.records) {
-      while (this.#budget.isSpent) await this.#budget.refilled()
-      this.#budget.spend(APPLY_COST * ((key?.length ?? 0) + (value?.length ?? 0)))
-      try {
-        if (key !== null) this.#reading?.apply(String(key), value === null ? null : String(value), timestamp)
-      } catch (error) {
-        this.#options.logger.log('warn', 'a record of the schemas is not valid', { topic: topic.name, offset, error })
-      }
-    }
+    await this.#apply(topic, result)
     this.#next = result.next
     if (result.isAtEnd) this.#known(this.#reading)
     this.#moved()
+  }
+
+  /** Logs one line for all invalid records, because a small batch can have a million of them. */
+  async #apply(topic: TopicImage, { records }: ReadResult): Promise<void> {
+    let invalid: { count: number; readonly offset: number; readonly error: unknown } | null = null
+    for (const { key, value, timestamp, offset } of records) {
+      if (key === null) continue
+      while (this.#budget.isSpent) await this.#budget.refilled()
+      this.#budget.spend(APPLY_COST * (key.length + (value?.length ?? 0)))
+      try {
+        this.#budget.timed(() => this.#reading?.apply(String(key), value === null ? null : String(value), timestamp))
+      } catch (error) {
+        invalid ??= { count: 0, offset, error }
+        invalid.count++
+      }
+    }
+    if (invalid === null) return
+    this.#options.logger.log('warn', 'a record of the schemas is not valid', { topic: topic.name, ...invalid })
   }
 
   #known(rules: RecordRules | null): void {
