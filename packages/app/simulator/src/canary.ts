@@ -4,7 +4,7 @@
  * leaders.
  */
 import { sleep } from '@ottla/base'
-import type { Producer } from '@ottla/client'
+import type { KafkaError, Producer } from '@ottla/client'
 import { ClientProcess } from './client/client-process.ts'
 import type { World } from './world.ts'
 
@@ -41,8 +41,7 @@ export class Canary {
     const { kafka } = canary.#reader
     const assignments = brokers.map((_, at) => [...brokers.slice(at), ...brokers.slice(0, at)])
     const configs = { 'min.insync.replicas': String(world.minIsr) }
-    // A repeated request finds the topic. If it is really missing, the first records fail.
-    await kafka.admin().topics.create({ name: CANARY_TOPIC, assignments, configs }).catch(canary.#note)
+    await canary.#create(() => kafka.admin().topics.create({ name: CANARY_TOPIC, assignments, configs }))
     kafka
       .consumer({ topics: [CANARY_TOPIC], autoOffsetReset: 'earliest' })
       .run({ eachRecord: ({ value }) => void canary.#read.add(String(value)) })
@@ -74,6 +73,20 @@ export class Canary {
   close(): void {
     this.#writer.kill()
     this.#reader.kill()
+  }
+
+  /** A node may still be recovering from the fault before. If the topic stays missing, the first records fail. */
+  async #create(create: () => Promise<unknown>): Promise<void> {
+    const { clock } = this.#world
+    for (const deadline = clock.monotonic() + LIMIT_MS; clock.monotonic() < deadline; await sleep(clock, 1_000)) {
+      try {
+        await create()
+        return
+      } catch (error) {
+        if ((error as KafkaError).code === 'TOPIC_ALREADY_EXISTS') return
+        this.#note(error as Error)
+      }
+    }
   }
 
   readonly #note = (error: Error): void => {

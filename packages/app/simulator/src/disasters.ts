@@ -80,6 +80,7 @@ function begin(
 async function outage(disaster: Disaster, canary: Canary, options: DisasterOptions): Promise<void> {
   const { world, cluster, quorum, replicas, random, comeBack } = options
   const [harmed, late] = [random.pick(cluster.brokers), random.pick(cluster.brokers)]
+  await options.untilVoters(cluster.controllers)
   for (const node of cluster.nodes) options.crash(node)
   if (disaster === 'outage-lost-disk') {
     quorum.diskLost(harmed)

@@ -256,6 +256,8 @@ export class Nemesis {
    */
   async #loseDisk(): Promise<void> {
     const node = this.#random.pick(this.#cluster.nodes.filter(({ roles }) => roles === 'controller'))
+    // A removal whose request timed out may have been committed since. Of two voters, none may lose its disk.
+    await this.#untilVoters(this.#cluster.controllers)
     node.kill()
     this.#quorum.diskLost(node)
     await this.#cluster.replaceDisk(node)

@@ -1,4 +1,4 @@
-import type { MetadataImage, PartitionRegistration } from '@ottla/metadata'
+import { DIRECTORY_INCOMPLETE, type MetadataImage, type PartitionRegistration } from '@ottla/metadata'
 import { describe, expect, it } from 'vitest'
 import { BrokenRules } from '../broken-rules.ts'
 import type { Cluster } from '../cluster.ts'
@@ -7,6 +7,7 @@ import { REPLICA_RULES } from './replica-rules.ts'
 
 const PARTITION = {
   replicas: [1, 2, 3],
+  directories: ['a', 'b', 'c'],
   leader: 1,
   isr: [1, 2],
   elr: [],
@@ -46,6 +47,14 @@ describe('the rules of the metadata', () => {
     const gone = imageOf({ leader: -1, isr: [], lastKnownElr: [1] })
     expect(broken(gone, imageOf({ isr: [1] }))).toEqual(['I14'])
     expect(broken(gone, imageOf({ leader: 3, isr: [3] }))).toEqual([])
+  })
+
+  it('a replica that reports lost records is not eligible, and the next leader must still have them all', () => {
+    const waiting = imageOf({ leader: -1, isr: [], elr: [2] })
+    const directories = ['a', DIRECTORY_INCOMPLETE, 'c']
+    expect(broken(waiting, imageOf({ leader: 3, isr: [3] }))).toEqual(['I14'])
+    expect(broken(waiting, imageOf({ leader: 3, isr: [3], directories }))).toEqual([])
+    expect(broken(waiting, imageOf({ leader: 1, isr: [1], directories }))).toEqual(['I14'])
   })
 
   it('a broker that comes back after a crash is in no ISR, and in an ELR only with all committed records', () => {

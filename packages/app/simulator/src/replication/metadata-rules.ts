@@ -2,7 +2,7 @@
  * Checks every committed change of the metadata: the controller's elections, and brokers that return after an unclean
  * stop.
  */
-import { LEADER_NONE, type MetadataImage, type PartitionRegistration } from '@ottla/metadata'
+import { DIRECTORY_INCOMPLETE, LEADER_NONE, type MetadataImage, type PartitionRegistration } from '@ottla/metadata'
 import type { Cluster } from '../cluster.ts'
 import type { ReplicaRules } from './replica-rules.ts'
 
@@ -76,7 +76,9 @@ export class MetadataRules {
   ): void {
     const { leader } = after
     if (leader === before.leader || leader === LEADER_NONE) return
-    const eligible = [...before.isr, ...before.elr].filter((broker) => !unclean.includes(broker))
+    const hasLostRecords = (broker: number): boolean =>
+      unclean.includes(broker) || after.directories[after.replicas.indexOf(broker)] === DIRECTORY_INCOMPLETE
+    const eligible = [...before.isr, ...before.elr].filter((broker) => !hasLostRecords(broker))
     // A reassignment can end in the same change in which a new replica joins the ISR.
     const mayBeOther = eligible.every((broker) => back.includes(broker)) || before.addingReplicas.includes(leader)
     const text = (): string =>
