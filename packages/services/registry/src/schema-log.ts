@@ -21,7 +21,7 @@ export class SchemaLog {
 
   /** Creates the topic if it is missing. Resolves when the state has all records. */
   static async open(kafka: Kafka, topic: string, state: State): Promise<SchemaLog> {
-    const { logger, cryptography } = kafka.engine.world
+    const { cryptography } = kafka.engine.world
     const proofsOf = (kind: string): Proofs =>
       new Proofs(cryptography, {
         write: (hashes) => log.append(hashes.map((hash) => [proofKey(kind, hash), null])),
@@ -30,16 +30,11 @@ export class SchemaLog {
     const proofs = { members: proofsOf(MEMBERS), tickets: proofsOf(TICKETS) }
     const log: TopicLog = await TopicLog.open(kafka, {
       topic,
-      apply: (key, value, { offset, timestamp }) => {
+      apply: (key, value, { timestamp }) => {
         const [kind, hash] = proofIn(key)
         if (kind === MEMBERS) proofs.members.add(hash!)
         if (kind === TICKETS) proofs.tickets.add(hash!)
-        try {
-          state.apply(key, value, timestamp)
-        } catch (error) {
-          // Another program has written it. All other schemas must stay readable.
-          logger.log('warn', 'a record of the schemas is not valid', { topic, offset, error: String(error) })
-        }
+        state.apply(key, value, timestamp)
       },
     })
     return new SchemaLog(log, state, proofs)

@@ -11,7 +11,10 @@ export interface TopicLogOptions {
   readonly partitions?: number
   /** For a new topic. -1 means the default of the cluster. By default, up to 3 brokers have a copy. */
   readonly replicationFactor?: number
-  /** Called with each record that has a key. The records of a partition keep their order. */
+  /**
+   * Called with each record that has a key. The records of a partition keep their order. If it throws, the record is
+   * skipped with a warning: another program may have written it, and all other records must stay readable.
+   */
   readonly apply: (
     key: string,
     value: string | null,
@@ -99,9 +102,19 @@ export class TopicLog {
   }
 
   #applyAll(records: readonly ConsumerRecord[]): void {
+    const { topic, apply } = this.#options
+    // One line for all, because a small batch can have very many invalid records.
+    let invalid: { count: number; readonly offset: number; readonly error: string } | null = null
     for (const { key, value, offset, timestamp } of records) {
-      if (key !== null) this.#options.apply(String(key), value === null ? null : String(value), { offset, timestamp })
+      try {
+        if (key !== null) apply(String(key), value === null ? null : String(value), { offset, timestamp })
+      } catch (error) {
+        invalid ??= { count: 0, offset, error: String(error) }
+        invalid.count++
+      }
     }
+    const { logger } = this.#kafka.engine.world
+    if (invalid !== null) logger.log('warn', 'invalid records are skipped', { topic, ...invalid })
     const last = records.at(-1)!
     this.#next.set(last.partition, last.offset + 1)
     this.#wake()

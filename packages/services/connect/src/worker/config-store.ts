@@ -46,7 +46,6 @@ export class ConfigStore {
     config: WorkerConfig,
     onChange: (restart: Restart | null) => void,
   ): Promise<ConfigStore> {
-    const { logger } = kafka.engine.world
     let isLoaded = false
     const store = new ConfigStore(kafka, (restart) => {
       if (isLoaded) onChange(restart)
@@ -58,12 +57,8 @@ export class ConfigStore {
       replicationFactor: config['config.storage.replication.factor'],
       apply: (key, value, { offset }) => {
         store.offset = offset + 1
-        try {
-          const record = readConfig(key, value)
-          if (record !== null) store.#apply(record)
-        } catch (error) {
-          logger.log('warn', 'a record of the connectors is not valid', { topic, offset, error: String(error) })
-        }
+        const record = readConfig(key, value)
+        if (record !== null) store.#apply(record)
       },
     })
     isLoaded = true

@@ -32,22 +32,11 @@ export class OffsetStore {
 
   static async open(kafka: Kafka, config: WorkerConfig): Promise<OffsetStore> {
     const store = new OffsetStore(config['offset.storage.topic'])
-    const { logger } = kafka.engine.world
     store.#log = await TopicLog.open(kafka, {
       topic: store.topic,
       partitions: config['offset.storage.partitions'],
       replicationFactor: config['offset.storage.replication.factor'],
-      apply: (key, value, { offset }) => {
-        try {
-          store.#apply(key, value)
-        } catch (error) {
-          logger.log('warn', 'an offset of a connector is not valid', {
-            topic: store.topic,
-            offset,
-            error: String(error),
-          })
-        }
-      },
+      apply: (key, value) => store.#apply(key, value),
     })
     return store
   }
