@@ -26,7 +26,9 @@ export const onPurpose: readonly string[] = [
   'All fetch sessions together hold at most 500,000 partitions. After that a client works without a session.',
   'A zstd stream has at most 64 frames with content.',
   'An ACL whose host is a network (KIP-1276) is accepted as soon as all nodes support `metadata.version` 4.4-IV1, also if the cluster uses an older one.',
-  'When a SCRAM user is deleted, its open connections close. After a wrong password, the next attempt for this user from this address waits before it is compared.',
+  'When a SCRAM user is deleted, its open connections close. With its last credential, its delegation tokens are deleted too. After a wrong password, the next attempt for this user from this address waits before it is compared.',
+  'The connections of a deleted delegation token close. A user can request 10,000 tokens, each with 2,000 characters of renewers.',
+  'While 256 MiB of records wait in unsent responses, a consumer with more than 8 MiB of them gets one batch in each response.',
   'A client must authenticate within 30 s, with requests of at most 64 KiB. A listener has at most 1,000 connections that have not authenticated.',
   'At `max.connections`, a new connection replaces one that has not authenticated or is idle. In Apache Kafka it waits.',
 ]

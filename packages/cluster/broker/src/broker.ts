@@ -17,6 +17,7 @@ import { BrokerPeers } from './cluster/broker-peers.ts'
 import type { MetadataView } from './cluster/metadata-view.ts'
 import type { Coordinators } from './coordinators/coordinators.ts'
 import { createCoordinators } from './coordinators/create.ts'
+import { FetchMemory } from './fetch/memory.ts'
 import { FetchSessionCache } from './fetch/session.ts'
 import { Waiters } from './fetch/waiters.ts'
 import { AppendOrder } from './produce/append-order.ts'
@@ -88,6 +89,7 @@ export class Broker implements MetadataPublisher {
   readonly replicationQuota: ReplicationQuota
   /** Consumers wait for a partition: its high watermark. Followers wait for its log: records that are written. */
   readonly fetchWaiters: Waiters<Partition | PartitionLog>
+  readonly fetchMemory: FetchMemory = new FetchMemory()
   /** DeleteRecords waits until the followers have deleted the records, too. */
   readonly deleteWaiters: Waiters<Partition>
   /** Share groups that read partitions of this broker. */

@@ -43,6 +43,9 @@ interface Decided<T> {
 
 /** Kafka's limit for the records of one search for tokens that have ended. */
 const MAX_RECORDS = 1000
+/** Every user may create tokens. All nodes keep them in memory, and one batch removes those of a deleted user. */
+const MAX_TOKENS = 10_000
+const MAX_RENEWERS_LENGTH = 2000
 const FIRST_VERSION = metadataVersionNamed('3.6-IV2')!.level
 
 export class DelegationTokenControl {
@@ -66,12 +69,22 @@ export class DelegationTokenControl {
     if (request.renewers.some(({ principalType }) => principalType !== 'User')) {
       throw new ControllerError(ErrorCode.INVALID_PRINCIPAL_TYPE, 'a renewer is not a user')
     }
+    const renewers = request.renewers.map(({ principalType, principalName }) => `${principalType}:${principalName}`)
+    if (renewers.join().length > MAX_RENEWERS_LENGTH) {
+      const message = `the renewers have more than ${MAX_RENEWERS_LENGTH} characters`
+      throw new ControllerError(ErrorCode.POLICY_VIOLATION, message)
+    }
+    const own = [...this.#state.delegationTokens.values()].filter((one) => one.requester === requester)
+    if (own.length >= MAX_TOKENS) {
+      const message = `${requester} has requested ${MAX_TOKENS} tokens: expire some of them first`
+      throw new ControllerError(ErrorCode.POLICY_VIOLATION, message)
+    }
     const maxTimestamp = now + atMost(maxLifetimeMs, request.maxLifetimeMs)
     const token: DelegationToken = {
       tokenId: randomUuid(this.#random),
       owner,
       requester,
-      renewers: request.renewers.map(({ principalType, principalName }) => `${principalType}:${principalName}`),
+      renewers,
       issueTimestamp: now,
       maxTimestamp,
       expirationTimestamp: Math.min(maxTimestamp, now + renewMs),
@@ -131,6 +144,13 @@ export class DelegationTokenControl {
   sweep(now: number): MetadataRecord[] {
     const ended = [...this.#state.delegationTokens.values()].filter((token) => hasEnded(token, now))
     return ended.slice(0, MAX_RECORDS).map((token) => this.#removal(token))
+  }
+
+  /** Removes the tokens that these principals own or have requested, because they know the secrets of both. */
+  removeOf(principals: ReadonlySet<string>): MetadataRecord[] {
+    return [...this.#state.delegationTokens.values()]
+      .filter(({ owner, requester }) => principals.has(owner) || principals.has(requester))
+      .map((token) => this.#removal(token))
   }
 
   #enabled(): DelegationTokenSettings {

@@ -71,6 +71,21 @@ export function alterScramCredentials(
   }
 }
 
+/** The principals of the users whose last credential a request removes. `state` is the one before it. */
+export function deletedUsers(
+  state: ControllerState,
+  { deletions }: AlterUserScramCredentialsRequest,
+  { results }: AlterUserScramCredentialsResponse,
+): Set<string> {
+  const changed = new Set(results.filter(({ errorCode }) => errorCode === ErrorCode.NONE).map(({ user }) => user))
+  const last = deletions.filter(
+    ({ name, mechanism }) =>
+      changed.has(name) &&
+      [...HASHES.keys()].every((one) => one === mechanism || !state.scramUsers.has(scramKey(name, one))),
+  )
+  return new Set(last.map(({ name }) => `User:${name}`))
+}
+
 const TWICE: Refusal = {
   errorCode: ErrorCode.DUPLICATE_RESOURCE,
   errorMessage: 'A user credential cannot be altered twice in the same request',

@@ -73,7 +73,7 @@ import { MutationQuota } from './mutation-quota.ts'
 import type { ControllerOptions } from './options.ts'
 import { PartitionControl } from './partitions.ts'
 import { ReassignmentControl } from './reassignments.ts'
-import { alterScramCredentials } from './scram-credentials.ts'
+import { alterScramCredentials, deletedUsers } from './scram-credentials.ts'
 import { ControllerState } from './state.ts'
 import { TopicRequests } from './topic-requests.ts'
 import { TopicControl } from './topics.ts'
@@ -198,7 +198,8 @@ export class ControllerShard implements Shard<MetadataRecord> {
 
   alterScramCredentials(request: AlterUserScramCredentialsRequest): Decided<AlterUserScramCredentialsResponse> {
     const { records, response } = alterScramCredentials(this.state, this.#options.cryptography, request)
-    return { records, reply: response }
+    const tokens = this.#tokens.removeOf(deletedUsers(this.state, request, response))
+    return { records: [...records, ...tokens], reply: response }
   }
 
   alterClientQuotas(request: AlterClientQuotasRequest): Decided<AlterClientQuotasResponse> {

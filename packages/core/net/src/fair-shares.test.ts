@@ -110,3 +110,13 @@ it('a client cannot keep all connections by keeping them busy', async () => {
   await server.clock.settle()
   expect([open(await connect(server, 1, () => 'alice')), open(eves)]).toEqual([1, 4])
 })
+
+it('a client cannot keep all connections with one more that has not authenticated', async () => {
+  const server = await withLogin(5)
+  const eves: TestClient[] = []
+  for (let n = 0; n < 4; n++) eves.push(await loggedIn(server, 'eve'))
+  await connect(server, 1, () => 'eve')
+  expect([open(await connect(server, 1, () => 'alice')), open(eves)]).toEqual([1, 3])
+  await connect(server, 10, (n) => `bot-${n}`)
+  expect(open(eves)).toBe(3)
+})

@@ -236,10 +236,15 @@ export class ServerListener<C> implements ConnectionHost<C> {
     return typeof maxConnectionsPerIp === 'number' ? maxConnectionsPerIp : maxConnectionsPerIp(ip)
   }
 
-  /** A client that has not authenticated must not push out one after the other of those that have. */
+  /**
+   * A client that has not authenticated must not push out one after the other of those that have. But a few addresses
+   * can authenticate at the same time. Otherwise one connection that is always new would keep all others out.
+   */
   #makeRoom(ip: string): boolean {
-    if (this.#unauthenticated.size > 0) return this.#unauthenticated.makeRoom(ip)
-    const all = [...this.#connections]
+    const waiting = this.#unauthenticated
+    if (waiting.makeRoom(ip)) return true
+    if (waiting.countOf(ip) > 0 || waiting.size >= Math.max(2, this.#maxConnections() / 10)) return false
+    const all = [...this.#connections].filter(({ principal }) => principal !== null)
     const most = largestClient(all, () => 1)
     // A client with more than half of the connections cannot keep them by keeping them busy.
     const isGreedy = most.length > Math.max(1, all.length / 2) && most[0]!.address !== ip

@@ -24,6 +24,10 @@ export class Unauthenticated {
     return this.#entries.size
   }
 
+  countOf(ip: string): number {
+    return this.#byAddress.countOf(ip)
+  }
+
   /** `close` is called at the deadline, or to make room. It must lead to `delete`. */
   add(transport: Transport, deadline: number, close: Entry['close']): void {
     const since = this.#clock.monotonic()

@@ -21,13 +21,19 @@ export class ServiceLogin {
   readonly #login: HttpLogin<ServiceUser>
   readonly #audit: AuditLog
 
-  private constructor(find: FindUser, topic: string | null, proxies: readonly IpNetwork[]) {
+  /** A failed login names only users in `known`, because people sometimes type their password as the name. */
+  private constructor(find: FindUser, known: Set<string>, topic: string | null, proxies: readonly IpNetwork[]) {
     this.#topic = topic
     const clock = new NodeClock()
     const logger = lineLogger(clock, 'info', (line) => process.stderr.write(line)).child('audit')
     this.#audit = new AuditLog({ clock, logger })
     this.#login = new HttpLogin({
-      find,
+      find: async (name, password, host) => {
+        const user = await find(name, password, host)
+        if (user !== null) known.add(name)
+        else this.#audit.loginFailed('HTTP', known.has(name) ? name : null, host, 'the name or the password is wrong')
+        return user
+      },
       trustedProxies: () => proxies,
       audit: () => this.#audit,
       clock,
@@ -46,7 +52,10 @@ export class ServiceLogin {
     trustedProxies?: string,
   ): Promise<ServiceLogin | null> {
     const proxies = networksOf('--trusted-proxies', trustedProxies)
-    if (usersFile !== undefined) return new ServiceLogin(findAmong(await readUsers(usersFile)), null, proxies)
+    if (usersFile !== undefined) {
+      const users = await readUsers(usersFile)
+      return new ServiceLogin(findAmong(users), new Set(users.map(({ name }) => name)), null, proxies)
+    }
     if (!hasCredentials(options)) return null
     const { sasl } = options
     if (sasl === undefined || !('password' in sasl)) {
@@ -56,7 +65,7 @@ export class ServiceLogin {
       )
     }
     const find: FindUser = (username, password) => userOf({ ...options, sasl: { ...sasl, username, password } }, topic)
-    return new ServiceLogin(find, topic, proxies)
+    return new ServiceLogin(find, new Set(), topic, proxies)
   }
 
   /** Records the events of a request in the log of this process. */

@@ -12,11 +12,13 @@ import {
   TOPIC_ID,
 } from '../replication/partition.test-support.ts'
 import { ACKS_ALL, type Partition } from '../replication/partition.ts'
+import { FetchMemory } from './memory.ts'
 import { type FetchLimits, type FetchRead, lookAt, type PartitionOutcome } from './read.ts'
 import type { FetchTarget } from './session.ts'
 
 const UNCOMMITTED: FetchLimits = {
   maxBytes: 1 << 20,
+  memory: null,
   readCommitted: false,
   toLogEnd: false,
   fromFollowers: false,
@@ -337,4 +339,18 @@ describe('reading transactions', () => {
       expect(isControlBatch(found.records!.chunks.at(-1)!, found.records!.chunks.at(-1)!.length - 78)).toBe(true)
     }
   })
+})
+
+it('a client whose responses are not sent gets one batch at a time, and others keep their share', async () => {
+  const { world, size } = await filled(4)
+  const memory = new FetchMemory()
+  const [eve, alice] = ['eve', 'alice'].map((principal) => memory.of({ principal, clientHost: 'host' }))
+  const read = async (account = eve!): Promise<FetchRead> =>
+    await lookAt([target(0)], { ...UNCOMMITTED, memory: account }, () => world.partition)
+  const batchesOf = ({ outcomes }: FetchRead): number => outcomes[0]!.records!.sizeInBytes / size
+  eve!.add(eve!.left() - 6 * size)
+  const unsent = [await read(), await read(), await read(), await read(alice)]
+  expect(unsent.map(batchesOf)).toEqual([4, 2, 1, 4])
+  for (const one of unsent) one.release()
+  expect(eve!.left()).toBe(6 * size)
 })

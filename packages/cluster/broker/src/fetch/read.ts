@@ -12,11 +12,14 @@
 import type { AbortedTransaction, PartitionLog, ReadResult } from '@ottla/log'
 import { ErrorCode } from '@ottla/protocol'
 import type { Partition } from '../replication/partition.ts'
+import type { FetchAccount } from './memory.ts'
 import type { FetchTarget, TargetOutcome } from './session.ts'
 
 export interface FetchLimits {
   /** The limit of the request, at most `fetch.max.bytes` of the broker. */
   readonly maxBytes: number
+  /** null for followers, because consumers must not slow down replication. */
+  readonly memory: FetchAccount | null
   readonly readCommitted: boolean
   /**
    * True for the debugging consumer (replica id -2), which reads up to the end of the log. Others read up to the high
@@ -65,13 +68,23 @@ export class FetchRead {
    * again without a pause.
    */
   absent = 0
+  readonly #memory: FetchAccount | null
+  #recordBytes = 0
+  /** The bytes that `#memory` has counted for this read. */
+  #heldBytes = 0
+
+  constructor(memory: FetchAccount | null) {
+    this.#memory = memory
+  }
 
   add(outcome: PartitionOutcome, { maxBytes }: FetchTarget, limits: FetchLimits): void {
     const { records } = outcome
     if (records !== null && records.sizeInBytes > 0) {
       const { cut, sizeInBytes } = records
       this.bytes += cut ? Math.max(sizeInBytes, Math.min(maxBytes, this.left(limits))) : sizeInBytes
+      this.#recordBytes += sizeInBytes
     }
+    this.reserve(0)
     this.outcomes.push(outcome)
     if (isAbsent(outcome.errorCode)) this.absent++
     else if (outcome.errorCode !== ErrorCode.NONE || outcome.hasNotice) this.urgent = true
@@ -84,8 +97,19 @@ export class FetchRead {
     return this.outcomes.length === 0 ? maxBytes : Math.max(0, maxBytes - this.bytes)
   }
 
+  /** Counts the records so far, and `bytes` for a read from a file that is under way. */
+  reserve(bytes: number): void {
+    this.#hold(this.#recordBytes + bytes)
+  }
+
   release(): void {
+    this.#hold(0)
     for (const { records } of this.outcomes) records?.release()
+  }
+
+  #hold(bytes: number): void {
+    if (bytes !== this.#heldBytes) this.#memory?.add(bytes - this.#heldBytes)
+    this.#heldBytes = bytes
   }
 }
 
@@ -95,7 +119,7 @@ export function lookAt(
   limits: FetchLimits,
   resolve: Resolve,
 ): FetchRead | Promise<FetchRead> {
-  const look = new FetchRead()
+  const look = new FetchRead(limits.memory)
   try {
     for (let index = 0; index < targets.length; index++) {
       const outcome = readTarget(targets[index]!, limits, look, resolve)
@@ -163,13 +187,14 @@ function readTarget(
   const limitOffset = limits.readCommitted ? Math.min(end, log.lastStableOffset) : end
   const minOneBatch = look.bytes === 0
   if (target.fetchOffset >= limitOffset) return served(partition, log, limits, null, null)
-  const room = Math.min(target.maxBytes, look.left(limits))
+  const room = Math.min(target.maxBytes, look.left(limits), limits.memory?.left() ?? Infinity)
   // In Kafka, reading a negative number of bytes fails with an unexpected error. With 0, it returns the first batch.
   if (room < 0) return failed(ErrorCode.UNKNOWN_SERVER_ERROR, partition)
   if (room === 0 && !minOneBatch) return served(partition, log, limits, null, null)
   const result = log.read(target.fetchOffset, room, { limitOffset, minOneBatch })
-  if (result instanceof Promise) return result.then((late) => fromLog(partition, log, limits, late))
-  return fromLog(partition, log, limits, result)
+  if (!(result instanceof Promise)) return fromLog(partition, log, limits, result)
+  look.reserve(room)
+  return result.then((late) => fromLog(partition, log, limits, late))
 }
 
 function fromLog(partition: Partition, log: PartitionLog, limits: FetchLimits, result: ReadResult): PartitionOutcome {

@@ -223,6 +223,7 @@ class FetchAnswering implements FetchWork<FetchResponse> {
         call.broker.config.number('fetch.max.bytes'),
         this.#replicaId < 0 ? call.broker.clientQuotas.maxFetchBytes(call) : Infinity,
       ),
+      memory: this.#replicaId < 0 ? call.broker.fetchMemory.of(call) : null,
       readCommitted: request.isolationLevel === READ_COMMITTED,
       toLogEnd: this.#replicaId >= 0 || this.#replicaId === DEBUGGING_CONSUMER,
       fromFollowers: this.#replicaId < 0 && call.apiVersion >= FROM_FOLLOWERS,

@@ -53,6 +53,7 @@ export class ShareFetching implements FetchWork<readonly SharedRecords[]> {
     const { config, shares } = call.broker
     this.#limits = {
       maxBytes: Math.min(request.maxBytes, config.number('fetch.max.bytes')),
+      memory: call.broker.fetchMemory.of(call),
       readCommitted: shares.partitions.settingsOf(request.groupId!).readCommitted,
       toLogEnd: false,
       fromFollowers: false,

@@ -81,14 +81,14 @@ function outcomes(asked: readonly Fields[], results: readonly Fields[], otherwis
     return Array.from(codes, (code) => [code, asked.length > 1 ? { items: asked } : (asked[0] ?? {})])
   }
   const wanted = new Map(asked.flatMap((one) => listOf(one['partitions'])).map((one) => [indexOf(one), one]))
-  const path = asked[0]?.['path']
+  const { name, path } = asked[0] ?? {}
   return Array.from(Map.groupBy(partitions, codeOf), ([code, all]) => {
     const merged = all.map((partition) => {
       const result = { ...partition, errorCode: undefined, errorMessage: undefined }
       const own = wanted.get(indexOf(partition))
       return typeof own === 'object' ? { ...own, ...result } : result
     })
-    return [code, { path, partitions: merged }]
+    return [code, { name, path, partitions: merged }]
   })
 }
 
@@ -123,7 +123,7 @@ function ofGroup(results: string): Split {
     return split(request, response, topicName).map((one) => ({
       resource,
       errorCode: one.errorCode,
-      details: { topic: one.resource.name, ...one.details },
+      details: { topic: one.resource.name, ...one.details, name: undefined },
     }))
   }
 }

@@ -15,6 +15,8 @@ const FREE_FAILURES = 10
 const SUSPECT_DELAY_MS = 2000
 /** After a failure at an address, the time in ms between its attempts for users who have not logged in there. */
 const NEW_USER_GAP_MS = 50
+/** Before its first failure, an address has so many comparisons for new users at the same time. */
+const LANES = 8
 const MAX_ENTRIES = 10_000
 const MAX_NAME_LENGTH = 256
 
@@ -33,10 +35,11 @@ export class LoginThrottle {
   readonly #failures = new Map<string, { readonly count: number; readonly atMs: number }>()
   /** The pairs of user and address that have logged in. */
   readonly #proven = new Map<string, true>()
-  /** By pair, the attempts that are under way. */
+  /** By pair and by lane, the attempts that are under way. */
   readonly #queues = new Map<string, { length: number; last: Promise<unknown> }>()
   /** By address, the time from which it may try another new user. */
   readonly #nextUserAtMs = new Map<string, number>()
+  #lane = 0
 
   /** `firstDelayMs` is `connection.failed.authentication.delay.ms`. */
   constructor(clock: Clock, firstDelayMs: number) {
@@ -59,24 +62,31 @@ export class LoginThrottle {
     const nowMs = this.#clock.monotonic()
     const isNew = !this.#proven.has(pair)
     const isSuspect = isNew && wider.some((key) => this.#count(key) > FREE_FAILURES)
-    let earliestMs = isSuspect ? nowMs + SUSPECT_DELAY_MS : nowMs
-    if (isNew && waiting === 0 && this.#count(wider[0]) > 0) {
-      const turnMs = Math.max(nowMs, this.#nextUserAtMs.get(address) ?? 0)
-      if (turnMs > nowMs + MAX_WAIT_MS) return THROTTLED
-      remember(this.#nextUserAtMs, address, turnMs + NEW_USER_GAP_MS)
-      earliestMs = Math.max(earliestMs, turnMs)
-    }
+    const earliestMs = isSuspect ? nowMs + SUSPECT_DELAY_MS : nowMs
     let delayMs = 0
-    const result = await this.#inTurn(pair, async () => {
-      const atMs = Math.max(this.#freeAtMs(pair), earliestMs)
-      if (atMs > nowMs + MAX_WAIT_MS) return THROTTLED
-      if (atMs > this.#clock.monotonic()) await sleep(this.#clock, atMs - this.#clock.monotonic())
+    const compareNow = async (): Promise<T> => {
       const compared = await compare()
       if (isWrong(compared)) {
         if (this.#count(pair) === 0) for (const key of wider) this.#fail(key)
         delayMs = this.#fail(pair)
       } else remember(this.#proven, pair, true)
       return compared
+    }
+    const result = await this.#inTurn(pair, async () => {
+      let atMs = Math.max(this.#freeAtMs(pair), earliestMs)
+      if (atMs > nowMs + MAX_WAIT_MS) return THROTTLED
+      if (isNew && waiting === 0) {
+        if (atMs <= nowMs) {
+          const early = await this.#beforeFailure(address, compareNow)
+          if (early !== null) return early.result
+        }
+        const turnMs = Math.max(this.#clock.monotonic(), this.#nextUserAtMs.get(address) ?? 0)
+        if (turnMs > nowMs + MAX_WAIT_MS) return THROTTLED
+        if (this.#count(wider[0]) > 0) remember(this.#nextUserAtMs, address, turnMs + NEW_USER_GAP_MS)
+        atMs = Math.max(atMs, turnMs)
+      }
+      if (atMs > this.#clock.monotonic()) await sleep(this.#clock, atMs - this.#clock.monotonic())
+      return await compareNow()
     })
     if (delayMs > 0) await sleep(this.#clock, delayMs)
     return result
@@ -87,12 +97,25 @@ export class LoginThrottle {
     await sleep(this.#clock, this.#fail(`other ${address}`))
   }
 
-  #inTurn<T>(pair: string, run: () => Promise<T>): Promise<T> {
-    const queue = this.#queues.get(pair) ?? { length: 0, last: Promise.resolve() }
-    this.#queues.set(pair, queue)
+  /**
+   * Resolves to null, without a comparison, if the address has a failure by the turn of this attempt. Otherwise any
+   * number of guesses for different users could begin before the first one fails.
+   */
+  async #beforeFailure<T>(address: string, compare: () => Promise<T>): Promise<{ readonly result: T } | null> {
+    const hasFailed = (): boolean => this.#count(`address ${address}`) > 0
+    if (hasFailed()) return null
+    this.#lane = (this.#lane + 1) % LANES
+    return await this.#inTurn(`lane ${address} ${this.#lane}`, async () =>
+      hasFailed() ? null : { result: await compare() },
+    )
+  }
+
+  #inTurn<T>(key: string, run: () => Promise<T>): Promise<T> {
+    const queue = this.#queues.get(key) ?? { length: 0, last: Promise.resolve() }
+    this.#queues.set(key, queue)
     queue.length++
     const done = queue.last.then(run).finally(() => {
-      if (--queue.length === 0) this.#queues.delete(pair)
+      if (--queue.length === 0) this.#queues.delete(key)
     })
     // The caller gets the error. The next attempt must run nevertheless.
     queue.last = done.catch(() => {})

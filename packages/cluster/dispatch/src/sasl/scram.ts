@@ -14,6 +14,8 @@ export interface TokenLogin {
   readonly credential: ScramSecret
   readonly owner: string
   readonly expiresAtMs: number
+  /** True if the token no longer exists. */
+  readonly isDeleted: () => boolean
 }
 
 export interface ScramOptions {
@@ -127,7 +129,10 @@ class ScramExchange implements SaslExchange {
     const clientKey = proof.map((byte, i) => byte ^ signature[i]!)
     if (!isSameSecret(cryptography.hash(this.#hash, clientKey), credential.storedKey)) return null
     const answer = Buffer.from(`v=${hmac(credential.serverKey, signed).toString('base64')}`)
-    if (token !== null) return { answer, user: token.owner, expiresAtMs: token.expiresAtMs, isByToken: true }
+    if (token !== null) {
+      const { owner, expiresAtMs, isDeleted } = token
+      return isDeleted() ? null : { answer, user: owner, expiresAtMs, isByToken: true, isDeleted }
+    }
     const { credential: current } = this.#options
     // The user may have been deleted, or may have got a new password, since the first message.
     if (!isSameSecret(current(user)?.storedKey ?? new Uint8Array(), credential.storedKey)) return null

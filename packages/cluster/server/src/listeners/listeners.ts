@@ -186,7 +186,7 @@ export class NodeListeners {
 
   /** The connections of users who no longer exist take no more requests, and close. */
   disconnectDeletedUsers(clock: Clock): void {
-    const reason = { kind: 'refused', detail: 'its user was deleted' } as const
+    const reason = { kind: 'refused', detail: 'its user or its delegation token was deleted' } as const
     for (const connection of this.#bound.flatMap(({ listener }) => [...(listener?.connections ?? [])])) {
       if (connection.context.sasl?.isDeleted !== true) continue
       connection.closeInOrder(reason)

@@ -82,10 +82,12 @@ it('S42: the first write to a topic, a reset of offsets and a deletion are event
   audited.length = 0
   for (const value of ['1', '2']) await alice.producer().send('payments', { value })
   await alice.admin().groups.commit('billing', { topic: 'payments', partition: 0, offset: 1 })
+  await alice.admin().topics.deleteRecords({ topic: 'payments', partition: 0, offset: 1 })
   await alice.admin().topics.delete('payments')
   expect(audited.filter(({ event, errors }) => event !== 'login' && errors.length === 0)).toMatchObject([
     { event: 'access', api: 'Produce', resource: { type: 'TOPIC', name: 'payments' } },
     { api: 'OffsetCommit', resource: { type: 'GROUP', name: 'billing' }, details: { topic: 'payments' } },
+    { api: 'DeleteRecords', resource: { type: 'TOPIC', name: 'payments' }, details: { name: 'payments' } },
     { api: 'DeleteTopics', resource: { type: 'TOPIC', name: 'payments' } },
   ])
 })

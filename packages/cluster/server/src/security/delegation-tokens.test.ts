@@ -68,3 +68,28 @@ it('S27: nobody can renew a token beyond its longest life, and one that has ende
   await using late = clientOf({ mechanism: 'scram-sha-512', ...login })
   await expect(late.admin().topics.list()).rejects.toMatchObject({ code: 'SASL_AUTHENTICATION_FAILED' })
 })
+
+it('the tokens of a user end with its last password, and so do their open connections', async () => {
+  await using kafka = clientOf(alice)
+  const { users, tokens } = kafka.admin()
+  for (const mechanism of ['scram-sha-256', 'scram-sha-512'] as const) {
+    await users.setPassword('eve', { password: 'e', mechanism })
+  }
+  await using eve = clientOf({ mechanism: 'scram-sha-512', username: 'eve', password: 'e' })
+  const [{ tokenId, hmac }, other] = [await eve.admin().tokens.create(), await tokens.create()]
+  const login = { username: tokenId, password: hmac.toString('base64'), delegationToken: true }
+  await using program = clientOf({ mechanism: 'scram-sha-512', ...login })
+  await users.delete('eve', 'scram-sha-256')
+  await program.admin().topics.list()
+  await users.delete('eve', 'scram-sha-512')
+  const ids = async (): Promise<string[]> => (await tokens.list()).map((one) => one.tokenId)
+  await expect.poll(ids).not.toContain(tokenId)
+  expect(await ids()).toContain(other.tokenId)
+  await expect(program.admin().topics.list()).rejects.toMatchObject({ code: 'SASL_AUTHENTICATION_FAILED' })
+})
+
+it('a user cannot fill the metadata with the renewers of a token', async () => {
+  await using bob = clientOf({ mechanism: 'plain', username: 'bob', password: 'b' })
+  const renewers = [`User:${'x'.repeat(2000)}`]
+  await expect(bob.admin().tokens.create({ renewers })).rejects.toMatchObject({ code: 'POLICY_VIOLATION' })
+})

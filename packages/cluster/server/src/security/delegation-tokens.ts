@@ -31,6 +31,7 @@ export function tokenLogins(
       credential: { salt, iterations: ITERATIONS, ...scramKeys(cryptography, algorithm, salted) },
       owner: token.owner.slice(token.owner.indexOf(':') + 1),
       expiresAtMs: token.expirationTimestamp,
+      isDeleted: () => !image().delegationTokens.tokens.has(id),
     }
   }
 }

@@ -3,7 +3,7 @@ import type { NodeContext } from '../lifecycle/parts.ts'
 import type { NodeListeners } from '../listeners/listeners.ts'
 import type { NodeMetadata } from '../roles/metadata.ts'
 
-/** Lets the listeners follow the metadata: they use new keystores, and disconnect users who were deleted. */
+/** Lets the listeners follow the metadata: they use new keystores, and disconnect deleted users and tokens. */
 export function followSecurity(
   { options, closers }: NodeContext,
   { loader }: NodeMetadata,
@@ -14,9 +14,10 @@ export function followSecurity(
   if (security === undefined) return
   const publisher: MetadataPublisher = {
     name: 'security',
-    onMetadataUpdate: ({ image: before }, { configs, scram }) => {
+    onMetadataUpdate: ({ image: before }, { configs, scram, delegationTokens }) => {
       if (configs !== before.configs) security.reconfigure(configs.of(ConfigResourceType.BROKER, `${config.nodeId}`))
-      if (scram !== before.scram) listeners.disconnectDeletedUsers(clock)
+      if (scram !== before.scram || delegationTokens !== before.delegationTokens)
+        listeners.disconnectDeletedUsers(clock)
     },
   }
   loader.addPublisher(publisher)

@@ -59,6 +59,13 @@ it('S28: guesses for many users delay a new user at their address, and do not lo
   expect(await waitOf('admin', 'proxy')).toBe(200 * 50)
 })
 
+it('S28: guesses for many users are slow, also if all arrive before the first one fails', async () => {
+  const { clock, compared, attempt } = setUp()
+  for (let n = 0; n < 1000; n++) void attempt(`user-${n}`, 'eve', false)
+  await clock.runFor(1000)
+  expect(compared).toHaveLength(8 + 1000 / 50 + 1)
+})
+
 it('any number of right logins go through at once', async () => {
   const { attempt } = setUp()
   const logins = Array.from({ length: 2000 }, (_, n) => attempt(`user-${n % 2 === 0 ? 0 : n}`, 'host', true))
