@@ -55,10 +55,7 @@ export class ReplicaManager {
    * UNKNOWN_TOPIC_OR_PARTITION if the topic is being deleted.
    */
   find(topicId: Uuid, partition: number): Partition | number {
-    const replica = this.get(topicId, partition)
-    if (replica !== undefined) return replica
-    const exists = this.#options.metadata.newest.topics.partition(topicId, partition) !== undefined
-    return exists ? ErrorCode.NOT_LEADER_OR_FOLLOWER : ErrorCode.UNKNOWN_TOPIC_OR_PARTITION
+    return this.get(topicId, partition) ?? this.#errorOfAbsent(topicId, partition)
   }
 
   /** Like `find`, by topic name. Returns UNKNOWN_TOPIC_OR_PARTITION if clients cannot see the partition. */
@@ -110,6 +107,11 @@ export class ReplicaManager {
   /** After `close`: resolves when no fetch or truncation uses the logs any more. */
   async whenClosed(): Promise<void> {
     await this.#closing
+  }
+
+  #errorOfAbsent(topicId: Uuid, partition: number): number {
+    const exists = this.#options.metadata.newest.topics.partition(topicId, partition) !== undefined
+    return exists ? ErrorCode.NOT_LEADER_OR_FOLLOWER : ErrorCode.UNKNOWN_TOPIC_OR_PARTITION
   }
 
   async #lead(local: LocalPartition): Promise<void> {
@@ -241,7 +243,8 @@ export class ReplicaManager {
       this.#byTopicId.delete(topicId)
       this.#options.metrics.remove({ topic })
     }
-    await this.#end(partition, ErrorCode.UNKNOWN_TOPIC_OR_PARTITION)
+    // After a reassignment, the records of waiting requests may be in the log of the next leader.
+    await this.#end(partition, this.#errorOfAbsent(topicId, index))
     return partition.log !== null
   }
 

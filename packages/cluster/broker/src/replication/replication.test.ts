@@ -1,4 +1,8 @@
-import { ErrorCode } from '@ottla/protocol'
+import {
+  AlterPartitionReassignmentsRequestType,
+  createAlterPartitionReassignmentsRequest,
+  ErrorCode,
+} from '@ottla/protocol'
 import { describe, expect, it } from 'vitest'
 import { TestCluster } from '../cluster.test-support.ts'
 
@@ -57,6 +61,22 @@ describe('replication', () => {
     expect([cluster.registration('orders').isr, cluster.log(3, 'orders').flushedOffset]).toEqual([[2, 3], 0])
     await cluster.until('the record is committed', () => cluster.log(2, 'orders').highWatermark === 1)
     expect(cluster.log(3, 'orders').flushedOffset).toBe(1)
+  })
+
+  it('a leader that is reassigned away does not tell a waiting producer that the partition is unknown', async () => {
+    const cluster = await TestCluster.start(2)
+    await cluster.createTopic('orders', [1, 2])
+    cluster.slowFlushes(2, 2000)
+    const written = cluster.produce(1, 'orders', 'a', { timeoutMs: 20_000 })
+    await cluster.until('broker 2 has the record', () => cluster.log(2, 'orders').endOffset === 1)
+    const request = createAlterPartitionReassignmentsRequest({
+      topics: [
+        { name: 'orders', partitions: [{ partitionIndex: 0, replicas: [2], unknownTags: null }], unknownTags: null },
+      ],
+    })
+    await cluster.ask(2, AlterPartitionReassignmentsRequestType, request)
+    expect(await cluster.clock.drive(written)).toBe(ErrorCode.NOT_LEADER_OR_FOLLOWER)
+    await cluster.until('the record is committed', () => cluster.log(2, 'orders').highWatermark === 1)
   })
 
   it('a follower that restarts keeps records above its high watermark (KIP-101)', async () => {
