@@ -86,6 +86,16 @@ describe('a fetch session', () => {
     expect(partitionsOf(open(cache, id, 1))).toEqual([0, 1, 2])
   })
 
+  it.each([true, false])('repeats the log start until a follower has it (follower: %s)', (isFollower) => {
+    const cache = makeCache()
+    const id = begin(cache, [0], { isFollower })
+    const included = [0, 0, 5].map((logStartOffset, n) => {
+      const context = open(cache, id, n + 1, { isFollower, targets: [target(0, { logStartOffset })] })
+      return context.answer([{ ...IDLE, logStartOffset: 5 }], 0).include.length
+    })
+    expect(included).toEqual([1, isFollower ? 1 : 0, 0])
+  })
+
   it('an id outside the ranges of Kafka fails the whole fetch, with any epoch', () => {
     const cache = makeCache()
     for (const id of [2_147_483_647, 2_147_483_640, -268_435_455, -2_147_483_648]) {

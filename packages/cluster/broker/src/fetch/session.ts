@@ -200,7 +200,8 @@ export class FetchSessionCache {
         const include: number[] = []
         for (const [index, [key, cached]] of entries.entries()) {
           const outcome = outcomes[index]!
-          if (!remember(cached, outcome)) continue
+          const isNew = remember(cached, outcome)
+          if (!isNew && !(session.privileged && startsTooEarly(cached.target, outcome))) continue
           include.push(index)
           // Move partitions with data to the end, so that with a byte limit all partitions get their turn.
           if (outcome.hasRecords && session.partitions.get(key) === cached) {
@@ -297,6 +298,14 @@ function sessionless(targets: readonly FetchTarget[]): FetchContext {
     answer: (outcomes) => ({ errorCode: ErrorCode.NONE, sessionId: 0, include: outcomes.map((_, index) => index) }),
     answerNothing: () => NOTHING,
   }
+}
+
+/**
+ * A follower drops a response if the leader epoch changes meanwhile. It must still learn the log start, because it
+ * cannot join the ISR before.
+ */
+function startsTooEarly({ logStartOffset }: FetchTarget, outcome: TargetOutcome): boolean {
+  return logStartOffset >= 0 && logStartOffset < outcome.logStartOffset
 }
 
 /** Records the values that the client will know after this response. Returns false if it already knows them. */

@@ -90,19 +90,19 @@ export class LeaderRole {
     // The high watermark of a new leader may be too low. All records that clients have read are below the start of its
     // epoch. So a follower must have all records below that start before it joins the ISR.
     const requiredEnd = Math.max(highWatermark, this.#epochStartOffset)
-    const mayJoin = !this.#hasUncheckedRecords(brokerId, endOffset)
+    const mayJoin = !this.#hasDeletedRecords(brokerId)
     if (mayJoin && this.isr.proposeJoin(brokerId, requiredEnd, !this.#hasEnoughReplicas())) this.#options.isrProposed()
     this.#advance()
   }
 
   /**
-   * The leader knows no epochs below the start of its log. So it cannot check a follower whose records are all below
-   * this start. They may be records that were never committed, and as a leader the follower would show them. It deletes
-   * them when it gets the response to this fetch.
+   * True if the follower's log starts below the leader's. As a leader it would show records whose deletion was
+   * acknowledged while it was down. They may even be records that were never committed, because the leader knows no
+   * epochs below its start and cannot compare them. The follower deletes them when it gets the response to this fetch.
    */
-  #hasUncheckedRecords(brokerId: number, endOffset: number): boolean {
+  #hasDeletedRecords(brokerId: number): boolean {
     const start = this.#followerStarts.get(brokerId) ?? -1
-    return start >= 0 && start < endOffset && endOffset === this.#log.logStartOffset
+    return start >= 0 && start < this.#log.logStartOffset
   }
 
   /** The log of a follower starts here. */

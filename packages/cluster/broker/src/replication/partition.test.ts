@@ -108,16 +108,16 @@ describe('a partition that leads', () => {
     expect(partition.leaderRole!.isr.proposed).toEqual([BROKER, 2, 3])
   })
 
-  it('does not propose a follower while it has only records that the leader has deleted and cannot compare', async () => {
+  it.each([1, 2])('does not propose a follower until it has deleted the records below %i, too', async (start) => {
     const { clock, partition } = await led({ replicas: [BROKER, 2] })
     for (const name of ['a', 'b']) produce(partition, name, STORED_HERE, {})
     await clock.settle()
-    await clock.drive(partition.deleteRecordsTo(2))
+    await clock.drive(partition.deleteRecordsTo(start))
     const role = partition.leaderRole!
     role.followerStartsAt(2, 0)
     role.followerFetched(2, 2)
     expect(role.isr.proposed).toBeNull()
-    role.followerStartsAt(2, 2)
+    role.followerStartsAt(2, start)
     role.followerFetched(2, 2)
     expect(role.isr.proposed).toEqual([BROKER, 2])
   })
