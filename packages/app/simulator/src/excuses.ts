@@ -9,6 +9,7 @@ export const EXCUSES = {
   'moved-leader': 'a leader on another broker may lack what the last one had only in memory',
   'lost-disk': 'a broker with a new disk lacks its records until it has registered again',
   'flipped-bit': 'a replica lacks records until its broker can know of the damage',
+  'compacted-offset': 'a follower does not know the epoch of an offset that was compacted before it copied the log',
 } as const
 
 export type Excuse = keyof typeof EXCUSES

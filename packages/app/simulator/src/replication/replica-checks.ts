@@ -57,7 +57,7 @@ export class ReplicaChecks {
     this.#history = history
     this.#quorum = quorum
     this.#metadata = new MetadataRules(cluster, this.#rules, (...replica) => this.#isComplete(...replica))
-    this.#roles = new RoleChecks(cluster, () => quorum.image, this.#rules)
+    this.#roles = new RoleChecks(cluster, () => quorum.image, this.#rules, history.excuses)
   }
 
   get violations(): Violation[] {

@@ -8,9 +8,11 @@ import { PartitionLog } from '@ottla/log'
 import type { MetadataImage } from '@ottla/metadata'
 import { ErrorCode } from '@ottla/protocol'
 import type { Cluster } from '../cluster.ts'
+import type { Excuses } from '../excuses.ts'
 import type { NodeProcess } from '../node-process.ts'
 import { wrapMethod } from '../replace-method.ts'
 import { CommittedEpochs } from './committed-epochs.ts'
+import { CopiedGaps } from './copied-gaps.ts'
 import type { ReplicaRules } from './replica-rules.ts'
 
 const ACKS_ALL = -1
@@ -25,13 +27,16 @@ export class RoleChecks {
   /** The newest committed metadata. */
   readonly #image: () => MetadataImage
   readonly #rules: ReplicaRules
+  readonly #excuses: Excuses
+  readonly #gaps = new Map<string, CopiedGaps>()
   readonly #committed = new Map<string, CommittedEpochs>()
   readonly #leaders = new WeakMap<LeaderRole, Partition>()
 
-  constructor(cluster: Cluster, image: () => MetadataImage, rules: ReplicaRules) {
+  constructor(cluster: Cluster, image: () => MetadataImage, rules: ReplicaRules, excuses: Excuses) {
     this.#cluster = cluster
     this.#image = image
     this.#rules = rules
+    this.#excuses = excuses
   }
 
   /** Watches all brokers of this process. Returns the function that ends it. */
@@ -42,6 +47,7 @@ export class RoleChecks {
       this.#fetched(role, id, endOffset, brokerEpoch)
     const hasEnoughReplicas = (partition: Partition): void => this.#hasEnoughReplicas(partition)
     const ends = [
+      this.#watchCopies(),
       wrapMethod(
         PartitionLog.prototype,
         'updateHighWatermark',
@@ -88,6 +94,25 @@ export class RoleChecks {
     }
   }
 
+  #watchCopies(): () => void {
+    const copied = (log: PartitionLog, endOffset: number, records: Buffer): void => {
+      const place = this.#placeOf(log)
+      if (place !== null) this.#gapsOf(place).copied(endOffset, records)
+    }
+    return wrapMethod(
+      PartitionLog.prototype,
+      'append',
+      (append) =>
+        function (this: PartitionLog, records, options) {
+          const { endOffset } = this
+          const result = append.call(this, records, options)
+          const isCopied = options.origin === 'raft' && result.errorCode === ErrorCode.NONE
+          if (isCopied && this.config.cleanupCompact) copied(this, endOffset, records)
+          return result
+        },
+    )
+  }
+
   #committedMore(log: PartitionLog): void {
     const place = this.#placeOf(log)
     if (place === null) return
@@ -98,8 +123,11 @@ export class RoleChecks {
       // A leader knows no epochs below its log start. So the follower cannot notice a difference there, as in Kafka. It
       // deletes these records next.
       if (this.#cluster.brokers.some(({ id }) => (this.#copyOn(id, partition)?.logStartOffset ?? 0) >= end)) return
-      const text = (): string => `${nameOf(partition)} shows another record at ${end - 1} on broker ${node.id}`
-      this.#rules.must('I10', committed.matches(log, end - 1), text)
+      if (committed.matches(log, end - 1)) return
+      const last = this.#gapsOf(place).lastCopied(end - 1)
+      const text = (): string => `${nameOf(partition)} shows another record at ${last} on broker ${node.id}`
+      if (committed.matches(log, last)) this.#excuses.use('compacted-offset')
+      else this.#rules.must('I10', false, text)
       return
     }
     const registration = this.#registrationOf(place)
@@ -194,6 +222,13 @@ export class RoleChecks {
       }
     }
     return null
+  }
+
+  #gapsOf({ node, partition }: Place): CopiedGaps {
+    const key = [node.directoryId, ...keyOf(partition)].join('/')
+    const known = this.#gaps.get(key) ?? new CopiedGaps()
+    this.#gaps.set(key, known)
+    return known
   }
 
   #committedOf(partition: Partition): CommittedEpochs {
