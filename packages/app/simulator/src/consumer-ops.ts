@@ -19,6 +19,8 @@ export interface HoldOp {
   readonly kind: 'hold'
   readonly group: string
   readonly memberId: string
+  /** The epoch of the member when it got the partition. */
+  readonly epoch: number
   /** The text `topic id/partition`. */
   readonly partition: string
   /** After this time in virtual ms, the group may have removed the member without its knowledge. */

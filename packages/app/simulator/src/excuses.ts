@@ -7,6 +7,7 @@ export const EXCUSES = {
   'forgotten-batch': 'after a log is loaded again, only the last batch of a producer is recognized',
   'moved-coordinator': 'a coordinator on another broker may lack what the last one had only in memory',
   'moved-leader': 'a leader on another broker may lack what the last one had only in memory',
+  'late-assignment': 'a member may receive its assignment after a member with a later epoch has got the partition',
   'lost-disk': 'a broker with a new disk lacks its records until it has registered again',
   'flipped-bit': 'a replica lacks records until its broker can know of the damage',
   'compacted-offset': 'a follower does not know the epoch of an offset that was compacted before it copied the log',

@@ -171,8 +171,8 @@ class Script {
   }
 
   /** The member gets partition 0. */
-  takes(memberId: string): this {
-    const body = { group: 'g', memberId, partition: `${AT.topicId}/0`, untilMs: this.#nowMs + 100 }
+  takes(memberId: string, epoch = 1): this {
+    const body = { group: 'g', memberId, epoch, partition: `${AT.topicId}/0`, untilMs: this.#nowMs + 100 }
     this.#held = this.history.begin('c', { kind: 'hold', ...body })
     return this
   }
@@ -716,6 +716,12 @@ const CASES: readonly Case[] = [
     breach: 'a member commits an offset for the partition of another one',
     sound: run().takes('a').commit(1, 'ok', { memberId: 'a', generation: 1 }),
     broken: run().takes('a').givesUp().takes('b').commit(1, 'ok', { memberId: 'a', generation: 1 }),
+  },
+  {
+    invariant: 'G2',
+    breach: 'a member commits an offset after its assignment has arrived too late',
+    sound: run().takes('a', 2).givesUp().takes('b', 1).commit(1, 'ok', { memberId: 'a', generation: 2 }),
+    broken: run().takes('a', 2).givesUp().takes('b', 1).commit(1, 'ok', { memberId: 'b', generation: 1 }),
   },
   {
     invariant: 'G4',

@@ -34,6 +34,8 @@ function lateCommits(history: History): string[] {
     const others = holds.filter(
       (hold) => hold.group === group && hold.partition === keyOf(at) && hold.invoked < invoked,
     )
+    // Responses can be late. The epochs show the order in which the coordinator has assigned the partition.
+    if (history.excuses.allow('late-assignment')) others.sort((a, b) => a.epoch - b.epoch)
     const last = others.at(-1)
     if (last === undefined || last.memberId === memberId) return []
     return [`${memberId} of ${group} may commit for ${keyOf(at)}, although ${last.memberId} has got it since`]

@@ -189,7 +189,7 @@ export class ConsumerMember {
       const partition = keyOf(at)
       if (this.#held.has(partition)) continue
       const { group } = this.settings
-      const body: HoldOp = { kind: 'hold', group, memberId: this.#memberId, partition, untilMs: -1 }
+      const body: HoldOp = { kind: 'hold', group, memberId: this.#memberId, epoch: this.#epoch, partition, untilMs: -1 }
       this.#held.set(partition, { at, op: this.#history.begin(this.#client.name, body), position: 0 })
     }
   }
