@@ -118,11 +118,14 @@ it('the commands of the runbook repair a cluster', { timeout: 600_000 }, async (
   await loseDisks(3)
   await showsProblem(/controller 3 +missing voter/)
   expect((await run('cluster', 'remove-controller', '2', '--yes', ...CLIENT)).err).toContain('lose its majority')
+  const early = new Ottla(['cluster', 'add-controller', '3', '--dry-run', ...CLIENT])
+  await expect.poll(() => early.err, WAIT).toContain('for controller 3 to start')
+  early.child.kill('SIGKILL')
   await follow('A lost disk')
 
   expect((await run('cluster', 'remove-controller', '3', ...CLIENT)).err).toContain('--yes')
   await follow('Remove a controller')
-  await showsProblem(/controller 3 +not a voter/)
+  await showsProblem(/controller 3 +not a voter.*--endpoint/)
   await follow('Add a controller')
 
   await kill(3)
@@ -131,6 +134,9 @@ it('the commands of the runbook repair a cluster', { timeout: 600_000 }, async (
 
   await loseDisks(2, 3)
   await showsProblem(/quorum +no controller/)
+  await expect.poll(async () => (await run('cluster', 'info', ...CLIENT)).out, WAIT).toContain(CLUSTER_ID)
+  const quorum = async (): Promise<string> => (await run('cluster', 'quorum', ...CLIENT)).err
+  await expect.poll(quorum, WAIT).toContain('Start a majority of the controllers')
   expect((await run('storage', 'recover-quorum', '-c', fileOf(1), '--yes')).err).toContain('Stop the node first')
   await kill(1)
   await follow('A lost majority')

@@ -204,6 +204,8 @@ it('adds permissions, and says which rule decides', async () => {
   const acl = { ...alice, operation: 'read', pattern: 'prefixed', name: 'ord' }
   const check = async (operation: string): Promise<unknown> =>
     await get(`${base}/api/acls/check?principal=User:alice&resource=topic&name=orders&operation=${operation}`)
+  const named = { ...acl, host: 'example.com' }
+  expect(await send('POST', `${base}/api/acls`, { acls: [named] })).toMatchObject({ status: 400 })
   expect(await send('POST', `${base}/api/acls`, { acls: [acl] })).toMatchObject({ status: 200 })
   expect(await get(`${base}/api/acls`)).toEqual({ acls: [acl] })
   expect(await check('describe')).toEqual({ isAllowed: true, reason: 'rule', rule: acl, knowsSuperUsers: false })

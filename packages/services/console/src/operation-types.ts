@@ -34,9 +34,9 @@ export interface BrokerSeries {
   /** Partitions that miss a replica, and those with fewer replicas than `min.insync.replicas`. */
   readonly underReplicated: Recent
   readonly underMinIsr: Recent
-  /** Replicas with a damaged batch, which are not being repaired yet. */
+  /** Replicas that are damaged, or are being copied again. */
   readonly damagedReplicas: Recent
-  /** Replicas that are being copied again. Also a repair that took less than one step counts. */
+  /** Replicas that were copied again since the broker started. */
   readonly repairedReplicas: Recent
   readonly connections: Recent
   /** The part of the time in which the main thread works, from 0 to 1. */

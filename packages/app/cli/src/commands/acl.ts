@@ -1,4 +1,5 @@
 /** `ottla acl`: what users may do. */
+import { parseIpNetwork } from '@ottla/base'
 import type { Acl } from '@ottla/client'
 import { CliError } from '@ottla/host/process'
 import { type Command, Option } from 'commander'
@@ -66,6 +67,7 @@ Examples:
     .argument('<operation...>', 'for example read')
     .action(async (operations: string[], options: AclOptions) => {
       const wanted = aclsOf(operations, options)
+      checkHost(options.host!)
       const added = await withKafka(options, async (kafka) => await kafka.admin().acls.create(wanted))
       for (const one of added) print(`added: ${inWords(one)}\n`)
     })
@@ -118,6 +120,13 @@ function aclsOf(operations: readonly string[], options: AclOptions): Acl[] {
       host: options.host!,
     })),
   )
+}
+
+/** Brokers store an ACL with a host name, but it matches no client. So it would deny nothing. */
+function checkHost(host: string): void {
+  if (host === '*' || parseIpNetwork(host) !== null) return
+  const advice = 'Write an IP address, or a network such as 10.0.0.0/8.'
+  throw new CliError(`--host ${host} would match no client. ${advice}`, { exitCode: 2 })
 }
 
 function operationOf(resource: Resource, text: string): Operation {

@@ -1,6 +1,7 @@
 /** `ottla cluster add-controller` and `remove-controller`: change the voters of a dynamic quorum (KIP-853). */
+import { setTimeout as sleep } from 'node:timers/promises'
 import { type Address, formatAddress, ZERO_UUID } from '@ottla/base'
-import type { Kafka, Quorum, QuorumReplica } from '@ottla/client'
+import { type Kafka, KafkaError, type Quorum, type QuorumReplica } from '@ottla/client'
 import { controllersAmong, isCaughtUp, parseAddress } from '@ottla/client/internal'
 import { CliError } from '@ottla/host/process'
 import type { Command } from 'commander'
@@ -11,6 +12,10 @@ import { counted, note, print } from '../client/print.ts'
 interface Options extends ClusterOptions, ConfirmOptions {
   readonly endpoint?: string
 }
+
+/** The time in ms for a controller to start and to catch up. */
+const START_MS = 30_000
+const POLL_MS = 500
 
 export function addControllerCommands(command: Command): void {
   const add = (name: string, description: string, run: typeof addController): Command =>
@@ -32,17 +37,13 @@ export function addControllerCommands(command: Command): void {
 
 async function addController(kafka: Kafka, id: number, options: Options): Promise<void> {
   const { cluster } = kafka.admin()
-  const quorum = await dynamicQuorum(kafka)
+  const quorum = await quorumWith(kafka, id)
   const old = quorum.voters.find(({ nodeId }) => nodeId === id)
   if (old !== undefined && isCaughtUp(quorum, old)) {
     note(`Controller ${id} is a voter already.`)
     return
   }
-  const added = quorum.observers.find((one) => one.nodeId === id && isCaughtUp(quorum, one))
-  if (added === undefined) {
-    const advice = 'Start it. Format a new disk with --no-initial-controllers first'
-    throw new CliError(`controller ${id} does not run, or has not caught up yet. ${advice}`, { exitCode: 3 })
-  }
+  const added = quorum.observers.find((one) => one.nodeId === id && isCaughtUp(quorum, one))!
   if (old === undefined) await refuseBroker(kafka, id)
   const address: Address | undefined =
     options.endpoint === undefined ? old?.endpoints[0] : parseAddress(options.endpoint)
@@ -50,8 +51,8 @@ async function addController(kafka: Kafka, id: number, options: Options): Promis
     throw new CliError(`add --endpoint HOST:PORT, the controller listener of node ${id}`, { exitCode: 2 })
   }
   if (old !== undefined)
-    print(`The voter ${id} with the directory ${old.directoryId} is removed. It never votes again.\n`)
-  print(`Controller ${id} at ${formatAddress(address)} with the directory ${added.directoryId} becomes a voter.\n`)
+    print(`The voter ${id} with the directory ${old.directoryId} will be removed. It never votes again.\n`)
+  print(`Controller ${id} at ${formatAddress(address)} with the directory ${added.directoryId} will be a voter.\n`)
   showVoters(quorum, [...quorum.voters.filter((voter) => voter !== old), added])
   if (!(await confirmChange(`controller ${id} will vote`, options))) return
   if (old !== undefined) await cluster.removeVoter(old)
@@ -68,14 +69,16 @@ async function removeController(kafka: Kafka, id: number, options: Options): Pro
   if (removed === undefined) {
     throw new CliError(`controller ${id} is not a voter. \`ottla cluster quorum\` shows all`, { exitCode: 3 })
   }
-  print(`The voter ${id} with the directory ${removed.directoryId} is removed.\n`)
+  print(`The voter ${id} with the directory ${removed.directoryId} will be removed.\n`)
   showVoters(
     quorum,
     quorum.voters.filter((voter) => voter !== removed),
   )
   if (!(await confirmChange(`controller ${id} will no longer vote`, options))) return
   await kafka.admin().cluster.removeVoter(removed)
-  note(`Controller ${id} is no longer a voter. Stop it: with controller.quorum.auto.join.enable, it would join again.`)
+  note(
+    `Controller ${id} is no longer a voter. Stop it, or make it only a broker. With controller.quorum.auto.join.enable, it joins again.`,
+  )
 }
 
 /** Throws CliError if these voters would have no majority. Nothing could undo such a change. */
@@ -92,8 +95,34 @@ function showVoters(quorum: Quorum, voters: readonly QuorumReplica[]): void {
   print(`The voters will be ${state}. ${risk}. No metadata is lost.\n`)
 }
 
+/** Without an active controller, brokers hold the request until it times out. Then this throws CliError. */
+export async function quorumOf(kafka: Kafka): Promise<Quorum> {
+  try {
+    return await kafka.admin().cluster.quorum()
+  } catch (error) {
+    if (!(error instanceof KafkaError) || error.code !== 'REQUEST_TIMED_OUT') throw error
+    const advice =
+      'Start a majority of the controllers. If their disks are lost, see `ottla storage recover-quorum --help`'
+    throw new CliError(`no active controller responds. ${advice}`, { cause: error, exitCode: 6 })
+  }
+}
+
+/** Waits until node `id` has caught up, because the operator has usually just started it. */
+async function quorumWith(kafka: Kafka, id: number): Promise<Quorum> {
+  const end = performance.now() + START_MS
+  for (let isFirst = true; performance.now() < end; isFirst = false) {
+    const quorum = await dynamicQuorum(kafka)
+    if ([...quorum.voters, ...quorum.observers].some((one) => one.nodeId === id && isCaughtUp(quorum, one)))
+      return quorum
+    if (isFirst) note(`Waiting up to ${START_MS / 1000} s for controller ${id} to start and to catch up.`)
+    await sleep(POLL_MS)
+  }
+  const advice = 'Start it, and read its log. A new disk must be formatted with --no-initial-controllers'
+  throw new CliError(`controller ${id} does not run, or has not caught up yet. ${advice}`, { exitCode: 3 })
+}
+
 async function dynamicQuorum(kafka: Kafka): Promise<Quorum> {
-  const quorum = await kafka.admin().cluster.quorum()
+  const quorum = await quorumOf(kafka)
   if (quorum.voters.every(({ directoryId }) => directoryId !== ZERO_UUID)) return quorum
   throw new CliError(
     'the voters are fixed in controller.quorum.voters. Upgrade to a dynamic quorum first: `kafka-features.sh upgrade --feature kraft.version=1`',

@@ -30,11 +30,12 @@ async function electUnclean(kafka: Kafka, options: ConfirmOptions): Promise<void
     partitions.filter(({ leader }) => leader < 0).map(({ index, replicas }) => ({ topic, partition: index, replicas })),
   )
   if (offline.length === 0) {
-    note('Every partition has a leader.')
+    note('Every partition has a leader. Nothing was changed.')
     return
   }
   for (const { topic, partition, replicas } of offline) print(`${topic}-${partition}  replicas ${replicas.join(',')}\n`)
-  print('The first running replica becomes the leader. Records that it lacks are lost, so no empty broker may run.\n')
+  print(`The first running replica becomes the leader, and an empty one only if no other runs.
+Records that it lacks are lost, so first start all brokers that have their disks.\n`)
   if (!(await confirmChange(`${counted(offline.length, 'partition')} will get a leader`, options))) return
   await admin.replicas.electLeaders('unclean', offline)
   note('Every partition has a leader.')

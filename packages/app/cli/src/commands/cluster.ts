@@ -1,12 +1,12 @@
 /** `ottla cluster`: shows the brokers, the health, the features and the controllers of a cluster. */
 import { formatAddress } from '@ottla/base'
-import type { Kafka, KafkaOptions } from '@ottla/client'
-import { checkHealth } from '@ottla/client/internal'
+import { type Kafka, KafkaError, type KafkaOptions } from '@ottla/client'
+import { checkHealth, type HealthProblem } from '@ottla/client/internal'
 import { CliError } from '@ottla/host/process'
 import type { Command } from 'commander'
 import { type ClusterOptions, withCluster, withKafka } from '../client/cluster.ts'
 import { counted, duration, type OutputOptions, print, printRows, withOutput } from '../client/print.ts'
-import { addControllerCommands } from './cluster-controllers.ts'
+import { addControllerCommands, quorumOf } from './cluster-controllers.ts'
 import { addElectUnclean } from './cluster-elect.ts'
 import { addDrain, addRebalance } from './cluster-moves.ts'
 
@@ -42,21 +42,18 @@ Examples:
 
 async function info(kafka: Kafka, { output }: Options): Promise<void> {
   const admin = kafka.admin()
-  const [{ clusterId, brokers }, topics, directories] = await Promise.all([
+  const [{ clusterId, brokers }, topics] = await Promise.all([
     admin.cluster.describe(),
     admin.topics.list({ internal: true }),
-    admin.cluster.logDirectories(),
   ])
+  const sizes = await Promise.all(brokers.map(async ({ id, isFenced }) => (isFenced ? null : await bytesOf(kafka, id))))
   const partitions = topics.flatMap((topic) => topic.partitions)
-  const rows = brokers.map((broker) => {
-    const replicas = directories.filter(({ brokerId }) => brokerId === broker.id).flatMap((one) => one.replicas)
-    return {
-      ...broker,
-      leaders: partitions.filter(({ leader }) => leader === broker.id).length,
-      replicas: partitions.filter((partition) => partition.replicas.includes(broker.id)).length,
-      bytes: replicas.reduce((sum, { bytes }) => sum + bytes, 0),
-    }
-  })
+  const rows = brokers.map((broker, at) => ({
+    ...broker,
+    leaders: partitions.filter(({ leader }) => leader === broker.id).length,
+    replicas: partitions.filter((partition) => partition.replicas.includes(broker.id)).length,
+    bytes: sizes[at] ?? null,
+  }))
   if (output === 'json') {
     print(
       `${JSON.stringify({ clusterId, topics: topics.length, partitions: partitions.length, brokers: rows }, null, 2)}\n`,
@@ -70,9 +67,20 @@ async function info(kafka: Kafka, { output }: Options): Promise<void> {
     RACK: (row) => row.rack,
     LEADERS: (row) => row.leaders,
     REPLICAS: (row) => row.replicas,
-    MB: (row) => Number((row.bytes / 1e6).toFixed(1)),
-    STATE: (row) => (row.isFenced ? 'fenced' : 'up'),
+    MB: (row) => (row.bytes === null ? null : Number((row.bytes / 1e6).toFixed(1))),
+    STATE: (row) => (row.isFenced ? 'fenced' : row.bytes === null ? 'no response' : 'up'),
   })
+}
+
+/** null if the broker does not respond. Without a controller, a dead broker is not fenced. */
+async function bytesOf(kafka: Kafka, brokerId: number): Promise<number | null> {
+  try {
+    const directories = await kafka.admin().cluster.logDirectories(brokerId, { totalTimeoutMs: 5000 })
+    return directories.flatMap(({ replicas }) => replicas).reduce((sum, { bytes }) => sum + bytes, 0)
+  } catch (error) {
+    if (error instanceof KafkaError && error.retriable) return null
+    throw error
+  }
 }
 
 const UNHEALTHY = 10
@@ -86,7 +94,7 @@ async function health(kafka: Kafka, { output }: Options): Promise<void> {
     print('healthy: every partition has a leader and all its replicas, and all brokers and controllers work\n')
     return
   }
-  printRows(problems, output, {
+  printRows(output === 'table' ? shortened(problems) : problems, output, {
     SUBJECT: (row) => row.subject,
     PROBLEM: (row) => row.problem,
     DETAILS: (row) => row.details,
@@ -94,6 +102,20 @@ async function health(kafka: Kafka, { output }: Options): Promise<void> {
   if (problems.length > 0) {
     throw new CliError(`not healthy: ${counted(problems.length, 'problem')}`, { exitCode: UNHEALTHY })
   }
+}
+
+const MAX_PARTITION_ROWS = 10
+
+/** Many partitions of one topic with the same problem must not push the cause off the screen. */
+export function shortened(problems: readonly HealthProblem[]): HealthProblem[] {
+  const groups = Map.groupBy(problems, (one) =>
+    one.kind === 'partition' ? `${one.subject.replace(/\d+$/, '')} ${one.problem}` : one,
+  )
+  return [...groups.values()].flatMap((group) => {
+    if (group.length <= MAX_PARTITION_ROWS) return group
+    const first = group[0]!
+    return [first, { ...first, subject: `and ${group.length - 1} more`, details: 'of this topic. -o json lists all' }]
+  })
 }
 
 async function features(kafka: Kafka, { output }: Options): Promise<void> {
@@ -106,7 +128,7 @@ async function features(kafka: Kafka, { output }: Options): Promise<void> {
 }
 
 async function quorum(kafka: Kafka, { output }: Options): Promise<void> {
-  const { leaderId, leaderEpoch, highWatermark, voters, observers } = await kafka.admin().cluster.quorum()
+  const { leaderId, leaderEpoch, highWatermark, voters, observers } = await quorumOf(kafka)
   const rows = [
     ...voters.map((one) => ({ ...one, role: one.nodeId === leaderId ? 'leader' : 'follower' })),
     ...observers.map((one) => ({ ...one, role: 'observer' })),

@@ -13,7 +13,14 @@ import type { Command } from 'commander'
 import { print } from '../client/print.ts'
 import { CertificateAuthority } from '../secure/certificates.ts'
 import { javaSettings, kafkaJsSettings, type Login, librdkafkaSettings } from '../secure/client-settings.ts'
-import { addressOf, NODE_NAME, type PlannedNode, planNodes, serverProperties } from '../secure/node-plan.ts'
+import {
+  addressOf,
+  isSameMachine,
+  NODE_NAME,
+  type PlannedNode,
+  planNodes,
+  serverProperties,
+} from '../secure/node-plan.ts'
 import { scramUser } from './scram-users.ts'
 
 export function secure(command: Command): void {
@@ -32,7 +39,9 @@ A host can have a port and more names: kafka-1.example.com:9092,10.0.0.1. Nodes 
 Examples:
   ottla secure init                             one node, only for clients on this machine
   ottla secure init kafka.example.com           one node, for clients on all machines
-  ottla secure init kafka-1 kafka-2 kafka-3     three nodes on three machines`,
+  ottla secure init kafka-1 kafka-2 kafka-3     three nodes on three machines
+  ottla secure init localhost:19092 localhost:29092 localhost:39092
+                                                three nodes on this machine`,
     )
     .action(init)
 }
@@ -129,10 +138,13 @@ async function writeSecret(file: string, text: string): Promise<void> {
 function report(dir: string, nodes: readonly PlannedNode[], login: Login): string {
   const ottla = ottlaCommand()
   const indented = (text: string): string => text.replaceAll(/^(?=.)/gm, '  ')
+  const where = nodes.every((node) => isSameMachine(node, nodes[0]!))
+    ? 'Start each node in a terminal of its own'
+    : 'Copy each directory to its machine, and start the node there'
   const start =
     nodes.length === 1
       ? `Start the node:\n\n  cd ${dir} && ${ottla} start -c server.properties`
-      : `Copy each directory to its machine, and start the node there:\n\n${nodes
+      : `${where}:\n\n${nodes
           .map((node) => `  ${node.host}:  cd ${dirOf(dir, node, nodes)} && ${ottla} start -c server.properties\n`)
           .join('')}`.trimEnd()
   return `${start}

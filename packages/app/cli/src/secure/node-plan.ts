@@ -15,6 +15,9 @@ export interface PlannedNode {
 }
 
 const DEFAULT_PORT = 9092
+const HTTP_PORT = 8080
+/** The next ports after 8080 are those of the registry and of Connect. */
+const HTTP_PORT_STEP = 100
 const MAX_CONTROLLERS = 3
 /** The common name in the certificates of all nodes. */
 export const NODE_NAME = 'node'
@@ -47,6 +50,19 @@ function isHost(text: string): boolean {
 /** `host:port`. */
 export function addressOf({ host, port }: PlannedNode, more = 0): string {
   return `${isIP(host) === 6 ? `[${host}]` : host}:${port + more}`
+}
+
+export function isSameMachine(a: PlannedNode, b: PlannedNode): boolean {
+  return a.host === b.host || (isLoopback(a.host) && isLoopback(b.host))
+}
+
+/** Nodes on one machine need different HTTP ports. */
+function httpPortOf(node: PlannedNode, nodes: readonly PlannedNode[]): number {
+  const taken = nodes.filter((one) => isSameMachine(one, node)).flatMap(({ port }) => [port, port + 1, port + 2])
+  const before = nodes.findLast((one) => one.id < node.id && isSameMachine(one, node))
+  let port = before === undefined ? HTTP_PORT : httpPortOf(before, nodes) + HTTP_PORT_STEP
+  while (taken.includes(port)) port += HTTP_PORT_STEP
+  return port
 }
 
 /** The server.properties of one node. Its paths begin in the directory of the file. */
@@ -86,7 +102,7 @@ authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer
 super.users=User:${admin};User:CN=${NODE_NAME}
 
 # The console, /metrics, /healthz and /readyz, for this machine only.
-ottla.http.address=127.0.0.1:8080
+ottla.http.address=127.0.0.1:${httpPortOf(node, nodes)}
 
 default.replication.factor=${copies}
 min.insync.replicas=${inSync}

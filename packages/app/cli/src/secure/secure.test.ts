@@ -46,6 +46,25 @@ it.each([
   expect(parseProperties(serverProperties(nodes[0]!, nodes, 'admin')).get('listeners')).toBe(listeners)
 })
 
+it.each([
+  [
+    ['a', 'b', 'a:19092'],
+    [8080, 8080, 8180],
+  ],
+  [
+    ['localhost:1000', '127.0.0.1:2000', 'localhost:3000'],
+    [8080, 8180, 8280],
+  ],
+  [
+    ['a:8079', 'a:9092'],
+    [8180, 8280],
+  ],
+])('gives the nodes %j on one machine different HTTP ports', (hosts, ports) => {
+  const nodes = planNodes(hosts)
+  const found = nodes.map((node) => parseProperties(serverProperties(node, nodes, 'admin')).get('ottla.http.address'))
+  expect(found).toEqual(ports.map((port) => `127.0.0.1:${port}`))
+})
+
 it('S6: keeps secrets for the owner, and overwrites nothing', async () => {
   const dir = join(scratchDir(), 'secure')
   await output('secure', 'init', '--dir', dir)

@@ -46,13 +46,14 @@ export function quorumProblems(quorum: Quorum, isController: (nodeId: number) =>
   const found = new Map<number, readonly [problem: string, details: string]>()
   for (const voter of quorum.voters.filter((one) => !isCaughtUp(quorum, one))) {
     const missing = voter.endOffset < 0 ? 'has not fetched from the leader' : 'is down, or lags behind the leader'
-    found.set(voter.nodeId, ['missing voter', `${missing}. The quorum tolerates one failure less`])
+    found.set(voter.nodeId, ['missing voter', `${missing}. Start it, or remove it if it is gone`])
   }
   for (const { nodeId } of quorum.observers.filter((one) => isCaughtUp(quorum, one))) {
     const isVoter = quorum.voters.some((voter) => voter.nodeId === nodeId)
     if (isVoter ? !found.has(nodeId) : !isController(nodeId)) continue
     const why = isVoter ? 'has a new disk and does not vote' : 'does not vote'
-    found.set(nodeId, ['not a voter', `${why}. Run \`ottla cluster add-controller ${nodeId}\``])
+    const endpoint = isVoter ? '' : ' --endpoint HOST:PORT'
+    found.set(nodeId, ['not a voter', `${why}. Run \`ottla cluster add-controller ${nodeId}${endpoint}\``])
   }
   return Array.from(found, ([id, [problem, details]]) => ({
     kind: 'controller',

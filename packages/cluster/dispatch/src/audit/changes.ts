@@ -1,6 +1,6 @@
 /** Splits a request that changes something into its resources, each with its own result. */
 import { ApiKey, ErrorCode } from '@ottla/protocol'
-import { CLUSTER_NAME } from '../authorization.ts'
+import { CLUSTER_NAME, OPERATION_CODES } from '../authorization.ts'
 import type { AuditResource } from './event.ts'
 
 /** A request, a response, or a part of one. */
@@ -115,6 +115,26 @@ const deletedAcls: Split = (request, response) =>
   })
 const aclOf = (acl: Fields): AuditResource => resourceOf('ACL', acl['resourceName'])
 
+const PATTERN_TYPES = { ANY: 1, MATCH: 2, LITERAL: 3, PREFIXED: 4 }
+const ACL_CODES: Readonly<Record<string, Readonly<Record<string, number>>>> = {
+  resourceType: { ANY: 1, TOPIC: 2, GROUP: 3, CLUSTER: 4, TRANSACTIONAL_ID: 5, DELEGATION_TOKEN: 6, USER: 7 },
+  resourcePatternType: PATTERN_TYPES,
+  patternType: PATTERN_TYPES,
+  operation: { ANY: 1, ALL: 2, ...OPERATION_CODES, TWO_PHASE_COMMIT: 15 },
+  permissionType: { ANY: 1, DENY: 2, ALLOW: 3 },
+}
+
+/** Replaces the codes in ACLs and in their filters by names. An unknown code stays a number. */
+function withAclNames(split: Split): Split {
+  const nameOf = (field: string, value: unknown): unknown =>
+    Object.entries(ACL_CODES[field.replace(/Filter$/, '')] ?? {}).find(([, code]) => code === value)?.[0] ?? value
+  return (...args) =>
+    split(...args).map(({ details, ...change }) => ({
+      ...change,
+      details: Object.fromEntries(Object.entries(details).map(([field, value]) => [field, nameOf(field, value)])),
+    }))
+}
+
 /** One change for each topic of the group. */
 function ofGroup(results: string): Split {
   const split = paired('topics', results, topicOf)
@@ -166,8 +186,8 @@ const SPLITS: ReadonlyMap<number, Split> = new Map([
   [ApiKey.DeleteTopics, deletedTopics],
   [ApiKey.CreatePartitions, paired('topics', 'results', topicOf)],
   [ApiKey.DeleteRecords, paired('topics', 'topics', topicOf)],
-  [ApiKey.CreateAcls, inOrder('creations', 'results', aclOf)],
-  [ApiKey.DeleteAcls, deletedAcls],
+  [ApiKey.CreateAcls, withAclNames(inOrder('creations', 'results', aclOf))],
+  [ApiKey.DeleteAcls, withAclNames(deletedAcls)],
   [ApiKey.AlterConfigs, paired('resources', 'responses', configOf)],
   [ApiKey.IncrementalAlterConfigs, paired('resources', 'responses', configOf)],
   [ApiKey.AlterReplicaLogDirs, paired(movedReplicas, 'results', topicOf)],

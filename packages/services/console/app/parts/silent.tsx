@@ -6,7 +6,7 @@ export function Silent({ brokers }: { readonly brokers: readonly number[] }): VN
   return (
     <span
       class="is warn"
-      title="Their consoles do not respond. See ottla.http.address and ottla.http.allow.plaintext.passwords in the server.properties."
+      title="Their consoles are still starting, or do not respond. See ottla.http.address and ottla.http.allow.plaintext.passwords in the server.properties."
     >
       without {brokers.length === 1 ? 'broker' : 'brokers'} {brokers.join(', ')}
     </span>

@@ -1,5 +1,6 @@
 /** The calls about users and their permissions. */
 
+import { parseIpNetwork } from '@ottla/base'
 import { type Acl, KafkaError } from '@ottla/client'
 import { checked, jsonObject } from '@ottla/http'
 import * as v from 'valibot'
@@ -29,6 +30,12 @@ export const accessRoutes: readonly Route[] = [
     answer: 'Done',
     run: async (call) => {
       const { acls } = checked(NewAcls, call.body)
+      // Brokers store an ACL with a host name, but it matches no client. So it would deny nothing.
+      const named = acls.find(({ host }) => host !== '*' && parseIpNetwork(host) === null)
+      if (named !== undefined) {
+        const advice = 'Write an IP address, or a network such as 10.0.0.0/8'
+        throw new ApiError(400, 'INVALID_REQUEST', `the host ${named.host} would match no client. ${advice}`)
+      }
       await call.kafka.admin().acls.create(acls)
       return await done(call, 'permissions added', { acls: acls.map(inWords).join(', ') })
     },

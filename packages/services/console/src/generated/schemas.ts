@@ -3512,11 +3512,11 @@ export const schemas: Readonly<Record<string, object>> = {
       },
       "damagedReplicas": {
         "$ref": "#/components/schemas/Recent",
-        "description": "Replicas with a damaged batch, which are not being repaired yet."
+        "description": "Replicas that are damaged, or are being copied again."
       },
       "repairedReplicas": {
         "$ref": "#/components/schemas/Recent",
-        "description": "Replicas that are being copied again. Also a repair that took less than one step counts."
+        "description": "Replicas that were copied again since the broker started."
       },
       "connections": {
         "$ref": "#/components/schemas/Recent"

@@ -97,8 +97,7 @@ function seriesOf(metrics: MetricRegistry, connections: () => number): Record<ke
     )
   const ofReplicas = (name: string): Series =>
     series('peak', () => value({ group: 'kafka.server', type: 'ReplicaManager', name }))
-  const ofRepairs = (name: string): number | null => value({ group: 'ottla', type: 'Repair', name })
-  const repaired = perSecond(() => ofRepairs('Completed') ?? 0)
+  const ofRepairs = (name: string): number => value({ group: 'ottla', type: 'Repair', name }) ?? 0
   const working = perSecond(() => performance.eventLoopUtilization().active / 1000)
   const writeTime = (wanted: number): Reader => {
     const id = { group: 'kafka.network', type: 'RequestMetrics', name: 'TotalTimeMs', tags: { request: 'Produce' } }
@@ -119,10 +118,9 @@ function seriesOf(metrics: MetricRegistry, connections: () => number): Record<ke
     slowWriteMs: series('peak', writeTime(0.99)),
     underReplicated: ofReplicas('UnderReplicatedPartitions'),
     underMinIsr: ofReplicas('UnderMinIsrPartitionCount'),
-    damagedReplicas: series('peak', () => ofRepairs('DamagedReplicaCount')),
-    repairedReplicas: series('peak', (seconds) => {
-      return (ofRepairs('IncompleteReplicaCount') ?? 0) + repaired(seconds)! * seconds
-    }),
+    damagedReplicas: series('peak', () => ofRepairs('DamagedReplicaCount') + ofRepairs('IncompleteReplicaCount')),
+    // A total, because a repair may take less than one step, or end before the first one.
+    repairedReplicas: series('peak', () => ofRepairs('Completed')),
     connections: series('peak', connections),
     busy: series('peak', (seconds) => Math.min(1, working(seconds)!)),
     memory: series('peak', () => value({ group: 'process', type: '', name: 'resident_memory_bytes' })),

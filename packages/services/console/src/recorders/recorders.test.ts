@@ -26,6 +26,16 @@ function startHistory(metrics: MetricRegistry): [MetricHistory, (steps: number) 
   return [history, pass]
 }
 
+it('keeps showing a repair that has ended, also before the first step', () => {
+  const metrics = new MetricRegistry()
+  metrics.meter({ group: 'ottla', type: 'Repair', name: 'Completed' }).mark(2)
+  metrics.gauge({ group: 'ottla', type: 'Repair', name: 'IncompleteReplicaCount' }, () => 1)
+  const [history, pass] = startHistory(metrics)
+  pass(3)
+  const { damagedReplicas, repairedReplicas } = history.last(600_000)
+  expect([damagedReplicas.at(-1), repairedReplicas.at(-1)]).toEqual([1, 2])
+})
+
 it('keeps rates as means and times as peaks, and forgets them after a day', () => {
   const metrics = new MetricRegistry()
   const records = metrics.meter({ group: 'kafka.server', type: 'BrokerTopicMetrics', name: 'MessagesInPerSec' })

@@ -60,8 +60,8 @@ export const brokerPanels: readonly Panel<BrokerSeries>[] = [
   {
     title: 'Repairs of replicas',
     lines: [
-      ['damagedReplicas', 'damaged'],
-      ['repairedReplicas', 'copied again'],
+      ['damagedReplicas', 'need repair'],
+      ['repairedReplicas', 'repaired since the start'],
     ],
     ...whole,
     isTrouble: true,
