@@ -1,5 +1,6 @@
 /** How a connector is written. docs/connectors.md shows one in 30 lines. */
 import type { Logger } from '@ottla/base'
+import type { OtherSettings } from './config/other-settings.ts'
 import type { Config, ConfigDef, Props } from './config/read.ts'
 import type { Schema } from './data/schema.ts'
 import type { Fields } from './data/values.ts'
@@ -32,6 +33,8 @@ export type SourceProgress = Pick<SourceRecord, 'source' | 'offset'>
 
 export interface TaskContext<D extends ConfigDef> {
   readonly config: Config<D>
+  /** All settings as the user has written them, for those whose names are not fixed. */
+  readonly props: Props
   /** The name of the connector. */
   readonly name: string
   /** Aborted when the task must stop. */
@@ -55,9 +58,12 @@ interface ConnectorBase<D extends ConfigDef> {
   readonly aliases?: readonly string[]
   readonly version: string
   readonly config: D
+  /** What happens with the settings of the original that `config` does not have. */
+  readonly otherSettings?: readonly OtherSettings[]
   /** Checks settings that depend on each other, or on another system. Returns what is wrong with each of them. */
   readonly validate?: (
     config: Config<D>,
+    props: Props,
   ) => Readonly<Record<string, string>> | Promise<Readonly<Record<string, string>>>
 }
 
@@ -88,8 +94,6 @@ export interface SinkRecord {
 }
 
 export interface SinkContext<D extends ConfigDef> extends TaskContext<D> {
-  /** All settings as the user has written them, for those whose names are not fixed. */
-  readonly props: Props
   /** Puts one bad record aside, and goes on. Rejects if the connector does not tolerate errors. */
   readonly reject: (record: SinkRecord, error: Error) => Promise<void>
 }

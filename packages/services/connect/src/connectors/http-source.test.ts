@@ -35,6 +35,7 @@ it('goes on after the stored offset, waits for a busy server, and fails if the s
     signal: new AbortController().signal,
     logger: null as never,
     reportRetry: (reason) => reason !== null && seen.push(reason),
+    props: {},
     offsetOf: () => ({ offset: '7' }),
     onStored: () => {},
   })

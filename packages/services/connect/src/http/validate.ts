@@ -150,7 +150,7 @@ async function problemsOf(connector: Connector, props: Props): Promise<Readonly<
     problems['topics'] = 'Must configure one of topics or topics.regex'
   }
   if (messageOf(() => readConfig(configOf(connector), props)) !== null) return problems
-  return { ...problems, ...(await connector.validate?.(readConfig(connector.config as ConfigDef, props))) }
+  return { ...problems, ...(await connector.validate?.(readConfig(connector.config as ConfigDef, props), props)) }
 }
 
 function messageOf(work: () => unknown): string | null {

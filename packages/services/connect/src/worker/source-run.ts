@@ -73,6 +73,7 @@ class SourceRun {
     const failed = new AbortController()
     const chunks = connector.read({
       config: readConfig(connector.config, this.#task.props),
+      props: this.#task.props,
       name,
       signal: AbortSignal.any([signal, failed.signal]),
       logger: this.#host.logger,

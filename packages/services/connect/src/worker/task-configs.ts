@@ -10,7 +10,7 @@ import { commonConfig } from './connector-config.ts'
 export async function taskConfigsOf(connector: Connector, props: Props, resolved: Props): Promise<readonly Props[]> {
   const maxTasks = readConfig(commonConfig, resolved)['tasks.max']
   const config = readConfig(connector.config, resolved)
-  const problems = Object.entries((await connector.validate?.(config)) ?? {})
+  const problems = Object.entries((await connector.validate?.(config, resolved)) ?? {})
   if (problems.length > 0) throw new Error(problems.map(([name, problem]) => `${name}: ${problem}`).join('. '))
   // The partitions of the topics divide the work of a sink.
   if (connector.type === 'sink') return Array.from({ length: maxTasks }, () => taskProps(connector, props, {}))

@@ -24,7 +24,7 @@ async function openSink(props: Record<string, string>, tolerates = true): Promis
   const database = new DatabaseSync(file)
   const rejected: string[] = []
   const config = readConfig(sink.config, { 'connection.url': `jdbc:sqlite:${file}`, ...props })
-  expect(await sink.validate?.(config)).toEqual({})
+  expect(await sink.validate?.(config, props)).toEqual({})
   const task = await sink.open({
     config,
     name: 'sink',
@@ -148,7 +148,7 @@ it('stores nothing of a transaction if it does not tolerate its bad record', asy
 
 it('refuses settings that do not fit each other, and shows no password', async () => {
   const props = { 'connection.url': 'jdbc:postgresql://ann:sec#ret@host/db', 'insert.mode': 'upsert' }
-  const problems = await sink.validate?.(readConfig(sink.config, { ...props, 'delete.enabled': 'true' }))
+  const problems = await sink.validate?.(readConfig(sink.config, { ...props, 'delete.enabled': 'true' }), {})
   expect(Object.keys(problems ?? {})).toEqual(['connection.url', 'delete.enabled', 'pk.mode'])
   expect(JSON.stringify(problems)).not.toContain('ret')
 })

@@ -23,7 +23,7 @@ async function read(
 ): Promise<SourceRecord[]> {
   const stop = new AbortController()
   const config = readConfig(source.config, { 'topic.prefix': 'db-', 'poll.interval.ms': '1', ...props })
-  expect(await source.validate?.(config)).toEqual({})
+  expect(await source.validate?.(config, props)).toEqual({})
   const found: SourceRecord[] = []
   const chunks = source.read({
     config,
@@ -31,6 +31,7 @@ async function read(
     signal: stop.signal,
     reportRetry: () => {},
     logger: { log: () => {} } as never,
+    props: {},
     offsetOf: () => offset,
     onStored: () => {},
   })

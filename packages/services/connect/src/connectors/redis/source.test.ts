@@ -43,6 +43,7 @@ it('reads the entries of a lost response again, before later ones', async () => 
     signal: end.signal,
     reportRetry: () => {},
     logger: { log: () => {} } as never,
+    props: {},
     offsetOf: () => null,
     onStored: (listener) => {
       stored = listener

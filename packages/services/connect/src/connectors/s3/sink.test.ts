@@ -47,7 +47,7 @@ async function openSink(store: Store, props: Record<string, string>): Promise<Si
     'format.class': 'io.confluent.connect.s3.format.json.JsonFormat',
     ...props,
   })
-  expect(await sink.validate?.(config)).toEqual({})
+  expect(await sink.validate?.(config, props)).toEqual({})
   return await sink.open({
     config,
     name: 'sink',
@@ -181,7 +181,7 @@ it('names the setting that is wrong', async () => {
     'format.class': 'Xml',
     'partitioner.class': 'FieldPartitioner',
   }
-  expect(await sink.validate?.(readConfig(sink.config, wrong))).toEqual({
+  expect(await sink.validate?.(readConfig(sink.config, wrong), {})).toEqual({
     'format.class': 'there is no format Xml. Known formats: AvroFormat, ParquetFormat, JsonFormat, ByteArrayFormat',
     'partition.field.name': 'FieldPartitioner needs at least one field',
   })
