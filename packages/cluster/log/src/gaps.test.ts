@@ -103,6 +103,20 @@ it('the empty segment in the place of a lost one does not delay retention', asyn
   expect(log.logStartOffset).toBe(14)
 })
 
+it('retention up to the first offset of a leader epoch is no damage', async () => {
+  const world = await stopped('clean')
+  const manager = await start(world)
+  const log = manager.get('t', 0)!
+  log.roll()
+  log.append(batch([VALUE]), { ...CLIENT, leaderEpoch: 7 })
+  await world.clock.settle()
+  log.updateHighWatermark(15)
+  await world.clock.drive(log.deleteSegmentsBelow(14))
+  await world.clock.drive(manager.shutdown(1))
+  const again = (await start(world)).get('t', 0)!
+  expect([again.logStartOffset, again.damage]).toEqual([14, null])
+})
+
 it('the copy of a compacted log is no damage, also if the topic is not compacted any more', async () => {
   const world = await stopped('clean')
   const manager = await start(world)

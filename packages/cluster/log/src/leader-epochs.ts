@@ -54,7 +54,7 @@ export class LeaderEpochs {
     let drop = 0
     while (drop + 1 < this.#entries.length && this.#entries[drop + 1]!.startOffset <= startOffset) drop++
     const first = this.#entries[drop]
-    if (first === undefined || first.startOffset >= startOffset) return
+    if (first === undefined || (drop === 0 && first.startOffset >= startOffset)) return
     this.#entries.splice(0, drop + 1, { epoch: first.epoch, startOffset })
     this.dirty = true
   }
