@@ -114,13 +114,14 @@ export class FollowerRole {
   }
 
   /**
-   * The leader's log can start in the middle of a batch, and the leader sends the whole batch. An empty log must then
-   * start at the first offset of this batch, or it would refuse the batch for ever. `followLogStart` hides the deleted
-   * records afterwards.
+   * The leader's log can start in the middle of a batch, and the leader sends the whole batch. A log that is empty, or
+   * has only records that the leader has deleted, must then start again at the first offset of this batch. Otherwise it
+   * would refuse the batch for ever. `followLogStart` hides the deleted records afterwards.
    */
-  startsTooLateFor(records: Buffer): boolean {
+  mustStartAgainFor(records: Buffer, leaderLogStart: number): boolean {
     const { logStartOffset, endOffset } = this.#log
-    return logStartOffset === endOffset && records.length >= 8 && batchBaseOffset(records, 0) < endOffset
+    const isExpendable = endOffset <= Math.max(logStartOffset, leaderLogStart)
+    return isExpendable && records.length >= 8 && batchBaseOffset(records, 0) < endOffset
   }
 
   /** Call it when the leader has deleted the records below `offset`. Deletes them here, too. */

@@ -234,7 +234,7 @@ export class ReplicaFetcher {
     }
     const bytes = records === null ? Buffer.alloc(0) : inOnePiece(records)
     this.#options.quota.copied(asked.followed.partition, this.#options.brokerId, bytes.length)
-    if (role.startsTooLateFor(bytes)) await role.startAt(batchBaseOffset(bytes, 0))
+    if (role.mustStartAgainFor(bytes, logStartOffset)) await role.startAt(batchBaseOffset(bytes, 0))
     const appended = role.append(bytes, currentLeaderEpoch, highWatermark)
     if (appended !== ErrorCode.NONE) return appended
     await role.stored()

@@ -162,6 +162,20 @@ describe('replication', () => {
     expect([cluster.log(2, 'orders').logStartOffset, cluster.log(2, 'orders').endOffset]).toEqual([2, 3])
   })
 
+  it('a former leader catches up if its own records end where the leader’s log starts, inside a batch', async () => {
+    const cluster = await TestCluster.start(2, QUICK)
+    await cluster.createTopic('orders', [1, 2])
+    const heal = cluster.cutOff(1)
+    expect(await cluster.produced(1, 'orders', 'lost', { acks: 1 })).toBe(0)
+    await movedTo(cluster, 'orders', 2)
+    expect(await cluster.produced(2, 'orders', 'a', { copies: 3 })).toBe(0)
+    expect(await cluster.clock.drive(cluster.partition(2, 'orders').deleteRecordsTo(1))).toBe(0)
+    heal()
+    await cluster.until('both are in sync', () => cluster.registration('orders').isr.length === 2)
+    expect([cluster.log(1, 'orders').logStartOffset, cluster.log(1, 'orders').endOffset]).toEqual([1, 3])
+    await expectEqualLogs(cluster, 'orders', [1, 2])
+  })
+
   it('a replica catches up if the leader’s log starts in the middle of a batch', async () => {
     const cluster = await TestCluster.start(2, QUICK)
     await cluster.createTopic('orders', [1, 2])
