@@ -205,7 +205,8 @@ export class ProduceFetch {
     if (topic.partitions >= MOST_PARTITIONS) return
     const partitions = topic.partitions + 1 + client.random.below(2)
     await admin.createPartitions(topic.topic, topic.topicId, partitions)
-    topic.partitions = partitions
+    // Another client may have added more meanwhile.
+    topic.partitions = Math.max(topic.partitions, partitions)
   }
 
   /** Sets a retention so short that segments are rolled and deleted during the run. */
