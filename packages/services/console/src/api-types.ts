@@ -197,6 +197,8 @@ export interface Setting {
   readonly isReadOnly: boolean
   readonly isSecret: boolean
   readonly explanation: string | null
+  /** Only for a setting of a connector that has no effect. */
+  readonly warning?: string
 }
 
 export interface GroupPage {
@@ -523,6 +525,8 @@ export interface FormField {
   /** The only possible values. Empty if all are possible. */
   readonly choices: readonly string[]
   readonly errors: readonly string[]
+  /** Why the setting has no effect. null if the worker knows it. */
+  readonly warning: string | null
 }
 
 /** The clients that are connected to the brokers. */

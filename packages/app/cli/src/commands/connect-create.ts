@@ -22,6 +22,13 @@ interface CreateOptions extends WorkerOptions {
 
 type Settings = Readonly<Record<string, string>>
 
+/** A worker of Ottla describes each unknown setting in the group `Warnings`. */
+interface Validation {
+  readonly configs: readonly {
+    readonly definition: { readonly group: string; readonly documentation: string } | null
+  }[]
+}
+
 const START_MS = 15_000
 const LOOK_MS = 100
 
@@ -142,8 +149,16 @@ async function untilStarted(name: string, options: WorkerOptions): Promise<void>
   )
 }
 
-async function put(name: string, config: object, options: WorkerOptions): Promise<void> {
-  await ask(options, 'PUT', `/connectors/${encodeURIComponent(name)}/config`, { ...config, name })
+/** The warnings come first, because a misspelled name can be the reason for an error. */
+async function put(name: string, given: object, options: WorkerOptions): Promise<void> {
+  const config: Settings = { ...given, name }
+  const path = `/connector-plugins/${encodeURIComponent(config['connector.class'] ?? '')}/config/validate`
+  // The next request fails for the same reason, and reports it.
+  const checked = (await ask(options, 'PUT', path, config).catch(() => null)) as Validation | null
+  for (const { definition } of checked?.configs ?? []) {
+    if (definition?.group === 'Warnings') process.stderr.write(`warning: ${definition.documentation}\n`)
+  }
+  await ask(options, 'PUT', `/connectors/${encodeURIComponent(name)}/config`, config)
 }
 
 /** One connector is an object that `-f` and the HTTP interface take. */

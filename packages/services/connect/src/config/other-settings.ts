@@ -3,6 +3,7 @@
  * in its own definition, and says what happens with it.
  */
 import { closest, distance } from 'fastest-levenshtein'
+import { ConfigError } from '../errors.ts'
 import type { ConfigDef, Props } from './read.ts'
 
 export interface OtherSettings {
@@ -30,6 +31,10 @@ export function refused(instead: string, names: readonly string[], accepted: rea
   return { names, use: 'refused', reason: instead, accepted }
 }
 
+/** Settings come from outside, and the search for each one takes time. */
+const MAX_SETTINGS = 10_000
+const MAX_SUGGESTIONS = 20
+
 /** Messages by the name of their setting. */
 export interface SettingProblems {
   readonly errors: ReadonlyMap<string, string>
@@ -38,17 +43,21 @@ export interface SettingProblems {
 
 /**
  * Checks the settings that `def` does not have. A refused one is an error, and an unknown one is a warning. An exact
- * name counts before a name with `*`, and otherwise the first entry counts. No message has a value.
+ * name counts before a name with `*`, and otherwise the first entry counts. No message has a value. Throws a
+ * ConfigError if there are too many settings.
  */
 export function checkOtherSettings(def: ConfigDef, others: readonly OtherSettings[], props: Props): SettingProblems {
   const [errors, warnings] = [new Map<string, string>(), new Map<string, string>()]
+  const all = others.flatMap((entry) => entry.names.map((name) => [name, entry] as const))
+  const exact = new Map(all.toReversed())
+  const patterns = all.filter(([name]) => name.includes('*'))
+  const known = [...Object.keys(def), ...exact.keys()]
+  if (Object.keys(props).length > MAX_SETTINGS) throw new ConfigError(`There are more than ${MAX_SETTINGS} settings`)
   for (const [name, value] of Object.entries(props)) {
     if (Object.hasOwn(def, name)) continue
-    const entry =
-      others.find(({ names }) => names.includes(name)) ??
-      others.find(({ names }) => names.some((pattern) => matches(pattern, name)))
+    const entry = exact.get(name) ?? patterns.find(([pattern]) => matches(pattern, name))?.[1]
     if (entry === undefined) {
-      warnings.set(name, unknownSetting(name, [...Object.keys(def), ...others.flatMap(({ names }) => names)]))
+      warnings.set(name, unknownSetting(name, warnings.size < MAX_SUGGESTIONS ? known : []))
     } else if (entry.use === 'refused' && !isAccepted(entry, value)) {
       const only = entry.accepted.length === 0 ? '' : ` with another value than ${entry.accepted.join(' or ')}`
       errors.set(name, `Ottla does not support ${name}${only}. ${entry.reason}`)
@@ -62,8 +71,9 @@ function matches(pattern: string, name: string): boolean {
   return end !== undefined && name.length >= pattern.length && name.startsWith(start!) && name.endsWith(end)
 }
 
-function isAccepted({ accepted }: OtherSettings, value: string): boolean {
-  return ['', ...accepted].some((one) => one.toLowerCase() === value.trim().toLowerCase())
+/** A worker of Apache Kafka can store null as a value. */
+function isAccepted({ accepted }: OtherSettings, value: string | null): boolean {
+  return ['', ...accepted].some((one) => one.toLowerCase() === (value ?? '').trim().toLowerCase())
 }
 
 /** The time for a comparison of two names grows with the product of their lengths. */

@@ -1,5 +1,6 @@
 import type { ConsumerRecord } from '@ottla/client'
-import type { ConfigDef, Props } from '../config/read.ts'
+import type { Plugin } from '../config/plugin.ts'
+import type { Props } from '../config/read.ts'
 import type { Data } from '../data/schema.ts'
 
 /**
@@ -10,9 +11,7 @@ export interface Converter {
   fromBytes(topic: string, bytes: Buffer | null, headers?: ConsumerRecord['headers']): Data | Promise<Data>
 }
 
-export interface ConverterType {
-  readonly class: string
-  readonly config: ConfigDef
+export interface ConverterType extends Plugin {
   /** `part` is what the converter is used for. */
   readonly make: (props: Props, part: 'key' | 'value') => Converter
 }

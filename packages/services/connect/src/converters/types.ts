@@ -1,5 +1,6 @@
 /** The converters that configurations can name. */
 import { boolean, string } from '../config/key.ts'
+import { findPlugin, shortName } from '../config/plugin.ts'
 import { type Props, readConfig, withPrefix } from '../config/read.ts'
 import { ConfigError } from '../errors.ts'
 import type { Converter, ConverterType } from './converter.ts'
@@ -81,9 +82,9 @@ function number(type: 'int32' | 'int16' | 'float' | 'double', size: number, writ
 
 /** `setting` is for example `key.converter`. The settings of the converter begin with it. Throws a ConfigError. */
 export function converterOf(name: string, setting: string, props: Props): Converter {
-  const type = converters.find((one) => one.class === name)
+  const type = findPlugin(converters, name)
   if (type === undefined) {
-    const known = converters.map((one) => one.class.split('.').at(-1)).join(', ')
+    const known = converters.map((one) => shortName(one.class)).join(', ')
     throw new ConfigError(`Class ${name} could not be found. Known converters: ${known}`)
   }
   return type.make(withPrefix(props, `${setting}.`), setting === 'key.converter' ? 'key' : 'value')

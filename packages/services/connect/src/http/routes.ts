@@ -1,12 +1,12 @@
 import { checked, HttpError, respond } from '@ottla/http'
+import { findPlugin } from '../config/plugin.ts'
 import { converters } from '../converters/types.ts'
 import { transformations } from '../transforms/index.ts'
 import { predicates } from '../transforms/predicates.ts'
-import { configOf } from '../worker/connector-config.ts'
 import type { Worker } from '../worker/worker.ts'
 import type { Connectors } from './connectors.ts'
 import { Config, NewConnector } from './requests.ts'
-import { definitionOf } from './validate.ts'
+import { definitionOf, describedKeys } from './validate.ts'
 
 /** The version of Apache Kafka whose interface this is. Some tools compare it. */
 const VERSION = '4.3.1'
@@ -172,9 +172,12 @@ const pluginRoutes: readonly Route[] = [
     method: 'GET',
     path: '/connector-plugins/:plugin/config',
     run: ({ worker, path }) => {
-      const type = [...converters, ...transformations, ...predicates].find((one) => one.class === path['plugin'])
-      const def = type?.config ?? configOf(worker.plugins.connector(path['plugin']!))
-      return Object.entries(def).map(([key, definition], at) => definitionOf(key, definition, at))
+      const type = findPlugin([...converters, ...transformations, ...predicates], path['plugin'])
+      if (type !== undefined)
+        return Object.entries(type.config).map(([name, key], at) => definitionOf(name, key, at, null))
+      const connector = worker.plugins.find(path['plugin']!)
+      if (connector === null) throw new HttpError(404, `Unknown plugin ${path['plugin']}.`)
+      return describedKeys(connector, {}).map(([name, key, group], at) => definitionOf(name, key, at, group))
     },
   },
   {

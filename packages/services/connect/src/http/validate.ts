@@ -1,18 +1,16 @@
 /** Checks the settings of a connector, and describes them for forms. */
 import { isDeepStrictEqual } from 'node:util'
 import { HIDDEN, hidePasswords } from '@ottla/base'
-import type { ConfigKey } from '../config/key.ts'
-import { type ConfigDef, check, type Props, readConfig } from '../config/read.ts'
+import { type ConfigKey, string } from '../config/key.ts'
+import { check, type Props } from '../config/read.ts'
 import type { Connector } from '../connector.ts'
-import { converterOf } from '../converters/types.ts'
 import { ConfigError } from '../errors.ts'
-import { chainOf } from '../worker/chain.ts'
-import { commonConfig, configOf } from '../worker/connector-config.ts'
-import type { Plugins } from '../worker/plugins.ts'
+import { type Errors, errorsOf } from '../worker/errors-of-settings.ts'
+import { checkSections, sectionsOf } from '../worker/sections.ts'
 import type { Worker } from '../worker/worker.ts'
 
 interface ConfigInfo {
-  readonly definition: object
+  readonly definition: { readonly group: string }
   readonly value: {
     readonly name: string
     readonly value: string | null
@@ -29,136 +27,128 @@ export interface Validation {
   readonly configs: readonly ConfigInfo[]
 }
 
-/** The errors of each setting. */
-type Errors = Readonly<Record<string, readonly string[]>>
+type Described = readonly [name: string, key: ConfigKey<unknown>, group: string]
 
 const HIDDEN_REASON = 'the reason is hidden, because it could show the value of a reference'
+
+/**
+ * The group of unknown settings. The warning is their documentation. Kafka's format has no field for warnings, and
+ * strict clients refuse a response with a new field.
+ */
+const WARNINGS = 'Warnings'
+
+/** Kafka's groups of the common settings. */
+const GROUPS: readonly (readonly [RegExp, string])[] = [
+  [/^transforms$/, 'Transforms'],
+  [/^predicates$/, 'Predicates'],
+  [/^errors\./, 'Error Handling'],
+  [/^topic\.creation\./, 'Topic Creation'],
+  [/^(exactly\.once|transaction\.boundary)/, 'Exactly Once Support'],
+  [/^offsets\./, 'offsets.topic'],
+]
 
 /**
  * The values of references decide which settings are wrong. But every text of the response comes from `given`. A search
  * for the values in a string would not be enough, because a message can have a part of a value, or a changed one.
  */
-export async function validated({ plugins, resolve, reach }: Worker, given: Props): Promise<Validation> {
+export async function validated({ plugins, resolve, reach, host }: Worker, given: Props): Promise<Validation> {
   const props = await resolve(given)
-  const connector = connectorOf(plugins, props)
-  const errorsFor = (some: Props): Promise<Errors> => reach.run(() => errorsOf(plugins, connector, some))
+  const connector = plugins.find(props['connector.class'] ?? '')
+  const errorsFor = (some: Props): Promise<Errors> => reach.run(() => errorsOf(plugins, host.worker, connector, some))
+  const known = describedKeys(connector, given)
+  const names = new Set(known.map(([name]) => name))
   const errors = isDeepStrictEqual(props, given)
     ? await errorsFor(given)
-    : await errorsWithoutValues(errorsFor, given, props)
-  const configs = keysOf(connector).map(([name, key], at) => {
-    const value = props[name] === given[name] ? check(name, key, given).value : given[name]
+    : await errorsWithoutValues(errorsFor, given, props, names)
+  const wrong = [...errors.keys()].filter((name) => !names.has(name))
+  const others = [
+    ...wrong.map((name): Described => [name, string('', { default: null }), 'Connector']),
+    ...warningsOf(connector, given, props).filter(([name]) => !errors.has(name)),
+  ]
+  const configs = [...known, ...others].map(([name, key, group], at) => {
+    // A setting without a definition may be a password.
+    const value = !names.has(name) ? null : props[name] === given[name] ? check(name, key, given).value : given[name]
     const text = shown(value)
     return {
-      definition: definitionOf(name, key, at),
+      definition: definitionOf(name, key, at, group),
       value: {
         name,
         value: key.type === 'PASSWORD' && value != null ? HIDDEN : text && hidePasswords(text),
         recommended_values: key.oneOf ?? [],
-        errors: errors[name]!.map(hidePasswords),
+        errors: (errors.get(name) ?? []).map(hidePasswords),
         visible: true,
       },
     }
   })
-  const count = configs.filter(({ value }) => value.errors.length > 0).length
-  return { name: given['connector.class'] ?? '', error_count: count, groups: ['Common', 'Connector'], configs }
+  const groups = [...new Set(configs.map(({ definition }) => definition.group))]
+  return { name: given['connector.class'] ?? '', error_count: [...errors.values()].flat().length, groups, configs }
 }
 
-function keysOf(connector: Connector | null): [string, ConfigKey<unknown>][] {
-  return Object.entries<ConfigKey<unknown>>(connector === null ? commonConfig : configOf(connector))
-}
-
-async function errorsOf(plugins: Plugins, connector: Connector | null, props: Props): Promise<Errors> {
-  const others =
-    connector === null ? { 'connector.class': unknownClass(plugins, props) } : await problemsOf(connector, props)
-  const byName = new Map(Object.entries(others))
-  return Object.fromEntries(
-    keysOf(connector).map(([name, key]) => [
-      name,
-      [check(name, key, props).error, byName.get(name)].flatMap((one) => one ?? []),
-    ]),
+/** A definition of the connector replaces a common one with the same name. */
+export function describedKeys(connector: Connector | null, props: Props): Described[] {
+  const all = sectionsOf(connector, props).flatMap(({ group, config }) =>
+    Object.entries(config).map(([name, key]): Described => {
+      return [name, key, group ?? GROUPS.find(([pattern]) => pattern.test(name))?.[1] ?? 'Common']
+    }),
   )
+  return [...new Map(all.map((one) => [one[0], one])).values()]
 }
 
-/** Shows a message only if the check gives the same message without the values of the references. */
+function warningsOf(connector: Connector | null, given: Props, resolved: Props): Described[] {
+  if (connector === null) return []
+  const warningsFor = (props: Props): ReadonlyMap<string, string> =>
+    checkSections(sectionsOf(connector, props), props).warnings
+  const real = warningsFor(resolved)
+  return [...(isDeepStrictEqual(given, resolved) ? real : warningsFor(given))]
+    .filter(([name]) => real.has(name))
+    .map(([name, text]) => [name, string(text, { default: null, importance: 'LOW' }), WARNINGS])
+}
+
+/**
+ * Shows a message only if the check gives the same message without the values of the references. Even the name of a
+ * setting can come from a value, as with `transforms=${file:...}`.
+ */
 async function errorsWithoutValues(
   errorsFor: (props: Props) => Promise<Errors>,
   given: Props,
   resolved: Props,
+  known: ReadonlySet<string>,
 ): Promise<Errors> {
   const errors = await errorsFor(resolved).catch(() => {
     throw new ConfigError(`The check of the settings has failed: ${HIDDEN_REASON}`)
   })
-  if (Object.values(errors).flat().length === 0) return errors
-  const safe = await errorsFor(given).catch((): Errors => ({}))
-  return Object.fromEntries(
-    Object.entries(errors).map(([name, messages]) => [
-      name,
-      messages.map((one) => (safe[name]?.includes(one) ? one : `Invalid configuration ${name}: ${HIDDEN_REASON}`)),
-    ]),
+  if (errors.size === 0) return errors
+  const safe = await errorsFor(given).catch((): Errors => new Map())
+  return new Map(
+    Array.from(errors, ([wrong, messages]) => {
+      const section = [...known].find((one) => wrong.startsWith(`${one}.`)) ?? 'connector.class'
+      const name = known.has(wrong) || Object.hasOwn(given, wrong) ? wrong : section
+      const hidden = `Invalid configuration ${name}: ${HIDDEN_REASON}`
+      return [name, messages.map((one) => (safe.get(name)?.includes(one) ? one : hidden))]
+    }),
   )
 }
 
 /** The description of a setting. */
-export function definitionOf(name: string, key: ConfigKey<unknown>, order: number): object {
-  return {
+export function definitionOf<G>(name: string, key: ConfigKey<unknown>, order: number, group: G): { group: G } {
+  const definition = {
     name,
     type: key.type,
     required: key.default === undefined,
     default_value: key.default === undefined ? null : shown(key.default),
     importance: key.importance,
     documentation: key.doc,
-    group: name in commonConfig ? 'Common' : 'Connector',
+    group,
     order_in_group: order + 1,
     width: 'MEDIUM',
     display_name: name,
     dependents: [],
     order: order + 1,
   }
+  return definition
 }
 
 function shown(value: unknown): string | null {
   if (value === null || value === undefined) return null
   return Array.isArray(value) ? value.join(',') : String(value as string | number | boolean)
-}
-
-function connectorOf(plugins: Plugins, props: Props): Connector | null {
-  try {
-    return plugins.connector(props['connector.class'] ?? '')
-  } catch {
-    return null
-  }
-}
-
-function unknownClass(plugins: Plugins, props: Props): string | null {
-  if (props['connector.class'] === undefined) return null
-  return messageOf(() => plugins.connector(props['connector.class']!))
-}
-
-/** What is wrong with settings that need more than their definition, by name. */
-async function problemsOf(connector: Connector, props: Props): Promise<Readonly<Record<string, string>>> {
-  const problems: Record<string, string> = {}
-  const note = (name: string, work: () => unknown): void => {
-    const message = messageOf(work)
-    if (message !== null) problems[name] = message
-  }
-  for (const name of ['key.converter', 'value.converter', 'header.converter']) {
-    if (props[name] !== undefined) note(name, () => converterOf(props[name]!, name, props))
-  }
-  // Other errors are noted where they belong.
-  if (messageOf(() => readConfig(commonConfig, props)) === null) note('transforms', () => chainOf(props))
-  if (connector.type === 'sink' && (props['topics'] === undefined) === (props['topics.regex'] === undefined)) {
-    problems['topics'] = 'Must configure one of topics or topics.regex'
-  }
-  if (messageOf(() => readConfig(configOf(connector), props)) !== null) return problems
-  return { ...problems, ...(await connector.validate?.(readConfig(connector.config as ConfigDef, props), props)) }
-}
-
-function messageOf(work: () => unknown): string | null {
-  try {
-    work()
-    return null
-  } catch (error) {
-    if (error instanceof ConfigError) return error.message
-    throw error
-  }
 }

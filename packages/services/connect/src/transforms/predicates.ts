@@ -1,15 +1,14 @@
 /** Predicates decide which records a transformation changes. */
 import { Pattern } from '@ottla/base/pattern'
 import { string } from '../config/key.ts'
+import type { Plugin } from '../config/plugin.ts'
 import { type Config, type ConfigDef, type Props, readConfig } from '../config/read.ts'
 import { ConfigError } from '../errors.ts'
 import type { ConnectRecord } from '../record.ts'
 
 export type Predicate = (record: ConnectRecord) => boolean
 
-export interface PredicateType {
-  readonly class: string
-  readonly config: ConfigDef
+export interface PredicateType extends Plugin {
   readonly make: (props: Props) => Predicate
 }
 

@@ -1,3 +1,4 @@
+import type { Plugin } from '../config/plugin.ts'
 import type { Config, ConfigDef, Props } from '../config/read.ts'
 import { readConfig } from '../config/read.ts'
 import type { Data, Schema } from '../data/schema.ts'
@@ -6,10 +7,7 @@ import type { ConnectRecord } from '../record.ts'
 /** Returns null to drop the record. Throws a DataError. */
 export type Transform = <R extends ConnectRecord>(record: R) => R | null
 
-export interface TransformationType {
-  /** The name in configurations, for example `org.apache.kafka.connect.transforms.InsertField$Value`. */
-  readonly class: string
-  readonly config: ConfigDef
+export interface TransformationType extends Plugin {
   readonly make: (props: Props) => Transform
 }
 

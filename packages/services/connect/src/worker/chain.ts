@@ -1,59 +1,77 @@
 /** The transformations of a connector, in their order. */
-import { type Props, readConfig, withPrefix } from '../config/read.ts'
+import { findPlugin, type Plugin } from '../config/plugin.ts'
+import { type Props, withPrefix } from '../config/read.ts'
 import { ConfigError } from '../errors.ts'
 import type { ConnectRecord } from '../record.ts'
 import { transformations } from '../transforms/index.ts'
 import { type Predicate, predicates } from '../transforms/predicates.ts'
 import type { Transform } from '../transforms/transformation.ts'
-import { commonConfig } from './connector-config.ts'
+import { namesIn } from './sections.ts'
+import { StageError } from './tolerance.ts'
 
-interface Type<T> {
-  readonly class: string
+interface Type<T> extends Plugin {
   readonly make: (props: Props) => T
 }
 
-/** Throws a ConfigError. */
+/** Throws a ConfigError. The result throws a StageError. */
 export function chainOf(props: Props): Transform {
-  const { transforms: names, predicates: predicateNames } = readConfig(commonConfig, props)
-  const conditions = new Map(predicateNames.map((name) => [name, made(predicates, props, `predicates.${name}.`)]))
-  const steps = names.map((name) => {
-    const prefix = `transforms.${name}.`
-    const transform = made(transformations, props, prefix)
-    const condition = props[`${prefix}predicate`]
-    if (condition === undefined) return transform
-    const predicate = conditions.get(condition)
-    if (predicate === undefined) {
-      throw new ConfigError(`Invalid value ${condition} for configuration ${prefix}predicate: add it to \`predicates\``)
-    }
-    return onlyIf(predicate, props[`${prefix}negate`]?.trim().toLowerCase() !== 'true', transform)
-  })
+  const steps = namesIn(props, 'transforms').map((name) => ({
+    transform: transformOf(props, name),
+    class: typeOf(transformations, props, `transforms.${name}.`).class,
+  }))
   return <R extends ConnectRecord>(record: R) => {
     let changed: R | null = record
     for (const step of steps) {
-      changed = step(changed)
+      try {
+        changed = step.transform(changed)
+      } catch (error) {
+        throw new StageError('TRANSFORMATION', error as Error, step.class)
+      }
       if (changed === null) return null
     }
     return changed
   }
 }
 
-function onlyIf(predicate: Predicate, wanted: boolean, transform: Transform): Transform {
+/** One transformation with its predicate. Throws a ConfigError. */
+export function transformOf(props: Props, name: string): Transform {
+  const prefix = `transforms.${name}.`
+  const transform = made(transformations, props, prefix)
+  const condition = props[`${prefix}predicate`]?.trim() ?? ''
+  const negate = props[`${prefix}negate`]
+  if (condition === '') {
+    if (negate === undefined) return transform
+    throw new ConfigError(`${prefix}negate is set, but ${prefix}predicate is missing`)
+  }
+  if (!namesIn(props, 'predicates').includes(condition)) {
+    throw new ConfigError(`Invalid value ${condition} for configuration ${prefix}predicate: add it to \`predicates\``)
+  }
+  const predicate = predicateOf(props, condition)
+  const wanted = negate?.trim().toLowerCase() !== 'true'
   return (record) => (predicate(record) === wanted ? transform(record) : record)
+}
+
+/** Throws a ConfigError. */
+export function predicateOf(props: Props, name: string): Predicate {
+  return made(predicates, props, `predicates.${name}.`)
 }
 
 /** `transforms.mask.type` has the class, and the other settings with this prefix are its own. */
 function made<T>(types: readonly Type<T>[], props: Props, prefix: string): T {
-  const name = props[`${prefix}type`]
-  if (name === undefined)
-    throw new ConfigError(`Missing required configuration "${prefix}type" which has no default value.`)
-  const type = types.find((one) => one.class === name)
-  if (type === undefined) {
-    throw new ConfigError(`Invalid value ${name} for configuration ${prefix}type: Class ${name} could not be found.`)
-  }
+  const type = typeOf(types, props, prefix)
   try {
     return type.make(withPrefix(props, prefix))
   } catch (error) {
     if (!(error instanceof ConfigError)) throw error
     throw new ConfigError(`${prefix}*: ${error.message}`)
   }
+}
+
+function typeOf<T>(types: readonly Type<T>[], props: Props, prefix: string): Type<T> {
+  const name = props[`${prefix}type`]
+  if (name === undefined)
+    throw new ConfigError(`Missing required configuration "${prefix}type" which has no default value.`)
+  const type = findPlugin(types, name)
+  if (type !== undefined) return type
+  throw new ConfigError(`Invalid value ${name} for configuration ${prefix}type: Class ${name} could not be found.`)
 }

@@ -1,5 +1,7 @@
 /** The settings that every connector has. */
+import { Pattern } from '@ottla/base/pattern'
 import { boolean, type ConfigKey, className, int, list, long, string } from '../config/key.ts'
+import { noEffect, type OtherSettings } from '../config/other-settings.ts'
 import { type ConfigDef, type ConfigDefOf, type Props, readConfig } from '../config/read.ts'
 import type { Connector } from '../connector.ts'
 import type { Converter } from '../converters/converter.ts'
@@ -51,6 +53,17 @@ export const commonConfig: ConfigDefOf<CommonConfig> = {
   }),
 }
 
+export const otherCommonSettings: readonly OtherSettings[] = [
+  noEffect('A worker has one version of each plugin.', [
+    'connector.plugin.version',
+    'key.converter.plugin.version',
+    'value.converter.plugin.version',
+    'header.converter.plugin.version',
+  ]),
+  noEffect('The connectors never start more than `tasks.max` tasks.', ['tasks.max.enforce']),
+  noEffect('The values of config providers do not expire.', ['config.action.reload']),
+]
+
 export interface SinkConfig extends CommonConfig {
   readonly topics: readonly string[]
   readonly 'topics.regex': string
@@ -68,6 +81,29 @@ export const sinkConfig: ConfigDefOf<SinkConfig> = {
   'errors.deadletterqueue.context.headers.enable': boolean('Whether headers say why the record is there.', {
     default: false,
   }),
+}
+
+const DEAD_LETTERS = 'errors.deadletterqueue.topic.name'
+
+/** What is wrong with the choice of topics, by setting. A sink that read its own dead letters would never end. */
+export function problemsOfSink(props: Props): (readonly [name: string, message: string])[] {
+  const [regex, dead] = [props['topics.regex']?.trim() ?? '', props[DEAD_LETTERS]?.trim() ?? '']
+  const topics = sinkConfig.topics.read(props['topics'] ?? '')
+  const both = (message: string): [string, string][] => [
+    ['topics', message],
+    ['topics.regex', message],
+  ]
+  if (regex === '' && topics.length === 0) return both('Must configure one of topics or topics.regex')
+  if (regex !== '' && topics.length > 0) {
+    return both('topics and topics.regex are mutually exclusive options, but both are set.')
+  }
+  const loop = `The DLQ topic '${dead}' may not be included in the topics that the connector reads`
+  if (regex === '') return topics.includes(dead) ? [['topics', loop]] : []
+  try {
+    return Pattern.ofConfig(regex).matches(dead) && dead !== '' ? [['topics.regex', loop]] : []
+  } catch (error) {
+    return [['topics.regex', `Invalid topics.regex: ${(error as Error).message}`]]
+  }
 }
 
 export interface SourceConfig extends CommonConfig {

@@ -1,4 +1,5 @@
 /** The connectors that this worker knows. */
+import { shortName } from '../config/plugin.ts'
 import type { Connector } from '../connector.ts'
 import { connectors as builtIn } from '../connectors/index.ts'
 import { ConfigError } from '../errors.ts'
@@ -32,8 +33,4 @@ export class Plugins {
 
 function namesOf({ class: name, aliases = [] }: Connector): string[] {
   return [name, ...aliases].flatMap((one) => [one, shortName(one), shortName(one).replace(/Connector$/, '')])
-}
-
-function shortName(name: string): string {
-  return name.slice(name.lastIndexOf('.') + 1)
 }

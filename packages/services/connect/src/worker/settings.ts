@@ -1,5 +1,6 @@
 /** The settings of a worker: Kafka's `connect-distributed.properties`. */
 import { boolean, type ConfigKey, className, int, list, long, string } from '../config/key.ts'
+import { implemented, type OtherSettings } from '../config/other-settings.ts'
 import type { ConfigDefOf } from '../config/read.ts'
 
 const replicas = (topic: string): ConfigKey<number> =>
@@ -74,3 +75,16 @@ export const workerConfig: ConfigDefOf<WorkerConfig> = {
     { default: null },
   ),
 }
+
+export const otherWorkerSettings: readonly OtherSettings[] = [
+  implemented('The connection to the cluster, as for all commands.', [
+    'bootstrap.servers',
+    'security.protocol',
+    'sasl.*',
+    'ssl.*',
+    'client.id',
+    'request.timeout.ms',
+  ]),
+  implemented('The address of the REST API, and the name of the worker.', ['listeners', 'rest.advertised.host.name']),
+  implemented('[Config providers](connect.md#passwords).', ['config.providers', 'config.providers.*']),
+]

@@ -6,14 +6,14 @@
 import { backoffMs } from '@ottla/base'
 import { Pattern } from '@ottla/base/pattern'
 import { type Consumer, type ConsumerRecord, KafkaError, type RecordBatch } from '@ottla/client'
-import { readConfig } from '../config/read.ts'
+import { type Props, readConfig } from '../config/read.ts'
 import type { SinkConnector, SinkRecord, SinkTask, TopicOffset } from '../connector.ts'
 import type { Data } from '../data/schema.ts'
 import { ConfigError, RetriableError } from '../errors.ts'
 import type { ConnectRecord } from '../record.ts'
 import type { Transform } from '../transforms/transformation.ts'
 import { chainOf } from './chain.ts'
-import { type Converters, convertersOf, type SinkConfig, sinkConfig } from './connector-config.ts'
+import { type Converters, convertersOf, problemsOfSink, type SinkConfig, sinkConfig } from './connector-config.ts'
 import { DeadLetters } from './dead-letters.ts'
 import { pause } from './pause.ts'
 import { ReadRecord } from './read-record.ts'
@@ -64,7 +64,7 @@ class SinkRun {
     this.#committedAt = kafka.engine.world.clock.monotonic()
     this.#consumer = kafka.consumer<never>({
       groupId: groupOf(task.connector),
-      topics: topicsOf(this.#config) as never[],
+      topics: topicsOf(this.#config, task.props) as never[],
       autoOffsetReset: 'earliest',
       autoCommit: false,
       isolationLevel: 'read_committed',
@@ -257,14 +257,8 @@ export function groupOf(connector: string): string {
   return `connect-${connector}`
 }
 
-function topicsOf(config: SinkConfig): readonly (string | RegExp)[] {
-  const pattern = config['topics.regex']
-  if ((pattern === '') === (config.topics.length === 0)) {
-    throw new ConfigError('Must configure one of topics or topics.regex')
-  }
-  try {
-    return pattern === '' ? config.topics : [Pattern.ofConfig(pattern).asSubscription()]
-  } catch (error) {
-    throw new ConfigError(`Invalid topics.regex: ${(error as Error).message}`)
-  }
+function topicsOf(config: SinkConfig, props: Props): readonly (string | RegExp)[] {
+  const [problem] = problemsOfSink(props)
+  if (problem !== undefined) throw new ConfigError(problem[1])
+  return config.topics.length > 0 ? config.topics : [Pattern.ofConfig(config['topics.regex'].trim()).asSubscription()]
 }

@@ -23,11 +23,14 @@ export class StageError extends Error {
   override name = 'StageError'
   readonly stage: Stage
   readonly reason: Error
+  /** The class of the transformation. null in other stages. */
+  readonly transformation: string | null
 
-  constructor(stage: Stage, reason: Error) {
+  constructor(stage: Stage, reason: Error, transformation: string | null = null) {
     super(reason.message, { cause: reason })
     this.stage = stage
     this.reason = reason
+    this.transformation = transformation
   }
 }
 

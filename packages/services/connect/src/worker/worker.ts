@@ -11,7 +11,8 @@ import { OffsetStore } from './offset-store.ts'
 import type { Plugins } from './plugins.ts'
 import { Reach } from './reach.ts'
 import { Running } from './running.ts'
-import { workerConfig } from './settings.ts'
+import { acceptSections, CONVERTERS, converterSections, sectionsOf } from './sections.ts'
+import { otherWorkerSettings, workerConfig } from './settings.ts'
 import { runSink } from './sink-run.ts'
 import { runSource } from './source-run.ts'
 import { type RunState, StatusStore, type TaskNumber } from './status-store.ts'
@@ -105,10 +106,16 @@ export class Worker {
     })
   }
 
-  /** Resolves when the worker knows all connectors. Then it starts them. */
+  /** Resolves when the worker knows all connectors. Then it starts them. Throws a ConfigError. */
   static async start(options: WorkerOptions): Promise<Worker> {
     const { kafka, props } = options
     const config = readConfig(workerConfig, props)
+    const { logger } = kafka.engine.world
+    const own = { group: null, config: workerConfig, otherSettings: otherWorkerSettings }
+    const converters = Object.fromEntries(CONVERTERS.map((name) => [name, config[name]]))
+    for (const warning of acceptSections([own, ...converterSections(converters)], { ...props, ...converters })) {
+      logger.log('warn', 'a setting of the worker has no effect', { warning })
+    }
     const reach = new Reach(config, options.hasAuthentication ?? false, kafka.engine.world.network)
     let worker: Worker | null = null
     const [configs, offsets, statuses] = await Promise.all([
@@ -116,7 +123,6 @@ export class Worker {
       OffsetStore.open(kafka, config),
       StatusStore.open(kafka, config),
     ])
-    const { logger } = kafka.engine.world
     worker = new Worker(
       options,
       { kafka, worker: config, workerProps: props, offsets, statuses, logger },
@@ -199,7 +205,12 @@ export class Worker {
     let resolved = config
     try {
       const connector = this.plugins.connector(config['connector.class']!)
-      if (targetState !== 'STOPPED') resolved = await this.resolve(config)
+      if (targetState !== 'STOPPED') {
+        resolved = await this.resolve(config)
+        for (const warning of acceptSections(sectionsOf(connector, resolved), resolved)) {
+          this.host.logger.log('warn', 'a setting of a connector has no effect', { connector: name, warning })
+        }
+      }
       const divided =
         targetState === 'STOPPED' ? [] : await this.reach.run(() => taskConfigsOf(connector, config, resolved))
       await this.#say(name, null, targetState === 'STARTED' ? 'RUNNING' : targetState)
@@ -267,6 +278,8 @@ export class Worker {
       const props = await this.resolve(tasks[task]!)
       hasReferences = !isDeepStrictEqual(props, tasks[task])
       const connector = this.plugins.connector(props['connector.class']!)
+      // A worker of Apache Kafka may have accepted these settings, and stored the tasks.
+      acceptSections(sectionsOf(connector, props), props)
       await this.reach.run((refused) => {
         const one = { connector: name, task, props, signal: AbortSignal.any([signal, refused]), reportRetry }
         return connector.type === 'sink' ? runSink(this.host, connector, one) : runSource(this.host, connector, one)

@@ -5,7 +5,7 @@ import { checked, jsonObject } from '@ottla/http'
 import * as v from 'valibot'
 import type { ConnectorForm, ConnectorKinds, ConnectorList, ConnectorPage, Settings } from '../api-types.ts'
 import { reasonOf } from '../connect/reason.ts'
-import { connectorRow, formField, shortName } from '../connect/rows.ts'
+import { connectorRow, formField, shortName, warningOf } from '../connect/rows.ts'
 import type { ConfigInfo, ConnectWorker, Expanded } from '../connect/worker.ts'
 import { SettingsChange, stringMap } from '../http/fields.ts'
 import { ApiError, type Call, type Route } from '../http/route.ts'
@@ -233,10 +233,13 @@ async function settings(call: Call): Promise<Settings> {
       explanation,
     }
   }
-  const described = known.map(({ definition: { name, type, default_value: byDefault, documentation } }) =>
-    entry(name, byDefault, documentation, type === 'PASSWORD' || isSecretName(name)),
-  )
-  // Settings of transformations and converters.
+  const described = known.map(({ definition }) => {
+    const { name, type, default_value: byDefault, documentation } = definition
+    const warning = warningOf(definition)
+    const one = entry(name, byDefault, documentation, type === 'PASSWORD' || isSecretName(name))
+    return warning === null ? one : { ...one, warning }
+  })
+  // Settings without a fixed name.
   const others = Object.keys(config).filter((name) => !described.some((one) => one.name === name))
   const all = [...described, ...others.map((name) => entry(name, null, null, isSecretName(name)))]
   return { entries: all.sort((a, b) => Number(b.origin === 'connector') - Number(a.origin === 'connector')) }

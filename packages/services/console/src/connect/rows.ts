@@ -52,6 +52,7 @@ export function shortName(type: string): string {
 }
 
 export function formField({ definition, value }: ConfigInfo): FormField {
+  const warning = warningOf(definition)
   const { name, type, required, default_value: byDefault, importance, documentation } = definition
   return {
     name,
@@ -59,8 +60,14 @@ export function formField({ definition, value }: ConfigInfo): FormField {
     isRequired: required,
     isImportant: importance === 'HIGH',
     byDefault,
-    explanation: documentation,
+    explanation: warning === null ? documentation : '',
     choices: value.recommended_values,
     errors: value.errors,
+    warning,
   }
+}
+
+/** A worker of Ottla describes each unknown setting in this group. */
+export function warningOf({ group, documentation }: ConfigInfo['definition']): string | null {
+  return group === 'Warnings' ? documentation : null
 }

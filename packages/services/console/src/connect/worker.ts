@@ -31,6 +31,7 @@ export interface ConfigInfo {
     readonly default_value: string | null
     readonly importance: string
     readonly documentation: string
+    readonly group: string | null
   }
   readonly value: {
     readonly value: string | null

@@ -791,6 +791,10 @@ export const schemas: Readonly<Record<string, object>> = {
             "type": "null"
           }
         ]
+      },
+      "warning": {
+        "type": "string",
+        "description": "Only for a setting of a connector that has no effect."
       }
     },
     "required": [
@@ -2073,6 +2077,17 @@ export const schemas: Readonly<Record<string, object>> = {
         "items": {
           "type": "string"
         }
+      },
+      "warning": {
+        "anyOf": [
+          {
+            "type": "string"
+          },
+          {
+            "type": "null"
+          }
+        ],
+        "description": "Why the setting has no effect. null if the worker knows it."
       }
     },
     "required": [
@@ -2083,7 +2098,8 @@ export const schemas: Readonly<Record<string, object>> = {
       "byDefault",
       "explanation",
       "choices",
-      "errors"
+      "errors",
+      "warning"
     ]
   },
   "ClientList": {

@@ -1,6 +1,6 @@
 /** What the connectors to MongoDB share. Their settings are those of MongoDB's own connector. */
 import type * as mongodb from 'mongodb'
-import { type ConfigKey, password, string } from '../../config/key.ts'
+import { type ConfigKey, password } from '../../config/key.ts'
 import { allowedPath } from '../../worker/reach.ts'
 import { installed } from '../installed.ts'
 
@@ -14,18 +14,6 @@ export const uriKey: ConfigKey<string> = password('The address of the servers, m
   default: 'mongodb://localhost:27017',
   check: (uri: string) => (ADDRESS.test(uri) ? null : 'Must be mongodb://HOST:PORT'),
 })
-
-/**
- * A setting of MongoDB's connector that only works with its default here. Without this check, the connector would do
- * something else than the user wants.
- */
-export function unsupported(instead: string, only = ''): ConfigKey<string> {
-  return string(`Not supported. ${instead}`, {
-    default: only,
-    importance: 'LOW',
-    check: (value: string) => (value.trim() === only ? null : `Ottla does not support this setting. ${instead}`),
-  })
-}
 
 /** `servers` has no name and no password. */
 export function partsOf(uri: string): { readonly servers: string; readonly database: string } {

@@ -1,6 +1,7 @@
 import { boolean, type ConfigKey, className, list, string } from '../../config/key.ts'
+import { implemented, type OtherSettings, refused } from '../../config/other-settings.ts'
 import { type ConfigDefOf, type Props, readConfig, withPrefix } from '../../config/read.ts'
-import { unsupported, uriKey } from './connection.ts'
+import { uriKey } from './connection.ts'
 
 export interface MongoSinkConfig {
   readonly 'connection.uri': string
@@ -13,11 +14,6 @@ export interface MongoSinkConfig {
   readonly 'writemodel.strategy': string
   readonly 'delete.on.null.values': boolean
   readonly 'change.data.capture.handler': string
-  readonly 'delete.writemodel.strategy': string
-  readonly 'document.id.strategy.uuid.format': string
-  readonly 'post.processor.chain': string
-  readonly 'namespace.mapper': string
-  readonly 'timeseries.timefield': string
 }
 
 const SINK = 'com.mongodb.kafka.connect.sink'
@@ -74,18 +70,24 @@ export const mongoSinkConfig: ConfigDefOf<MongoSinkConfig> = {
     default: '',
     oneOf: ['', `${SINK}.cdc.mongodb.ChangeStreamHandler`],
   }),
-  'delete.writemodel.strategy': unsupported(
-    'Put the id into the key.',
-    `${SINK}.writemodel.strategy.DeleteOneDefaultStrategy`,
-  ),
-  'document.id.strategy.uuid.format': unsupported('A uuid is a string.', 'string'),
-  'post.processor.chain': unsupported('Use transformations such as ReplaceField.', `${SINK}.processor.DocumentIdAdder`),
-  'namespace.mapper': unsupported(
-    'Use one topic for each collection.',
-    `${SINK}.namespace.mapping.DefaultNamespaceMapper`,
-  ),
-  'timeseries.timefield': unsupported('Create the collection yourself, and use InsertOneDefaultStrategy.'),
 }
+
+export const otherMongoSinkSettings: readonly OtherSettings[] = [
+  implemented('`topic.override.TOPIC.SETTING` changes a setting for one topic.', ['topic.override.*']),
+  refused(
+    'Put the id into the key.',
+    ['delete.writemodel.strategy'],
+    [`${SINK}.writemodel.strategy.DeleteOneDefaultStrategy`],
+  ),
+  refused('A uuid is a string.', ['document.id.strategy.uuid.format'], ['string']),
+  refused('Use transformations such as ReplaceField.', ['post.processor.chain'], [`${SINK}.processor.DocumentIdAdder`]),
+  refused(
+    'Use one topic for each collection.',
+    ['namespace.mapper'],
+    [`${SINK}.namespace.mapping.DefaultNamespaceMapper`],
+  ),
+  refused('Create the collection yourself, and use InsertOneDefaultStrategy.', ['timeseries.timefield']),
+]
 
 /** `topic.override.TOPIC.SETTING` changes a setting for one topic. Throws a ConfigError. */
 export function configOfTopic(props: Props, topic: string): MongoSinkConfig {

@@ -3,7 +3,7 @@ import type { Collection, WriteError } from 'mongodb'
 import { type Connector, type SinkContext, type SinkRecord, sinkConnector } from '../../connector.ts'
 import { RetriableError } from '../../errors.ts'
 import { clientOf, type Driver, isRetriable, loadDriver } from './connection.ts'
-import { configOfTopic, mongoSinkConfig } from './sink-config.ts'
+import { configOfTopic, mongoSinkConfig, otherMongoSinkSettings } from './sink-config.ts'
 import { type Write, writeOf } from './sink-writes.ts'
 
 type Reject = SinkContext<typeof mongoSinkConfig>['reject']
@@ -17,6 +17,7 @@ export const mongoSink: Connector = sinkConnector({
   class: 'com.mongodb.kafka.connect.MongoSinkConnector',
   version: '1.0.0',
   config: mongoSinkConfig,
+  otherSettings: otherMongoSinkSettings,
   open: async ({ config, props, reject }) => {
     const driver = await loadDriver()
     const client = clientOf(driver, config['connection.uri'])

@@ -1,6 +1,7 @@
 import { boolean, type ConfigKey, className, int, long, string } from '../../config/key.ts'
+import { type OtherSettings, refused } from '../../config/other-settings.ts'
 import type { ConfigDefOf } from '../../config/read.ts'
-import { unsupported, uriKey } from './connection.ts'
+import { uriKey } from './connection.ts'
 import { FORMATTERS } from './json.ts'
 
 export interface MongoSourceConfig {
@@ -29,8 +30,6 @@ export interface MongoSourceConfig {
   readonly 'poll.max.batch.size': number
   readonly 'poll.await.time.ms': number
   readonly 'offset.partition.name': string
-  readonly collation: string
-  readonly 'topic.mapper': string
 }
 
 const json = (doc: string, start: '[' | '{'): ConfigKey<string> =>
@@ -106,12 +105,16 @@ export const mongoSourceConfig: ConfigDefOf<MongoSourceConfig> = {
   'offset.partition.name': string('The name of the stored offset. With a new name, the connector begins again.', {
     default: '',
   }),
-  collation: unsupported('Compare strings exactly in `pipeline`.'),
-  'topic.mapper': unsupported(
-    'Use the transformation RegexRouter.',
-    'com.mongodb.kafka.connect.source.topic.mapping.DefaultTopicMapper',
-  ),
 }
+
+export const otherMongoSourceSettings: readonly OtherSettings[] = [
+  refused('Compare strings exactly in `pipeline`.', ['collation']),
+  refused(
+    'Use the transformation RegexRouter.',
+    ['topic.mapper'],
+    ['com.mongodb.kafka.connect.source.topic.mapping.DefaultTopicMapper'],
+  ),
+]
 
 /** The keys of `topic.namespace.map` are names. Patterns are not supported. */
 export function problemsOfMongoSource(config: MongoSourceConfig): Readonly<Record<string, string>> {

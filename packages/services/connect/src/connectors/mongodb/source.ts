@@ -15,7 +15,12 @@ import { ConfigError } from '../../errors.ts'
 import { reconnecting } from '../reconnect.ts'
 import { clientOf, type Driver, isRetriable, loadDriver } from './connection.ts'
 import { documentsOf } from './json.ts'
-import { type MongoSourceConfig, mongoSourceConfig, problemsOfMongoSource } from './source-config.ts'
+import {
+  type MongoSourceConfig,
+  mongoSourceConfig,
+  otherMongoSourceSettings,
+  problemsOfMongoSource,
+} from './source-config.ts'
 import { MongoRecords } from './source-records.ts'
 
 type Records = readonly (SourceRecord | SourceProgress)[]
@@ -34,6 +39,7 @@ export const mongoSource: Connector = sourceConnector({
   class: 'com.mongodb.kafka.connect.MongoSourceConnector',
   version: '1.0.0',
   config: mongoSourceConfig,
+  otherSettings: otherMongoSourceSettings,
   validate: problemsOfMongoSource,
   async *read(context) {
     const driver = await loadDriver()

@@ -1,5 +1,5 @@
 /** The settings of a new connector. The worker checks them while the user types. */
-import { useSignal } from '@preact/signals'
+import { useComputed, useSignal } from '@preact/signals'
 import type { VNode } from 'preact'
 import { useEffect } from 'preact/hooks'
 import type { FormField, ConnectorForm as FormState } from '../../../src/api-types.ts'
@@ -10,6 +10,7 @@ import { overview } from '../../state/overview.ts'
 import { go } from '../../state/route.ts'
 import { ConnectFailure } from './failure.tsx'
 import { explanationOf } from './kinds.ts'
+import { MoreSettings, settingsIn } from './more-settings.tsx'
 
 /** The user has finished a word. */
 const CHECK_MS = 300
@@ -21,7 +22,10 @@ type Values = Readonly<Record<string, string>>
 
 export function ConnectorForm({ kind }: { readonly kind: string }): VNode {
   const fields = useSignal<readonly FormField[] | null>(null)
-  const values = useSignal<Values>({})
+  const typed = useSignal<Values>({})
+  /** Lines with `name=value`, for settings that have no field. */
+  const lines = useSignal('')
+  const values = useComputed(() => ({ ...typed.value, ...settingsIn(lines.value) }))
   /** Fields that were wrong stay in view after they are right. */
   const seen = useSignal<ReadonlySet<string>>(new Set())
   /** Fields that were wrong before the user has done anything. */
@@ -76,8 +80,8 @@ export function ConnectorForm({ kind }: { readonly kind: string }): VNode {
   }
   const set = (field: string, value: string): void => {
     untouched.value = new Set([...untouched.value].filter((one) => one !== field))
-    const { [field]: _, ...others } = values.value
-    values.value = value === '' ? others : { ...others, [field]: value }
+    const { [field]: _, ...others } = typed.value
+    typed.value = value === '' ? others : { ...others, [field]: value }
   }
   const show = (field: FormField): VNode => (
     <Field
@@ -88,8 +92,9 @@ export function ConnectorForm({ kind }: { readonly kind: string }): VNode {
       set={set}
     />
   )
-  const main = fields.value?.filter((field) => seen.value.has(field.name)) ?? []
-  const others = fields.value?.filter((field) => !seen.value.has(field.name)) ?? []
+  const isInLines = (field: FormField): boolean => Object.hasOwn(settingsIn(lines.value), field.name)
+  const main = fields.value?.filter((field) => !isInLines(field) && seen.value.has(field.name)) ?? []
+  const others = fields.value?.filter((field) => !isInLines(field) && !seen.value.has(field.name)) ?? []
   return (
     <>
       <div class="head">
@@ -106,6 +111,7 @@ export function ConnectorForm({ kind }: { readonly kind: string }): VNode {
       {fields.value !== null && (
         <form class="form" noValidate onSubmit={(event) => void create(event)}>
           {main.map(show)}
+          <MoreSettings lines={lines} fields={fields.value.filter(isInLines)} />
           <details class="others">
             <summary>{others.length} other settings</summary>
             <div class="form">{others.map(show)}</div>
@@ -132,8 +138,8 @@ function namesOf(fields: readonly FormField[]): ReadonlySet<string> {
   return new Set(fields.map(({ name }) => name))
 }
 
-function isMain({ name, isRequired, isImportant, errors }: FormField): boolean {
-  return name === 'name' || isRequired || isImportant || errors.length > 0
+function isMain({ name, isRequired, isImportant, errors, warning }: FormField): boolean {
+  return name === 'name' || isRequired || isImportant || errors.length > 0 || warning !== null
 }
 
 interface FieldProps {
@@ -145,7 +151,7 @@ interface FieldProps {
 }
 
 function Field({ of: field, value, isQuiet, set }: FieldProps): VNode {
-  const { name, type, isRequired, byDefault, explanation, errors } = field
+  const { name, type, isRequired, byDefault, explanation, errors, warning } = field
   const isEmpty = value === ''
   const problem = isEmpty && isRequired ? 'This is needed.' : withoutName(errors[0] ?? '', name)
   const shown = errors.length > 0 && !isQuiet ? problem : null
@@ -180,6 +186,7 @@ function Field({ of: field, value, isQuiet, set }: FieldProps): VNode {
       )}
       <span id={`${name}-about`} class="soft">
         {shown !== null && <span class="bad-text">{shown} </span>}
+        {warning !== null && <span class="warn-text">{warning}</span>}
         {explanation.split('`').map((part, at) => (at % 2 === 0 ? part : <code key={at}>{part}</code>))}
       </span>
     </div>
@@ -196,7 +203,8 @@ function withoutName(text: string, name: string): string {
 
 function commandFor(kind: string, { name = 'NAME', ...settings }: Values, fields: readonly FormField[]): string {
   const words = Object.entries(settings).map(([key, value]) => {
-    const isSecret = fields.some((field) => field.name === key && field.type === 'password')
+    const isSecret =
+      /password|secret|token/i.test(key) || fields.some((field) => field.name === key && field.type === 'password')
     return `${key}=${isSecret ? 'PASSWORD' : quoted(value)}`
   })
   const short = kind.slice(kind.lastIndexOf('.') + 1).replace(/Connector$/, '')

@@ -102,6 +102,7 @@ function Name({ setting }: { readonly setting: Setting }): VNode {
     <>
       <code title={setting.explanation ?? ''}>{setting.name}</code>
       {isChanged(setting) && <small class="origin">{originOf(setting)}</small>}
+      {setting.warning !== undefined && <p class="warn-text">{setting.warning}</p>}
     </>
   )
 }

@@ -1,0 +1,65 @@
+/** Finds all that is wrong with the settings of a connector. */
+import { check, type Props, readConfig } from '../config/read.ts'
+import type { Connector } from '../connector.ts'
+import { converterOf } from '../converters/types.ts'
+import { ConfigError } from '../errors.ts'
+import { predicateOf, transformOf } from './chain.ts'
+import { configOf, problemsOfSink } from './connector-config.ts'
+import type { Plugins } from './plugins.ts'
+import { CONVERTERS, checkSections, namesIn, sectionsOf } from './sections.ts'
+import type { WorkerConfig } from './settings.ts'
+
+/** The messages for each wrong setting. */
+export type Errors = ReadonlyMap<string, readonly string[]>
+
+/** `connector` is null if its class is unknown. */
+export async function errorsOf(
+  plugins: Plugins,
+  _worker: WorkerConfig,
+  connector: Connector | null,
+  props: Props,
+): Promise<Errors> {
+  const errors = new Map<string, string[]>()
+  const add = (name: string, message: string | null): void => {
+    if (message !== null) errors.set(name, [...new Set([...(errors.get(name) ?? []), message])])
+  }
+  const sections = sectionsOf(connector, props)
+  for (const { config } of sections) {
+    for (const [name, key] of Object.entries(config)) add(name, check(name, key, props).error)
+  }
+  /** Creates a plugin, unless one of its settings is known to be wrong. */
+  const attempt = (name: string, prefix: string, make: () => unknown): void => {
+    if (![...errors.keys()].some((wrong) => wrong.startsWith(prefix))) add(name, messageOf(make))
+  }
+  for (const name of CONVERTERS) {
+    if (props[name] !== undefined) attempt(name, name, () => converterOf(props[name]!, name, props))
+  }
+  for (const [setting, make] of [
+    ['predicates', predicateOf],
+    ['transforms', transformOf],
+  ] as const) {
+    for (const name of namesIn(props, setting)) {
+      attempt(`${setting}.${name}.type`, `${setting}.${name}.`, () => make(props, name))
+    }
+  }
+  if (connector === null) {
+    attempt('connector.class', 'connector.class', () => plugins.connector(props['connector.class']!))
+    return errors
+  }
+  for (const [name, message] of checkSections(sections, props).errors) add(name, message)
+  if (connector.type === 'sink') for (const [name, message] of problemsOfSink(props)) add(name, message)
+  if (messageOf(() => readConfig(configOf(connector), props)) !== null) return errors
+  const own = await connector.validate?.(readConfig(connector.config, props), props)
+  for (const [name, message] of Object.entries(own ?? {})) add(name, message)
+  return errors
+}
+
+function messageOf(work: () => unknown): string | null {
+  try {
+    work()
+    return null
+  } catch (error) {
+    if (error instanceof ConfigError) return error.message
+    throw error
+  }
+}
