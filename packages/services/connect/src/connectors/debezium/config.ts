@@ -1,71 +1,158 @@
 /** The settings of all connectors that follow the log of a database. */
-import { Pattern } from '@ottla/base/pattern'
+import type { Logger } from '@ottla/base'
 import { boolean, type ConfigKey, int, list, string } from '../../config/key.ts'
-import type { ConfigDefOf } from '../../config/read.ts'
+import type { ConfigDefOf, Props } from '../../config/read.ts'
+import { problemsOfColumnRules } from './column-rules.ts'
+import { keyPatternsOf, patternsIn, problemOfPatterns } from './patterns.ts'
 
 export interface CaptureConfig {
   readonly 'topic.prefix': string
+  readonly 'topic.delimiter': string
   readonly 'table.include.list': readonly string[]
   readonly 'table.exclude.list': readonly string[]
   readonly 'column.include.list': readonly string[]
   readonly 'column.exclude.list': readonly string[]
+  readonly 'column.propagate.source.type': readonly string[]
+  readonly 'datatype.propagate.source.type': readonly string[]
+  readonly 'message.key.columns': string
+  readonly 'snapshot.mode': string
+  readonly 'snapshot.mode.configuration.based.snapshot.data': boolean
+  readonly 'snapshot.mode.configuration.based.snapshot.on.data.error': boolean
+  readonly 'snapshot.mode.configuration.based.start.stream': boolean
+  readonly 'snapshot.include.collection.list': readonly string[]
+  readonly 'snapshot.select.statement.overrides': readonly string[]
   readonly 'snapshot.fetch.size': number
+  readonly 'skipped.operations': readonly string[]
+  readonly 'skip.messages.without.change': boolean
   readonly 'tombstones.on.delete': boolean
   readonly 'decimal.handling.mode': string
+  readonly 'binary.handling.mode': string
   readonly 'time.precision.mode': string
+  readonly 'field.name.adjustment.mode': string
+  readonly 'schema.name.adjustment.mode': string
+  readonly 'event.converting.failure.handling.mode': string
+  readonly 'event.processing.failure.handling.mode': string
 }
 
-export const patterns = (what: string): ConfigKey<readonly string[]> =>
-  list(`Patterns for the names of ${what}. A pattern must match the whole name.`, {
-    default: [],
-    check: (all: readonly string[]) => all.map(problemOfPattern).find((problem) => problem !== null) ?? null,
-  })
+/** The part of a task's context that decides about the records. */
+export interface CaptureContext<C extends CaptureConfig = CaptureConfig> {
+  readonly config: C
+  readonly props: Props
+  readonly logger: Logger
+}
+
+export function patterns(what: string): ConfigKey<readonly string[]> {
+  const doc = `Patterns for the names of ${what}. A pattern must match the whole name.`
+  const checked = string(doc, { check: (text: string) => problemOfPatterns(patternsIn(text)) })
+  return { ...list(doc, { default: [] }), read: (text) => patternsIn(checked.read(text)) }
+}
+
+/** The first value is the default. As in Debezium, the case does not matter. */
+export function mode(doc: string, oneOf: readonly [string, ...string[]]): ConfigKey<string> {
+  const key = string(doc, { default: oneOf[0], oneOf })
+  return { ...key, read: (text) => key.read(text.trim().toLowerCase()) }
+}
+
+const positive = (count: number): string | null => (count > 0 ? null : 'Value must be at least 1')
+const planned = (what: string): ConfigKey<boolean> =>
+  boolean(`With snapshot.mode=configuration_based: whether the connector ${what}.`, { default: false })
+const adjustment = (what: string): ConfigKey<string> =>
+  mode(`How characters that Avro forbids are replaced in the names of ${what}.`, ['none', 'avro', 'avro_unicode'])
+
+export const SNAPSHOT_MODES = [
+  'initial',
+  'always',
+  'initial_only',
+  'no_data',
+  'schema_only',
+  'never',
+  'when_needed',
+  'configuration_based',
+] as const
 
 export const captureConfig: ConfigDefOf<CaptureConfig> = {
   'topic.prefix': string('The first part of the names of all topics.'),
+  'topic.delimiter': string('What stands between the parts of the name of a topic.', { default: '.' }),
   'table.include.list': patterns('tables to read, such as `public.orders`'),
   'table.exclude.list': patterns('tables to leave out'),
   'column.include.list': patterns('columns to read, such as `public.orders.id`'),
-  'column.exclude.list': patterns('columns to leave out'),
-  'snapshot.fetch.size': int('The number of rows that are read at once.', {
-    default: 10_240,
-    check: (rows: number) => (rows > 0 ? null : 'Value must be at least 1'),
+  'column.exclude.list': patterns('columns to leave out of the value'),
+  'column.propagate.source.type': patterns('columns whose schema names their type in the database'),
+  'datatype.propagate.source.type': patterns('types that schemas name, such as `public.orders.varchar`'),
+  'message.key.columns': string('Other keys for some tables, such as `public.orders:shop,number;public.items:code`.', {
+    default: '',
+    check: (text: string) => {
+      const found = keyPatternsOf(text)
+      return found === null ? 'Write TABLE:COLUMN,COLUMN, with ; between tables' : problemOfPatterns(found)
+    },
+  }),
+  'snapshot.mode': mode(
+    'When the connector reads whole tables before it follows the log. initial: once. when_needed: also if the log is lost.',
+    SNAPSHOT_MODES,
+  ),
+  'snapshot.mode.configuration.based.snapshot.data': planned('reads the tables at each start'),
+  'snapshot.mode.configuration.based.snapshot.on.data.error': planned('reads the tables if the log is lost'),
+  'snapshot.mode.configuration.based.start.stream': planned('follows the log'),
+  'snapshot.include.collection.list': patterns('tables that the snapshot reads, if it should not read all'),
+  'snapshot.select.statement.overrides': list('Tables that the snapshot reads with a query of their own.', {
+    default: [],
+  }),
+  'snapshot.fetch.size': int('The number of rows that are read at once.', { default: 10_240, check: positive }),
+  'skipped.operations': list('Changes that get no record: c (insert), u (update), d (delete), t (truncate), or none.', {
+    default: ['t'],
+    check: (all: readonly string[]) =>
+      all.every((one) => /^(?:[cudt]|none)$/.test(one)) ? null : 'Use only c, u, d, t and none',
+  }),
+  'skip.messages.without.change': boolean('Whether an update that changes no chosen column gets no record.', {
+    default: false,
   }),
   'tombstones.on.delete': boolean(
     'Whether a record without a value follows each deletion, so that compaction removes the row.',
     { default: true },
   ),
-  'decimal.handling.mode': string('Decimals as exact numbers, as strings, or as double, which loses digits.', {
-    default: 'precise',
-    oneOf: ['precise', 'string', 'double'],
-  }),
-  'time.precision.mode': string('Times with the types of Debezium, or with those of Kafka Connect.', {
-    default: 'adaptive',
-    oneOf: ['adaptive', 'adaptive_time_microseconds', 'connect'],
-  }),
+  'decimal.handling.mode': mode('Decimals as exact numbers, as strings, or as double, which loses digits.', [
+    'precise',
+    'string',
+    'double',
+  ]),
+  'binary.handling.mode': mode('Binary columns as bytes or as strings.', ['bytes', 'base64', 'base64-url-safe', 'hex']),
+  'time.precision.mode': mode('The types for dates and times without a time zone.', [
+    'adaptive',
+    'adaptive_time_microseconds',
+    'connect',
+    'isostring',
+    'microseconds',
+    'nanoseconds',
+  ]),
+  'field.name.adjustment.mode': adjustment('fields'),
+  'schema.name.adjustment.mode': adjustment('schemas'),
+  'event.converting.failure.handling.mode': mode(
+    'For a value that its schema cannot hold. fail stops the task. warn and skip send null. default: warn for NaN and infinity in decimals, otherwise fail.',
+    ['default', 'fail', 'warn', 'skip'],
+  ),
+  'event.processing.failure.handling.mode': mode(
+    'For a change that cannot become a record. fail stops the task. The others leave the change out.',
+    ['fail', 'warn', 'skip', 'ignore'],
+  ),
 }
 
-/** `kinds` are the beginnings of the settings `X.include.list` and `X.exclude.list`. */
-export function problemsOfLists(
-  config: Readonly<Record<string, unknown>>,
-  kinds: readonly string[],
+/** `owner` is the beginning of the settings `X.include.list` and `X.exclude.list` for the owners of tables. */
+export function problemsOfCapture(
+  config: CaptureConfig,
+  props: Props,
+  owner: 'schema' | 'database',
 ): Readonly<Record<string, string>> {
-  const isSet = (name: string): boolean => (config[name] as readonly string[]).length > 0
-  const wrong = kinds.filter((kind) => isSet(`${kind}.include.list`) && isSet(`${kind}.exclude.list`))
-  return Object.fromEntries(
-    wrong.map((kind) => [`${kind}.exclude.list`, `Set either ${kind}.include.list or ${kind}.exclude.list`]),
-  )
-}
-
-function problemOfPattern(pattern: string): string | null {
-  try {
-    patternOf(pattern)
-    return null
-  } catch (error) {
-    return `${pattern} is not a pattern: ${(error as Error).message}`
+  const isSet = (name: string): boolean => (props[name] ?? '').trim() !== ''
+  const problems = problemsOfColumnRules(props)
+  for (const kind of [owner, 'table', 'column']) {
+    if (!isSet(`${kind}.include.list`) || !isSet(`${kind}.exclude.list`)) continue
+    problems[`${kind}.exclude.list`] = `Set either ${kind}.include.list or ${kind}.exclude.list`
   }
-}
-
-export function patternOf(pattern: string): Pattern {
-  return Pattern.ofConfig(pattern, { ignoreCase: true })
+  const overrides = 'snapshot.select.statement.overrides'
+  const missing = config[overrides].find((table) => !isSet(`${overrides}.${table}`))
+  if (missing !== undefined) problems[overrides] = `Set ${overrides}.${missing} to the query for this table`
+  for (const name of Object.keys(props).filter((one) => one.startsWith(`${overrides}.`))) {
+    if (!config[overrides].includes(name.slice(overrides.length + 1))) problems[name] = `Add the table to ${overrides}`
+  }
+  return problems
 }

@@ -1,8 +1,13 @@
 /** The records of Debezium: `before` and `after` are the row, and `source` says where the change comes from. */
+import { isDeepStrictEqual } from 'node:util'
 import type { SourceRecord } from '../../connector.ts'
-import { type Field, optional, type Schema, struct } from '../../data/schema.ts'
+import { optional, type Schema, struct } from '../../data/schema.ts'
 import type { Fields } from '../../data/values.ts'
 import { DataError } from '../../errors.ts'
+import type { Name } from './chosen-tables.ts'
+import type { CaptureContext } from './config.ts'
+import { schemaName, topicName } from './names.ts'
+import { RowReader } from './row-reader.ts'
 
 const TEXT: Schema = { type: 'string' }
 const LONG: Schema = { type: 'int64' }
@@ -42,20 +47,26 @@ export function times(us: bigint): Fields {
 export interface CapturedColumn {
   readonly name: string
   readonly schema: Schema
+  /** The type in the database, such as `varchar`, with the length and scale that JDBC reports for it. */
+  readonly declared: { readonly type: string; readonly length: number | null; readonly scale: number | null }
   /** Reads the text of a value. */
   readonly read: (text: string) => unknown
+  /** Masks or truncates a value, which may be null. */
+  readonly hide?: (value: unknown) => unknown
   /** The value if the log does not have it, because it is large and has not changed. */
   readonly unavailable: unknown
   /** The value of a required column if the log does not have it. */
   readonly empty: unknown
+  /** True if the log has only other columns of the old row. */
+  readonly lacksOldValue?: boolean
 }
 
 /** The texts of a row. null: NULL. undefined: the log does not have the value. */
 export type TextRow = readonly (string | null | undefined)[]
 
 export interface Change {
-  /** r: read by the snapshot. */
-  readonly op: 'c' | 'u' | 'd' | 'r'
+  /** r: read by a snapshot. t: the table was truncated. */
+  readonly op: 'c' | 'u' | 'd' | 'r' | 't'
   readonly before: TextRow | null
   readonly after: TextRow | null
   readonly source: Fields
@@ -66,31 +77,41 @@ export interface Place {
   readonly offset: Fields
 }
 
-export class CapturedTable {
-  readonly #topic: string
-  /** Each value of a row has a column here. null: the connector leaves it out. */
-  readonly #columns: readonly (CapturedColumn | null)[]
-  readonly #keys: readonly CapturedColumn[]
-  readonly #keySchema: Schema | null
-  readonly #schema: Schema
-  readonly #hasTombstones: boolean
+export interface TableLayout {
+  readonly name: Name
+  /** Each value of a row has a column here. null: the connector does not need it. */
+  readonly columns: readonly (CapturedColumn | null)[]
+  /** The same columns as they are in `before` and `after`. null: it is left out there. */
+  readonly values: readonly (CapturedColumn | null)[]
+  /** The columns in the key of a record. */
+  readonly keys: readonly string[]
+  /** The schema of the field `source`. */
+  readonly source: Schema
+}
 
-  constructor(
-    topic: string,
-    columns: readonly (CapturedColumn | null)[],
-    keys: readonly string[],
-    source: Schema,
-    hasTombstones: boolean,
-  ) {
-    const fieldsOf = (some: readonly CapturedColumn[]): Field[] => some.map(({ name, schema }) => ({ name, schema }))
-    this.#topic = topic
-    this.#columns = columns
-    const captured = columns.filter((column) => column !== null)
-    this.#keys = keys.flatMap((key) => captured.find(({ name }) => name === key) ?? [])
-    this.#hasTombstones = hasTombstones
-    this.#keySchema =
-      this.#keys.length === 0 ? null : { type: 'struct', fields: fieldsOf(this.#keys), name: `${topic}.Key` }
-    const row: Schema = { type: 'struct', fields: fieldsOf(captured), name: `${topic}.Value`, optional: true }
+export class CapturedTable {
+  readonly layout: TableLayout
+  readonly #context: CaptureContext
+  readonly #topic: string
+  readonly #key: RowReader | null
+  readonly #value: RowReader
+  /** A column of the key that the log does not have for an old row. */
+  readonly #unknownKey: string | null
+  readonly #schema: Schema
+
+  constructor(context: CaptureContext, layout: TableLayout) {
+    const { config } = context
+    const { name, columns, values, keys, source } = layout
+    this.layout = layout
+    this.#context = context
+    this.#topic = topicName([config['topic.prefix'], ...name], config['topic.delimiter'])
+    const named = (kind: string): string => schemaName(`${this.#topic}.${kind}`, config['schema.name.adjustment.mode'])
+    const keyPlaces = keys.map((key) => columns.findIndex((column) => column?.name === key)).filter((at) => at >= 0)
+    const valuePlaces = [...values.keys()].filter((at) => values[at] !== null)
+    this.#key = keyPlaces.length === 0 ? null : new RowReader(context, name, columns, keyPlaces, named('Key'), true)
+    this.#value = new RowReader(context, name, values, valuePlaces, named('Value'), false)
+    this.#unknownKey = keyPlaces.map((at) => columns[at]!).find((column) => column.lacksOldValue)?.name ?? null
+    const row = optional(this.#value.schema)
     const fields = {
       before: row,
       after: row,
@@ -101,61 +122,63 @@ export class CapturedTable {
       ts_us: optional(LONG),
       ts_ns: optional(LONG),
     }
-    this.#schema = struct(fields, { name: `${topic}.Envelope`, version: 2 })
+    this.#schema = struct(fields, { name: named('Envelope'), version: 2 })
   }
 
   /** A row that gets another key becomes a deletion and a new row. */
-  records({ op, before, after, source }: Change, place: Place): SourceRecord[] {
+  records(change: Change, place: Place): SourceRecord[] {
+    const { config, logger } = this.#context
+    try {
+      return this.#records(change, place)
+    } catch (error) {
+      const mode = config['event.processing.failure.handling.mode']
+      if (mode === 'fail' || !(error instanceof DataError)) throw error
+      if (mode === 'warn') logger.log('warn', 'a change is left out', { reason: error.message })
+      return []
+    }
+  }
+
+  #records({ op, before, after, source }: Change, place: Place): SourceRecord[] {
+    const { config } = this.#context
     const nowUs = BigInt(Date.now()) * 1000n
-    // With `REPLICA IDENTITY FULL`, the old row has the large values that have not changed.
-    const whole = after?.map((text, at) => (text === undefined ? (before?.[at] ?? undefined) : text)) ?? null
-    const [old, row] = [this.#row(before), this.#row(whole)]
-    const record = (type: string, of: Fields, values: Fields, headers: Fields = {}): SourceRecord => ({
+    const isSent = (type: string): boolean => !config['skipped.operations'].includes(type)
+    const record = (type: string, key: Fields | null, values: Fields, headers: Fields = {}): SourceRecord => ({
       topic: this.#topic,
-      ...this.#key(of),
+      ...(key === null ? { key } : { key, keySchema: this.#key!.schema }),
       value: { before: null, after: null, ...values, source, transaction: null, op: type, ...times(nowUs) },
       valueSchema: this.#schema,
       headers,
       ...place,
     })
     const deletion = (headers?: Fields): SourceRecord[] => {
-      const one = record('d', old!, { before: old }, headers)
-      if (!this.#hasTombstones) return [one]
+      if (!isSent('d')) return []
+      const one = record('d', this.#oldKey(before!), { before: this.#value.read(before!) }, headers)
+      if (!config['tombstones.on.delete']) return [one]
       const { value: _value, valueSchema: _schema, ...rest } = one
       return [one, { ...rest, value: null }]
     }
-    if (row === null) return deletion()
-    const [from, to] = [old === null ? null : this.#key(old).key, this.#key(row).key]
-    if (op !== 'u' || from === null || JSON.stringify(from, exact) === JSON.stringify(to, exact)) {
-      return [record(op, row, { before: old, after: row })]
+    if (op === 't') return isSent(op) ? [record(op, null, {})] : []
+    if (after === null) return deletion()
+    // With `REPLICA IDENTITY FULL`, the old row has the large values that have not changed.
+    const whole = after.map((text, at) => (text === undefined ? (before?.[at] ?? undefined) : text))
+    const to = this.#key?.read(whole) ?? null
+    const from = before === null || this.#unknownKey !== null ? to : this.#oldKey(before)
+    if (!isDeepStrictEqual(from, to)) {
+      const deleted = deletion({ '__debezium.newkey': to })
+      if (!isSent('c')) return deleted
+      return [...deleted, record('c', to, { after: this.#value.read(whole) }, { '__debezium.oldkey': from })]
     }
-    return [...deletion({ '__debezium.newkey': to }), record('c', row, { after: row }, { '__debezium.oldkey': from })]
+    if (!isSent(op)) return []
+    const [old, row] = [before === null ? null : this.#value.read(before), this.#value.read(whole)]
+    if (config['skip.messages.without.change'] && isDeepStrictEqual(old, row)) return []
+    return [record(op, to, { before: old, after: row })]
   }
 
-  #key(row: Fields): { key: unknown; keySchema?: Schema } {
-    if (this.#keySchema === null) return { key: null }
-    return { key: Object.fromEntries(this.#keys.map(({ name }) => [name, row[name]])), keySchema: this.#keySchema }
-  }
-
-  #row(texts: TextRow | null): Fields | null {
-    if (texts === null) return null
-    return Object.fromEntries(
-      this.#columns.flatMap((column, at) => (column === null ? [] : [[column.name, valueOf(column, texts[at])]])),
-    ) as Fields
+  #oldKey(before: TextRow): Fields | null {
+    if (this.#unknownKey === null) return this.#key?.read(before) ?? null
+    const table = this.layout.name.join('.')
+    throw new DataError(
+      `the log does not have the key column ${this.#unknownKey} of a row that was deleted from ${table}. Run ALTER TABLE ${table} REPLICA IDENTITY FULL. To leave out the deletions before that, set event.processing.failure.handling.mode=warn`,
+    )
   }
 }
-
-function valueOf({ name, schema, read, unavailable, empty }: CapturedColumn, text: string | null | undefined): unknown {
-  if (text === undefined) return unavailable
-  if (text !== null) {
-    try {
-      return read(text)
-    } catch (error) {
-      throw new DataError(`the column ${name}: ${(error as Error).message}`, { cause: error })
-    }
-  }
-  // The log has only the key of a deleted row, but the schema may require the other values.
-  return schema.optional === true ? null : (schema.default ?? empty)
-}
-
-const exact = (_name: string, value: unknown): unknown => (typeof value === 'bigint' ? String(value) : value)

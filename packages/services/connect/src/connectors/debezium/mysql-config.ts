@@ -1,6 +1,6 @@
 import { int, password, string } from '../../config/key.ts'
-import type { ConfigDefOf } from '../../config/read.ts'
-import { type CaptureConfig, captureConfig, patterns, problemsOfLists } from './config.ts'
+import type { ConfigDefOf, Props } from '../../config/read.ts'
+import { type CaptureConfig, captureConfig, patterns, problemsOfCapture } from './config.ts'
 
 export interface MySqlConfig extends CaptureConfig {
   readonly 'database.hostname': string
@@ -10,7 +10,6 @@ export interface MySqlConfig extends CaptureConfig {
   readonly 'database.server.id': number
   readonly 'database.include.list': readonly string[]
   readonly 'database.exclude.list': readonly string[]
-  readonly 'snapshot.mode': string
 }
 
 export const mySqlConfig: ConfigDefOf<MySqlConfig> = {
@@ -22,12 +21,8 @@ export const mySqlConfig: ConfigDefOf<MySqlConfig> = {
   'database.server.id': int('A number that no other server and no other client of the binary log has.'),
   'database.include.list': patterns('databases to read'),
   'database.exclude.list': patterns('databases to leave out'),
-  'snapshot.mode': string(
-    'When the connector reads whole tables before it follows the log. initial: once. when_needed: also if the server has removed the log.',
-    { default: 'initial', oneOf: ['initial', 'always', 'initial_only', 'no_data', 'never', 'when_needed'] },
-  ),
 }
 
-export function problemsOfMySql(config: MySqlConfig): Readonly<Record<string, string>> {
-  return problemsOfLists({ ...config }, ['database', 'table', 'column'])
+export function problemsOfMySql(config: MySqlConfig, props: Props): Readonly<Record<string, string>> {
+  return problemsOfCapture(config, props, 'database')
 }

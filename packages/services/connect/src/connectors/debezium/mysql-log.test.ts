@@ -2,19 +2,18 @@ import { expect, it } from 'vitest'
 import type { SourceProgress, SourceRecord } from '../../connector.ts'
 import type { Fields } from '../../data/values.ts'
 import type { BinlogBody, BinlogEvent } from './binlog.ts'
-import { CapturedTable } from './envelope.ts'
+import { goodsOf } from './capture.test-support.ts'
 import { Gtids } from './gtids.ts'
 import type { MySqlConfig } from './mysql-config.ts'
 import { MySqlLog } from './mysql-log.ts'
 import { mySqlPositionOf } from './mysql-position.ts'
 import { type MySqlTables, sourceSchemaOf } from './mysql-tables.ts'
 
-const column = { name: 'id', schema: { type: 'string' }, read: String, unavailable: null, empty: '' } as const
 const tables = {
   table: async () => ({
     database: 'shop',
     table: 'goods',
-    captured: new CapturedTable('goods', [column], ['id'], sourceSchemaOf('mariadb'), true),
+    captured: goodsOf(sourceSchemaOf('mariadb')),
   }),
 } as unknown as MySqlTables
 

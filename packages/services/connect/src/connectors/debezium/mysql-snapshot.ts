@@ -7,7 +7,7 @@ import { mySqlSource } from './mysql-log.ts'
 import { type MySqlPosition, mySqlOffsetOf } from './mysql-position.ts'
 import { endOfLog, type Server } from './mysql-server.ts'
 import type { MySqlTable, MySqlTables } from './mysql-tables.ts'
-import { marked } from './snapshot.ts'
+import { arranging, marked } from './snapshot.ts'
 
 /**
  * Returns the place in the log that belongs to the snapshot. Later changes are in the log, and earlier ones in the
@@ -50,9 +50,13 @@ async function* readRows(
   tables: MySqlTables,
 ): AsyncIterable<readonly { readonly table: MySqlTable; readonly values: TextRow }[]> {
   for (const name of await tables.names()) {
+    const place = [name.database, name.table] as const
+    if (!tables.chosen.isInSnapshot(place)) continue
     const table = (await tables.table(name, null))!
-    const from = database.table(`${name.database}.${name.table}`)
-    const sql = `SELECT ${table.selected.join(', ')} FROM ${from}`
+    const own = tables.chosen.snapshotQuery(place)
+    const from = own === null ? database.table(place.join('.')) : `(${own}) AS chosen`
+    const selected = own === null ? table.selected : await selectedOf(database, table, from)
+    const sql = `SELECT ${selected.join(', ')} FROM ${from}`
     for await (const { rows } of database.pages(sql, config['snapshot.fetch.size'])) {
       yield rows.map((row) => ({
         table,
@@ -60,4 +64,12 @@ async function* readRows(
       }))
     }
   }
+}
+
+/** A user's query may have only some of the columns. */
+async function selectedOf(database: MySql, { captured, selected }: MySqlTable, from: string): Promise<string[]> {
+  // The join gives one row with all columns, also if the query has no rows.
+  const [row] = await database.query(`SELECT chosen.* FROM (SELECT 1) AS one LEFT JOIN ${from} ON false`)
+  const names = Object.keys(row!)
+  return arranging(captured, names)(names).map((name, at) => (name === null ? 'NULL' : selected[at]!))
 }

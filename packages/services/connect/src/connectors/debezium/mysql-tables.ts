@@ -3,6 +3,7 @@ import { type Schema, struct } from '../../data/schema.ts'
 import { ConfigError } from '../../errors.ts'
 import type { MySql } from '../jdbc/mysql.ts'
 import { ChosenTables } from './chosen-tables.ts'
+import type { CaptureContext } from './config.ts'
 import { type CapturedColumn, type CapturedTable, COMMON_SOURCE } from './envelope.ts'
 import { BINARY_TEXTS } from './mariadb-binary-texts.ts'
 import type { MySqlConfig } from './mysql-config.ts'
@@ -67,27 +68,28 @@ export class MySqlTables {
   readonly #server: Server
   readonly #connector: ConnectorName
   readonly #config: MySqlConfig
-  readonly #chosen: ChosenTables
+  readonly chosen: ChosenTables
 
-  constructor(database: MySql, server: Server, connector: ConnectorName, config: MySqlConfig) {
+  constructor(database: MySql, server: Server, connector: ConnectorName, context: CaptureContext<MySqlConfig>) {
+    const { config } = context
     this.#server = server
     this.#connector = connector
     this.#database = database
     this.#config = config
     const source = sourceSchemaOf(connector)
-    this.#chosen = new ChosenTables(config, source, config['database.include.list'], config['database.exclude.list'])
+    this.chosen = new ChosenTables(context, source, config['database.include.list'], config['database.exclude.list'])
   }
 
   /** The chosen tables, in the order of `table.include.list`. */
   async names(): Promise<readonly TableName[]> {
     const names = (await this.#database.query(TABLES)) as unknown as readonly TableName[]
-    return this.#chosen.among(names, ({ database, table }) => [database, table])
+    return this.chosen.among(names, ({ database, table }) => [database, table])
   }
 
   /** null: the connector does not read this table. `count` is the number of columns in the log. */
   async table(name: TableName, count: number | null): Promise<MySqlTable | null> {
     const place = [name.database, name.table] as const
-    if (!this.#chosen.has(place)) return null
+    if (!this.chosen.has(place)) return null
     const all = (await this.#database.query(COLUMNS, place)) as unknown as readonly ColumnRow[]
     if (count !== null && all.length < count) {
       throw new ConfigError(
@@ -98,7 +100,7 @@ export class MySqlTables {
     const columns = all.slice(0, count ?? all.length)
     const keys = await this.#database.query(KEYS, place)
     const names = keys.filter((key) => key['index'] === keys[0]!['index']).map((key) => String(key['name']))
-    const captured = this.#chosen.capture(place, columns, names, (column) => this.#captured(column))
+    const captured = this.chosen.capture(place, columns, names, (column) => this.#captured(column))
     return { ...name, connector: this.#connector, captured, selected: columns.map(selected) }
   }
 
@@ -110,7 +112,12 @@ export class MySqlTables {
       ...(Number(column.isOptional) === 1 ? { optional: true } : {}),
       ...(fallback === undefined ? {} : { default: fallback }),
     }
-    return { name: column.name, schema, read: type.read, unavailable: null, empty: null }
+    const declared = {
+      type: column.type,
+      length: column.size ?? column.precision ?? column.digits,
+      scale: column.scale,
+    }
+    return { name: column.name, schema, declared, read: type.read, unavailable: null, empty: null }
   }
 }
 

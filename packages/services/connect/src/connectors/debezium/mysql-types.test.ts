@@ -3,7 +3,7 @@ import { BinlogCursor } from './binlog-cursor.ts'
 import { readValue } from './binlog-values.ts'
 import { typeOf } from './mysql-types.ts'
 
-const MODES = { 'decimal.handling.mode': 'precise', 'time.precision.mode': 'adaptive' }
+const MODES = { 'decimal.handling.mode': 'precise', 'binary.handling.mode': 'bytes', 'time.precision.mode': 'adaptive' }
 const NONE = { name: 'value', size: null, precision: null, scale: null, digits: null }
 
 function read(type: string, charset: string | null, hex: string, full: string = type): unknown {

@@ -1,10 +1,10 @@
 /** The types of MySQL and MariaDB, with the schemas and values that Debezium gives them. */
 import { exactNumber } from '../../converters/simple.ts'
-import { decimalSchema, LogicalType, type Schema } from '../../data/schema.ts'
+import { decimalSchema, type Schema } from '../../data/schema.ts'
 import { ConfigError } from '../../errors.ts'
 import { BINARY_TEXTS } from './mariadb-binary-texts.ts'
-import { dayOf, microsOf, timeUs } from './times.ts'
-import type { ColumnType, TypeModes } from './types.ts'
+import { microsOf, timeUs } from './times.ts'
+import { binaryType, type ColumnType, type TypeModes, temporalType } from './types.ts'
 
 export interface MySqlColumn {
   readonly name: string
@@ -100,7 +100,7 @@ export function typeOf(column: MySqlColumn, modes: TypeModes): ColumnType {
     const bytes = padded(binary.size)
     return { schema: { type: 'string' }, read: (text) => binary.read(bytes(text)) }
   }
-  if (charset === null) return { schema: { type: 'bytes' }, read: type === 'binary' ? padded(size ?? 0) : bytesOf }
+  if (charset === null) return binaryType(type === 'binary' ? padded(size ?? 0) : bytesOf, modes)
   const encoding = CHARSETS[charset]
   if (encoding === undefined) {
     throw new ConfigError(
@@ -137,20 +137,10 @@ const orNull =
 function time(type: 'date' | 'time' | 'datetime', digits: number, mode: string): ColumnType {
   const clock = (text: string): bigint => (text.startsWith('-') ? -timeUs(text.slice(1)) : timeUs(text))
   const micros = type === 'time' ? clock : microsOf
-  if (mode === 'connect') {
-    const name = type === 'datetime' ? 'timestamp' : type
-    const schema = named(type === 'datetime' ? 'int64' : 'int32', LogicalType[name])
-    return { schema, read: orNull((text) => new Date(Number(micros(text) / 1000n))) }
-  }
-  if (type === 'date')
-    return { schema: named('int32', 'io.debezium.time.Date'), read: orNull((text) => Number(dayOf(text))) }
-  if (type === 'time')
-    return { schema: named('int64', 'io.debezium.time.MicroTime'), read: (text) => Number(clock(text)) }
-  const [unit, name] = digits <= 3 ? [1000n, 'Timestamp'] : [1n, 'MicroTimestamp']
-  return {
-    schema: named('int64', `io.debezium.time.${name}`),
-    read: orNull((text) => exactNumber(microsOf(text) / unit)),
-  }
+  // A time of MySQL can be too long for an int32 in ms.
+  const wide = mode === 'adaptive' ? 'adaptive_time_microseconds' : mode
+  const { schema, read } = temporalType(type === 'datetime' ? 'timestamp' : type, digits, wide, micros)
+  return { schema, read: orNull(read) }
 }
 
 /** `enum('a','b')` */

@@ -19,6 +19,8 @@ import { type MySqlPosition, mySqlPositionOf } from './mysql-position.ts'
 import { hasLogFrom, type Server, serverOf } from './mysql-server.ts'
 import { readMySqlSnapshot } from './mysql-snapshot.ts'
 import { type ConnectorName, MySqlTables } from './mysql-tables.ts'
+import { otherCaptureSettings } from './other-settings.ts'
+import { snapshotPlan } from './snapshot.ts'
 
 type Records = readonly (SourceRecord | SourceProgress)[]
 
@@ -30,6 +32,7 @@ function changes(connector: ConnectorName, name: string): Connector {
     class: `io.debezium.connector.${connector}.${name}`,
     version: MYSQL_VERSION,
     config: mySqlConfig,
+    otherSettings: otherCaptureSettings,
     validate: problemsOfMySql,
     read: (context) => {
       const capture = new Capture(connector, context)
@@ -55,8 +58,8 @@ class Capture {
     this.#context = context
     this.#config = context.config
     this.#database = open(context.config)
-    const { 'snapshot.mode': mode, 'topic.prefix': server } = context.config
-    this.#position = mode === 'always' ? null : mySqlPositionOf(context.offsetOf({ server }))
+    const server = context.config['topic.prefix']
+    this.#position = snapshotPlan(context.config).isRepeated ? null : mySqlPositionOf(context.offsetOf({ server }))
   }
 
   isRetriable(error: unknown): boolean {
@@ -68,29 +71,31 @@ class Capture {
     const log = open(this.#config)
     try {
       const server = await serverOf(this.#database)
-      await this.#checkPosition(server)
-      const tables = new MySqlTables(this.#database, server, this.#connector, this.#config)
-      const mode = this.#config['snapshot.mode']
+      const isLost = await this.#checkPosition(server)
+      const tables = new MySqlTables(this.#database, server, this.#connector, this.#context)
+      const { readsRows, followsLog } = snapshotPlan(this.#config)
       if (this.#position === null) {
-        const isRead = mode !== 'no_data' && mode !== 'never'
+        const isRead = readsRows || isLost
         this.#position = yield* readMySqlSnapshot(this.#database, server, this.#config, tables, isRead)
       }
-      if (mode !== 'initial_only') yield* this.#changes(server, tables, log, this.#position)
+      if (followsLog) yield* this.#changes(server, tables, log, this.#position)
     } finally {
       await log.close()
       await this.#database.close()
     }
   }
 
-  async #checkPosition(server: Server): Promise<void> {
-    if (this.#position === null || (await hasLogFrom(this.#database, server, this.#position))) return
+  /** Returns true if the log is lost, and the tables must be read again. */
+  async #checkPosition(server: Server): Promise<boolean> {
+    if (this.#position === null || (await hasLogFrom(this.#database, server, this.#position))) return false
     const { file } = this.#position
-    if (this.#config['snapshot.mode'] !== 'when_needed') {
+    if (!snapshotPlan(this.#config).recovers) {
       throw new ConfigError(
         `the server has removed ${file}, so changes are missing. With snapshot.mode=when_needed, the connector reads the tables again`,
       )
     }
     this.#position = null
+    return true
   }
 
   async *#changes(

@@ -1,6 +1,6 @@
 import { int, password, string } from '../../config/key.ts'
-import type { ConfigDefOf } from '../../config/read.ts'
-import { type CaptureConfig, captureConfig, patterns, problemsOfLists } from './config.ts'
+import type { ConfigDefOf, Props } from '../../config/read.ts'
+import { type CaptureConfig, captureConfig, patterns, problemsOfCapture } from './config.ts'
 
 export interface PostgresConfig extends CaptureConfig {
   readonly 'database.hostname': string
@@ -16,7 +16,6 @@ export interface PostgresConfig extends CaptureConfig {
   readonly 'publication.autocreate.mode': string
   readonly 'schema.include.list': readonly string[]
   readonly 'schema.exclude.list': readonly string[]
-  readonly 'snapshot.mode': string
   readonly 'unavailable.value.placeholder': string
   readonly 'status.update.interval.ms': number
 }
@@ -48,16 +47,12 @@ export const postgresConfig: ConfigDefOf<PostgresConfig> = {
   }),
   'schema.include.list': patterns('schemas to read'),
   'schema.exclude.list': patterns('schemas to leave out'),
-  'snapshot.mode': string(
-    'When the connector reads whole tables before it follows the log. initial: once. when_needed: also if the slot is lost.',
-    { default: 'initial', oneOf: ['initial', 'always', 'initial_only', 'no_data', 'never', 'when_needed'] },
-  ),
   'unavailable.value.placeholder': string('Stands for a large value that has not changed and is not in the log.', {
     default: '__debezium_unavailable_value',
   }),
   'status.update.interval.ms': int('How often the database hears how far the connector is.', { default: 10_000 }),
 }
 
-export function problemsOfPostgres(config: PostgresConfig): Readonly<Record<string, string>> {
-  return problemsOfLists({ ...config }, ['schema', 'table', 'column'])
+export function problemsOfPostgres(config: PostgresConfig, props: Props): Readonly<Record<string, string>> {
+  return problemsOfCapture(config, props, 'schema')
 }

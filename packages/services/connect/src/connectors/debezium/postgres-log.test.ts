@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest'
 import type { SourceRecord } from '../../connector.ts'
 import type { Fields } from '../../data/values.ts'
-import { CapturedTable } from './envelope.ts'
+import { goodsOf } from './capture.test-support.ts'
 import type { LogMessage } from './pgoutput.ts'
 import type { PostgresConfig } from './postgres-config.ts'
 import { PostgresLog } from './postgres-log.ts'
@@ -9,12 +9,11 @@ import { positionOf } from './postgres-position.ts'
 import { SOURCE_SCHEMA } from './postgres-source.ts'
 import type { PostgresTables } from './postgres-tables.ts'
 
-const column = { name: 'id', schema: { type: 'string' }, read: String, unavailable: null, empty: '' } as const
 const tables = {
   table: async () => ({
     schema: 'public',
     table: 'goods',
-    captured: new CapturedTable('goods', [column], ['id'], SOURCE_SCHEMA, true),
+    captured: goodsOf(SOURCE_SCHEMA),
   }),
 } as unknown as PostgresTables
 

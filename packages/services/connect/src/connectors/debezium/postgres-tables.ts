@@ -2,6 +2,7 @@
 import { setTimeout as pause } from 'node:timers/promises'
 import type { Schema, SchemaType } from '../../data/schema.ts'
 import { ChosenTables } from './chosen-tables.ts'
+import type { CaptureContext } from './config.ts'
 import type { CapturedColumn, CapturedTable } from './envelope.ts'
 import type { RelationColumn } from './pgoutput.ts'
 import type { PostgresConfig } from './postgres-config.ts'
@@ -65,12 +66,13 @@ export interface TableName {
 export class PostgresTables {
   readonly #connection: PostgresConnection
   readonly #config: PostgresConfig
-  readonly #chosen: ChosenTables
+  readonly chosen: ChosenTables
 
-  constructor(connection: PostgresConnection, config: PostgresConfig) {
+  constructor(connection: PostgresConnection, context: CaptureContext<PostgresConfig>) {
+    const { config } = context
     this.#connection = connection
     this.#config = config
-    this.#chosen = new ChosenTables(config, SOURCE_SCHEMA, config['schema.include.list'], config['schema.exclude.list'])
+    this.chosen = new ChosenTables(context, SOURCE_SCHEMA, config['schema.include.list'], config['schema.exclude.list'])
   }
 
   /** The chosen tables, in the order of `table.include.list`. With a publication, those whose changes it has. */
@@ -78,13 +80,13 @@ export class PostgresTables {
     const names = await this.#connection.query<TableName>(publication === null ? ALL_TABLES : PUBLISHED_TABLES, [
       publication,
     ])
-    return this.#chosen.among(names, ({ schema, table }) => [schema, table])
+    return this.chosen.among(names, ({ schema, table }) => [schema, table])
   }
 
   /** null: the connector does not read this table. `transaction` is the one in the log that has named these columns. */
   async table(name: TableName, from: readonly RelationColumn[], transaction?: number): Promise<PostgresTable | null> {
     const place = [name.schema, name.table] as const
-    if (!this.#chosen.has(place)) return null
+    if (!this.chosen.has(place)) return null
     if (transaction !== undefined) await this.#untilVisible(transaction)
     const columns = await this.#connection.query<ColumnRow>(COLUMNS, [
       sqlName(name),
@@ -94,7 +96,7 @@ export class PostgresTables {
     ])
     const keys = columns.filter(({ key }) => key !== null).sort((a, b) => a.key! - b.key!)
     const names = keys.map((key) => key.name)
-    return { ...name, captured: this.#chosen.capture(place, columns, names, (column) => this.#captured(column)) }
+    return { ...name, captured: this.chosen.capture(place, columns, names, (column) => this.#captured(column)) }
   }
 
   /**
@@ -115,6 +117,11 @@ export class PostgresTables {
     return {
       name: column.name,
       schema: fallback === undefined ? schema : { ...schema, default: fallback },
+      declared: {
+        type: column.type,
+        length: column.type.endsWith('char') && column.modifier > 4 ? column.modifier - 4 : null,
+        scale: null,
+      },
       read: type.read,
       unavailable: unavailable(schema, this.#config['unavailable.value.placeholder']),
       empty: 'empty' in type ? type.empty : EMPTY[schema.type],

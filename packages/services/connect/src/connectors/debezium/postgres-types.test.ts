@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest'
 import { typeOf } from './postgres-types.ts'
 
-const MODES = { 'decimal.handling.mode': 'precise', 'time.precision.mode': 'adaptive' }
+const MODES = { 'decimal.handling.mode': 'precise', 'binary.handling.mode': 'bytes', 'time.precision.mode': 'adaptive' }
 
 function read(name: string, text: string, modifier: number = -1, modes: Partial<typeof MODES> = {}): unknown {
   return typeOf({ name, modifier, labels: null, element: null }, { ...MODES, ...modes }).read(text)

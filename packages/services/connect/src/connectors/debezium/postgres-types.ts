@@ -44,7 +44,7 @@ const TYPES: Readonly<Record<string, ColumnType>> = {
   jsonb: text('io.debezium.data.Json'),
   xml: text('io.debezium.data.Xml'),
   bytea: { schema: { type: 'bytes' }, read: (value) => Buffer.from(value.slice(2), 'hex') },
-  timestamptz: text('io.debezium.time.ZonedTimestamp', isoTimestamp, '1970-01-01T00:00:00Z'),
+  timestamptz: text('io.debezium.time.ZonedTimestamp', (value) => isoTimestamp(value, 6), '1970-01-01T00:00:00Z'),
   timetz: text('io.debezium.time.ZonedTime', isoTime, '00:00:00Z'),
   interval: long('io.debezium.time.MicroDuration', durationUs),
   point: {

@@ -6,6 +6,7 @@ import type { Fields } from '../../data/values.ts'
 import { ConfigError } from '../../errors.ts'
 import { failureOf } from '../jdbc/postgres-errors.ts'
 import { reconnecting } from '../reconnect.ts'
+import { otherCaptureSettings } from './other-settings.ts'
 import { type PostgresConfig, postgresConfig, problemsOfPostgres } from './postgres-config.ts'
 import { PostgresConnection } from './postgres-connection.ts'
 import { PostgresLog } from './postgres-log.ts'
@@ -15,6 +16,7 @@ import { readSnapshot } from './postgres-snapshot.ts'
 import { VERSION } from './postgres-source.ts'
 import { PostgresTables } from './postgres-tables.ts'
 import { Replication } from './replication.ts'
+import { snapshotPlan } from './snapshot.ts'
 
 type Context = SourceContext<typeof postgresConfig>
 
@@ -22,6 +24,7 @@ export const postgresChanges: Connector = sourceConnector({
   class: 'io.debezium.connector.postgresql.PostgresConnector',
   version: VERSION,
   config: postgresConfig,
+  otherSettings: otherCaptureSettings,
   validate: problemsOfPostgres,
   read: (context) => {
     const capture = new Capture(context)
@@ -46,8 +49,8 @@ class Capture {
   constructor(context: Context) {
     this.#context = context
     this.#config = context.config
-    const { 'snapshot.mode': mode, 'topic.prefix': server } = context.config
-    this.#position = mode === 'always' ? null : positionOf(context.offsetOf({ server }))
+    const server = context.config['topic.prefix']
+    this.#position = snapshotPlan(context.config).isRepeated ? null : positionOf(context.offsetOf({ server }))
     context.onStored((_source, offset) => {
       this.#stored = offset
       const position = positionOf(offset)
@@ -80,23 +83,24 @@ class Capture {
     replication: PostgresConnection,
   ): AsyncIterable<readonly SourceRecord[]> {
     const config = this.#config
-    const tables = new PostgresTables(connection, config)
-    const mode = config['snapshot.mode']
-    if (mode === 'initial_only') {
-      if (this.#position === null)
+    const tables = new PostgresTables(connection, this.#context)
+    const { readsRows, recovers, followsLog } = snapshotPlan(config)
+    if (!followsLog) {
+      if (this.#position === null && readsRows)
         yield* readSnapshot(connection, config, tables, await temporarySlot(replication, config))
       return
     }
     await preparePublication(connection, config, tables)
     const state = await slotState(connection, config)
-    if (this.#position !== null && state !== 'ready') {
-      if (mode !== 'when_needed') throw new ConfigError(lostText(config['slot.name']))
+    const isLost = this.#position !== null && state !== 'ready'
+    if (isLost) {
+      if (!recovers) throw new ConfigError(lostText(config['slot.name']))
       this.#position = null
     }
     if (this.#position === null) {
       if (state === 'lost') await connection.query('SELECT pg_drop_replication_slot($1)', [config['slot.name']])
       const slot = state === 'ready' ? null : await createSlot(replication, config['slot.name'])
-      if (mode === 'no_data' || mode === 'never') this.#position = { commit: slot?.lsn ?? 0n, change: null }
+      if (!readsRows && !isLost) this.#position = { commit: slot?.lsn ?? 0n, change: null }
       else {
         const start = slot ?? (await temporarySlot(replication, config))
         yield* readSnapshot(connection, config, tables, start)

@@ -2,9 +2,11 @@
 import { DataError } from '../../errors.ts'
 
 const SECOND = 1_000_000n
-const DAY = 86_400n * SECOND
+export const DAY_US: bigint = 86_400n * SECOND
 /** 365.25 / 12 days. */
-const MONTH = (DAY * 487n) / 16n
+const MONTH = (DAY_US * 487n) / 16n
+/** The calendar repeats after 400 years. With this, a Date can compute years that it cannot hold. */
+const ERA = DAY_US * 146_097n
 
 const TIMESTAMP =
   /^(?<year>\d+)-(?<month>\d\d)-(?<day>\d\d)(?: (?<clock>[\d:.]+))?(?<zone>[+-]\d\d(?::\d\d)*)?(?<bc> BC)?$/
@@ -17,7 +19,7 @@ const MINUS_INFINITY_US = -9_223_372_036_832_400_000n
 /** In days since 1970. Infinity is the largest number of an int32. */
 export function dayOf(text: string): bigint {
   if (text === 'infinity') return 2n ** 31n - 1n
-  return text === '-infinity' ? -(2n ** 31n) : microsOf(text) / DAY
+  return text === '-infinity' ? -(2n ** 31n) : microsOf(text) / DAY_US
 }
 
 /** A date or timestamp. */
@@ -27,9 +29,10 @@ export function microsOf(text: string): bigint {
   const found = TIMESTAMP.exec(text)?.groups
   if (found === undefined) throw new DataError(`${JSON.stringify(text)} is not a time`)
   const { year, month, day, clock = '00:00:00', zone = '', bc } = found
-  const date = new Date(0)
-  date.setUTCFullYear(bc === undefined ? Number(year) : 1 - Number(year), Number(month) - 1, Number(day))
-  return BigInt(date.getTime()) * 1000n + timeUs(clock) - zoneUs(zone)
+  const years = bc === undefined ? Number(year) : 1 - Number(year)
+  const eras = Math.floor(years / 400) - 5
+  const ms = Date.UTC(years - eras * 400, Number(month) - 1, Number(day))
+  return BigInt(eras) * ERA + BigInt(ms) * 1000n + timeUs(clock) - zoneUs(zone)
 }
 
 /** `12:34:56.5` */
@@ -46,21 +49,39 @@ function zoneUs(text: string): bigint {
   return text.startsWith('-') ? -us : us
 }
 
+export function floorDivided(value: bigint, by: bigint): bigint {
+  return value / by - (value % by < 0n ? 1n : 0n)
+}
+
+/** The day of a time, as Java writes it: a year with more than four digits has a sign. */
+export function isoDate(us: bigint): string {
+  const eras = floorDivided(us, ERA)
+  const date = new Date(Number((us - eras * ERA) / 1000n))
+  const year = date.getUTCFullYear() + Number(eras) * 400
+  const sign = year < 0 ? '-' : year > 9999 ? '+' : ''
+  return `${sign}${String(Math.abs(year)).padStart(4, '0')}${date.toISOString().slice(4, 10)}`
+}
+
+/** The time of day, with `digits` digits after the second. 0: as many as needed. */
+export function isoClock(us: bigint, digits: number = 0): string {
+  const inDay = us - floorDivided(us, DAY_US) * DAY_US
+  const all = String(inDay % SECOND).padStart(6, '0')
+  const fraction = digits === 0 ? all.replace(/0+$/, '') : all.slice(0, digits)
+  return `${new Date(Number(inDay / 1000n)).toISOString().slice(11, 19)}${fraction === '' ? '' : '.'}${fraction}`
+}
+
 /** `2026-02-03 12:34:56.123+00` */
-export function isoTimestamp(text: string): string {
+export function isoTimestamp(text: string, digits: number): string {
   if (text.endsWith('infinity')) return text
   const us = microsOf(text)
-  const fraction = ((us % SECOND) + SECOND) % SECOND
-  return `${new Date(Number((us - fraction) / 1000n)).toISOString().slice(0, -4)}${String(fraction).padStart(6, '0')}Z`
+  return `${isoDate(us)}T${isoClock(us, digits)}Z`
 }
 
 /** `12:34:56.5+02` becomes `10:34:56.5Z`. */
 export function isoTime(text: string): string {
+  if (text === '24:00:00+00') return '24:00:00Z'
   const at = text.search(/[+-]/)
-  const us = (((timeUs(text.slice(0, at)) - zoneUs(text.slice(at))) % DAY) + DAY) % DAY
-  const [time, fraction] = [new Date(Number(us / 1000n)).toISOString().slice(11, 19), String(us % SECOND)]
-  const shown = fraction === '0' ? '' : `.${fraction.padStart(6, '0').replace(/0+$/, '')}`
-  return `${time}${shown}Z`
+  return `${isoClock(timeUs(text.slice(0, at)) - zoneUs(text.slice(at)))}Z`
 }
 
 /** `P1Y2M3DT4H5M6.5S` */
@@ -76,6 +97,6 @@ export function durationUs(text: string): bigint {
   ]
   const [sign, seconds = '0', fraction = ''] = found.slice(6)
   const rest = BigInt(seconds) * SECOND + BigInt(fraction.padEnd(6, '0'))
-  const whole = (years * 12n + months) * MONTH + days * DAY + (hours * 3600n + minutes * 60n) * SECOND
+  const whole = (years * 12n + months) * MONTH + days * DAY_US + (hours * 3600n + minutes * 60n) * SECOND
   return sign === '-' ? whole - rest : whole + rest
 }

@@ -1,7 +1,12 @@
-import type { Schema } from '../../data/schema.ts'
+/** What the types of all databases share. */
+import { exactNumber } from '../../converters/simple.ts'
+import { LogicalType, type Schema } from '../../data/schema.ts'
+import { DataError } from '../../errors.ts'
+import { DAY_US, floorDivided, isoClock, isoDate } from './times.ts'
 
 export interface TypeModes {
   readonly 'decimal.handling.mode': string
+  readonly 'binary.handling.mode': string
   readonly 'time.precision.mode': string
 }
 
@@ -11,4 +16,65 @@ export interface ColumnType {
   readonly read: (text: string) => unknown
   /** Stands for zero or nothing. By default, it depends on the type of the schema. */
   readonly empty?: unknown
+}
+
+/** NaN or infinity, for a schema that has no such value. Debezium sends null. */
+export class NotFiniteError extends DataError {}
+
+const ENCODINGS: Readonly<Record<string, (bytes: Buffer) => string>> = {
+  hex: (bytes) => bytes.toString('hex'),
+  base64: (bytes) => bytes.toString('base64'),
+  // Node's own encoding has no padding.
+  'base64-url-safe': (bytes) => bytes.toString('base64').replaceAll('+', '-').replaceAll('/', '_'),
+}
+
+export function binaryType(bytesOf: (text: string) => Buffer, modes: TypeModes): ColumnType {
+  const encode = ENCODINGS[modes['binary.handling.mode']]
+  if (encode === undefined) return { schema: { type: 'bytes' }, read: bytesOf }
+  return { schema: { type: 'string' }, read: (text) => encode(bytesOf(text)) }
+}
+
+/**
+ * A type without a time zone. `digits` is its number of digits after the second, and `mode` is the value of
+ * `time.precision.mode`. `micros` reads a value in µs since 1970 or since midnight.
+ */
+export function temporalType(
+  kind: 'date' | 'time' | 'timestamp',
+  digits: number,
+  mode: string,
+  micros: (text: string) => bigint,
+): ColumnType {
+  const title = { date: 'Date', time: 'Time', timestamp: 'Timestamp' }[kind]
+  const of = (type: Schema['type'], name: string, convert: (us: bigint) => unknown): ColumnType => ({
+    schema: { type, name, version: 1 },
+    read: (text) => convert(micros(text)),
+    empty: convert(0n),
+  })
+  const counted = (bits: 32 | 64, unit: string, count: (us: bigint) => bigint): ColumnType =>
+    of(`int${bits}`, `io.debezium.time.${unit}${title}`, (us) => integerOf(count(us), bits))
+  const millis = (us: bigint): bigint => floorDivided(us, 1000n)
+  if (mode === 'connect')
+    return of(kind === 'timestamp' ? 'int64' : 'int32', LogicalType[kind], (us) => dateOf(millis(us)))
+  if (mode === 'isostring') return of('string', `io.debezium.time.Iso${title}`, (us) => `${isoOf(kind, us)}Z`)
+  if (kind === 'date') return counted(32, '', (us) => floorDivided(us, DAY_US))
+  if (mode === 'nanoseconds') return counted(64, 'Nano', (us) => us * 1000n)
+  const isShort = digits <= 3 && (mode === 'adaptive' || (mode !== 'microseconds' && kind === 'timestamp'))
+  return isShort ? counted(kind === 'time' ? 32 : 64, '', millis) : counted(64, 'Micro', (us) => us)
+}
+
+function isoOf(kind: 'date' | 'time' | 'timestamp', us: bigint): string {
+  if (kind !== 'time') return kind === 'date' ? isoDate(us) : `${isoDate(us)}T${isoClock(us)}`
+  if (us < 0n || us > DAY_US) throw new DataError('the value is not a time of day. Set another time.precision.mode')
+  return isoClock(us)
+}
+
+export function integerOf(value: bigint, bits: 32 | 64): number | bigint {
+  if (BigInt.asIntN(bits, value) !== value) throw new DataError(`the value does not fit into an int${bits}`)
+  return exactNumber(value)
+}
+
+function dateOf(ms: bigint): Date {
+  const date = new Date(Number(ms))
+  if (Number.isNaN(date.getTime())) throw new DataError('the time is out of range. Set another time.precision.mode')
+  return date
 }

@@ -1,0 +1,155 @@
+/** The settings that mask, hash and truncate columns, and those that add a column's type to its schema. */
+import { createHash, type Hash } from 'node:crypto'
+import type { Props } from '../../config/read.ts'
+import type { Schema } from '../../data/schema.ts'
+import { ConfigError } from '../../errors.ts'
+import type { CaptureContext } from './config.ts'
+import type { CapturedColumn } from './envelope.ts'
+import { anyOf, patternsIn, problemOfPatterns } from './patterns.ts'
+
+const MASK = /^column\.mask\.with\.(\d{1,6})\.chars$/
+const HASH = /^column\.mask\.hash\.(v2\.)?([^.]+)\.with\.salt\.(.+)$/s
+const TRUNCATE = /^column\.truncate\.to\.(\d{1,9})\.chars$/
+const FORMS = 'column.mask.with.N.chars, column.mask.hash.v2.ALGORITHM.with.salt.SALT or column.truncate.to.N.chars'
+
+/** A misspelled rule is an error, because its columns would arrive in clear text. */
+export function problemsOfColumnRules(props: Props): Record<string, string> {
+  const rules = Object.entries(props).filter(([name]) => /^column\.(?:mask|hash|truncate)/i.test(name))
+  const problems = rules.map(([name, value]) => [name, problemOfName(name) ?? problemOfPatterns(patternsIn(value))])
+  return Object.fromEntries(problems.filter(([, problem]) => problem !== null)) as Record<string, string>
+}
+
+function problemOfName(name: string): string | null {
+  const algorithm = HASH.exec(name)?.[2]
+  if (algorithm === undefined) return MASK.test(name) || TRUNCATE.test(name) ? null : `Write ${FORMS}`
+  try {
+    hashOf(algorithm)
+    return null
+  } catch {
+    return `${algorithm} is not a hash algorithm. Use one such as SHA-256`
+  }
+}
+
+interface Rule {
+  readonly patterns: readonly string[]
+  readonly matches: (column: string) => boolean
+  /** null: the rule cannot change values of this type. */
+  readonly apply: (column: CapturedColumn) => CapturedColumn | null
+}
+
+export class ColumnRules {
+  readonly #context: CaptureContext
+  /** The first one that matches counts, so those that hide more come first. */
+  readonly #rules: readonly Rule[]
+  readonly #showsTypeOf: (column: string) => boolean
+  readonly #showsType: (type: string) => boolean
+
+  constructor(context: CaptureContext) {
+    const rules = (form: RegExp, apply: (parts: string[], column: CapturedColumn) => CapturedColumn | null): Rule[] =>
+      Object.entries(context.props).flatMap(([name, value]) => {
+        const [parts, patterns] = [form.exec(name), patternsIn(value)]
+        return parts === null ? [] : { patterns, matches: anyOf(patterns), apply: (one) => apply(parts.slice(1), one) }
+      })
+    this.#context = context
+    this.#rules = [...rules(MASK, masked), ...rules(HASH, hashed), ...rules(TRUNCATE, truncated)]
+    this.#showsTypeOf = anyOf(context.config['column.propagate.source.type'])
+    this.#showsType = anyOf(context.config['datatype.propagate.source.type'])
+  }
+
+  /** The column as it is in the value of a record. As in Debezium, no rule changes the key. */
+  apply(table: string, column: CapturedColumn, isKey: boolean): CapturedColumn {
+    const name = `${table}.${column.name}`
+    const changed = this.#hidden(name, column, isKey)
+    const { declared } = column
+    if (!this.#showsTypeOf(name) && !this.#showsType(`${table}.${declared.type}`)) return changed
+    const parts = { ...declared, type: declared.type.toUpperCase(), name: column.name }
+    const known = Object.entries(parts).filter(([, value]) => value !== null)
+    const parameters = known.map(([part, value]) => [`__debezium.source.column.${part}`, String(value)] as const)
+    return { ...changed, schema: withParameters(changed.schema, Object.fromEntries(parameters)) }
+  }
+
+  #hidden(name: string, column: CapturedColumn, isKey: boolean): CapturedColumn {
+    const { logger } = this.#context
+    const rule = this.#rules.find(({ matches }) => matches(name))
+    if (rule === undefined) return column
+    const changed = rule.apply(column)
+    if (changed !== null) {
+      if (isKey) logger.log('warn', 'a masked or truncated column is unchanged in the key', { column: name })
+      return changed
+    }
+    const { type } = column.declared
+    // A pattern with wildcards may mean only the strings among its columns.
+    if (rule.patterns.some((pattern) => !/[*+]/.test(pattern) && anyOf([pattern])(name))) {
+      throw new ConfigError(
+        `${name} has the type ${type}, which cannot be masked, hashed or truncated. Leave it out with column.exclude.list`,
+      )
+    }
+    logger.log('warn', 'a column is sent unchanged, because its type cannot be masked', { column: name, type })
+    return column
+  }
+}
+
+function masked([length]: string[], column: CapturedColumn): CapturedColumn | null {
+  const mask = '*'.repeat(Number(length))
+  // The mask also hides whether there is a value.
+  return replaced(column, { masked: 'true' }, () => mask, { unavailable: mask })
+}
+
+function hashed([isV2, algorithm, salt]: string[], column: CapturedColumn): CapturedColumn | null {
+  const { length } = column.declared
+  return replaced(column, { masked: 'true' }, (value) => {
+    if (value === null) return null
+    const bytes = isV2 === undefined ? serialized(value as string) : (value as string)
+    const hex = hashOf(algorithm!).update(salt!).update(bytes).digest('hex')
+    return length !== null && length > 0 ? hex.slice(0, length) : hex
+  })
+}
+
+function truncated([limit]: string[], column: CapturedColumn): CapturedColumn | null {
+  const { schema, declared } = column
+  const [max, parameters] = [Number(limit), { truncateLength: limit! }]
+  if (schema.type === 'bytes' && schema.name === undefined) {
+    const hide = (value: unknown): unknown => (value as Buffer | null)?.subarray(0, max) ?? null
+    return { ...column, schema: withParameters(schema, parameters), hide }
+  }
+  const isShort = schema.name === undefined && declared.length !== null && declared.length <= max
+  // Half of a surrogate pair is not valid in UTF-8.
+  const cut = (text: string): string => text.slice(0, max).replace(/[\ud800-\udbff]$/, '')
+  return replaced(column, isShort ? null : parameters, (value) => (value === null ? null : cut(value as string)))
+}
+
+/** For strings. The result is no UUID or JSON any more, so its schema loses such a name. */
+function replaced(
+  column: CapturedColumn,
+  parameters: Props | null,
+  hide: (value: unknown) => unknown,
+  more: Partial<CapturedColumn> = {},
+): CapturedColumn | null {
+  const { name = '', version: _version, ...plain } = column.schema
+  if (plain.type !== 'string' || name.startsWith('io.debezium.time.')) return null
+  const schema = name.startsWith('io.debezium.data.Enum') ? column.schema : plain
+  return { ...column, ...more, hide, schema: parameters === null ? schema : withParameters(schema, parameters) }
+}
+
+function withParameters(schema: Schema, parameters: Props): Schema {
+  return { ...schema, parameters: { ...schema.parameters, ...parameters } }
+}
+
+/** Takes the names of Java, such as `SHA-512/256`. */
+function hashOf(algorithm: string): Hash {
+  return createHash(algorithm.replace(/^SHA$/i, 'sha1').replace(/^SHA-512\//i, 'sha512-'))
+}
+
+/** Version 1 hashes the bytes of Java's serialization: a header, the length, and each UTF-16 unit in modified UTF-8. */
+function serialized(text: string): Buffer {
+  const bytes: number[] = []
+  for (let at = 0; at < text.length; at++) {
+    const unit = text.charCodeAt(at)
+    if (unit > 0 && unit < 0x80) bytes.push(unit)
+    else if (unit < 0x800) bytes.push(0xc0 | (unit >> 6), 0x80 | (unit & 0x3f))
+    else bytes.push(0xe0 | (unit >> 12), 0x80 | ((unit >> 6) & 0x3f), 0x80 | (unit & 0x3f))
+  }
+  const [type, digits] = bytes.length > 0xffff ? ['7c', 16] : ['74', 4]
+  const header = `aced0005${type}${bytes.length.toString(16).padStart(digits, '0')}`
+  return Buffer.concat([Buffer.from(header, 'hex'), Buffer.from(bytes)])
+}

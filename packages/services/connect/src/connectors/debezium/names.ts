@@ -1,0 +1,25 @@
+/** Names that Avro and Kafka allow. `mode` is the value of a setting `X.name.adjustment.mode`. */
+
+export function fieldName(name: string, mode: string): string {
+  return adjusted(name, mode, false)
+}
+
+export function schemaName(name: string, mode: string): string {
+  return adjusted(name, mode, true)
+}
+
+export function topicName(parts: readonly string[], delimiter: string): string {
+  const name = parts.join(delimiter).replaceAll(/[^\w.-]/g, '_')
+  return name.slice(0, 249)
+}
+
+function adjusted(name: string, mode: string, hasDots: boolean): string {
+  if (mode === 'none') return name
+  // With avro_unicode, an underscore begins the code of a character, so it needs a code itself.
+  return name.replaceAll(/^\d|[^a-zA-Z\d]/g, (char, at: number) => {
+    if (char === '.' && hasDots && at > 0) return char
+    if (mode === 'avro') return /\d/.test(char) ? `_${char}` : '_'
+    const code = char.charCodeAt(0).toString(16)
+    return `_u${code.length <= 2 ? '00' : ''}${code}`
+  })
+}

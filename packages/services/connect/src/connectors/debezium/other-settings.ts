@@ -1,0 +1,83 @@
+/** The settings that all of Debezium's connectors have, and that `captureConfig` does not define. */
+import { implemented, noEffect, type OtherSettings, refused } from '../../config/other-settings.ts'
+
+export const otherCaptureSettings: readonly OtherSettings[] = [
+  implemented('Patterns for columns whose strings are replaced by this number of asterisks.', [
+    'column.mask.with.*.chars',
+  ]),
+  implemented('With `ALGORITHM.with.salt.SALT`: patterns for columns whose strings are replaced by their hash.', [
+    'column.mask.hash.*',
+    'column.mask.hash.v2.*',
+  ]),
+  implemented('Patterns for columns whose values are cut to this length.', ['column.truncate.to.*.chars']),
+  implemented('The query for the snapshot of this table.', ['snapshot.select.statement.overrides.*']),
+  noEffect('The worker asks for records when it can send them, so there is no queue, cache or thread to tune.', [
+    'max.batch.size',
+    'max.queue.size',
+    'max.queue.size.in.bytes',
+    'poll.interval.ms',
+    'poll.dispatch.interval.ms',
+    'queue.provider.type',
+    'query.fetch.size',
+    'topic.cache.size',
+    'executor.shutdown.timeout.ms',
+    'memory.management.*',
+    'internal.*',
+  ]),
+  noEffect('A snapshot begins at once and reads one table after the other, all as they were at the same moment.', [
+    'snapshot.delay.ms',
+    'streaming.delay.ms',
+    'snapshot.max.threads',
+    'snapshot.max.threads.*',
+    'legacy.snapshot.max.threads',
+    'snapshot.tables.order.by.row.count',
+    'snapshot.lock.timeout.ms',
+  ]),
+  noEffect('The connector always reads the definitions of its tables.', [
+    'snapshot.mode.configuration.based.snapshot.schema',
+    'snapshot.mode.configuration.based.snapshot.on.schema.error',
+  ]),
+  noEffect('The connector connects again until it succeeds, and its status shows the reason.', [
+    'errors.max.retries',
+    'retriable.restart.connector.wait.ms',
+    'connection.validation.timeout.ms',
+    'database.query.timeout.ms',
+    'signal.emit.failure.*',
+  ]),
+  noEffect('Ottla has its own metrics and log.', [
+    'custom.metric.tags',
+    'custom.sanitize.pattern',
+    'statistics.metrics.enabled',
+  ]),
+  noEffect('It belongs to another setting that is refused.', [
+    'snapshot.mode.custom.name',
+    'snapshot.query.mode.custom.name',
+    'snapshot.locking.mode.custom.name',
+    'guardrail.collections.limit.action',
+    'openlineage.integration.*',
+    'notification.*',
+    'signal.kafka.*',
+    'signal.consumer.*',
+    'signal.file',
+    'topic.transaction',
+  ]),
+  noEffect('Debezium 2.0 replaced it with topic.prefix.', ['database.server.name']),
+  refused('Debezium 2.0 removed it. Use the setting that ends in include.list or exclude.list.', [
+    ...['database', 'schema', 'table', 'column'].flatMap((kind) => [`${kind}.whitelist`, `${kind}.blacklist`]),
+  ]),
+  refused('Use field.name.adjustment.mode=avro.', ['sanitize.field.names'], ['false']),
+  refused('It needs Java classes. Use a transformation.', ['converters', 'post.processors']),
+  refused('It needs a Java class. Use snapshot.select.statement.overrides.', ['snapshot.query.mode'], ['select_all']),
+  refused('The records have no headers about the connector.', ['extended.headers.enabled'], ['false']),
+  refused('The connector does not read the tables of the system.', ['table.ignore.builtin'], ['true']),
+  refused('Limit the tables with table.include.list.', ['guardrail.collections.max'], ['0']),
+  refused('The connector sends no lineage events.', ['openlineage.integration.enabled'], ['false']),
+  refused('The log of the worker shows the progress of snapshots.', ['notification.enabled.channels'], ['log']),
+  refused('The field source of each record names its transaction.', ['provide.transaction.metadata'], ['false']),
+  refused(
+    'It needs a Java class.',
+    ['transaction.metadata.factory'],
+    ['io.debezium.pipeline.txmetadata.DefaultTransactionMetadataFactory'],
+  ),
+  refused('Ottla does not use the JDBC driver.', ['driver.*']),
+]

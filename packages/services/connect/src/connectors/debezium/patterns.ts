@@ -1,0 +1,37 @@
+/** Settings with patterns for the names of tables and columns. */
+import { Pattern } from '@ottla/base/pattern'
+
+/** Commas separate the patterns. `\,` is a comma in a pattern. */
+export function patternsIn(text: string): string[] {
+  const parts = text.match(/(?:\\.?|[^\\,])+/gs) ?? []
+  return parts.map((part) => part.trim().replaceAll('\\,', ',')).filter((part) => part !== '')
+}
+
+/** `a.b:x,y;a.c:z` becomes `a.b.x`, `a.b.y` and `a.c.z`. null: the string has another form. */
+export function keyPatternsOf(text: string): string[] | null {
+  const tables = text.split(';').filter((one) => one.trim() !== '')
+  const pairs = tables.map((one) => one.split(':').map((part) => part.trim()))
+  if (pairs.some((pair) => pair.length !== 2 || pair.includes(''))) return null
+  return pairs.flatMap(([table, columns]) => patternsIn(columns!).map((column) => `(?:${table})\\.(?:${column})`))
+}
+
+export function patternOf(pattern: string): Pattern {
+  return Pattern.ofConfig(pattern, { ignoreCase: true })
+}
+
+/** Tells whether one of the patterns matches a whole name. */
+export function anyOf(patterns: readonly string[]): (name: string) => boolean {
+  const compiled = patterns.map(patternOf)
+  return (name) => compiled.some((pattern) => pattern.matches(name))
+}
+
+export function problemOfPatterns(patterns: readonly string[]): string | null {
+  for (const pattern of patterns) {
+    try {
+      patternOf(pattern)
+    } catch (error) {
+      return `${pattern} is not a pattern: ${(error as Error).message}`
+    }
+  }
+  return null
+}

@@ -1,0 +1,71 @@
+/** Turns the texts of a row into the struct of a key or of a value. */
+import type { Schema } from '../../data/schema.ts'
+import type { Fields } from '../../data/values.ts'
+import { ConfigError, DataError } from '../../errors.ts'
+import type { Name } from './chosen-tables.ts'
+import type { CaptureContext } from './config.ts'
+import type { CapturedColumn, TextRow } from './envelope.ts'
+import { fieldName } from './names.ts'
+import { NotFiniteError } from './types.ts'
+
+export class RowReader {
+  readonly schema: Schema
+  readonly #context: CaptureContext
+  readonly #table: string
+  readonly #fields: readonly { readonly name: string; readonly at: number; readonly column: CapturedColumn }[]
+  readonly #isKey: boolean
+  /** Each column gets one warning, because all rows may have such a value. */
+  readonly #warned = new Set<string>()
+
+  /** `places` are the indexes of the struct's fields in `columns` and in a row. */
+  constructor(
+    context: CaptureContext,
+    table: Name,
+    columns: readonly (CapturedColumn | null)[],
+    places: readonly number[],
+    name: string,
+    isKey: boolean,
+  ) {
+    const mode = context.config['field.name.adjustment.mode']
+    this.#context = context
+    this.#table = table.join('.')
+    this.#isKey = isKey
+    this.#fields = places.map((at) => ({ name: fieldName(columns[at]!.name, mode), at, column: columns[at]! }))
+    const fields = this.#fields.map((field) => ({ name: field.name, schema: field.column.schema }))
+    const twice = fields.find((field, at) => fields.findIndex((other) => other.name === field.name) < at)
+    if (twice !== undefined) {
+      throw new ConfigError(
+        `two columns of ${this.#table} get the name ${twice.name}. Set field.name.adjustment.mode=avro_unicode`,
+      )
+    }
+    this.schema = { type: 'struct', fields, name }
+  }
+
+  read(row: TextRow): Fields {
+    return Object.fromEntries(this.#fields.map(({ name, at, column }) => [name, this.#value(column, row[at])]))
+  }
+
+  #value(column: CapturedColumn, text: string | null | undefined): unknown {
+    const { schema, read, hide, unavailable, empty } = column
+    if (text === undefined) return unavailable
+    // The log has only the key of a deleted row, but the schema may require the other values.
+    const missing = schema.optional === true ? null : (schema.default ?? empty)
+    try {
+      const value = text === null ? missing : read(text)
+      return hide === undefined ? value : hide(value)
+    } catch (error) {
+      return this.#failed(column, error as Error)
+    }
+  }
+
+  #failed({ name, schema }: CapturedColumn, error: Error): null {
+    const { config, logger } = this.#context
+    const mode = config['event.converting.failure.handling.mode']
+    const problem = `the column ${this.#table}.${name}: ${error.message}`
+    const isTolerated = mode === 'default' ? error instanceof NotFiniteError : mode !== 'fail'
+    if (!isTolerated || this.#isKey || schema.optional !== true) throw new DataError(problem, { cause: error })
+    if (mode !== 'skip' && !this.#warned.has(name)) logger.log('warn', 'values are sent as null', { reason: problem })
+    this.#warned.add(name)
+    return null
+  }
+}
