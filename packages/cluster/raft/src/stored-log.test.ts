@@ -461,3 +461,12 @@ it('snapshots of Apache Kafka can be read, and are refused if they are incomplet
     expect(() => decodeSnapshot(flipped, path)).toThrow(path)
   }
 })
+
+it('lists the epochs while a batch is not written yet', async () => {
+  const { machine, node } = await opened()
+  await write(machine, node, 1, 1)
+  const written = node.log.epochs
+  node.term.append([note(2)], machine.clock.now())
+  expect(node.log.flushedOffset).toBeLessThan(node.log.endOffset)
+  expect(node.log.epochs).toEqual(written)
+})

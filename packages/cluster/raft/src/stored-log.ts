@@ -122,10 +122,10 @@ export class StoredLog {
     return Math.max(this.#log.latestEpoch, this.snapshots.latest?.epoch ?? 0, 0)
   }
 
-  /** The first offset of each epoch, oldest first. */
+  /** The first offset of each epoch, oldest first. Only written batches count, because an epoch ends with them. */
   get epochs(): readonly { readonly epoch: number; readonly startOffset: number }[] {
     const epochs: { epoch: number; startOffset: number }[] = []
-    for (let startOffset = this.startOffset; startOffset < this.#log.endOffset; ) {
+    for (let startOffset = this.startOffset; startOffset < this.#log.writtenOffset; ) {
       const epoch = this.#log.epochForOffset(startOffset)
       epochs.push({ epoch, startOffset })
       startOffset = this.#log.endOffsetForEpoch(epoch).endOffset
