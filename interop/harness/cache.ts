@@ -28,6 +28,8 @@ export const pythonSchemaModules: string = join(cacheDir, 'python-schemas')
 export const pythonFileModules: string = join(cacheDir, 'python-files')
 /** OpenTelemetry's own definitions of its messages. */
 export const pythonOtlpModules: string = join(cacheDir, 'python-otlp')
+/** The official test suite of JSON Schema. */
+export const jsonSchemaSuite: string = join(cacheDir, 'json-schema-suite')
 /** The schemas of Kubernetes, and a parser for YAML. */
 export const pythonKubernetesModules: string = join(cacheDir, 'python-kubernetes')
 

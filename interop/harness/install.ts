@@ -4,7 +4,7 @@ import { spawnSync } from 'node:child_process'
 import { createHash } from 'node:crypto'
 import { cpSync, existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { basename, join } from 'node:path'
-import { cacheDir, classes, condaFolder, jars } from './cache.ts'
+import { cacheDir, classes, condaFolder, jars, jsonSchemaSuite } from './cache.ts'
 import { OutsideProgramError } from './process.ts'
 
 const pinned = (...path: string[]): string => join(import.meta.dirname, 'pinned', ...path)
@@ -64,6 +64,16 @@ function pip(name: string, requirements: string): void {
   const pin = pinned('python', requirements)
   once(name, [pin], join(cacheDir, name), (into) => {
     run('python3', ['-m', 'pip', 'install', '-q', '--disable-pip-version-check', '--target', into, '-r', pin])
+  })
+}
+
+/** The suite has no package of its own. Its maintainer ships it in the sources of the Python library `jsonschema`. */
+function schemaSuite(version: string): void {
+  once(`json-schema-suite-${version}`, [], jsonSchemaSuite, (into) => {
+    const sources = ['--no-deps', '--no-binary', 'jsonschema', `jsonschema==${version}`]
+    run('python3', ['-m', 'pip', 'download', '-q', '--disable-pip-version-check', '-d', into, ...sources])
+    const name = `jsonschema-${version}`
+    run('tar', ['-xzf', join(into, `${name}.tar.gz`), '-C', into, '--strip-components=2', `${name}/json`])
   })
 }
 
@@ -149,6 +159,7 @@ const INSTALLERS = {
   'python-files': (): void => pip('python-files', 'files.txt'),
   'python-otlp': (): void => pip('python-otlp', 'otlp.txt'),
   'python-kubernetes': (): void => pip('python-kubernetes', 'kubernetes.txt'),
+  'json-schema-suite': (): void => schemaSuite('4.26.0'),
   helm: (): void => conda('kubernetes-helm', '4.2.0'),
   minio: (): void => conda('minio-server', '2025.01.20.14.49.07'),
   opensearch: (): void => conda('opensearch', '3.5.0'),

@@ -37,6 +37,7 @@ export const NEEDS: Readonly<Record<string, readonly Installable[]>> = {
   'connect/transforms': ['kafka-connect', 'debezium'],
   'console/console': ['kafka', 'npm', 'chromium'],
   'operations/admin-tools': ['kafka'],
+  'registry/json-schema-suite': ['json-schema-suite'],
   'operations/chart': ['helm', 'python-kubernetes'],
   'operations/image': ['network-tools', 'helm', 'python-kubernetes'],
   'operations/kafka-tools': ['kafka'],

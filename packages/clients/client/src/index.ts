@@ -9,6 +9,7 @@ export type {
   SaslOptions,
   ScramOptions,
 } from '@ottla/base'
+export { Decimal } from '@ottla/base'
 export type { Acl, NewAcl } from './admin/acls.ts'
 export { Admin } from './admin/admin.ts'
 export type { ClusterDescription, Feature, LogDirectory, Quorum, QuorumReplica } from './admin/cluster.ts'

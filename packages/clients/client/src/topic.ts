@@ -1,6 +1,6 @@
 /** Typed topics. A typed topic has the serdes of its keys and values. Producers and consumers can use the same one. */
 
-import { checkJsonSize } from '@ottla/base'
+import { parseJson, stringifyJson } from '@ottla/base'
 import type { RecordHeaders } from './consumer/record.ts'
 
 /** The result of a serializer. Strings are encoded as UTF-8. */
@@ -56,18 +56,20 @@ export function string(): Serde<string> {
   return { serialize: (value) => value, deserialize: (value) => value.toString('utf8') }
 }
 
-/** A serde for JSON. It does not check that values have the type `T`. */
+/**
+ * A serde for JSON. It does not check that values have the type `T`. No number loses digits: an integer beyond 2^53 is a
+ * bigint, and any other number that JavaScript cannot hold is a `Decimal`. Writing NaN or Infinity throws RangeError.
+ */
 export function json<T>(): Serde<T> {
   return {
-    serialize: (value) => JSON.stringify(value),
+    serialize: (value) => stringifyJson(value),
     deserialize: (value) => {
       if (value[0] === 0) {
         throw new SyntaxError(
           'this is not JSON. It begins with the byte 0, like records with a schema: ottla/schema can read them',
         )
       }
-      checkJsonSize(value)
-      return JSON.parse(value.toString('utf8')) as T
+      return parseJson(value.toString('utf8')) as T
     },
   }
 }

@@ -2,13 +2,14 @@
  * JSON whose numbers keep their text. `1.0` and numbers above 2^53 would change if JavaScript parsed and wrote them.
  */
 
-import { jsonNumber, jsonNumberText, parseJsonNumbers } from '@ottla/base'
+import { Decimal, jsonNumber, jsonNumberText, parseJsonNumbers } from '@ottla/base'
 import { spend } from './work.ts'
 
 export type JsonObject = Readonly<Record<string, unknown>>
 
 export function isObject(value: unknown): value is JsonObject {
-  return typeof value === 'object' && value !== null && !Array.isArray(value) && jsonNumberText(value) === null
+  if (typeof value !== 'object' || value === null || Array.isArray(value)) return false
+  return jsonNumberText(value) === null && !(value instanceof Decimal)
 }
 
 /** Throws SyntaxError. */

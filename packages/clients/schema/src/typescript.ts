@@ -1,7 +1,9 @@
 /** Writes a schema as types of TypeScript. */
 
 import { isAvro } from './avro/avro.ts'
-import { type Avro, isNamed, type NamedType, shortName } from './avro/types.ts'
+import { decimalOf } from './avro/logical.ts'
+import { type Avro, isNamed, type NamedType, shortName, type Union } from './avro/types.ts'
+import { wrapperOf } from './avro/unions.ts'
 import type { Schema } from './format.ts'
 import { isJson, type JsonSchema } from './json/json.ts'
 import { isTyped, type Typed, type View } from './json/view.ts'
@@ -47,8 +49,13 @@ const AVRO: Readonly<Record<string, string>> = {
 
 function avroTypes(root: Avro, name: string): string {
   const written = new Map<NamedType, string>()
+  const imports = new Set<string>()
   const text = (type: Avro): string => {
-    if (type.kind === 'union') return type.branches.map(text).join(' | ')
+    if (type.kind === 'union') return type.branches.map((branch) => branchText(type, branch)).join(' | ')
+    if (decimalOf(type) !== null) {
+      imports.add("import type { Decimal } from 'ottla/schema'\n")
+      return 'Decimal'
+    }
     if (type.kind === 'array') return listOf(text(type.items))
     if (type.kind === 'map') return `Record<string, ${text(type.values)}>`
     if (!isNamed(type) || type.kind === 'fixed') return AVRO[type.kind] ?? 'number'
@@ -57,6 +64,10 @@ function avroTypes(root: Avro, name: string): string {
       written.set(type, definition(type))
     }
     return shortName(type.name)
+  }
+  const branchText = (union: Union, branch: Avro): string => {
+    const wrapper = wrapperOf(union, branch)
+    return wrapper === null ? text(branch) : `{ ${property(wrapper)}: ${text(branch)} }`
   }
   const definition = (type: NamedType): string => {
     const own = shortName(type.name)
@@ -70,7 +81,7 @@ function avroTypes(root: Avro, name: string): string {
   }
   const whole = text(root)
   const isOwn = isNamed(root) && root.kind !== 'fixed'
-  return [...(isOwn ? [] : [`export type ${name} = ${whole}\n`]), ...written.values()].join('\n')
+  return [...imports, ...(isOwn ? [] : [`export type ${name} = ${whole}\n`]), ...written.values()].join('\n')
 }
 
 const JSON_TYPES: Readonly<Record<string, string>> = { integer: 'number', anything: 'unknown', nothing: 'never' }

@@ -48,7 +48,7 @@ it('gives up the types of a schema whose parts each use the next one twice', () 
 it('gives up a record whose bytes each stand for much work', () => {
   const empty = Buffer.alloc(200_000, Buffer.from([0x0a, 0]))
   expect(mismatch(record('PROTOBUF', proto(1000), empty))).toMatch(/takes too long/)
-  const items = { enum: many(20_000, (n) => 20_000 - n) }
+  const items = { anyOf: many(20_000, (n) => ({ const: 20_000 - n })) }
   const ones = Buffer.from(JSON.stringify(many(100_000, () => 1)))
   expect(mismatch(record('JSON', { type: 'array', items }, ones))).toMatch(/takes too long/)
   expect(() => decoded(record('JSON', {}, Buffer.from(`[${'0,'.repeat(1_000_001)}0]`)))).toThrow(/1000000 values/)

@@ -30,7 +30,7 @@ export async function ask(query: string, topics: Readonly<Record<string, readonl
   const topology = new LocalTopology(plan.builder.build())
   for (const { topic, alias } of names.toReversed()) {
     for (const [offset, value] of topics[topic]!.entries()) {
-      const row = { key: `${offset}`, value, time: START + offset * 60_000, partition: 0, offset }
+      const row = { id: `${offset}`, key: `${offset}`, value, time: START + offset * 60_000, partition: 0, offset }
       await topology.process(alias, row)
     }
   }

@@ -1,3 +1,4 @@
+import { stringifyJson } from '@ottla/base'
 import { type Encoded, json, type Serde, type SerdeContext } from '@ottla/client'
 import { StreamsError } from './errors.ts'
 import { isPromise } from './runtime/ordered-calls.ts'
@@ -44,7 +45,7 @@ export function writeLong(bytes: Buffer, at: number, value: number): void {
 export const defaultKey: Serde<unknown> = {
   serialize: (value) => {
     if (typeof value === 'string') return value
-    const given = JSON.stringify(value) ?? String(value)
+    const given = stringifyJson(value) ?? String(value)
     throw new StreamsError(
       `the key ${given} is not a string: set the serde of the keys, for example \`{ key: json() }\``,
     )

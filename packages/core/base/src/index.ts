@@ -6,6 +6,7 @@ export { ByAddress } from './by-address.ts'
 export { type Clock, settledWithin, sleep, type Timer } from './clock.ts'
 export { crc32, crc32c, crc32cByTable, hasNativeCrc32c } from './crc32c.ts'
 export type { Cryptography, HashAlgorithm } from './cryptography.ts'
+export { Decimal, fitsNumber, jsonNumber, type Rounding } from './decimal.ts'
 export { DeferredQueue } from './deferred.ts'
 export {
   type Disk,
@@ -26,10 +27,10 @@ export {
   checkJsonSize,
   countJsonValues,
   hasMoreJsonValues,
-  jsonNumber,
   jsonNumberText,
   parseJson,
   parseJsonNumbers,
+  stringifyJson,
 } from './json-numbers.ts'
 export { LogLevels } from './log-levels.ts'
 export { type Logger, type LogLevel, silentLogger } from './logger.ts'

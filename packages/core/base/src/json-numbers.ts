@@ -1,17 +1,18 @@
 /** JSON whose numbers keep all their digits, and whose size is limited. */
+import { Decimal, fitsNumber, jsonNumber } from './decimal.ts'
 
 /** Node has these functions, but TypeScript does not know them yet. */
 interface JsonWithSource {
   parse(text: string, reviver: (key: string, value: unknown, context: { readonly source?: string }) => unknown): unknown
-  rawJSON(text: string): object
   isRawJSON(value: unknown): value is { readonly rawJSON: string }
 }
 
 const json = JSON as unknown as JsonWithSource
-/** Node 20 does not have these functions. There, numbers are those of JavaScript. */
+/** Node 20 does not have these functions. */
 const knowsSources = 'rawJSON' in JSON
-/** Only a text with such a number needs the slow way. */
-const MAY_LOSE_DIGITS = /\d{16}/
+/** A quick test. A double holds 15 digits. */
+const MAY_LOSE_DIGITS = /\d[\d.]{15}|\d[eE][+-]?\d{3}/
+const STRING_OR_NUMBER = /"[^"\\]*(?:\\.[^"\\]*)*"|-?\d[\d.eE+-]*/g
 const WHOLE_NUMBER = /^-?\d+$/
 
 /** `JSON.parse` cannot be stopped, and three bytes can become an object. */
@@ -47,20 +48,50 @@ export function parseJsonNumbers(text: string, numberOf: (value: number, source:
   return json.parse(text, (_key, value, { source }) => (typeof value === 'number' ? numberOf(value, source!) : value))
 }
 
-/** Integers beyond 2^53 become bigints. Throws SyntaxError or RangeError. */
+/**
+ * A number that JavaScript cannot hold becomes a bigint if it is written as an integer, and otherwise a Decimal. Throws
+ * SyntaxError or RangeError. Node.js 20 throws RangeError for such a number.
+ */
 export function parseJson(text: string): unknown {
-  if (!MAY_LOSE_DIGITS.test(text)) {
-    checkJsonSize(text)
-    return JSON.parse(text) as unknown
+  checkJsonSize(text)
+  const plain = JSON.parse(text) as unknown
+  if (!MAY_LOSE_DIGITS.test(text)) return plain
+  for (const [token] of text.matchAll(STRING_OR_NUMBER)) {
+    if (token.startsWith('"') || typeof exact(Number(token), token) === 'number') continue
+    if (knowsSources) return parseJsonNumbers(text, exact)
+    throw new RangeError(`the number ${token.slice(0, 80)} has too many digits for JSON in Node.js 20. Use Node.js 22`)
   }
-  return parseJsonNumbers(text, (value, source) =>
-    !Number.isSafeInteger(value) && WHOLE_NUMBER.test(source) ? BigInt(source) : value,
-  )
+  return plain
 }
 
-/** For a tree that `JSON.stringify` writes later: a number with exactly this text. */
-export function jsonNumber(text: string): object {
-  return json.rawJSON(text)
+function exact(value: number, source: string): number | bigint | Decimal {
+  if (WHOLE_NUMBER.test(source)) return Number.isSafeInteger(value) ? value : Decimal.of(source).unscaled
+  return fitsNumber(source) ? value : Decimal.of(source)
+}
+
+/**
+ * As `JSON.stringify`, with all digits of bigints and Decimals. Throws RangeError for NaN and Infinity, which JSON does
+ * not have, and TypeError for a value that contains itself.
+ */
+export function stringifyJson(value: unknown): string {
+  try {
+    // A function for each field is slow, and most values need none.
+    const text = JSON.stringify(value) as string | undefined
+    if (text?.includes('null') !== true || isAllFinite(value)) return text!
+  } catch (error) {
+    if (!(error instanceof TypeError)) throw error
+  }
+  return JSON.stringify(value, (name, one: unknown) => {
+    if (typeof one === 'bigint') return jsonNumber(String(one))
+    if (typeof one !== 'number' || Number.isFinite(one)) return one
+    throw new RangeError(`${name === '' ? 'the value' : `"${name}"`} is ${one}, but JSON has no such number. Use null`)
+  })
+}
+
+function isAllFinite(value: unknown): boolean {
+  if (typeof value !== 'object' || value === null) return typeof value !== 'number' || Number.isFinite(value)
+  // `toJSON` may leave out a part that contains itself.
+  return 'toJSON' in value || Object.values(value).every(isAllFinite)
 }
 
 /** Returns the text of a number from `jsonNumber`, and null for everything else. */

@@ -2,6 +2,7 @@
  * Registers and deletes schemas, and changes settings. One change runs at a time, with all earlier records of the
  * topic.
  */
+import { isJson } from '@ottla/schema'
 import { Catalog } from './catalog.ts'
 import { incompatibilities } from './compatibility.ts'
 import type { Content, Metadata, Mode, Reference, RuleSet, Settings, Version } from './entities.ts'
@@ -240,6 +241,7 @@ export class Registry {
     ])
     try {
       checkEnforcement(metadata)
+      if (levelOf({ metadata }) === 'value' && isJson(parsed)) parsed.refuseUnchecked()
     } catch (error) {
       throw invalidSchema((error as Error).message)
     }

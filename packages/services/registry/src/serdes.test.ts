@@ -119,3 +119,47 @@ describe('typed topics with schemas', () => {
     expect(await exchange('line', { state: 'PAID' }, line, line)).toEqual({ state: 'PAID' })
   })
 })
+
+async function register(subject: string, body: object): Promise<Response> {
+  const headers = { 'content-type': 'application/json' }
+  return await fetch(`${registry}/subjects/${subject}/versions`, {
+    method: 'POST',
+    headers,
+    body: JSON.stringify(body),
+  })
+}
+
+describe('rules of a data contract', () => {
+  const schema = { type: 'record', name: 'Person', fields: [{ name: 'secret', type: 'string' }] } as const
+  const rule = { name: 'hide', kind: 'TRANSFORM', mode: 'WRITEREAD', type: 'ENCRYPT', tags: ['PII'] }
+  const write = async (name: string, ...ruleSets: readonly (object | null)[]): Promise<Buffer> => {
+    for (const ruleSet of ruleSets) await register(`${name}-value`, { schema: JSON.stringify(schema), ruleSet })
+    return await avro(schema, { registry }).serialize({ secret: 'x' }, { topic: name, part: 'value' })
+  }
+
+  it('are not ignored, also if an older version has the same schema without them', async () => {
+    await expect(write('ruled', { domainRules: [rule] })).rejects.toThrow('rules that Ottla does not execute (hide)')
+    await expect(write('payload', { encodingRules: [rule] })).rejects.toThrow('(hide)')
+    await expect(write('later', null, { domainRules: [rule] })).rejects.toThrow('(hide)')
+  })
+
+  it('do not stop a writer if they are disabled, or only for readers', async () => {
+    const domainRules = [
+      { ...rule, disabled: true },
+      { ...rule, name: 'show', mode: 'READ' },
+    ]
+    expect(await write('readers', { domainRules })).toHaveLength(7)
+  })
+})
+
+it.each([
+  [{ properties: { a: { pattern: '(?=a)' } } }, 'the pattern (?=a) is not supported'],
+  [{ items: { minimum: '5' } }, '"minimum" must be a number'],
+  [{ $schema: 'http://json-schema.org/draft-07/schema#', unevaluatedProperties: false }, 'belongs to another draft'],
+])('%j can be registered, but not enforced', async (schema, reason) => {
+  const request = { schemaType: 'JSON', schema: JSON.stringify(schema) }
+  const subject = `unchecked-${reason.length}-value`
+  const enforced = await register(subject, { ...request, metadata: { properties: { 'ottla.enforce': 'value' } } })
+  expect(((await enforced.json()) as { message: string }).message).toContain(reason)
+  expect((await register(subject, request)).status).toBe(200)
+})

@@ -1,5 +1,6 @@
 /** Records as lines of JSON. `ottla consume --json` writes them, and `ottla produce --json` reads them. */
 import { isUtf8 } from 'node:buffer'
+import { parseJson, stringifyJson } from '@ottla/base'
 import type { ConsumerRecord, ProducerRecord } from '@ottla/client'
 import { CliError } from '@ottla/host/process'
 import { headersOf } from './record-format.ts'
@@ -33,7 +34,7 @@ function toJson(bytes: Buffer | null): JsonBytes {
 export function recordFromJson(line: string): ProducerRecord {
   let json: Partial<JsonRecord>
   try {
-    json = JSON.parse(line) as Partial<JsonRecord>
+    json = parseJson(line) as Partial<JsonRecord>
   } catch (error) {
     throw new CliError(`a line is not JSON: ${(error as Error).message}`, { exitCode: 2 })
   }
@@ -53,5 +54,5 @@ export function recordFromJson(line: string): ProducerRecord {
 function fromJson(value: unknown): string | Buffer | null {
   if (value === null || typeof value === 'string') return value
   const { base64 } = value as { readonly base64?: unknown }
-  return typeof base64 === 'string' ? Buffer.from(base64, 'base64') : JSON.stringify(value)
+  return typeof base64 === 'string' ? Buffer.from(base64, 'base64') : stringifyJson(value)
 }

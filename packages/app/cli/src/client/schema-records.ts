@@ -34,7 +34,7 @@ export class SchemaRecords {
     this.#registry ??= import('./registry-options.ts').then(({ registryOf }) => registryOf(this.#options))
     try {
       const framed = await unframe(await this.#registry, bytes, part, record.headers)
-      return framed === null ? bytes : Buffer.from(readableText(decoded(framed), String))
+      return framed === null ? bytes : Buffer.from(readableText(decoded(framed)))
     } catch (error) {
       // The bytes are shown as they are. One note is enough for all records.
       this.#isSilent = true

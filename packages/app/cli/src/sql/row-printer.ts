@@ -1,4 +1,5 @@
 /** Prints the rows of a query as they come. */
+import { Decimal } from '@ottla/base'
 import { jsonText } from '@ottla/sql'
 import { escaped } from '../client/print.ts'
 
@@ -51,7 +52,7 @@ export class RowPrinter {
 }
 
 function cellOf(value: unknown): { readonly text: string; readonly isNumber: boolean } {
-  const isNumber = typeof value === 'number' || typeof value === 'bigint'
+  const isNumber = typeof value === 'number' || typeof value === 'bigint' || value instanceof Decimal
   if (value === null || value === undefined) return { text: '-', isNumber: true }
   // Anybody may write to a topic. Control characters could change the terminal.
   const text = escaped(typeof value === 'string' ? value : jsonText(value))

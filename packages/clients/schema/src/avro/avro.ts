@@ -52,8 +52,12 @@ export const avroFormat: SchemaFormat = {
   },
 }
 
-/** The text `string` without quotes is a schema too. */
-function jsonOf(text: string): unknown {
+const STRING_OR_COMMENT = /"[^"\\]*(?:\\.[^"\\]*)*(?:"|\\?$)|\/\/[^\n\r]*|\/\*.*?(?:\*\/|$)/gs
+
+/** The text `string` without quotes is a schema too. Java's parser also takes comments. */
+function jsonOf(given: string): unknown {
+  const isComment = (part: string): boolean => part.startsWith('//') || (part.startsWith('/*') && part.endsWith('*/'))
+  const text = given.replace(STRING_OR_COMMENT, (part) => (isComment(part) ? ' ' : part))
   if (/^\s*\w+\s*$/.test(text)) return text.trim()
   try {
     return parseJson(text)

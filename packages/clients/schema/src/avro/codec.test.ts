@@ -27,7 +27,12 @@ it('writes the bytes of the specification', () => {
 it('reads the values that it has written, also large ones', () => {
   const lines = Array.from({ length: 100 }, (_, n) => ({ price: n + 0.1, half: n + 0.5, raw: Buffer.alloc(n, n) }))
   const value = { id: 'x'.repeat(1000), state: 'PAID', lines, at: 2n ** 62n }
-  expect(decodeAvro(encodeAvro(order, value), order)).toEqual(value)
+  const named = lines.map(({ price, half, raw }) => ({
+    price: { double: price },
+    half: { float: half },
+    raw: { bytes: raw },
+  }))
+  expect(decodeAvro(encodeAvro(order, value), order)).toEqual({ ...value, lines: named })
 })
 
 it('reads a long as a double if the reader wants that', () => {

@@ -3,11 +3,15 @@
  * says what the application wants.
  */
 
+import { Decimal } from '@ottla/base'
 import { ByteReader } from '../bytes.ts'
+import type { MakeTime } from '../times.ts'
 import { budgetForData, found, STEP, spend, withBudget } from '../work.ts'
 import { avroProblems } from './compatibility.ts'
 import { fromDefault } from './defaults.ts'
-import type { ArrayType, Avro, Enum, MapType, RecordType } from './types.ts'
+import { decimalOf, timeUnitOf } from './logical.ts'
+import { type ArrayType, type Avro, type Enum, isNamed, type MapType, type RecordType } from './types.ts'
+import { inUnion } from './unions.ts'
 
 const MAX_DEPTH = 1000
 /**
@@ -20,9 +24,12 @@ const MAX_EMPTY_CHECKED = 10_000
 /** A value with bytes may be inside some records that have no other field. */
 const MAX_VALUES_PER_BYTE = 100
 
-/** Without `reader`, the value has the form that the writer gave it. Throws RangeError, TypeError or SchemaError. */
-export function decodeAvro(bytes: Buffer, writer: Avro, reader: Avro = writer): unknown {
-  const decode = (): unknown => new Decoder(new ByteReader(bytes)).read(writer, reader)
+/**
+ * Without `reader`, the value has the form that the writer gave it. Without `time`, times are the integers that Avro
+ * stores. Throws RangeError, TypeError or SchemaError.
+ */
+export function decodeAvro(bytes: Buffer, writer: Avro, reader: Avro = writer, time?: MakeTime): unknown {
+  const decode = (): unknown => new Decoder(new ByteReader(bytes), false, time).read(writer, reader)
   return withBudget('decoding', decode, MAX_EMPTY_VALUES * STEP + budgetForData(bytes.length))
 }
 
@@ -46,12 +53,14 @@ class Decoder {
   field: string | null = null
   readonly #in: ByteReader
   readonly #isCheck: boolean
+  readonly #time: MakeTime | undefined
   readonly #maxEmpty: number
   #depth = 0
   #valuesLeft: number
 
   /** With `isCheck`, the values may be incomplete. */
-  constructor(input: ByteReader, isCheck = false) {
+  constructor(input: ByteReader, isCheck: boolean, time?: MakeTime) {
+    this.#time = time
     this.#in = input
     this.#isCheck = isCheck
     this.#maxEmpty = isCheck ? MAX_EMPTY_CHECKED : MAX_EMPTY_VALUES
@@ -71,9 +80,12 @@ class Decoder {
     if (writer.kind === 'union') {
       const branch = writer.branches[Number(this.#in.long())]
       if (branch === undefined) throw new RangeError('the data has a type that its union does not have')
-      return this.read(branch, reader === writer ? branch : reader)
+      return reader === writer ? inUnion(writer, branch, this.read(branch, branch)) : this.read(branch, reader)
     }
-    if (reader.kind === 'union') return this.read(writer, branchFor(reader.branches, writer))
+    if (reader.kind === 'union') {
+      const branch = branchFor(reader.branches, writer)
+      return inUnion(reader, branch, this.read(writer, branch))
+    }
     switch (writer.kind) {
       case 'null':
         return null
@@ -82,6 +94,8 @@ class Decoder {
       case 'int':
       case 'long': {
         const value = this.#in.long()
+        const unit = this.#time && timeUnitOf(writer)
+        if (unit) return this.#time!(unit[0], BigInt(value) * unit[1])
         return reader.kind === 'float' || reader.kind === 'double' ? Number(value) : value
       }
       case 'float':
@@ -91,10 +105,10 @@ class Decoder {
       case 'bytes':
       case 'string': {
         const bytes = this.#in.raw(this.#in.size())
-        return reader.kind === 'string' ? bytes.toString() : Buffer.from(bytes)
+        return reader.kind === 'string' ? bytes.toString() : this.#bytes(bytes, writer, reader)
       }
       case 'fixed':
-        return Buffer.from(this.#in.raw(writer.size))
+        return this.#bytes(this.#in.raw(writer.size), writer, reader)
       case 'enum':
         return this.#symbol(writer, reader as Enum)
       case 'array':
@@ -109,6 +123,12 @@ class Decoder {
       case 'record':
         return this.#record(writer, reader as RecordType)
     }
+  }
+
+  /** The scale of a decimal is that of its writer. */
+  #bytes(bytes: Buffer, writer: Avro, reader: Avro): Buffer | Decimal {
+    const wanted = this.#isCheck ? null : decimalOf(reader)
+    return wanted === null ? Buffer.from(bytes) : Decimal.fromBytes(bytes, (decimalOf(writer) ?? wanted).scale)
   }
 
   #symbol(writer: Enum, reader: Enum): string {
@@ -163,7 +183,9 @@ class Decoder {
 /** The same type is better than one that can also hold the value. */
 function branchFor(branches: readonly Avro[], writer: Avro): Avro {
   const fitting = branches.filter((branch) => avroProblems(branch, writer).length === 0)
-  const best = fitting.find(({ kind }) => kind === writer.kind) ?? fitting[0]
+  const sameKind = fitting.filter(({ kind }) => kind === writer.kind)
+  const best =
+    sameKind.find((one) => isNamed(one) && isNamed(writer) && one.name === writer.name) ?? sameKind[0] ?? fitting[0]
   if (best === undefined) throw new TypeError(`the reader does not accept the type ${writer.kind}`)
   return best
 }

@@ -1,7 +1,10 @@
 /** The defaults of fields. They are JSON, so bytes are strings there. */
+import { Decimal } from '@ottla/base'
 import { isObject, numberOf, wholeOf } from '../json-text.ts'
 import { isWhole } from '../whole-numbers.ts'
+import { decimalOf } from './logical.ts'
 import type { Avro, RecordType } from './types.ts'
+import { inUnion } from './unions.ts'
 
 const SPECIAL_NUMBERS: readonly unknown[] = ['NaN', 'Infinity', '-Infinity']
 
@@ -75,8 +78,10 @@ export function fromDefault(type: Avro, value: unknown): unknown {
     case 'double':
       return SPECIAL_NUMBERS.includes(value) ? Number(value) : (numberOf(value) ?? value)
     case 'bytes':
-    case 'fixed':
-      return Buffer.from(value as string, 'latin1')
+    case 'fixed': {
+      const [bytes, decimal] = [Buffer.from(value as string, 'latin1'), decimalOf(type)]
+      return decimal === null ? bytes : Decimal.fromBytes(bytes, decimal.scale)
+    }
     case 'array':
       return (value as readonly unknown[]).map((one) => fromDefault(type.items, one))
     case 'map':
@@ -84,7 +89,7 @@ export function fromDefault(type: Avro, value: unknown): unknown {
     case 'union': {
       const checks = new DefaultChecks()
       const branch = type.branches.find((one) => checks.fits(one, value))
-      return branch === undefined ? value : fromDefault(branch, value)
+      return branch === undefined ? value : inUnion(type, branch, fromDefault(branch, value))
     }
     case 'record':
       return Object.fromEntries(type.fields.map((field) => [field.name, fromDefault(field.type, partOf(value, field))]))

@@ -1,9 +1,13 @@
 /** Writes values in Avro's binary format. */
+import { Decimal } from '@ottla/base'
 import { ByteWriter } from '../bytes.ts'
+import { bytesOf, floatOf } from '../json-forms.ts'
 import { isPlainObject } from '../plain-object.ts'
 import { isWhole, wholeRule } from '../whole-numbers.ts'
 import { fromDefault } from './defaults.ts'
+import { decimalOf } from './logical.ts'
 import type { Avro, RecordType, Union } from './types.ts'
+import { unwrapped, wrapperOf } from './unions.ts'
 
 const BITS = { int: 32, long: 64 } as const
 
@@ -31,20 +35,20 @@ function write(type: Avro, value: unknown, out: ByteWriter, path: string): void 
       out.long(value as number | bigint)
       break
     case 'float':
-      out.float(value as number)
+      out.float(floatOf(value, 'float')!)
       break
     case 'double':
-      out.double(value as number)
+      out.double(floatOf(value, 'double')!)
       break
     case 'string':
     case 'bytes': {
-      const bytes = typeof value === 'string' ? Buffer.from(value) : (value as Uint8Array)
+      const bytes = typeof value === 'string' ? Buffer.from(value) : bytesFor(type, value, path)
       out.long(bytes.length)
       out.raw(bytes)
       break
     }
     case 'fixed':
-      out.raw(value as Uint8Array)
+      out.raw(bytesFor(type, value, path))
       break
     case 'enum':
       out.long(type.symbols.indexOf(value as string))
@@ -72,6 +76,20 @@ function write(type: Avro, value: unknown, out: ByteWriter, path: string): void 
   }
 }
 
+function bytesFor(type: Avro, value: unknown, path: string): Uint8Array {
+  const given = bytesOf(value)
+  if (given !== null) return given
+  const { precision, scale } = decimalOf(type)!
+  const exact = Decimal.of(value as number | bigint | Decimal)
+  const stored = exact.withScale(scale, 'down')
+  const size = type.kind === 'fixed' ? type.size : undefined
+  const bytes = stored.toBytes(size)
+  if (stored.compare(exact) === 0 && stored.precision <= precision && bytes.length === (size ?? bytes.length))
+    return bytes
+  const wanted = `at most ${precision} digits, ${scale} of them after the point`
+  throw new TypeError(`${path === '' ? 'the value' : path} is ${String(exact)}, but the schema wants ${wanted}`)
+}
+
 function writeRecord(type: RecordType, value: object, out: ByteWriter, path: string): void {
   for (const { name, type: inner, default: fallback } of type.fields) {
     const given = partOf(value, name)
@@ -85,29 +103,44 @@ function writeRecord(type: RecordType, value: object, out: ByteWriter, path: str
 }
 
 function writeUnion(type: Union, value: unknown, out: ByteWriter, path: string): void {
-  const best = branchOf(type, value, path)
-  out.long(type.branches.indexOf(best))
-  write(best, value, out, path)
+  const [branch, inner] = branchOf(type, value, path)
+  out.long(type.branches.indexOf(branch))
+  write(branch, inner, out, path)
 }
 
 /**
- * A value has no name of its type, so the first type that fits is taken. But a record must not add defaults if another
- * one has exactly these fields, and a `float` must not take the digits of a `double`.
+ * Returns the branch, and the value without the name of the branch. A plain value takes the first type that fits. But a
+ * record must not add defaults if another one has exactly these fields, and a `float` must not take the digits of a
+ * `double`. Throws TypeError if a plain value fits several records equally well.
  */
-export function branchOf(type: Union, value: unknown, path = ''): Avro {
+export function branchOf(type: Union, value: unknown, path = ''): readonly [branch: Avro, value: unknown] {
   const { branches } = type
+  const named = unwrapped(type, value)
+  if (named !== null && wrapperOf(type, named[0]) !== null) return named
   const fitting = branches.filter((branch) => fits(branch, value))
-  const close = fitting.length < 2 ? fitting : fitting.filter((branch) => partsFit(branch, value))
-  const best = close.find((branch) => isExact(branch, value)) ?? close[0] ?? fitting[0]
-  if (best === undefined) {
+  if (fitting.length === 1) return [fitting[0]!, value]
+  if (fitting.length === 0) {
+    if (named !== null) return named
     const records = isPlainObject(value) ? branches.filter(({ kind }) => kind === 'record') : []
     throw mismatch(records.length === 1 ? records[0]! : type, value, path)
   }
-  return best
+  const close = fitting.filter((branch) => partsFit(branch, value))
+  const exact = close.filter((branch) => isExact(branch, value))
+  const names = exact.flatMap((branch) => (branch.kind === 'record' ? (wrapperOf(type, branch) ?? []) : []))
+  if (names.length > 1) {
+    const place = path === '' ? 'the value' : path
+    throw new TypeError(`${place} fits ${names.join(' and ')}. Name its type, for example { ${names[0]}: { ... } }`)
+  }
+  return [exact[0] ?? close[0] ?? fitting[0]!, value]
 }
 
 function isExact(type: Avro, value: unknown): boolean {
-  if (type.kind === 'float') return Object.is(Math.fround(value as number), value)
+  if (type.kind === 'float' || type.kind === 'double') {
+    return typeof value === 'number' && (type.kind === 'double' || Object.is(Math.fround(value), value))
+  }
+  if (type.kind === 'bytes' || type.kind === 'fixed') {
+    return decimalOf(type) === null ? value instanceof Uint8Array : isNumber(value)
+  }
   return type.kind !== 'record' || type.fields.every(({ name }) => Object.hasOwn(value as object, name))
 }
 
@@ -132,15 +165,16 @@ function fits(type: Avro, value: unknown): boolean {
     case 'long':
       return isWhole(value, BITS[type.kind])
     case 'float':
-      return typeof value === 'number' && Number.isFinite(value) === Number.isFinite(Math.fround(value))
     case 'double':
-      return typeof value === 'number'
+      return floatOf(value, type.kind) !== null
     case 'string':
       return typeof value === 'string'
     case 'bytes':
-      return value instanceof Uint8Array
-    case 'fixed':
-      return value instanceof Uint8Array && value.length === type.size
+    case 'fixed': {
+      const bytes = bytesOf(value)
+      if (bytes === null) return isNumber(value) && decimalOf(type) !== null
+      return type.kind !== 'fixed' || bytes.length === type.size
+    }
     case 'enum':
       return typeof value === 'string' && type.symbols.includes(value)
     case 'array':
@@ -150,8 +184,12 @@ function fits(type: Avro, value: unknown): boolean {
     case 'record':
       return isPlainObject(value) && wrongName(type, value) === null
     case 'union':
-      return type.branches.some((branch) => fits(branch, value))
+      return type.branches.some((branch) => fits(branch, value)) || unwrapped(type, value) !== null
   }
+}
+
+function isNumber(value: unknown): boolean {
+  return Number.isFinite(value) || typeof value === 'bigint' || value instanceof Decimal
 }
 
 /** Says which field is missing or unknown. */
@@ -177,14 +215,15 @@ function mismatch(type: Avro, value: unknown, path: string): TypeError {
   const wrong = type.kind === 'record' && isPlainObject(value) ? wrongName(type, value) : null
   if (wrong !== null) return new TypeError(`${place} ${wrong}`)
   const wanted = type.kind === 'union' ? type.branches.map(({ kind }) => kind).join(' or ') : type.kind
-  const isNumber = typeof value === 'number' || typeof value === 'bigint'
   const isWholeType = type.kind === 'int' || type.kind === 'long'
-  const rule = isNumber && isWholeType ? `, ${wholeRule(BITS[type.kind])}` : type.kind === 'map' ? ' as an object' : ''
-  return new TypeError(`${place} is ${isNumber ? value : shown(value)}, but the schema wants ${wanted}${rule}`)
+  const rule =
+    isNumber(value) && isWholeType ? `, ${wholeRule(BITS[type.kind])}` : type.kind === 'map' ? ' as an object' : ''
+  return new TypeError(`${place} is ${shown(value)}, but the schema wants ${wanted}${rule}`)
 }
 
 function shown(value: unknown): string {
   if (value === undefined) return 'missing'
+  if (typeof value === 'number' || isNumber(value)) return String(value as number)
   if (value instanceof Map) return 'a Map'
   return (JSON.stringify(value, plain) ?? typeof value).slice(0, 100)
 }

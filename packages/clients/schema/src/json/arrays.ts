@@ -15,5 +15,6 @@ export function arrayProblems(reader: Typed, writer: Typed, path: string, compar
     ...limits(reader, writer, path, 'Items'),
     ...same(reader, writer, path, 'uniqueItems'),
     ...same(reader, writer, path, 'contains'),
+    ...limits(reader, writer, path, 'Contains'),
   ]
 }

@@ -6,8 +6,7 @@ import { STEP, spend } from '../work.ts'
 import { arrayProblems } from './arrays.ts'
 import { type Compare, limit, limits, problem, same } from './limits.ts'
 import { objectProblems } from './objects.ts'
-import { accepts } from './validate.ts'
-import { isTyped, type Part, type Typed, type View } from './view.ts'
+import { isTyped, type Part, type Typed, type View, viewViolation } from './view.ts'
 
 export function jsonProblems(reader: View, writer: View): readonly Problem[] {
   return new Comparison().compare(reader, writer, '#')
@@ -73,7 +72,7 @@ class Comparison {
   #values(reader: View, values: readonly unknown[], path: string): readonly Problem[] {
     const narrowed = (message: string): readonly Problem[] => [problem('ENUM_ARRAY_NARROWED', `${path}/enum`, message)]
     try {
-      const refused = values.filter((value) => !accepts(reader, value, this.#work))
+      const refused = values.filter((value) => viewViolation(reader, value, '', this.#work) !== null)
       const list = refused.map((value) => sortedJson(value)).join(', ')
       return refused.length === 0 ? [] : narrowed(`the reader does not accept ${list}`)
     } catch (error) {

@@ -3,11 +3,11 @@
 import { isObject } from '../json-text.ts'
 import { spend } from '../work.ts'
 import { matches } from './pattern.ts'
-import type { Typed, View } from './view.ts'
+import { ANYTHING, NOTHING, type Typed, type View } from './view.ts'
 
 /** The items with a schema of their own, and the schema of all others. Newer drafts have other names for both. */
 export function itemsOf({ keywords, inner }: Typed): { readonly first: readonly View[]; readonly rest: View } {
-  const { items, prefixItems, additionalItems } = keywords
+  const { items, prefixItems, additionalItems, unevaluatedItems } = keywords
   const hasList = Array.isArray(items)
   const first = hasList
     ? (items as readonly unknown[])
@@ -15,7 +15,7 @@ export function itemsOf({ keywords, inner }: Typed): { readonly first: readonly 
       ? (prefixItems as readonly unknown[])
       : []
   spend(first.length)
-  return { first: first.map(inner), rest: inner((hasList ? additionalItems : items) ?? true) }
+  return { first: first.map(inner), rest: inner((hasList ? additionalItems : items) ?? unevaluatedItems ?? true) }
 }
 
 /** The properties that a schema does not name: allowed, forbidden, or with a schema. */
@@ -34,4 +34,11 @@ export function restFor({ keywords, inner }: Typed, name: string | null): Rest {
   if (others === false) return 'closed'
   const view = inner(others)
   return view.kind === 'anything' ? 'open' : view
+}
+
+export function propertyView(view: Typed, name: string): View {
+  const { properties } = view.keywords
+  if (isObject(properties) && Object.hasOwn(properties, name)) return view.inner(properties[name])
+  const rest = restFor(view, name)
+  return rest === 'open' ? ANYTHING : rest === 'closed' ? NOTHING : rest
 }

@@ -1,73 +1,160 @@
-/** A JSON Schema with its references. */
+/** A JSON Schema with its references. It finds schemas by their URIs, as section 8 of draft 2020-12 says. */
 import { type NamedSchema, SchemaError } from '../format.ts'
 import { isObject, type JsonObject, parseJson } from '../json-text.ts'
+import { STEP, spend } from '../work.ts'
+import { type Conditions, conditionsOf, type Draft, draftOf, innerSchemas, isOnlyReference } from './keywords.ts'
 
 const MAX_DEPTH = 500
+/** The base for the URIs of a document without `$id`. */
+const NO_BASE = 'registry://schemas/'
+
+/** A whole document, or a schema with an `$id` of its own. */
+export interface Resource {
+  readonly document: JsonDocument
+  readonly uri: string
+  readonly root: unknown
+  readonly draft: Draft
+  readonly anchors: Map<string, JsonObject>
+}
+
+/** What is known about a schema that is an object. */
+export interface Place extends Conditions {
+  readonly resource: Resource
+}
+
+export interface Found {
+  readonly document: JsonDocument
+  readonly schema: unknown
+}
+
+/** What the documents of one schema share. */
+interface Index {
+  /** By URI, and by the names that clients have given to references. */
+  readonly resources: Map<string, Resource>
+  readonly places: Map<JsonObject, Place>
+}
 
 export class JsonDocument {
   readonly root: unknown
-  /** Schemas with an `$id` or `$anchor` of their own. */
-  readonly #named = new Map<string, unknown>()
-  readonly #others: ReadonlyMap<string, JsonDocument>
+  readonly #index: Index
 
-  /** Throws SchemaError. */
-  constructor(text: string, others: ReadonlyMap<string, JsonDocument>) {
+  private constructor(text: string, name: string, index: Index, draft: Draft) {
     try {
       this.root = parseJson(text)
     } catch (error) {
       throw new SchemaError(`the schema is not JSON: ${(error as Error).message}`)
     }
-    this.#others = others
-    this.#collect(this.root, 0)
+    this.#index = index
+    checkDepth(this.root, 0)
+    const uri = resolved(name, NO_BASE)
+    const outer: Resource = { document: this, uri, root: this.root, draft, anchors: new Map() }
+    const resource = isObject(this.root) ? this.#add(this.root, outer).resource : outer
+    for (const key of [name, uri]) index.resources.set(key, resource)
   }
 
+  /** A reference without `$schema` has the draft of the main schema. Throws SchemaError. */
   static withReferences(text: string, references: readonly NamedSchema[]): JsonDocument {
-    const others = new Map<string, JsonDocument>()
-    for (const { name, schema } of references) others.set(name, new JsonDocument(schema, others))
-    return new JsonDocument(text, others)
+    const index: Index = { resources: new Map(), places: new Map() }
+    const main = new JsonDocument(text, '', index, null)
+    const own = new Map(index.resources)
+    for (const { name, schema } of references) void new JsonDocument(schema, name, index, own.get('')!.draft)
+    for (const [uri, resource] of own) index.resources.set(uri, resource)
+    return main
   }
 
-  /** Finds the schema that `$ref` names. Throws SchemaError. */
-  find(reference: string): { readonly document: JsonDocument; readonly schema: unknown } {
+  /** `schema` is a part of this document or of its references. */
+  placeOf(schema: JsonObject): Place {
+    return this.#index.places.get(schema) ?? this.#add(schema, this.#index.resources.get('')!)
+  }
+
+  /** A new schema at the same place, with some keywords of `schema` and those of `others`. */
+  partOf(schema: JsonObject, isWanted: (keyword: string) => boolean, others: JsonObject = {}): JsonObject {
+    const { resource, keywords: all } = this.placeOf(schema)
+    const keywords = { ...Object.fromEntries(Object.entries(all).filter(([name]) => isWanted(name))), ...others }
+    this.#index.places.set(keywords, { resource, keywords, problems: [] })
+    return keywords
+  }
+
+  /** Finds the schema that a reference in the schema `from` names. Throws SchemaError. */
+  find(reference: string, from: JsonObject): Found {
+    spend(STEP + reference.length)
     const [address = '', fragment = ''] = reference.split('#')
-    const inside = this.#named.get(reference) ?? this.#named.get(address)
-    if (fragment === '' && inside !== undefined) return { document: this, schema: inside }
-    const document = address === '' || inside === this.root ? this : this.#other(address)
-    const start = inside === undefined || address === '' ? document.root : inside
-    const schema = fragment.startsWith('/')
-      ? pointed(start, fragment)
-      : fragment === ''
-        ? start
-        : document.#named.get(`#${fragment}`)
-    if (schema === undefined) throw new SchemaError(`the schema has no "${reference}"`)
-    return { document, schema }
+    const { resource: own } = this.placeOf(from)
+    const resource = address === '' ? own : this.#resource(address, own)
+    const name = decoded(fragment)
+    const isPointer = name === '' || name.startsWith('/')
+    const schema = isPointer ? this.#pointed(resource, name) : resource.anchors.get(name)
+    // Generators often give each part an `$id`, and still point from the root of the document.
+    const found = schema ?? (address === '' && isPointer ? this.#pointed(this.#outermost(own), name) : undefined)
+    if (found === undefined) throw new SchemaError(`the schema has no "${reference}"`)
+    return { document: resource.document, schema: found }
+  }
+
+  #outermost(resource: Resource): Resource {
+    const { root } = resource.document
+    return isObject(root) ? this.placeOf(root).resource : resource
   }
 
   /** References have the names that clients have given them: a URI, or only its last part. */
-  #other(address: string): JsonDocument {
+  #resource(address: string, { uri }: Resource): Resource {
+    const { resources } = this.#index
     const last = address.slice(address.lastIndexOf('/') + 1)
-    const found = this.#others.get(address) ?? this.#others.get(last)
+    const found = resources.get(resolved(address, uri)) ?? resources.get(address) ?? resources.get(last || address)
     if (found === undefined) throw new SchemaError(`there is no reference with the name "${address}"`)
     return found
   }
 
-  #collect(schema: unknown, depth: number): void {
-    if (depth > MAX_DEPTH) throw new SchemaError(`the schema has more than ${MAX_DEPTH} levels`)
-    if (Array.isArray(schema)) for (const one of schema) this.#collect(one, depth + 1)
-    if (!isObject(schema)) return
-    const { $id, $anchor } = schema
-    if (typeof $id === 'string') this.#named.set($id.replace(/#$/, ''), schema)
-    if (typeof $anchor === 'string') this.#named.set(`#${$anchor}`, schema)
-    for (const one of Object.values(schema)) this.#collect(one, depth + 1)
+  /** A pointer may also lead into a keyword that JSON Schema does not have, such as `components`. */
+  #pointed(start: Resource, pointer: string): unknown {
+    let [found, resource] = [start.root, start]
+    for (const part of pointer.split('/').slice(1)) {
+      const key = part.replaceAll('~1', '/').replaceAll('~0', '~')
+      if (typeof found !== 'object' || found === null || !Object.hasOwn(found, key)) return undefined
+      found = (found as JsonObject)[key]
+      resource = this.#index.places.get(found as JsonObject)?.resource ?? resource
+    }
+    if (isObject(found)) this.#add(found, resource)
+    return found
+  }
+
+  #add(schema: JsonObject, outer: Resource): Place {
+    const known = this.#index.places.get(schema)
+    if (known !== undefined) return known
+    spend(STEP)
+    const { $schema, $anchor, $dynamicAnchor, $defs, definitions } = schema
+    const draft = (typeof $schema === 'string' ? draftOf($schema) : null) ?? outer.draft
+    const id = isOnlyReference(schema, draft) && schema !== outer.root ? '' : schema[draft === 4 ? 'id' : '$id']
+    const [address = '', anchor] = typeof id === 'string' ? id.split('#') : []
+    let resource = outer
+    if (address !== '' || schema === outer.root) {
+      resource = { ...outer, uri: resolved(address, outer.uri), root: schema, draft, anchors: new Map() }
+      spend(resource.uri.length)
+      this.#index.resources.set(resource.uri, resource)
+    }
+    for (const name of [anchor, $anchor, $dynamicAnchor])
+      if (typeof name === 'string') resource.anchors.set(name, schema)
+    const place = { resource, ...conditionsOf(schema, resource.draft) }
+    this.#index.places.set(schema, place)
+    const defined = [$defs, definitions].filter(isObject).flatMap((all) => Object.values(all).filter(isObject))
+    for (const inner of [...innerSchemas(schema), ...defined]) this.#add(inner, resource)
+    return place
   }
 }
 
-function pointed(start: unknown, pointer: string): unknown {
-  let found = start
-  for (const part of pointer.split('/').slice(1)) {
-    const key = decodeURIComponent(part).replaceAll('~1', '/').replaceAll('~0', '~')
-    if (typeof found !== 'object' || found === null || !Object.hasOwn(found, key)) return undefined
-    found = (found as JsonObject)[key]
+function resolved(address: string, base: string): string {
+  if (address === '') return base
+  return URL.canParse(address, base) ? new URL(address, base).href : address
+}
+
+function decoded(fragment: string): string {
+  try {
+    return decodeURIComponent(fragment)
+  } catch {
+    return fragment
   }
-  return found
+}
+
+function checkDepth(json: unknown, depth: number): void {
+  if (depth > MAX_DEPTH) throw new SchemaError(`the schema has more than ${MAX_DEPTH} levels`)
+  if (Array.isArray(json) || isObject(json)) for (const one of Object.values(json)) checkDepth(one, depth + 1)
 }

@@ -1,7 +1,6 @@
 import { describe, expect, it } from 'vitest'
 import { mismatch } from '../serde/decode.ts'
-import { jsonFormat } from './json.ts'
-import { violation } from './validate.ts'
+import { type JsonSchema, jsonFormat } from './json.ts'
 
 const object = (properties: object, others: object = {}): object => ({ type: 'object', properties, ...others })
 const closed = { additionalProperties: false }
@@ -41,6 +40,24 @@ const cases: readonly [string, unknown, unknown, readonly string[]][] = [
   ],
   ['more branches', { oneOf: [int, text] }, { oneOf: [int] }, []],
   ['a missing branch', { oneOf: [int, { type: 'null' }] }, { oneOf: [int, text] }, ['SUM_TYPE_NARROWED #/oneOf/1']],
+  [
+    'more needed items',
+    { contains: text, minContains: 3 },
+    { contains: text, minContains: 1 },
+    ['MIN_CONTAINS_INCREASED #/minContains'],
+  ],
+  [
+    'a shorter prefix',
+    { prefixItems: [text], unevaluatedItems: text },
+    { prefixItems: [text, int], unevaluatedItems: text },
+    ['TYPE_CHANGED #/items/1'],
+  ],
+  [
+    'a longer prefix',
+    { prefixItems: [int, text], unevaluatedItems: text },
+    { prefixItems: [int], unevaluatedItems: text },
+    [],
+  ],
   ['a schema inside itself', tree, structuredClone(tree), []],
 ]
 
@@ -60,11 +77,11 @@ describe('JSON Schema', () => {
   it('says which part of a value is wrong', () => {
     const line = object({ count: { ...int, minimum: 1 } }, { required: ['count'] })
     const schema = jsonFormat.parse(JSON.stringify(object({ lines: { type: 'array', items: line } })), [])
-    const { view } = schema as unknown as { view: Parameters<typeof violation>[0] }
-    expect(violation(view, { lines: [{ count: 1 }] }, '')).toBeNull()
-    expect(violation(view, { lines: [{ count: 1 }, { count: 0 }] }, '')).toBe('lines[1].count breaks minimum 1')
-    expect(violation(view, { lines: [{}] }, '')).toBe('lines[0] has no "count"')
-    expect(violation(view, 1, '')).toBe('the value must have the type object')
+    const checked = schema as JsonSchema
+    expect(checked.violation({ lines: [{ count: 1 }] })).toBeNull()
+    expect(checked.violation({ lines: [{ count: 1 }, { count: 0 }] })).toBe('lines[1].count breaks minimum 1')
+    expect(checked.violation({ lines: [{}] })).toBe('lines[0] has no "count"')
+    expect(checked.violation(1)).toBe('the value must have the type object')
   })
 
   it('stops a check if the schema has too many alternatives', () => {
@@ -82,7 +99,7 @@ describe('JSON Schema', () => {
 
   it('does not stop the process with a slow pattern', () => {
     const slow = jsonFormat.parse('{"pattern":"^(a+)+$"}', [])
-    const { view } = slow as unknown as { view: Parameters<typeof violation>[0] }
-    expect(violation(view, `${'a'.repeat(100)}!`, '')).toContain('does not match')
+    const checked = slow as JsonSchema
+    expect(checked.violation(`${'a'.repeat(100)}!`)).toContain('does not match')
   })
 })

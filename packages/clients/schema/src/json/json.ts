@@ -1,9 +1,11 @@
-import type { NamedSchema, Problem, Schema, SchemaFormat } from '../format.ts'
+import { type NamedSchema, type Problem, type Schema, SchemaError, type SchemaFormat } from '../format.ts'
 import { sortedJson } from '../json-text.ts'
 import { checkJsonSchemaSize } from '../size.ts'
 import { withBudget } from '../work.ts'
 import { jsonProblems } from './compatibility.ts'
 import { JsonDocument } from './document.ts'
+import { uncheckedKeyword } from './unchecked.ts'
+import { violation } from './validate.ts'
 import { type View, Views } from './view.ts'
 
 export class JsonSchema implements Schema {
@@ -27,6 +29,20 @@ export class JsonSchema implements Schema {
 
   textAs(): null {
     return null
+  }
+
+  /** Throws SchemaError if the schema has a keyword that cannot be checked. */
+  refuseUnchecked(): void {
+    const reason = withBudget('parsing', () => uncheckedKeyword(this.document))
+    if (reason !== null) throw new SchemaError(`the schema cannot be checked: ${reason}`)
+  }
+
+  /**
+   * Returns the first condition that the value breaks, or null. Throws RangeError if it would apply more than
+   * `maxSchemas` parts of the schema, and SchemaError if it needs a keyword that cannot be checked.
+   */
+  violation(value: unknown, maxSchemas: number = Number.POSITIVE_INFINITY): string | null {
+    return violation({ document: this.document, schema: this.document.root }, value, '', { left: maxSchemas })
   }
 
   problemsReading(writer: Schema): readonly Problem[] {

@@ -17,10 +17,18 @@ export function matches(source: string, text: string): boolean {
   return pattern.isFoundIn(text)
 }
 
+/** JSON Schema has the syntax of JavaScript, in which `\u00e9` is a character. */
+function inRe2Syntax(source: string): string {
+  return source.replaceAll(
+    /\\(?:u(?:([\da-fA-F]{4})|\{([\da-fA-F]{1,6})\})|.)/gs,
+    (all, short?: string, long?: string) => ((short ?? long) === undefined ? all : `\\x{${short ?? long}}`),
+  )
+}
+
 function compiled(source: string): Pattern {
   let pattern: Pattern
   try {
-    pattern = new Pattern(source, { maxInstructions: MAX_INSTRUCTIONS })
+    pattern = new Pattern(inRe2Syntax(source), { maxInstructions: MAX_INSTRUCTIONS })
   } catch (error) {
     throw new SchemaError(`the pattern ${source.slice(0, 80)} is not supported: ${(error as Error).message}`)
   }

@@ -1,170 +1,196 @@
 /**
- * Checks values against a JSON Schema. It interprets the schema, because a registry may contain schemas of anybody, and
- * those must not become code.
+ * Checks values against a JSON Schema of the drafts 4 to 2020-12. It interprets the schema, because a registry may
+ * contain schemas of anybody, and those must not become code.
  */
-
-import { isObject, type JsonObject, numberOf, sortedJson } from '../json-text.ts'
+import { SchemaError } from '../format.ts'
+import { isObject, type JsonObject, numberOf } from '../json-text.ts'
 import { STEP, spend } from '../work.ts'
-import { itemsOf, restFor } from './content.ts'
+import { brokenAssertion } from './assertions.ts'
+import type { Found, JsonDocument, Resource } from './document.ts'
 import { matches } from './pattern.ts'
-import { isTyped, type Typed, type View } from './view.ts'
 
 /**
  * With `anyOf` inside `anyOf`, each level can double the time of a check. Brokers check the records of others, so they
  * limit the work.
  */
 interface Work {
-  /** The number of conditions that may still be checked. */
+  /** The number of schemas that may still be applied. */
   left: number
 }
 
 const TOO_MUCH_WORK =
   'the check takes too long, because the schema has too many alternatives. Use fewer anyOf and oneOf inside each other'
+const MAX_DEPTH = 1000
 
-export function accepts(view: View, value: unknown, work?: Work): boolean {
-  return violation(view, value, '', work) === null
-}
-
-/** Returns the first broken condition with its place, or null. Throws RangeError if no work is left. */
+/** Returns the first broken condition with its place, or null. Throws RangeError or SchemaError. */
 export function violation(
-  view: View,
+  { document, schema }: Found,
   value: unknown,
   path: string,
   work: Work = { left: Number.POSITIVE_INFINITY },
 ): string | null {
-  if (--work.left < 0) throw new RangeError(TOO_MUCH_WORK)
-  spend(STEP)
-  if (isTyped(view)) return typedViolation(view, value, path, work)
-  const at = path === '' ? 'the value' : path
-  switch (view.kind) {
-    case 'anything':
-      return null
-    case 'nothing':
-      return `${at} is not allowed`
-    case 'enum': {
-      const text = sortedJson(value)
-      return view.values.some((one) => sortedJson(one) === text)
-        ? null
-        : `${at} is not one of ${view.values.map(sortedJson).join(', ')}`
+  return new Check(document, work).apply(schema, value, path, null)
+}
+
+/** The properties or positions of a value that a keyword has looked at. null if no `unevaluated…` keyword asks. */
+type Evaluated = Set<string | number> | null
+
+const about = (path: string, problem: string): string => `${path === '' ? 'the value' : path} ${problem}`
+const listOf = (schemas: unknown): readonly unknown[] => (Array.isArray(schemas) ? schemas : [])
+
+class Check {
+  readonly #document: JsonDocument
+  readonly #work: Work
+  /** The dynamic scope: the resource of each schema that is being applied, the outermost first. */
+  readonly #scope: Resource[] = []
+
+  constructor(document: JsonDocument, work: Work) {
+    this.#document = document
+    this.#work = work
+  }
+
+  /** Adds to `outer` only if the value fits. */
+  apply(schema: unknown, value: unknown, path: string, outer: Evaluated): string | null {
+    if (--this.#work.left < 0) throw new RangeError(TOO_MUCH_WORK)
+    spend(STEP)
+    if (!isObject(schema)) return schema === false ? about(path, 'is not allowed') : null
+    const { keywords, resource, problems } = this.#document.placeOf(schema)
+    if (problems.length > 0) throw new SchemaError(`the schema cannot be checked: ${problems[0]}`)
+    const broken = brokenAssertion(keywords, value)
+    if (broken !== null) return about(path, broken)
+    if (this.#scope.push(resource) > MAX_DEPTH) {
+      throw new RangeError(`the data has more than ${MAX_DEPTH} levels, or the schema refers to itself without an end`)
     }
-    case 'not':
-      return accepts(view.part(), value, work) ? `${at} has a form that is forbidden` : null
-    case 'allOf':
-      return view.parts.map((part) => violation(part(), value, path, work)).find((one) => one !== null) ?? null
-    case 'anyOf':
-    case 'oneOf': {
-      const found = view.parts.map((part) => violation(part(), value, path, work))
+    const isAsked = outer !== null || 'unevaluatedProperties' in keywords || 'unevaluatedItems' in keywords
+    const own: Evaluated = isAsked ? new Set() : null
+    const found =
+      this.#references(schema, keywords, value, path, own) ??
+      this.#combinations(keywords, value, path, own) ??
+      this.#condition(keywords, value, path, own) ??
+      (Array.isArray(value) ? this.#items(keywords, value, path, own) : null) ??
+      (Array.isArray(value) ? this.#contains(keywords, value, path, resource.draft === 2019 ? null : own) : null) ??
+      (isObject(value) ? this.#properties(keywords, value, path, own) : null) ??
+      (own === null ? null : this.#unevaluated(keywords, value, path, own))
+    this.#scope.pop()
+    if (found !== null || outer === null) return found
+    spend(own!.size)
+    for (const key of own!) outer.add(key)
+    return null
+  }
+
+  #references(schema: JsonObject, keywords: JsonObject, value: unknown, path: string, own: Evaluated): string | null {
+    for (const keyword of ['$ref', '$dynamicRef', '$recursiveRef']) {
+      const reference = keywords[keyword] as string | undefined
+      if (reference === undefined) continue
+      const found = this.apply(this.#target(keyword, reference, schema), value, path, own)
+      if (found !== null) return found
+    }
+    return null
+  }
+
+  /** If a dynamic reference leads to a dynamic anchor, the outermost resource with the same anchor replaces it. */
+  #target(keyword: string, reference: string, from: JsonObject): unknown {
+    const { schema } = this.#document.find(reference, from)
+    if (keyword === '$ref') return schema
+    const name = reference.slice(reference.indexOf('#') + 1)
+    const [anchor, wanted] = keyword === '$dynamicRef' ? ['$dynamicAnchor', name] : ['$recursiveAnchor', true]
+    const isAnchor = (one: unknown): boolean => isObject(one) && one[anchor] === wanted
+    if (!isAnchor(schema)) return schema
+    spend(this.#scope.length)
+    return this.#scope.map(({ root, anchors }) => (wanted === true ? root : anchors.get(name))).find(isAnchor) ?? schema
+  }
+
+  #combinations({ allOf, anyOf, oneOf, not }: JsonObject, value: unknown, path: string, own: Evaluated): string | null {
+    for (const part of listOf(allOf)) {
+      const found = this.apply(part, value, path, own)
+      if (found !== null) return found
+    }
+    if (anyOf !== undefined) {
+      let [fits, first]: [boolean, string | null] = [false, null]
+      for (const part of listOf(anyOf)) {
+        const found = this.apply(part, value, path, own)
+        fits ||= found === null
+        first ??= found
+        if (fits && own === null) break
+      }
+      if (!fits) return first ?? about(path, 'is not allowed')
+    }
+    if (oneOf !== undefined) {
+      const found = listOf(oneOf).map((part) => this.apply(part, value, path, own))
       const fitting = found.filter((one) => one === null).length
-      if (fitting === 1 || (fitting > 1 && view.kind === 'anyOf')) return null
-      return fitting === 0 ? found[0]! : `${at} fits ${fitting} schemas of oneOf, not one`
+      if (fitting !== 1) return (fitting === 0 && found[0]) || about(path, `fits ${fitting} schemas of oneOf, not one`)
     }
-    case 'if': {
-      const branch = accepts(view.condition(), value, work) ? view.yes : view.no
-      return branch === null ? null : violation(branch(), value, path, work)
+    const isForbidden = not !== undefined && this.apply(not, value, path, null) === null
+    return isForbidden ? about(path, 'has a form that is forbidden') : null
+  }
+
+  #condition(keywords: JsonObject, value: unknown, path: string, own: Evaluated): string | null {
+    if (keywords['if'] === undefined) return null
+    const branch = this.apply(keywords['if'], value, path, own) === null ? keywords['then'] : keywords['else']
+    return this.apply(branch ?? true, value, path, own)
+  }
+
+  #items(keywords: JsonObject, values: readonly unknown[], path: string, own: Evaluated): string | null {
+    const { items, prefixItems, additionalItems } = keywords
+    const [first, rest] = Array.isArray(items) ? [listOf(items), additionalItems] : [listOf(prefixItems), items]
+    const count = rest === undefined ? Math.min(first.length, values.length) : values.length
+    for (let at = 0; at < count; at++) {
+      const found = this.apply(first[at] ?? rest, values[at], `${path}[${at}]`, null)
+      if (found !== null) return found
+      own?.add(at)
     }
+    return null
   }
-}
 
-function typedViolation(view: Typed, value: unknown, path: string, work: Work): string | null {
-  const at = path === '' ? 'the value' : path
-  const isImplied = view.keywords['type'] === undefined
-  if (!hasType(view.kind, value)) return isImplied ? null : `${at} must have the type ${view.kind}`
-  if (typeof value === 'string') spend(value.length)
-  else if (isObject(value)) spend(2 * Object.keys(value).length)
-  const limit = LIMITS.find(({ keyword, isBroken }) => {
-    const wanted = numberOf(view.keywords[keyword])
-    return wanted !== null && isBroken(value, wanted)
-  })
-  if (limit !== undefined) return `${at} breaks ${limit.keyword} ${String(numberOf(view.keywords[limit.keyword]))}`
-  if (Array.isArray(value)) return arrayViolation(view, value, path, work)
-  if (isObject(value)) return objectViolation(view, value, path, work)
-  const { pattern } = view.keywords
-  const isText = typeof value === 'string' && typeof pattern === 'string'
-  return isText && !matches(pattern, value) ? `${at} does not match ${pattern}` : null
-}
-
-function hasType(type: Typed['kind'], value: unknown): boolean {
-  if (type === 'null') return value === null
-  if (type === 'array') return Array.isArray(value)
-  if (type === 'object') return isObject(value)
-  if (type === 'number') return numberOf(value) !== null
-  if (type === 'integer') return Number.isInteger(numberOf(value))
-  return typeof value === type
-}
-
-interface Limit {
-  readonly keyword: string
-  readonly isBroken: (value: unknown, limit: number) => boolean
-}
-
-const number = (keyword: string, isBroken: (value: number, limit: number) => boolean): Limit => ({
-  keyword,
-  isBroken: (value, limit) => {
-    const found = numberOf(value)
-    return found !== null && isBroken(found, limit)
-  },
-})
-
-const size = (what: string, sizeOf: (value: unknown) => number | null): Limit[] => [
-  { keyword: `max${what}`, isBroken: (value, limit) => (sizeOf(value) ?? limit) > limit },
-  { keyword: `min${what}`, isBroken: (value, limit) => (sizeOf(value) ?? limit) < limit },
-]
-
-const LIMITS: readonly Limit[] = [
-  number('maximum', (value, limit) => value > limit),
-  number('minimum', (value, limit) => value < limit),
-  number('exclusiveMaximum', (value, limit) => value >= limit),
-  number('exclusiveMinimum', (value, limit) => value <= limit),
-  // 0.3 is a multiple of 0.1, but the quotient of the floating-point numbers is not whole.
-  number('multipleOf', (value, limit) => Math.abs(value / limit - Math.round(value / limit)) > 1e-9),
-  ...size('Length', (value) => (typeof value === 'string' ? Array.from(value).length : null)),
-  ...size('Items', (value) => (Array.isArray(value) ? value.length : null)),
-  ...size('Properties', (value) => (isObject(value) ? Object.keys(value).length : null)),
-]
-
-function arrayViolation(view: Typed, values: readonly unknown[], path: string, work: Work): string | null {
-  const { first, rest } = itemsOf(view)
-  for (const [at, value] of values.entries()) {
-    const found = violation(first[at] ?? rest, value, `${path}[${at}]`, work)
-    if (found !== null) return found
+  #contains(keywords: JsonObject, values: readonly unknown[], path: string, own: Evaluated): string | null {
+    const { contains, minContains, maxContains } = keywords
+    if (contains === undefined) return null
+    const fitting = [...values.keys()].filter((at) => this.apply(contains, values[at], path, null) === null)
+    for (const at of fitting) own?.add(at)
+    const [least, most] = [numberOf(minContains) ?? 1, numberOf(maxContains) ?? values.length]
+    if (fitting.length > most) return about(path, `breaks maxContains ${most}`)
+    if (fitting.length >= least) return null
+    return about(path, least === 1 ? 'has no item that the schema wants' : `breaks minContains ${least}`)
   }
-  const { uniqueItems, contains } = view.keywords
-  const at = path === '' ? 'the value' : path
-  if (uniqueItems === true && new Set(values.map(sortedJson)).size < values.length) return `${at} has an item twice`
-  const isMissing = contains !== undefined && !values.some((value) => accepts(view.inner(contains), value, work))
-  return isMissing ? `${at} has no item that the schema wants` : null
-}
 
-function objectViolation(view: Typed, value: JsonObject, path: string, work: Work): string | null {
-  const { required, dependencies, dependentRequired, propertyNames } = view.keywords
-  const dependent = Object.entries({ ...asObject(dependencies), ...asObject(dependentRequired) })
-  const wanted = [
-    ...(Array.isArray(required) ? (required as readonly string[]) : []),
-    ...dependent.flatMap(([name, needs]) =>
-      Object.hasOwn(value, name) && Array.isArray(needs) ? (needs as string[]) : [],
-    ),
-  ]
-  const entries = Object.entries(value)
-  spend(wanted.length + STEP * (dependent.length + entries.length))
-  const missing = wanted.find((name) => !Object.hasOwn(value, name))
-  if (missing !== undefined) return `${path === '' ? 'the value' : path} has no "${missing}"`
-  for (const [name, one] of entries) {
-    const at = path === '' ? name : `${path}.${name}`
-    const found = violation(propertyView(view, name), one, at, work)
-    if (found !== null) return found
-    if (propertyNames !== undefined && !accepts(view.inner(propertyNames), name, work))
-      return `the name "${at}" is not allowed`
+  #properties(keywords: JsonObject, value: JsonObject, path: string, own: Evaluated): string | null {
+    const { properties, patternProperties, additionalProperties, propertyNames } = keywords
+    const patterns = isObject(patternProperties) ? Object.entries(patternProperties) : []
+    const dependent = [keywords['dependentSchemas'], keywords['dependencies']].filter(isObject)
+    spend(STEP * patterns.length)
+    for (const [name, one] of Object.entries(value)) {
+      spend(STEP)
+      const at = path === '' ? name : `${path}.${name}`
+      if (propertyNames !== undefined && this.apply(propertyNames, name, at, null) !== null) {
+        return `the name "${at}" is not allowed`
+      }
+      const schemas = patterns.filter(([pattern]) => matches(pattern, name)).map(([, schema]) => schema)
+      if (isObject(properties) && Object.hasOwn(properties, name)) schemas.push(properties[name])
+      if (schemas.length === 0 && additionalProperties !== undefined) schemas.push(additionalProperties)
+      for (const schema of schemas) {
+        const found = this.apply(schema, one, at, null)
+        if (found !== null) return found
+        own?.add(name)
+      }
+      for (const all of dependent) {
+        const found = Object.hasOwn(all, name) ? this.apply(all[name], value, path, own) : null
+        if (found !== null) return found
+      }
+    }
+    return null
   }
-  return null
-}
 
-export function propertyView(view: Typed, name: string): View {
-  const properties = asObject(view.keywords['properties'])
-  if (Object.hasOwn(properties, name)) return view.inner(properties[name])
-  const rest = restFor(view, name)
-  return rest === 'open' ? { kind: 'anything' } : rest === 'closed' ? { kind: 'nothing' } : rest
-}
-
-function asObject(value: unknown): JsonObject {
-  return isObject(value) ? value : {}
+  #unevaluated(keywords: JsonObject, value: unknown, path: string, own: Set<string | number>): string | null {
+    const isArray = Array.isArray(value)
+    const schema = keywords[isArray ? 'unevaluatedItems' : 'unevaluatedProperties']
+    if (schema === undefined || !(isArray || isObject(value))) return null
+    for (const [key, one] of isArray ? value.entries() : Object.entries(value)) {
+      if (own.has(key)) continue
+      const at = isArray ? `${path}[${key}]` : path === '' ? String(key) : `${path}.${key}`
+      const found = this.apply(schema, one, at, null)
+      if (found !== null) return found
+      own.add(key)
+    }
+    return null
+  }
 }

@@ -1,9 +1,11 @@
-/** A JSON Schema as a tree with one kind of condition in each node. */
+/** A JSON Schema as a tree with one kind of condition in each node, for comparing schemas and making up values. */
 
 import { SchemaError } from '../format.ts'
 import { isObject, type JsonObject, sortedJson } from '../json-text.ts'
 import { STEP, spend } from '../work.ts'
-import type { JsonDocument } from './document.ts'
+import type { Found, JsonDocument } from './document.ts'
+import { isOnlyReference } from './keywords.ts'
+import { violation } from './validate.ts'
 
 const TYPES = ['null', 'boolean', 'string', 'number', 'integer', 'object', 'array'] as const
 type TypeName = (typeof TYPES)[number]
@@ -61,10 +63,25 @@ const KEYWORDS: Readonly<Record<string, TypeName>> = {
   maxItems: 'array',
   uniqueItems: 'array',
   contains: 'array',
+  unevaluatedItems: 'array',
 }
 
 export function isTyped(view: View): view is Typed {
   return TYPES.some((type) => type === view.kind)
+}
+
+export const ANYTHING: View = { kind: 'anything' }
+export const NOTHING: View = { kind: 'nothing' }
+
+/** The schema that says the same as a view. */
+const schemas = new WeakMap<View, Found>()
+
+/** As `violation`, for a part of the tree. */
+export function viewViolation(view: View, value: unknown, path: string, work: { left: number }): string | null {
+  if (view.kind === 'anything') return null
+  return view.kind === 'nothing'
+    ? `${path || 'the value'} is not allowed`
+    : violation(schemas.get(view)!, value, path, work)
 }
 
 const MAX_REFERENCES = 100
@@ -86,62 +103,59 @@ export class Views {
   }
 
   of(document: JsonDocument, schema: unknown, references = 0): View {
-    if (schema === true) return { kind: 'anything' }
-    if (schema === false) return { kind: 'nothing' }
+    if (schema === true) return ANYTHING
+    if (schema === false) return NOTHING
     if (!isObject(schema)) throw new SchemaError(`${JSON.stringify(schema)} is not a schema: it must be an object`)
     const known = this.#known.get(schema)
     if (known !== undefined) return known
+    // A schema that refers only to itself forbids nothing.
+    if (references > MAX_REFERENCES) return ANYTHING
+    spend(STEP)
     const { $ref } = schema
-    spend(STEP + (typeof $ref === 'string' ? $ref.length : 0))
-    let view: View
-    if (typeof $ref === 'string') {
-      // A schema that refers only to itself forbids nothing.
-      if (references > MAX_REFERENCES) return { kind: 'anything' }
-      const found = document.find($ref)
-      view = this.of(found.document, found.schema, references + 1)
-    } else {
-      const views = this.#conditions(document, schema)
-      view =
-        views.length === 0
-          ? { kind: 'anything' }
-          : views.length === 1
-            ? views[0]!
-            : { kind: 'allOf', parts: views.map((one) => () => one) }
-    }
+    const target =
+      typeof $ref === 'string' ? [this.of(document, document.find($ref, schema).schema, references + 1)] : []
+    const isAlone = isOnlyReference(schema, document.placeOf(schema).resource.draft)
+    const views = [...target, ...(isAlone ? [] : this.#conditions(document, schema, references))]
+    const view =
+      views.length < 2
+        ? (views[0] ?? ANYTHING)
+        : described({ kind: 'allOf', parts: views.map((one) => () => one) }, document, schema)
     this.#known.set(schema, view)
     return view
   }
 
-  #conditions(document: JsonDocument, schema: JsonObject): View[] {
+  #conditions(document: JsonDocument, schema: JsonObject, references: number): View[] {
     const part =
       (one: unknown): Part =>
       () =>
         this.of(document, one)
     const views: View[] = []
+    const add = (view: View, ...names: readonly string[]): void =>
+      void views.push(
+        described(
+          view,
+          document,
+          document.partOf(schema, (name) => names.includes(name)),
+        ),
+      )
     const typed = this.#typed(document, schema)
     if (typed !== null) views.push(typed)
     for (const kind of ['allOf', 'anyOf', 'oneOf'] as const) {
       const parts = schema[kind]
       if (parts === undefined) continue
       if (!Array.isArray(parts) || parts.length === 0) throw new SchemaError(`"${kind}" must be a list with schemas`)
-      const [first] = parts as readonly unknown[]
-      views.push(parts.length === 1 ? this.of(document, first) : { kind, parts: parts.map(part) })
+      if (parts.length === 1) views.push(this.of(document, parts[0], references + 1))
+      else add({ kind, parts: parts.map(part) }, kind)
     }
-    if (Array.isArray(schema['enum'])) views.push({ kind: 'enum', values: schema['enum'] })
-    if (schema['const'] !== undefined) views.push({ kind: 'enum', values: [schema['const']] })
-    if (schema['not'] !== undefined) {
-      const isEverything = schema['not'] === true || sortedJson(schema['not']) === '{}'
-      views.push(isEverything ? { kind: 'nothing' } : { kind: 'not', part: part(schema['not']) })
-    }
+    if (Array.isArray(schema['enum'])) add({ kind: 'enum', values: schema['enum'] }, 'enum')
+    if (schema['const'] !== undefined) add({ kind: 'enum', values: [schema['const']] }, 'const')
+    if (schema['not'] === true || (isObject(schema['not']) && Object.keys(schema['not']).length === 0))
+      views.push(NOTHING)
+    else if (schema['not'] !== undefined) add({ kind: 'not', part: part(schema['not']) }, 'not')
     if (schema['if'] !== undefined) {
-      const [yes, no] = [schema['then'], schema['else']]
-      views.push({
-        kind: 'if',
-        condition: part(schema['if']),
-        yes: yes === undefined ? null : part(yes),
-        no: no === undefined ? null : part(no),
-        text: sortedJson([schema['if'], yes ?? null, no ?? null]),
-      })
+      const [yes, no] = [schema['then'], schema['else']].map((one) => (one === undefined ? null : part(one)))
+      const text = sortedJson([schema['if'], schema['then'] ?? null, schema['else'] ?? null])
+      add({ kind: 'if', condition: part(schema['if']), yes: yes!, no: no!, text }, 'if', 'then', 'else')
     }
     return views
   }
@@ -151,14 +165,24 @@ export class Views {
     const inner = (one: unknown): View => this.of(document, one)
     const implied = Object.keys(KEYWORDS).filter((keyword) => schema[keyword] !== undefined)
     const names = type === undefined ? implied.map((keyword) => KEYWORDS[keyword]) : Array.isArray(type) ? type : [type]
-    const views = [...new Set<unknown>(names)].map((name): Typed => {
+    // What `unevaluated…` allows depends on keywords that are in other nodes.
+    const isOwn = (name: string): boolean =>
+      name === 'type' || (implied.includes(name) && !name.startsWith('unevaluated'))
+    const views = [...new Set<unknown>(names)].map((name): View => {
       const kind = TYPES.find((one) => one === name)
       if (kind === undefined)
         throw new SchemaError(`${JSON.stringify(name)} is not one of the types ${TYPES.join(', ')}`)
-      return { kind, keywords: schema, inner }
+      const own = document.partOf(schema, isOwn, type === undefined ? {} : { type: kind })
+      return described({ kind, keywords: schema, inner }, document, own)
     })
-    return views.length > 1 ? { kind: 'anyOf', parts: views.map((one) => () => one) } : (views[0] ?? null)
+    if (views.length < 2) return views[0] ?? null
+    return described({ kind: 'anyOf', parts: views.map((one) => () => one) }, document, document.partOf(schema, isOwn))
   }
+}
+
+function described(view: View, document: JsonDocument, schema: JsonObject): View {
+  schemas.set(view, { document, schema })
+  return view
 }
 
 function innerViews(view: View): View[] {

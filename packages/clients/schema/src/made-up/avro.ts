@@ -1,6 +1,7 @@
 /** Makes up values for Avro. */
 import { jsonNumber } from '@ottla/base'
 import { type Avro, type Fixed, type Primitive, type RecordType, shortName, type Union } from '../avro/types.ts'
+import { inUnion } from '../avro/unions.ts'
 import { ByteWriter } from '../bytes.ts'
 import { bytesInJson, entryOf, fieldOf, MAX_PARTS, MadeUpError, type Maker, type Place, TOP } from './maker.ts'
 import { DAY_MS, plausibleDecimal, plausibleLong, plausibleNumber, plausibleText, plausibleTime } from './plausible.ts'
@@ -29,7 +30,10 @@ function madeUp(maker: Maker, sizes: Sizes, type: Avro, place: Place): unknown {
       ]),
     )
   }
-  if (type.kind === 'union') return madeUp(maker, sizes, chosenBranch(maker, sizes, type, place), place)
+  if (type.kind === 'union') {
+    const branch = chosenBranch(maker, sizes, type, place)
+    return inUnion(type, branch, madeUp(maker, sizes, branch, place))
+  }
   if (type.kind === 'array') return entries(type.items)
   if (type.kind === 'map')
     return Object.fromEntries(entries(type.values).map((one) => [plausibleText(maker, TOP), one]))

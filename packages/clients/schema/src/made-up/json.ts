@@ -3,9 +3,8 @@
  * tries again.
  */
 import { SchemaError } from '../format.ts'
-import { itemsOf } from '../json/content.ts'
-import { propertyView, violation } from '../json/validate.ts'
-import { isTyped, type Typed, type View } from '../json/view.ts'
+import { itemsOf, propertyView } from '../json/content.ts'
+import { isTyped, type Typed, type View, viewViolation } from '../json/view.ts'
 import { isObject, sortedJson } from '../json-text.ts'
 import { madeUpNumber, madeUpText, sizeLimits, valuesOf } from './json-scalars.ts'
 import { entryOf, fieldOf, MadeUpError, type Maker, type Place, TOP } from './maker.ts'
@@ -40,7 +39,7 @@ function madeUp(maker: Maker, views: readonly View[], place: Place): unknown {
       for (const view of views) collect(attempt, view)
       const value = candidate(attempt)
       const work = { left: CONDITIONS }
-      const wrong = views.map((view) => violation(view, value, place.path, work)).find((one) => one !== null)
+      const wrong = views.map((view) => viewViolation(view, value, place.path, work)).find((one) => one !== null)
       if (wrong === undefined) return value
       failure ??= new MadeUpError(place, `has conditions that no try has met (${wrong})`)
     } catch (error) {

@@ -1,3 +1,4 @@
+import type { Decimal } from '@ottla/base'
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { PRIMITIVES } from '../avro/types.ts'
@@ -66,8 +67,8 @@ describe('Avro', () => {
     for (const { age, created_at: created, seen, price, cost } of values) {
       expect(age).toSatisfy((years: number) => years >= 18 && years <= 80)
       for (const ms of [created as number, Number(seen) / 1e6]) expect(Math.abs(NOW - ms)).toBeLessThan(61_000)
-      expect((price as Buffer).readIntBE(0, (price as Buffer).length)).toSatisfy((n: number) => n >= 0 && n < 10_000)
-      expect(BigInt(`0x${(cost as Buffer).toString('hex')}`) / 10n ** 18n).toSatisfy((n: bigint) => n >= 5 && n <= 500)
+      expect(Number((price as Decimal).unscaled)).toSatisfy((n: number) => n >= 0 && n < 10_000)
+      expect((cost as Decimal).unscaled / 10n ** 18n).toSatisfy((n: bigint) => n >= 5 && n <= 500)
     }
     expect(new Set(values.map(({ id }) => id)).size).toBe(values.length)
     expect(values.some(({ email }) => email === null)).toBe(true)

@@ -4,6 +4,7 @@ import type { JsonSchema } from '../json/json.ts'
 import { isProtobuf } from '../protobuf/protobuf.ts'
 import { encodedText } from '../serde/encode.ts'
 import type { KnownSchema } from '../serde/registry-client.ts'
+import { refuseRules } from '../serde/rules.ts'
 import { avroMaker } from './avro.ts'
 import { jsonMaker } from './json.ts'
 import { MadeUpError, type MadeUpOptions, Maker, TOP } from './maker.ts'
@@ -31,6 +32,7 @@ export function valueMaker(id: number, known: KnownSchema): (options: MadeUpOpti
       ? protobufMaker(schema.parsed)
       : jsonMaker((schema as JsonSchema).view)
   return (options) => {
+    refuseRules(known.writeRules)
     for (let tries = 1; ; tries++) {
       try {
         const text = JSON.stringify(make(new Maker(options)), null, options.isComplete ? 2 : 0)

@@ -1,10 +1,13 @@
 /** Reads and writes Protobuf messages as plain objects with the names of the `.proto` file. */
 
 import protobuf from 'protobufjs'
+import { bytesOf, floatOf } from '../json-forms.ts'
 import { isPlainObject } from '../plain-object.ts'
+import type { MakeTime } from '../times.ts'
 import { isWhole, wholeRule } from '../whole-numbers.ts'
 import { budgetForData, found, STEP, spend, withBudget } from '../work.ts'
 import { ENUM, LABEL, MESSAGE, mapEntry, oneofOf, type ProtoField, type ProtoMessage, TYPES } from './descriptor.ts'
+import { logicalValue } from './logical.ts'
 import type { ParsedProto } from './parse.ts'
 
 type Value = Readonly<Record<string, unknown>>
@@ -92,13 +95,15 @@ function writeField(
     if (!isWhole(number, 32)) throw new TypeError(`${path} has no value ${String(value)}`)
     writer.uint32(field.number * 8).int32(Number(number))
   } else {
-    const wanted = problemOf(type, value)
+    const isFloat = type === 'float' || type === 'double'
+    const plain = isFloat ? floatOf(value, type) : type === 'bytes' ? bytesOf(value) : value
+    const wanted = plain === null ? type : problemOf(type, plain)
     if (wanted !== null) throw new TypeError(`${path} is ${shown(value)}, but the schema wants ${wanted}`)
     writer.uint32(field.number * 8 + (WIRE_TYPES[type] ?? 0))
     const simple = writer as unknown as Simple
     // protobufjs takes large numbers as strings.
-    const isLarge = typeof value === 'bigint' && !Number.isSafeInteger(Number(value))
-    simple[type]!.call(writer, isLarge ? String(value) : typeof value === 'bigint' ? Number(value) : value)
+    const isLarge = typeof plain === 'bigint' && !Number.isSafeInteger(Number(plain))
+    simple[type]!.call(writer, isLarge ? String(plain) : typeof plain === 'bigint' ? Number(plain) : plain)
   }
 }
 
@@ -109,32 +114,29 @@ function problemOf(type: string, value: unknown): string | null {
     const isSigned = !/^(?:uint|fixed)/.test(type)
     return isWhole(value, bits, isSigned) ? null : `${type}, ${wholeRule(bits, isSigned)}`
   }
-  const isRight =
-    type === 'bytes'
-      ? value instanceof Uint8Array
-      : type === 'float'
-        ? typeof value === 'number' && Number.isFinite(value) === Number.isFinite(Math.fround(value))
-        : typeof value === (type === 'bool' ? 'boolean' : type === 'double' ? 'number' : type)
-  return isRight ? null : type
+  const isWrong = type === 'bool' ? typeof value !== 'boolean' : type === 'string' && typeof value !== 'string'
+  return isWrong ? type : null
 }
 
 function shown(value: unknown): string {
   return typeof value === 'number' || typeof value === 'bigint' ? String(value) : `a ${typeof value}`
 }
 
-/** Throws RangeError or SchemaError. */
-export function decodeProto(parsed: ParsedProto, message: ProtoMessage, bytes: Uint8Array): object {
-  const decode = (): object => readMessage(parsed, message, protobuf.Reader.create(bytes), bytes.length, 0)
+interface Input {
+  readonly parsed: ParsedProto
+  readonly reader: protobuf.Reader
+  readonly time: MakeTime | undefined
+}
+
+/** With `time`, the well-known messages for times and decimals become such values. Throws RangeError or SchemaError. */
+export function decodeProto(parsed: ParsedProto, message: ProtoMessage, bytes: Uint8Array, time?: MakeTime): object {
+  const decode = (): object =>
+    readMessage({ parsed, reader: protobuf.Reader.create(bytes), time }, message, bytes.length, 0)
   return withBudget('decoding', decode, budgetForData(bytes.length))
 }
 
-function readMessage(
-  parsed: ParsedProto,
-  message: ProtoMessage,
-  reader: protobuf.Reader,
-  end: number,
-  depth: number,
-): Record<string, unknown> {
+function readMessage(input: Input, message: ProtoMessage, end: number, depth: number): Record<string, unknown> {
+  const { parsed, reader } = input
   if (depth > MAX_DEPTH) throw new RangeError(`the message has more than ${MAX_DEPTH} levels`)
   // Two bytes can stand for a message with all its empty fields.
   spend(STEP * (1 + message.field.length))
@@ -151,7 +153,7 @@ function readMessage(
     if (!isPacked && (tag & 7) !== wireTypeOf(field)) {
       throw new RangeError(`the data of the field "${field.name}" has another type than the schema`)
     }
-    const one = (): unknown => readValue(parsed, field, entry, reader, depth)
+    const one = (): unknown => readValue(input, field, entry, depth)
     if (entry !== null) {
       const { key = '', value = null } = one() as Value
       const entries = (values.get(field.name) ?? new Map()) as Map<string, unknown>
@@ -196,17 +198,13 @@ function emptyOf(parsed: ParsedProto, message: ProtoMessage, field: ProtoField):
   return type === 'string' ? '' : type === 'bytes' ? Buffer.alloc(0) : type !== 'bool' && 0
 }
 
-function readValue(
-  parsed: ParsedProto,
-  field: ProtoField,
-  entry: ProtoMessage | null,
-  reader: protobuf.Reader,
-  depth: number,
-): unknown {
+function readValue(input: Input, field: ProtoField, entry: ProtoMessage | null, depth: number): unknown {
+  const { parsed, reader, time } = input
   spend(STEP)
   if (field.type === MESSAGE) {
     const length = reader.uint32()
-    return readMessage(parsed, entry ?? parsed.message(field.typeName!)!, reader, reader.pos + length, depth + 1)
+    const message = readMessage(input, entry ?? parsed.message(field.typeName!)!, reader.pos + length, depth + 1)
+    return time === undefined ? message : logicalValue(field.typeName!, message, time)
   }
   if (field.type === ENUM) {
     const number = reader.int32()

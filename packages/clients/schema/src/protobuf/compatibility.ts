@@ -129,17 +129,19 @@ function requiredProblems(now: ProtoMessage, old: ProtoMessage, path: string): P
   ]
 }
 
+/** The name of a oneof is not in the data. So a oneof continues the old one that has its name, or one of its fields. */
 function oneofProblems(now: ProtoMessage, old: ProtoMessage, path: string): Problem[] {
-  const members = (message: ProtoMessage, name: string): number[] =>
-    message.field.filter((field) => oneofOf(message, field) === name).map(({ number }) => number)
+  const oldOneofs = new Map(old.field.map((field) => [field.number, oneofOf(old, field)]))
+  const numbers = new Set(now.field.map(({ number }) => number))
   return now.oneofDecl.flatMap(({ name }): Problem[] => {
     const at = `${path}/${name}`
-    const [mine, before] = [members(now, name), members(old, name)]
-    spend((1 + mine.length + before.length) * (now.field.length + old.field.length))
-    const gone = before.filter((number) => !now.field.some((field) => field.number === number))
-    const moved = mine.filter(
-      (number) => !before.includes(number) && old.field.some((field) => field.number === number),
-    )
+    spend(STEP * (now.field.length + old.field.length))
+    const mine = now.field.filter((field) => oneofOf(now, field) === name).map(({ number }) => number)
+    const sources = mine.flatMap((number) => oldOneofs.get(number) ?? [])
+    const source = sources.includes(name) ? name : (sources[0] ?? name)
+    const before = [...oldOneofs.keys()].filter((number) => oldOneofs.get(number) === source)
+    const gone = before.filter((number) => !numbers.has(number))
+    const moved = mine.filter((number) => oldOneofs.has(number) && oldOneofs.get(number) !== source)
     if (mine.length > 0 && gone.length > 0) {
       return [problem('ONEOF_FIELD_REMOVED', at, `the oneof "${name}" has lost the field ${gone.join(', ')}`)]
     }

@@ -32,6 +32,18 @@ const cases: readonly [string, string, string, readonly string[]][] = [
     order('int32 a = 1;', 'int32 b = 2;'),
     ['MULTIPLE_FIELDS_MOVED_TO_ONEOF #/Order/x'],
   ],
+  [
+    'a renamed oneof',
+    order('oneof y { int32 a = 1; int32 b = 2; }'),
+    order('oneof x { int32 a = 1; int32 b = 2; }'),
+    [],
+  ],
+  [
+    'a renamed, smaller oneof',
+    order('oneof y { int32 a = 1; }'),
+    order('oneof x { int32 a = 1; int32 b = 2; }'),
+    ['ONEOF_FIELD_REMOVED #/Order/y'],
+  ],
   ['one field in a new oneof', order('oneof x { int32 a = 1; }'), order('int32 a = 1;'), []],
   ['a message inside itself', order('Order a = 1;'), order('Order a = 1;'), []],
 ]

@@ -1,11 +1,11 @@
-import { checkJsonSize, jsonNumber } from '@ottla/base'
+import { Decimal, jsonNumber, parseJson } from '@ottla/base'
 import { isAvro } from '../avro/avro.ts'
 import { avroMisfit, decodeAvro } from '../avro/decode.ts'
 import { isJson } from '../json/json.ts'
-import { violation } from '../json/validate.ts'
 import { decodeProto } from '../protobuf/codec.ts'
 import type { ProtoMessage } from '../protobuf/descriptor.ts'
 import { isProtobuf, type ProtobufSchema } from '../protobuf/protobuf.ts'
+import type { MakeTime } from '../times.ts'
 import { budgetForData, MAX_WORK, withBudget } from '../work.ts'
 import { type Frame, frameOf, headerName, readIndexes } from './frame.ts'
 import type { KnownSchema, RegistryClient } from './registry-client.ts'
@@ -62,12 +62,11 @@ function messageAt({ parsed }: ProtobufSchema, [first, ...others]: readonly numb
   return found
 }
 
-/** Returns the value in the form that the writer gave it. */
-export function decoded({ known: { schema }, data, message }: Framed): unknown {
-  if (isAvro(schema)) return decodeAvro(data, schema.type)
-  if (isProtobuf(schema)) return decodeProto(schema.parsed, message!, data)
-  checkJsonSize(data)
-  return JSON.parse(data.toString()) as unknown
+/** Returns the value in the form that the writer gave it. `time` makes the values of the types for times. */
+export function decoded({ known: { schema }, data, message }: Framed, time?: MakeTime): unknown {
+  if (isAvro(schema)) return decodeAvro(data, schema.type, schema.type, time)
+  if (isProtobuf(schema)) return decodeProto(schema.parsed, message!, data, time)
+  return parseJson(data.toString())
 }
 
 /** A check of JSON may look at so many conditions of its schema. */
@@ -84,29 +83,24 @@ function misfit(value: Framed): string | null {
   if (isAvro(schema)) return avroMisfit(value.data, schema.type)
   try {
     const found = decoded(value)
-    const work = { left: MIN_CONDITIONS + CONDITIONS_PER_BYTE * value.data.length }
-    return isJson(schema) ? violation(schema.view, found, '', work) : null
+    return isJson(schema) ? schema.violation(found, MIN_CONDITIONS + CONDITIONS_PER_BYTE * value.data.length) : null
   } catch (error) {
     return (error as Error).message
   }
 }
 
-/**
- * The decoded value as text for people. It is JSON, except for a single text. `large` writes integers beyond 2^53, by
- * default as numbers with all digits.
- */
-export function readableText(
-  value: unknown,
-  large: (number: bigint) => unknown = (number) => jsonNumber(String(number)),
-): string {
-  return typeof value === 'string' ? value : JSON.stringify(plain(value, large))
+/** The decoded value for people. It is JSON with all digits, except for a single string. `encodedText` reads it. */
+export function readableText(value: unknown): string {
+  return typeof value === 'string' ? value : JSON.stringify(plain(value))
 }
 
-/** JSON has no bytes and no large numbers. */
-function plain(value: unknown, large: (number: bigint) => unknown): unknown {
-  if (typeof value === 'bigint') return large(value)
+/** JSON has no bytes, no NaN and no large numbers. */
+function plain(value: unknown): unknown {
+  if (typeof value === 'bigint') return jsonNumber(String(value))
+  if (typeof value === 'number' && !Number.isFinite(value)) return String(value)
+  if (Object.is(value, -0)) return jsonNumber('-0.0')
   if (Buffer.isBuffer(value)) return { base64: value.toString('base64') }
-  if (Array.isArray(value)) return value.map((one) => plain(one, large))
-  if (typeof value !== 'object' || value === null) return value
-  return Object.fromEntries(Object.entries(value).map(([name, one]) => [name, plain(one, large)]))
+  if (Array.isArray(value)) return value.map(plain)
+  if (typeof value !== 'object' || value === null || value instanceof Decimal) return value
+  return Object.fromEntries(Object.entries(value).map(([name, one]) => [name, plain(one)]))
 }

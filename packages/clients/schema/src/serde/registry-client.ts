@@ -4,6 +4,7 @@ import { responseText } from '@ottla/base'
 import { type NamedSchema, type Schema, SchemaError } from '../format.ts'
 import { formats } from '../formats.ts'
 import type { Registered, SchemaName } from './frame.ts'
+import { refuseRules, type WithRules, writeRulesOf } from './rules.ts'
 
 /** The registry of `ottla dev`. */
 const DEFAULT_URL = 'http://127.0.0.1:8081'
@@ -26,11 +27,13 @@ export interface StoredVersion {
   readonly metadata?: { readonly properties?: Readonly<Record<string, string>> }
 }
 
-type Stored = Pick<StoredVersion, 'schema' | 'schemaType' | 'references'>
+type Stored = Pick<StoredVersion, 'schema' | 'schemaType' | 'references'> & WithRules
 
 export interface KnownSchema {
   readonly schemaType: string
   readonly schema: Schema
+  /** The names of the rules that a writer would have to execute. */
+  readonly writeRules?: readonly string[]
 }
 
 export class RegistryClient {
@@ -55,6 +58,22 @@ export class RegistryClient {
   async register(subject: string, schemaType: string, schema: string, isNew: boolean): Promise<Registered> {
     const path = `/subjects/${encodeURIComponent(subject)}${isNew ? '/versions' : ''}`
     return await this.#once(`${path} ${schema}`, () => this.call<Registered>('POST', path, { schemaType, schema }))
+  }
+
+  /**
+   * Call it before writing with this id. Throws SchemaError if its schema has rules. Those of the subject's latest
+   * version count too, because an older version may have the same schema without them.
+   */
+  async refuseRules(subject: string, id: number): Promise<void> {
+    const latest = `/subjects/${encodeURIComponent(subject)}/versions/latest`
+    const noVersion = (error: unknown): string[] => {
+      if (error instanceof SchemaError && error.status === 404) return []
+      throw error
+    }
+    await this.#once(`rules ${id} ${subject}`, async () => {
+      refuseRules((await this.byId(id)).writeRules)
+      refuseRules(await this.call<Stored>('GET', latest).then(writeRulesOf, noVersion))
+    })
   }
 
   /** The id of the latest version of a subject, as it was at the first call. */
@@ -109,12 +128,13 @@ export class RegistryClient {
   async #schema(path: string): Promise<KnownSchema> {
     // Other functions keep the response for the same path as it is.
     return await this.#once(`parsed ${path}`, async () => {
-      const { schema, schemaType = 'AVRO', references = [] } = await this.call<Stored>('GET', path)
+      const stored = await this.call<Stored>('GET', path)
+      const { schema, schemaType = 'AVRO', references = [] } = stored
       const format = formats[schemaType]
       if (format === undefined) throw new SchemaError(`schemas of the type ${schemaType} are not supported`)
       const needed = new Map<string, NamedSchema>()
       await this.#collect(references, needed)
-      return { schemaType, schema: format.parse(schema, [...needed.values()], true) }
+      return { schemaType, schema: format.parse(schema, [...needed.values()], true), writeRules: writeRulesOf(stored) }
     })
   }
 

@@ -1,10 +1,10 @@
 /** Keys and values with a schema, for typed topics. */
+import { parseJson, stringifyJson } from '@ottla/base'
 import { type AvroSchema, avroFormat, isAvro } from '../avro/avro.ts'
 import { decodeAvro } from '../avro/decode.ts'
 import { encodeAvro } from '../avro/encode.ts'
 import { type Schema, SchemaError } from '../format.ts'
 import { type JsonSchema, jsonFormat } from '../json/json.ts'
-import { violation } from '../json/validate.ts'
 import { encodeProto } from '../protobuf/codec.ts'
 import type { ProtoMessage } from '../protobuf/descriptor.ts'
 import { type ProtobufSchema, protobufFormat } from '../protobuf/protobuf.ts'
@@ -39,7 +39,7 @@ interface Context {
 export interface SchemaSerde<T> {
   /**
    * Encodes a value with the id of its schema. Rejects with a TypeError or RangeError if the value does not fit the
-   * schema, and with SchemaError if the registry refuses the schema or cannot be reached.
+   * schema, and with SchemaError if the registry refuses the schema or cannot be reached, or if the schema has rules.
    */
   serialize(value: T, context: Context): Promise<Buffer>
   /**
@@ -61,7 +61,8 @@ interface Kind {
 
 /**
  * Avro. If the schema is an object, TypeScript knows the type of the values. Older and newer records arrive in the form
- * of this schema.
+ * of this schema. A decimal is a `Decimal`. If two branches of a union can look the same, a value names its branch:
+ * `{ Closed: { id: 1 } }`.
  *
  *     const orders = topic('orders', { value: avro({ type: 'record', name: 'Order', fields: [{ name: 'id', type: 'string' }] }) })
  */
@@ -82,11 +83,14 @@ export function avro<const S extends object | string>(
   })
 }
 
-/** JSON that must fit a JSON Schema, when it is written and when it is read. */
+/**
+ * JSON that must fit a JSON Schema, when it is written and when it is read. A number that JavaScript cannot hold is a
+ * bigint or a `Decimal`. A value that needs a keyword which cannot be checked is refused with SchemaError.
+ */
 export function json<T>(schema: object | string, options: SerdeOptions = {}): SchemaSerde<T> {
   const parsed = jsonFormat.parse(textOf(schema), []) as JsonSchema
   const checked = (value: unknown): unknown => {
-    const wrong = violation(parsed.view, value, '')
+    const wrong = parsed.violation(value)
     if (wrong !== null) throw new TypeError(wrong)
     return value
   }
@@ -95,7 +99,11 @@ export function json<T>(schema: object | string, options: SerdeOptions = {}): Sc
     schema: parsed,
     indexes: null,
     // Dates and other objects become JSON first, because the schema describes that.
-    encode: (value) => Buffer.from(JSON.stringify(checked(JSON.parse(JSON.stringify(value))))),
+    encode: (value) => {
+      const text = stringifyJson(value)
+      checked(parseJson(text))
+      return Buffer.from(text)
+    },
     decode: (framed) => {
       if (framed.known.schemaType !== 'JSON') throw wrongKind(framed.known.schemaType, 'JSON')
       return checked(decoded(framed))
@@ -140,6 +148,7 @@ function serde<T>(options: SerdeOptions, kind: Kind): SchemaSerde<T> {
       const data = kind.encode(value)
       const subject = options.subject ?? `${context.topic}-${context.part}`
       const registered = await client.register(subject, kind.schemaType, kind.schema.text, options.register !== false)
+      await client.refuseRules(subject, registered.id)
       if (options.schemaIdLocation !== 'header') return Buffer.concat([prefix(registered, kind.indexes), data])
       if (context.addHeader === undefined)
         throw new SchemaError('records have no headers here: use `schemaIdLocation: "payload"`')

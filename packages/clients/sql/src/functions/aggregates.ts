@@ -1,9 +1,12 @@
+import { Decimal } from '@ottla/base'
 import { SqlError } from '../errors.ts'
 import type { Value } from '../language/syntax.ts'
-import { jsonText, shortest, valueOf } from './json.ts'
-import { described, isNumber, order } from './other.ts'
+import type { Numeric } from './define.ts'
+import { identityOf, valueOf } from './json.ts'
+import { divided, isExact, isNumber, simplest } from './numbers.ts'
+import { described, order } from './other.ts'
 
-/** Combines the values of a group. Its state is JSON, so that it can be stored. */
+/** Combines the values of a group. Its state is a value, so that it can be stored. */
 export interface Aggregate {
   readonly initial: () => Value
   /** Is not called for null. */
@@ -14,23 +17,20 @@ export interface Aggregate {
   readonly result: (state: Value) => Value
 }
 
-/** The sum, what its roundings have lost so far, and the number of values. So cents do not get lost in a long sum. */
-type Sum = readonly [sum: number, lost: number, count: number]
+/**
+ * The exact sum of integers and decimals, the sum of floating-point numbers with what its roundings have lost so far,
+ * and the number of values.
+ */
+type Sum = readonly [exact: Numeric, float: number | null, lost: number, count: number]
 
 const summing = {
-  initial: () => [0, 0, 0],
+  initial: (): Sum => [0, null, 0, 0],
   add: (state: Value, value: Value): Value => {
     if (!isNumber(value))
       throw new SqlError(`${described(value)} cannot be added up. Write for example sum(total::number)`)
-    // The second part has the digits that the first one has lost.
-    const near = Number(value)
-    const rest = typeof value === 'bigint' ? Number(value - BigInt(near)) : 0
-    return plus(plus(numbers(state), near, 1), rest, 0)
+    return merged(sumOf(state), isExact(value) ? [value, null, 0, 1] : [0, Number(value), 0, 1])
   },
-  merge: (state: Value, other: Value): Value => {
-    const [sum, lost, count] = numbers(other)
-    return plus(plus(numbers(state), sum, count), lost, 0)
-  },
+  merge: (state: Value, other: Value): Value => merged(sumOf(state), sumOf(other)),
 }
 
 const same = (state: Value): Value => state
@@ -56,8 +56,8 @@ const aggregates: ReadonlyMap<string, Aggregate> = new Map(
       merge: (state, other) => different(other).reduce(including, different(state)),
       result: (state) => different(state).length,
     },
-    sum: { ...summing, result: (state) => total(numbers(state)) },
-    avg: { ...summing, result: (state) => average(numbers(state)) },
+    sum: { ...summing, result: (state) => total(sumOf(state)) },
+    avg: { ...summing, result: (state) => average(sumOf(state)) },
     min: pick((state, value) => (order(value, state) < 0 ? value : state)),
     max: pick((state, value) => (order(value, state) > 0 ? value : state)),
     first: pick(same),
@@ -71,10 +71,22 @@ export function aggregateNamed(name: string): Aggregate | undefined {
 
 export const aggregateNames: readonly string[] = [...aggregates.keys()].filter((name) => !name.includes(' '))
 
-function plus([sum, lost, count]: Sum, value: number, more: number): Sum {
-  const next = sum + value
-  const missing = Math.abs(sum) >= Math.abs(value) ? sum - next + value : value - next + sum
-  return [next, lost + missing, count + more]
+function merged(one: Sum, other: Sum): Sum {
+  const exact = exactSum(one[0], other[0])
+  const count = one[3] + other[3]
+  if (one[1] === null && other[1] === null) return [exact, null, 0, count]
+  const [left, right] = [one[1] ?? 0, other[1] ?? 0]
+  const float = left + right
+  const missing = Math.abs(left) >= Math.abs(right) ? left - float + right : right - float + left
+  return [exact, float, Number.isFinite(float) ? one[2] + other[2] + missing : 0, count]
+}
+
+/** Always exact, also if a sum has grown beyond 15 digits. */
+function exactSum(left: Numeric, right: Numeric): Numeric {
+  const near = Number(left) + Number(right)
+  if (Number.isSafeInteger(left) && Number.isSafeInteger(right) && Number.isSafeInteger(near)) return near
+  const sum = Decimal.of(left).plus(Decimal.of(right))
+  return left instanceof Decimal || right instanceof Decimal ? sum : simplest(sum)
 }
 
 /** Older versions have stored an object whose names are the values as JSON. A list is much faster to read. */
@@ -82,35 +94,32 @@ function different(state: Value): Value[] {
   return Array.isArray(state) ? (state as Value[]) : Object.keys(state as object).map(valueOf)
 }
 
-function including(values: Value[], value: Value): Value[] {
-  const isObject = typeof value === 'object'
-  const text = isObject ? jsonText(value) : ''
-  const isKnown = isObject
-    ? values.some((one) => typeof one === 'object' && jsonText(one) === text)
-    : values.includes(value)
+function including(values: Value[], given: Value): Value[] {
+  const value = given instanceof Decimal ? simplest(given) : given
+  const identity = typeof value === 'object' ? identityOf(value) : null
+  const isKnown =
+    identity === null
+      ? values.includes(value)
+      : values.some((one) => typeof one === 'object' && identityOf(one) === identity)
   if (!isKnown) values.push(value)
   return values
 }
 
-/** Stored state can have large numbers as bigints. They were numbers before, so nothing gets lost. */
-function numbers(state: Value): Sum {
-  return (state as readonly Value[]).map(Number) as unknown as Sum
+/** Older versions have stored no exact part. */
+function sumOf(state: Value): Sum {
+  const parts = state as readonly Value[]
+  return (parts.length === 3 ? [0, ...parts.map(Number)] : parts) as unknown as Sum
 }
 
-function total([sum, lost, count]: Sum): number | bigint | null {
+function total([exact, float, lost, count]: Sum): Numeric | null {
   if (count === 0) return null
-  if (Number.isInteger(sum) && Number.isInteger(lost)) return shortest(BigInt(sum) + BigInt(lost))
-  return rounded(sum + lost)
+  return float === null ? exact : float + (lost + Number(exact))
 }
 
-function average(state: Sum): number | bigint | null {
+function average(state: Sum): Numeric | null {
   const sum = total(state)
-  const count = state[2]
-  if (typeof sum === 'bigint' && sum % BigInt(count) === 0n) return shortest(sum / BigInt(count))
-  return sum === null ? null : rounded((state[0] + state[1]) / count)
-}
-
-/** Removes the last binary digits, so that 0.1 + 0.2 is 0.3. */
-function rounded(number: number): number {
-  return Math.abs(number) < 1e15 ? Number(number.toPrecision(15)) : number
+  if (typeof sum !== 'number') return sum === null ? null : divided(sum, state[3])
+  const quotient = sum / state[3]
+  // The last binary digits are noise: the average of 0.1 and 0.2 is 0.15.
+  return Math.abs(quotient) < 1e15 ? Number(quotient.toPrecision(15)) : quotient
 }

@@ -1,14 +1,18 @@
+import type { Decimal } from '@ottla/base'
 import type { Value } from '../language/syntax.ts'
+import type { Time } from './time.ts'
 
-/** `time`: the function gets ms since 1970. With `?`, the argument may be missing. */
+export type Numeric = number | bigint | Decimal
+
+/** With `?`, the argument may be missing. */
 export type Kind = 'number' | 'text' | 'boolean' | 'time' | 'any'
 type Param = Kind | `${Kind}?`
 
 interface Kinds {
-  readonly number: number | bigint
+  readonly number: Numeric
   readonly text: string
   readonly boolean: boolean
-  readonly time: number
+  readonly time: Time
   readonly any: Value
 }
 

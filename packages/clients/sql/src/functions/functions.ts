@@ -1,3 +1,4 @@
+import { castFunctions } from './casts.ts'
 import type { SqlFunction } from './define.ts'
 import { numberFunctions } from './numbers.ts'
 import { otherFunctions } from './other.ts'
@@ -5,7 +6,7 @@ import { textFunctions } from './text.ts'
 import { timeFunctions } from './times.ts'
 
 const functions: ReadonlyMap<string, SqlFunction> = new Map(
-  Object.entries({ ...textFunctions, ...numberFunctions, ...timeFunctions, ...otherFunctions }),
+  Object.entries({ ...textFunctions, ...numberFunctions, ...timeFunctions, ...castFunctions, ...otherFunctions }),
 )
 
 /** The names that some people know from other databases. */
@@ -18,6 +19,7 @@ const ALIASES: ReadonlyMap<string, string> = new Map(
     ifnull: 'coalesce',
     pow: 'power',
     len: 'length',
+    bigint_from_bytes: 'int_from_bytes',
   }),
 )
 

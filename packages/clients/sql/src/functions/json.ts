@@ -1,15 +1,26 @@
-import { jsonNumber, parseJson } from '@ottla/base'
+import { Decimal, jsonNumber, parseJson } from '@ottla/base'
 import type { Serde } from '@ottla/client'
+import type { TimeKind } from '@ottla/schema'
 import type { Value } from '../language/syntax.ts'
+import { Time } from './time.ts'
 
-/** JSON with all digits of large integers. `JSON.stringify` refuses them. */
+/** JSON with all digits. Times, NaN and Infinity are strings, and bytes are `{"base64":"AP8="}`. */
 export function jsonText(value: unknown): string {
-  try {
-    return JSON.stringify(value)
-  } catch {
-    // Most values have no bigint, and a function for each field is slow.
-    return JSON.stringify(value, (_name, one: unknown) => (typeof one === 'bigint' ? jsonNumber(String(one)) : one))
-  }
+  return JSON.stringify(mapped(value, plain))
+}
+
+function plain(value: unknown): unknown {
+  if (typeof value === 'bigint') return jsonNumber(String(value))
+  if (typeof value === 'number' && !Number.isFinite(value)) return String(value)
+  return Buffer.isBuffer(value) ? { base64: value.toString('base64') } : value
+}
+
+/** Changes all values that are neither lists nor objects. */
+function mapped(value: unknown, change: (value: unknown) => unknown): unknown {
+  if (Array.isArray(value)) return value.map((one) => mapped(one, change))
+  const isObject = typeof value === 'object' && value !== null && Object.getPrototypeOf(value) === Object.prototype
+  if (!isObject) return change(value)
+  return Object.fromEntries(Object.entries(value).map(([name, one]) => [name, mapped(one, change)]))
 }
 
 /** Throws SyntaxError. */
@@ -17,13 +28,40 @@ export function valueOf(text: string): Value {
   return parseJson(text) as Value
 }
 
-/** Topics and state of a query keep large integers, too. */
-export const exactJson: Serde<unknown> = {
-  serialize: jsonText,
-  deserialize: (bytes) => parseJson(bytes.toString()),
+/** A string that begins with this has a type and a value. */
+const MARK = '\u0000'
+
+function marked(value: unknown): unknown {
+  if (typeof value === 'string') return value.startsWith(MARK) ? `${MARK}string ${value}` : value
+  if (typeof value === 'number')
+    return Number.isSafeInteger(value) || Math.abs(value) < 1e15 ? value : `${MARK}number ${value}`
+  if (typeof value === 'bigint') return `${MARK}bigint ${value}`
+  if (value instanceof Decimal) return `${MARK}decimal ${String(value)}`
+  if (value instanceof Time) return `${MARK}${value.kind} ${value.nanos}`
+  return Buffer.isBuffer(value) ? `${MARK}bytes ${value.toString('base64')}` : value
 }
 
-/** A bigint only if a number would lose digits. */
-export function shortest(value: bigint): number | bigint {
-  return Number.isSafeInteger(Number(value)) ? Number(value) : value
+function unmarked(value: unknown): unknown {
+  if (typeof value !== 'string' || !value.startsWith(MARK)) return value
+  const space = value.indexOf(' ')
+  const [type, text] = [value.slice(1, space), value.slice(space + 1)]
+  if (type === 'string') return text
+  if (type === 'number') return Number(text)
+  if (type === 'bigint') return BigInt(text)
+  if (type === 'decimal') return Decimal.of(text)
+  return type === 'bytes' ? Buffer.from(text, 'base64') : new Time(type as TimeKind, BigInt(text))
+}
+
+/** For the state and the internal topics of a query. Each value keeps its type. */
+export const typedJson: Serde<unknown> = {
+  serialize: (value) => JSON.stringify(mapped(value, marked)),
+  deserialize: (bytes) => {
+    const value = parseJson(bytes.toString())
+    return bytes.includes('\\u0000') ? mapped(value, unmarked) : value
+  },
+}
+
+/** Equal values give the same string, also decimals with different scales. It is JSON. */
+export function identityOf(value: Value): string {
+  return JSON.stringify(mapped(value, (one) => (one instanceof Decimal ? one.trimmed() : plain(one))))
 }

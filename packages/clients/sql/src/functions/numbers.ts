@@ -1,59 +1,107 @@
-import { define, defineOpen, type SqlFunction } from './define.ts'
-import { shortest } from './json.ts'
+/**
+ * Integers and decimals are exact. A number from JSON counts as a decimal if it has at most 15 digits, because then
+ * they are the digits that its writer wrote. Other numbers are floating-point numbers.
+ */
+import { Decimal, fitsNumber, type Rounding } from '@ottla/base'
+import { SqlError } from '../errors.ts'
+import { define, type Numeric, type SqlFunction } from './define.ts'
+
+/** A quotient has at least so many digits after the point. */
+const QUOTIENT_SCALE = 16
 
 export const numberFunctions: Readonly<Record<string, SqlFunction>> = {
-  '+': exact(
-    (left, right) => left + right,
-    (left, right) => left + right,
+  '+': define(['number', 'number'], plus),
+  '-': define(['number', 'number'], (left, right) => plus(left, negative(right))),
+  '*': define(['number', 'number'], (left, right) =>
+    computed(left, right, Number(left) * Number(right), (one, other) => one.times(other)),
   ),
-  '-': exact(
-    (left, right) => left - right,
-    (left, right) => left - right,
+  '/': define(['number', 'number'], divided),
+  '%': define(['number', 'number'], (left, right) =>
+    Number(right) === 0
+      ? null
+      : computed(left, right, Number(left) % Number(right), (one, other) => one.remainder(other)),
   ),
-  '*': exact(
-    (left, right) => left * right,
-    (left, right) => left * right,
-  ),
-  '/': define(['number', 'number'], (left, right) => finite(Number(left) / Number(right))),
-  '%': exact(
-    (left, right) => left % right,
-    (left, right) => (right === 0n ? null : left % right),
-  ),
-  negative: define(['number'], (number) => -number),
-  abs: define(['number'], (number) => (number < 0 ? -number : number)),
-  ceil: define(['number'], (number) => (typeof number === 'bigint' ? number : Math.ceil(number))),
-  floor: define(['number'], (number) => (typeof number === 'bigint' ? number : Math.floor(number))),
+  negative: define(['number'], negative),
+  abs: define(['number'], (number) => (Number(number) < 0 ? negative(number) : number)),
+  ceil: define(['number'], (number) => rounded(number, 0, 'ceiling')),
+  floor: define(['number'], (number) => rounded(number, 0, 'floor')),
   sqrt: define(['number'], (number) => finite(Math.sqrt(Number(number)))),
   power: define(['number', 'number'], (base, exponent) => finite(Number(base) ** Number(exponent))),
-  round: define(['number', 'number?'], (number, digits = 0) => {
-    if (typeof number === 'bigint') return number
-    // Moving the point in the text is exact: 1.005 * 100 is not.
-    const moved = Math.round(Number(`${Math.abs(number)}e${digits}`))
-    return Number.isNaN(moved) ? number : Math.sign(number) * Number(`${moved}e${-digits}`)
-  }),
-  greatest: defineOpen('any', (...values) => values.reduce((one, other) => (other! > one! ? other : one))),
-  least: defineOpen('any', (...values) => values.reduce((one, other) => (other! < one! ? other : one))),
+  round: define(['number', 'number?'], (number, digits = 0) => rounded(number, Number(digits), 'half up')),
 }
 
-/** Integers beyond 2^53 need `large`. Otherwise the result would lose digits. */
-function exact(
-  small: (left: number, right: number) => number,
-  large: (left: bigint, right: bigint) => bigint | null,
-): SqlFunction {
-  return define(['number', 'number'], (left, right) => {
-    const result = small(Number(left), Number(right))
-    const isLarge = typeof left === 'bigint' || typeof right === 'bigint' || Math.abs(result) > Number.MAX_SAFE_INTEGER
-    if (!isLarge || !isWhole(left) || !isWhole(right)) return finite(result)
-    const found = large(BigInt(left), BigInt(right))
-    return found === null ? null : shortest(found)
-  })
+export function isNumber(value: unknown): value is Numeric {
+  return typeof value === 'number' || typeof value === 'bigint' || value instanceof Decimal
 }
 
-function isWhole(number: number | bigint): boolean {
-  return typeof number === 'bigint' || Number.isSafeInteger(number)
+export function isExact(number: Numeric): boolean {
+  if (typeof number !== 'number' || Number.isSafeInteger(number)) return true
+  const size = Math.abs(number)
+  return size < 1e15 && size > 1e-15 && Number(number.toPrecision(15)) === number
 }
 
-/** The result of a division by zero is null. JSON has no other number for it. */
+/** A number or a bigint if that keeps all digits. */
+export function simplest(decimal: Decimal): Numeric {
+  if (!decimal.isInteger) return fitsNumber(String(decimal)) ? Number(decimal) : decimal.trimmed()
+  const { unscaled } = decimal.withScale(0)
+  return Number.isSafeInteger(Number(unscaled)) ? Number(unscaled) : unscaled
+}
+
+export function negative(number: Numeric): Numeric {
+  return number instanceof Decimal ? new Decimal(-number.unscaled, number.scale) : -number
+}
+
+function plus(left: Numeric, right: Numeric): Numeric | null {
+  return computed(left, right, Number(left) + Number(right), (one, other) => one.plus(other))
+}
+
+/** A division by zero gives null. */
+export function divided(left: Numeric, right: Numeric): Numeric | null {
+  const isFloat = (typeof left === 'number' && typeof right === 'number') || !isExact(left) || !isExact(right)
+  if (isFloat || Decimal.of(right).unscaled === 0n) return finite(Number(left) / Number(right))
+  const [one, other] = [Decimal.of(left), Decimal.of(right)]
+  const scale = Math.max(QUOTIENT_SCALE + Math.max(0, other.precision - other.scale - 1), one.scale)
+  return checked(() => simplest(one.dividedBy(other, scale)))
+}
+
+/** Less than 0 if `left` is smaller. As in PostgreSQL, NaN is the largest number, and equal to itself. */
+export function compareNumbers(left: Numeric, right: Numeric): number {
+  const [one, other] = [Number(left), Number(right)]
+  if (Number.isNaN(one) || Number.isNaN(other)) return Number(Number.isNaN(one)) - Number(Number.isNaN(other))
+  if (one !== other) return one < other ? -1 : 1
+  const isPlain = (typeof left === 'number' && typeof right === 'number') || !Number.isFinite(one)
+  return isPlain ? 0 : Decimal.of(left).compare(Decimal.of(right))
+}
+
+/** A decimal keeps its type, and gets `digits` digits after the point. */
+export function rounded(number: Numeric, digits: number, rounding: Rounding): Numeric {
+  if (typeof number === 'number' && (!Number.isFinite(number) || (Number.isInteger(number) && digits >= 0)))
+    return number
+  const result = checked(() => Decimal.of(number).withScale(digits, rounding))
+  return number instanceof Decimal && digits > 0 ? result : simplest(result)
+}
+
+/** `near` is the result for floating-point numbers. */
+function computed(
+  left: Numeric,
+  right: Numeric,
+  near: number,
+  exact: (left: Decimal, right: Decimal) => Decimal,
+): Numeric | null {
+  if (Number.isSafeInteger(left) && Number.isSafeInteger(right) && Number.isSafeInteger(near)) return near
+  if (!isExact(left) || !isExact(right)) return finite(near)
+  const result = checked(() => exact(Decimal.of(left), Decimal.of(right)))
+  return left instanceof Decimal || right instanceof Decimal ? result : simplest(result)
+}
+
+export function checked<T>(work: () => T): T {
+  try {
+    return work()
+  } catch (error) {
+    throw error instanceof RangeError ? new SqlError(error.message) : error
+  }
+}
+
 function finite(number: number): number | null {
   return Number.isFinite(number) ? number : null
 }

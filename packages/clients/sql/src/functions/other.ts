@@ -1,11 +1,11 @@
 import { SqlError } from '../errors.ts'
 import type { Value } from '../language/syntax.ts'
-import { define, type SqlFunction } from './define.ts'
-import { jsonText, shortest } from './json.ts'
-import { asText } from './text.ts'
-import { isoTime, timeOf } from './times.ts'
+import { define, defineOpen, type SqlFunction } from './define.ts'
+import { identityOf } from './json.ts'
+import { compareNumbers, isNumber } from './numbers.ts'
+import { Time, timeOf } from './time.ts'
 
-/** Comparisons, and changes of the type. A text that is not a number becomes null. */
+/** Comparisons, and functions for null. */
 export const otherFunctions: Readonly<Record<string, SqlFunction>> = {
   '=': define(['any', 'any'], (left, right) => order(left, right) === 0),
   '<>': define(['any', 'any'], (left, right) => order(left, right) !== 0),
@@ -30,29 +30,8 @@ export const otherFunctions: Readonly<Record<string, SqlFunction>> = {
       takesNull: true,
     },
   ),
-  'cast number': define(['any'], numberOf),
-  'cast integer': define(['any'], (value) => {
-    const number = numberOf(value)
-    return typeof number === 'number' ? Math.trunc(number) : number
-  }),
-  'cast text': define(['any'], asText),
-  'cast boolean': define(['any'], (value) => {
-    if (typeof value === 'boolean') return value
-    const text = asText(value).toLowerCase()
-    return text === 'true' || text === '1' ? true : text === 'false' || text === '0' ? false : null
-  }),
-  'cast timestamp': define(['any'], (value) => {
-    const ms = timeOf(value)
-    return ms === null ? null : isoTime(ms)
-  }),
-}
-
-function numberOf(value: Value): number | bigint | null {
-  if (typeof value === 'number' || typeof value === 'bigint') return value
-  if (typeof value === 'boolean') return value ? 1 : 0
-  if (typeof value === 'string' && /^\s*-?\d+\s*$/.test(value)) return shortest(BigInt(value))
-  const number = typeof value === 'string' && value.trim() !== '' ? Number(value) : Number.NaN
-  return Number.isFinite(number) ? number : null
+  greatest: defineOpen('any', (...values) => values.reduce((one, other) => (order(other, one) > 0 ? other : one))),
+  least: defineOpen('any', (...values) => values.reduce((one, other) => (order(other, one) < 0 ? other : one))),
 }
 
 function isIn(value: Value, list: readonly Value[]): boolean | null {
@@ -61,24 +40,38 @@ function isIn(value: Value, list: readonly Value[]): boolean | null {
   return list.includes(null) ? null : false
 }
 
-/** Less than 0 if `left` comes first. */
+/** Less than 0 if `left` comes first. JSON has no type for times, so two strings with times are compared as times. */
 export function order(left: Value, right: Value): number {
-  if (typeof left !== typeof right && !(isNumber(left) && isNumber(right))) {
-    throw new SqlError(
-      `${described(left)} cannot be compared with ${described(right)}. Write for example cast(... as text)`,
-    )
+  if (isNumber(left) && isNumber(right)) return compareNumbers(left, right)
+  const isTime = left instanceof Time || right instanceof Time
+  const times = isTime || (looksLikeDate(left) && looksLikeDate(right)) ? compareTimes(left, right) : null
+  if (times !== null) return times
+  if (Buffer.isBuffer(left) && Buffer.isBuffer(right)) return left.compare(right)
+  if (isTime || typeof left !== typeof right || isNumber(left) || isNumber(right)) {
+    const advice = isTime ? "Write a time like '2026-03-01 10:00:00'" : 'Write for example cast(... as text)'
+    throw new SqlError(`${described(left)} cannot be compared with ${described(right)}. ${advice}`)
   }
-  if (typeof left === 'object') return jsonText(left) === jsonText(right) ? 0 : 1
-  return left! < right! ? -1 : left! > right! ? 1 : 0
+  if (typeof left === 'object') return identityOf(left) === identityOf(right) ? 0 : 1
+  return left < right! ? -1 : left > right! ? 1 : 0
 }
 
-export function isNumber(value: Value): value is number | bigint {
-  return typeof value === 'number' || typeof value === 'bigint'
+function looksLikeDate(value: Value): boolean {
+  return typeof value === 'string' && value[4] === '-' && value[7] === '-'
+}
+
+/** null if one side is no time, or only one side is a time of day. A number counts as a timestamp in ms. */
+function compareTimes(left: Value, right: Value): number | null {
+  const [one, other] = [timeOf(left), timeOf(right)]
+  if (one === null || other === null) return null
+  const needsSameKind = one.kind === 'time' || other.kind === 'time' || isNumber(left) || isNumber(right)
+  return needsSameKind && one.kind !== other.kind ? null : Math.sign(Number(one.nanos - other.nanos))
 }
 
 export function described(value: Value): string {
   if (typeof value === 'string') return `the text '${value.length > 40 ? `${value.slice(0, 40)}…` : value}'`
-  if (isNumber(value)) return `the number ${value}`
+  if (isNumber(value)) return `the number ${String(value)}`
+  if (value instanceof Time) return `the ${value.kind} ${String(value)}`
+  if (Buffer.isBuffer(value)) return `${value.length} bytes`
   if (Array.isArray(value)) return 'a list'
   return typeof value === 'object' ? 'an object' : String(value)
 }

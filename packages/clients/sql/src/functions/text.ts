@@ -1,7 +1,8 @@
 import type { Value } from '../language/syntax.ts'
 import { define, defineOpen, type SqlFunction } from './define.ts'
-import { jsonText } from './json.ts'
+import { identityOf, jsonText } from './json.ts'
 import { isLike } from './like.ts'
+import { Time } from './time.ts'
 
 export const textFunctions: Readonly<Record<string, SqlFunction>> = {
   upper: define(['text'], (text) => text.toUpperCase()),
@@ -35,5 +36,10 @@ function folded(text: string): string {
 }
 
 export function asText(value: Value): string {
-  return typeof value === 'string' ? value : jsonText(value)
+  return typeof value === 'string' || value instanceof Time ? String(value) : jsonText(value)
+}
+
+/** The key for a value in a topic. A string is its own key, so that a query can join it. */
+export function keyText(value: Value): string {
+  return typeof value === 'string' || value instanceof Time ? String(value) : identityOf(value)
 }

@@ -1,6 +1,7 @@
+import { Decimal } from '@ottla/base'
 import { SqlError } from '../errors.ts'
-import { shortest } from '../functions/json.ts'
-import { isNumber } from '../functions/other.ts'
+import { checked, isNumber, negative, simplest } from '../functions/numbers.ts'
+import { parseTime } from '../functions/time.ts'
 import type { Cursor } from './cursor.ts'
 import { duration, unitMs } from './durations.ts'
 import type { ColumnExpression, Expression, Value } from './syntax.ts'
@@ -15,6 +16,8 @@ const CONSTANTS: ReadonlyMap<string, Value> = new Map([
 ])
 /** These words cannot be columns without quotes. Otherwise a forgotten expression would give strange messages. */
 const RESERVED = new Set('and as by case else end from in is on or select then when where'.split(' '))
+
+const TIME_TYPES = new Set(['timestamp', 'date', 'time'])
 
 const EXAMPLE = 'select total * 2 from orders'
 
@@ -75,7 +78,7 @@ function sign(cursor: Cursor): Expression {
   const { at } = cursor.next
   if (!cursor.accept('-')) return casts(cursor)
   const operand = cursor.nested(() => sign(cursor))
-  if (operand.type === 'value' && isNumber(operand.value)) return { ...operand, value: -operand.value, at }
+  if (operand.type === 'value' && isNumber(operand.value)) return { ...operand, value: negative(operand.value), at }
   return call(cursor, at, 'negative', operand)
 }
 
@@ -83,7 +86,7 @@ function sign(cursor: Cursor): Expression {
 function casts(cursor: Cursor): Expression {
   const { at } = cursor.next
   let found = operand(cursor)
-  while (cursor.accept('::')) found = call(cursor, at, typeName(cursor), found)
+  while (cursor.accept('::')) found = cast(cursor, at, found)
   return found
 }
 
@@ -99,6 +102,7 @@ function operand(cursor: Cursor): Expression {
   if (type === 'text') return value(cursor, cursor.take().text)
   if (type === 'number') return numberOrDuration(cursor)
   if (word === 'interval') return timeSpan(cursor)
+  if (TIME_TYPES.has(word) && /^\s*'/.test(cursor.query.slice(next.end))) return timeLiteral(cursor)
   if (CONSTANTS.has(word)) {
     cursor.take()
     return value(cursor, CONSTANTS.get(word)!, at)
@@ -113,11 +117,19 @@ function operand(cursor: Cursor): Expression {
 function numberOrDuration(cursor: Cursor): Expression {
   const { at } = cursor.next
   const { text } = cursor.next
-  const number = /^\d+$/.test(text) ? shortest(BigInt(text)) : Number(text)
+  const number = /e/i.test(text) ? Number(text) : checked(() => simplest(Decimal.of(text)))
   const ahead = cursor.query.slice(cursor.next.end).match(/^\s+([a-z]+)/i)?.[1]
   if (ahead !== undefined && unitMs(ahead) !== undefined) return timeSpan(cursor)
   cursor.take()
   return value(cursor, number, at)
+}
+
+/** `timestamp '2026-03-01 10:00:00'` */
+function timeLiteral(cursor: Cursor): Expression {
+  const { at, text: type } = cursor.take()
+  const { text } = cursor.take()
+  if (parseTime(text) === null) throw new SqlError(`'${text}' is no time. Write it like '2026-03-01 10:00:00'`, at)
+  return call(cursor, at, `cast ${type.toLowerCase()}`, value(cursor, text, at))
 }
 
 function timeSpan(cursor: Cursor): Expression {
@@ -151,9 +163,9 @@ function functionCall(cursor: Cursor): Expression {
   if (name === 'cast') {
     const inner = expression(cursor)
     cursor.expect('as', 'cast(total as number)')
-    const type = typeName(cursor)
+    const found = cast(cursor, at, inner)
     cursor.expect(')', 'cast(total as number)')
-    return call(cursor, at, type, inner)
+    return limited({ ...found, text: cursor.query.slice(at, cursor.end) })
   }
   if (name === 'extract') {
     const unit = value(cursor, cursor.name('a unit of time', 'extract(hour from _time)'))
@@ -170,20 +182,25 @@ function functionCall(cursor: Cursor): Expression {
 
 const TYPES: ReadonlyMap<string, string> = new Map(
   Object.entries({
-    number: 'number double float real decimal numeric',
+    number: 'number',
+    double: 'double float real',
+    decimal: 'decimal numeric',
     integer: 'integer int bigint smallint long',
     text: 'text varchar string char',
     boolean: 'boolean bool',
-    timestamp: 'timestamp timestamptz datetime date time',
+    timestamp: 'timestamp timestamptz datetime',
+    date: 'date',
+    time: 'time',
   }).flatMap(([type, names]) => names.split(' ').map((name) => [name, `cast ${type}`] as const)),
 )
 
-function typeName(cursor: Cursor): string {
+/** Takes the name of a type. */
+function cast(cursor: Cursor, at: number, inner: Expression): Expression {
   const type = TYPES.get(cursor.next.text.toLowerCase())
   if (type === undefined)
-    return cursor.fail('a type (number, integer, text, boolean, timestamp)', 'cast(total as number)')
+    return cursor.fail('a type (number, integer, decimal, text, boolean, timestamp, date)', 'cast(total as number)')
   cursor.take()
-  return type
+  return call(cursor, at, type, inner, ...(type === 'cast decimal' && cursor.accept('(') ? list(cursor) : []))
 }
 
 /** Takes the arguments up to the closing bracket. */

@@ -1,7 +1,19 @@
 /** The parts of a parsed query. */
+import type { Decimal } from '@ottla/base'
+import type { Time } from '../functions/time.ts'
 
 /** An integer beyond 2^53 is a bigint, because a number would lose digits. */
-export type Value = string | number | bigint | boolean | null | readonly Value[] | { readonly [name: string]: Value }
+export type Value =
+  | string
+  | number
+  | bigint
+  | Decimal
+  | Time
+  | Buffer
+  | boolean
+  | null
+  | readonly Value[]
+  | { readonly [name: string]: Value }
 
 interface Place {
   /** The position in the query. */

@@ -2,8 +2,9 @@ import { SqlError } from '../errors.ts'
 import { aggregateNames } from '../functions/aggregates.ts'
 import type { Kind, SqlFunction } from '../functions/define.ts'
 import { functionNamed, functionNames } from '../functions/functions.ts'
-import { described, isNumber } from '../functions/other.ts'
-import { isoTime, timeOf } from '../functions/times.ts'
+import { isNumber } from '../functions/numbers.ts'
+import { described } from '../functions/other.ts'
+import { Time, timeOf } from '../functions/time.ts'
 import type { CallExpression, ColumnExpression, Expression, Value } from '../language/syntax.ts'
 
 export type Evaluate<Input> = (input: Input) => Value
@@ -27,7 +28,7 @@ export function evaluator<Input>(expression: Expression, meaning: Meaning<Input>
     throw new SqlError('a time span can only be added to a time or taken from it: now() - 1 hour', expression.at)
   }
   const { name } = expression
-  if (name === 'now' && expression.args.length === 0) return () => isoTime(meaning.now())
+  if (name === 'now' && expression.args.length === 0) return () => Time.ofMs(meaning.now())
   const span = expression.args[1]
   if ((name === '+' || name === '-') && span?.type === 'duration') {
     const ms: Expression = { ...span, type: 'value', value: name === '+' ? span.ms : -span.ms }
@@ -98,10 +99,9 @@ const CASTS: Readonly<Record<string, string>> = { time: 'timestamp' }
 function fitting(kind: Kind, value: Value, { name, args }: CallExpression, at: number): Value {
   if (kind === 'any' || typeof value === (kind === 'text' ? 'string' : kind)) return value
   if (kind === 'number' && isNumber(value)) return value
-  if (kind === 'time') {
-    const ms = timeOf(value)
-    if (ms !== null) return ms
-  }
+  if (kind === 'text' && value instanceof Time) return String(value)
+  const time = kind === 'time' ? timeOf(value) : null
+  if (time !== null) return time
   const { text } = args[at]!
   const advice = `Write for example cast(${text} as ${CASTS[kind] ?? kind})`
   throw new SqlError(`\`${text}\` is ${described(value)}, but ${name} needs a ${kind}. ${advice}`)

@@ -1,7 +1,7 @@
 import { SqlError } from '../errors.ts'
 import { type Aggregate, aggregateNamed, aggregateNames } from '../functions/aggregates.ts'
 import { jsonText } from '../functions/json.ts'
-import { isoTime } from '../functions/times.ts'
+import { Time } from '../functions/time.ts'
 import type { Expression, Value } from '../language/syntax.ts'
 import { type Evaluate, evaluator, type Meaning } from './evaluate.ts'
 import type { Rows } from './row.ts'
@@ -72,8 +72,8 @@ export class Grouping {
     if (by >= 0) return ({ values }) => values[by]!
     if (expression.type === 'column' && this.#isWindowed && expression.path.length === 1) {
       const name = String(expression.path[0]).toLowerCase()
-      if (name === 'window_start') return ({ window }) => isoTime(window!.start)
-      if (name === 'window_end') return ({ window }) => isoTime(window!.end)
+      if (name === 'window_start') return ({ window }) => Time.ofMs(window!.start)
+      if (name === 'window_end') return ({ window }) => Time.ofMs(window!.end)
     }
     if (expression.type !== 'call') return undefined
     const aggregate = aggregateNamed(expression.isDistinct ? `${expression.name} distinct` : expression.name)

@@ -8,9 +8,9 @@ import {
   type Windowed,
 } from '@ottla/streams'
 import { SqlError } from '../errors.ts'
-import { jsonText, valueOf } from '../functions/json.ts'
-import { asText } from '../functions/text.ts'
-import { isoTime } from '../functions/times.ts'
+import { identityOf, valueOf } from '../functions/json.ts'
+import { keyText } from '../functions/text.ts'
+import { Time } from '../functions/time.ts'
 import type { Select, Value, WindowClause } from '../language/syntax.ts'
 import { evaluator, type Meaning } from './evaluate.ts'
 import { type Contribution, type Group, Grouping } from './group.ts'
@@ -38,7 +38,7 @@ export function grouped(
     .map(
       (_key, row): [string, Contribution] => {
         const contribution = grouping.contribution(row)
-        return [jsonText(contribution.values), contribution]
+        return [identityOf(contribution.values), contribution]
       },
       { name: 'group' },
     )
@@ -55,16 +55,16 @@ export function grouped(
   const table = windowed(groups, window, { initial, add, merge: (_key, one, other) => grouping.merge(one, other) })
   return (select.isFinal ? table.suppress(untilWindowCloses({ name: 'final' })) : table).toStream().map(
     ({ key, window }, state) => {
-      const id = keyOf([...(valueOf(key) as Value[]), isoTime(window.start)])
+      const id = keyOf([...(valueOf(key) as Value[]), Time.ofMs(window.start)])
       return [id, state && resultOf({ ...state, window })]
     },
     { name: 'select' },
   )
 }
 
-/** The key of the result in a topic. A single value is its own text, so that a query can join it. */
+/** The key of the result in a topic. */
 function keyOf(values: readonly Value[]): string {
-  return values.length === 1 ? asText(values[0]!) : jsonText(values)
+  return keyText(values.length === 1 ? values[0]! : values)
 }
 
 interface Functions {

@@ -1,6 +1,6 @@
-import type { KStream, StreamsBuilder } from '@ottla/streams'
+import type { KStream, KTable, StreamsBuilder } from '@ottla/streams'
 import { SqlError } from '../errors.ts'
-import { asText } from '../functions/text.ts'
+import { keyText } from '../functions/text.ts'
 import type { Expression, Join } from '../language/syntax.ts'
 import { type Evaluate, evaluator, type Meaning } from './evaluate.ts'
 import type { Row, Rows } from './row.ts'
@@ -27,23 +27,51 @@ export function joined(
     return (rows) => {
       const key = value(rows)
       // Records with the key null have no partner.
-      return (key === null ? null : asText(key)) as string
+      return (key === null ? null : keyText(key)) as string
     }
   }
   const myKey = keyOf(mine)
   const theirKey = keyOf(theirs)
   const name = `join-${at}`
   const nothing: Rows = Array.from({ length: at }, () => null)
-  const table = read(builder, source)
-    // A record without a value deletes its key.
-    .map((_key, row): [string, Row] => [theirKey([...nothing, row]), (row.value === null ? null : row) as Row], {
-      name: `${name}-key`,
-    })
-    .toTable({ name: `${name}-table`, store: `${name}-table` })
+  const partners = join.source.isTable ? currentRows : newestRows
+  const table = partners(read(builder, source), (row) => theirKey([...nothing, row]), name)
   const keyed = rows.selectKey((_key, row) => myKey(row), { name: `${name}-with` })
   return join.isLeft
     ? keyed.leftJoin(table, (row, other): Rows => [...row, other], { name })
     : keyed.join(table, (row, other): Rows => [...row, other], { name })
+}
+
+type KeyOf = (row: Row) => string
+
+/** A record without a value has no columns. So it deletes a partner only if the join is on the key. */
+function newestRows(rows: KStream<string, Row>, keyOf: KeyOf, name: string): KTable<string, Row> {
+  return rows
+    .map((_key, row): [string, Row] => [keyOf(row), (row.value === null ? null : row) as Row], { name: `${name}-key` })
+    .toTable({ name: `${name}-table`, store: `${name}-table` })
+}
+
+/** For `join table`: a row is a partner only until another record with its key replaces or deletes it. */
+function currentRows(rows: KStream<string, Row>, keyOf: KeyOf, name: string): KTable<string, Row> {
+  const without = (_key: string, row: Row, all: readonly Row[]): Row[] => all.filter(({ id }) => id !== row.id)
+  return rows
+    .map(
+      (_key, row): [string, Row] => {
+        // Nothing replaces a record without a key.
+        const id = row.id ?? `→${row.partition}/${row.offset}`
+        return [id, (row.value === null ? null : { ...row, id }) as Row]
+      },
+      { name: `${name}-id` },
+    )
+    .toTable({ name: `${name}-rows`, store: `${name}-rows` })
+    .groupBy((_key, row): [string, Row] => [keyOf(row), row], { name: `${name}-key` })
+    .aggregate(
+      (): Row[] => [],
+      (key, row, all) => [...without(key, row, all), row],
+      without,
+      { store: `${name}-table` },
+    )
+    .mapValues((all) => (all.at(-1) ?? null) as Row, { name: `${name}-newest` })
 }
 
 /** Returns the side of `=` for the rows so far, and that for the new source. */

@@ -1,9 +1,10 @@
 import { SqlError } from '../errors.ts'
-import type { SelectItem } from '../language/syntax.ts'
+import { Time } from '../functions/time.ts'
+import type { SelectItem, Value } from '../language/syntax.ts'
 import { type Evaluate, evaluator, type Meaning } from './evaluate.ts'
 import type { JsonObject } from './row.ts'
 
-/** Computes the columns of a result. `all` returns the fields for `*`. */
+/** Computes the columns of a result. `all` returns the fields for `*`. A time becomes a string. */
 export function projection<Input>(
   items: readonly (SelectItem | '*')[],
   meaning: Meaning<Input>,
@@ -23,7 +24,11 @@ export function projection<Input>(
   return (input) => {
     // An assignment would not create a column called `__proto__`.
     return Object.fromEntries(
-      columns.flatMap((column) => (column === null ? Object.entries(all(input)) : [[column[0], column[1](input)]])),
+      columns
+        .flatMap((column): [string, Value][] =>
+          column === null ? Object.entries(all(input)) : [[column[0], column[1](input)]],
+        )
+        .map(([name, value]) => [name, value instanceof Time ? String(value) : value]),
     )
   }
 }

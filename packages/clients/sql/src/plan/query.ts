@@ -1,6 +1,6 @@
 import { type KStream, StreamsBuilder } from '@ottla/streams'
 import { SqlError } from '../errors.ts'
-import { exactJson } from '../functions/json.ts'
+import { typedJson } from '../functions/json.ts'
 import type { Select } from '../language/syntax.ts'
 import { evaluator, type Meaning } from './evaluate.ts'
 import { hasAggregate } from './group.ts'
@@ -24,6 +24,11 @@ export function isTable(select: Select): boolean {
   return select.from.isTable || isGrouped(select)
 }
 
+/** True if the keys of the results are the `id` of their rows. */
+export function keepsKeys(select: Select): boolean {
+  return select.joins.length === 0 && !isGrouped(select)
+}
+
 function isGrouped({ items, groupBy, having, window }: Select): boolean {
   const hasOne = items.some((item) => item !== '*' && hasAggregate(item.expression))
   return hasOne || groupBy.length > 0 || having !== null || window !== null
@@ -40,7 +45,7 @@ export interface PlanOptions {
 export function planned(select: Select, { sources, read, now }: PlanOptions): Planned {
   const scope = new Scope(sources)
   const meaning: Meaning<Rows> = { column: (column) => scope.column(column), now }
-  const builder = new StreamsBuilder({ value: exactJson })
+  const builder = new StreamsBuilder({ value: typedJson })
   let rows = read(builder, sources[0]!).mapValues((row): Rows => [row], { name: 'rows' })
   for (const [at, join] of select.joins.entries()) rows = joined(builder, rows, join, at + 1, { scope, meaning, read })
   const where = select.where === null ? () => true : evaluator(select.where, meaning)
@@ -53,7 +58,7 @@ export function planned(select: Select, { sources, read, now }: PlanOptions): Pl
     const isThere = (row: Rows): boolean => row[0]!.value !== null && where(row) === true
     return {
       builder,
-      results: rows.map((_key, row) => [row[0]!.key ?? '', isThere(row) ? result(row) : null], { name: 'select' }),
+      results: rows.map((_key, row) => [row[0]!.id ?? '', isThere(row) ? result(row) : null], { name: 'select' }),
     }
   }
   rows = rows.filter((_key, row) => where(row) === true, { name: 'where' })

@@ -2,9 +2,11 @@ import type { Value } from '../language/syntax.ts'
 
 /** A record of a topic, as a query sees it. */
 export interface Row {
-  /** The key as text. */
-  readonly key: string | null
-  /** JSON, or the whole text if the value is not JSON. null if the record has no value. */
+  /** The bytes of the key, each as one character. */
+  readonly id: string | null
+  /** The key as a string, or as bytes if it is none. */
+  readonly key: Value
+  /** JSON, or otherwise a string or bytes. null if the record has no value. */
   readonly value: Value
   /** In ms since 1970. */
   readonly time: number
@@ -18,7 +20,7 @@ export type Rows = readonly (Row | null)[]
 export type JsonObject = { readonly [name: string]: Value }
 
 export function isObject(value: Value | undefined): value is JsonObject {
-  return typeof value === 'object' && value !== null && !Array.isArray(value)
+  return typeof value === 'object' && value !== null && Object.getPrototypeOf(value) === Object.prototype
 }
 
 /** A row of the result. */

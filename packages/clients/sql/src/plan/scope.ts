@@ -1,5 +1,5 @@
 import { SqlError } from '../errors.ts'
-import { isoTime } from '../functions/times.ts'
+import { Time } from '../functions/time.ts'
 import type { ColumnExpression, Expression, Value } from '../language/syntax.ts'
 import { isObject, type Row, type Rows } from './row.ts'
 import type { Shape } from './shape.ts'
@@ -18,7 +18,7 @@ type Read = (rows: Rows) => Value
 const ABOUT: Readonly<Record<string, (row: Row) => Value>> = {
   _key: (row) => row.key,
   _value: (row) => row.value,
-  _time: (row) => isoTime(row.time),
+  _time: (row) => Time.ofMs(row.time),
   _partition: (row) => row.partition,
   _offset: (row) => row.offset,
 }

@@ -45,7 +45,7 @@ export class LocalTopology {
   }
 
   async process(name: string, row: Row): Promise<void> {
-    const key = row.key === null ? null : Buffer.from(row.key)
+    const key = row.id === null ? null : Buffer.from(row.id)
     await this.#runner.process(name, {
       key,
       value: Buffer.from(tickets.serialize(row)),

@@ -1,12 +1,12 @@
 import { crc32c } from '@ottla/base'
-import { type Kafka, type Serde, string, topic } from '@ottla/client'
-import type { RegistryClient } from '@ottla/schema'
+import { bytes, type Kafka, type Serde, string, topic } from '@ottla/client'
+import { headerName, type RegistryClient } from '@ottla/schema'
 import { KafkaStreams, type KStream, type StreamsBuilder } from '@ottla/streams'
 import { SqlError, withPlace } from '../errors.ts'
-import { exactJson, jsonText } from '../functions/json.ts'
-import type { Create, Value } from '../language/syntax.ts'
+import { jsonText, valueOf } from '../functions/json.ts'
+import type { Create } from '../language/syntax.ts'
 import { tokensOf } from '../language/tokens.ts'
-import { isTable, planned } from '../plan/query.ts'
+import { isTable, keepsKeys, planned } from '../plan/query.ts'
 import type { JsonObject, Row } from '../plan/row.ts'
 import type { Source } from '../plan/scope.ts'
 import { historyOf, inputsOf } from './inputs.ts'
@@ -14,6 +14,16 @@ import { RecordReader } from './records.ts'
 
 /** The groups and internal topics of a query begin with this, the name of its topic, and the checksum of its text. */
 const PREFIX = 'sql-'
+
+/** For the `id` of a row. */
+const keyBytes: Serde<string> = {
+  serialize: (id) => Buffer.from(id, 'latin1'),
+  deserialize: (key) => key.toString('latin1'),
+}
+const resultJson: Serde<JsonObject | null> = {
+  serialize: jsonText,
+  deserialize: (value) => valueOf(value.toString()) as JsonObject,
+}
 
 interface CreateOptions {
   readonly registry: RegistryClient
@@ -27,14 +37,16 @@ interface CreateOptions {
  */
 export async function runCreate(kafka: Kafka, text: string, create: Create, options: CreateOptions): Promise<void> {
   const { name, kind, select } = create
-  const reader = new RecordReader(options.registry)
+  const reader = new RecordReader(options.registry, text)
   checkKind(create)
   const sources = await inputsOf(kafka, select, reader)
   const now = (): number => kafka.engine.world.clock.now()
-  const { builder, results } = withPlace(text, () => planned(select, { sources, read: rowsOf(reader), now }))
+  const { builder, results } = withPlace(text, () =>
+    planned(select, { sources, read: rowsOf(reader, keepsKeys(select)), now }),
+  )
   results
     .mapValues((result) => result && result.row, { name: 'row' })
-    .to(topic(name, { key: string(), value: exactJson as Serde<JsonObject | null> }))
+    .to(topic(name, { key: keepsKeys(select) ? keyBytes : string(), value: resultJson }))
   const applicationId = `${PREFIX}${name}-${checksum(text)}`
   if ((await kafka.admin().groups.committed(applicationId)).length === 0) {
     await checkName(kafka, name)
@@ -111,18 +123,23 @@ async function createTopic(kafka: Kafka, name: string, partitions: number, kind:
 }
 
 /** Reads each topic once, also if a query joins it with itself. */
-function rowsOf(reader: RecordReader): (builder: StreamsBuilder, source: Source) => KStream<string, Row> {
+function rowsOf(
+  reader: RecordReader,
+  keepsKeys: boolean,
+): (builder: StreamsBuilder, source: Source) => KStream<string, Row> {
   const streams = new Map<string, KStream<string, Row>>()
-  const key: Serde<string> = { serialize: (one) => one, deserialize: (bytes) => reader.key(bytes) }
-  const value: Serde<Value> = { serialize: jsonText, deserialize: (bytes) => reader.value(bytes) }
+  // Results are JSON, so they must not name the schemas of their records.
+  const outdated = [headerName('value'), ...(keepsKeys ? [] : [headerName('key')])]
   return (builder, source) => {
     const known = streams.get(source.topic)
     if (known !== undefined) return known
-    const rows = builder.stream(topic(source.topic, { key, value })).processValues<Row>(
+    const rows = builder.stream(topic(source.topic, { key: keyBytes, value: bytes() })).processValues<Row>(
       (context) =>
-        ({ key, value, timestamp, origin }) => {
-          const { partition, offset } = origin
-          context.forward({ key, value: { key, value: value ?? null, time: timestamp, partition, offset } })
+        async ({ key, value, timestamp, origin, headers }) => {
+          const raw = key === null ? null : Buffer.from(key, 'latin1')
+          const row = await reader.row({ ...origin, key: raw, value, timestamp, headers })
+          const others = Object.entries(headers).filter(([name]) => !outdated.includes(name))
+          context.forward({ key, value: row, headers: Object.fromEntries(others) })
         },
       { name: `read-${source.topic}` },
     )

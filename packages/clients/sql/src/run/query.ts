@@ -59,7 +59,7 @@ export class Query {
 
   /** `text` is the whole statement. Throws SqlError if the query is wrong. */
   static async open(kafka: Kafka, text: string, select: Select, registry: RegistryClient): Promise<Query> {
-    const reader = new RecordReader(registry)
+    const reader = new RecordReader(registry, text)
     const inputs = await inputsOf(kafka, select, reader)
     const now = (): number => kafka.engine.world.clock.now()
     const plan = withPlace(text, () => planned(select, { sources: inputs, read: localRows, now }))

@@ -1,27 +1,40 @@
+import { isUtf8 } from 'node:buffer'
 import type { ConsumerRecord, RecordHeaders } from '@ottla/client'
-import { decoded, type RegistryClient, readableText, SchemaError, unframe } from '@ottla/schema'
+import { decoded, framed, headerName, mismatch, namedSchema, type RegistryClient, SchemaError } from '@ottla/schema'
 import { SqlError } from '../errors.ts'
 import { valueOf } from '../functions/json.ts'
 import { asText } from '../functions/text.ts'
+import { Time } from '../functions/time.ts'
 import type { Value } from '../language/syntax.ts'
 import type { Row } from '../plan/row.ts'
 
 type Part = 'key' | 'value'
+type Named = NonNullable<ReturnType<typeof namedSchema>>
 
-/** A schema's id is as long as this at least. */
-const SHORTEST = 5
+/** Java's serializer writes a long with so many bytes. A small one begins like the id of a schema. */
+const LONG_SIZE = 8
+const MAX_UNKNOWN = 10_000
 
-/** Reads keys and values: JSON, texts, and the formats of a schema registry. */
+/** Reads keys and values: JSON, strings, bytes, and the formats of a schema registry. */
 export class RecordReader {
   readonly #registry: RegistryClient
+  readonly #readsKeys: boolean
+  /** The registry has not given these schemas, and the bytes may have none. */
+  readonly #unknown = new Set<string>()
 
-  constructor(registry: RegistryClient) {
+  /** Most queries do not look into keys, and then these need no registry. */
+  constructor(registry: RegistryClient, query: string) {
     this.#registry = registry
+    this.#readsKeys = query.includes('_key')
   }
 
-  async row({ key, value, timestamp, partition, offset, headers }: ConsumerRecord): Promise<Row> {
+  async row(
+    record: Pick<ConsumerRecord, 'key' | 'value' | 'timestamp' | 'partition' | 'offset' | 'headers'>,
+  ): Promise<Row> {
+    const { key, value, timestamp, partition, offset, headers } = record
     return {
-      key: key && (await this.key(key, headers)),
+      id: key && key.toString('latin1'),
+      key: key && this.#readsKeys ? await this.#key(key, headers) : null,
       value: value && (await this.value(value, headers)),
       time: timestamp,
       partition,
@@ -29,38 +42,55 @@ export class RecordReader {
     }
   }
 
-  /** Only schemas take time. So the result is not always a promise. */
-  value(bytes: Buffer, headers: RecordHeaders = {}): Value | Promise<Value> {
-    return hasSchema(bytes, 'value', headers) ? this.#decoded(bytes, 'value', headers) : jsonOrText(bytes.toString())
-  }
-
-  key(bytes: Buffer, headers: RecordHeaders = {}): string | Promise<string> {
-    if (!hasSchema(bytes, 'key', headers)) return bytes.toString()
-    return this.#decoded(bytes, 'key', headers).then(asText)
-  }
-
-  async #decoded(bytes: Buffer, part: Part, headers: RecordHeaders): Promise<Value> {
+  async value(bytes: Buffer, headers: RecordHeaders): Promise<Value> {
+    const named = nameIn(bytes, 'value', headers)
+    const value = named === null ? undefined : await this.#decoded(named, bytes.length === LONG_SIZE)
+    if (value !== undefined) return value
+    const text = stringOrBytes(bytes)
     try {
-      const framed = await unframe(this.#registry, bytes, part, headers)
-      if (framed === null) return bytes.toString()
-      if (framed.known.schemaType === 'JSON') return valueOf(framed.data.toString())
-      const value = decoded(framed)
-      return typeof value === 'string' ? value : valueOf(readableText(value))
+      return typeof text === 'string' ? valueOf(text) : text
     } catch (error) {
-      if (!(error instanceof SchemaError)) throw error
-      throw new SqlError(`the record has a schema, but ${error.message}. Name the registry with --registry URL`)
+      if (error instanceof SyntaxError) return text
+      throw new SqlError((error as Error).message)
+    }
+  }
+
+  async #key(bytes: Buffer, headers: RecordHeaders): Promise<Value> {
+    const named = nameIn(bytes, 'key', headers)
+    const value = named === null ? undefined : await this.#decoded(named, true)
+    return value === undefined ? stringOrBytes(bytes) : value === null ? null : asText(value)
+  }
+
+  /** With `mayBeBinary`, it returns undefined if the bytes only look as if they had a schema. */
+  async #decoded(named: Named, mayBeBinary: boolean): Promise<Value | undefined> {
+    const name = JSON.stringify(named.frame.schema)
+    const isDoubtful = mayBeBinary && !named.isInHeader
+    if (isDoubtful && this.#unknown.has(name)) return undefined
+    try {
+      const whole = framed(named, await this.#registry.schema(named.frame.schema))
+      if (isDoubtful && whole.known.schemaType === 'AVRO' && mismatch(whole) !== null) return undefined
+      return decoded(whole, (kind, nanos) => new Time(kind, nanos)) as Value
+    } catch (error) {
+      if (!(error instanceof SchemaError)) {
+        if (isDoubtful) return undefined
+        throw new SqlError(`the record does not fit its schema: ${(error as Error).message}`)
+      }
+      if (!isDoubtful || (error.status !== 404 && named.bytes.length !== LONG_SIZE)) {
+        throw new SqlError(`the record has a schema, but ${error.message}. Name the registry with --registry URL`)
+      }
+      if (this.#unknown.size >= MAX_UNKNOWN) this.#unknown.clear()
+      this.#unknown.add(name)
+      return undefined
     }
   }
 }
 
-function hasSchema(bytes: Buffer, part: Part, headers: RecordHeaders): boolean {
-  return (bytes.length >= SHORTEST && bytes[0]! <= 1) || headers[`__${part}_schema_id`] !== undefined
+/** No schema has the id 0. */
+function nameIn(bytes: Buffer, part: Part, headers: RecordHeaders): Named | null {
+  const named = namedSchema(bytes, headers[headerName(part)])
+  return named !== null && 'id' in named.frame.schema && named.frame.schema.id === 0 ? null : named
 }
 
-function jsonOrText(text: string): Value {
-  try {
-    return valueOf(text)
-  } catch {
-    return text
-  }
+function stringOrBytes(bytes: Buffer): string | Buffer {
+  return isUtf8(bytes) && !bytes.includes(0) ? bytes.toString() : Buffer.from(bytes)
 }

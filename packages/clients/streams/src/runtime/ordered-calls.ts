@@ -1,3 +1,4 @@
+import { stringifyJson } from '@ottla/base'
 import type { Origin, StreamRecord } from '../record.ts'
 
 interface Call<T = unknown> {
@@ -119,5 +120,5 @@ export function isPromise<T>(value: T | Promise<T>): value is Promise<T> {
 /** Keys with the same content are the same key, also if they are objects. */
 export function identityOf(key: unknown): unknown {
   if (typeof key !== 'object' || key === null) return key
-  return Buffer.isBuffer(key) ? key.toString('latin1') : JSON.stringify(key)
+  return Buffer.isBuffer(key) ? key.toString('latin1') : stringifyJson(key)
 }

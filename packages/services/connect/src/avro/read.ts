@@ -1,6 +1,8 @@
 /** Avro as schemas and values of Connect, in the form of Confluent's AvroConverter. */
+
+import { Decimal } from '@ottla/base'
 import { type Avro, branchOf, fromDefault, type RecordType, type Union } from '@ottla/schema/avro'
-import { decimalToText, scaleOf } from '../data/decimal.ts'
+import { decimalToText, plainDecimal, scaleOf } from '../data/decimal.ts'
 import { LogicalType, optional, type Schema, type SchemaType, type Typed } from '../data/schema.ts'
 import { type Fields, MS_PER_DAY, mapOf } from '../data/values.ts'
 import { DataError } from '../errors.ts'
@@ -91,9 +93,12 @@ function record(type: RecordType, outer: readonly Avro[]): Typed {
 
 function union(type: Union, outer: readonly Avro[]): Typed {
   const branches = type.branches.filter(({ kind }) => kind !== 'null')
-  const parts = branches.map((branch) => ({
+  const fullNames = branches.map((branch) => ('name' in branch ? branch.name : branch.kind))
+  const shortNames = fullNames.map((name) => name.split('.').at(-1)!)
+  const names = new Set(shortNames).size === branches.length ? shortNames : fullNames
+  const parts = branches.map((branch, at) => ({
     branch,
-    name: 'name' in branch ? branch.name.split('.').at(-1)! : branch.kind,
+    name: names[at]!,
     ...typedAvro(branch, outer),
   }))
   const { schema, read }: Typed = (parts.length === 1 ? parts[0] : undefined) ?? {
@@ -103,8 +108,8 @@ function union(type: Union, outer: readonly Avro[]): Typed {
       fields: parts.map((part) => ({ name: part.name, schema: optional(part.schema) })),
     },
     read: (value) => {
-      const chosen = branchOf(type, value)
-      return Object.fromEntries(parts.map((part) => [part.name, part.branch === chosen ? part.read(value) : null]))
+      const [chosen, inner] = branchOf(type, value)
+      return Object.fromEntries(parts.map((part) => [part.name, part.branch === chosen ? part.read(inner) : null]))
     },
   }
   if (branches.length === type.branches.length) return { schema, read }
@@ -132,7 +137,9 @@ function annotationsOf({ props }: Avro, plainSchema: Schema): Partial<Schema> {
 
 function logical(schema: Schema): Typed['read'] | null {
   const { name } = schema
-  if (name === LogicalType.decimal) return (bytes) => decimalToText(bytes as Buffer, scaleOf(schema))
+  if (name === LogicalType.decimal) {
+    return (value) => (value instanceof Decimal ? plainDecimal(value) : decimalToText(value as Buffer, scaleOf(schema)))
+  }
   if (name === LogicalType.date) return (days) => new Date((days as number) * MS_PER_DAY)
   return name === LogicalType.time || name === LogicalType.timestamp ? (ms) => new Date(Number(ms)) : null
 }

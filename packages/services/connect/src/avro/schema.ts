@@ -4,6 +4,7 @@
  */
 import { decimalPrecision, scaleOf } from '../data/decimal.ts'
 import { LogicalType, type Schema, type SchemaType } from '../data/schema.ts'
+import type { Fields } from '../data/values.ts'
 import { hasTextKeys, toAvro, UNION } from './value.ts'
 
 type Json = Readonly<Record<string, unknown>>
@@ -121,6 +122,13 @@ function sizeOf(schema: Schema): Json {
 
 /** In Avro, the bytes of a default are a string with one character for each byte. */
 function defaultOf(schema: Schema): unknown {
+  if (schema.name === UNION) {
+    const branches = schema.fields!.map((field) => ({
+      ...field.schema,
+      default: (schema.default as Fields)[field.name],
+    }))
+    return defaultOf(branches.find((branch) => (branch.default ?? null) !== null) ?? branches[0]!)
+  }
   const value = toAvro(schema, schema.default)
   return value instanceof Uint8Array ? Buffer.from(value).toString('latin1') : value
 }

@@ -10,6 +10,16 @@ export function hasTextKeys({ keys }: Schema): boolean {
   return keys?.type === 'string' && keys.optional !== true
 }
 
+/** True if the plain value of this branch of a union could be taken for that of another one. */
+function needsName({ fields }: Schema, at: number): boolean {
+  const forms = fields!.map(({ schema: { type, name } }) => {
+    if (/^(?:int|float|double)/.test(type) || name === LogicalType.decimal) return 'number'
+    return type === 'struct' || type === 'map' ? 'object' : null
+  })
+  const isDecimal = fields![at]!.schema.name === LogicalType.decimal
+  return !isDecimal && forms[at] !== null && forms.filter((form) => form === forms[at]).length > 1
+}
+
 /**
  * The value in the form that the Avro schema of `schema` needs. With `keepsNull`, the default does not replace a null
  * that the schema allows.
@@ -30,7 +40,10 @@ export function toAvro(schema: Schema, given: unknown, keepsNull = false): unkno
         (field) =>
           [field.name, toAvro(field.schema, valueOf(fields, field.name, undefined, false), keepsNull)] as const,
       )
-      return name === UNION ? (entries.find(([, one]) => one !== null)?.[1] ?? null) : Object.fromEntries(entries)
+      if (name !== UNION) return Object.fromEntries(entries)
+      const at = entries.findIndex(([, one]) => one !== null)
+      if (at < 0) return null
+      return needsName(schema, at) ? Object.fromEntries([entries[at]!]) : entries[at]![1]
     }
     case 'array':
       return itemsOf(value).map((item) => toAvro(schema.items!, item, keepsNull))

@@ -1,6 +1,6 @@
 /** Values as JSON, in the form of Kafka's JsonConverter. */
-import { jsonNumber } from '@ottla/base'
-import { decimalToBytes, decimalToText, scaleOf } from '../data/decimal.ts'
+import { Decimal, jsonNumber } from '@ottla/base'
+import { decimalToBytes, decimalToText, plainDecimal, scaleOf } from '../data/decimal.ts'
 import { LogicalType, type Schema } from '../data/schema.ts'
 import { entriesOf, type Fields, fieldsOf, isFields, kindOf, MS_PER_DAY, msOf, valueOf } from '../data/values.ts'
 import { DataError } from '../errors.ts'
@@ -57,7 +57,7 @@ function plainToJson(value: unknown): unknown {
   // JSON has no such numbers. Apache Kafka writes them as strings, too.
   if (typeof value === 'number' && !Number.isFinite(value)) return String(value)
   if (typeof value === 'bigint') return jsonNumber(String(value))
-  if (typeof value !== 'object' || value === null) return value
+  if (typeof value !== 'object' || value === null || value instanceof Decimal) return value
   if (value instanceof Uint8Array) return Buffer.from(value.buffer, value.byteOffset, value.length).toString('base64')
   if (Array.isArray(value)) return value.map(plainToJson)
   if (value instanceof Date)
@@ -115,7 +115,7 @@ export function fromJson(schema: Schema | null, json: unknown, keepsNull = false
       return Buffer.from(json, 'base64')
     case 'float':
     case 'double':
-      return NOT_FINITE.has(json) ? Number(json) : scalar(schema, json, (value) => value)
+      return NOT_FINITE.has(json) || json instanceof Decimal ? Number(json) : scalar(schema, json, Number)
     default:
       return scalar(schema, json, (value) => value)
   }
@@ -133,7 +133,9 @@ function nullFromJson(schema: Schema | null): unknown {
 
 function logicalFromJson(schema: Schema, json: unknown): unknown {
   if (schema.name === LogicalType.decimal) {
-    if (typeof json !== 'string') return String(json)
+    if (json instanceof Decimal) return plainDecimal(json)
+    if (typeof json === 'number' || typeof json === 'bigint') return plainDecimal(Decimal.of(json))
+    if (typeof json !== 'string') throw new DataError(`a decimal must be a number or base64, and not ${kindOf(json)}`)
     return decimalToText(Buffer.from(json, 'base64'), scaleOf(schema))
   }
   const isTime = schema.name === LogicalType.time || schema.name === LogicalType.timestamp

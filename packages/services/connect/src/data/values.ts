@@ -1,3 +1,4 @@
+import { Decimal } from '@ottla/base'
 import { DataError } from '../errors.ts'
 import type { Schema } from './schema.ts'
 
@@ -8,7 +9,7 @@ export type Fields = Readonly<Record<string, unknown>>
 
 export function isFields(value: unknown): value is Fields {
   if (typeof value !== 'object' || value === null || Array.isArray(value)) return false
-  return !(value instanceof Uint8Array || value instanceof Date || value instanceof Map)
+  return !(value instanceof Uint8Array || value instanceof Date || value instanceof Map || value instanceof Decimal)
 }
 
 /** Throws unless `value` is an object. `purpose` says in the error what needs it. */
@@ -56,6 +57,7 @@ export function kindOf(value: unknown): string {
   if (Array.isArray(value)) return 'an array'
   if (value instanceof Uint8Array) return 'bytes'
   if (value instanceof Date) return 'a time'
+  if (value instanceof Decimal) return 'a number'
   return typeof value === 'object' ? 'an object' : `a ${typeof value}`
 }
 

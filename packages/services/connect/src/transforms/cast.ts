@@ -1,3 +1,4 @@
+import { Decimal } from '@ottla/base'
 import { list } from '../config/key.ts'
 import type { ConfigDef } from '../config/read.ts'
 import { exactNumber, textOf } from '../converters/simple.ts'
@@ -86,7 +87,7 @@ function schemaAs(schema: Schema, type: SchemaType): Schema {
 function valueAs(value: unknown, type: SchemaType, schema: Schema | null): unknown {
   if (value === null) return null
   if (type === 'string') return stringOf(value, schema)
-  const plain = value instanceof Date ? timeOf(value, schema) : value
+  const plain = value instanceof Date ? timeOf(value, schema) : value instanceof Decimal ? Number(value) : value
   if (
     typeof plain !== 'number' &&
     typeof plain !== 'bigint' &&

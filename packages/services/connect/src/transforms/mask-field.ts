@@ -1,3 +1,4 @@
+import { Decimal } from '@ottla/base'
 import { list, string } from '../config/key.ts'
 import type { ConfigDef } from '../config/read.ts'
 import { kindOf } from '../data/values.ts'
@@ -29,7 +30,7 @@ export const maskField: readonly TransformationType[] = onPart(
 function masked(value: unknown, replacement: string | null): unknown {
   if (value === null) return null
   if (typeof value === 'string') return replacement ?? ''
-  if (typeof value === 'number' || typeof value === 'bigint') {
+  if (typeof value === 'number' || typeof value === 'bigint' || value instanceof Decimal) {
     const number = Number(replacement ?? 0)
     if (Number.isNaN(number)) throw new DataError(`a number cannot become ${JSON.stringify(replacement)}`)
     return number

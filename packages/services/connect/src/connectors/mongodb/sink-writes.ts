@@ -1,5 +1,7 @@
 /** Decides how a record changes a collection. All functions throw a DataError. */
+
 import { randomUUID } from 'node:crypto'
+import { Decimal } from '@ottla/base'
 import type { AnyBulkWriteOperation, Document } from 'mongodb'
 import type { SinkRecord } from '../../connector.ts'
 import { fieldOf, LogicalType, type Schema } from '../../data/schema.ts'
@@ -142,7 +144,8 @@ function documentOf(driver: Driver, value: unknown, schema: Schema | null, part:
 
 function bsonOf(driver: Driver, value: unknown, schema: Schema | undefined): unknown {
   if ((value ?? null) === null) return null
-  if (schema?.name === LogicalType.decimal) return driver.Decimal128.fromString(value as string)
+  if (schema?.name === LogicalType.decimal || value instanceof Decimal)
+    return driver.Decimal128.fromString(String(value as string))
   if (typeof value === 'bigint') return driver.Long.fromBigInt(value)
   if (typeof value === 'number') {
     const type = schema?.type ?? (Number.isSafeInteger(value) ? 'int64' : 'double')

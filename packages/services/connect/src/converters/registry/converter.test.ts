@@ -25,7 +25,9 @@ async function startRegistry(...schemas: object[]): Promise<Registry> {
       const { method, url = '', headers } = request
       registry.asked.push(`${method} ${url} ${atob(headers.authorization?.slice('Basic '.length) ?? '')}`.trim())
       if (method === 'POST') schemas.push(JSON.parse(Buffer.concat(chunks).toString()) as object)
-      const answer = url.startsWith('/schemas') ? schemas[Number(url.split('/').at(-1)) - 1] : { id: schemas.length }
+      const answer = url.startsWith('/schemas')
+        ? schemas[Number(url.split('/').at(-1)) - 1]
+        : { id: schemas.length, ...schemas.at(-1) }
       response.writeHead(registry.status).end(JSON.stringify(answer ?? {}))
     })
   })
@@ -94,7 +96,11 @@ describe.each([AVRO, JSON_SCHEMA, PROTOBUF])('%s', (name) => {
     const types = (of: typeof schema): unknown => of!.fields!.map((field) => [field.name, field.schema.type])
     expect(types(schema)).toEqual(types(SCHEMA))
     if (name !== PROTOBUF) expect(schema).toEqual(SCHEMA)
-    expect(asked).toEqual(['POST /subjects/t-value/versions', 'GET /schemas/ids/1'])
+    expect(asked).toEqual([
+      'POST /subjects/t-value/versions',
+      'GET /schemas/ids/1',
+      'GET /subjects/t-value/versions/latest',
+    ])
   })
 
   it('writes a single text as a key', async () => {

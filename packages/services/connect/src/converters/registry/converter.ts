@@ -82,7 +82,9 @@ export class RegistryConverter implements Converter {
   }
 
   async #writer(client: RegistryClient, topic: string, schema: Schema): Promise<Write> {
-    const id = await this.#idOf(client, subjectOf(this.#config, this.#part, topic, schema), schema)
+    const subject = subjectOf(this.#config, this.#part, topic, schema)
+    const id = await this.#idOf(client, subject, schema)
+    await client.refuseRules(subject, id)
     const known = await client.byId(id)
     this.#checkType(known)
     const { indexes, encode } = this.#format.writer(schema, known)

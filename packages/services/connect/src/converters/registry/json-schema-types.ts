@@ -83,7 +83,7 @@ function schemaAt(document: JsonDocument, json: unknown, outer: readonly unknown
   const inner = (part: unknown): Schema => schemaAt(document, part, [...outer, json])
   const { $ref, type } = json
   if (typeof $ref === 'string') {
-    const found = document.find($ref)
+    const found = document.find($ref, json)
     return schemaAt(found.document, found.schema, [...outer, json])
   }
   const choices = Array.isArray(type)

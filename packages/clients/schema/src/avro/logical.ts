@@ -1,0 +1,40 @@
+/** Avro's logical types. As the specification says, one with wrong attributes counts as its plain type. */
+import { type TimeKind } from '../times.ts'
+import type { Avro } from './types.ts'
+
+/** null if the type is no decimal. */
+export function decimalOf({ kind, props }: Avro): { readonly precision: number; readonly scale: number } | null {
+  if (props['logicalType'] !== 'decimal' || (kind !== 'bytes' && kind !== 'fixed')) return null
+  const { precision, scale = 0 } = props as { readonly precision: number; readonly scale?: number }
+  const isValid = Number.isInteger(precision) && Number.isInteger(scale) && precision > 0
+  return isValid && scale >= 0 && scale <= precision ? { precision, scale } : null
+}
+
+type TimeUnit = readonly [kind: TimeKind, nanos: bigint]
+
+const [MICRO, MILLI, DAY] = [1000n, 1_000_000n, 86_400_000_000_000n]
+
+/** Debezium names its types with `connect.name`. */
+const TIMES: ReadonlyMap<unknown, TimeUnit> = new Map<unknown, TimeUnit>([
+  ['date', ['date', DAY]],
+  ['time-millis', ['time', MILLI]],
+  ['time-micros', ['time', MICRO]],
+  ['timestamp-millis', ['timestamp', MILLI]],
+  ['timestamp-micros', ['timestamp', MICRO]],
+  ['timestamp-nanos', ['timestamp', 1n]],
+  ['local-timestamp-millis', ['timestamp', MILLI]],
+  ['local-timestamp-micros', ['timestamp', MICRO]],
+  ['local-timestamp-nanos', ['timestamp', 1n]],
+  ['io.debezium.time.Date', ['date', DAY]],
+  ['io.debezium.time.Time', ['time', MILLI]],
+  ['io.debezium.time.MicroTime', ['time', MICRO]],
+  ['io.debezium.time.NanoTime', ['time', 1n]],
+  ['io.debezium.time.Timestamp', ['timestamp', MILLI]],
+  ['io.debezium.time.MicroTimestamp', ['timestamp', MICRO]],
+  ['io.debezium.time.NanoTimestamp', ['timestamp', 1n]],
+])
+
+/** What an int or a long counts. null if it is no time. */
+export function timeUnitOf({ props }: Avro): TimeUnit | null {
+  return TIMES.get(props['logicalType']) ?? TIMES.get(props['connect.name']) ?? null
+}

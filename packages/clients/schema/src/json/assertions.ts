@@ -1,0 +1,139 @@
+/** The keywords that look at a value without another schema. Numbers are compared with all their digits. */
+import { Decimal, jsonNumberText } from '@ottla/base'
+import { isObject, type JsonObject, numberOf } from '../json-text.ts'
+import { STEP, spend } from '../work.ts'
+import { matches } from './pattern.ts'
+
+/** Returns what is wrong, as the end of a sentence about the value, or null. */
+export function brokenAssertion(keywords: JsonObject, value: unknown): string | null {
+  for (const name in keywords) {
+    const broken = ASSERTIONS.get(name)?.(value, keywords[name] as never, keywords) ?? null
+    if (broken !== null) return broken
+  }
+  return null
+}
+
+type Assertion = (value: unknown, wanted: never, keywords: JsonObject) => string | null
+
+const isNumber = (value: unknown): boolean =>
+  typeof value === 'bigint' || value instanceof Decimal || numberOf(value) !== null
+
+function exact(value: unknown): Decimal {
+  const decimal = Decimal.of(jsonNumberText(value) ?? (value as number | bigint | Decimal))
+  spend(STEP * (Math.abs(decimal.scale) / 50 + decimal.unscaled.toString(16).length))
+  return decimal
+}
+
+function compared(value: unknown, limit: unknown): number {
+  return typeof value === 'number' && typeof limit === 'number' ? value - limit : exact(value).compare(exact(limit))
+}
+
+function hasType(type: string, value: unknown): boolean {
+  if (type === 'null') return value === null
+  if (type === 'array') return Array.isArray(value)
+  if (type === 'object') return isObject(value)
+  if (type === 'number') return isNumber(value)
+  if (type !== 'integer') return typeof value === type
+  return typeof value === 'number' ? Number.isInteger(value) : isNumber(value) && exact(value).isInteger
+}
+
+/** The same string for values that JSON Schema calls equal, such as 1 and 1.0. */
+function identity(value: unknown): string {
+  spend(STEP + (typeof value === 'string' ? value.length : 0))
+  if (Array.isArray(value)) return `[${value.map(identity).join()}]`
+  if (isObject(value)) {
+    const entries = Object.entries(value).map(([name, one]) => `${identity(name)}:${identity(one)}`)
+    return `{${entries.sort().join()}}`
+  }
+  if (Number.isSafeInteger(value) || !isNumber(value)) return JSON.stringify(value)
+  const decimal = exact(value).trimmed()
+  return String(decimal.withScale(Math.max(decimal.scale, 0)))
+}
+
+const identities = new WeakMap<readonly unknown[], ReadonlySet<string>>()
+
+function oneOf(value: unknown, allowed: readonly unknown[]): string | null {
+  const known = identities.get(allowed) ?? new Set(allowed.map(identity))
+  identities.set(allowed, known)
+  return known.has(identity(value)) ? null : `is not one of ${allowed.slice(0, 20).map(identity).join(', ')}`
+}
+
+/** In draft 4, `exclusiveMaximum` is true or false, and changes the meaning of `maximum`. */
+function bound(name: string, sign: number, exclusive: string | null): [string, Assertion] {
+  const check = (value: unknown, limit: unknown, keywords: JsonObject): string | null => {
+    if (!isNumber(value) || typeof limit === 'boolean') return null
+    const beyond = sign * compared(value, limit)
+    const isBroken = beyond > 0 || (beyond === 0 && (exclusive === null || keywords[exclusive] === true))
+    return isBroken ? `breaks ${name} ${identity(limit)}` : null
+  }
+  return [name, check]
+}
+
+function sizes(what: string, sizeOf: (value: unknown) => number | null): [string, Assertion][] {
+  return (['max', 'min'] as const).map((side) => [
+    side + what,
+    (value, limit) => {
+      const [size, wanted] = [sizeOf(value), numberOf(limit)!]
+      spend(size ?? 0)
+      return size !== null && (side === 'max' ? size > wanted : size < wanted)
+        ? `breaks ${side}${what} ${wanted}`
+        : null
+    },
+  ])
+}
+
+function required(value: unknown, names: readonly string[]): string | null {
+  spend(names.length)
+  const missing = isObject(value) ? names.find((name) => !Object.hasOwn(value, name)) : undefined
+  return missing === undefined ? null : `has no "${missing}"`
+}
+
+function dependent(value: unknown, all: JsonObject): string | null {
+  const entries = isObject(value) ? Object.entries(all) : []
+  spend(STEP * entries.length)
+  const needed = entries.filter(([name, needs]) => Array.isArray(needs) && Object.hasOwn(value as object, name))
+  return required(
+    value,
+    needed.flatMap(([, needs]) => needs as string[]),
+  )
+}
+
+const ASSERTIONS: ReadonlyMap<string, Assertion> = new Map<string, Assertion>([
+  [
+    'type',
+    (value, type: string | string[]) => {
+      const types = typeof type === 'string' ? [type] : type
+      spend(types.length)
+      return types.some((one) => hasType(one, value)) ? null : `must have the type ${types.slice(0, 7).join(' or ')}`
+    },
+  ],
+  ['enum', oneOf],
+  ['const', (value, only) => oneOf(value, [only])],
+  bound('maximum', 1, 'exclusiveMaximum'),
+  bound('minimum', -1, 'exclusiveMinimum'),
+  bound('exclusiveMaximum', 1, null),
+  bound('exclusiveMinimum', -1, null),
+  [
+    'multipleOf',
+    (value, factor) =>
+      isNumber(value) && exact(value).remainder(exact(factor)).unscaled !== 0n
+        ? `breaks multipleOf ${identity(factor)}`
+        : null,
+  ],
+  ...sizes('Length', (value) => (typeof value === 'string' ? Array.from(value).length : null)),
+  ...sizes('Items', (value) => (Array.isArray(value) ? value.length : null)),
+  ...sizes('Properties', (value) => (isObject(value) ? Object.keys(value).length : null)),
+  [
+    'pattern',
+    (value, pattern: string) =>
+      typeof value === 'string' && !matches(pattern, value) ? `does not match ${pattern}` : null,
+  ],
+  [
+    'uniqueItems',
+    (value, isOn: boolean) =>
+      isOn && Array.isArray(value) && new Set(value.map(identity)).size < value.length ? 'has an item twice' : null,
+  ],
+  ['required', required],
+  ['dependentRequired', dependent],
+  ['dependencies', dependent],
+])

@@ -1,0 +1,114 @@
+/** The keywords of JSON Schema from draft 4 to 2020-12: the form of their values, and the drafts that have them. */
+import { isObject, type JsonObject, numberOf } from '../json-text.ts'
+
+/** 4, 6, 7, 2019 or 2020. null if a schema names none: it has the keywords of all drafts, and the `$ref` of draft 7. */
+export type Draft = number | null
+
+const DRAFTS: Readonly<Record<string, number>> = {
+  'draft-04': 4,
+  'draft-06': 6,
+  'draft-07': 7,
+  'draft/2019-09': 2019,
+  'draft/2020-12': 2020,
+}
+
+/** null also if `$schema` names another meta-schema. */
+export function draftOf(uri: string): Draft {
+  const [, name = ''] = /^https?:\/\/json-schema\.org\/(draft[-/][\d-]+)\/schema#?$/.exec(uri) ?? []
+  return DRAFTS[name] ?? null
+}
+
+const isSchema = (value: unknown): boolean => typeof value === 'boolean' || isObject(value)
+const isString = (value: unknown): boolean => typeof value === 'string'
+const listOf = (is: (one: unknown) => boolean) => (value: unknown) => Array.isArray(value) && value.every(is)
+const mapOf = (is: (one: unknown) => boolean) => (value: unknown) => isObject(value) && Object.values(value).every(is)
+
+const FORMS = {
+  'a schema': isSchema,
+  'a list of schemas': listOf(isSchema),
+  'a schema or a list of schemas': (value) => isSchema(value) || listOf(isSchema)(value),
+  'an object with schemas': mapOf(isSchema),
+  'an object with schemas or lists of strings': mapOf((one) => isSchema(one) || listOf(isString)(one)),
+  'an object with lists of strings': mapOf(listOf(isString)),
+  'a list of strings': listOf(isString),
+  'a string or a list of strings': (value) => isString(value) || listOf(isString)(value),
+  'a list': Array.isArray,
+  'a string': isString,
+  'a number': (value) => numberOf(value) !== null,
+  'a number above 0': (value) => (numberOf(value) ?? 0) > 0,
+  'a number or a boolean': (value) => numberOf(value) !== null || typeof value === 'boolean',
+  'a boolean': (value) => typeof value === 'boolean',
+  anything: () => true,
+} satisfies Record<string, (value: unknown) => boolean>
+
+interface Keyword {
+  readonly form: keyof typeof FORMS
+  readonly first: number
+  readonly last: number
+}
+
+const keywords = (names: string, form: Keyword['form'], first = 4, last = 2020): [string, Keyword][] =>
+  names.split(' ').map((name) => [name, { form, first, last }])
+
+const KEYWORDS: ReadonlyMap<string, Keyword> = new Map([
+  ...keywords('$ref pattern', 'a string'),
+  ...keywords('$recursiveRef', 'a string', 2019, 2019),
+  ...keywords('$dynamicRef', 'a string', 2020),
+  ...keywords('type', 'a string or a list of strings'),
+  ...keywords('enum', 'a list'),
+  ...keywords('const', 'anything', 6),
+  ...keywords('maximum minimum maxLength minLength maxItems minItems maxProperties minProperties', 'a number'),
+  ...keywords('exclusiveMaximum exclusiveMinimum', 'a number or a boolean'),
+  ...keywords('multipleOf', 'a number above 0'),
+  ...keywords('maxContains minContains', 'a number', 2019),
+  ...keywords('uniqueItems', 'a boolean'),
+  ...keywords('required', 'a list of strings'),
+  ...keywords('allOf anyOf oneOf', 'a list of schemas'),
+  ...keywords('prefixItems', 'a list of schemas', 2020),
+  ...keywords('items', 'a schema or a list of schemas'),
+  ...keywords('not additionalItems additionalProperties', 'a schema'),
+  ...keywords('contains propertyNames', 'a schema', 6),
+  ...keywords('if then else', 'a schema', 7),
+  ...keywords('unevaluatedItems unevaluatedProperties', 'a schema', 2019),
+  ...keywords('properties patternProperties', 'an object with schemas'),
+  ...keywords('dependentSchemas', 'an object with schemas', 2019),
+  ...keywords('dependentRequired', 'an object with lists of strings', 2019),
+  ...keywords('dependencies', 'an object with schemas or lists of strings'),
+  ...keywords('divisibleBy extends disallow', 'anything', 3, 3),
+])
+
+export interface Conditions {
+  /** The keywords that restrict values. All others are annotations, such as `title` and `format`. */
+  readonly keywords: JsonObject
+  /** Why other keywords of the schema cannot be checked. */
+  readonly problems: readonly string[]
+}
+
+export function conditionsOf(schema: JsonObject, draft: Draft): Conditions {
+  const problems: string[] = []
+  const entries = isOnlyReference(schema, draft) ? [['$ref', schema['$ref']] as const] : Object.entries(schema)
+  const usable = entries.filter(([name, value]) => {
+    const keyword = KEYWORDS.get(name)
+    if (keyword === undefined) return false
+    const isInDraft = keyword.last >= (draft ?? 4) && keyword.first <= (draft ?? 2020)
+    if (!isInDraft) problems.push(`"${name}" belongs to another draft. Remove it, or change "$schema"`)
+    else if (!FORMS[keyword.form](value)) problems.push(`"${name}" must be ${keyword.form}`)
+    else return true
+    return false
+  })
+  return { keywords: Object.fromEntries(usable), problems }
+}
+
+/** Up to draft 7, the keywords beside `$ref` do not count. */
+export function isOnlyReference(schema: JsonObject, draft: Draft): boolean {
+  return typeof schema['$ref'] === 'string' && (draft ?? 7) <= 7
+}
+
+/** The schemas in the keywords of a schema, without its definitions. */
+export function innerSchemas(schema: JsonObject): JsonObject[] {
+  return Object.entries(schema).flatMap(([name, value]) => {
+    const form = KEYWORDS.get(name)?.form ?? ''
+    if (!form.includes('schema')) return []
+    return (form.startsWith('an object') && isObject(value) ? Object.values(value) : [value].flat()).filter(isObject)
+  })
+}

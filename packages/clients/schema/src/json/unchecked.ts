@@ -1,0 +1,29 @@
+import { SchemaError } from '../format.ts'
+import { isObject } from '../json-text.ts'
+import type { JsonDocument } from './document.ts'
+import { innerSchemas } from './keywords.ts'
+import { matches } from './pattern.ts'
+
+/** Says why a check would miss a condition of the schema. null if it would not. */
+export function uncheckedKeyword(document: JsonDocument): string | null {
+  const reached = new Set([document.root].filter(isObject))
+  try {
+    for (const schema of reached) {
+      const { keywords, problems, resource } = document.placeOf(schema)
+      if (problems.length > 0) return problems[0]!
+      const { pattern, patternProperties = {}, $ref, $dynamicRef, $recursiveRef } = keywords
+      for (const one of [pattern, ...Object.keys(patternProperties as object)]) {
+        if (typeof one === 'string') matches(one, '')
+      }
+      const references = [$ref, $dynamicRef, $recursiveRef].filter((one) => typeof one === 'string')
+      const targets = references.map((one) => document.find(one, schema).schema)
+      // A dynamic reference may lead to any anchor.
+      const anchors = schema === resource.root ? [...resource.anchors.values()] : []
+      for (const inner of [...innerSchemas(keywords), ...targets.filter(isObject), ...anchors]) reached.add(inner)
+    }
+    return null
+  } catch (error) {
+    if (error instanceof SchemaError) return error.message
+    throw error
+  }
+}

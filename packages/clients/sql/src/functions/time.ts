@@ -1,0 +1,91 @@
+/** The types for times. They count nanoseconds, so no format loses digits. */
+import type { TimeKind } from '@ottla/schema'
+import { SqlError } from '../errors.ts'
+
+export const NANOS_PER_MS = 1_000_000n
+const NANOS_PER_DAY = 86_400_000n * NANOS_PER_MS
+/** The range of a Date. */
+const MAX_MS = 8.64e15
+
+const modulo = (nanos: bigint, unit: bigint): bigint => ((nanos % unit) + unit) % unit
+
+export class Time {
+  readonly kind: TimeKind
+  /** Since 1970 in UTC. For the kind `time`: since midnight. */
+  readonly nanos: bigint
+
+  constructor(kind: TimeKind, nanos: bigint) {
+    this.kind = kind
+    this.nanos = nanos
+  }
+
+  static ofMs(ms: number): Time {
+    const whole = Math.floor(ms)
+    return new Time('timestamp', BigInt(whole) * NANOS_PER_MS + BigInt(Math.round((ms - whole) * 1000)) * 1000n)
+  }
+
+  /** Whole ms, rounded down. */
+  get ms(): number {
+    return Number((this.nanos - modulo(this.nanos, NANOS_PER_MS)) / NANOS_PER_MS)
+  }
+
+  /** Throws SqlError if the time is beyond the year 275760. */
+  get date(): Date {
+    if (Math.abs(this.ms) > MAX_MS) throw new SqlError(`the time ${this.toString()} has no date`)
+    return new Date(this.ms)
+  }
+
+  as(kind: TimeKind): Time {
+    const ofDay = modulo(this.nanos, NANOS_PER_DAY)
+    return new Time(kind, kind === 'date' ? this.nanos - ofDay : kind === 'time' ? ofDay : this.nanos)
+  }
+
+  /** ISO 8601 with 3, 6 or 9 digits for the fraction. Databases store `infinity` as the largest integer. */
+  toString(): string {
+    if (Math.abs(this.ms) > MAX_MS) return this.nanos < 0n ? '-infinity' : 'infinity'
+    const [day, clock] = new Date(this.ms).toISOString().slice(0, -1).split('T')
+    if (this.kind === 'date') return day!
+    const rest = String(modulo(this.nanos, NANOS_PER_MS))
+      .padStart(6, '0')
+      .replace(/(?:000)+$/, '')
+    return this.kind === 'time' ? clock + rest : `${day}T${clock}${rest}Z`
+  }
+
+  toJSON(): string {
+    return this.toString()
+  }
+}
+
+const CLOCK = /^([01]\d|2[0-3]):([0-5]\d)(?::([0-5]\d)(?:[.,](\d{1,9})\d*)?)?$/
+const TIMESTAMP = /^(\d{4}-\d\d)(-\d\d)?(?:[T ]([\d:.,]{5,40}) ?(?:Z|UTC|([+-])(\d\d)(?::?(\d\d))?)?)?$/i
+
+/** Reads a date, a timestamp or a time of day in ISO 8601. Without a time zone, it is in UTC. */
+export function parseTime(text: string): Time | null {
+  const [, month, day = '-01', clock, sign, hours = '0', minutes = '0'] = TIMESTAMP.exec(text) ?? []
+  if (month === undefined) return timeOfDay(text)
+  const midnight = new Date(month + day)
+  // Date turns February 30 into a day in March.
+  if (midnight.getUTCDate() !== Number(day.slice(1))) return null
+  const nanos = BigInt(midnight.getTime()) * NANOS_PER_MS
+  if (clock === undefined) return new Time('date', nanos)
+  const offsetMs = (sign === '-' ? -60_000 : 60_000) * (Number(hours) * 60 + Number(minutes))
+  const ofDay = timeOfDay(clock)
+  return ofDay && new Time('timestamp', nanos + ofDay.nanos - BigInt(offsetMs) * NANOS_PER_MS)
+}
+
+function timeOfDay(text: string): Time | null {
+  const [, hours, minutes, seconds = '0', fraction = ''] = CLOCK.exec(text) ?? []
+  if (hours === undefined) return null
+  const whole = Number(hours) * 3600 + Number(minutes) * 60 + Number(seconds)
+  return new Time('time', BigInt(whole) * 1000n * NANOS_PER_MS + BigInt(fraction.padEnd(9, '0')))
+}
+
+/** Takes a time, a string for `parseTime`, or ms since 1970. null if it is none of them. */
+export function timeOf(value: unknown): Time | null {
+  if (value instanceof Time) return value
+  if (typeof value === 'string') return parseTime(value)
+  if (typeof value === 'bigint' || Number.isInteger(value)) {
+    return new Time('timestamp', BigInt(value as number | bigint) * NANOS_PER_MS)
+  }
+  return Number.isFinite(value) ? Time.ofMs(value as number) : null
+}

@@ -1,0 +1,63 @@
+import { Kafka } from '@ottla/client'
+import { RegistryClient } from '@ottla/schema'
+import { startKafka } from '@ottla/testing'
+import { beforeAll, expect, it, vi } from 'vitest'
+import { parse } from '../language/statements.ts'
+import type { Create } from '../language/syntax.ts'
+import type { JsonObject } from '../plan/row.ts'
+import { runCreate } from './persistent-query.ts'
+import { Query } from './query.ts'
+
+const registry = new RegistryClient('http://127.0.0.1:1')
+let kafka: Kafka
+beforeAll(async () => {
+  const server = await startKafka({ topics: ['numbers', 'members', 'loans'] })
+  kafka = new Kafka({ brokers: server.brokers })
+  return async () => {
+    await kafka.close()
+    await server.stop()
+  }
+})
+
+async function rowsOf(text: string): Promise<readonly JsonObject[]> {
+  const query = await Query.open(kafka, text, (parse(text) as Create).select, registry)
+  const rows: JsonObject[] = []
+  const view = { add: async (some: readonly JsonObject[]) => void rows.push(...some), caughtUp: async () => {} }
+  await query.run(view, { exit: true, signal: new AbortController().signal })
+  return query.table?.rows() ?? rows
+}
+
+it('keeps binary keys apart and unchanged', async () => {
+  const keys = ['000000c8', '000000c9', '00000000000000ca', '00000001000000cb']
+  const records = keys.map((hex, n) => ({ key: Buffer.from(hex, 'hex'), value: `{"n":${n}}` }))
+  await kafka.producer().sendBatch('numbers', records)
+  const rows = await rowsOf('select int_from_bytes(_key) as key from table numbers order by n')
+  expect(rows.map(({ key }) => key)).toEqual([200, 201, 202, 2 ** 32 + 203])
+
+  const [text, end, copied] = ['create stream copied as select * from numbers', new AbortController(), [] as string[]]
+  const onStart = (): void => {
+    const consumer = kafka.consumer({ topics: ['copied'], autoOffsetReset: 'earliest', signal: end.signal })
+    consumer.run({ eachRecord: ({ key }) => void copied.push(key!.toString('hex')) }).catch(() => {})
+  }
+  const running = runCreate(kafka, text, parse(text) as Create, { registry, signal: end.signal, onStart })
+  await Promise.race([running, vi.waitFor(() => expect(copied).toEqual(keys), { timeout: 30_000, interval: 20 })])
+  end.abort()
+  await running
+})
+
+it('joins only the rows that a table has now', async () => {
+  const member = (key: string | null, id: number, name: string) => ({ key, value: JSON.stringify({ id, name }) })
+  const changes = [
+    [member('a', 1, 'deleted'), { key: 'a', value: null }],
+    [member('b', 2, 'old id'), member('b', 3, 'new id')],
+    [member('c', 4, 'stays'), member('d', 4, 'leaves'), { key: 'd', value: null }],
+    [member(null, 5, 'no key'), member(null, 6, 'no key')],
+  ]
+  await kafka.producer().sendBatch('members', changes.flat())
+  await kafka.producer().sendBatch(
+    'loans',
+    [1, 2, 3, 4, 5].map((id) => ({ value: `{"member":${id}}` })),
+  )
+  const rows = await rowsOf('select m.name from loans l left join table members m on l.member = m.id')
+  expect(rows.map(({ name }) => name)).toEqual([null, null, 'new id', 'stays', 'no key'])
+})
