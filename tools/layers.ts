@@ -177,6 +177,7 @@ export const layers: Readonly<Record<string, Layer>> = {
       'io-sim',
       'testing',
     ),
+    tests: below('http', 'registry', 'streams'),
   },
   ottla: {
     level: 7,

@@ -14,7 +14,7 @@ export interface Input {
   readonly way: string
   readonly description: string
   /** Resolves when the node has responded or closed the connection, or when the sender gives up. Never rejects. */
-  send(target: Target): Promise<void>
+  readonly send: (target: Target) => Promise<void>
 }
 
 export type Generator = (random: SimRandom) => Input

@@ -69,7 +69,7 @@ function nameRealTopics(request: Struct, topic: string): void {
 function growableFields(request: Struct): [Struct, string][] {
   return structsIn(request).flatMap((struct) =>
     Object.entries(struct).flatMap(([field, value]): [Struct, string][] => {
-      if (field === 'unknownTags' || /Id$/.test(field)) return []
+      if (field === 'unknownTags' || field.endsWith('Id')) return []
       return (Array.isArray(value) || typeof value === 'string') && value.length > 0 ? [[struct, field]] : []
     }),
   )

@@ -57,8 +57,8 @@ export function string(): Serde<string> {
 }
 
 /**
- * A serde for JSON. It does not check that values have the type `T`. No number loses digits: an integer beyond 2^53 is a
- * bigint, and any other number that JavaScript cannot hold is a `Decimal`. Writing NaN or Infinity throws RangeError.
+ * A serde for JSON. It does not check that values have the type `T`. No number loses digits: an integer beyond 2^53 is
+ * a bigint, and any other number that JavaScript cannot hold is a `Decimal`. Writing NaN or Infinity throws RangeError.
  */
 export function json<T>(): Serde<T> {
   return {

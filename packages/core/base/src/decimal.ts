@@ -92,15 +92,18 @@ export class Decimal {
     return this.withScale(this.scale - zeros)
   }
 
+  /** The result has the larger scale of both. */
   plus(other: Decimal): Decimal {
     const [left, right, scale] = aligned(this, other)
     return new Decimal(left + right, scale)
   }
 
+  /** The result has the larger scale of both. */
   minus(other: Decimal): Decimal {
     return this.plus(new Decimal(-other.unscaled, other.scale))
   }
 
+  /** The scale of the result is the sum of both. */
   times(other: Decimal): Decimal {
     if (this.precision + other.precision > MAX_DIGITS) throw tooManyDigits()
     return new Decimal(this.unscaled * other.unscaled, this.scale + other.scale)
@@ -133,10 +136,12 @@ export class Decimal {
     return `${unscaled < 0n ? '-' : ''}${digits.slice(0, -scale)}.${digits.slice(-scale)}`
   }
 
+  /** The nearest number. */
   valueOf(): number {
     return Number(this.toString())
   }
 
+  /** A JSON number with all digits. Node.js 20 throws RangeError if a double cannot hold them. */
   toJSON(): unknown {
     return jsonNumber(this.toString())
   }

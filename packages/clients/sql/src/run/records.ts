@@ -1,4 +1,3 @@
-import { isUtf8 } from 'node:buffer'
 import type { ConsumerRecord, RecordHeaders } from '@ottla/client'
 import { decoded, framed, headerName, mismatch, namedSchema, type RegistryClient, SchemaError } from '@ottla/schema'
 import { SqlError } from '../errors.ts'
@@ -92,5 +91,7 @@ function nameIn(bytes: Buffer, part: Part, headers: RecordHeaders): Named | null
 }
 
 function stringOrBytes(bytes: Buffer): string | Buffer {
-  return isUtf8(bytes) && !bytes.includes(0) ? bytes.toString() : Buffer.from(bytes)
+  const text = bytes.toString()
+  const isUtf8 = !text.includes('\uFFFD') || Buffer.from(text).equals(bytes)
+  return isUtf8 && !bytes.includes(0) ? text : Buffer.from(bytes)
 }
