@@ -1,6 +1,7 @@
 /**
  * The parts of the client that other packages of Ottla build on. They are not published, and may change at any time.
  */
+export { parseJaas } from '@ottla/net'
 export {
   checkHealth,
   controllersAmong,

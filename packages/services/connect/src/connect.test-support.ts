@@ -4,7 +4,7 @@ import { createServer } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import type { Logger } from '@ottla/base'
+import { type Logger, LogLevels } from '@ottla/base'
 import { Kafka } from '@ottla/client'
 import { listenerOf } from '@ottla/http'
 import { startKafka } from '@ottla/testing'
@@ -39,6 +39,7 @@ export async function startConnect(settings: Props = {}, others: readonly Connec
   const logger: Logger = {
     log: (level, ...rest) => void (/warn|error/.test(level) && log.push(JSON.stringify(rest))),
     enabled: () => false,
+    levels: new LogLevels('info'),
     child: () => logger,
   }
   const kafka = new Kafka({ brokers: broker.brokers, logger })

@@ -8,8 +8,16 @@ import { connectors } from './connectors/index.ts'
 import { converters } from './converters/types.ts'
 import { transformations } from './transforms/index.ts'
 import { predicates } from './transforms/predicates.ts'
-import { commonConfig, otherCommonSettings, sinkConfig, sourceConfig } from './worker/connector-config.ts'
+import { clients } from './worker/client-settings.ts'
+import {
+  commonConfig,
+  otherCommonSettings,
+  otherSourceSettings,
+  sinkConfig,
+  sourceConfig,
+} from './worker/connector-config.ts'
 import { otherWorkerSettings, workerConfig } from './worker/settings.ts'
+import { defaultGroup, topicGroup } from './worker/topic-creation.ts'
 
 const COMMAND = 'npx vitest run --project=quick settings-page --update'
 
@@ -19,6 +27,9 @@ const HEAD = `# The settings of Connect
 
 Each setting of an original is implemented, has no effect on data, or is refused with a reason. A setting that is not on this page causes a warning with the nearest known name.
 A \`*\` in a name stands for any characters. [Connect](connect.md) explains how to use the settings.`
+
+const CLIENTS =
+  'In the file of the worker, write `producer.NAME`. A connector replaces that with `producer.override.NAME`. The same is true for `consumer` and `admin`.'
 
 const code = (text: string): string => `\`${text.replaceAll('\n', '\\n')}\``
 const row = (cells: readonly string[]): string => `| ${cells.map((cell) => cell.replaceAll('|', '\\|')).join(' | ')} |`
@@ -51,7 +62,7 @@ function tables(config: ConfigDef, others: readonly OtherSettings[] = []): strin
 }
 
 /** Plugins with the same settings share their tables. */
-function chapter(title: string, plugins: readonly Plugin[]): string[] {
+function chapter(title: string, plugins: readonly Plugin[], ...notes: readonly string[]): string[] {
   const byTables = new Map<string, Plugin[]>()
   for (const plugin of plugins) {
     const text = tables(plugin.config, plugin.otherSettings).join('\n\n')
@@ -61,7 +72,7 @@ function chapter(title: string, plugins: readonly Plugin[]): string[] {
     const names = new Set(same.map((one) => shortName(one.class).replace(/\$.*/, '')))
     return [`### ${[...names].join(', ')}`, same.map((one) => code(one.class)).join(', '), text]
   })
-  return [`## ${title}`, ...parts.flat()]
+  return [`## ${title}`, ...notes, ...parts.flat()]
 }
 
 function withoutCommon(config: ConfigDef): ConfigDef {
@@ -76,9 +87,11 @@ it(`the page with the settings is current. If not, run: ${COMMAND}`, async () =>
     '## All connectors',
     ...tables(commonConfig, otherCommonSettings),
     '### Sources',
-    ...tables(withoutCommon(sourceConfig)),
+    ...tables(withoutCommon(sourceConfig), otherSourceSettings),
     '### Sinks',
     ...tables(withoutCommon(sinkConfig)),
+    ...chapter('New topics of a source', [defaultGroup, topicGroup]),
+    ...chapter('The clients of a task', Object.values(clients), CLIENTS),
     ...chapter('Connectors', connectors),
     ...chapter('Converters', converters),
     ...chapter('Transformations', transformations),

@@ -467,6 +467,8 @@ export interface ConnectorRow {
   /** Why it has failed. */
   readonly reason: string | null
   readonly topics: readonly string[]
+  /** The consumer group of a sink. */
+  readonly group: string | null
   /** Records per second. */
   readonly perSecond: number | null
   /** Records that a sink has not read yet. */

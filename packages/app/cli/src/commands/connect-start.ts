@@ -47,6 +47,7 @@ export async function connectStart(options: ConnectStartOptions): Promise<void> 
   const service = await startConnect({
     host,
     advertisedHost: all.get('rest.advertised.host.name'),
+    advertisedPort: portOf(all.get('rest.advertised.port')),
     tls,
     port: wanted,
     connect: async () => new Kafka({ clientId: 'ottla-connect', logger: 'info', ...cluster }),
@@ -66,6 +67,12 @@ export async function connectStart(options: ConnectStartOptions): Promise<void> 
   } finally {
     await service.close()
   }
+}
+
+function portOf(text = ''): number | undefined {
+  if (/^[1-9]\d{0,4}$/.test(text)) return Number(text)
+  if (text === '') return undefined
+  throw new CliError(`rest.advertised.port=${text}: write the number of a port`, { exitCode: 2 })
 }
 
 /** The first one of Kafka's `listeners`, such as `http://:8083`. Without a host, it is only for this machine. */

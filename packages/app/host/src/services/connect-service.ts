@@ -13,6 +13,8 @@ export interface ConnectServerOptions {
   readonly port: number
   /** The name under which other workers know this one. Default: see `advertised`. */
   readonly advertisedHost?: string | undefined
+  /** Default: the port on which it listens. */
+  readonly advertisedPort?: number | undefined
   /** Missing: HTTP without TLS. */
   readonly tls?: LazyServiceOptions['tls']
   readonly connect: () => Promise<Kafka>
@@ -49,7 +51,10 @@ export async function openConnect(
       props,
       plugins,
       runsConnectors,
-      address: formatAddress({ host: options.advertisedHost ?? advertised(host), port }),
+      address: formatAddress({
+        host: options.advertisedHost ?? advertised(host),
+        port: options.advertisedPort ?? port,
+      }),
       hasTls: options.tls !== undefined,
       hasAuthentication: login !== null,
       resolve: (given) => resolveReferences(props, given),

@@ -11,6 +11,8 @@ export interface TopicLogOptions {
   readonly partitions?: number
   /** For a new topic. -1 means the default of the cluster. By default, up to 3 brokers have a copy. */
   readonly replicationFactor?: number
+  /** For a new topic. It is always compacted. */
+  readonly configs?: Readonly<Record<string, string>>
   /**
    * Called with each record that has a key. The records of a partition keep their order. If it throws, the record is
    * skipped with a warning: another program may have written it, and all other records must stay readable.
@@ -151,7 +153,8 @@ export async function prepareCompacted(
   const replicationFactor =
     options.replicationFactor ?? Math.min((await cluster.describe()).brokers.length, MAX_REPLICAS)
   try {
-    await topics.create({ name: topic, partitions, replicationFactor, configs: { 'cleanup.policy': 'compact' } })
+    const configs = { ...options.configs, 'cleanup.policy': 'compact' }
+    await topics.create({ name: topic, partitions, replicationFactor, configs })
     return
   } catch (error) {
     if (!(error instanceof KafkaError) || error.code !== 'TOPIC_ALREADY_EXISTS') throw error

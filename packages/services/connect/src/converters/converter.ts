@@ -12,6 +12,8 @@ export interface Converter {
 }
 
 export interface ConverterType extends Plugin {
+  /** Where the list of plugins offers it. Default: for records and for headers. */
+  readonly only?: 'records' | 'headers'
   /** `part` is what the converter is used for. */
   readonly make: (props: Props, part: 'key' | 'value') => Converter
 }

@@ -46,11 +46,9 @@ export const converters: readonly ConverterType[] = [
       })
     },
   },
-  avroConverter,
-  jsonSchemaConverter,
-  protobufConverter,
+  ...[avroConverter, jsonSchemaConverter, protobufConverter].map((one) => ({ ...one, only: 'records' as const })),
   simple('storage.StringConverter', stringConverter),
-  simple('storage.SimpleHeaderConverter', headerConverter),
+  { ...simple('storage.SimpleHeaderConverter', headerConverter), only: 'headers' },
   simple('converters.ByteArrayConverter', bytesConverter),
   simple('converters.LongConverter', int64),
   simple('converters.IntegerConverter', number('int32', 4, 'writeInt32BE', 'readInt32BE')),

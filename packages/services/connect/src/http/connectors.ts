@@ -7,8 +7,8 @@ import { settingsOf } from '../data/values.ts'
 import { ConfigError } from '../errors.ts'
 import type { ConfigRecord, TargetState } from '../worker/config-records.ts'
 import type { StoredConnector } from '../worker/config-store.ts'
-import { groupOf } from '../worker/sink-run.ts'
 import type { RunState, TaskNumber } from '../worker/status-store.ts'
+import { groupOf } from '../worker/task-clients.ts'
 import type { Worker } from '../worker/worker.ts'
 import { Offsets, type ShownOffset, SinkPartition, TaskConfigs } from './requests.ts'
 import { withoutSecrets, withStoredSecrets } from './secrets.ts'
@@ -56,13 +56,18 @@ export class Connectors {
     return await validated(this.#worker, this.#withSecrets(props))
   }
 
-  status(name: string, isRestarting = false): object {
+  /** With `restart`, the parts that it concerns are RESTARTING. */
+  status(name: string, restart?: { readonly includeTasks: boolean; readonly onlyFailed: boolean }): object {
     const { config, tasks } = this.#get(name)
-    const restarting = isRestarting ? { state: 'RESTARTING' as const } : {}
+    const stateOf = (task: TaskNumber): object => {
+      const now = this.#state(name, task)
+      const isChosen = restart !== undefined && (task === null || restart.includeTasks)
+      return isChosen && (!restart.onlyFailed || now.state === 'FAILED') ? { ...now, state: 'RESTARTING' } : now
+    }
     return {
       name,
-      connector: { ...this.#state(name, null), ...restarting },
-      tasks: [...tasks.keys()].map((task) => ({ id: task, ...this.#state(name, task), ...restarting })),
+      connector: stateOf(null),
+      tasks: [...tasks.keys()].map((task) => ({ id: task, ...stateOf(task) })),
       type: this.#typeOf(config),
     }
   }
@@ -144,10 +149,12 @@ export class Connectors {
 
   async offsets(name: string): Promise<ShownOffset[]> {
     const { host } = this.#worker
-    if (this.#typeOf(this.#get(name).config) === 'source') {
-      return host.offsets.offsetsOf(name).map(({ partition, offset }) => ({ partition, offset }))
+    const config = await this.#resolved(name)
+    if (this.#typeOf(config) === 'source') {
+      const stored = await host.offsets.using(host, config, (store) => store.offsetsOf(name))
+      return stored.map(({ partition, offset }) => ({ partition, offset }))
     }
-    const committed = await host.kafka.admin().groups.committed(groupOf(name))
+    const committed = await host.kafka.admin().groups.committed(groupOf(host, config))
     return committed.map(({ topic, partition, offset }) => ({
       partition: { kafka_topic: topic, kafka_partition: partition },
       offset: { kafka_offset: offset },
@@ -158,19 +165,21 @@ export class Connectors {
   async alterOffsets(name: string, given: unknown): Promise<void> {
     this.#checkStopped(name)
     const { offsets } = checked(Offsets, given)
-    if (this.#typeOf(this.#get(name).config) === 'source') {
-      await this.#worker.host.offsets.write(name, offsets)
+    const { host } = this.#worker
+    const config = await this.#resolved(name)
+    if (this.#typeOf(config) === 'source') {
+      await host.offsets.using(host, config, (store) => store.write(name, offsets))
       return
     }
-    const { groups } = this.#worker.host.kafka.admin()
+    const { groups } = host.kafka.admin()
     const set = offsets.flatMap(({ partition, offset }) =>
       offset === null ? [] : [{ ...checked(SinkPartition, partition), offset: Number(offset['kafka_offset']) }],
     )
     const removed = offsets.flatMap(({ partition, offset }) =>
       offset === null ? [checked(SinkPartition, partition)] : [],
     )
-    if (set.length > 0) await groups.commit(groupOf(name), set)
-    if (removed.length > 0) await groups.deleteOffsets(groupOf(name), removed)
+    if (set.length > 0) await groups.commit(groupOf(host, config), set)
+    if (removed.length > 0) await groups.deleteOffsets(groupOf(host, config), removed)
   }
 
   async resetOffsets(name: string): Promise<void> {
@@ -181,13 +190,26 @@ export class Connectors {
   }
 
   topics(name: string): object {
-    this.#get(name)
+    this.#checkTracking()
     return { [name]: { topics: this.#worker.host.statuses.topicsOf(name) } }
   }
 
   async resetTopics(name: string): Promise<void> {
-    this.#get(name)
-    await this.#worker.host.statuses.resetTopics(name)
+    this.#checkTracking()
+    const { worker, statuses } = this.#worker.host
+    if (!worker['topic.tracking.allow.reset']) throw new HttpError(403, 'Topic tracking reset is disabled.')
+    await statuses.resetTopics(name)
+  }
+
+  #checkTracking(): void {
+    if (!this.#worker.host.worker['topic.tracking.enable']) throw new HttpError(403, 'Topic tracking is disabled.')
+  }
+
+  /** Only the settings that say where the offsets are. A broken reference in another one must not hide them. */
+  async #resolved(name: string): Promise<Props> {
+    const { config } = this.#get(name)
+    const places = Object.entries(config).filter(([key]) => /^(offsets\.storage\.topic|.*\.group\.id)$/.test(key))
+    return { ...config, ...(await this.#worker.resolve(Object.fromEntries(places))), name }
   }
 
   #get(name: string): StoredConnector {

@@ -16,6 +16,8 @@ export const NewConnector: v.GenericSchema<
   config: Config,
   initial_state: v.nullish(
     v.pipe(
+      v.string(),
+      v.toUpperCase(),
       v.picklist(['RUNNING', 'PAUSED', 'STOPPED']),
       v.transform((state) => (state === 'RUNNING' ? 'STARTED' : state)),
     ),

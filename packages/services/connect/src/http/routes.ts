@@ -5,6 +5,7 @@ import { transformations } from '../transforms/index.ts'
 import { predicates } from '../transforms/predicates.ts'
 import type { Worker } from '../worker/worker.ts'
 import type { Connectors } from './connectors.ts'
+import { loggerRoutes } from './loggers.ts'
 import { Config, NewConnector } from './requests.ts'
 import { definitionOf, describedKeys } from './validate.ts'
 
@@ -26,7 +27,7 @@ export function json(status: number, body: unknown, headers: Readonly<Record<str
 
 const empty = (status: number): Response => new Response(null, { status })
 
-interface Route {
+export interface Route {
   readonly method: 'GET' | 'POST' | 'PUT' | 'PATCH' | 'DELETE'
   readonly path: string
   /** Returns a `Response`, or the JSON of one with the status 200. */
@@ -81,8 +82,10 @@ const connectorRoutes: readonly Route[] = [
     path: '/connectors/:connector/restart',
     run: async (call) => {
       const [includeTasks, onlyFailed] = [isSet(call, 'includeTasks'), isSet(call, 'onlyFailed')]
+      // After the restart, a part that has failed may run again.
+      const planned = call.connectors.status(name(call), { includeTasks, onlyFailed })
       await call.connectors.restart(name(call), includeTasks, onlyFailed)
-      return includeTasks || onlyFailed ? json(202, call.connectors.status(name(call), true)) : empty(204)
+      return includeTasks || onlyFailed ? json(202, planned) : empty(204)
     },
   },
   { method: 'PUT', path: '/connectors/:connector/stop', run: stateChange(204, 'STOPPED') },
@@ -162,7 +165,14 @@ const pluginRoutes: readonly Route[] = [
         types.map((type) => ({ class: type.class, type: kind, version: VERSION }))
       return [
         ...found,
-        ...others('converter', converters),
+        ...others(
+          'converter',
+          converters.filter(({ only }) => only !== 'headers'),
+        ),
+        ...others(
+          'header_converter',
+          converters.filter(({ only }) => only !== 'records'),
+        ),
         ...others('transformation', transformations),
         ...others('predicate', predicates),
       ]
@@ -174,10 +184,10 @@ const pluginRoutes: readonly Route[] = [
     run: ({ worker, path }) => {
       const type = findPlugin([...converters, ...transformations, ...predicates], path['plugin'])
       if (type !== undefined)
-        return Object.entries(type.config).map(([name, key], at) => definitionOf(name, key, at, null))
+        return Object.entries(type.config).map(([name, key], at) => definitionOf([name, key, null], at))
       const connector = worker.plugins.find(path['plugin']!)
       if (connector === null) throw new HttpError(404, `Unknown plugin ${path['plugin']}.`)
-      return describedKeys(connector, {}).map(([name, key, group], at) => definitionOf(name, key, at, group))
+      return describedKeys(connector, {}).map(definitionOf)
     },
   },
   {
@@ -215,4 +225,5 @@ export const routes: readonly Route[] = [
   },
   ...connectorRoutes,
   ...pluginRoutes,
+  ...loggerRoutes,
 ]

@@ -10,7 +10,7 @@ import { checkSections, sectionsOf } from '../worker/sections.ts'
 import type { Worker } from '../worker/worker.ts'
 
 interface ConfigInfo {
-  readonly definition: { readonly group: string }
+  readonly definition: { readonly group: string | null }
   readonly value: {
     readonly name: string
     readonly value: string | null
@@ -27,7 +27,7 @@ export interface Validation {
   readonly configs: readonly ConfigInfo[]
 }
 
-type Described = readonly [name: string, key: ConfigKey<unknown>, group: string]
+type Described = readonly [name: string, key: ConfigKey<unknown>, group: string | null]
 
 const HIDDEN_REASON = 'the reason is hidden, because it could show the value of a reference'
 
@@ -54,7 +54,7 @@ const GROUPS: readonly (readonly [RegExp, string])[] = [
 export async function validated({ plugins, resolve, reach, host }: Worker, given: Props): Promise<Validation> {
   const props = await resolve(given)
   const connector = plugins.find(props['connector.class'] ?? '')
-  const errorsFor = (some: Props): Promise<Errors> => reach.run(() => errorsOf(plugins, host.worker, connector, some))
+  const errorsFor = (some: Props): Promise<Errors> => reach.run(() => errorsOf(plugins, host, connector, some))
   const known = describedKeys(connector, given)
   const names = new Set(known.map(([name]) => name))
   const errors = isDeepStrictEqual(props, given)
@@ -62,15 +62,16 @@ export async function validated({ plugins, resolve, reach, host }: Worker, given
     : await errorsWithoutValues(errorsFor, given, props, names)
   const wrong = [...errors.keys()].filter((name) => !names.has(name))
   const others = [
-    ...wrong.map((name): Described => [name, string('', { default: null }), 'Connector']),
+    ...wrong.map((name): Described => [name, string('', { default: null }), null]),
     ...warningsOf(connector, given, props).filter(([name]) => !errors.has(name)),
   ]
-  const configs = [...known, ...others].map(([name, key, group], at) => {
+  const configs = [...known, ...others].map((described, at) => {
+    const [name, key] = described
     // A setting without a definition may be a password.
     const value = !names.has(name) ? null : props[name] === given[name] ? check(name, key, given).value : given[name]
-    const text = shown(value)
+    const text = key.type === 'STRING' && value != null ? (given[name] ?? shown(value)) : shown(value)
     return {
-      definition: definitionOf(name, key, at, group),
+      definition: definitionOf(described, at),
       value: {
         name,
         value: key.type === 'PASSWORD' && value != null ? HIDDEN : text && hidePasswords(text),
@@ -80,7 +81,7 @@ export async function validated({ plugins, resolve, reach, host }: Worker, given
       },
     }
   })
-  const groups = [...new Set(configs.map(({ definition }) => definition.group))]
+  const groups = [...new Set(configs.flatMap(({ definition }) => definition.group ?? []))]
   return { name: given['connector.class'] ?? '', error_count: [...errors.values()].flat().length, groups, configs }
 }
 
@@ -88,7 +89,8 @@ export async function validated({ plugins, resolve, reach, host }: Worker, given
 export function describedKeys(connector: Connector | null, props: Props): Described[] {
   const all = sectionsOf(connector, props).flatMap(({ group, config }) =>
     Object.entries(config).map(([name, key]): Described => {
-      return [name, key, group ?? GROUPS.find(([pattern]) => pattern.test(name))?.[1] ?? 'Common']
+      const isOwn = connector !== null && Object.hasOwn(connector.config, name)
+      return [name, key, isOwn ? null : (group ?? GROUPS.find(([pattern]) => pattern.test(name))?.[1] ?? 'Common')]
     }),
   )
   return [...new Map(all.map((one) => [one[0], one])).values()]
@@ -130,7 +132,7 @@ async function errorsWithoutValues(
 }
 
 /** The description of a setting. */
-export function definitionOf<G>(name: string, key: ConfigKey<unknown>, order: number, group: G): { group: G } {
+export function definitionOf([name, key, group]: Described, order: number): ConfigInfo['definition'] {
   const definition = {
     name,
     type: key.type,

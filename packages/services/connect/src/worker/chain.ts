@@ -1,11 +1,12 @@
 /** The transformations of a connector, in their order. */
 import { findPlugin, type Plugin } from '../config/plugin.ts'
-import { type Props, withPrefix } from '../config/read.ts'
+import { type Props, readConfig, withPrefix } from '../config/read.ts'
 import { ConfigError } from '../errors.ts'
 import type { ConnectRecord } from '../record.ts'
 import { transformations } from '../transforms/index.ts'
 import { type Predicate, predicates } from '../transforms/predicates.ts'
 import type { Transform } from '../transforms/transformation.ts'
+import { commonConfig } from './connector-config.ts'
 import { namesIn } from './sections.ts'
 import { StageError } from './tolerance.ts'
 
@@ -15,7 +16,7 @@ interface Type<T> extends Plugin {
 
 /** Throws a ConfigError. The result throws a StageError. */
 export function chainOf(props: Props): Transform {
-  const steps = namesIn(props, 'transforms').map((name) => ({
+  const steps = readConfig(commonConfig, props).transforms.map((name) => ({
     transform: transformOf(props, name),
     class: typeOf(transformations, props, `transforms.${name}.`).class,
   }))

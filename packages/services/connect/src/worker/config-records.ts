@@ -18,6 +18,7 @@ export type ConfigRecord =
       readonly onlyFailed: boolean
       readonly includeTasks: boolean
     }
+  | { readonly type: 'log-level'; readonly logger: string; readonly level: string }
   /** Only workers that check their peers write these two. They are tombstones, so compaction removes them. */
   | { readonly type: 'proof'; readonly hash: string }
   | { readonly type: 'restart-task'; readonly connector: string; readonly task: number }
@@ -43,6 +44,8 @@ export function writeConfig(record: ConfigRecord): Written {
         json({ 'include-tasks': includeTasks, 'only-failed': onlyFailed }),
       ]
     }
+    case 'log-level':
+      return [`logger-cluster-${record.logger}`, json({ level: record.level })]
     case 'proof':
       return [`ottla-proof-${record.hash}`, null]
     case 'restart-task':
@@ -83,6 +86,9 @@ export function readConfig(key: string, text: string | null): ConfigRecord | nul
   if (key.startsWith('restart-connector-')) {
     const [includeTasks, onlyFailed] = [value['include-tasks'] === true, value['only-failed'] === true]
     return { type: 'restart', connector: connector('restart-connector-'), includeTasks, onlyFailed }
+  }
+  if (key.startsWith('logger-cluster-')) {
+    return { type: 'log-level', logger: connector('logger-cluster-'), level: String(value['level']).toUpperCase() }
   }
   if (key !== 'session-key') return null
   const { key: secret, algorithm, 'creation-timestamp': createdAt } = value

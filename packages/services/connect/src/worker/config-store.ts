@@ -3,7 +3,8 @@ import type { Kafka } from '@ottla/client'
 import { Proofs, TopicLog } from '@ottla/client/internal'
 import type { Props } from '../config/read.ts'
 import { type ConfigRecord, readConfig, type TargetState, writeConfig } from './config-records.ts'
-import type { WorkerConfig } from './settings.ts'
+import { topicConfigsOf } from './settings.ts'
+import type { Cluster } from './task.ts'
 
 export interface StoredConnector {
   readonly name: string
@@ -16,7 +17,8 @@ export interface StoredConnector {
   readonly tasksVersion: number
 }
 
-export type Restart = Extract<ConfigRecord, { type: 'restart' | 'restart-task' }>
+/** A record that asks the running workers to do something once. */
+export type Request = Extract<ConfigRecord, { type: 'restart' | 'restart-task' | 'log-level' }>
 
 export class ConfigStore {
   readonly proofs: Proofs
@@ -24,12 +26,12 @@ export class ConfigStore {
   /** Task configurations that wait for their commit. */
   readonly #waiting = new Map<string, Map<number, Props>>()
   readonly #states = new Map<string, TargetState>()
-  readonly #onChange: (restart: Restart | null) => void
+  readonly #onChange: (request: Request | null) => void
   #log: TopicLog | null = null
   /** The offset after the last record. Workers of a group compare it. */
   offset = 0
 
-  private constructor(kafka: Kafka, onChange: (restart: Restart | null) => void) {
+  private constructor(kafka: Kafka, onChange: (request: Request | null) => void) {
     this.proofs = new Proofs(kafka.engine.world.cryptography, {
       write: (hashes) => this.write(...hashes.map((hash) => ({ type: 'proof' as const, hash }))),
       catchUp: () => this.catchUp(),
@@ -38,23 +40,23 @@ export class ConfigStore {
   }
 
   /**
-   * `onChange` is called after each change, also for those of other workers, with the restart that somebody has
-   * requested.
+   * `onChange` is called after each change, also for those of other workers, with the request of a user, if
+   * there is one.
    */
   static async open(
-    kafka: Kafka,
-    config: WorkerConfig,
-    onChange: (restart: Restart | null) => void,
+    { kafka, worker: config, workerProps }: Cluster,
+    onChange: (request: Request | null) => void,
   ): Promise<ConfigStore> {
     let isLoaded = false
-    const store = new ConfigStore(kafka, (restart) => {
-      if (isLoaded) onChange(restart)
+    const store = new ConfigStore(kafka, (request) => {
+      if (isLoaded) onChange(request)
     })
     const topic = config['config.storage.topic']
     store.#log = await TopicLog.open(kafka, {
       topic,
       partitions: 1,
       replicationFactor: config['config.storage.replication.factor'],
+      configs: topicConfigsOf(workerProps, 'config'),
       apply: (key, value, { offset }) => {
         store.offset = offset + 1
         const record = readConfig(key, value)
@@ -110,6 +112,7 @@ export class ConfigStore {
         return
       case 'restart':
       case 'restart-task':
+      case 'log-level':
         this.#onChange(record)
         return
       case 'session-key':

@@ -2,14 +2,25 @@
 import { Pattern } from '@ottla/base/pattern'
 import { boolean, type ConfigKey, className, int, list, long, string } from '../config/key.ts'
 import { noEffect, type OtherSettings } from '../config/other-settings.ts'
+import { findPlugin } from '../config/plugin.ts'
 import { type ConfigDef, type ConfigDefOf, type Props, readConfig } from '../config/read.ts'
 import type { Connector } from '../connector.ts'
 import type { Converter } from '../converters/converter.ts'
-import { converterOf } from '../converters/types.ts'
+import { converterOf, converters } from '../converters/types.ts'
 import type { WorkerConfig } from './settings.ts'
+import type { Stage } from './tolerance.ts'
 
 const converter = (what: string): ConfigKey<string | null> =>
   className(`The form of ${what} in the topics. Default: that of the worker.`, { default: null })
+
+const aliases = (doc: string): ConfigKey<readonly string[]> =>
+  list(doc, {
+    default: [],
+    check: (names: readonly string[]) => (new Set(names).size < names.length ? 'Duplicate alias provided.' : null),
+  })
+
+/** What is wrong with a setting. */
+export type Problem = readonly [name: string, message: string]
 
 export interface CommonConfig {
   readonly name: string
@@ -39,8 +50,8 @@ export const commonConfig: ConfigDefOf<CommonConfig> = {
   'key.converter': converter('keys'),
   'value.converter': converter('values'),
   'header.converter': converter('headers'),
-  transforms: list('Names of transformations. They change each record, in this order.', { default: [] }),
-  predicates: list('Names of predicates for transformations.', { default: [] }),
+  transforms: aliases('Names of transformations. They change each record, in this order.'),
+  predicates: aliases('Names of predicates for transformations.'),
   'errors.tolerance': string('`all`: the connector goes on if a record cannot be converted or transformed.', {
     default: 'none',
     oneOf: ['none', 'all'],
@@ -54,12 +65,7 @@ export const commonConfig: ConfigDefOf<CommonConfig> = {
 }
 
 export const otherCommonSettings: readonly OtherSettings[] = [
-  noEffect('A worker has one version of each plugin.', [
-    'connector.plugin.version',
-    'key.converter.plugin.version',
-    'value.converter.plugin.version',
-    'header.converter.plugin.version',
-  ]),
+  noEffect('A worker has one version of each plugin.', ['*.plugin.version']),
   noEffect('The connectors never start more than `tasks.max` tasks.', ['tasks.max.enforce']),
   noEffect('The values of config providers do not expire.', ['config.action.reload']),
 ]
@@ -86,10 +92,10 @@ export const sinkConfig: ConfigDefOf<SinkConfig> = {
 const DEAD_LETTERS = 'errors.deadletterqueue.topic.name'
 
 /** What is wrong with the choice of topics, by setting. A sink that read its own dead letters would never end. */
-export function problemsOfSink(props: Props): (readonly [name: string, message: string])[] {
+export function problemsOfSink(props: Props): Problem[] {
   const [regex, dead] = [props['topics.regex']?.trim() ?? '', props[DEAD_LETTERS]?.trim() ?? '']
   const topics = sinkConfig.topics.read(props['topics'] ?? '')
-  const both = (message: string): [string, string][] => [
+  const both = (message: string): Problem[] => [
     ['topics', message],
     ['topics.regex', message],
   ]
@@ -97,35 +103,44 @@ export function problemsOfSink(props: Props): (readonly [name: string, message: 
   if (regex !== '' && topics.length > 0) {
     return both('topics and topics.regex are mutually exclusive options, but both are set.')
   }
-  const loop = `The DLQ topic '${dead}' may not be included in the topics that the connector reads`
-  if (regex === '') return topics.includes(dead) ? [['topics', loop]] : []
+  const loop = (how: string): string => `The DLQ topic '${dead}' may not be ${how} consumed by the connector`
+  if (regex === '') return topics.includes(dead) ? [['topics', loop('included in the list of topics')]] : []
   try {
-    return Pattern.ofConfig(regex).matches(dead) && dead !== '' ? [['topics.regex', loop]] : []
+    return Pattern.ofConfig(regex).matches(dead) && dead !== ''
+      ? [['topics.regex', loop('matched by the regex for the topics')]]
+      : []
   } catch (error) {
     return [['topics.regex', `Invalid topics.regex: ${(error as Error).message}`]]
   }
 }
 
 export interface SourceConfig extends CommonConfig {
-  readonly 'topic.creation.default.partitions': number
-  readonly 'topic.creation.default.replication.factor': number
+  readonly 'topic.creation.groups': readonly string[]
   readonly 'exactly.once.support': string
+  readonly 'transaction.boundary': string
+  readonly 'offsets.storage.topic': string | null
 }
+
+export const otherSourceSettings: readonly OtherSettings[] = [
+  noEffect('Only the worker has this setting.', ['topic.creation.enable']),
+  noEffect('A transaction has the records that the source has read at once.', ['transaction.boundary.interval.ms']),
+]
 
 export const sourceConfig: ConfigDefOf<SourceConfig> = {
   ...commonConfig,
-  'topic.creation.default.partitions': int('The partitions of new topics. -1: the default of the cluster.', {
-    default: -1,
-  }),
-  'topic.creation.default.replication.factor': int(
-    'The replication factor of new topics. -1: the default of the cluster.',
-    {
-      default: -1,
-    },
-  ),
+  'topic.creation.groups': aliases('Names of groups of new topics that have their own settings.'),
   'exactly.once.support': string('`required`: refuse the connector if the worker does not support exactly once.', {
     default: 'requested',
     oneOf: ['requested', 'required'],
+  }),
+  'transaction.boundary': string('With both values, a transaction has the records that the source has read at once.', {
+    default: 'poll',
+    oneOf: ['poll', 'interval'],
+    importance: 'LOW',
+  }),
+  'offsets.storage.topic': string('A topic for the offsets of only this connector. Default: that of the worker.', {
+    default: null,
+    importance: 'LOW',
   }),
 }
 
@@ -138,14 +153,27 @@ export interface Converters {
   readonly key: Converter
   readonly value: Converter
   readonly header: Converter
+  /** Their classes, by the stage of a record. */
+  readonly classes: Readonly<Partial<Record<Stage, string>>>
 }
 
 /** Settings of converters begin with the name of the converter: `value.converter.schemas.enable`. */
 export function convertersOf(props: Props, worker: WorkerConfig, workerProps: Props): Converters {
   const config = readConfig(commonConfig, props)
-  const one = (name: 'key.converter' | 'value.converter' | 'header.converter'): Converter => {
+  type Name = 'key.converter' | 'value.converter' | 'header.converter'
+  const one = (name: Name): Converter => {
     const own = config[name]
     return converterOf(own ?? worker[name], name, own === null ? workerProps : props)
   }
-  return { key: one('key.converter'), value: one('value.converter'), header: one('header.converter') }
+  const classOf = (name: Name): string => findPlugin(converters, config[name] ?? worker[name])!.class
+  return {
+    key: one('key.converter'),
+    value: one('value.converter'),
+    header: one('header.converter'),
+    classes: {
+      KEY_CONVERTER: classOf('key.converter'),
+      VALUE_CONVERTER: classOf('value.converter'),
+      HEADER_CONVERTER: classOf('header.converter'),
+    },
+  }
 }

@@ -1,27 +1,34 @@
 /** Keeps the records that a sink could not process. */
-import { type ConsumerRecord, type Kafka, KafkaError, type Producer } from '@ottla/client'
+import { type ConsumerRecord, KafkaError, type Producer } from '@ottla/client'
 import type { SinkConfig } from './connector-config.ts'
-import type { StageError } from './tolerance.ts'
+import type { TaskClients } from './task-clients.ts'
+import type { Stage, StageError } from './tolerance.ts'
+import { MAY_EXIST } from './topic-creation.ts'
 
 const PREFIX = '__connect.errors.'
 
+/** The class that does the work of each stage. */
+type Classes = Readonly<Partial<Record<Stage, string>>>
+
 export class DeadLetters {
-  readonly #kafka: Kafka
+  readonly #clients: TaskClients
+  readonly #classes: Classes
   readonly #config: SinkConfig
   readonly #task: number
   readonly #producer: Producer
   #prepared: Promise<void> | null = null
 
-  private constructor(kafka: Kafka, config: SinkConfig, task: number) {
-    this.#kafka = kafka
+  private constructor(clients: TaskClients, config: SinkConfig, task: number, classes: Classes) {
+    this.#clients = clients
+    this.#classes = classes
     this.#config = config
     this.#task = task
-    this.#producer = kafka.producer()
+    this.#producer = clients.producer()
   }
 
   /** null if the connector has no dead letter queue. */
-  static of(kafka: Kafka, config: SinkConfig, task: number): DeadLetters | null {
-    return config['errors.deadletterqueue.topic.name'] === '' ? null : new DeadLetters(kafka, config, task)
+  static of(clients: TaskClients, config: SinkConfig, task: number, classes: Classes): DeadLetters | null {
+    return config['errors.deadletterqueue.topic.name'] === '' ? null : new DeadLetters(clients, config, task, classes)
   }
 
   /** Resolves when the record is stored. */
@@ -38,7 +45,10 @@ export class DeadLetters {
     await this.#producer.close()
   }
 
-  #context({ topic, partition, offset }: ConsumerRecord, { stage, reason }: StageError): Record<string, string> {
+  #context(
+    { topic, partition, offset }: ConsumerRecord,
+    { stage, reason, transformation }: StageError,
+  ): Record<string, string> {
     const details = {
       topic,
       partition,
@@ -46,7 +56,7 @@ export class DeadLetters {
       'connector.name': this.#config.name,
       'task.id': this.#task,
       stage,
-      'class.name': reason.name,
+      'class.name': transformation ?? this.#classes[stage],
       'exception.class.name': reason.name,
       'exception.message': reason.message,
       'exception.stacktrace': reason.stack ?? reason.message,
@@ -54,16 +64,16 @@ export class DeadLetters {
     return Object.fromEntries(Object.entries(details).map(([name, detail]) => [PREFIX + name, String(detail)]))
   }
 
-  /** A small cluster gets as many copies as it has brokers. */
+  /** A small cluster gets as many replicas as it has brokers. */
   async #prepare(): Promise<void> {
-    const { cluster, topics } = this.#kafka.admin()
+    const { cluster, topics } = this.#clients.admin()
     const { brokers } = await cluster.describe()
     const wanted = this.#config['errors.deadletterqueue.topic.replication.factor']
     const name = this.#config['errors.deadletterqueue.topic.name']
     try {
       await topics.create({ name, partitions: 1, replicationFactor: Math.min(wanted, brokers.length) })
     } catch (error) {
-      if (!(error instanceof KafkaError) || error.code !== 'TOPIC_ALREADY_EXISTS') throw error
+      if (!(error instanceof KafkaError) || !MAY_EXIST.has(error.code)) throw error
     }
   }
 }

@@ -3,11 +3,12 @@ import { check, type Props, readConfig } from '../config/read.ts'
 import type { Connector } from '../connector.ts'
 import { converterOf } from '../converters/types.ts'
 import { ConfigError } from '../errors.ts'
+import { findingsOf } from './accept.ts'
 import { predicateOf, transformOf } from './chain.ts'
-import { configOf, problemsOfSink } from './connector-config.ts'
+import { configOf } from './connector-config.ts'
 import type { Plugins } from './plugins.ts'
-import { CONVERTERS, checkSections, namesIn, sectionsOf } from './sections.ts'
-import type { WorkerConfig } from './settings.ts'
+import { CONVERTERS, namesIn, sectionsOf } from './sections.ts'
+import type { Cluster } from './task.ts'
 
 /** The messages for each wrong setting. */
 export type Errors = ReadonlyMap<string, readonly string[]>
@@ -15,7 +16,7 @@ export type Errors = ReadonlyMap<string, readonly string[]>
 /** `connector` is null if its class is unknown. */
 export async function errorsOf(
   plugins: Plugins,
-  _worker: WorkerConfig,
+  host: Cluster,
   connector: Connector | null,
   props: Props,
 ): Promise<Errors> {
@@ -23,8 +24,7 @@ export async function errorsOf(
   const add = (name: string, message: string | null): void => {
     if (message !== null) errors.set(name, [...new Set([...(errors.get(name) ?? []), message])])
   }
-  const sections = sectionsOf(connector, props)
-  for (const { config } of sections) {
+  for (const { config } of sectionsOf(connector, props)) {
     for (const [name, key] of Object.entries(config)) add(name, check(name, key, props).error)
   }
   /** Creates a plugin, unless one of its settings is known to be wrong. */
@@ -46,8 +46,7 @@ export async function errorsOf(
     attempt('connector.class', 'connector.class', () => plugins.connector(props['connector.class']!))
     return errors
   }
-  for (const [name, message] of checkSections(sections, props).errors) add(name, message)
-  if (connector.type === 'sink') for (const [name, message] of problemsOfSink(props)) add(name, message)
+  for (const [name, message] of findingsOf(host, connector, props).problems) add(name, message)
   if (messageOf(() => readConfig(configOf(connector), props)) !== null) return errors
   const own = await connector.validate?.(readConfig(connector.config, props), props)
   for (const [name, message] of Object.entries(own ?? {})) add(name, message)

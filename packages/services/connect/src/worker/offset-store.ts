@@ -1,9 +1,10 @@
 /** How far each source has read, from a compacted topic that all workers share. */
 import { parseJson } from '@ottla/base'
-import type { Kafka } from '@ottla/client'
 import { TopicLog } from '@ottla/client/internal'
+import type { Props } from '../config/read.ts'
 import { type Fields, isFields } from '../data/values.ts'
-import type { WorkerConfig } from './settings.ts'
+import { topicConfigsOf } from './settings.ts'
+import type { Cluster } from './task.ts'
 
 /**
  * A part of a source, such as a file or a table, and the place where the next record begins. Connectors choose the
@@ -26,28 +27,54 @@ export class OffsetStore {
   readonly #offsets = new Map<string, StoredOffset>()
   #log: TopicLog | null = null
 
-  private constructor(topic: string) {
+  /** Only in the store of one connector: that of the worker. */
+  readonly #shared: OffsetStore | null
+
+  private constructor(topic: string, shared: OffsetStore | null) {
     this.topic = topic
+    this.#shared = shared
   }
 
-  static async open(kafka: Kafka, config: WorkerConfig): Promise<OffsetStore> {
-    const store = new OffsetStore(config['offset.storage.topic'])
-    store.#log = await TopicLog.open(kafka, {
-      topic: store.topic,
+  static open(cluster: Cluster): Promise<OffsetStore> {
+    return new OffsetStore(cluster.worker['offset.storage.topic'], null).#opened(cluster)
+  }
+
+  /**
+   * Runs `work` with the store of a connector. If it has `offsets.storage.topic`, its offsets go to both topics, and
+   * those in its own topic count first (KIP-618).
+   */
+  async using<T>(cluster: Cluster, props: Props, work: (store: OffsetStore) => T | Promise<T>): Promise<T> {
+    const topic = props['offsets.storage.topic']?.trim() || this.topic
+    if (topic === this.topic) return await work(this)
+    const own = await new OffsetStore(topic, this).#opened(cluster)
+    try {
+      return await work(own)
+    } finally {
+      await own.close()
+    }
+  }
+
+  async #opened({ kafka, worker: config, workerProps }: Cluster): Promise<this> {
+    this.#log = await TopicLog.open(kafka, {
+      topic: this.topic,
       partitions: config['offset.storage.partitions'],
       replicationFactor: config['offset.storage.replication.factor'],
-      apply: (key, value) => store.#apply(key, value),
+      configs: topicConfigsOf(workerProps, 'offset'),
+      apply: (key, value) => this.#apply(key, value),
     })
-    return store
+    return this
   }
 
   /** null if nothing of this part was read yet. */
   offset(connector: string, partition: Fields): Fields | null {
-    return this.#offsets.get(sortedText([connector, partition]))?.offset ?? null
+    const own = this.#offsets.get(sortedText([connector, partition]))?.offset
+    return own ?? this.#shared?.offset(connector, partition) ?? null
   }
 
   offsetsOf(connector: string): SourceOffset[] {
-    return [...this.#offsets.values()].filter((one) => one.connector === connector && one.offset !== null)
+    const own = [...this.#offsets.values()].filter((one) => one.connector === connector && one.offset !== null)
+    const all = [...(this.#shared?.offsetsOf(connector) ?? []), ...own]
+    return [...new Map(all.map((one) => [sortedText(one.partition), one])).values()]
   }
 
   /** The records that store these offsets. */
@@ -59,12 +86,13 @@ export class OffsetStore {
   }
 
   async write(connector: string, offsets: readonly SourceOffset[]): Promise<void> {
+    await this.#shared?.write(connector, offsets)
     await this.#log!.append(this.records(connector, offsets))
   }
 
   /** Resolves when this store has all offsets that any worker has written. */
   async catchUp(): Promise<void> {
-    await this.#log!.catchUp()
+    await Promise.all([this.#log!.catchUp(), this.#shared?.catchUp()])
   }
 
   async close(): Promise<void> {

@@ -3,7 +3,7 @@
  * and predicate that it names.
  */
 import { boolean, className, list, string } from '../config/key.ts'
-import { checkOtherSettings, noEffect, type SettingProblems } from '../config/other-settings.ts'
+import { checkOtherSettings, implemented, noEffect, type SettingProblems } from '../config/other-settings.ts'
 import { findPlugin, type Plugin } from '../config/plugin.ts'
 import type { ConfigDef, Props } from '../config/read.ts'
 import type { Connector } from '../connector.ts'
@@ -11,18 +11,19 @@ import { converters } from '../converters/types.ts'
 import { ConfigError } from '../errors.ts'
 import { transformations } from '../transforms/index.ts'
 import { predicates } from '../transforms/predicates.ts'
-import { commonConfig, otherCommonSettings, sinkConfig, sourceConfig } from './connector-config.ts'
+import { clients, ROLES } from './client-settings.ts'
+import { commonConfig, otherCommonSettings, otherSourceSettings, sinkConfig, sourceConfig } from './connector-config.ts'
+import { defaultGroup, topicGroup } from './topic-creation.ts'
 
 /** The names in `config` and `otherSettings` are complete, as in `transforms.mask.fields`. */
 export interface Section extends Required<Omit<Plugin, 'class'>> {
-  /** The title in forms. null: the common settings, which have several titles. */
+  /** The title in forms. null: the name of a setting decides it. */
   readonly group: string | null
 }
 
 export const CONVERTERS = ['key.converter', 'value.converter', 'header.converter'] as const
 
 const NAMES = list('Names with commas between them.')
-const VERSION = noEffect('A worker has one version of each plugin.', ['plugin.version'])
 
 const STEPS: readonly (readonly [setting: string, title: string, readonly Plugin[], ConfigDef])[] = [
   [
@@ -49,10 +50,33 @@ export function sectionsOf(connector: Connector | null, props: Props): Section[]
   )
   return [
     { group: null, config: common, otherSettings: otherCommonSettings },
-    { group: 'Connector', config: connector?.config ?? {}, otherSettings: connector?.otherSettings ?? [] },
+    { group: null, config: connector?.config ?? {}, otherSettings: connector?.otherSettings ?? [] },
+    ...(connector?.type === 'source' ? sourceSections(props) : []),
     ...converterSections(props),
+    ...clientSections('override.', props),
     ...steps,
   ]
+}
+
+function sourceSections(props: Props): Section[] {
+  const groups = namesIn(props, 'topic.creation.groups').filter((name) => name !== 'default')
+  return [
+    { group: null, config: {}, otherSettings: otherSourceSettings },
+    section('Topic Creation', 'topic.creation.default.', defaultGroup),
+    ...groups.map((name) => section(`Topic Creation: ${name}`, `topic.creation.${name}.`, topicGroup)),
+  ]
+}
+
+/** Forms show only those of these many settings that are set. `infix` is between the role and the name. */
+export function clientSections(infix: string, props: Props): Section[] {
+  return ROLES.map((role) => {
+    const { group, config, otherSettings } = section(role, `${role}.${infix}`, clients[role])
+    return {
+      group,
+      config: Object.fromEntries(Object.entries(config).filter(([name]) => Object.hasOwn(props, name))),
+      otherSettings: [implemented('', Object.keys(config)), ...otherSettings],
+    }
+  })
 }
 
 /** Also for the settings of a worker. */
@@ -79,7 +103,7 @@ export function namesIn(props: Props, setting: string): readonly string[] {
 function section(group: string, prefix: string, plugin: Plugin | undefined, own: ConfigDef = {}): Section {
   const keys = Object.entries({ ...own, ...plugin?.config })
   // An unknown class is an error of its own.
-  const others = plugin === undefined ? [noEffect('', ['*'])] : [VERSION, ...(plugin.otherSettings ?? [])]
+  const others = plugin === undefined ? [noEffect('', ['*'])] : (plugin.otherSettings ?? [])
   return {
     group,
     config: Object.fromEntries(keys.map(([name, key]) => [prefix + name, key])),
@@ -95,18 +119,13 @@ export function checkSections(sections: readonly Section[], props: Props): Setti
   return { errors, warnings: new Map(Array.from(warnings, ([name, text]) => [name, unused(name, props) ?? text])) }
 }
 
-/** Returns the warnings. Throws a ConfigError if a setting is refused. */
-export function acceptSections(sections: readonly Section[], props: Props): string[] {
-  const { errors, warnings } = checkSections(sections, props)
-  if (errors.size > 0) throw new ConfigError([...errors.values()].join(' '))
-  return [...warnings.values()]
-}
-
 /** The warning for a setting of a section that does not exist. */
 function unused(name: string, props: Props): string | null {
   const converter = CONVERTERS.find((one) => name.startsWith(`${one}.`) && props[one] === undefined)
   if (converter !== undefined) return `The setting ${name} has no effect, because ${converter} is not set beside it.`
-  const [, setting, step] = /^(transforms|predicates)\.([^.]+)\./.exec(name) ?? []
-  if (setting === undefined || namesIn(props, setting).some((one) => name.startsWith(`${setting}.${one}.`))) return null
+  const [, start, step] = /^(transforms|predicates|topic\.creation(?!\.default\.))\.([^.]+)\./.exec(name) ?? []
+  if (start === undefined) return null
+  const setting = start === 'topic.creation' ? 'topic.creation.groups' : start
+  if (namesIn(props, setting).some((one) => name.startsWith(`${start}.${one}.`))) return null
   return `The setting ${name} has no effect, because the list ${setting} does not have ${step}.`
 }

@@ -1,10 +1,14 @@
 /** The settings of a worker: Kafka's `connect-distributed.properties`. */
 import { boolean, type ConfigKey, className, int, list, long, string } from '../config/key.ts'
-import { implemented, type OtherSettings } from '../config/other-settings.ts'
-import type { ConfigDefOf } from '../config/read.ts'
+import { implemented, noEffect, type OtherSettings, refused } from '../config/other-settings.ts'
+import { type ConfigDefOf, type Props, withPrefix } from '../config/read.ts'
+import { TUNING } from './client-settings.ts'
 
 const replicas = (topic: string): ConfigKey<number> =>
   int(`The replication factor of ${topic}. -1: the default of the cluster.`, { default: -1, importance: 'LOW' })
+
+const POLICY =
+  /^(org\.apache\.kafka\.connect\.connector\.policy\.)?(All|None|Principal|Allowlist)(ConnectorClientConfigOverridePolicy)?$/
 
 export interface WorkerConfig {
   readonly 'group.id': string
@@ -25,6 +29,10 @@ export interface WorkerConfig {
   readonly 'offset.flush.interval.ms': number
   readonly 'task.shutdown.graceful.timeout.ms': number
   readonly 'topic.tracking.enable': boolean
+  readonly 'topic.tracking.allow.reset': boolean
+  readonly 'topic.creation.enable': boolean
+  readonly 'connector.client.config.override.policy': string
+  readonly 'connector.client.config.override.allowlist': readonly string[]
   readonly 'exactly.once.source.support': string
   readonly 'ottla.trust.group.members': boolean
   readonly 'ottla.connector.allowed.paths': readonly string[] | null
@@ -58,6 +66,18 @@ export const workerConfig: ConfigDefOf<WorkerConfig> = {
   'offset.flush.interval.ms': long('The time between two commits of offsets.', { default: 60_000, importance: 'LOW' }),
   'task.shutdown.graceful.timeout.ms': long('The time that tasks have to stop.', { default: 5000, importance: 'LOW' }),
   'topic.tracking.enable': boolean('Whether the worker remembers which topics a connector uses.', { default: true }),
+  'topic.tracking.allow.reset': boolean('Whether users may make it forget them.', { default: true }),
+  'topic.creation.enable': boolean('Whether sources create their topics.', { default: true }),
+  'connector.client.config.override.policy': className(
+    'The settings of clients that connectors may override: `All`, `None`, those of the `Principal`, or an `Allowlist`.',
+    {
+      default: 'All',
+      check: (name: string) => (POLICY.test(name) ? null : 'The policies are All, None, Principal and Allowlist'),
+    },
+  ),
+  'connector.client.config.override.allowlist': list('The names for `Allowlist`, such as `linger.ms`.', {
+    default: [],
+  }),
   'exactly.once.source.support': string('Whether sources write each record exactly once.', {
     default: 'disabled',
     oneOf: ['disabled', 'preparing', 'enabled'],
@@ -85,6 +105,56 @@ export const otherWorkerSettings: readonly OtherSettings[] = [
     'client.id',
     'request.timeout.ms',
   ]),
-  implemented('The address of the REST API, and the name of the worker.', ['listeners', 'rest.advertised.host.name']),
+  implemented('The address of the REST API, and the name of the worker.', [
+    'listeners',
+    'rest.advertised.host.name',
+    'rest.advertised.port',
+  ]),
   implemented('[Config providers](connect.md#passwords).', ['config.providers', 'config.providers.*']),
+  implemented('Topic configs for these topics, if the worker creates them. They are always compacted.', [
+    'config.storage.*',
+    'offset.storage.*',
+    'status.storage.*',
+  ]),
+  TUNING,
+  noEffect('The worker runs no Java classes. `--connector` loads connectors of your own.', [
+    'plugin.path',
+    'plugin.discovery',
+    '*.plugin.version',
+  ]),
+  noEffect('The topics of the worker always have JSON.', ['internal.key.converter*', 'internal.value.converter*']),
+  noEffect('A task waits until its offsets are stored.', ['offset.flush.timeout.ms']),
+  noEffect('They tune the rebalances and the requests between workers of Apache Kafka.', [
+    'connect.protocol',
+    'scheduled.rebalance.max.delay.ms',
+    'worker.sync.timeout.ms',
+    'worker.unsync.backoff.ms',
+    'inter.worker.*',
+  ]),
+  noEffect('The worker has one listener, and its certificate comes from `--certificate`.', [
+    'rest.advertised.listener',
+    'listeners.https.*',
+  ]),
+  noEffect('The worker adds no headers, so pages of other sites cannot call it. A proxy can add them.', [
+    'access.control.allow.origin',
+    'access.control.allow.methods',
+    'response.http.headers.config',
+  ]),
+  refused('Users log in with a password. Name them with --users.', ['rest.extension.classes']),
+  refused('Users log in with a password. Name them with --users.', ['listeners.https.ssl.client.auth'], ['none']),
+  refused('`/admin` has the same port and the same users as the rest of the API.', ['admin.listeners']),
+  refused('There is no standalone mode. The offsets are in `offset.storage.topic`.', ['offset.storage.file.filename']),
+  refused(
+    'The worker creates its topics if they are missing.',
+    ['internal.topics.automatic.creation.enable'],
+    ['true'],
+  ),
 ]
+
+/** The topic configs in settings such as `offset.storage.segment.bytes` (KIP-605). */
+export function topicConfigsOf(props: Props, store: 'config' | 'offset' | 'status'): Props {
+  const all = Object.entries(withPrefix(props, `${store}.storage.`))
+  return Object.fromEntries(
+    all.filter(([name]) => !/^(topic|partitions|replication\.factor|file\.filename)$/.test(name)),
+  )
+}

@@ -18,6 +18,7 @@ import { DeadLetters } from './dead-letters.ts'
 import { pause } from './pause.ts'
 import { ReadRecord } from './read-record.ts'
 import type { Task, TaskHost } from './task.ts'
+import { TaskClients } from './task-clients.ts'
 import { during, StageError, Tolerance } from './tolerance.ts'
 
 const FIRST_PAUSE_MS = 100
@@ -28,11 +29,12 @@ type Converted = SinkRecord | null | Promise<SinkRecord | null>
 
 /** Resolves after `signal`. Rejects if the task has failed. */
 export async function runSink(host: TaskHost, connector: SinkConnector, task: Task): Promise<void> {
-  const run = new SinkRun(host, task)
+  const clients = new TaskClients(host, task.props)
+  const run = new SinkRun(host, task, clients)
   try {
     await run.read(connector)
   } finally {
-    await run.close()
+    await run.close().finally(() => clients.close())
   }
 }
 
@@ -45,6 +47,7 @@ class SinkRun {
   readonly #tolerance: Tolerance
   readonly #deadLetters: DeadLetters | null
   readonly #consumer: Consumer
+  readonly #maxRecords: number
   #sink: SinkTask | null = null
   /** The offsets after the last written records. */
   readonly #written = new Map<string, TopicOffset>()
@@ -52,7 +55,7 @@ class SinkRun {
   /** The connector does one thing at a time. */
   #last: Promise<unknown> = Promise.resolve()
 
-  constructor(host: TaskHost, task: Task) {
+  constructor(host: TaskHost, task: Task, clients: TaskClients) {
     const { kafka, worker, workerProps } = host
     this.#host = host
     this.#task = task
@@ -60,14 +63,16 @@ class SinkRun {
     this.#transform = chainOf(task.props)
     this.#converters = convertersOf(task.props, worker, workerProps)
     this.#tolerance = new Tolerance(kafka, this.#config, task.reportRetry)
-    this.#deadLetters = DeadLetters.of(kafka, this.#config, task.task)
+    this.#deadLetters = DeadLetters.of(clients, this.#config, task.task, {
+      ...this.#converters.classes,
+      TASK_PUT: task.props['task.class'] ?? this.#config['connector.class'],
+    })
+    this.#maxRecords = clients.maxPollRecords
     this.#committedAt = kafka.engine.world.clock.monotonic()
-    this.#consumer = kafka.consumer<never>({
-      groupId: groupOf(task.connector),
+    this.#consumer = clients.kafka('consumer').consumer<never>({
+      ...clients.consumerOptions,
       topics: topicsOf(this.#config, task.props) as never[],
-      autoOffsetReset: 'earliest',
       autoCommit: false,
-      isolationLevel: 'read_committed',
       signal: task.signal,
       onPartitionsRevoked: async (partitions) => {
         await this.#commitBeforeMove()
@@ -122,10 +127,16 @@ class SinkRun {
       const record = first instanceof Promise ? await this.#attempt(original, first) : first
       if (record !== null) records.push(record)
     }
-    await this.#write(records, batch)
+    for (let at = 0; at < records.length; at += this.#maxRecords) {
+      await this.#write(records.slice(at, at + this.#maxRecords), batch)
+      batch.touch()
+    }
     const { topic, partition, offset } = batch.records.at(-1)!
     this.#written.set(`${topic}-${partition}`, { topic, partition, offset: offset + 1 })
     const { clock } = this.#host.kafka.engine.world
+    if (this.#host.worker['topic.tracking.enable']) {
+      await this.#host.statuses.addTopic(this.#task.connector, this.#task.task, topic, clock.now())
+    }
     if (clock.monotonic() - this.#committedAt >= this.#host.worker['offset.flush.interval.ms']) await this.#commitNow()
   }
 
@@ -149,7 +160,6 @@ class SinkRun {
 
   /** Repeats while the connector asks for it. */
   async #write(records: readonly SinkRecord[], batch: RecordBatch): Promise<void> {
-    if (records.length === 0) return
     for (let retries = 0; ; retries++) {
       try {
         await this.#sink!.write(records)
@@ -250,11 +260,6 @@ class SinkRun {
     this.#last = result.catch(() => {})
     return result
   }
-}
-
-/** The consumer group of a sink. */
-export function groupOf(connector: string): string {
-  return `connect-${connector}`
 }
 
 function topicsOf(config: SinkConfig, props: Props): readonly (string | RegExp)[] {

@@ -12,33 +12,32 @@ import { type Converters, convertersOf, type SourceConfig, sourceConfig } from '
 import type { SourceOffset } from './offset-store.ts'
 import { OffsetsToStore } from './offsets-to-store.ts'
 import type { Task, TaskHost } from './task.ts'
+import { TaskClients } from './task-clients.ts'
 import { during, StageError, Tolerance } from './tolerance.ts'
+import { MAY_EXIST, newTopicOf } from './topic-creation.ts'
 
 /** The source waits if more records than this are not stored yet. */
 const MAX_UNSTORED = 5000
-
-/** Errors after which the topic may be there. */
-const MAY_EXIST: ReadonlySet<string> = new Set([
-  'TOPIC_ALREADY_EXISTS',
-  'TOPIC_AUTHORIZATION_FAILED',
-  'CLUSTER_AUTHORIZATION_FAILED',
-])
 
 type Sent = readonly [topic: string, record: ProducerRecord]
 
 /** Resolves when the source has ended, or after `signal`. Rejects if the task has failed. */
 export async function runSource(host: TaskHost, connector: SourceConnector, task: Task): Promise<void> {
-  const run = new SourceRun(host, task)
-  try {
-    await run.read(connector)
-  } finally {
-    await run.close()
-  }
+  const clients = new TaskClients(host, task.props)
+  await host.offsets.using(host, task.props, async (offsets) => {
+    const run = new SourceRun({ ...host, offsets }, task, clients)
+    try {
+      await run.read(connector)
+    } finally {
+      await run.close().finally(() => clients.close())
+    }
+  })
 }
 
 class SourceRun {
   readonly #host: TaskHost
   readonly #task: Task
+  readonly #clients: TaskClients
   readonly #config: SourceConfig
   readonly #transform: Transform
   readonly #converters: Converters
@@ -48,17 +47,18 @@ class SourceRun {
   readonly #offsets: OffsetsToStore
   readonly #topics = new Set<string>()
 
-  constructor(host: TaskHost, task: Task) {
+  constructor(host: TaskHost, task: Task, clients: TaskClients) {
     const { kafka, worker } = host
     this.#host = host
     this.#task = task
+    this.#clients = clients
     this.#config = readConfig(sourceConfig, task.props)
     this.#transform = chainOf(task.props)
     this.#converters = convertersOf(task.props, worker, host.workerProps)
     this.#tolerance = new Tolerance(kafka, this.#config, task.reportRetry)
     this.#isExactlyOnce = worker['exactly.once.source.support'] === 'enabled'
     const transactionalId = `${worker['group.id']}-${task.connector}-${task.task}`
-    this.#producer = kafka.producer(this.#isExactlyOnce ? { transactionalId } : {})
+    this.#producer = clients.producer(this.#isExactlyOnce ? { transactionalId } : {})
     this.#offsets = new OffsetsToStore(kafka.engine.world.clock, worker['offset.flush.interval.ms'], (offsets) =>
       host.offsets.write(task.connector, offsets),
     )
@@ -164,19 +164,25 @@ class SourceRun {
     ]
   }
 
-  /**
-   * Creates a missing topic with the settings of the connector. Without the permission for that, the topic must exist.
-   */
+  /** Without the permission to create it, the topic must exist. */
+  async #create(topic: string): Promise<void> {
+    const wanted = newTopicOf(topic, this.#config['topic.creation.groups'], this.#task.props)
+    const { topics } = this.#clients.admin()
+    try {
+      await topics.create(wanted)
+    } catch (error) {
+      if (!(error instanceof KafkaError) || !MAY_EXIST.has(error.code)) throw error
+      const hasSettings = Object.keys(this.#task.props).some((name) => name.startsWith('topic.creation.default.'))
+      // Otherwise the broker could create it with other settings.
+      if (hasSettings && error.code !== 'TOPIC_ALREADY_EXISTS')
+        await topics.describe(topic).catch(() => Promise.reject(error))
+    }
+  }
+
   async #prepareTopic(topic: string): Promise<void> {
     this.#topics.add(topic)
     const { kafka, statuses, worker } = this.#host
-    const partitions = this.#config['topic.creation.default.partitions']
-    const replicationFactor = this.#config['topic.creation.default.replication.factor']
-    try {
-      await kafka.admin().topics.create({ name: topic, partitions, replicationFactor })
-    } catch (error) {
-      if (!(error instanceof KafkaError) || !MAY_EXIST.has(error.code)) throw error
-    }
+    if (worker['topic.creation.enable']) await this.#create(topic)
     if (!worker['topic.tracking.enable']) return
     await statuses.addTopic(this.#task.connector, this.#task.task, topic, kafka.engine.world.clock.now())
   }

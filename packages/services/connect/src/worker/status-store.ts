@@ -1,7 +1,7 @@
 /** The states of connectors and tasks, from a compacted topic that all workers share. */
-import type { Kafka } from '@ottla/client'
 import { TopicLog } from '@ottla/client/internal'
-import type { WorkerConfig } from './settings.ts'
+import { topicConfigsOf } from './settings.ts'
+import type { Cluster } from './task.ts'
 
 export type RunState = 'UNASSIGNED' | 'RUNNING' | 'PAUSED' | 'STOPPED' | 'FAILED' | 'RESTARTING'
 
@@ -25,12 +25,13 @@ export class StatusStore {
   readonly #topics = new Map<string, Set<string>>()
   #log: TopicLog | null = null
 
-  static async open(kafka: Kafka, config: WorkerConfig): Promise<StatusStore> {
+  static async open({ kafka, worker: config, workerProps }: Cluster): Promise<StatusStore> {
     const store = new StatusStore()
     store.#log = await TopicLog.open(kafka, {
       topic: config['status.storage.topic'],
       partitions: config['status.storage.partitions'],
       replicationFactor: config['status.storage.replication.factor'],
+      configs: topicConfigsOf(workerProps, 'status'),
       apply: (key, value) => store.#apply(key, value),
     })
     return store

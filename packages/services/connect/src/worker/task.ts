@@ -5,12 +5,16 @@ import type { OffsetStore } from './offset-store.ts'
 import type { WorkerConfig } from './settings.ts'
 import type { StatusStore } from './status-store.ts'
 
-/** What a task gets from its worker. */
-export interface TaskHost {
+/** The client of a worker, and its settings. */
+export interface Cluster {
   readonly kafka: Kafka
   readonly worker: WorkerConfig
   /** The settings of the worker as the user has written them. */
   readonly workerProps: Props
+}
+
+/** What a task gets from its worker. */
+export interface TaskHost extends Cluster {
   readonly offsets: OffsetStore
   readonly statuses: StatusStore
   readonly logger: Logger

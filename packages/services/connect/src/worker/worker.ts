@@ -6,13 +6,14 @@ import type { Kafka } from '@ottla/client'
 import { type Props, readConfig } from '../config/read.ts'
 import type { Part } from '../group/messages.ts'
 import { WorkerGroup } from '../group/worker-group.ts'
-import { ConfigStore, type Restart, type StoredConnector } from './config-store.ts'
+import { acceptConnector, acceptWorker } from './accept.ts'
+import { ConfigStore, type Request, type StoredConnector } from './config-store.ts'
+import { Loggers } from './loggers.ts'
 import { OffsetStore } from './offset-store.ts'
 import type { Plugins } from './plugins.ts'
 import { Reach } from './reach.ts'
 import { Running } from './running.ts'
-import { acceptSections, CONVERTERS, converterSections, sectionsOf } from './sections.ts'
-import { otherWorkerSettings, workerConfig } from './settings.ts'
+import { workerConfig } from './settings.ts'
 import { runSink } from './sink-run.ts'
 import { runSource } from './source-run.ts'
 import { type RunState, StatusStore, type TaskNumber } from './status-store.ts'
@@ -57,6 +58,7 @@ export class Worker {
   readonly reach: Reach
   readonly host: TaskHost
   readonly configs: ConfigStore
+  readonly loggers: Loggers
   readonly #tasks: Running
   readonly #runsConnectors: boolean
   /** The connectors whose tasks are known, with the version of their configuration. */
@@ -77,6 +79,7 @@ export class Worker {
     this.plugins = options.plugins
     this.resolve = options.resolve ?? (async (props) => props)
     this.host = host
+    this.loggers = new Loggers(host.logger, host.kafka.engine.world.clock)
     this.#runsConnectors = options.runsConnectors ?? true
     this.#tasks = new Running(host.kafka.engine.world.clock, host.worker['task.shutdown.graceful.timeout.ms'])
     this.#pump = new Pump(() => this.#step())
@@ -111,37 +114,31 @@ export class Worker {
     const { kafka, props } = options
     const config = readConfig(workerConfig, props)
     const { logger } = kafka.engine.world
-    const own = { group: null, config: workerConfig, otherSettings: otherWorkerSettings }
-    const converters = Object.fromEntries(CONVERTERS.map((name) => [name, config[name]]))
-    for (const warning of acceptSections([own, ...converterSections(converters)], { ...props, ...converters })) {
+    const cluster = { kafka, worker: config, workerProps: props }
+    for (const warning of acceptWorker(cluster))
       logger.log('warn', 'a setting of the worker has no effect', { warning })
-    }
     const reach = new Reach(config, options.hasAuthentication ?? false, kafka.engine.world.network)
     let worker: Worker | null = null
     const [configs, offsets, statuses] = await Promise.all([
-      ConfigStore.open(kafka, config, (restart) => worker?.changed(restart)),
-      OffsetStore.open(kafka, config),
-      StatusStore.open(kafka, config),
+      ConfigStore.open(cluster, (request) => worker?.changed(request)),
+      OffsetStore.open(cluster),
+      StatusStore.open(cluster),
     ])
-    worker = new Worker(
-      options,
-      { kafka, worker: config, workerProps: props, offsets, statuses, logger },
-      configs,
-      reach,
-    )
+    worker = new Worker(options, { ...cluster, offsets, statuses, logger }, configs, reach)
     worker.#known = JSON.stringify(worker.#parts())
     if (worker.#runsConnectors) worker.#group.start()
     return worker
   }
 
-  changed(restart: Restart | null): void {
-    if (restart === null) {
+  changed(request: Request | null): void {
+    if (request === null) {
       this.#pump.pump()
       const known = JSON.stringify(this.#parts())
       if (known !== this.#known) this.#group.changed()
       this.#known = known
-    } else if (restart.type === 'restart-task') void this.restart(restart.connector, restart.task)
-    else void this.restart(restart.connector, restart.includeTasks ? 'all' : null, restart.onlyFailed)
+    } else if (request.type === 'log-level') this.loggers.set(request.logger, request.level)
+    else if (request.type === 'restart-task') void this.restart(request.connector, request.task)
+    else void this.restart(request.connector, request.includeTasks ? 'all' : null, request.onlyFailed)
   }
 
   /** null if the worker is a member of its group, and so can run connectors. Otherwise the reason why it cannot. */
@@ -207,7 +204,7 @@ export class Worker {
       const connector = this.plugins.connector(config['connector.class']!)
       if (targetState !== 'STOPPED') {
         resolved = await this.resolve(config)
-        for (const warning of acceptSections(sectionsOf(connector, resolved), resolved)) {
+        for (const warning of acceptConnector(this.host, connector, resolved)) {
           this.host.logger.log('warn', 'a setting of a connector has no effect', { connector: name, warning })
         }
       }
@@ -255,7 +252,9 @@ export class Worker {
     await this.#say(connector, task, 'PAUSED')
   }
 
-  async #run({ name, tasks }: StoredConnector, task: number, signal: AbortSignal): Promise<void> {
+  async #run({ name, config, tasks }: StoredConnector, task: number, signal: AbortSignal): Promise<void> {
+    // A connector of Apache Kafka need not copy the settings that are meant for the worker into those of its tasks.
+    const given = { ...config, ...tasks[task] }
     let shown: string | null = null
     let hasReferences = false
     const reportRetry = (reason: string | null): void => {
@@ -275,11 +274,11 @@ export class Worker {
     }
     try {
       await this.#say(name, task, 'RUNNING')
-      const props = await this.resolve(tasks[task]!)
-      hasReferences = !isDeepStrictEqual(props, tasks[task])
+      const props = await this.resolve(given)
+      hasReferences = !isDeepStrictEqual(props, given)
       const connector = this.plugins.connector(props['connector.class']!)
       // A worker of Apache Kafka may have accepted these settings, and stored the tasks.
-      acceptSections(sectionsOf(connector, props), props)
+      acceptConnector(this.host, connector, props)
       await this.reach.run((refused) => {
         const one = { connector: name, task, props, signal: AbortSignal.any([signal, refused]), reportRetry }
         return connector.type === 'sink' ? runSink(this.host, connector, one) : runSource(this.host, connector, one)

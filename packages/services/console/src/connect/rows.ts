@@ -15,12 +15,13 @@ export function connectorRow(
 ): ConnectorRow {
   const { tasks, type } = status
   const failed = [status.connector, ...tasks].filter(({ state }) => state === 'FAILED')
-  const group = type === 'sink' ? round.groups.get(`connect-${name}`) : undefined
+  const groupId = config['consumer.override.group.id'] ?? `connect-${name}`
+  const group = type === 'sink' ? round.groups.get(groupId) : undefined
   // Before its first commit, nobody knows how far the sink is.
   const unread = group === undefined || group.lag?.length === 0 ? null : unreadOf(group)
   const speeds =
     type === 'sink'
-      ? [history.speed(`read connect-${name}`, round.time)]
+      ? [history.speed(`read ${groupId}`, round.time)]
       : topics.map((topic) => history.speed(`written ${topic}`, round.time))
   const known = speeds.filter((speed) => speed !== null)
   return {
@@ -32,6 +33,7 @@ export function connectorRow(
     failedTasks: tasks.filter(({ state }) => state === 'FAILED').length,
     reason: reasonOf(failed.find(({ trace }) => (trace ?? '') !== '')?.trace),
     topics,
+    group: type === 'sink' ? groupId : null,
     perSecond: known.length === 0 ? null : known.reduce((total, speed) => total + speed, 0),
     unread: unread === null ? null : String(unread),
     lagMs: group === undefined ? null : timeLagOf(group),

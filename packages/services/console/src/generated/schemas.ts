@@ -1819,6 +1819,17 @@ export const schemas: Readonly<Record<string, object>> = {
           "type": "string"
         }
       },
+      "group": {
+        "anyOf": [
+          {
+            "type": "string"
+          },
+          {
+            "type": "null"
+          }
+        ],
+        "description": "The consumer group of a sink."
+      },
       "perSecond": {
         "anyOf": [
           {
@@ -1862,6 +1873,7 @@ export const schemas: Readonly<Record<string, object>> = {
       "failedTasks",
       "reason",
       "topics",
+      "group",
       "perSecond",
       "unread",
       "lagMs"

@@ -134,7 +134,7 @@ function ConnectorFrame({ name, children }: FrameProps): VNode {
   )
 }
 
-function Facts({ of: { name, type, kind, topics, perSecond, unread, lagMs } }: { readonly of: ConnectorRow }): VNode {
+function Facts({ of: { group, type, kind, topics, perSecond, unread, lagMs } }: { readonly of: ConnectorRow }): VNode {
   return (
     <p class="facts">
       <span>
@@ -148,7 +148,7 @@ function Facts({ of: { name, type, kind, topics, perSecond, unread, lagMs } }: {
       )}
       {unread !== null && (
         <span>
-          <a class="link" title={exact(unread)} href={`/groups/${encodeURIComponent(`connect-${name}`)}`}>
+          <a class="link" title={exact(unread)} href={`/groups/${encodeURIComponent(group ?? '')}`}>
             {Number(unread) === 0 ? 'no unread records' : `${count(unread)} records behind`}
           </a>
           {lagMs !== null && Number(unread) > 0 && (

@@ -1,0 +1,37 @@
+/** `/admin/loggers`: the levels of the log of a running worker (KIP-495, KIP-976). */
+import { LogLevels } from '@ottla/base'
+import { checked, HttpError, jsonObject } from '@ottla/http'
+import * as v from 'valibot'
+import type { Call, Route } from './routes.ts'
+
+const NO_LEVEL = "Desired 'level' parameter was not specified in request."
+const NewLevel = jsonObject({ level: v.optional(v.string(NO_LEVEL)) })
+
+function shown({ worker }: Call, name: string): object {
+  const { level, changedAt } = worker.loggers.get(name) ?? {}
+  if (level === undefined) throw new HttpError(404, `Logger ${name} not found.`)
+  return { level, last_modified: changedAt }
+}
+
+export const loggerRoutes: readonly Route[] = [
+  {
+    method: 'GET',
+    path: '/admin/loggers',
+    run: (call) => Object.fromEntries(call.worker.loggers.names.map((name) => [name, shown(call, name)])),
+  },
+  { method: 'GET', path: '/admin/loggers/:logger', run: (call) => shown(call, call.path['logger']!) },
+  {
+    method: 'PUT',
+    path: '/admin/loggers/:logger',
+    run: async ({ worker, path, query, body }) => {
+      const level = checked(NewLevel, body ?? {}).level?.toUpperCase()
+      if (level === undefined) throw new HttpError(400, NO_LEVEL)
+      if (!LogLevels.isLevel(level)) throw new HttpError(404, `invalid log level '${level}'.`)
+      const logger = path['logger']!
+      const changed = worker.loggers.set(logger, level)
+      if (query.get('scope')?.toLowerCase() !== 'cluster') return changed
+      await worker.configs.write({ type: 'log-level', logger, level })
+      return new Response(null, { status: 204 })
+    },
+  },
+]

@@ -1,0 +1,65 @@
+/** The checks that keep a worker or a connector from starting with settings that it would not obey. */
+import { type Props, readConfig, withPrefix } from '../config/read.ts'
+import type { Connector } from '../connector.ts'
+import { ConfigError } from '../errors.ts'
+import { clients, ROLES } from './client-settings.ts'
+import { type Problem, problemsOfSink } from './connector-config.ts'
+import { CONVERTERS, checkSections, clientSections, converterSections, sectionsOf } from './sections.ts'
+import { otherWorkerSettings, workerConfig } from './settings.ts'
+import type { Cluster } from './task.ts'
+import { problemsOfClient, problemsOfOverrides } from './task-clients.ts'
+
+interface Findings {
+  readonly problems: readonly Problem[]
+  readonly warnings: readonly string[]
+}
+
+/** Returns the warnings. Throws a ConfigError. */
+export function acceptWorker(host: Cluster): readonly string[] {
+  const { worker, workerProps } = host
+  // Files for Apache Kafka repeat the settings of the connection for each client.
+  const isCopy = ([name, value]: [string, string]): boolean =>
+    workerProps[/^(?:producer|consumer|admin)\.((?:ssl|sasl)\..*)$/.exec(name)?.[1] ?? ''] === value
+  const props: Props = {
+    ...Object.fromEntries(Object.entries(workerProps).filter((one) => !isCopy(one))),
+    ...Object.fromEntries(CONVERTERS.map((name) => [name, worker[name]])),
+  }
+  const own = { group: null, config: workerConfig, otherSettings: otherWorkerSettings }
+  const { errors, warnings } = checkSections([own, ...converterSections(props), ...clientSections('', props)], props)
+  const ofClients = ROLES.flatMap((role) => {
+    readConfig(clients[role].config, withPrefix(props, `${role}.`))
+    const problems = problemsOfClient(host, withPrefix(workerProps, `${role}.`))
+    return problems.map(([name, message]): Problem => [`${role}.${name}`, message])
+  })
+  return accepted({ problems: [...errors, ...ofClients], warnings: [...warnings.values()] })
+}
+
+/** Returns the warnings. Throws a ConfigError. */
+export function acceptConnector(host: Cluster, connector: Connector, props: Props): readonly string[] {
+  return accepted(findingsOf(host, connector, props))
+}
+
+/** Refused and unknown settings, and those that do not fit each other or the worker. */
+export function findingsOf(host: Cluster, connector: Connector, props: Props): Findings {
+  const { errors, warnings } = checkSections(sectionsOf(connector, props), props)
+  const ofType = connector.type === 'sink' ? problemsOfSink(props) : problemsOfSource(host, props)
+  return { problems: [...errors, ...ofType, ...problemsOfOverrides(host, props)], warnings: [...warnings.values()] }
+}
+
+function problemsOfSource({ worker }: Cluster, props: Props): Problem[] {
+  const problems: Problem[] = []
+  if (props['exactly.once.support'] === 'required' && worker['exactly.once.source.support'] !== 'enabled') {
+    problems.push(['exactly.once.support', 'This worker does not have exactly-once source support enabled.'])
+  }
+  const creation = Object.keys(props).find((name) => /^topic\.creation\.(?!enable$)/.test(name))
+  if (creation !== undefined && !worker['topic.creation.enable']) {
+    problems.push([creation, 'This worker has topic.creation.enable=false. Create the topics yourself'])
+  }
+  return problems
+}
+
+function accepted({ problems, warnings }: Findings): readonly string[] {
+  if (problems.length === 0) return warnings
+  const messages = problems.map(([name, message]) => (message.includes(name) ? message : `${name}: ${message}`))
+  throw new ConfigError([...new Set(messages)].join('\n'))
+}

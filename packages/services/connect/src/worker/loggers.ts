@@ -1,0 +1,49 @@
+import { type Clock, type Logger, LogLevels } from '@ottla/base'
+import { ConfigError } from '../errors.ts'
+
+/** Users choose the names. */
+const MAX_LOGGERS = 1000
+const MAX_NAME_LENGTH = 200
+
+/** The levels of the log of a worker, and when they were changed. */
+export class Loggers {
+  readonly #levels: LogLevels | undefined
+  readonly #clock: Clock
+  readonly #changedAt = new Map<string, number>()
+
+  constructor({ levels }: Logger, clock: Clock) {
+    this.#levels = levels
+    this.#clock = clock
+  }
+
+  get names(): string[] {
+    return this.#levels?.names() ?? []
+  }
+
+  /** `changedAt` is in ms since 1970. */
+  get(name: string): { readonly level: string; readonly changedAt: number | null } | undefined {
+    if (this.#levels?.has(name) !== true) return undefined
+    return { level: this.#levels.levelOf(name), changedAt: this.#changedAt.get(name) ?? null }
+  }
+
+  /** Sets the level of a logger and of those below it, and returns their names. Throws a ConfigError. */
+  set(name: string, level: string): string[] {
+    const levels = this.#levels
+    if (levels === undefined) throw new ConfigError('The log of this worker has a fixed level')
+    if (!LogLevels.isLevel(level)) throw new ConfigError('There is no such log level')
+    if (!levels.has(name)) {
+      if (name.length > MAX_NAME_LENGTH || this.names.length >= MAX_LOGGERS) {
+        throw new ConfigError(
+          `A worker has at most ${MAX_LOGGERS} loggers, with names of ${MAX_NAME_LENGTH} characters`,
+        )
+      }
+      levels.add(name)
+    }
+    const changed = this.names.filter((one) => name === 'root' || one === name || one.startsWith(`${name}.`))
+    for (const one of changed) {
+      levels.set(one, level)
+      this.#changedAt.set(one, this.#clock.now())
+    }
+    return changed
+  }
+}

@@ -1,0 +1,141 @@
+/** The clients of a task, with the settings of the worker and the overrides of the connector. */
+import type { SaslOptions } from '@ottla/base'
+import { type Admin, type ConsumerOptions, Kafka, type Producer, type ProducerOptions } from '@ottla/client'
+import { parseJaas } from '@ottla/client/internal'
+import { type Props, readConfig, withPrefix } from '../config/read.ts'
+import { ConfigError } from '../errors.ts'
+import {
+  type ClientKey,
+  connectionConfig,
+  consumerConfig,
+  producerConfig,
+  ROLES,
+  type Role,
+} from './client-settings.ts'
+import type { Problem } from './connector-config.ts'
+import type { Cluster } from './task.ts'
+
+const POLICY = 'connector.client.config.override.policy'
+const PRINCIPAL = ['security.protocol', 'sasl.mechanism', 'sasl.jaas.config']
+
+export class TaskClients {
+  readonly #host: Cluster
+  readonly #props: Props
+  readonly #own = new Map<Role, Kafka>()
+
+  constructor(host: Cluster, props: Props) {
+    this.#host = host
+    this.#props = props
+  }
+
+  /** Throws a ConfigError, as the other methods do. */
+  producer(own: ProducerOptions = {}): Producer {
+    return this.kafka('producer').producer({ ...optionsOf(producerConfig, this.#settings('producer')), ...own })
+  }
+
+  get consumerOptions(): ConsumerOptions<never> & { readonly groupId: string } {
+    const given = optionsOf(consumerConfig, this.#settings('consumer'))
+    const groupId = groupOf(this.#host, this.#props)
+    return { autoOffsetReset: 'earliest', isolationLevel: 'read_committed', ...given, groupId }
+  }
+
+  get maxPollRecords(): number {
+    return Number(this.#settings('consumer')['max.poll.records'] ?? Infinity)
+  }
+
+  admin(): Admin {
+    return this.kafka('admin').admin()
+  }
+
+  /** A client of its own shares the network of the worker, and so its TLS settings. */
+  kafka(role: Role): Kafka {
+    const settings = this.#settings(role)
+    const options = optionsOf(connectionConfig, settings)
+    const sasl = saslOf(settings, this.#host.workerProps)
+    if (sasl === null && Object.keys(options).length === 0) return this.#host.kafka
+    const { options: shared, world } = this.#host.kafka.engine
+    const own = this.#own.get(role) ?? new Kafka({ ...shared, ...options, ...(sasl === null ? {} : { sasl }), world })
+    this.#own.set(role, own)
+    return own
+  }
+
+  async close(): Promise<void> {
+    await Promise.all(Array.from(this.#own.values(), (kafka) => kafka.close()))
+  }
+
+  #settings(role: Role): Props {
+    return settingsOf(this.#host, this.#props, role)
+  }
+}
+
+/** The consumer group of a sink. */
+export function groupOf(host: Cluster, props: Props): string {
+  return settingsOf(host, props, 'consumer')['group.id']?.trim() || `connect-${props['name']}`
+}
+
+function settingsOf({ workerProps }: Cluster, props: Props, role: Role): Props {
+  return { ...withPrefix(workerProps, `${role}.`), ...withPrefix(props, `${role}.override.`) }
+}
+
+function optionsOf(config: Readonly<Record<string, ClientKey>>, settings: Props): object {
+  const values = readConfig(config, settings)
+  const given = Object.entries(config).filter(([name, { option }]) => option !== undefined && values[name] !== null)
+  return Object.fromEntries(given.map(([name, { option }]) => [option!, values[name]]))
+}
+
+/** null: the user of the worker. No message has a part of the setting. */
+function saslOf(settings: Props, workerProps: Props): SaslOptions | null {
+  const entry = settings['sasl.jaas.config']
+  if (entry === undefined) return null
+  const options = parseJaas(entry)
+  const [username, password] = [options?.get('username'), options?.get('password')]
+  if (username === undefined || password === undefined) {
+    throw new ConfigError('Write sasl.jaas.config as MODULE required username="NAME" password="PASSWORD";')
+  }
+  if (!/^SASL_/i.test(workerProps['security.protocol'] ?? '')) {
+    throw new ConfigError('A task can have its own user only if the security.protocol of the worker has SASL')
+  }
+  const mechanism = (settings['sasl.mechanism'] ?? workerProps['sasl.mechanism'] ?? 'PLAIN').trim().toLowerCase()
+  return { mechanism: mechanism as 'plain', username, password }
+}
+
+/** What is wrong with the overrides of a connector, beyond the form of their values. */
+export function problemsOfOverrides(host: Cluster, props: Props): Problem[] {
+  const policy = host.worker[POLICY].replace(/^.*\.|ConnectorClientConfigOverridePolicy$/g, '')
+  const allowlist = host.worker['connector.client.config.override.allowlist']
+  const allowed: readonly string[] | undefined = { None: [], Principal: PRINCIPAL, Allowlist: allowlist }[policy]
+  return ROLES.flatMap((role) => {
+    const prefix = `${role}.override.`
+    const own = withPrefix(props, prefix)
+    const forbidden = Object.keys(own)
+      .filter((name) => allowed?.includes(name) === false)
+      .map((name): Problem => [name, `The '${policy}' policy of the worker does not allow to override ${name}`])
+    const problems = forbidden.length > 0 ? forbidden : problemsOfClient(host, own, settingsOf(host, props, role))
+    return problems.map(([name, message]): Problem => [prefix + name, message])
+  })
+}
+
+/** `own` are the settings to check. `all` also has those that they inherit. */
+export function problemsOfClient({ worker, workerProps }: Cluster, own: Props, all: Props = own): Problem[] {
+  const problems: Problem[] = []
+  const inherited: Props = { 'security.protocol': 'PLAINTEXT', ...workerProps }
+  const differs = (name: string): boolean =>
+    own[name] !== undefined && own[name].trim().toUpperCase() !== inherited[name]?.trim().toUpperCase()
+  for (const name of ['bootstrap.servers', 'security.protocol'].filter(differs)) {
+    problems.push([
+      name,
+      `A task uses the ${name} of its worker. For another cluster or listener, start a worker there`,
+    ])
+  }
+  // Otherwise a connector could make the worker send its own password as plain text.
+  if (differs('sasl.mechanism') && own['sasl.jaas.config'] === undefined) {
+    problems.push(['sasl.mechanism', 'Another mechanism than that of the worker needs sasl.jaas.config beside it'])
+  }
+  if (own['group.id']?.trim() === worker['group.id']) problems.push(['group.id', 'This is the group of the workers'])
+  try {
+    saslOf(all, workerProps)
+  } catch (error) {
+    problems.push(['sasl.jaas.config', (error as Error).message])
+  }
+  return problems
+}

@@ -1,0 +1,75 @@
+/** The settings with which a source creates its topics (KIP-158). */
+import { Pattern } from '@ottla/base/pattern'
+import type { NewTopic } from '@ottla/client'
+import { type ConfigKey, int, list } from '../config/key.ts'
+import { implemented, noEffect } from '../config/other-settings.ts'
+import type { Plugin } from '../config/plugin.ts'
+import { type Props, readConfig, withPrefix } from '../config/read.ts'
+
+/** Errors of a creation after which the topic may be there. */
+export const MAY_EXIST: ReadonlySet<string> = new Set([
+  'TOPIC_ALREADY_EXISTS',
+  'TOPIC_AUTHORIZATION_FAILED',
+  'CLUSTER_AUTHORIZATION_FAILED',
+])
+
+const count = (what: string): ConfigKey<number | null> =>
+  int(`The ${what} of new topics. -1: the default of the cluster.`, {
+    default: null,
+    check: (value: number) => (value > 0 || value === -1 ? null : 'Value must be positive, or -1'),
+  })
+
+const patterns = (doc: string): ConfigKey<readonly string[]> => list(doc, { default: [], check: problemOfPatterns })
+
+function problemOfPatterns(sources: readonly string[]): string | null {
+  try {
+    for (const source of sources) Pattern.ofConfig(source)
+    return null
+  } catch (error) {
+    return (error as Error).message
+  }
+}
+
+const sizes = { partitions: count('number of partitions'), 'replication.factor': count('replication factor') }
+const groupConfig = {
+  include: patterns('Patterns for the topics of this group. The first group that has a topic counts.'),
+  exclude: patterns('Patterns for topics that are not in this group.'),
+  ...sizes,
+}
+
+/** The settings after `topic.creation.default.` */
+export const defaultGroup: Plugin = {
+  class: 'topic.creation.default',
+  config: sizes,
+  otherSettings: [
+    noEffect('This group has all topics that are in no other group.', ['include', 'exclude']),
+    implemented('The configs of new topics, such as `retention.ms`.', ['*']),
+  ],
+}
+
+/** The settings after `topic.creation.GROUP.` */
+export const topicGroup: Plugin = {
+  class: 'topic.creation.GROUP',
+  config: groupConfig,
+  otherSettings: [
+    implemented('The configs of new topics. From `default`, a group inherits only the two numbers above.', ['*']),
+  ],
+}
+
+/** `groups` are the names in `topic.creation.groups`. Throws a ConfigError. */
+export function newTopicOf(name: string, groups: readonly string[], props: Props): NewTopic {
+  const settingsOf = (group: string): Props => withPrefix(props, `topic.creation.${group}.`)
+  const matches = (sources: readonly string[]): boolean => sources.some((one) => Pattern.ofConfig(one).matches(name))
+  const group = groups.find((one) => {
+    const { include, exclude } = readConfig(groupConfig, settingsOf(one))
+    return one !== 'default' && matches(include) && !matches(exclude)
+  })
+  const own = settingsOf(group ?? 'default')
+  const size = readConfig(sizes, { ...settingsOf('default'), ...own })
+  return {
+    name,
+    partitions: size.partitions ?? -1,
+    replicationFactor: size['replication.factor'] ?? -1,
+    configs: Object.fromEntries(Object.entries(own).filter(([key]) => !Object.hasOwn(groupConfig, key))),
+  }
+}
