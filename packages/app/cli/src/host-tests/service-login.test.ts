@@ -4,6 +4,7 @@ import type { IncomingMessage } from 'node:http'
 import { request } from 'node:https'
 import { join } from 'node:path'
 import { text } from 'node:stream/consumers'
+import { silentLogger } from '@ottla/base'
 import { Kafka, type KafkaOptions } from '@ottla/client'
 import type { LazyService } from '@ottla/host'
 import { startRegistry } from '@ottla/host'
@@ -146,4 +147,28 @@ it('S61: `ottla console` with a certificate asks for the password that it prints
   expect((await fetch(`${url}/api/topics`)).status).toBe(401)
   expect((await fetch(`${url}/api/topics`, { headers: basic('console:wrong') })).status).toBe(401)
   expect((await fetch(`${url}/api/topics`, { headers: basic(`console:${password}`) })).status).toBe(200)
+})
+
+it('a connector with its own sasl.jaas.config has only the permissions of this user', async () => {
+  const { node } = await startBroker()
+  const options: KafkaOptions = {
+    brokers: [`127.0.0.1:${node.addresses.get('CLIENTS')!.port}`],
+    sasl: { mechanism: 'plain', username: 'admin', password: 'admin-secret' },
+    logger: silentLogger,
+  }
+  const worker = await startWorker(options, { props: { 'security.protocol': 'SASL_PLAINTEXT' } })
+  onTestFinished(() => worker.close())
+  await ask(worker, 'PUT', '/connectors/a/config', {
+    'connector.class': 'Datagen',
+    quickstart: 'users',
+    'kafka.topic': 'users',
+    'producer.override.sasl.jaas.config': 'a.Module required username="alice" password="alice-secret";',
+  })
+  const status = async (): Promise<string> => JSON.stringify(await ask(worker, 'GET', '/connectors/a/status'))
+  await vi.waitFor(async () => expect(await status()).toMatch(/FAILED.*users/), { timeout: 30_000, interval: 20 })
+  await using kafka = new Kafka(options)
+  await kafka.admin().acls.create({ resource: 'topic', name: 'users', principal: 'User:alice', operation: 'write' })
+  await ask(worker, 'POST', '/connectors/a/tasks/0/restart')
+  const end = async (): Promise<number> => (await kafka.admin().offsets.list('users', 'end'))[0]!.offset
+  await vi.waitFor(async () => expect(await end()).toBeGreaterThan(0), { timeout: 30_000, interval: 20 })
 })

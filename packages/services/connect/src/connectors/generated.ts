@@ -1,6 +1,8 @@
 /** Makes up records, for tries and demonstrations. The settings are those of Confluent's data generator. */
+
 import { setTimeout as pause } from 'node:timers/promises'
 import { int, long, string } from '../config/key.ts'
+import { refused } from '../config/other-settings.ts'
 import { type Connector, sourceConnector } from '../connector.ts'
 import { type Schema, struct } from '../data/schema.ts'
 
@@ -58,6 +60,11 @@ export const generated: Connector = sourceConnector({
     'max.interval': long('The longest time between two records, in ms.', { default: 500 }),
     iterations: int('The number of records. -1: without end.', { default: -1 }),
   },
+  otherSettings: [
+    refused('Choose a quickstart.', ['schema.string', 'schema.filename']),
+    refused('Choose the key with ValueToKey.', ['schema.keyfield']),
+    refused('The records are different in each run.', ['random.seed']),
+  ],
   async *read({ config, offsetOf, signal }) {
     const { key, schema, make } = KINDS[config.quickstart]!
     const source = { quickstart: config.quickstart }

@@ -10,6 +10,8 @@ import { fromJson, type JsonOptions, toJson } from './json-value.ts'
 export interface JsonConverterOptions extends JsonOptions {
   /** Each record contains its schema: `{"schema": …, "payload": …}`. */
   readonly schemas: boolean
+  /** With `schemas`: records that are read have only their payload, and this is their schema (KIP-1054). */
+  readonly fixedSchema?: Schema | null
 }
 
 /** A program has few schemas. The limit only protects against one that makes a new schema for each record. */
@@ -35,13 +37,15 @@ export class JsonConverter implements Converter {
     if (bytes === null) return NOTHING
     const json = parsed(bytes)
     if (!this.#options.schemas) return { schema: null, value: json }
+    const { fixedSchema = null, useDefaults = true } = this.#options
+    if (fixedSchema !== null) return { schema: fixedSchema, value: fromJson(fixedSchema, json, !useDefaults) }
     if (!isFields(json) || Object.keys(json).sort().join() !== 'payload,schema') {
       throw new DataError(
         'the record is not an object with the fields `schema` and `payload`. For JSON without schemas, set `schemas.enable` of the converter to false',
       )
     }
     const schema = json['schema'] === null ? null : this.#schemaOf(json['schema'])
-    return { schema, value: fromJson(schema, json['payload']) }
+    return { schema, value: fromJson(schema, json['payload'], !useDefaults) }
   }
 
   #textOf(schema: Schema): string {

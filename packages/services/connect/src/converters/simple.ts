@@ -3,7 +3,7 @@ import { type Data, NOTHING, type Schema, type SchemaType } from '../data/schema
 import { kindOf } from '../data/values.ts'
 import { DataError } from '../errors.ts'
 import type { Converter } from './converter.ts'
-import { toJson } from './json-value.ts'
+import { type JsonOptions, toJson } from './json-value.ts'
 
 const optionalOf = (type: SchemaType): Schema => ({ type, optional: true })
 const TEXT = optionalOf('string')
@@ -16,10 +16,10 @@ export const stringConverter: Converter = {
 }
 
 /** A string stays as it is, and everything else becomes JSON. */
-export function textOf(schema: Schema | null, value: unknown): string {
+export function textOf(schema: Schema | null, value: unknown, decimals: JsonOptions['decimals'] = 'NUMERIC'): string {
   if (typeof value === 'string') return value
   if (value instanceof Date) return value.toISOString()
-  const json = toJson(schema, value, { decimals: 'NUMERIC' })
+  const json = toJson(schema, value, { decimals })
   return typeof json === 'string' ? json : JSON.stringify(json)
 }
 

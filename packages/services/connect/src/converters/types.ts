@@ -1,11 +1,15 @@
 /** The converters that configurations can name. */
+import { parseJson } from '@ottla/base'
 import { boolean, string } from '../config/key.ts'
+import { noEffect, refused } from '../config/other-settings.ts'
 import { findPlugin, shortName } from '../config/plugin.ts'
 import { type Props, readConfig, withPrefix } from '../config/read.ts'
+import type { Schema } from '../data/schema.ts'
 import { ConfigError } from '../errors.ts'
 import type { Converter, ConverterType } from './converter.ts'
 import { headerConverter } from './header.ts'
 import { JsonConverter } from './json.ts'
+import { schemaFromJson } from './json-schema.ts'
 import { avroConverter } from './registry/avro.ts'
 import { jsonSchemaConverter } from './registry/json-schema.ts'
 import { protobufConverter } from './registry/protobuf.ts'
@@ -17,12 +21,22 @@ const jsonConfig = {
     default: 'BASE64',
     oneOf: ['BASE64', 'NUMERIC', 'base64', 'numeric'],
   }),
+  'schema.content': string(
+    'With `schemas.enable`: the schema of all records that are read. They have none of their own.',
+    {
+      default: null,
+      importance: 'LOW',
+    },
+  ),
   'replace.null.with.default': boolean('Whether a null becomes the default value of its schema.', { default: true }),
 }
+
+const TYPE = noEffect('The worker knows what a converter is used for.', ['converter.type'])
 
 const simple = (name: string, converter: Converter): ConverterType => ({
   class: `org.apache.kafka.connect.${name}`,
   config: {},
+  otherSettings: [TYPE],
   make: () => converter,
 })
 
@@ -37,17 +51,25 @@ export const converters: readonly ConverterType[] = [
   {
     class: 'org.apache.kafka.connect.json.JsonConverter',
     config: jsonConfig,
+    otherSettings: [TYPE, noEffect('The cache has a fixed size.', ['schemas.cache.size'])],
     make: (props) => {
       const config = readConfig(jsonConfig, props)
       return new JsonConverter({
         schemas: config['schemas.enable'],
         decimals: config['decimal.format'].toUpperCase() as 'BASE64' | 'NUMERIC',
         useDefaults: config['replace.null.with.default'],
+        fixedSchema: fixedSchemaOf(config['schema.content'] ?? ''),
       })
     },
   },
   ...[avroConverter, jsonSchemaConverter, protobufConverter].map((one) => ({ ...one, only: 'records' as const })),
-  simple('storage.StringConverter', stringConverter),
+  {
+    ...simple('storage.StringConverter', stringConverter),
+    otherSettings: [
+      TYPE,
+      refused('Strings are in UTF-8. Use ByteArrayConverter for others.', ['*.encoding'], ['UTF-8', 'UTF8']),
+    ],
+  },
   { ...simple('storage.SimpleHeaderConverter', headerConverter), only: 'headers' },
   simple('converters.ByteArrayConverter', bytesConverter),
   simple('converters.LongConverter', int64),
@@ -65,6 +87,14 @@ export const converters: readonly ConverterType[] = [
     ),
   ),
 ]
+
+function fixedSchemaOf(text: string): Schema | null {
+  try {
+    return text.trim() === '' ? null : schemaFromJson(parseJson(text))
+  } catch (error) {
+    throw new ConfigError(`schema.content is not a schema: ${(error as Error).message}`)
+  }
+}
 
 type Write = 'writeInt32BE' | 'writeInt16BE' | 'writeFloatBE' | 'writeDoubleBE'
 type Read = 'readInt32BE' | 'readInt16BE' | 'readFloatBE' | 'readDoubleBE'

@@ -2,7 +2,7 @@
 import { type Connector, type SinkRecord, type SinkTask, sinkConnector } from '../../connector.ts'
 import { DataError, RetriableError } from '../../errors.ts'
 import { accepted, SearchClient } from './client.ts'
-import { searchConfig } from './config.ts'
+import { otherSearchSettings, searchConfig } from './config.ts'
 import { indexOf, operationOf } from './document.ts'
 import { mappingOf } from './mapping.ts'
 
@@ -24,6 +24,7 @@ export const elasticsearchSink: Connector = sinkConnector({
   class: 'io.confluent.connect.elasticsearch.ElasticsearchSinkConnector',
   version: '1.0.0',
   config: searchConfig,
+  otherSettings: otherSearchSettings,
   open: async ({ config, name, signal, logger, reject }): Promise<SinkTask> => {
     const client = new SearchClient(config, signal)
     const known = new Set<string>()
@@ -45,12 +46,13 @@ export const elasticsearchSink: Connector = sinkConnector({
       known.add(topic)
     }
 
+    const warn = ({ topic, partition, offset }: SinkRecord, error: string): void =>
+      logger.log('warn', 'a document was refused', { connector: name, topic, partition, offset, error })
+
     const refuse = async (record: SinkRecord, message: string): Promise<void> => {
       const behavior = config['behavior.on.malformed.documents'].toUpperCase()
       if (behavior === 'FAIL') await reject(record, new DataError(message))
-      if (behavior !== 'WARN') return
-      const { topic, partition, offset } = record
-      logger.log('warn', 'a document was refused', { connector: name, topic, partition, offset, error: message })
+      if (behavior === 'WARN') warn(record, message)
     }
 
     const store = async (records: readonly SinkRecord[], operations: readonly string[]): Promise<void> => {
@@ -81,7 +83,8 @@ export const elasticsearchSink: Connector = sinkConnector({
               records.push(record)
             } catch (error) {
               if (!(error instanceof DataError)) throw error
-              await reject(record, error)
+              if (config['drop.invalid.message']) warn(record, error.message)
+              else await reject(record, error)
             }
           }
           if (records.length > 0) await store(records, operations)

@@ -1,5 +1,4 @@
 import { boolean, type ConfigKey, className, list, string } from '../../config/key.ts'
-import { implemented, type OtherSettings, refused } from '../../config/other-settings.ts'
 import { type ConfigDefOf, type Props, readConfig, withPrefix } from '../../config/read.ts'
 import { uriKey } from './connection.ts'
 
@@ -71,23 +70,6 @@ export const mongoSinkConfig: ConfigDefOf<MongoSinkConfig> = {
     oneOf: ['', `${SINK}.cdc.mongodb.ChangeStreamHandler`],
   }),
 }
-
-export const otherMongoSinkSettings: readonly OtherSettings[] = [
-  implemented('`topic.override.TOPIC.SETTING` changes a setting for one topic.', ['topic.override.*']),
-  refused(
-    'Put the id into the key.',
-    ['delete.writemodel.strategy'],
-    [`${SINK}.writemodel.strategy.DeleteOneDefaultStrategy`],
-  ),
-  refused('A uuid is a string.', ['document.id.strategy.uuid.format'], ['string']),
-  refused('Use transformations such as ReplaceField.', ['post.processor.chain'], [`${SINK}.processor.DocumentIdAdder`]),
-  refused(
-    'Use one topic for each collection.',
-    ['namespace.mapper'],
-    [`${SINK}.namespace.mapping.DefaultNamespaceMapper`],
-  ),
-  refused('Create the collection yourself, and use InsertOneDefaultStrategy.', ['timeseries.timefield']),
-]
 
 /** `topic.override.TOPIC.SETTING` changes a setting for one topic. Throws a ConfigError. */
 export function configOfTopic(props: Props, topic: string): MongoSinkConfig {

@@ -1,9 +1,11 @@
 /** Stores records as documents in MongoDB. The settings are those of MongoDB's own connector. */
+
 import type { Collection, WriteError } from 'mongodb'
 import { type Connector, type SinkContext, type SinkRecord, sinkConnector } from '../../connector.ts'
 import { RetriableError } from '../../errors.ts'
 import { clientOf, type Driver, isRetriable, loadDriver } from './connection.ts'
-import { configOfTopic, mongoSinkConfig, otherMongoSinkSettings } from './sink-config.ts'
+import { otherMongoSinkSettings, problemOfTolerance } from './other-settings.ts'
+import { configOfTopic, mongoSinkConfig } from './sink-config.ts'
 import { type Write, writeOf } from './sink-writes.ts'
 
 type Reject = SinkContext<typeof mongoSinkConfig>['reject']
@@ -18,6 +20,7 @@ export const mongoSink: Connector = sinkConnector({
   version: '1.0.0',
   config: mongoSinkConfig,
   otherSettings: otherMongoSinkSettings,
+  validate: (_config, props) => problemOfTolerance(props),
   open: async ({ config, props, reject }) => {
     const driver = await loadDriver()
     const client = clientOf(driver, config['connection.uri'])

@@ -1,5 +1,4 @@
 import { boolean, type ConfigKey, className, int, long, string } from '../../config/key.ts'
-import { type OtherSettings, refused } from '../../config/other-settings.ts'
 import type { ConfigDefOf } from '../../config/read.ts'
 import { uriKey } from './connection.ts'
 import { FORMATTERS } from './json.ts'
@@ -106,15 +105,6 @@ export const mongoSourceConfig: ConfigDefOf<MongoSourceConfig> = {
     default: '',
   }),
 }
-
-export const otherMongoSourceSettings: readonly OtherSettings[] = [
-  refused('Compare strings exactly in `pipeline`.', ['collation']),
-  refused(
-    'Use the transformation RegexRouter.',
-    ['topic.mapper'],
-    ['com.mongodb.kafka.connect.source.topic.mapping.DefaultTopicMapper'],
-  ),
-]
 
 /** The keys of `topic.namespace.map` are names. Patterns are not supported. */
 export function problemsOfMongoSource(config: MongoSourceConfig): Readonly<Record<string, string>> {

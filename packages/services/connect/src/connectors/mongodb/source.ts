@@ -2,6 +2,7 @@
  * Changes of MongoDB's documents. The settings, the records and the stored offsets are those of MongoDB's own
  * connector.
  */
+
 import { Pattern } from '@ottla/base/pattern'
 import type { ChangeStreamOptions, Document, MongoClient } from 'mongodb'
 import {
@@ -15,12 +16,8 @@ import { ConfigError } from '../../errors.ts'
 import { reconnecting } from '../reconnect.ts'
 import { clientOf, type Driver, isRetriable, loadDriver } from './connection.ts'
 import { documentsOf } from './json.ts'
-import {
-  type MongoSourceConfig,
-  mongoSourceConfig,
-  otherMongoSourceSettings,
-  problemsOfMongoSource,
-} from './source-config.ts'
+import { otherMongoSourceSettings, problemOfTolerance } from './other-settings.ts'
+import { type MongoSourceConfig, mongoSourceConfig, problemsOfMongoSource } from './source-config.ts'
 import { MongoRecords } from './source-records.ts'
 
 type Records = readonly (SourceRecord | SourceProgress)[]
@@ -40,7 +37,7 @@ export const mongoSource: Connector = sourceConnector({
   version: '1.0.0',
   config: mongoSourceConfig,
   otherSettings: otherMongoSourceSettings,
-  validate: problemsOfMongoSource,
+  validate: (config, props) => ({ ...problemsOfMongoSource(config), ...problemOfTolerance(props) }),
   async *read(context) {
     const driver = await loadDriver()
     const changes = new Changes(driver, context)

@@ -1,6 +1,8 @@
 /** One connection to an MQTT broker. The settings are those of Confluent's connectors. */
+
 import type * as mqtt from 'mqtt'
 import { boolean, int, list, password, string } from '../../config/key.ts'
+import { noEffect, type OtherSettings, refused } from '../../config/other-settings.ts'
 import type { ConfigDef, ConfigDefOf } from '../../config/read.ts'
 import type { TaskContext } from '../../connector.ts'
 import { installed } from '../installed.ts'
@@ -36,6 +38,17 @@ export const connectionConfig: ConfigDefOf<ConnectionConfig> = {
   'mqtt.connect.timeout.seconds': int('The time for a new connection.', { default: 30 }),
   'mqtt.keepalive.interval.seconds': int('The time between two signs of life.', { default: 60 }),
 }
+
+export const otherMqttSettings: readonly OtherSettings[] = [
+  noEffect('The connector needs no license.', ['confluent.license', 'confluent.topic', 'confluent.topic.*']),
+  noEffect('The connector takes one message at a time, and connects again until it succeeds.', [
+    'records.buffer.queue.*',
+    'max.retry.time.ms',
+  ]),
+  refused('Name your certificate authority in the environment variable NODE_EXTRA_CA_CERTS, and use a password.', [
+    'mqtt.ssl.*',
+  ]),
+]
 
 type Context = Pick<TaskContext<ConfigDef>, 'name' | 'signal' | 'logger'>
 

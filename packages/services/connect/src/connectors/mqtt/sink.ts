@@ -3,11 +3,12 @@ import { boolean } from '../../config/key.ts'
 import { type Connector, type SinkTask, sinkConnector } from '../../connector.ts'
 import { textOf } from '../../converters/simple.ts'
 import { RetriableError } from '../../errors.ts'
-import { connectionConfig, connectMqtt } from './connection.ts'
+import { connectionConfig, connectMqtt, otherMqttSettings } from './connection.ts'
 
 export const mqttSink: Connector = sinkConnector({
   class: 'io.confluent.connect.mqtt.MqttSinkConnector',
   version: '1.0.0',
+  otherSettings: otherMqttSettings,
   config: {
     ...connectionConfig,
     'mqtt.retained.enabled': boolean('Whether the broker keeps the last message of each topic for new subscribers.', {

@@ -1,7 +1,7 @@
 /** Messages of MQTT as records. The settings are those of Confluent's connector. */
 import { list, string } from '../../config/key.ts'
 import { type Connector, sourceConnector } from '../../connector.ts'
-import { connectionConfig, connectMqtt } from './connection.ts'
+import { connectionConfig, connectMqtt, otherMqttSettings } from './connection.ts'
 
 interface Message {
   readonly topic: string
@@ -20,11 +20,14 @@ interface Arrival {
 export const mqttSource: Connector = sourceConnector({
   class: 'io.confluent.connect.mqtt.MqttSourceConnector',
   version: '1.0.0',
+  otherSettings: otherMqttSettings,
   config: {
     ...connectionConfig,
     'mqtt.topics': list('The topics of MQTT to read. They may contain `+` and `#`.'),
     'kafka.topic': string('The topic for the records.', { default: 'mqtt' }),
   },
+  validate: (_config, { 'exactly.once.support': support }) =>
+    support === 'required' ? { 'exactly.once.support': 'MQTT cannot send a message again after a crash' } : {},
   async *read(context) {
     const { config, signal } = context
     const arrivals: Arrival[] = []

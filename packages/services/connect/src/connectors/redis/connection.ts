@@ -1,24 +1,46 @@
 /** One connection to Redis. The settings are those of the connectors from Redis. */
+import { formatAddress } from '@ottla/base'
 import type * as ioredis from 'ioredis'
-import { password, string } from '../../config/key.ts'
+import { boolean, int, password, string } from '../../config/key.ts'
+import { noEffect, type OtherSettings, refused } from '../../config/other-settings.ts'
 import type { ConfigDefOf } from '../../config/read.ts'
 import { RetriableError } from '../../errors.ts'
 import { installed } from '../installed.ts'
 
 export interface ConnectionConfig {
   readonly 'redis.uri': string
+  readonly 'redis.host': string
+  readonly 'redis.port': number
+  readonly 'redis.database': number
+  readonly 'redis.tls': boolean
   readonly 'redis.username': string | null
   readonly 'redis.password': string | null
 }
 
 export const connectionConfig: ConfigDefOf<ConnectionConfig> = {
   'redis.uri': string('The server: `redis://HOST:PORT/DATABASE`, or `rediss://` for TLS.', {
-    default: 'redis://localhost:6379',
-    check: (uri: string) => (/^rediss?:\/\//.test(uri) && URL.canParse(uri) ? null : 'Must be redis://HOST:PORT'),
+    default: '',
+    importance: 'HIGH',
+    check: (uri: string) =>
+      uri === '' || (/^rediss?:\/\//.test(uri) && URL.canParse(uri)) ? null : 'Must be redis://HOST:PORT',
   }),
+  'redis.host': string('The server, if there is no `redis.uri`.', { default: 'localhost' }),
+  'redis.port': int('Its port.', { default: 6379 }),
+  'redis.database': int('The number of the database, if `redis.uri` has none.', { default: 0 }),
+  'redis.tls': boolean('Whether the connection has TLS.', { default: false }),
   'redis.username': string('The name of the user.', { default: null }),
   'redis.password': password('The password of the user.', { default: null }),
 }
+
+export const otherRedisSettings: readonly OtherSettings[] = [
+  noEffect('A task has one connection, and waits for its responses.', ['redis.pool', 'redis.timeout']),
+  refused('The connector talks to one server.', ['redis.cluster'], ['false']),
+  refused(
+    'Name your certificate authority in the environment variable NODE_EXTRA_CA_CERTS, and use a password.',
+    ['redis.insecure', 'redis.cacert', 'redis.key.file', 'redis.key.cert', 'redis.key.password'],
+    ['false'],
+  ),
+]
 
 /** An error that the server has sent as the response to one command. */
 export type Refusal = Error & { readonly name: 'ReplyError' }
@@ -38,7 +60,10 @@ export class RedisConnection {
   static async open(config: ConnectionConfig): Promise<RedisConnection> {
     const { Redis: Client } = (await installed('ioredis', 'Redis')) as typeof ioredis
     const { 'redis.username': username, 'redis.password': secret } = config
-    const redis = new Client(config['redis.uri'], {
+    const uri =
+      config['redis.uri'] || `redis://${formatAddress({ host: config['redis.host'], port: config['redis.port'] })}`
+    const redis = new Client(config['redis.tls'] ? uri.replace(/^redis:/, 'rediss:') : uri, {
+      db: config['redis.database'],
       ...(username === null ? {} : { username }),
       ...(secret === null ? {} : { password: secret }),
       lazyConnect: true,

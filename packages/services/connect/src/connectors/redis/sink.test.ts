@@ -22,3 +22,9 @@ it('writes each kind of data, and deletes it if the record has no value', () => 
   expect(deletions).toEqual(['DEL goods:7', 'DEL goods:7', 'SREM goods 7', 'ZREM goods 7', 'LREM goods 0 7', undefined])
   expect(() => commandFor('SET', 'x', null)).toThrow('the record has no key')
 })
+
+it('takes the newer names of the settings, and an empty keyspace leaves the key as it is', () => {
+  const config = readConfig((redisSink as SinkConnector).config, { 'redis.type': 'STRING', 'redis.keyspace': '' })
+  const record = { topic: 'goods', key: '7', keySchema: null, value: 'x', valueSchema: null } as unknown as SinkRecord
+  expect(commandOf(config as never, record)?.join(' ')).toBe('SET 7 x')
+})

@@ -1,19 +1,40 @@
 /** Writes records into Redis. The settings are those of the sink from Redis. */
-import { string } from '../../config/key.ts'
+
+import { long, string } from '../../config/key.ts'
+import { noEffect, refused } from '../../config/other-settings.ts'
 import type { ConfigDefOf } from '../../config/read.ts'
 import { type Connector, type SinkRecord, type SinkTask, sinkConnector } from '../../connector.ts'
 import { textOf } from '../../converters/simple.ts'
 import { fieldsOf, kindOf } from '../../data/values.ts'
 import { DataError } from '../../errors.ts'
-import { type Command, type ConnectionConfig, connectionConfig, isRefusal, RedisConnection } from './connection.ts'
+import {
+  type Command,
+  type ConnectionConfig,
+  connectionConfig,
+  isRefusal,
+  otherRedisSettings,
+  RedisConnection,
+} from './connection.ts'
 
 interface SinkConfig extends ConnectionConfig {
   readonly 'redis.command': string
+  readonly 'redis.type': string | null
   readonly 'redis.key': string
+  readonly 'redis.keyspace': string | null
+  readonly 'redis.key.ttl': number
   readonly 'redis.separator': string
 }
 
 const COMMANDS = ['HSET', 'SET', 'XADD', 'LPUSH', 'RPUSH', 'SADD', 'ZADD']
+
+const TYPES: Readonly<Record<string, string>> = {
+  HASH: 'HSET',
+  STRING: 'SET',
+  STREAM: 'XADD',
+  LIST: 'RPUSH',
+  SET: 'SADD',
+  ZSET: 'ZADD',
+}
 
 const config: ConfigDefOf<SinkConfig> = {
   ...connectionConfig,
@@ -22,6 +43,13 @@ const config: ConfigDefOf<SinkConfig> = {
     { default: 'XADD', oneOf: COMMANDS },
   ),
   'redis.key': string('The key in Redis. It may contain `${topic}`.', { default: '${topic}' }),
+  'redis.type': string('The newer form of `redis.command`.', { default: null, oneOf: Object.keys(TYPES) }),
+  'redis.keyspace': string('The newer name of `redis.key`. If it is empty, the key is that of the record.', {
+    default: null,
+  }),
+  'redis.key.ttl': long('A key expires after this time, in seconds. A header with this name counts first.', {
+    default: -1,
+  }),
   'redis.separator': string('The text between `redis.key` and the key of the record.', { default: ':' }),
 }
 
@@ -29,6 +57,13 @@ export const redisSink: Connector = sinkConnector({
   class: 'com.redis.kafka.connect.RedisSinkConnector',
   version: '1.0.0',
   config,
+  otherSettings: [
+    ...otherRedisSettings,
+    noEffect('It belongs to `redis.wait.replicas`.', ['redis.wait.timeout']),
+    refused('Set min-replicas-to-write in Redis.', ['redis.wait.replicas'], ['0']),
+    refused('Each record is a command of its own.', ['redis.multiexec'], ['false']),
+    refused('Strings are in UTF-8.', ['redis.charset'], ['UTF-8']),
+  ],
   open: async ({ config: settings, reject }): Promise<SinkTask> => {
     const redis = await RedisConnection.open(settings)
     return {
@@ -40,6 +75,10 @@ export const redisSink: Connector = sinkConnector({
             const command = commandOf(settings, record)
             if (command === null) continue
             commands.push(command)
+            sent.push(record)
+            const seconds = ttlOf(settings, record)
+            if (seconds <= 0 || record.value === null) continue
+            commands.push(['EXPIRE', command[1]!, seconds])
             sent.push(record)
           } catch (error) {
             if (!(error instanceof DataError)) throw error
@@ -54,10 +93,16 @@ export const redisSink: Connector = sinkConnector({
   },
 })
 
+function ttlOf(settings: SinkConfig, { headers }: SinkRecord): number {
+  const own = Number(headers.find(({ key }) => key === 'redis.key.ttl')?.value)
+  return Number.isSafeInteger(own) && own > 0 ? own : settings['redis.key.ttl']
+}
+
 /** null: the record changes nothing. Throws a DataError. */
 export function commandOf(settings: SinkConfig, record: SinkRecord): Command | null {
-  const { 'redis.command': command, 'redis.separator': separator } = settings
-  const place = settings['redis.key'].replaceAll('${topic}', record.topic)
+  const command = TYPES[settings['redis.type'] ?? ''] ?? settings['redis.command']
+  const place = (settings['redis.keyspace'] ?? settings['redis.key']).replaceAll('${topic}', record.topic)
+  const separator = place === '' ? '' : settings['redis.separator']
   const { key, value, valueSchema } = record
   if (command === 'XADD') return value === null ? null : ['XADD', place, '*', ...pairsOf(record)]
   if (key === null) throw new DataError(`the record has no key, and ${command} needs one`)

@@ -1,10 +1,12 @@
 /** Reads a stream of Redis. The settings are those of the stream source from Redis. */
+
 import { setTimeout as pause } from 'node:timers/promises'
 import { int, string } from '../../config/key.ts'
+import { noEffect } from '../../config/other-settings.ts'
 import { type Connector, sourceConnector } from '../../connector.ts'
 import { type Schema, struct } from '../../data/schema.ts'
 import { RetriableError } from '../../errors.ts'
-import { connectionConfig, isRefusal, RedisConnection } from './connection.ts'
+import { connectionConfig, isRefusal, otherRedisSettings, RedisConnection } from './connection.ts'
 
 const TEXT: Schema = { type: 'string' }
 const VALUE = struct({ id: TEXT, stream: TEXT, body: { type: 'map', keys: TEXT, values: TEXT } })
@@ -33,6 +35,7 @@ export const redisStreamSource: Connector = sourceConnector({
     }),
     topic: string('The topic for the entries. It may contain `${stream}`.', { default: '${stream}' }),
   },
+  otherSettings: [...otherRedisSettings, noEffect('`redis.stream.count` decides this.', ['batch.size'])],
   async *read({ config, name, logger, offsetOf, onStored, signal, reportRetry }) {
     const stream = config['redis.stream.name']
     const group = config['redis.stream.consumer.group']

@@ -30,16 +30,13 @@ export interface S3Config {
   readonly 'rotate.interval.ms': number
   readonly 'rotate.schedule.interval.ms': number
   readonly 'behavior.on.null.values': string
-  readonly 'store.kafka.keys': boolean
-  readonly 'store.kafka.headers': boolean
+  readonly 'format.bytearray.extension': string
+  readonly 'format.bytearray.separator': string
+  readonly 'json.decimal.format': string
+  readonly locale: string
 }
 
 const positive = (value: number): string | null => (value > 0 ? null : 'Value must be at least 1')
-/** Without this check, the files would not have what the user asked for. */
-const unsupported = (value: boolean): string | null =>
-  value
-    ? 'Ottla does not store keys and headers in files of their own. Copy them into the value with a transformation'
-    : null
 
 export const s3Config: ConfigDefOf<S3Config> = {
   's3.bucket.name': string('The bucket for the files.'),
@@ -96,6 +93,20 @@ export const s3Config: ConfigDefOf<S3Config> = {
     default: 'fail',
     oneOf: ['fail', 'ignore'],
   }),
-  'store.kafka.keys': boolean('Not supported.', { default: false, check: unsupported }),
-  'store.kafka.headers': boolean('Not supported.', { default: false, check: unsupported }),
+  'format.bytearray.extension': string('The end of the names of files, for `ByteArrayFormat`.', { default: '.bin' }),
+  'format.bytearray.separator': string(
+    'The string after each value, for `ByteArrayFormat`. It may have `\\n`, `\\r` and `\\t`.',
+    {
+      default: '\n',
+      check: (text: string) => (/\\[^nrt]/.test(text) ? 'Only \\n, \\r and \\t can follow a backslash' : null),
+    },
+  ),
+  'json.decimal.format': string('Decimals as bytes (BASE64) or as numbers (NUMERIC), for `JsonFormat`.', {
+    default: 'BASE64',
+    oneOf: ['BASE64', 'NUMERIC', 'base64', 'numeric'],
+  }),
+  locale: string('The language of names in `path.format`. They can only be English.', {
+    default: 'en',
+    importance: 'LOW',
+  }),
 }

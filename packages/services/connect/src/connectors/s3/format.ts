@@ -24,17 +24,15 @@ export interface FileFormat {
   readonly create: (schema: Schema | null, config: S3Config) => FileContent
 }
 
-const NEW_LINE = Buffer.from('\n')
+const ESCAPES: Readonly<Record<string, string>> = { n: '\n', r: '\r', t: '\t' }
 
-/** Each line of the file has one value. */
-const lines = (lineOf: (record: SinkRecord) => Uint8Array): (() => FileContent) => {
-  return () => {
-    const parts: Uint8Array[] = []
-    return {
-      add: (record) => void parts.push(lineOf(record), NEW_LINE),
-      bytes: () => Buffer.concat(parts),
-    }
-  }
+const unescaped = (text: string): string => text.replaceAll(/\\([nrt])/g, (_, letter: string) => ESCAPES[letter]!)
+
+/** Each value is followed by `separator`. */
+function lines(separator: string, lineOf: (record: SinkRecord) => Uint8Array): FileContent {
+  const end = Buffer.from(separator)
+  const parts: Uint8Array[] = []
+  return { add: (record) => void parts.push(lineOf(record), end), bytes: () => Buffer.concat(parts) }
 }
 
 const withSchema = (create: (schema: Schema, config: S3Config) => FileContent): Omit<FileFormat, 'extension'> => ({
@@ -59,23 +57,27 @@ const FORMATS: Readonly<Record<string, FileFormat>> = {
   JsonFormat: {
     extension: '.json',
     hasSchema: false,
-    create: lines(({ value, valueSchema }) =>
-      Buffer.from(JSON.stringify(toJson(valueSchema, value, { decimals: 'BASE64' }))),
-    ),
+    create: (_schema, config) => {
+      const options = { decimals: config['json.decimal.format'].toUpperCase() as 'BASE64' | 'NUMERIC' }
+      return lines('\n', ({ value, valueSchema }) => Buffer.from(JSON.stringify(toJson(valueSchema, value, options))))
+    },
   },
   ByteArrayFormat: {
     extension: '.bin',
     hasSchema: false,
-    create: lines(({ value }) => {
-      if (value instanceof Uint8Array) return value
-      throw new DataError('ByteArrayFormat needs values that are bytes. Set value.converter to ByteArrayConverter')
-    }),
+    create: (_schema, config) =>
+      lines(unescaped(config['format.bytearray.separator']), ({ value }) => {
+        if (value instanceof Uint8Array) return value
+        throw new DataError('ByteArrayFormat needs values that are bytes. Set value.converter to ByteArrayConverter')
+      }),
   },
 }
 
 /** Throws a ConfigError that begins with the name of the setting. */
-export function fileFormatOf(name: string): FileFormat {
+export function fileFormatOf(config: S3Config): FileFormat {
+  const name = config['format.class']
   const format = FORMATS[shortClass(name)]
+  if (format === FORMATS['ByteArrayFormat']) return { ...format!, extension: config['format.bytearray.extension'] }
   if (format !== undefined) return format
   throw new ConfigError(`format.class: there is no format ${name}. Known formats: ${Object.keys(FORMATS).join(', ')}`)
 }

@@ -1,9 +1,11 @@
 /** Stores records as files in S3. Settings and names of files are those of Confluent's S3 sink. */
+
 import { type Connector, type SinkRecord, type SinkTask, sinkConnector } from '../../connector.ts'
 import { ConfigError, DataError, RetriableError } from '../../errors.ts'
 import { S3Client } from './client.ts'
 import { type S3Config, s3Config } from './config.ts'
 import { fileFormatOf } from './format.ts'
+import { otherS3Settings } from './other-settings.ts'
 import { type FileSettings, PartitionFiles } from './partition-files.ts'
 import { partitionerOf } from './partitioner.ts'
 
@@ -11,12 +13,13 @@ export const s3Sink: Connector = sinkConnector({
   class: 'io.confluent.connect.s3.S3SinkConnector',
   version: '1.0.0',
   config: s3Config,
+  otherSettings: otherS3Settings,
   validate: problemsOf,
   open: async ({ config, name, signal, logger, reject }): Promise<SinkTask> => {
     const client = await S3Client.open(config, signal)
     const settings: FileSettings = {
       config,
-      format: fileFormatOf(config['format.class']),
+      format: fileFormatOf(config),
       partitioner: partitionerOf(config),
       store: (file, bytes) => client.put(file, bytes),
       now: () => Date.now(),
@@ -68,7 +71,9 @@ export const s3Sink: Connector = sinkConnector({
 /** Settings that do not fit each other. */
 function problemsOf(config: S3Config): Readonly<Record<string, string>> {
   const problems: Record<string, string> = {}
-  for (const check of [() => partitionerOf(config), () => fileFormatOf(config['format.class'])]) {
+  const hasNames = /MMM|[EaGz]/.test((config['path.format'] ?? '').replaceAll(/'[^']*'/g, ''))
+  if (hasNames && !/^(en|us)/i.test(config.locale)) problems['locale'] = 'Use numbers in path.format, or English names'
+  for (const check of [() => partitionerOf(config), () => fileFormatOf(config)]) {
     try {
       check()
     } catch (error) {

@@ -146,3 +146,29 @@ it('delivers JSON without a schema if a field may have several types', async () 
   const bytes = Buffer.from('\0\0\0\0\x01{"id":1}')
   expect(await converter(JSON_SCHEMA, url).fromBytes('t', bytes)).toEqual({ schema: null, value: { id: 1 } })
 })
+
+it('AvroConverter leaves out the annotations of Connect, and names the members of a union in full', async () => {
+  const event = (name: string): object => ({
+    type: 'record',
+    name,
+    namespace: 'shop',
+    fields: [{ name: 'id', type: 'int' }],
+  })
+  const schemas = [{ schema: JSON.stringify({ type: 'array', items: [event('Opened'), 'string'] }) }]
+  const { url } = await startRegistry(...schemas)
+  const avro = converter(AVRO, url, { 'connect.meta.data': 'false', 'enhanced.avro.schema.support': 'true' })
+  const { value } = await avro.fromBytes('a', Buffer.from([0, 0, 0, 0, 1, 2, 0, 14, 0]))
+  expect(value).toEqual([{ 'shop.Opened': { id: 7 }, string: null }])
+  const schema = struct({ small: { type: 'int8' }, at: timestampSchema }, { name: 'shop.Row', version: 3 })
+  await avro.toBytes('a', { schema, value: { small: 1, at: new Date(5) } })
+  const stored = (await (await fetch(`${url}/schemas/ids/2`)).json()) as { schema: string }
+  expect(JSON.parse(stored.schema)).toEqual({
+    type: 'record',
+    name: 'Row',
+    namespace: 'shop',
+    fields: [
+      { name: 'small', type: 'int' },
+      { name: 'at', type: { type: 'long', logicalType: 'timestamp-millis' } },
+    ],
+  })
+})

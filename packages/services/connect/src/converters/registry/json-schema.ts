@@ -1,4 +1,5 @@
 /** Confluent's JsonSchemaConverter. */
+
 import { parseJson } from '@ottla/base'
 import type { JsonSchema } from '@ottla/schema'
 import { boolean, string } from '../../config/key.ts'
@@ -8,6 +9,7 @@ import { fromJson, type JsonOptions, toJson } from '../json-value.ts'
 import { registryConfig } from './config.ts'
 import { type Format, RegistryConverter } from './converter.ts'
 import { jsonSchemaOf, schemaOfJsonSchema } from './json-schema-types.ts'
+import { otherJsonSchemaSettings } from './other-settings.ts'
 
 const jsonSchemaConfig = {
   ...registryConfig,
@@ -23,6 +25,7 @@ const jsonSchemaConfig = {
 export const jsonSchemaConverter: ConverterType = {
   class: 'io.confluent.connect.json.JsonSchemaConverter',
   config: jsonSchemaConfig,
+  otherSettings: otherJsonSchemaSettings,
   make: (props, part) => {
     const config = readConfig(jsonSchemaConfig, props)
     const format = jsonFormat({

@@ -1,10 +1,12 @@
 /** Confluent's ProtobufConverter. */
+
 import { decoded, encodeProto, type KnownSchema, type ParsedProto, type ProtobufSchema } from '@ottla/schema'
 import { boolean } from '../../config/key.ts'
 import { readConfig } from '../../config/read.ts'
 import type { ConverterType } from '../converter.ts'
 import { registryConfig } from './config.ts'
 import { type Format, RegistryConverter } from './converter.ts'
+import { otherProtobufSettings } from './other-settings.ts'
 import { typedProto } from './protobuf-read.ts'
 import { type Nulls, protoOf } from './protobuf-write.ts'
 
@@ -22,6 +24,7 @@ const protobufConfig = {
 export const protobufConverter: ConverterType = {
   class: 'io.confluent.connect.protobuf.ProtobufConverter',
   config: protobufConfig,
+  otherSettings: otherProtobufSettings,
   make: (props, part) => {
     const config = readConfig(protobufConfig, props)
     const nulls = config['wrapper.for.nullables'] ? 'wrapper' : config['optional.for.nullables'] ? 'optional' : 'lost'

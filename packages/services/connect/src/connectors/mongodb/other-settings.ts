@@ -1,0 +1,94 @@
+/** The settings of MongoDB's own connectors that Ottla's do not have. */
+import { implemented, noEffect, type OtherSettings, refused } from '../../config/other-settings.ts'
+import type { Props } from '../../config/read.ts'
+
+const SINK = 'com.mongodb.kafka.connect.sink'
+
+const SHARED: readonly OtherSettings[] = [
+  implemented('It must be the same as `errors.tolerance`.', ['mongo.errors.tolerance']),
+  noEffect('`errors.log.enable` decides this.', ['mongo.errors.log.enable']),
+  noEffect('It only names the connector in the log of the server.', ['provider']),
+  refused('The connector does not ask for a version of the API.', ['server.api.*'], ['false']),
+  refused('Put tlsCAFile and tlsCertificateKeyFile into connection.uri.', ['connection.ssl.*']),
+  refused('Put the credentials into connection.uri.', ['mongo.custom.auth.mechanism.*', 'mongodbaws.*'], ['false']),
+]
+
+/** These can also be set for one topic. */
+const REFUSED_BY_SINK: readonly OtherSettings[] = [
+  refused(
+    'Put the id into the key.',
+    ['delete.writemodel.strategy'],
+    [`${SINK}.writemodel.strategy.DeleteOneDefaultStrategy`],
+  ),
+  refused('A uuid is a string.', ['document.id.strategy.uuid.format'], ['string']),
+  refused(
+    'Use transformations such as ReplaceField.',
+    [
+      'post.processor.chain',
+      'key.projection.type',
+      'key.projection.list',
+      'value.projection.type',
+      'value.projection.list',
+      'document.id.strategy.partial.key.projection.type',
+      'document.id.strategy.partial.key.projection.list',
+      'field.renamer.mapping',
+      'field.renamer.regexp',
+    ],
+    [`${SINK}.processor.DocumentIdAdder`, 'none', '[]'],
+  ),
+  refused(
+    'Use one topic for each collection.',
+    ['namespace.mapper'],
+    [`${SINK}.namespace.mapping.DefaultNamespaceMapper`],
+  ),
+  refused('Create the collection yourself, and use InsertOneDefaultStrategy.', ['timeseries.timefield']),
+]
+
+export const otherMongoSinkSettings: readonly OtherSettings[] = [
+  ...SHARED,
+  ...REFUSED_BY_SINK.map((one) => ({ ...one, names: one.names.flatMap((name) => [name, `topic.override.*.${name}`]) })),
+  implemented('`topic.override.TOPIC.SETTING` changes a setting for one topic.', ['topic.override.*']),
+  noEffect('The sink writes in order, as fast as it can. `consumer.override.max.poll.records` limits a batch.', [
+    'max.batch.size',
+    'bulk.write.ordered',
+    'rate.limiting.*',
+    'max.num.retries',
+    'retries.defer.timeout',
+  ]),
+  noEffect('They belong to features that are refused.', ['namespace.mapper.*', 'timeseries.*']),
+]
+
+export const otherMongoSourceSettings: readonly OtherSettings[] = [
+  ...SHARED,
+  noEffect('The source copies one collection after the other, in batches of `poll.max.batch.size`.', [
+    'batch.size',
+    'startup.mode.copy.existing.max.threads',
+    'startup.mode.copy.existing.queue.size',
+    'startup.mode.copy.existing.allow.disk.use',
+    'copy.existing.max.threads',
+    'copy.existing.queue.size',
+    'copy.existing.allow.disk.use',
+  ]),
+  noEffect('The source keeps its offset new without a topic for heartbeats.', [
+    'heartbeat.interval.ms',
+    'heartbeat.topic.name',
+  ]),
+  noEffect('They belong to features that are refused.', [
+    'output.schema.*',
+    'startup.mode.timestamp.start.at.operation.time',
+    'errors.deadletterqueue.topic.name',
+    'mongo.errors.deadletterqueue.topic.name',
+  ]),
+  refused('Compare strings exactly in `pipeline`.', ['collation']),
+  refused('The source sends only the usual events.', ['change.stream.show.expanded.events'], ['false']),
+  refused(
+    'Use the transformation RegexRouter.',
+    ['topic.mapper'],
+    ['com.mongodb.kafka.connect.source.topic.mapping.DefaultTopicMapper'],
+  ),
+]
+
+export function problemOfTolerance(props: Props): Readonly<Record<string, string>> {
+  const { 'errors.tolerance': common = 'none', 'mongo.errors.tolerance': own = common } = props
+  return own.toLowerCase() === common ? {} : { 'mongo.errors.tolerance': 'Set errors.tolerance to the same value' }
+}
