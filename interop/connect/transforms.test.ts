@@ -1,107 +1,101 @@
-// Applies every transformation of Kafka Connect and one of Debezium to the same records, with the Java classes and with
-// Ottla's.
+// The files in packages/services/connect/testdata have the results of Apache Kafka's and Debezium's transformations and
+// converters, and `npm test` compares Ottla's with them. This test checks that Java still gives these results. After a
+// change of the cases, write the files again: `npm run interop -- connect/transforms --update`.
 
 import { spawnSync } from 'node:child_process'
-import { type ConnectRecord, type Data, JsonConverter, transformations } from '@ottla/connect'
-import { beforeAll, expect, test } from 'vitest'
-import { classes, jars } from '../harness/cache.ts'
+import { join } from 'node:path'
+import { isDeepStrictEqual } from 'node:util'
+import { jsonNumber, parseJson } from '@ottla/base'
+import { expect, test } from 'vitest'
+import { classes, jars, rootDir } from '../harness/cache.ts'
 import { JVM } from '../harness/targets/kafka.ts'
+import * as converters from './checks/converter-cases.ts'
 import * as debezium from './checks/debezium-cases.ts'
+import * as outbox from './checks/outbox-cases.ts'
 import { cases, records, type TransformCase } from './checks/transform-cases.ts'
 
-interface Question {
-  readonly class: string
-  readonly config: TransformCase['config']
-  readonly record: Readonly<Record<string, unknown>>
+type Json = Readonly<Record<string, unknown>>
+type Case = TransformCase & { readonly inputs: string }
+
+const INPUTS: Readonly<Record<string, readonly object[]>> = {
+  records,
+  changes: debezium.records,
+  outbox: outbox.records,
+  ...converters.inputs,
 }
 
-/** The record after the transformation, or an error. */
-type Answer = { readonly record: unknown } | { readonly error: string }
-
-const PACKAGE = 'org.apache.kafka.connect.transforms.'
-const all = [
-  ...cases.map((one) => ({ ...one, name: PACKAGE + one.name, records })),
-  ...debezium.cases.map((one) => ({ ...one, records: debezium.records })),
+const TRANSFORMATIONS: readonly Case[] = [
+  ...cases.map((one) => ({ ...one, name: `org.apache.kafka.connect.transforms.${one.name}`, inputs: 'records' })),
+  ...debezium.cases.map((one) => ({ ...one, inputs: 'changes' })),
+  ...outbox.cases.map((one) => ({ ...one, inputs: 'outbox' })),
 ]
-const questions: Question[] = all.flatMap(({ name, config, records }) =>
-  records.map((record) => ({ class: name, config, record: { ...record } })),
-)
 
-const json = new JsonConverter({ schemas: true, decimals: 'BASE64' })
-
-function responsesOfKafka(): Answer[] {
+/** One line for each case. `shown` gets Java's response, unless that is an error. */
+function resultsOfJava(all: readonly Case[], shown: (result: unknown, input: Json) => unknown): object[] {
+  const questions = all.flatMap(({ name, config, inputs }) =>
+    INPUTS[inputs]!.map((input) => ({ class: name, config, input })),
+  )
   const path = [classes('connect-4.4.0'), jars('connect-4.4.0'), jars('debezium-3.7.1')].join(':')
-  const done = spawnSync('java', [...JVM, '-cp', path, 'Transforms'], {
+  const done = spawnSync('java', [...JVM, '-Duser.timezone=UTC', '-cp', path, 'Transforms'], {
     input: questions.map((question) => JSON.stringify(question)).join('\n'),
     encoding: 'utf8',
     maxBuffer: 256 << 20,
   })
   if (done.status !== 0) throw new Error(`Transforms.java ended with ${done.status}: ${done.stderr}`)
-  return done.stdout
-    .trimEnd()
-    .split('\n')
-    .map((line) => JSON.parse(line) as Answer)
-}
-
-function responseOfOttla({ class: name, config, record }: Question): Answer {
-  try {
-    const type = transformations.find((one) => one.class === name)!
-    const changed = type.make(config)(recordOf(record))
-    return { record: changed === null ? null : shown(changed) }
-  } catch (error) {
-    return { error: (error as Error).message }
-  }
-}
-
-function recordOf(from: Question['record']): ConnectRecord {
-  const data = (text: unknown): Data => json.fromBytes('', text === null ? null : Buffer.from(text as string))
-  const headers = from['headers'] as { key: string; data: string }[]
-  return {
-    ...(from as unknown as ConnectRecord),
-    key: data(from['key']),
-    value: data(from['value']),
-    headers: headers.map((header) => ({ key: header.key, data: data(header.data) })),
-  }
-}
-
-function shown({ topic, partition, timestamp, key, value, headers }: ConnectRecord): object {
-  const text = (data: Data): string | null => json.toBytes('', data)?.toString() ?? null
-  const shownHeaders = headers.map((header) => ({ key: header.key, data: text(header.data) }))
-  return { topic, partition, timestamp, key: text(key), value: text(value), headers: shownHeaders }
-}
-
-/** The order of fields without a schema depends on hash codes in Java. */
-function comparable(response: Answer): unknown {
-  if ('error' in response) return 'an error'
-  return JSON.parse(JSON.stringify(response), (key, value: unknown) =>
-    (key === 'key' || key === 'value' || key === 'data') && typeof value === 'string' && value.startsWith('{')
-      ? (JSON.parse(value) as unknown)
-      : value,
-  )
-}
-
-/** Apache Kafka throws an error here, and Ottla does what the documentation of the transformation says. */
-function isMeant({ class: name, record }: Question): boolean {
-  const part = name.endsWith('$Key') ? 'key' : 'value'
-  // Null has no fields to hide.
-  if (name.includes('MaskField')) return record[part] === null
-  // Only the schemas of structs can be changed.
-  return name.includes('SetSchemaMetadata') && !String(record[part]).includes('"struct"')
-}
-
-let wanted: Answer[]
-beforeAll(() => {
-  wanted = responsesOfKafka()
-})
-
-for (const name of new Set(questions.map((question) => question.class))) {
-  test(name.replace(PACKAGE, ''), () => {
-    for (const [at, question] of questions.entries()) {
-      if (question.class !== name || ('error' in wanted[at]! && isMeant(question))) continue
-      const got = responseOfOttla(question)
-      expect
-        .soft(comparable(got), JSON.stringify({ config: question.config, got, wanted: wanted[at] }))
-        .toStrictEqual(comparable(wanted[at]!))
-    }
+  const responses = done.stdout.trimEnd().split('\n').values()
+  return all.map(({ name, config, inputs }) => {
+    const results = INPUTS[inputs]!.map((input) => {
+      const response = JSON.parse(responses.next().value!) as Json
+      return 'error' in response ? 'error' : shown(response['result'], input as Json)
+    })
+    return { class: name, config, inputs, results }
   })
 }
+
+const parsed = (text: unknown): unknown => (text === null ? null : parseJson(text as string))
+const isObject = (value: unknown): value is Json => typeof value === 'object' && value !== null && !Array.isArray(value)
+
+function parsedRecord(record: Json): Json {
+  const headers = (record['headers'] as Json[]).map(({ key, data }) => ({ key, data: parsed(data) }))
+  return { ...record, key: parsed(record['key']), value: parsed(record['value']), headers }
+}
+
+/** Only what has changed. In an object, `~` removes a field. In an array, `#3` is the fourth item from before. */
+function patch(before: unknown, after: unknown): unknown {
+  if (Array.isArray(before) && Array.isArray(after)) {
+    return after.map((item: unknown) => {
+      const at = before.findIndex((old) => isDeepStrictEqual(old, item))
+      return at < 0 ? item : `#${at}`
+    })
+  }
+  if (!isObject(before) || !isObject(after)) return after
+  const changed = Object.keys({ ...before, ...after }).filter((name) => !isDeepStrictEqual(before[name], after[name]))
+  return Object.fromEntries(changed.map((name) => [name, name in after ? patch(before[name], after[name]) : '~']))
+}
+
+async function expectFile(name: string, lines: readonly object[]): Promise<void> {
+  const exact = (_key: string, value: unknown): unknown =>
+    typeof value === 'bigint' ? jsonNumber(String(value)) : value
+  const file = join(rootDir, 'packages', 'services', 'connect', 'testdata', `${name}.jsonl`)
+  await expect(lines.map((line) => `${JSON.stringify(line, exact)}\n`).join('')).toMatchFileSnapshot(file)
+}
+
+test('the stored inputs are those of the cases', async () => {
+  await expectFile(
+    'inputs',
+    Object.entries(INPUTS).flatMap(([list, all]) => all.map((input) => ({ list, input }))),
+  )
+})
+
+test("the stored results of transformations are Java's", async () => {
+  const changes = (result: unknown, input: Json): unknown =>
+    result === null ? null : patch(parsedRecord(input), parsedRecord({ ...input, ...(result as Json) }))
+  await expectFile('transformations', resultsOfJava(TRANSFORMATIONS, changes))
+})
+
+test("the stored results of converters are Java's", async () => {
+  await expectFile(
+    'converters',
+    resultsOfJava(converters.cases, (result, input) => ('data' in input ? result : parsed(result))),
+  )
+})

@@ -1,4 +1,4 @@
-// Records of Debezium, and configurations of its transformation for them.
+// Records of Debezium, and configurations of its transformations for them.
 import type { TransformCase } from './transform-cases.ts'
 
 const row = (field: string): object => ({
@@ -68,17 +68,37 @@ export const records: readonly object[] = [SCHEMA, null].flatMap((schema) => [
   change('u', OLD, NEW, schema),
   change('d', OLD, null, schema),
   change('', null, null, schema),
+  change('t', null, null, schema),
 ])
 
 const ADDED = { 'add.fields': 'op,table,lsn,source.ts_ms,source.table:from', 'add.headers': 'op,source.version:by' }
 
-export const cases: readonly TransformCase[] = [
+const unwrapping = [
   {},
   ...['drop', 'tombstone', 'rewrite', 'rewrite-with-tombstone', 'delete-to-tombstone', 'burn'].map((mode) => ({
     'delete.tombstone.handling.mode': mode,
   })),
   ADDED,
+  { ...ADDED, 'delete.tombstone.handling.mode': 'rewrite-with-tombstone' },
+  { 'replace.null.with.default': 'false' },
   { ...ADDED, 'delete.tombstone.handling.mode': 'rewrite', 'add.fields.prefix': 'x_', 'add.headers.prefix': '' },
   { 'route.by.field': 'name' },
   { 'route.by.field': 'name', 'delete.tombstone.handling.mode': 'rewrite' },
 ].map((config) => ({ name: 'io.debezium.transforms.ExtractNewRecordState', config }))
+
+const SHARDS = { 'topic.regex': '(.*)\\.public\\.(.*)', 'topic.replacement': 'all-$2' }
+
+const routing = [
+  { ...SHARDS, 'key.enforce.uniqueness': 'false', 'schema.name.adjustment.mode': 'avro' },
+  { ...SHARDS, 'key.field.name': 'shard', 'key.field.regex': '(\\w+)\\..*', 'key.field.replacement': '$1' },
+  { ...SHARDS, 'key.field.regex': 'other', 'key.field.replacement': 'x' },
+  { ...SHARDS, 'key.field.regex': '.*' },
+  { ...SHARDS, 'topic.regex': 'goods' },
+  {},
+].map((config) => ({ name: 'io.debezium.transforms.ByLogicalTableRouter', config }))
+
+export const cases: readonly TransformCase[] = [
+  ...unwrapping,
+  ...routing,
+  { name: 'io.debezium.transforms.ToLogicalTopicRouter', config: SHARDS },
+]

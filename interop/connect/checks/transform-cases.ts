@@ -166,6 +166,8 @@ export const cases: readonly TransformCase[] = [
     'RegexRouter',
     { regex: 'shop-(.*)', replacement: 'new-$1' },
     { regex: 'order', replacement: 'x' },
+    { regex: '(?<shop>.*)-.*', replacement: '${shop}.$0.\\$' },
+    { regex: '.*', replacement: '$1' },
     { regex: '(', replacement: 'x' },
   ),
   ...both(
@@ -191,4 +193,5 @@ export const cases: readonly TransformCase[] = [
   ),
   ...one('TimestampRouter', {}, { 'topic.format': '${timestamp}/${topic}', 'timestamp.format': 'yyyy-MM' }),
   ...one('ValueToKey', { fields: 'id,count' }, { fields: 'missing' }, {}),
+  ...one('ValueToKey', { fields: 'id,address.city', 'field.syntax.version': 'V2' }),
 ]

@@ -1,5 +1,6 @@
 import java.io.BufferedReader;
 import java.io.InputStreamReader;
+import java.io.PrintStream;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -14,17 +15,20 @@ import org.apache.kafka.connect.header.Header;
 import org.apache.kafka.connect.json.JsonConverter;
 import org.apache.kafka.connect.sink.SinkRecord;
 import org.apache.kafka.connect.source.SourceRecord;
+import org.apache.kafka.connect.storage.Converter;
+import org.apache.kafka.connect.storage.HeaderConverter;
 import org.apache.kafka.connect.transforms.Transformation;
 
-/** Applies Connect's transformations to records. Each line of the input is a transformation with its configuration and a record. */
+/** Runs Connect's transformations and converters. Each line of the input has a class, its configuration and an input. */
 public final class Transforms {
   private static final JsonConverter JSON = new JsonConverter();
 
   public static void main(String[] args) throws Exception {
-    JSON.configure(Map.of("schemas.enable", "true"), false);
+    JSON.configure(Map.of("schemas.enable", "true", "replace.null.with.default", "false"), false);
     BufferedReader in = new BufferedReader(new InputStreamReader(System.in, StandardCharsets.UTF_8));
+    PrintStream out = new PrintStream(System.out, true, StandardCharsets.UTF_8);
     for (String line = in.readLine(); line != null; line = in.readLine()) {
-      System.out.println(Json.write(answer(map(Json.read(line)))));
+      out.println(Json.write(answer(map(Json.read(line)))));
     }
   }
 
@@ -32,15 +36,38 @@ public final class Transforms {
   private static Map<String, Object> answer(Map<String, Object> question) {
     try {
       Class<?> type = Class.forName((String) question.get("class"));
-      Transformation transformation = (Transformation) type.getDeclaredConstructor().newInstance();
-      transformation.configure(map(question.get("config")));
-      ConnectRecord<?> record = transformation.apply(record(map(question.get("record"))));
+      Object plugin = type.getDeclaredConstructor().newInstance();
+      Map<String, Object> config = map(question.get("config"));
+      Map<String, Object> input = map(question.get("input"));
       Map<String, Object> answer = new HashMap<>();
-      answer.put("record", record == null ? null : shown(record));
+      if (plugin instanceof Transformation transformation) {
+        transformation.configure(config);
+        ConnectRecord<?> record = transformation.apply(record(input));
+        answer.put("result", record == null ? null : shown(record));
+      } else {
+        if (plugin instanceof Converter converter) converter.configure(config, false);
+        answer.put("result", input.containsKey("data") ? written(plugin, data(input.get("data"))) : read(plugin, (String) input.get("bytes")));
+      }
       return answer;
     } catch (Exception | StackOverflowError error) {
       return Map.of("error", String.valueOf(error.getMessage()));
     }
+  }
+
+  /** Bytes are strings with one character for each byte. */
+  private static String written(Object plugin, SchemaAndValue data) {
+    byte[] bytes = plugin instanceof Converter converter
+        ? converter.fromConnectData("topic", data.schema(), data.value())
+        : ((HeaderConverter) plugin).fromConnectHeader("topic", "name", data.schema(), data.value());
+    return bytes == null ? null : new String(bytes, StandardCharsets.ISO_8859_1);
+  }
+
+  private static String read(Object plugin, String text) {
+    byte[] bytes = text == null ? null : text.getBytes(StandardCharsets.ISO_8859_1);
+    SchemaAndValue data = plugin instanceof Converter converter
+        ? converter.toConnectData("topic", bytes)
+        : ((HeaderConverter) plugin).toConnectHeader("topic", "name", bytes);
+    return envelope(data.schema(), data.value());
   }
 
   private static ConnectRecord<?> record(Map<String, Object> from) {

@@ -60,9 +60,9 @@ export class Pattern {
     return this.#compiled.matcher(text).find()
   }
 
-  /** `$1` in the replacement stands for the first group. */
+  /** The replacement has Java's syntax: `$1` and `${name}` stand for groups. Throws if there is no such group. */
   replaceAll(text: string, replacement: string): string {
-    return this.#compiled.matcher(text).replaceAll(replacement)
+    return this.#compiled.matcher(text).replaceAll(replacement, true)
   }
 
   /** For a consumer's subscription, which takes a RegExp and calls only `String.search` with it. */

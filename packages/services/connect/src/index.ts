@@ -5,13 +5,10 @@ export {
   type SinkTask,
   type SourceRecord,
 } from './connector.ts'
-export { JsonConverter } from './converters/json.ts'
 export { converterOf } from './converters/types.ts'
-export { type Data, decimalSchema, type Schema, struct } from './data/schema.ts'
+export { decimalSchema, type Schema, struct } from './data/schema.ts'
 export { plansFor } from './discover/discover.ts'
 export type { Plan } from './discover/plan.ts'
 export { ConfigError, RetriableError } from './errors.ts'
-export type { ConnectRecord } from './record.ts'
-export { transformations } from './transforms/index.ts'
 export { Plugins } from './worker/plugins.ts'
 export { Worker, type WorkerOptions } from './worker/worker.ts'

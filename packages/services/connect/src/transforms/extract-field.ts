@@ -1,16 +1,13 @@
 import { string } from '../config/key.ts'
 import type { ConfigDef } from '../config/read.ts'
 import { DataError } from '../errors.ts'
-import { fieldAt, stepsOf, valueAt } from './field-path.ts'
+import { fieldAt, stepsOf, syntaxVersion, valueAt } from './field-path.ts'
 import { USE_DEFAULTS, useDefaults } from './fields.ts'
 import { onPart, type TransformationType } from './transformation.ts'
 
 const config = {
   field: string('The field that becomes the whole key or value.'),
-  'field.syntax.version': string('V1: a name. V2: a path such as `address.city`.', {
-    default: 'V1',
-    oneOf: ['V1', 'V2'],
-  }),
+  'field.syntax.version': syntaxVersion,
   ...useDefaults,
 } satisfies ConfigDef
 

@@ -1,8 +1,14 @@
 /** Paths to nested fields (KIP-821): `address.city`. A name that contains a dot stands in backticks. */
+import { type ConfigKey, string } from '../config/key.ts'
 import type { Field, Schema } from '../data/schema.ts'
 import { fieldOf } from '../data/schema.ts'
 import { fieldsOf, valueOf } from '../data/values.ts'
 import { ConfigError } from '../errors.ts'
+
+export const syntaxVersion: ConfigKey<string> = string('V1: a name. V2: a path such as `address.city`.', {
+  default: 'V1',
+  oneOf: ['V1', 'V2'],
+})
 
 const STEP = /`((?:[^`\\]|\\`|\\|`(?!\.|$))*)`(\.|$)|([^.]*)(\.|$)/y
 

@@ -1,6 +1,8 @@
 import { cast } from './cast.ts'
+import { eventRouter } from './debezium/event-router.ts'
+import { extractNewRecordState } from './debezium/extract-new-record-state.ts'
+import { logicalTableRouters } from './debezium/logical-table-router.ts'
 import { extractField } from './extract-field.ts'
-import { extractNewRecordState } from './extract-new-record-state.ts'
 import { filter } from './filter.ts'
 import { flatten } from './flatten.ts'
 import { dropHeaders, headerFrom, insertHeader } from './headers.ts'
@@ -14,12 +16,11 @@ import { timestampConverter } from './timestamp-converter.ts'
 import type { TransformationType } from './transformation.ts'
 import { valueToKey } from './value-to-key.ts'
 
-/** The transformations of Apache Kafka, and one of Debezium. */
+/** The transformations of Apache Kafka, and some of Debezium. */
 export const transformations: readonly TransformationType[] = [
   ...cast,
   dropHeaders,
   ...extractField,
-  extractNewRecordState,
   filter,
   ...flatten,
   ...headerFrom,
@@ -33,4 +34,7 @@ export const transformations: readonly TransformationType[] = [
   ...timestampConverter,
   timestampRouter,
   valueToKey,
+  extractNewRecordState,
+  eventRouter,
+  ...logicalTableRouters,
 ]

@@ -1,4 +1,5 @@
 import { list } from '../config/key.ts'
+import { refused } from '../config/other-settings.ts'
 import type { ConfigDef } from '../config/read.ts'
 import { ConfigError } from '../errors.ts'
 import { changeFields, USE_DEFAULTS, useDefaults } from './fields.ts'
@@ -12,7 +13,7 @@ const config = {
 } satisfies ConfigDef
 
 /** Removes and renames fields. */
-export const replaceField: readonly TransformationType[] = onPart('ReplaceField', config, (values) => {
+const types = onPart('ReplaceField', config, (values) => {
   const { exclude, include } = values
   const renames = renamesOf(values.renames)
   const isKept = (name: string): boolean => !exclude.includes(name) && (include.length === 0 || include.includes(name))
@@ -30,6 +31,13 @@ export const replaceField: readonly TransformationType[] = onPart('ReplaceField'
     },
   })
 })
+
+const OLD_NAMES = refused('Apache Kafka 4 has removed it. Use include or exclude.', ['whitelist', 'blacklist'])
+
+export const replaceField: readonly TransformationType[] = types.map((type) => ({
+  ...type,
+  otherSettings: [OLD_NAMES],
+}))
 
 function renamesOf(mappings: readonly string[]): ReadonlyMap<string, string> {
   return new Map(

@@ -11,9 +11,30 @@ const regexConfig = {
 }
 
 export const regexRouter: TransformationType = onRecord('RegexRouter', regexConfig, ({ regex, replacement }) => {
-  const pattern = patternOf(regex)
-  return (record) => ({ ...record, topic: pattern.replaceAll(record.topic, replacement) })
+  const topicOf = replacer(regex, replacement)
+  return (record) => ({ ...record, topic: topicOf(record.topic) ?? record.topic })
 })
+
+/** Names can come from records, so the cache is limited. */
+const MAX_NAMES = 1000
+
+/** The function returns null unless the whole name matches. `$1` and `${name}` stand for groups. Throws a ConfigError. */
+export function replacer(regex: string, replacement: string): (name: string) => string | null {
+  const pattern = patternOf(regex)
+  const replaced = (name: string): string => {
+    try {
+      return pattern.replaceAll(name, replacement)
+    } catch (error) {
+      throw new DataError(`Invalid replacement: ${(error as Error).message}`)
+    }
+  }
+  const known = new Map<string, string | null>()
+  return (name) => {
+    if (known.size >= MAX_NAMES) known.clear()
+    if (!known.has(name)) known.set(name, pattern.matches(name) ? replaced(name) : null)
+    return known.get(name)!
+  }
+}
 
 function patternOf(regex: string): Pattern {
   try {

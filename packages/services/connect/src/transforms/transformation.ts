@@ -1,3 +1,4 @@
+import type { Logger } from '@ottla/base'
 import type { Plugin } from '../config/plugin.ts'
 import type { Config, ConfigDef, Props } from '../config/read.ts'
 import { readConfig } from '../config/read.ts'
@@ -8,7 +9,7 @@ import type { ConnectRecord } from '../record.ts'
 export type Transform = <R extends ConnectRecord>(record: R) => R | null
 
 export interface TransformationType extends Plugin {
-  readonly make: (props: Props) => Transform
+  readonly make: (props: Props, logger: Logger) => Transform
 }
 
 const PACKAGE = 'org.apache.kafka.connect.transforms'
@@ -35,14 +36,16 @@ export function onPart<D extends ConfigDef>(
   return [type('Key', 'key'), type('Value', 'value')]
 }
 
-/** Computes the new schema only once for all records with the same schema. */
-export function oncePerSchema(change: (schema: Schema) => Schema): (schema: Schema) => Schema {
-  const known = new WeakMap<Schema, Schema>()
-  return (schema) => {
-    let changed = known.get(schema)
+/** Computes the new schema only once for all records with the same schema, and the same `name` if there is one. */
+export function oncePerSchema(
+  change: (schema: Schema, name: string) => Schema,
+): (schema: Schema, name?: string) => Schema {
+  const known = new WeakMap<Schema, Map<string, Schema>>()
+  return (schema, name = '') => {
+    let changed = known.get(schema)?.get(name)
     if (changed === undefined) {
-      changed = change(schema)
-      known.set(schema, changed)
+      changed = change(schema, name)
+      known.set(schema, (known.get(schema) ?? new Map<string, Schema>()).set(name, changed))
     }
     return changed
   }

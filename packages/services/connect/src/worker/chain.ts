@@ -1,4 +1,5 @@
 /** The transformations of a connector, in their order. */
+import { type Logger, silentLogger } from '@ottla/base'
 import { findPlugin, type Plugin } from '../config/plugin.ts'
 import { type Props, readConfig, withPrefix } from '../config/read.ts'
 import { ConfigError } from '../errors.ts'
@@ -11,13 +12,13 @@ import { namesIn } from './sections.ts'
 import { StageError } from './tolerance.ts'
 
 interface Type<T> extends Plugin {
-  readonly make: (props: Props) => T
+  readonly make: (props: Props, logger: Logger) => T
 }
 
 /** Throws a ConfigError. The result throws a StageError. */
-export function chainOf(props: Props): Transform {
+export function chainOf(props: Props, logger: Logger): Transform {
   const steps = readConfig(commonConfig, props).transforms.map((name) => ({
-    transform: transformOf(props, name),
+    transform: transformOf(props, name, logger),
     class: typeOf(transformations, props, `transforms.${name}.`).class,
   }))
   return <R extends ConnectRecord>(record: R) => {
@@ -35,9 +36,9 @@ export function chainOf(props: Props): Transform {
 }
 
 /** One transformation with its predicate. Throws a ConfigError. */
-export function transformOf(props: Props, name: string): Transform {
+export function transformOf(props: Props, name: string, logger: Logger = silentLogger): Transform {
   const prefix = `transforms.${name}.`
-  const transform = made(transformations, props, prefix)
+  const transform = made(transformations, props, prefix, logger)
   const condition = props[`${prefix}predicate`]?.trim() ?? ''
   const negate = props[`${prefix}negate`]
   if (condition === '') {
@@ -54,14 +55,14 @@ export function transformOf(props: Props, name: string): Transform {
 
 /** Throws a ConfigError. */
 export function predicateOf(props: Props, name: string): Predicate {
-  return made(predicates, props, `predicates.${name}.`)
+  return made(predicates, props, `predicates.${name}.`, silentLogger)
 }
 
 /** `transforms.mask.type` has the class, and the other settings with this prefix are its own. */
-function made<T>(types: readonly Type<T>[], props: Props, prefix: string): T {
+function made<T>(types: readonly Type<T>[], props: Props, prefix: string, logger: Logger): T {
   const type = typeOf(types, props, prefix)
   try {
-    return type.make(withPrefix(props, prefix))
+    return type.make(withPrefix(props, prefix), logger)
   } catch (error) {
     if (!(error instanceof ConfigError)) throw error
     throw new ConfigError(`${prefix}*: ${error.message}`)

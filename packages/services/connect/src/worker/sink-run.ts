@@ -60,7 +60,7 @@ class SinkRun {
     this.#host = host
     this.#task = task
     this.#config = readConfig(sinkConfig, task.props)
-    this.#transform = chainOf(task.props)
+    this.#transform = chainOf(task.props, host.logger)
     this.#converters = convertersOf(task.props, worker, workerProps)
     this.#tolerance = new Tolerance(kafka, this.#config, task.reportRetry)
     this.#deadLetters = DeadLetters.of(clients, this.#config, task.task, {

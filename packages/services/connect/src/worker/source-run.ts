@@ -53,7 +53,7 @@ class SourceRun {
     this.#task = task
     this.#clients = clients
     this.#config = readConfig(sourceConfig, task.props)
-    this.#transform = chainOf(task.props)
+    this.#transform = chainOf(task.props, host.logger)
     this.#converters = convertersOf(task.props, worker, host.workerProps)
     this.#tolerance = new Tolerance(kafka, this.#config, task.reportRetry)
     this.#isExactlyOnce = worker['exactly.once.source.support'] === 'enabled'

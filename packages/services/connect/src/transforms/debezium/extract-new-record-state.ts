@@ -1,17 +1,32 @@
 /** Debezium's transformation for the records of its connectors: only the new row stays. */
-import { list, string } from '../config/key.ts'
-import type { ConfigDef } from '../config/read.ts'
-import { readConfig } from '../config/read.ts'
-import { type Field, fieldOf, optional, type Schema } from '../data/schema.ts'
-import { type Fields, isFields } from '../data/values.ts'
-import { DataError } from '../errors.ts'
-import { oncePerSchema, type TransformationType } from './transformation.ts'
+
+import { boolean, list, string } from '../../config/key.ts'
+import { noEffect, refused } from '../../config/other-settings.ts'
+import type { Config, ConfigDef } from '../../config/read.ts'
+import { readConfig } from '../../config/read.ts'
+import { type Field, fieldOf, optional, type Schema } from '../../data/schema.ts'
+import { type Fields, isFields } from '../../data/values.ts'
+import { DataError } from '../../errors.ts'
+import { oncePerSchema, type TransformationType } from '../transformation.ts'
+import { isEnvelope } from './envelope.ts'
 
 const config = {
   'delete.tombstone.handling.mode': string(
-    'What becomes of a deleted row: `rewrite` keeps the old row with `__deleted`, `tombstone` a record without a value.',
-    { default: 'tombstone', oneOf: ['drop', 'tombstone', 'rewrite', 'rewrite-with-tombstone', 'delete-to-tombstone'] },
+    'What becomes of a deleted row: `rewrite` keeps the old row with `__deleted`, `tombstone` a record without a value. Default: `tombstone`.',
+    { default: null, oneOf: ['drop', 'tombstone', 'rewrite', 'rewrite-with-tombstone', 'delete-to-tombstone'] },
   ),
+  'delete.handling.mode': string(
+    'The form of Debezium 2: what becomes of a deleted row. There, the default is `drop`.',
+    {
+      default: null,
+      oneOf: ['drop', 'rewrite', 'none'],
+      importance: 'LOW',
+    },
+  ),
+  'drop.tombstones': boolean('The form of Debezium 2: whether the tombstone after a deleted row is dropped.', {
+    default: null,
+    importance: 'LOW',
+  }),
   'add.fields': list('Fields of the original record to add, such as `op,source.ts_ms`. `op:kind` gives a new name.', {
     default: [],
   }),
@@ -26,6 +41,8 @@ const TOP: ReadonlySet<string> = new Set(['op', 'ts_ms', 'ts_us', 'ts_ns'])
 
 const DELETED: Field = { name: '__deleted', schema: { type: 'string', optional: true } }
 
+const DELETE = { schema: { type: 'string' }, value: 'd' } as const
+
 /** A part of the original record, and its new name. */
 interface Reference {
   readonly path: readonly string[]
@@ -35,9 +52,14 @@ interface Reference {
 export const extractNewRecordState: TransformationType = {
   class: 'io.debezium.transforms.ExtractNewRecordState',
   config,
+  otherSettings: [
+    refused('Remove fields with ReplaceField.', ['drop.fields.header.name']),
+    noEffect('They belong to `drop.fields.header.name`.', ['drop.fields.*']),
+    noEffect('A null stays null. The converter has this setting, too.', ['replace.null.with.default']),
+  ],
   make: (props) => {
     const values = readConfig(config, props)
-    const mode = values['delete.tombstone.handling.mode']
+    const { mode, keepsTombstones } = deletionsOf(values)
     const fields = referencesOf(values['add.fields'], values['add.fields.prefix'])
     const headers = referencesOf(values['add.headers'], values['add.headers.prefix'])
     const route = values['route.by.field']
@@ -51,11 +73,16 @@ export const extractNewRecordState: TransformationType = {
     }
 
     return (record) => {
-      const { schema, value } = record.value
-      if (value === null) return mode === 'rewrite-with-tombstone' ? record : null
+      if (record.value.value === null) {
+        const op = headers.filter(({ path }) => path[0] === 'op').map(({ name }) => ({ key: name, data: DELETE }))
+        return keepsTombstones ? { ...record, headers: [...record.headers, ...op] } : null
+      }
       // As in Java, other records and those without a schema stay as they are.
-      if (schema === null || !isFields(value) || schema.name?.endsWith('.Envelope') !== true) return record
-      const isDeleted = value['op'] === 'd'
+      if (!isEnvelope(record.value)) return record
+      const { schema, value } = record.value
+      const isDeleted = (value['after'] ?? null) === null
+      // A truncation has no row.
+      if (isDeleted && (value['before'] ?? null) === null) return null
       if (isDeleted && mode === 'drop') return null
       const part = isDeleted ? 'before' : 'after'
       const row = value[part] as Fields
@@ -77,6 +104,15 @@ export const extractNewRecordState: TransformationType = {
       return { ...changedRecord, value: { schema: schemas.get(part)!(schema), value: { ...row, ...mark, ...more } } }
     }
   },
+}
+
+/** Debezium 3 ignores the older settings. But whoever has written them wants what they say. */
+function deletionsOf(values: Config<typeof config>): { mode: string; keepsTombstones: boolean } {
+  const { 'delete.tombstone.handling.mode': mode, 'delete.handling.mode': old, 'drop.tombstones': drops } = values
+  if (mode !== null || (old === null && drops === null)) {
+    return { mode: mode ?? 'tombstone', keepsTombstones: mode === 'rewrite-with-tombstone' }
+  }
+  return { mode: old === 'none' ? 'tombstone' : (old ?? 'drop'), keepsTombstones: drops === false }
 }
 
 /** A single name is a field of the record or of `source`. */

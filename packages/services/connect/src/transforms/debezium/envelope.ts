@@ -1,0 +1,7 @@
+import type { Data, Schema } from '../../data/schema.ts'
+import { type Fields, isFields } from '../../data/values.ts'
+
+/** True for the value of a change event. As in Debezium, only the name of the schema decides. */
+export function isEnvelope(data: Data): data is { readonly schema: Schema; readonly value: Fields } {
+  return data.schema?.name?.endsWith('.Envelope') === true && isFields(data.value)
+}

@@ -1,0 +1,154 @@
+/** Debezium's outbox router: each new row of the outbox table becomes an event in the topic of its aggregate. */
+import type { Logger } from '@ottla/base'
+import { readConfig } from '../../config/read.ts'
+import { type Data, fieldOf, LogicalType, NOTHING, type Schema } from '../../data/schema.ts'
+import { type Fields, fieldsOf, valueOf } from '../../data/values.ts'
+import { DataError } from '../../errors.ts'
+import type { ConnectRecord } from '../../record.ts'
+import { replacer } from '../routers.ts'
+import type { TransformationType } from '../transformation.ts'
+import { isEnvelope } from './envelope.ts'
+import { type OutboxConfig, otherOutboxSettings, outboxConfig } from './event-router-config.ts'
+import { expandedJson } from './expand-json.ts'
+
+/** The payloads come from outside, and each one can have a new schema. */
+const MAX_SCHEMAS = 1000
+
+const UNITS_PER_MS: Readonly<Record<string, bigint>> = {
+  'io.debezium.time.Timestamp': 1n,
+  'io.debezium.time.MicroTimestamp': 1000n,
+  'io.debezium.time.NanoTimestamp': 1_000_000n,
+}
+
+type Column = (name: string) => Data
+
+export const eventRouter: TransformationType = {
+  class: 'io.debezium.transforms.outbox.EventRouter',
+  config: outboxConfig,
+  otherSettings: otherOutboxSettings,
+  make: (props, logger) => {
+    const router = new EventRouter(readConfig(outboxConfig, props), logger)
+    return (record) => router.route(record)
+  },
+}
+
+class EventRouter {
+  readonly #config: OutboxConfig
+  readonly #logger: Logger
+  readonly #topicOf: (aggregate: string) => string | null
+  readonly #more: readonly { readonly column: string; readonly place: string; readonly name: string }[]
+  /** Equal schemas share one object, because converters use it as the key of their caches. */
+  readonly #schemas = new Map<string, Schema>()
+
+  constructor(config: OutboxConfig, logger: Logger) {
+    this.#config = config
+    this.#logger = logger
+    this.#topicOf = replacer(config['route.topic.regex'], config['route.topic.replacement'])
+    this.#more = config['table.fields.additional.placement'].map((text) => {
+      const [column = '', place = '', name = column] = text.split(':')
+      return { column, place: place.toLowerCase(), name }
+    })
+  }
+
+  route<R extends ConnectRecord>(record: R): R | null {
+    const { value: change } = record
+    if (change.value === null) return null
+    if (!isEnvelope(change)) return record
+    const { op, after } = change.value
+    if (op === 'u') this.#onUpdate(record.topic)
+    // An application may delete its events, or truncate the table.
+    if (op === 'u' || op === 'd' || op === 't') return null
+    const schema = fieldOf(change.schema, 'after')?.schema
+    if (schema === undefined) throw new DataError('the change has no row')
+    return { ...record, ...this.#event(record, schema, fieldsOf(after, 'an outbox event'), change.value['ts_ms']) }
+  }
+
+  #onUpdate(topic: string): void {
+    const behavior = this.#config['table.op.invalid.behavior']
+    if (behavior === 'fatal')
+      throw new DataError('a row of the outbox table was updated. See table.op.invalid.behavior')
+    this.#logger.log(behavior as 'warn' | 'error', 'an update of an outbox table is skipped', { topic })
+  }
+
+  #event({ headers }: ConnectRecord, table: Schema, row: Fields, changedAt: unknown): ConnectRecord {
+    const config = this.#config
+    const column: Column = (name) => {
+      const schema = fieldOf(table, name)?.schema
+      if (schema === undefined) throw new DataError(`the outbox table has no column ${name}`)
+      return { schema, value: valueOf(row, name, schema, true) }
+    }
+    const isStrict =
+      config['table.field.additional.missing'] === 'error' && config['table.fields.additional.error.on.missing']
+    const placed = (place: string): { key: string; data: Data }[] =>
+      this.#more
+        .filter((one) => one.place === place && (isStrict || fieldOf(table, one.column) !== undefined))
+        .map((one) => ({ key: one.name, data: column(one.column) }))
+    const aggregate = column(config['route.by.field']).value
+    if (typeof aggregate !== 'string') throw new DataError(`the column ${config['route.by.field']} must have a string`)
+    const payload = this.#expanded(column(config['table.field.event.payload']))
+    const isEmpty = payload.value === null || (typeof payload.value === 'string' && payload.value.trim() === '')
+    const parts = [{ key: 'payload', data: payload }, ...placed('envelope')]
+    const hasEnvelope = this.#more.some(({ place }) => place === 'envelope')
+    const value = hasEnvelope ? this.#envelope(parts, nameOf(table, aggregate), column) : payload
+    const time = config['table.field.event.timestamp']
+    return {
+      topic: this.#topicOf(aggregate) ?? aggregate,
+      partition: integerOf(placed('partition').at(-1)?.data ?? NOTHING, 'the partition'),
+      key: column(config['table.field.event.key']),
+      value: isEmpty && config['route.tombstone.on.empty.payload'] ? NOTHING : value,
+      headers: [...headers, { key: 'id', data: column(config['table.field.event.id']) }, ...placed('header')],
+      timestamp: (time === null ? null : millisOf(column(time))) ?? (changedAt as number | undefined) ?? null,
+    }
+  }
+
+  /** As in Debezium, a payload that cannot be expanded stays a string. */
+  #expanded(payload: Data): Data {
+    if (!this.#config['table.expand.json.payload'] || typeof payload.value !== 'string') return payload
+    try {
+      const { schema, value } = expandedJson(payload.value, this.#config)
+      return { schema: this.#shared(schema!), value }
+    } catch (error) {
+      // The message of a SyntaxError has a part of the payload.
+      const reason = error instanceof DataError ? error.message : 'it is not JSON, or too deep'
+      this.#logger.log('warn', 'the payload of an outbox event stays a string', { reason })
+      return payload
+    }
+  }
+
+  #envelope(parts: ConnectRecord['headers'], name: string, column: Column): Data {
+    const versionColumn = this.#config['table.field.event.schema.version']
+    const version = versionColumn === null ? null : integerOf(column(versionColumn), 'the version')
+    const fields = parts.map(({ key, data }) => ({ name: key, schema: data.schema! }))
+    return {
+      schema: this.#shared({ type: 'struct', name, fields, ...(version === null ? {} : { version }) }),
+      value: Object.fromEntries(parts.map(({ key, data }) => [key, data.value])),
+    }
+  }
+
+  #shared(schema: Schema): Schema {
+    const text = JSON.stringify(schema, (_key, one: unknown) => (typeof one === 'bigint' ? String(one) : one))
+    if (this.#schemas.size >= MAX_SCHEMAS) this.#schemas.clear()
+    if (!this.#schemas.has(text)) this.#schemas.set(text, schema)
+    return this.#schemas.get(text)!
+  }
+}
+
+/** `shop.outbox.Value` becomes `shop.outbox.order.Value`. */
+function nameOf({ name }: Schema, aggregate: string): string {
+  if (name === undefined) return aggregate
+  const end = name.lastIndexOf('.') + 1
+  return `${name.slice(0, end)}${aggregate}.${name.slice(end)}`
+}
+
+function integerOf({ value }: Data, purpose: string): number | null {
+  if (value === null || Number.isInteger(value)) return value as number | null
+  throw new DataError(`the column for ${purpose} must have an integer`)
+}
+
+function millisOf({ schema, value }: Data): number | null {
+  if (value === null) return null
+  if (schema!.name === LogicalType.timestamp) return (value as Date).getTime()
+  const units = UNITS_PER_MS[schema!.name ?? '']
+  if (units !== undefined) return Number(BigInt(value as number | bigint) / units)
+  throw new DataError('the column for the timestamp must be a timestamp without a time zone')
+}

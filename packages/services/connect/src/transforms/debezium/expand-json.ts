@@ -1,0 +1,88 @@
+/** The payload of an outbox event as a struct, with a schema that is derived from its JSON. */
+import { fieldName } from '../../connectors/debezium/names.ts'
+import { exactNumber } from '../../converters/simple.ts'
+import type { Data, Field, Schema } from '../../data/schema.ts'
+import { DataError } from '../../errors.ts'
+import type { OutboxConfig } from './event-router-config.ts'
+
+/** JSON's `1.0` is a double, and its `1` is not. */
+class Digits {
+  readonly text: string
+
+  constructor(text: string) {
+    this.text = text
+  }
+}
+
+type Reviver = (key: string, value: unknown, context?: { readonly source: string }) => unknown
+
+const keepDigits: Reviver = (_key, value, context) => (typeof value === 'number' ? new Digits(context!.source) : value)
+const typed = (type: Schema['type'], value: unknown, more: Partial<Schema> = {}): Data => ({
+  schema: { type, optional: true, ...more },
+  value,
+})
+
+/** Throws if the string is not a JSON object or array, or if no schema can describe it. */
+export function expandedJson(text: string, config: OutboxConfig): Data {
+  const data = /^[[{]/.test(text)
+    ? dataOf(JSON.parse(text, keepDigits), config['table.field.event.payload'], config)
+    : null
+  if (data === null) throw new DataError('the payload is not a JSON object or an array with items')
+  return data
+}
+
+/** null: it is left out. `name` is for the schema of a struct. */
+function dataOf(json: unknown, name: string, config: OutboxConfig): Data | null {
+  if (json === null) return config['table.json.payload.null.behavior'] === 'ignore' ? null : typed('bytes', null)
+  if (typeof json !== 'object') return typed(typeof json as 'string' | 'boolean', json)
+  if (json instanceof Digits) return numberOf(json.text)
+  if (Array.isArray(json)) return arrayOf(json, name, config)
+  const parts = Object.entries(json).flatMap(([key, one]) => {
+    const field = fieldName(key, config['field.name.adjustment.mode'])
+    const data = dataOf(one, name === '' ? field : `${name}.${field}`, config)
+    return data === null ? [] : [{ name: field, schema: data.schema!, value: data.value }]
+  })
+  const value = Object.fromEntries(parts.map((part) => [part.name, part.value]))
+  if (Object.keys(value).length < parts.length) throw new DataError('two fields would have the same name')
+  const fields = parts.map((part) => ({ name: part.name, schema: part.schema }))
+  return typed('struct', value, name === '' ? { fields } : { name, fields })
+}
+
+function numberOf(text: string): Data {
+  if (/[.eE]/.test(text)) return typed('double', Number(text))
+  const value = text.length > 20 ? null : BigInt(text)
+  if (value === null || BigInt.asIntN(64, value) !== value) throw new DataError('an integer has more than 64 bits')
+  return typed(BigInt.asIntN(32, value) === value ? 'int32' : 'int64', exactNumber(value))
+}
+
+function arrayOf(json: readonly unknown[], name: string, config: OutboxConfig): Data | null {
+  if (json.length === 0) {
+    const isKept = config['table.json.payload.empty.array.behavior'] === 'optional_string'
+    return isKept ? typed('array', [], { items: { type: 'string', optional: true } }) : null
+  }
+  // In Debezium, the structs in an array of arrays have no name.
+  const items = json.map((one) => dataOf(one, Array.isArray(one) ? '' : name, config))
+  if (items.some((one, at) => one === null && json[at] !== null)) throw new DataError('an array has an empty array')
+  const schemas = items.flatMap((one) => one?.schema ?? [])
+  if (schemas.length === 0) throw new DataError('an array has only nulls')
+  const values = items.map((one) => one?.value ?? null)
+  return typed('array', values, { items: merged(schemas) })
+}
+
+/** One schema for the items of an array. Bytes stand for null, so they fit every type. */
+function merged(all: readonly Schema[]): Schema {
+  const schemas = all.filter(({ type }) => type !== 'bytes')
+  const [first = all[0]!] = schemas
+  if (schemas.some(({ type }) => type !== first.type)) throw new DataError('the items of an array have several types')
+  if (first.type === 'array') return { ...first, items: merged(schemas.map(({ items }) => items!)) }
+  if (first.type !== 'struct') return first
+  const byName = Map.groupBy(
+    schemas.flatMap(({ fields }) => fields!),
+    ({ name }) => name,
+  )
+  const fields = Array.from(
+    byName,
+    ([name, same]): Field => ({ name, schema: merged(same.map(({ schema }) => schema)) }),
+  )
+  return { ...first, fields }
+}

@@ -1,0 +1,78 @@
+/** Debezium's transformation that sends the changes of several tables, such as shards, to one topic. */
+import { boolean, string } from '../../config/key.ts'
+import { noEffect } from '../../config/other-settings.ts'
+import { type Config, readConfig } from '../../config/read.ts'
+import { schemaName } from '../../connectors/debezium/names.ts'
+import { type Data, NOTHING, type Schema } from '../../data/schema.ts'
+import { fieldsOf } from '../../data/values.ts'
+import { ConfigError, DataError } from '../../errors.ts'
+import { replacer } from '../routers.ts'
+import { oncePerSchema, type Transform, type TransformationType } from '../transformation.ts'
+import { isEnvelope } from './envelope.ts'
+
+const configOf = (field: string) => ({
+  'topic.regex': string('Only topics whose whole name matches are changed.'),
+  'topic.replacement': string('The new topic. `$1` stands for the first group.'),
+  'key.enforce.uniqueness': boolean('Whether the key gets a field that names the table.', { default: true }),
+  'key.field.name': string('The name of this field.', { default: field }),
+  'key.field.regex': string('A pattern for the old topic. Without a match, the field has its whole name.', {
+    default: '',
+  }),
+  'key.field.replacement': string('The value of the field if this pattern matches.', { default: '' }),
+  'schema.name.adjustment.mode': string('How the names of schemas are made valid for Avro.', {
+    default: 'none',
+    oneOf: ['none', 'avro', 'avro_unicode'],
+  }),
+})
+
+/** The second one is the newer name. */
+export const logicalTableRouters: readonly TransformationType[] = Object.entries({
+  ByLogicalTableRouter: configOf('__dbz__physicalTableIdentifier'),
+  ToLogicalTopicRouter: configOf('__dbz__sourceIdentifier'),
+}).map(([name, config]) => ({
+  class: `io.debezium.transforms.${name}`,
+  config,
+  otherSettings: [
+    noEffect('The caches have no fixed size.', ['logical.destination.cache.size', 'logical.table.cache.size']),
+  ],
+  make: (props) => router(readConfig(config, props)),
+}))
+
+function router(config: Config<ReturnType<typeof configOf>>): Transform {
+  const { 'key.field.name': field, 'key.enforce.uniqueness': isUnique } = config
+  const [regex, replacement] = [config['key.field.regex'].trim(), config['key.field.replacement']]
+  if (regex !== '' && replacement.trim() === '') throw new ConfigError('key.field.regex needs key.field.replacement')
+  const topicOf = replacer(config['topic.regex'], config['topic.replacement'])
+  const tableOf = regex === '' ? () => null : replacer(regex, replacement)
+  const named = (schema: Schema, name: string): Schema => ({
+    ...schema,
+    name: schemaName(name, config['schema.name.adjustment.mode']),
+  })
+  const keySchema = oncePerSchema((schema, topic) => {
+    const fields = [...schema.fields!, ...(isUnique ? [{ name: field, schema: { type: 'string' as const } }] : [])]
+    return named({ ...schema, fields }, `${topic}.Key`)
+  })
+  const valueSchema = oncePerSchema((schema, topic) => {
+    const fields = schema.fields!.map((one) =>
+      one.name === 'before' || one.name === 'after' ? { ...one, schema: named(one.schema, `${topic}.Value`) } : one,
+    )
+    return named({ ...schema, fields }, `${topic}.Envelope`)
+  })
+  const keyOf = ({ schema, value }: Data, from: string, to: string): Data => {
+    if (value === null) return NOTHING
+    if (schema?.type !== 'struct') throw new DataError('the router needs a key that is a struct with a schema')
+    const more = isUnique ? { [field]: tableOf(from) ?? from } : {}
+    return { schema: keySchema(schema, to), value: { ...fieldsOf(value, 'the router'), ...more } }
+  }
+  return (record) => {
+    const topic = topicOf(record.topic) ?? ''
+    if (topic === '') return record
+    const { value } = record
+    return {
+      ...record,
+      topic,
+      key: keyOf(record.key, record.topic, topic),
+      value: isEnvelope(value) ? { ...value, schema: valueSchema(value.schema, topic) } : value,
+    }
+  }
+}
