@@ -37,6 +37,12 @@ const VALUES = [
   '{"schema":null,"payload":{"a":[1,2.5,null,9007199254740993]}}',
 ]
 
+const TIMES = [
+  envelope(logical('int32', 'Date'), '19675'),
+  envelope(logical('int32', 'Time'), '86399999'),
+  envelope(logical('int64', 'Timestamp'), '1700000000123'),
+]
+
 const WRONG = [
   '{"a":1}',
   '{"schema":null,"payload":1,"more":2}',
@@ -52,7 +58,7 @@ export const inputs: Readonly<Record<string, readonly object[]>> = {
   strings: [...data(...SCALARS), ...bytes('a', '', 'Ã©', 'ÿ', null)],
   binary: [...data(...of('bytes', '"AP8="', 'null'), ...of('string', '"a"')), ...bytes('\0ÿ', null)],
   headers: [
-    ...data(...SCALARS, ...VALUES.filter((one) => /Date|Time|array/.test(one ?? ''))),
+    ...data(...SCALARS, ...TIMES, ...VALUES.filter((one) => one?.includes('array'))),
     ...bytes('a', '', 'true', '-128', '32768', '9223372036854775807', '2023-11-14', '2023-11-14T22:13:20.123Z', null),
   ],
   ...Object.fromEntries(

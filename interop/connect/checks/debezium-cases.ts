@@ -80,7 +80,7 @@ const unwrapping = [
   })),
   ADDED,
   { ...ADDED, 'delete.tombstone.handling.mode': 'rewrite-with-tombstone' },
-  { 'replace.null.with.default': 'false' },
+  { 'replace.null.with.default': 'false', 'delete.tombstone.handling.mode': 'rewrite' },
   { ...ADDED, 'delete.tombstone.handling.mode': 'rewrite', 'add.fields.prefix': 'x_', 'add.headers.prefix': '' },
   { 'route.by.field': 'name' },
   { 'route.by.field': 'name', 'delete.tombstone.handling.mode': 'rewrite' },

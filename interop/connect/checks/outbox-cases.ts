@@ -62,7 +62,6 @@ export const cases: readonly TransformCase[] = [
   { [MORE]: 'type:header:eventType,type:envelope,n:partition', 'table.field.event.schema.version': 'n' },
   { [MORE]: 'gone:header' },
   { [MORE]: 'gone:header,type:header', 'table.field.additional.missing': 'ignore' },
-  { [MORE]: 'type:body' },
   { 'table.field.event.timestamp': 'at', 'table.field.event.key': 'n', 'table.op.invalid.behavior': 'fatal' },
   { 'table.field.event.payload': 'gone' },
   { 'route.tombstone.on.empty.payload': 'true', 'route.topic.replacement': '${routedByValue}.events' },

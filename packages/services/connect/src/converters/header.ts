@@ -3,7 +3,15 @@
  * text.
  */
 import { parseJson } from '@ottla/base'
-import { type Data, dateSchema, NOTHING, type Schema, timeSchema, timestampSchema } from '../data/schema.ts'
+import {
+  type Data,
+  dateSchema,
+  LogicalType,
+  NOTHING,
+  type Schema,
+  timeSchema,
+  timestampSchema,
+} from '../data/schema.ts'
 import type { Converter } from './converter.ts'
 import { textOf } from './simple.ts'
 
@@ -15,8 +23,15 @@ const INTEGERS: readonly (readonly [bits: number, Schema])[] = [
 ]
 
 export const headerConverter: Converter = {
-  toBytes: (_topic, { schema, value }) => ((value ?? null) === null ? null : Buffer.from(textOf(schema, value))),
+  toBytes: (_topic, { schema, value }) => ((value ?? null) === null ? null : Buffer.from(stringOf(schema, value))),
   fromBytes: (_topic, bytes) => (bytes === null ? NOTHING : guess(bytes.toString())),
+}
+
+/** Apache Kafka chooses the form of a time by its value, so it loses the date of times before 1970. Here the schema decides. */
+function stringOf(schema: Schema | null, value: unknown): string {
+  const text = textOf(schema, value)
+  if (schema?.name === LogicalType.date) return text.slice(0, text.indexOf('T'))
+  return schema?.name === LogicalType.time ? text.slice(text.indexOf('T') + 1) : text
 }
 
 export function guess(text: string): Data {

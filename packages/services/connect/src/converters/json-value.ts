@@ -92,7 +92,7 @@ function mapToJson(schema: Schema, value: unknown, options: JsonOptions): unknow
  * that the schema allows.
  */
 export function fromJson(schema: Schema | null, json: unknown, keepsNull = false): unknown {
-  if (json === null && keepsNull && schema?.optional === true) return null
+  if ((json ?? null) === null && keepsNull && schema?.optional === true) return null
   if (json === null || json === undefined) return nullFromJson(schema)
   if (schema === null) return json
   const logical = logicalFromJson(schema, json)
@@ -109,7 +109,7 @@ export function fromJson(schema: Schema | null, json: unknown, keepsNull = false
       if (!Array.isArray(json)) throw new DataError(`the schema needs an array, and not ${kindOf(json)}`)
       return json.map((item) => fromJson(schema.items!, item, keepsNull))
     case 'map':
-      return mapFromJson(schema, json)
+      return mapFromJson(schema, json, keepsNull)
     case 'bytes':
       if (typeof json !== 'string') throw new DataError(`bytes must be a string in base64, and not ${kindOf(json)}`)
       return Buffer.from(json, 'base64')
@@ -144,9 +144,11 @@ function logicalFromJson(schema: Schema, json: unknown): unknown {
   return new Date(isTime ? json : json * MS_PER_DAY)
 }
 
-function mapFromJson(schema: Schema, json: unknown): unknown {
+function mapFromJson(schema: Schema, json: unknown, keepsNull: boolean): unknown {
   if (schema.keys!.type === 'string' && isFields(json)) {
-    return Object.fromEntries(Object.entries(json).map(([key, value]) => [key, fromJson(schema.values!, value)]))
+    return Object.fromEntries(
+      Object.entries(json).map(([key, value]) => [key, fromJson(schema.values!, value, keepsNull)]),
+    )
   }
   const pairs = Array.isArray(json)
     ? json.map((one: unknown) => (isFields(one) ? [one['key'], one['value']] : one))
@@ -156,7 +158,7 @@ function mapFromJson(schema: Schema, json: unknown): unknown {
   return new Map(
     (pairs as [unknown, unknown][]).map(([key, value]) => [
       fromJson(schema.keys!, key),
-      fromJson(schema.values!, value),
+      fromJson(schema.values!, value, keepsNull),
     ]),
   )
 }

@@ -1,5 +1,5 @@
 /** Converters for keys and values that are one text, number or byte array. */
-import { type Data, NOTHING, type Schema, type SchemaType } from '../data/schema.ts'
+import { type Data, type Schema, type SchemaType } from '../data/schema.ts'
 import { kindOf } from '../data/values.ts'
 import { DataError } from '../errors.ts'
 import type { Converter } from './converter.ts'
@@ -44,6 +44,11 @@ export function numberConverter(
   return {
     toBytes: (_topic, { value }) => {
       if ((value ?? null) === null) return null
+      const kinds = type === 'boolean' ? ['boolean'] : ['number', 'bigint']
+      // A Buffer would make 0 of a string, and cut off a fraction.
+      if (!kinds.includes(typeof value) || (type.startsWith('int') && !Number.isInteger(Number(value)))) {
+        throw new DataError(`${kindOf(value)} is not ${type}`)
+      }
       const bytes = Buffer.alloc(size)
       try {
         write(bytes, value as never)
@@ -53,7 +58,7 @@ export function numberConverter(
       return bytes
     },
     fromBytes: (_topic, bytes): Data => {
-      if (bytes === null) return NOTHING
+      if (bytes === null) return { schema, value: null }
       if (bytes.length !== size) throw new DataError(`${type} has ${size} bytes, and not ${bytes.length}`)
       return { schema, value: read(bytes) }
     },

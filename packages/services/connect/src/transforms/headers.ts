@@ -48,7 +48,7 @@ function headerFromPart(variant: string, part: 'key' | 'value'): TransformationT
     if (names.length !== headers.length) {
       throw new ConfigError('`fields` and `headers` of HeaderFrom must have the same number of names')
     }
-    const isLeft = (name: string): boolean => operation === 'copy' || !names.includes(name)
+    const isLeft = (name: string): boolean => !names.includes(name)
     const remaining = oncePerSchema(({ fields = [], ...schema }) => ({
       ...schema,
       fields: fields.filter(({ name }) => isLeft(name)),
@@ -62,6 +62,7 @@ function headerFromPart(variant: string, part: 'key' | 'value'): TransformationT
         if (field === undefined) throw new DataError(`Field does not exist: ${name}`)
         return { key: headers[at]!, data: { schema: field?.schema ?? null, value: fields[name] ?? null } }
       })
+      if (operation === 'copy') return { ...record, headers: [...record.headers, ...added] }
       const left = Object.fromEntries(Object.entries(fields).filter(([name]) => isLeft(name)))
       return {
         ...record,

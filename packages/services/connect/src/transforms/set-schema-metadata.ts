@@ -1,7 +1,7 @@
 import { int, string } from '../config/key.ts'
 import type { ConfigDef } from '../config/read.ts'
 import { ConfigError, DataError } from '../errors.ts'
-import { useDefaults } from './fields.ts'
+import { structFields, USE_DEFAULTS, useDefaults } from './fields.ts'
 import { oncePerSchema, onPart, type TransformationType } from './transformation.ts'
 
 const config = {
@@ -13,7 +13,7 @@ const config = {
 export const setSchemaMetadata: readonly TransformationType[] = onPart(
   'SetSchemaMetadata',
   config,
-  ({ 'schema.name': name, 'schema.version': version }) => {
+  ({ 'schema.name': name, 'schema.version': version, [USE_DEFAULTS]: defaults }) => {
     if (name === null && version === null)
       throw new ConfigError('SetSchemaMetadata needs `schema.name` or `schema.version`')
     const changed = oncePerSchema((schema) => ({
@@ -24,7 +24,9 @@ export const setSchemaMetadata: readonly TransformationType[] = onPart(
     return ({ schema, value }) => {
       if (schema === null && (value ?? null) !== null)
         throw new DataError('SetSchemaMetadata needs a record with a schema')
-      return { schema: schema === null ? null : changed(schema), value }
+      const isStruct = schema?.type === 'struct' && (value ?? null) !== null
+      const filled = isStruct ? structFields(schema, value, 'SetSchemaMetadata', defaults) : value
+      return { schema: schema === null ? null : changed(schema), value: filled }
     }
   },
 )

@@ -7,6 +7,7 @@ import { readConfig } from '../../config/read.ts'
 import { type Field, fieldOf, optional, type Schema } from '../../data/schema.ts'
 import { type Fields, isFields } from '../../data/values.ts'
 import { DataError } from '../../errors.ts'
+import { structFields, USE_DEFAULTS, useDefaults } from '../fields.ts'
 import { oncePerSchema, type TransformationType } from '../transformation.ts'
 import { isEnvelope } from './envelope.ts'
 
@@ -34,6 +35,10 @@ const config = {
   'add.headers': list('The same for headers.', { default: [] }),
   'add.headers.prefix': string('The beginning of the names of these headers.', { default: '__' }),
   'route.by.field': string('A field of the row with the name of the topic.', { default: '' }),
+  [USE_DEFAULTS]: {
+    ...useDefaults[USE_DEFAULTS],
+    doc: 'With `rewrite`: whether a null becomes the default value of its schema.',
+  },
 } satisfies ConfigDef
 
 /** The fields of a record that are not in `source`. */
@@ -55,7 +60,6 @@ export const extractNewRecordState: TransformationType = {
   otherSettings: [
     refused('Remove fields with ReplaceField.', ['drop.fields.header.name']),
     noEffect('They belong to `drop.fields.header.name`.', ['drop.fields.*']),
-    noEffect('A null stays null. The converter has this setting, too.', ['replace.null.with.default']),
   ],
   make: (props) => {
     const values = readConfig(config, props)
@@ -85,14 +89,17 @@ export const extractNewRecordState: TransformationType = {
       if (isDeleted && (value['before'] ?? null) === null) return null
       if (isDeleted && mode === 'drop') return null
       const part = isDeleted ? 'before' : 'after'
-      const row = value[part] as Fields
+      // Debezium adds its mark with InsertField, which puts defaults in place of nulls.
+      const row = isMarked
+        ? structFields(fieldOf(schema, part)!.schema, value[part], 'ExtractNewRecordState', values[USE_DEFAULTS])
+        : (value[part] as Fields)
       const added = headers.map(({ path, name }) => ({
         key: name,
         data: { schema: schemaAt(schema, path), value: valueAt(value, path) },
       }))
       const changedRecord = {
         ...record,
-        ...(route === '' ? {} : { topic: String(row[route]) }),
+        topic: route === '' ? record.topic : (topicOf(row, route) ?? record.topic),
         headers: [...record.headers, ...added],
       }
       if (isDeleted && !isMarked) {
@@ -113,6 +120,12 @@ function deletionsOf(values: Config<typeof config>): { mode: string; keepsTombst
     return { mode: mode ?? 'tombstone', keepsTombstones: mode === 'rewrite-with-tombstone' }
   }
   return { mode: old === 'none' ? 'tombstone' : (old ?? 'drop'), keepsTombstones: drops === false }
+}
+
+function topicOf(row: Fields, field: string): string | null {
+  const topic = row[field]
+  if (topic === null || typeof topic === 'string') return topic
+  throw new DataError(`route.by.field: the row needs a string in ${field}`)
 }
 
 /** A single name is a field of the record or of `source`. */
