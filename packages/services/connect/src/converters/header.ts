@@ -27,7 +27,7 @@ export const headerConverter: Converter = {
   fromBytes: (_topic, bytes) => (bytes === null ? NOTHING : guess(bytes.toString())),
 }
 
-/** Apache Kafka chooses the form of a time by its value, so it loses the date of times before 1970. Here the schema decides. */
+/** The schema decides the form of a time. In Apache Kafka the value does, so times before 1970 lose their date. */
 function stringOf(schema: Schema | null, value: unknown): string {
   const text = textOf(schema, value)
   if (schema?.name === LogicalType.date) return text.slice(0, text.indexOf('T'))

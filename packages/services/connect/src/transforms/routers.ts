@@ -18,7 +18,7 @@ export const regexRouter: TransformationType = onRecord('RegexRouter', regexConf
 /** Names can come from records, so the cache is limited. */
 const MAX_NAMES = 1000
 
-/** The function returns null unless the whole name matches. `$1` and `${name}` stand for groups. Throws a ConfigError. */
+/** The result returns null unless the whole name matches. `$1` and `${name}` are groups. Throws a ConfigError. */
 export function replacer(regex: string, replacement: string): (name: string) => string | null {
   const pattern = patternOf(regex)
   const replaced = (name: string): string => {
