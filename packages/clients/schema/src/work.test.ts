@@ -51,5 +51,6 @@ it('gives up a record whose bytes each stand for much work', () => {
   const items = { anyOf: many(20_000, (n) => ({ const: 20_000 - n })) }
   const ones = Buffer.from(JSON.stringify(many(100_000, () => 1)))
   expect(mismatch(record('JSON', { type: 'array', items }, ones))).toMatch(/takes too long/)
+  expect(mismatch(record('JSON', {}, Buffer.from(`[${'1e100,'.repeat(500_000)}1]`)))).toMatch(/takes too long/)
   expect(() => decoded(record('JSON', {}, Buffer.from(`[${'0,'.repeat(1_000_001)}0]`)))).toThrow(/1000000 values/)
 })

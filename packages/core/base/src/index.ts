@@ -28,6 +28,7 @@ export {
   countJsonValues,
   hasMoreJsonValues,
   jsonNumberText,
+  mayLoseDigits,
   parseJson,
   parseJsonNumbers,
   stringifyJson,

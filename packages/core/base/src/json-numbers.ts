@@ -10,7 +10,7 @@ interface JsonWithSource {
 const json = JSON as unknown as JsonWithSource
 /** Node 20 does not have these functions. */
 const knowsSources = 'rawJSON' in JSON
-/** A quick test. A double holds 15 digits. */
+/** A double holds 15 digits. */
 const MAY_LOSE_DIGITS = /\d[\d.]{15}|\d[eE][+-]?\d{3}/
 const STRING_OR_NUMBER = /"[^"\\]*(?:\\.[^"\\]*)*"|-?\d[\d.eE+-]*/g
 const WHOLE_NUMBER = /^-?\d+$/
@@ -55,7 +55,7 @@ export function parseJsonNumbers(text: string, numberOf: (value: number, source:
 export function parseJson(text: string): unknown {
   checkJsonSize(text)
   const plain = JSON.parse(text) as unknown
-  if (!MAY_LOSE_DIGITS.test(text)) return plain
+  if (!mayLoseDigits(text)) return plain
   for (const [token] of text.matchAll(STRING_OR_NUMBER)) {
     if (token.startsWith('"') || typeof exact(Number(token), token) === 'number') continue
     if (knowsSources) return parseJsonNumbers(text, exact)
@@ -64,9 +64,14 @@ export function parseJson(text: string): unknown {
   return plain
 }
 
+/** A quick test. If it is true, `parseJson` may need some microseconds for each value. */
+export function mayLoseDigits(text: string): boolean {
+  return MAY_LOSE_DIGITS.test(text)
+}
+
 function exact(value: number, source: string): number | bigint | Decimal {
   if (WHOLE_NUMBER.test(source)) return Number.isSafeInteger(value) ? value : Decimal.of(source).unscaled
-  return fitsNumber(source) ? value : Decimal.of(source)
+  return !mayLoseDigits(source) || fitsNumber(source) ? value : Decimal.of(source)
 }
 
 /**

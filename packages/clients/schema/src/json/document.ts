@@ -98,6 +98,7 @@ export class JsonDocument {
   /** References have the names that clients have given them: a URI, or only its last part. */
   #resource(address: string, { uri }: Resource): Resource {
     const { resources } = this.#index
+    spend(4 * STEP + uri.length)
     const last = address.slice(address.lastIndexOf('/') + 1)
     const found = resources.get(resolved(address, uri)) ?? resources.get(address) ?? resources.get(last || address)
     if (found === undefined) throw new SchemaError(`there is no reference with the name "${address}"`)

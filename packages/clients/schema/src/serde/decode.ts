@@ -1,4 +1,4 @@
-import { Decimal, jsonNumber, parseJson } from '@ottla/base'
+import { countJsonValues, Decimal, jsonNumber, mayLoseDigits, parseJson } from '@ottla/base'
 import { isAvro } from '../avro/avro.ts'
 import { avroMisfit, decodeAvro } from '../avro/decode.ts'
 import { isJson } from '../json/json.ts'
@@ -6,7 +6,7 @@ import { decodeProto } from '../protobuf/codec.ts'
 import type { ProtoMessage } from '../protobuf/descriptor.ts'
 import { isProtobuf, type ProtobufSchema } from '../protobuf/protobuf.ts'
 import type { MakeTime } from '../times.ts'
-import { budgetForData, MAX_WORK, withBudget } from '../work.ts'
+import { budgetForData, MAX_WORK, STEP, spend, withBudget } from '../work.ts'
 import { type Frame, frameOf, headerName, readIndexes } from './frame.ts'
 import type { KnownSchema, RegistryClient } from './registry-client.ts'
 
@@ -62,11 +62,15 @@ function messageAt({ parsed }: ProtobufSchema, [first, ...others]: readonly numb
   return found
 }
 
+const EXACT_NUMBER_WORK = 8 * STEP
+
 /** Returns the value in the form that the writer gave it. `time` makes the values of the types for times. */
 export function decoded({ known: { schema }, data, message }: Framed, time?: MakeTime): unknown {
   if (isAvro(schema)) return decodeAvro(data, schema.type, schema.type, time)
   if (isProtobuf(schema)) return decodeProto(schema.parsed, message!, data, time)
-  return parseJson(data.toString())
+  const text = data.toString()
+  if (mayLoseDigits(text)) spend(EXACT_NUMBER_WORK * countJsonValues(text, MAX_WORK / EXACT_NUMBER_WORK))
+  return parseJson(text)
 }
 
 /** A check of JSON may look at so many conditions of its schema. */
