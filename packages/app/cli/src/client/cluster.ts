@@ -70,7 +70,7 @@ export async function clusterOf(options: ClusterOptions): Promise<{ options: Kaf
  * Tries each address once. The client would repeat this for several seconds, because a broker may be starting. But the
  * user wants to see at once that an address is wrong.
  */
-async function reach({ engine }: Kafka, addresses: number): Promise<void> {
+export async function reach({ engine }: Kafka, addresses: number): Promise<void> {
   const body = MetadataRequestType.create({ topics: [] })
   for (let left = addresses; ; left--) {
     try {

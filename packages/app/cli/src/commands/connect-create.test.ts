@@ -1,31 +1,42 @@
-import { mkdtempSync, rmSync } from 'node:fs'
+import { mkdtempSync, readFileSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { DatabaseSync } from 'node:sqlite'
 import { Kafka } from '@ottla/client'
-import { startConnect } from '@ottla/host'
+import { type LazyService, startConnect, startRegistry } from '@ottla/host'
 import { startKafka } from '@ottla/testing'
 import { expect, it, onTestFinished, vi } from 'vitest'
-import { output } from '../commands.test-support.ts'
+import { output, run } from '../commands.test-support.ts'
 
-it('the address of a database is enough to bring its rows into a topic', async () => {
+const WAIT = { timeout: 30_000, interval: 20 }
+
+async function start(): Promise<{ dir: string; service: LazyService; kafka: Kafka }> {
   const dir = mkdtempSync(join(tmpdir(), 'ottla-connect-'))
   const broker = await startKafka()
+  const connect = async (): Promise<Kafka> => new Kafka({ brokers: broker.brokers, logger: 'error' })
   const service = await startConnect({
     host: '127.0.0.1',
     port: 0,
-    connect: async () => new Kafka({ brokers: broker.brokers, logger: 'error' }),
+    connect,
     connectors: [],
     props: { 'offset.storage.partitions': '1', 'status.storage.partitions': '1' },
   })
+  const registry = await startRegistry({ host: '127.0.0.1', port: 0, connect })
+  const kafka = await connect()
+  vi.stubEnv('OTTLA_REGISTRY', registry.url)
   vi.stubEnv('OTTLA_CONNECT', service.url)
   vi.stubEnv('OTTLA_BROKERS', broker.bootstrapServers)
   onTestFinished(async () => {
     vi.unstubAllEnvs()
-    await service.close()
+    await Promise.all([service.close(), registry.close(), kafka.close()])
     await broker.stop()
     rmSync(dir, { recursive: true })
   })
+  return { dir, service, kafka }
+}
+
+it('the address of a database is enough to bring its rows into a topic', async () => {
+  const { dir, service } = await start()
   const file = join(dir, 'shop.db')
   const database = new DatabaseSync(file)
   database.exec(`CREATE TABLE orders (id INTEGER PRIMARY KEY, item TEXT); INSERT INTO orders VALUES (7, 'tea')`)
@@ -38,4 +49,44 @@ it('the address of a database is enough to bring its rows into a topic', async (
   expect(said).toContain(`ottla connect delete shop-orders -u ${service.url} `)
   expect(await output('consume', 'shop-orders', '-c', '1', '-f', '%k %v\\n')).toBe('7 {"id":7,"item":"tea"}\n')
   expect(await output('connect', 'delete', 'shop-orders')).toBe('deleted shop-orders\n')
+})
+
+it('a copy of a table also deletes rows, if the keys of the records are its primary key', async () => {
+  const { dir, kafka } = await start()
+  const file = join(dir, 'copy.db')
+  const database = new DatabaseSync(file)
+  onTestFinished(() => database.close())
+  for (const [topic, keyOf, left] of [
+    ['fields', (id: number) => `{"id":${id}}`, [2, 3]],
+    ['plain', String, [2, 3]],
+    ['other', (id: number) => String(3 - id), [1, 2, 3]],
+  ] as const) {
+    database.exec(`PRAGMA busy_timeout = 30000; CREATE TABLE ${topic} (id INTEGER PRIMARY KEY)`)
+    const row = (id: number) => ({ key: keyOf(id), value: `{"id":${id}}`, partition: 0 })
+    await kafka.producer().sendBatch(topic, [row(1), row(2), { ...row(1), value: null }, row(3)])
+    const said = await output('connect', 'create', file, '--topics', topic)
+    expect(said).toContain(topic === 'other' ? 'Deleted rows stay' : 'deletes the row')
+    const ids = (): unknown[] =>
+      database
+        .prepare(`SELECT id FROM ${topic}`)
+        .all()
+        .map(({ id }) => id)
+    await vi.waitFor(() => expect(ids()).toEqual(left), WAIT)
+  }
+})
+
+it('a sink gets the converter for the schema of its topic, and bytes without a schema are an error', async () => {
+  const { dir, kafka } = await start()
+  const avro = ['value.converter=AvroConverter', `value.converter.schema.registry.url=${process.env['OTTLA_REGISTRY']}`]
+  const source = ['connector.class=Datagen', 'quickstart=users', 'kafka.topic=users', 'iterations=1', 'max.intervall=1']
+  expect((await run('connect', 'create', 'in', ...source, ...avro)).err).toContain('Did you mean max.interval?')
+  await vi.waitFor(async () => expect((await kafka.admin().offsets.list('users', 'end'))[0]!.offset).toBe(1), WAIT)
+  const file = join(dir, 'users.txt')
+  await output('connect', 'create', file, '--topics', 'users')
+  await vi.waitFor(() => expect(readFileSync(file, 'utf8')).toMatch(/^\{"registertime":\d+,"userid":"User_/), WAIT)
+  await kafka.producer().send('bytes', { value: Buffer.from([0xff]) })
+  expect((await run('connect', 'create', file, '--topics', 'bytes')).err).toContain('add value.converter=CLASS')
+  expect((await run('connect', 'create', file, '--topics', 'new', '--dry-run')).err).toContain(
+    'format of new is unknown',
+  )
 })

@@ -8,10 +8,12 @@ import { HIDDEN, hidePasswords, isSecretName } from '@ottla/base'
 import type { Plan } from '@ottla/connect'
 import { asTyped, CliError, helpAsTyped } from '@ottla/host/process'
 import type { Command } from 'commander'
+import { type ClusterOptions, withCluster } from '../client/cluster.ts'
 import { ask, type ConnectorStatus, hint, type WorkerOptions, withWorker } from '../client/connect-worker.ts'
 import { print } from '../client/print.ts'
+import type { RegistryOption } from '../client/registry-options.ts'
 
-interface CreateOptions extends WorkerOptions {
+interface CreateOptions extends WorkerOptions, ClusterOptions, RegistryOption {
   readonly file?: string
   readonly tables: readonly string[]
   readonly topics: readonly string[]
@@ -33,7 +35,11 @@ const START_MS = 15_000
 const LOOK_MS = 100
 
 export function addCreate(parent: Command): void {
-  withWorker(parent.command('create').description('creates a connector, or changes it'))
+  withCluster(withWorker(parent.command('create').description('creates a connector, or changes it')))
+    .option(
+      '-r, --registry <url>',
+      'the schema registry of the topics (default: $OTTLA_REGISTRY, then http://127.0.0.1:8081)',
+    )
     .argument('<address or name>', 'a database, a web address or a file; or the name of a connector with your settings')
     .argument('[key=value...]', 'settings of the connector')
     .option('--tables <names>', 'tables of the database, with commas between them; * means all', names, [])
@@ -45,6 +51,8 @@ export function addCreate(parent: Command): void {
     .addHelpText(
       'after',
       `
+With --topics, the command looks at the last records of the topics, and chooses the converters for them.
+
 Examples:
   ottla connect create postgres://shop@localhost/shop --tables orders
   ottla connect create shop.db --tables orders,customers
@@ -85,11 +93,16 @@ async function createNamed(name: string, settings: Settings, options: CreateOpti
 
 async function createFor(address: string, settings: Settings, options: CreateOptions): Promise<void> {
   const { plansFor } = await import('@ottla/connect')
-  const found = await plansFor(address, { ...options, changes: options.changes === true })
+  const { formatsOf } = await import('../client/topic-formats.ts')
+  const isChosen = options.topics.length === 0 || settings['value.converter'] !== undefined
+  const formats = isChosen ? new Map() : await formatsOf(options.topics, options)
+  const found = await plansFor(address, { ...options, changes: options.changes === true, formats })
+  // The settings of a converter go with it.
+  const isKept = ([name]: [string, string]): boolean => settings[/^\w+\.converter/.exec(name)?.[0] ?? ''] === undefined
   const plans = found.map((plan, at) => ({
     ...plan,
     name: options.name === undefined ? plan.name : options.name + (at === 0 ? '' : `-${at + 1}`),
-    config: { ...plan.config, ...settings },
+    config: { ...Object.fromEntries(Object.entries(plan.config).filter(isKept)), ...settings },
   }))
   if (options.dryRun === true) {
     print(json(plans))

@@ -1,9 +1,9 @@
 /** Looks at the tables of a database, and finds settings for a connector. */
-import type { Props } from '../config/read.ts'
 import { ConfigError } from '../errors.ts'
 import { checkLog, planForChanges } from './changes-plan.ts'
 import { chosen } from './chosen.ts'
 import { howToRead } from './how-to-read.ts'
+import { howToWrite } from './how-to-write.ts'
 import { type Place, placeOf, withDatabase } from './place.ts'
 import { PLAIN_JSON, type Plan, safeName, type Wishes } from './plan.ts'
 import { type Table, tablesOf } from './tables.ts'
@@ -50,7 +50,7 @@ function planForRows(place: Place, tables: readonly Table[]): readonly Plan[] {
 }
 
 /** Each topic goes into the table with the same name, or into the one at the same place of `--tables`. */
-function planForTopics(place: Place, all: readonly Table[], { topics, tables }: Wishes): readonly Plan[] {
+function planForTopics(place: Place, all: readonly Table[], { topics, tables, formats }: Wishes): readonly Plan[] {
   if (tables.length > 0 && tables.length !== topics.length) {
     throw new ConfigError('name one table for each topic, in the same order')
   }
@@ -64,33 +64,19 @@ function planForTopics(place: Place, all: readonly Table[], { topics, tables }: 
       )
     }
     const keys = table.columns.filter(({ isKey }) => isKey).map((column) => column.name)
-    const isKeyed = keys.length > 0
+    const { says, settings } = howToWrite(keys, formats?.get(topic))
     return {
       name: safeName(`${topic}-to-${place.name}`),
       topics: [],
-      says: [
-        `topic ${topic} → table ${name}   ${isKeyed ? `a record replaces the row with the same ${keys.join(' and ')}` : 'a new row for each record'}. Fields without a column are left out`,
-      ],
+      says: [`topic ${topic} → table ${name}   ${says}. Fields without a column are left out`],
       config: {
         'connector.class': 'io.confluent.connect.jdbc.JdbcSinkConnector',
         ...place.connection,
         topics: topic,
         'table.name.format': name,
         'fields.whitelist': table.columns.map((column) => column.name).join(','),
-        ...(isKeyed ? { 'insert.mode': 'upsert', 'pk.mode': 'record_value', 'pk.fields': keys.join(',') } : {}),
-        ...WITHOUT_TOMBSTONES,
-        'key.converter': 'org.apache.kafka.connect.storage.StringConverter',
-        ...PLAIN_JSON,
+        ...settings,
       },
     }
   })
-}
-
-/** A record without a value has no row. */
-const WITHOUT_TOMBSTONES: Props = {
-  transforms: 'rows',
-  'transforms.rows.type': 'org.apache.kafka.connect.transforms.Filter',
-  'transforms.rows.predicate': 'empty',
-  predicates: 'empty',
-  'predicates.empty.type': 'org.apache.kafka.connect.transforms.predicates.RecordIsTombstone',
 }

@@ -4,11 +4,9 @@ import { basename, resolve } from 'node:path'
 import { ConfigError } from '../errors.ts'
 import { planForDatabase } from './database-plan.ts'
 import { planForMongoDb } from './mongodb-plan.ts'
-import { type Plan, safeName, TEXT, type Wishes } from './plan.ts'
+import { asText, type Plan, safeName, sharedFormat, type Wishes } from './plan.ts'
 import { planForWeb } from './web-plan.ts'
 
-/** Records go to the other system as they are. */
-const AS_TEXT = { 'key.converter': TEXT, 'value.converter': TEXT }
 const SQLITE_START = 'SQLite format 3\0'
 const OTHERS =
   'For other systems, write the settings yourself: `ottla connect create NAME connector.class=CLASS KEY=VALUE`'
@@ -22,18 +20,19 @@ export async function plansFor(address: string, wishes: Wishes): Promise<readonl
     return await planForDatabase(isDatabase ? url : `sqlite:${url}`, wishes)
   }
   if (wishes.tables.length > 0) throw new ConfigError(`--tables is only for databases, and ${address} is none`)
-  if (/^https?:\/\//.test(url)) return [await planForWeb(url, wishes.topics)]
+  if (/^https?:\/\//.test(url)) return [await planForWeb(url, wishes)]
   if (url.includes('://')) {
     throw new ConfigError(
       `the address must begin with postgres://, mysql://, mongodb://, sqlite: or http://, or be the path of a file. ${OTHERS}`,
     )
   }
-  return [await planForFile(resolve(url), wishes.topics)]
+  return [await planForFile(resolve(url), wishes)]
 }
 
-async function planForFile(file: string, topics: readonly string[]): Promise<Plan> {
+async function planForFile(file: string, wishes: Wishes): Promise<Plan> {
+  const { topics } = wishes
   const name = safeName(basename(file).replace(/(?<=.)\.\w+$/, ''))
-  const common = { file, ...AS_TEXT }
+  const common = { file, ...asText(sharedFormat(wishes)) }
   if (topics.length > 0) {
     return {
       name: `${safeName(topics[0]!)}-to-${name}`,

@@ -3,16 +3,15 @@ import { clientOf, loadDriver, partsOf } from '../connectors/mongodb/connection.
 import { collectionsOf, NO_REPLICA_SET } from '../connectors/mongodb/source.ts'
 import { ConfigError } from '../errors.ts'
 import { chosen } from './chosen.ts'
-import { type Plan, safeName, TEXT, type Wishes } from './plan.ts'
+import { asText, type Plan, safeName, type Wishes } from './plan.ts'
 
 const CONNECTOR = 'com.mongodb.kafka.connect'
-const AS_TEXT = { 'key.converter': TEXT, 'value.converter': TEXT }
 
-export async function planForMongoDb(uri: string, { topics, tables }: Wishes): Promise<readonly Plan[]> {
+export async function planForMongoDb(uri: string, { topics, tables, formats }: Wishes): Promise<readonly Plan[]> {
   const { database } = partsOf(uri)
   if (database === '') throw new ConfigError('name the database in the address: mongodb://HOST/DATABASE')
   const { collections, isReplicaSet } = await factsOf(uri)
-  const common = { 'connection.uri': uri, database, ...AS_TEXT }
+  const common = { 'connection.uri': uri, database }
   if (topics.length > 0) {
     if (tables.length > 0 && tables.length !== topics.length)
       throw new ConfigError('name one collection for each topic, in the same order')
@@ -25,6 +24,7 @@ export async function planForMongoDb(uri: string, { topics, tables }: Wishes): P
       config: {
         'connector.class': `${CONNECTOR}.MongoSinkConnector`,
         ...common,
+        ...asText(formats?.get(topic)),
         collection: tables[at] ?? topic,
         topics: topic,
         // A record that is written again after a crash gets the same id.
@@ -48,6 +48,7 @@ export async function planForMongoDb(uri: string, { topics, tables }: Wishes): P
       config: {
         'connector.class': `${CONNECTOR}.MongoSourceConnector`,
         ...common,
+        ...asText(undefined),
         collection: name,
         ...(topic === `${database}.${name}` ? {} : { 'topic.namespace.map': JSON.stringify({ '*': topic }) }),
         'startup.mode': 'copy_existing',

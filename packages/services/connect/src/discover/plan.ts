@@ -1,5 +1,6 @@
 /** A connector that somebody could create. */
 import type { Props } from '../config/read.ts'
+import { ConfigError } from '../errors.ts'
 
 export interface Plan {
   readonly name: string
@@ -19,6 +20,39 @@ export interface Wishes {
   readonly topics: readonly string[]
   /** Follow the log of the database, and not its tables. */
   readonly changes: boolean
+  /** By topic, as far as they are known. */
+  readonly formats?: ReadonlyMap<string, TopicFormat>
+}
+
+export interface TopicFormat {
+  /** `key.converter` and its settings. */
+  readonly key: Props
+  readonly value: Props
+  /** True if the values are change events of Debezium, and not rows. */
+  readonly hasChanges: boolean
+  /** The fields of the key. For a key that is one value: the fields of the value that are equal to it. */
+  readonly keyFields: readonly string[] | 'primary key'
+  readonly isKeyOneValue: boolean
+}
+
+/** The format of all topics of one sink. Throws a ConfigError if they differ. */
+export function sharedFormat({ topics, formats }: Wishes): TopicFormat | undefined {
+  const known = topics.flatMap((topic) => formats?.get(topic) ?? [])
+  const kinds = new Set(known.map((format) => JSON.stringify(asText(format))))
+  if (kinds.size <= 1) return known[0]
+  throw new ConfigError(`the topics ${topics.join(', ')} have different formats. Create a connector for each of them`)
+}
+
+/** The converters for a sink that takes strings and structs. Strings and plain JSON stay as they are. */
+export function asText(format: TopicFormat | undefined): Props {
+  return { 'key.converter': TEXT, ...(hasSchemas(format?.value) ? format!.value : { 'value.converter': TEXT }) }
+}
+
+/** `settings` are those of one converter. */
+export function hasSchemas(settings: Props = {}): boolean {
+  return Object.entries(settings).some(
+    ([name, value]) => name.endsWith('.schema.registry.url') || (name.endsWith('.schemas.enable') && value === 'true'),
+  )
 }
 
 /** A string that can be a part of the name of a topic. */

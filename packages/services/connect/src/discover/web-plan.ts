@@ -2,9 +2,11 @@
 import { parseJson, responseText } from '@ottla/base'
 import type { Props } from '../config/read.ts'
 import { ConfigError } from '../errors.ts'
-import { PLAIN_JSON, type Plan, safeName, TEXT } from './plan.ts'
+import { asText, hasSchemas, PLAIN_JSON, type Plan, safeName, sharedFormat, TEXT, type Wishes } from './plan.ts'
 
-export async function planForWeb(address: string, topics: readonly string[]): Promise<Plan> {
+export async function planForWeb(address: string, wishes: Wishes): Promise<Plan> {
+  const { topics } = wishes
+  const format = sharedFormat(wishes)
   if (!URL.canParse(address)) throw new ConfigError(`${address} is not a web address`)
   const url = new URL(address)
   const [user, password] = [decodeURIComponent(url.username), decodeURIComponent(url.password)]
@@ -29,8 +31,9 @@ export async function planForWeb(address: string, topics: readonly string[]): Pr
           topics: topics.join(','),
           'behavior.on.null.values': 'delete',
           'schema.ignore': 'true',
-          'key.converter': TEXT,
-          ...PLAIN_JSON,
+          // The id of a document cannot be a struct.
+          ...(hasSchemas(format?.key) && format!.isKeyOneValue ? format!.key : { 'key.converter': TEXT }),
+          ...(hasSchemas(format?.value) ? format!.value : PLAIN_JSON),
         }
       : {
           'connector.class': 'io.aiven.kafka.connect.http.HttpSinkConnector',
@@ -38,8 +41,8 @@ export async function planForWeb(address: string, topics: readonly string[]): Pr
           ...((authorization === null ? {} : { 'http.headers.authorization': authorization }) as Props),
           topics: topics.join(','),
           'max.retries': '10',
-          'key.converter': TEXT,
-          'value.converter': TEXT,
+          'decimal.format': 'NUMERIC',
+          ...asText(format),
         },
   }
 }

@@ -1,0 +1,39 @@
+/** What `ottla connect create` can find out about the topics of a new sink. */
+import { Kafka } from '@ottla/client'
+import { formatOf, type TopicFormat } from '@ottla/connect'
+import { defaultRegistry } from '@ottla/host/addresses'
+import { type ClusterOptions, clusterOf, reach } from './cluster.ts'
+import { ask, type WorkerOptions } from './connect-worker.ts'
+import type { RegistryOption } from './registry-options.ts'
+
+type Options = ClusterOptions & WorkerOptions & RegistryOption
+type Expanded = Readonly<Record<string, { readonly info: { readonly config: Readonly<Record<string, string>> } }>>
+
+/** A topic is missing in the result if nothing tells its format. The user gets a warning for it. */
+export async function formatsOf(topics: readonly string[], options: Options): Promise<Map<string, TopicFormat>> {
+  // --dry-run needs no worker, and without it the next request reports the failure.
+  const [about, all] = (await Promise.all(
+    ['/', '/connectors?expand=info'].map((path) => ask(options, 'GET', path).catch(() => ({}))),
+  )) as [{ readonly kafka_cluster_id?: string }, Expanded]
+  const cluster = await clusterOf(options)
+  await using kafka = new Kafka(cluster.options)
+  const id = await reach(kafka, cluster.given)
+    .then(async () => (await kafka.admin().cluster.describe()).clusterId)
+    .catch(() => null)
+  // Another cluster can have a topic with the same name.
+  const isCluster = id !== null && id === (about.kafka_cluster_id ?? id)
+  const sources = {
+    kafka: isCluster ? kafka : null,
+    registryUrl: options.registry ?? defaultRegistry(),
+    connectors: Object.values(all).map(({ info }) => info.config),
+  }
+  const formats = new Map<string, TopicFormat>()
+  for (const topic of topics) {
+    const format = await formatOf(topic, sources)
+    const why = isCluster ? 'it has no records that you may read' : 'name the brokers of the worker with -b'
+    if (format !== null) formats.set(topic, format)
+    else
+      process.stderr.write(`warning: the format of ${topic} is unknown, so the sink expects JSON or strings: ${why}\n`)
+  }
+  return formats
+}

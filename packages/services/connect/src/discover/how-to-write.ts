@@ -1,0 +1,42 @@
+/** Chooses how a sink writes the records of a topic into a table. */
+import type { Props } from '../config/read.ts'
+import { hasSchemas, PLAIN_JSON, TEXT, type TopicFormat } from './plan.ts'
+
+const TRANSFORMS = 'org.apache.kafka.connect.transforms'
+const EMPTY = { predicates: 'empty', 'predicates.empty.type': `${TRANSFORMS}.predicates.RecordIsTombstone` }
+const UNWRAP = {
+  type: 'io.debezium.transforms.ExtractNewRecordState',
+  'delete.tombstone.handling.mode': 'delete-to-tombstone',
+}
+
+/** `keys` are the columns of the primary key. `says` is for people. */
+export function howToWrite(keys: readonly string[], format?: TopicFormat): { says: string; settings: Props } {
+  const { keyFields = [], isKeyOneValue = true, hasChanges = false } = format ?? {}
+  const isInKey = keyFields === 'primary key' || keys.every((name) => keyFields.includes(name))
+  const deletes = isInKey && (isKeyOneValue ? keys.length === 1 : keys.length > 0)
+  const steps: Record<string, Props> = hasChanges ? { row: UNWRAP } : {}
+  if (!deletes) steps['rows'] = { type: `${TRANSFORMS}.Filter`, predicate: 'empty' }
+  // The last records may have had this field as their key by chance. So only tombstones depend on it.
+  else if (isKeyOneValue)
+    steps['key'] = { type: `${TRANSFORMS}.ValueToKey`, fields: keys[0]!, predicate: 'empty', negate: 'true' }
+  const mode = deletes ? { 'pk.mode': 'record_key', 'delete.enabled': 'true' } : { 'pk.mode': 'record_value' }
+  const settings = {
+    ...(keys.length === 0 ? {} : { 'insert.mode': 'upsert', 'pk.fields': keys.join(','), ...mode }),
+    ...chainOf(steps),
+    ...(deletes && !isKeyOneValue ? {} : EMPTY),
+    ...(deletes ? format!.key : { 'key.converter': TEXT }),
+    ...(hasSchemas(format?.value) || keyFields === 'primary key' ? format!.value : PLAIN_JSON),
+  }
+  const names = keys.join(' and ')
+  if (keys.length === 0) return { says: 'a new row for each record', settings }
+  const kept = `Deleted rows stay, because the keys of the records are not known to be ${names}`
+  const tombstones = deletes ? `A record without a value deletes the row whose ${names} is in its key` : kept
+  return { says: `a record replaces the row with the same ${names}. ${tombstones}`, settings }
+}
+
+function chainOf(steps: Readonly<Record<string, Props>>): Props {
+  const settings = Object.entries(steps).flatMap(([step, own]) =>
+    Object.entries(own).map(([name, value]) => [`transforms.${step}.${name}`, value] as const),
+  )
+  return settings.length === 0 ? {} : { transforms: Object.keys(steps).join(','), ...Object.fromEntries(settings) }
+}

@@ -1,0 +1,145 @@
+/** Finds the converters for a topic: from its last records, its source connector, or its subject in the registry. */
+import { isUtf8 } from 'node:buffer'
+import { parseJson } from '@ottla/base'
+import { type ConsumerRecord, type Kafka, KafkaError } from '@ottla/client'
+import { readRanges } from '@ottla/client/internal'
+import { headerName, namedSchema, RegistryClient } from '@ottla/schema'
+import type { Props } from '../config/read.ts'
+import { converterOf } from '../converters/types.ts'
+import type { Data } from '../data/schema.ts'
+import { isFields } from '../data/values.ts'
+import { ConfigError } from '../errors.ts'
+import { isEnvelope } from '../transforms/debezium/envelope.ts'
+import { TEXT, type TopicFormat } from './plan.ts'
+
+type Part = 'key' | 'value'
+
+export interface Sources {
+  /** A client for the cluster of the worker. null if there is none. */
+  readonly kafka: Kafka | null
+  readonly registryUrl: string
+  /** The settings of the connectors that the worker has. */
+  readonly connectors: readonly Props[]
+}
+
+const SAMPLES = 20
+const READ_MS = 10_000
+const JSON_CONVERTER = 'org.apache.kafka.connect.json.JsonConverter'
+const BY_SCHEMA_TYPE: Readonly<Record<string, string>> = {
+  AVRO: 'io.confluent.connect.avro.AvroConverter',
+  JSON: 'io.confluent.connect.json.JsonSchemaConverter',
+  PROTOBUF: 'io.confluent.connect.protobuf.ProtobufConverter',
+}
+
+/** null if nothing tells it. Throws a ConfigError if no converter fits the values. */
+export async function formatOf(
+  topic: string,
+  { kafka, registryUrl, connectors }: Sources,
+): Promise<TopicFormat | null> {
+  const records = kafka === null ? [] : await lastRecords(kafka, topic)
+  if (records.length > 0) return await ofRecords(records, registryUrl)
+  return ofSource(topic, connectors) ?? (await ofSubject(topic, registryUrl))
+}
+
+/** Some of the last records of each partition, without tombstones. */
+async function lastRecords(kafka: Kafka, topic: string): Promise<ConsumerRecord[]> {
+  const found: ConsumerRecord[] = []
+  try {
+    const { offsets } = kafka.admin()
+    const [starts, ends] = await Promise.all([offsets.list(topic, 'start'), offsets.list(topic, 'end')])
+    const ranges = ends.map(({ partition, offset: to }) => {
+      const start = starts.find((one) => one.partition === partition)!.offset
+      return { topic, partition, from: Math.max(start, to - SAMPLES), to }
+    })
+    const keep = async (records: readonly ConsumerRecord[]): Promise<ConsumerRecord | null> =>
+      found.push(...records.filter(({ value }) => value !== null)) < SAMPLES ? null : records.at(-1)!
+    await readRanges(kafka, ranges, keep, { signal: AbortSignal.timeout(READ_MS) })
+  } catch (error) {
+    // Only the worker needs the permission to read it.
+    if (!(error instanceof KafkaError) || !/^(UNKNOWN_TOPIC_OR|TOPIC_AUTHORIZATION)/.test(error.code)) throw error
+  }
+  return found
+}
+
+async function ofRecords(records: readonly ConsumerRecord[], registryUrl: string): Promise<TopicFormat> {
+  const { topic } = records[0]!
+  const value = await converterFor('value', records, registryUrl)
+  if (value === null) {
+    throw new ConfigError(
+      `the values of ${topic} are not strings, and the registry does not have their schema. Name the registry with --registry URL, or add value.converter=CLASS`,
+    )
+  }
+  const key = (await converterFor('key', records, registryUrl)) ?? { 'key.converter': TEXT }
+  const read = async (part: Part, settings: Props): Promise<Data[]> => {
+    const converter = converterOf(settings[`${part}.converter`]!, `${part}.converter`, settings)
+    return await Promise.all(
+      records.map(async (record) => await converter.fromBytes(topic, record[part], record.headers)),
+    )
+  }
+  const [keys, values] = [await read('key', key), await read('value', value)]
+  return { key, value, hasChanges: values.some(isEnvelope), ...keyFieldsOf(keys, values) }
+}
+
+/** null: the bytes are not strings, and have no known schema. */
+async function converterFor(
+  part: Part,
+  records: readonly ConsumerRecord[],
+  registryUrl: string,
+): Promise<Props | null> {
+  const present = records.filter((record) => record[part] !== null)
+  const last = present.at(-1)
+  if (last === undefined) return { [`${part}.converter`]: TEXT }
+  const named = namedSchema(last[part]!, last.headers[headerName(part)])
+  if (named !== null) {
+    const known = await new RegistryClient(registryUrl).schema(named.frame.schema).catch(() => null)
+    return known === null ? null : withRegistry(part, known.schemaType, registryUrl)
+  }
+  if (!present.every((record) => isUtf8(record[part]!))) return null
+  const objects = present.map((record) => objectIn(record[part]!.toString()))
+  if (objects.includes(null)) return { [`${part}.converter`]: TEXT }
+  const hasSchemas = objects.every((one) => Object.keys(one!).sort().join() === 'payload,schema')
+  return { [`${part}.converter`]: JSON_CONVERTER, [`${part}.converter.schemas.enable`]: String(hasSchemas) }
+}
+
+function objectIn(text: string): object | null {
+  try {
+    const json = parseJson(text)
+    // JsonConverter writes a deleted row as `null`.
+    return json === null ? {} : isFields(json) ? json : null
+  } catch {
+    return null
+  }
+}
+
+function withRegistry(part: Part, schemaType: string, url: string): Props {
+  return { [`${part}.converter`]: BY_SCHEMA_TYPE[schemaType]!, [`${part}.converter.schema.registry.url`]: url }
+}
+
+function keyFieldsOf(keys: readonly Data[], values: readonly Data[]): Pick<TopicFormat, 'keyFields' | 'isKeyOneValue'> {
+  const [key, value] = [keys[0]!.value, values[0]!.value]
+  if (isFields(key)) return { keyFields: Object.keys(key), isKeyOneValue: false }
+  const isKey = (name: string): boolean =>
+    values.every(({ value: row }, at) => !isFields(row) || String(row[name]) === String(keys[at]!.value))
+  return { keyFields: key !== null && isFields(value) ? Object.keys(value).filter(isKey) : [], isKeyOneValue: true }
+}
+
+/** The topic of a table can be empty, or its snapshot is still on its way. */
+function ofSource(topic: string, connectors: readonly Props[]): TopicFormat | null {
+  const source = connectors.find(
+    (one) =>
+      /debezium|^(Postgres|MySql|MariaDb)/.test(one['connector.class'] ?? '') &&
+      topic.startsWith(`${one['topic.prefix']}.`),
+  )
+  if (source?.['key.converter'] === undefined || source['value.converter'] === undefined) return null
+  const settings = (part: Part): Props =>
+    Object.fromEntries(Object.entries(source).filter(([name]) => name.startsWith(`${part}.converter`)))
+  const hasChanges = !Object.values(source).some((one) => one.endsWith('ExtractNewRecordState'))
+  return { key: settings('key'), value: settings('value'), hasChanges, keyFields: 'primary key', isKeyOneValue: false }
+}
+
+async function ofSubject(topic: string, registryUrl: string): Promise<TopicFormat | null> {
+  const known = await new RegistryClient(registryUrl).byVersion(`${topic}-value`, 'latest').catch(() => null)
+  if (known === null) return null
+  const value = withRegistry('value', known.schemaType, registryUrl)
+  return { key: { 'key.converter': TEXT }, value, hasChanges: false, keyFields: [], isKeyOneValue: true }
+}
