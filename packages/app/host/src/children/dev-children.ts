@@ -33,8 +33,13 @@ export async function openDevConnect(
   { address, brokers, ...rest }: DevChildSettings,
   parent: Parent,
 ): Promise<Service> {
-  const options = { ...rest, connect: clientOf(brokers, 'ottla-connect'), props: CONNECT_PROPS }
-  return reporting(await openConnect(options, address), parent)
+  const connect = async (): Promise<Kafka> => {
+    const kafka = await clientOf(brokers, 'ottla-connect')()
+    // The user must see the warnings about connectors, but not those of the client when the broker stops.
+    kafka.engine.world.logger.levels?.set('kafka.connect', 'WARN')
+    return kafka
+  }
+  return reporting(await openConnect({ ...rest, connect, props: CONNECT_PROPS }, address), parent)
 }
 
 /** The changes at the service go to the audit log of a broker. */

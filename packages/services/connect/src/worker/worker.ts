@@ -113,7 +113,7 @@ export class Worker {
   static async start(options: WorkerOptions): Promise<Worker> {
     const { kafka, props } = options
     const config = readConfig(workerConfig, props)
-    const { logger } = kafka.engine.world
+    const logger = kafka.engine.world.logger.child('connect')
     const cluster = { kafka, worker: config, workerProps: props }
     for (const warning of acceptWorker(cluster))
       logger.log('warn', 'a setting of the worker has no effect', { warning })

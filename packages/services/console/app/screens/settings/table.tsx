@@ -49,6 +49,14 @@ export function SettingsTable({ path, hasAreas = false, only }: SettingsProps): 
   if (error.value !== null) return <Failure text={error.value} />
   return (
     <>
+      {all
+        ?.filter(({ warning }) => warning !== undefined)
+        .map(({ name, warning }) => (
+          <div key={name} class="notice" role="status">
+            <span class="is warn">No effect</span>
+            <p>{warning}</p>
+          </div>
+        ))}
       <div class="bar tools">
         <Filter placeholder="Filter by name" />
         <Choice
@@ -102,7 +110,6 @@ function Name({ setting }: { readonly setting: Setting }): VNode {
     <>
       <code title={setting.explanation ?? ''}>{setting.name}</code>
       {isChanged(setting) && <small class="origin">{originOf(setting)}</small>}
-      {setting.warning !== undefined && <p class="warn-text">{setting.warning}</p>}
     </>
   )
 }
