@@ -30,12 +30,14 @@ type Converted = SinkRecord | null | Promise<SinkRecord | null>
 /** Resolves after `signal`. Rejects if the task has failed. */
 export async function runSink(host: TaskHost, connector: SinkConnector, task: Task): Promise<void> {
   const clients = new TaskClients(host, task.props)
-  const run = new SinkRun(host, task, clients)
-  try {
-    await run.read(connector)
-  } finally {
-    await run.close().finally(() => clients.close())
-  }
+  await clients.using(async () => {
+    const run = new SinkRun(host, task, clients)
+    try {
+      await run.read(connector)
+    } finally {
+      await run.close()
+    }
+  })
 }
 
 class SinkRun {

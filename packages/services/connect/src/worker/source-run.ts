@@ -9,7 +9,7 @@ import type { ConnectRecord } from '../record.ts'
 import type { Transform } from '../transforms/transformation.ts'
 import { chainOf } from './chain.ts'
 import { type Converters, convertersOf, type SourceConfig, sourceConfig } from './connector-config.ts'
-import type { SourceOffset } from './offset-store.ts'
+import type { OffsetStore, SourceOffset } from './offset-store.ts'
 import { OffsetsToStore } from './offsets-to-store.ts'
 import type { Task, TaskHost } from './task.ts'
 import { TaskClients } from './task-clients.ts'
@@ -24,14 +24,15 @@ type Sent = readonly [topic: string, record: ProducerRecord]
 /** Resolves when the source has ended, or after `signal`. Rejects if the task has failed. */
 export async function runSource(host: TaskHost, connector: SourceConnector, task: Task): Promise<void> {
   const clients = new TaskClients(host, task.props)
-  await host.offsets.using(host, task.props, async (offsets) => {
+  const work = async (offsets: OffsetStore): Promise<void> => {
     const run = new SourceRun({ ...host, offsets }, task, clients)
     try {
       await run.read(connector)
     } finally {
-      await run.close().finally(() => clients.close())
+      await run.close()
     }
-  })
+  }
+  await clients.using(() => host.offsets.using(host, task.props, work))
 }
 
 class SourceRun {

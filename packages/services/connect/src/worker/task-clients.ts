@@ -59,8 +59,13 @@ export class TaskClients {
     return own
   }
 
-  async close(): Promise<void> {
-    await Promise.all(Array.from(this.#own.values(), (kafka) => kafka.close()))
+  /** Closes the connections of the task after `work`. */
+  async using(work: () => Promise<void>): Promise<void> {
+    try {
+      await work()
+    } finally {
+      await Promise.all(Array.from(this.#own.values(), (kafka) => kafka.close()))
+    }
   }
 
   #settings(role: Role): Props {
