@@ -78,9 +78,11 @@ function isAccepted({ accepted }: OtherSettings, value: string | null): boolean 
 
 /** The time for a comparison of two names grows with the product of their lengths. */
 const MAX_NAME_LENGTH = 200
+/** Long names share long prefixes, which do not make them similar. */
+const MAX_DISTANCE = 4
 
 function unknownSetting(name: string, known: readonly string[]): string {
   const nearest = name.length > MAX_NAME_LENGTH || known.length === 0 ? null : closest(name, known)
-  const isNear = nearest !== null && distance(name, nearest) <= name.length / 2
+  const isNear = nearest !== null && distance(name, nearest) <= Math.min(name.length / 3, MAX_DISTANCE)
   return `The setting ${name} is unknown, and has no effect.${isNear ? ` Did you mean ${nearest}?` : ''}`
 }

@@ -4,7 +4,7 @@ import { setTimeout as pause } from 'node:timers/promises'
 import { int, long, string } from '../config/key.ts'
 import { refused } from '../config/other-settings.ts'
 import { type Connector, sourceConnector } from '../connector.ts'
-import { type Schema, struct } from '../data/schema.ts'
+import { fieldOf, type Schema, struct } from '../data/schema.ts'
 
 interface Kind {
   readonly key: string
@@ -13,6 +13,7 @@ interface Kind {
 }
 
 const STRING: Schema = { type: 'string' }
+const INT: Schema = { type: 'int32' }
 const LONG: Schema = { type: 'int64' }
 const REGIONS = ['north', 'east', 'south', 'west']
 
@@ -35,10 +36,26 @@ const KINDS: Readonly<Record<string, Kind>> = {
     schema: struct({ viewtime: LONG, userid: STRING, pageid: STRING }, { name: 'ksql.pageviews' }),
     make: () => ({ viewtime: Date.now(), userid: `User_${upTo(9)}`, pageid: `Page_${upTo(99)}` }),
   },
+  ratings: {
+    key: 'rating_id',
+    schema: struct(
+      { rating_id: LONG, user_id: INT, stars: INT, route_id: INT, rating_time: LONG, channel: STRING, message: STRING },
+      { name: 'ksql.ratings' },
+    ),
+    make: (n) => ({
+      rating_id: n + 1,
+      user_id: upTo(20),
+      stars: upTo(5),
+      route_id: upTo(9999),
+      rating_time: Date.now(),
+      channel: one(['ios', 'android', 'web']),
+      message: one(['on time', 'too late', 'friendly crew', 'never again']),
+    }),
+  },
   orders: {
     key: 'orderid',
     schema: struct(
-      { ordertime: LONG, orderid: { type: 'int32' }, itemid: STRING, orderunits: { type: 'double' }, region: STRING },
+      { ordertime: LONG, orderid: INT, itemid: STRING, orderunits: { type: 'double' }, region: STRING },
       { name: 'ksql.orders' },
     ),
     make: (orderid) => ({
@@ -57,18 +74,23 @@ export const generated: Connector = sourceConnector({
   config: {
     'kafka.topic': string('The topic for the records.'),
     quickstart: string('The kind of records.', { oneOf: Object.keys(KINDS) }),
+    'schema.keyfield': string('The field that is the key. Default: that of the quickstart.', { default: '' }),
     'max.interval': long('The longest time between two records, in ms.', { default: 500 }),
     iterations: int('The number of records. -1: without end.', { default: -1 }),
   },
   otherSettings: [
     refused('Choose a quickstart.', ['schema.string', 'schema.filename']),
-    refused('Choose the key with ValueToKey.', ['schema.keyfield']),
     refused('The records are different in each run.', ['random.seed']),
   ],
+  validate: ({ quickstart, 'schema.keyfield': key }) =>
+    key === '' || fieldOf(KINDS[quickstart]!.schema, key) !== undefined
+      ? {}
+      : { 'schema.keyfield': 'The records of this quickstart have no such field' },
   async *read({ config, offsetOf, signal }) {
-    const { key, schema, make } = KINDS[config.quickstart]!
+    const { key: usual, schema, make } = KINDS[config.quickstart]!
+    const key = config['schema.keyfield'] || usual
     const source = { quickstart: config.quickstart }
-    const keySchema = schema.fields!.find(({ name }) => name === key)!.schema
+    const keySchema = fieldOf(schema, key)!.schema
     const first = Number(offsetOf(source)?.['count'] ?? 0)
     for (let n = first; !signal.aborted && (config.iterations < 0 || n < config.iterations); n++) {
       const value = make(n)

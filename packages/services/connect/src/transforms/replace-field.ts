@@ -1,5 +1,4 @@
 import { list } from '../config/key.ts'
-import { refused } from '../config/other-settings.ts'
 import type { ConfigDef } from '../config/read.ts'
 import { ConfigError } from '../errors.ts'
 import { changeFields, USE_DEFAULTS, useDefaults } from './fields.ts'
@@ -8,13 +7,17 @@ import { onPart, type TransformationType } from './transformation.ts'
 const config = {
   exclude: list('Fields to remove.', { default: [] }),
   include: list('Fields to keep. All others are removed.', { default: [] }),
+  blacklist: list('The older name of `exclude`.', { default: [], importance: 'LOW' }),
+  whitelist: list('The older name of `include`.', { default: [], importance: 'LOW' }),
   renames: list('New names, such as `old:new,other:another`.', { default: [] }),
   ...useDefaults,
 } satisfies ConfigDef
 
 /** Removes and renames fields. */
-const types = onPart('ReplaceField', config, (values) => {
-  const { exclude, include } = values
+export const replaceField: readonly TransformationType[] = onPart('ReplaceField', config, (values) => {
+  // Apache Kafka 4 ignores the older names. Then fields would stay that the user wants to hide.
+  const exclude = [...values.exclude, ...values.blacklist]
+  const include = values.include.length > 0 ? values.include : values.whitelist
   const renames = renamesOf(values.renames)
   const isKept = (name: string): boolean => !exclude.includes(name) && (include.length === 0 || include.includes(name))
   const renamed = (name: string): string => renames.get(name) ?? name
@@ -31,13 +34,6 @@ const types = onPart('ReplaceField', config, (values) => {
     },
   })
 })
-
-const OLD_NAMES = refused('Apache Kafka 4 has removed it. Use include or exclude.', ['whitelist', 'blacklist'])
-
-export const replaceField: readonly TransformationType[] = types.map((type) => ({
-  ...type,
-  otherSettings: [OLD_NAMES],
-}))
 
 function renamesOf(mappings: readonly string[]): ReadonlyMap<string, string> {
   return new Map(

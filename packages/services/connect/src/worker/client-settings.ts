@@ -128,6 +128,7 @@ const BYTES = 'org.apache.kafka.common.serialization.ByteArray'
 function client(role: Role, config: ConfigDef, others: readonly OtherSettings[]): Plugin {
   const shared = [
     TUNING,
+    noEffect('The worker runs no interceptors.', ['confluent.monitoring.interceptor.*']),
     noEffect('The providers of the worker resolve references.', ['config.providers']),
     refused('A task uses the TLS settings of its worker. In the file of the worker, a copy of them is accepted.', [
       'ssl.*',

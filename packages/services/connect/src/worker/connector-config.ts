@@ -67,6 +67,7 @@ export const commonConfig: ConfigDefOf<CommonConfig> = {
 export const otherCommonSettings: readonly OtherSettings[] = [
   noEffect('A worker has one version of each plugin.', ['*.plugin.version']),
   noEffect('The connectors never start more than `tasks.max` tasks.', ['tasks.max.enforce']),
+  noEffect('The worker sets it for each task.', ['task.class']),
   noEffect('The values of config providers do not expire.', ['config.action.reload']),
 ]
 

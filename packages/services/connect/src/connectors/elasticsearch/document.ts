@@ -9,8 +9,9 @@ import type { SearchConfig } from './config.ts'
 const MAX_NAME_BYTES = 255
 
 /** Indexes have no capital letters. */
-export function indexOf(topic: string): string {
-  return topic.toLowerCase().slice(0, MAX_NAME_BYTES)
+export function indexOf(config: SearchConfig, topic: string): string {
+  const mapped = config['topic.index.map'].find((pair) => pair.startsWith(`${topic}:`))?.slice(topic.length + 1)
+  return (mapped ?? topic).toLowerCase().slice(0, MAX_NAME_BYTES)
 }
 
 /** The lines for a request with many operations. null: the record changes nothing. Throws a DataError. */
@@ -23,7 +24,7 @@ export function operationOf(config: SearchConfig, record: SinkRecord): string | 
     if (behavior === 'IGNORE' || (behavior === 'DELETE' && (ignoresKey || record.key === null))) return null
     if (behavior === 'FAIL') throw new DataError('the record has no value. See behavior.on.null.values')
   }
-  const place = { _index: indexOf(topic), _id: ignoresKey ? `${topic}+${partition}+${offset}` : idOf(record) }
+  const place = { _index: indexOf(config, topic), _id: ignoresKey ? `${topic}+${partition}+${offset}` : idOf(record) }
   // A record that arrives again is older than the document, and changes nothing.
   const version = ignoresKey ? {} : { version: versionOf(config, record), version_type: 'external' }
   if (value === null) return `${JSON.stringify({ delete: { ...place, ...version } })}\n`

@@ -5,6 +5,8 @@ import { expect, it, onTestFinished } from 'vitest'
 import { readConfig } from '../../config/read.ts'
 import type { SinkConnector, SinkRecord } from '../../connector.ts'
 import { RetriableError } from '../../errors.ts'
+import { searchConfig } from './config.ts'
+import { operationOf } from './document.ts'
 import { elasticsearchSink } from './sink.ts'
 
 const sink = elasticsearchSink as SinkConnector
@@ -64,4 +66,9 @@ it('writes again if the server is busy, and rejects only documents that it refus
   expect(rejected).toEqual(['mapper_parsing_exception: not a date'])
   expect(bulks[1]).toBe(bulks[0])
   expect(bulks[0]!.split('\n')[0]).toBe('{"index":{"_index":"orders","_id":"k","version":4,"version_type":"external"}}')
+})
+
+it('topic.index.map names the index of a topic', () => {
+  const config = readConfig(searchConfig, { 'connection.url': 'http://a', 'topic.index.map': 'Order:x,Orders:sales' })
+  expect(operationOf(config, record(1, { a: 1 }))).toContain('"_index":"sales"')
 })

@@ -32,7 +32,7 @@ export const elasticsearchSink: Connector = sinkConnector({
     /** An index gets its types when it is created. */
     const prepare = async ({ topic, valueSchema }: SinkRecord): Promise<void> => {
       if (known.has(topic)) return
-      const path = `/${encodeURIComponent(indexOf(topic))}`
+      const path = `/${encodeURIComponent(indexOf(config, topic))}`
       const { status } = await client.ask('HEAD', path)
       if (status === NOT_FOUND) {
         const hasTypes = valueSchema?.type === 'struct' && !config['schema.ignore']

@@ -5,7 +5,11 @@ import { noEffect, type OtherSettings, refused } from '../../config/other-settin
 const ofClient = (...names: readonly string[]): string[] => names.flatMap((name) => [name, `schema.registry.${name}`])
 const IDS = 'io.confluent.kafka.serializers.schema.id'
 
+/** Many configurations have it for every converter. */
+export const OF_JSON: OtherSettings = noEffect('Only JsonConverter has this setting.', ['schemas.enable'])
+
 const SHARED: readonly OtherSettings[] = [
+  OF_JSON,
   noEffect('The converter has its own caches and time limits, and retries until the registry responds.', [
     'converter.type',
     'schemas.cache.config',
