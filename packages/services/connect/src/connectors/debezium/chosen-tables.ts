@@ -1,7 +1,8 @@
 /** The tables and columns that the settings of a connector choose, and the topics for them. */
 import type { Schema } from '../../data/schema.ts'
+import type { Fields } from '../../data/values.ts'
 import { ColumnRules } from './column-rules.ts'
-import type { CaptureContext } from './config.ts'
+import type { CaptureConfig, CaptureContext } from './config.ts'
 import { type CapturedColumn, CapturedTable } from './envelope.ts'
 import { anyOf, keyPatternsOf, patternOf } from './patterns.ts'
 
@@ -19,13 +20,14 @@ export class ChosenTables {
   readonly #hasColumn: Chooser
   readonly #isInSnapshot: Chooser
   readonly #keys: readonly Chooser[]
+  readonly #warnings = new Set<string>()
 
   /** `source` is the schema of the field `source` in the records. */
   constructor(context: CaptureContext, source: Schema, owners: readonly string[], excludedOwners: readonly string[]) {
     const { config } = context
     this.#context = context
     this.#source = source
-    this.#rules = new ColumnRules(context)
+    this.#rules = new ColumnRules(context, (message, fields) => this.warnOnce(message, fields))
     this.#hasOwner = chooser(owners, excludedOwners)
     this.#hasTable = chooser(config['table.include.list'], config['table.exclude.list'])
     this.#hasColumn = chooser(config['column.include.list'], config['column.exclude.list'])
@@ -34,7 +36,14 @@ export class ChosenTables {
   }
 
   has(name: Name): boolean {
-    return this.#hasOwner(name[0]) && this.#hasTable(name.join('.'))
+    return isSignalTable(this.#context.config, name) || (this.#hasOwner(name[0]) && this.#hasTable(name.join('.')))
+  }
+
+  /** For a fact about a table, which the connector may describe many times. */
+  warnOnce(message: string, fields: Fields): void {
+    const warning = JSON.stringify([message, fields])
+    if (!this.#warnings.has(warning)) this.#context.logger.log('warn', message, fields)
+    this.#warnings.add(warning)
   }
 
   /** The chosen tables, in the order of `table.include.list`. */
@@ -51,7 +60,6 @@ export class ChosenTables {
   /** The user's own query for the snapshot of a table. */
   snapshotQuery(name: Name): string | null {
     const { config, props } = this.#context
-    const plain = (table: string): string => table.replaceAll(/["`]/g, '').toLowerCase()
     const listed = config['snapshot.select.statement.overrides'].find((one) => plain(one) === plain(name.join('.')))
     return listed === undefined ? null : props[`snapshot.select.statement.overrides.${listed}`]!.replace(/;\s*$/, '')
   }
@@ -71,15 +79,32 @@ export class ChosenTables {
     const own = this.#keys.flatMap((matches) => names.filter((column) => matches(`${table}.${column}`)))
     const keys = own.length === 0 ? primaryKey : [...new Set(own)]
     const isChosen = (column: string): boolean => this.#hasColumn(`${table}.${column}`)
+    const isSignals = isSignalTable(this.#context.config, name)
     const described = columns.map((column) => {
       const isKey = keys.includes(column.name) || primaryKey.includes(column.name)
-      return isKey || isChosen(column.name) ? describe(column, isKey) : null
+      return isKey || isSignals || isChosen(column.name) ? describe(column, isKey) : null
     })
     const values = described.map((column) =>
       column !== null && isChosen(column.name) ? this.#rules.apply(table, column, keys.includes(column.name)) : null,
     )
-    return new CapturedTable(this.#context, { name, columns: described, values, keys, source: this.#source })
+    return new CapturedTable(this.#context, {
+      name,
+      names,
+      columns: described,
+      values,
+      primaryKey,
+      keys,
+      source: this.#source,
+    })
   }
+}
+
+export function isSignalTable(config: CaptureConfig, name: Name): boolean {
+  return plain(config['signal.data.collection']) === plain(name.join('.'))
+}
+
+function plain(table: string): string {
+  return table.replaceAll(/["`]/g, '').trim().toLowerCase()
 }
 
 /** Tells whether a setting `X.include.list` or `X.exclude.list` chooses a name. */

@@ -30,6 +30,8 @@ function problemOfName(name: string): string | null {
   }
 }
 
+type Warn = (message: string, fields: Props) => void
+
 interface Rule {
   readonly patterns: readonly string[]
   readonly matches: (column: string) => boolean
@@ -38,19 +40,19 @@ interface Rule {
 }
 
 export class ColumnRules {
-  readonly #context: CaptureContext
+  readonly #warn: Warn
   /** The first one that matches counts, so those that hide more come first. */
   readonly #rules: readonly Rule[]
   readonly #showsTypeOf: (column: string) => boolean
   readonly #showsType: (type: string) => boolean
 
-  constructor(context: CaptureContext) {
+  constructor(context: CaptureContext, warn: Warn) {
     const rules = (form: RegExp, apply: (parts: string[], column: CapturedColumn) => CapturedColumn | null): Rule[] =>
       Object.entries(context.props).flatMap(([name, value]) => {
         const [parts, patterns] = [form.exec(name), patternsIn(value)]
         return parts === null ? [] : { patterns, matches: anyOf(patterns), apply: (one) => apply(parts.slice(1), one) }
       })
-    this.#context = context
+    this.#warn = warn
     this.#rules = [...rules(MASK, masked), ...rules(HASH, hashed), ...rules(TRUNCATE, truncated)]
     this.#showsTypeOf = anyOf(context.config['column.propagate.source.type'])
     this.#showsType = anyOf(context.config['datatype.propagate.source.type'])
@@ -69,12 +71,11 @@ export class ColumnRules {
   }
 
   #hidden(name: string, column: CapturedColumn, isKey: boolean): CapturedColumn {
-    const { logger } = this.#context
     const rule = this.#rules.find(({ matches }) => matches(name))
     if (rule === undefined) return column
     const changed = rule.apply(column)
     if (changed !== null) {
-      if (isKey) logger.log('warn', 'a masked or truncated column is unchanged in the key', { column: name })
+      if (isKey) this.#warn('a masked or truncated column is unchanged in the key', { column: name })
       return changed
     }
     const { type } = column.declared
@@ -84,7 +85,7 @@ export class ColumnRules {
         `${name} has the type ${type}, which cannot be masked, hashed or truncated. Leave it out with column.exclude.list`,
       )
     }
-    logger.log('warn', 'a column is sent unchanged, because its type cannot be masked', { column: name, type })
+    this.#warn('a column is sent unchanged, because its type cannot be masked', { column: name, type })
     return column
   }
 }

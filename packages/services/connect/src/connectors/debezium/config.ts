@@ -32,6 +32,14 @@ export interface CaptureConfig {
   readonly 'schema.name.adjustment.mode': string
   readonly 'event.converting.failure.handling.mode': string
   readonly 'event.processing.failure.handling.mode': string
+  readonly 'heartbeat.interval.ms': number
+  readonly 'heartbeat.action.query': string
+  readonly 'heartbeat.topics.prefix': string
+  readonly 'topic.heartbeat.prefix': string | null
+  readonly 'topic.heartbeat.name': string | null
+  readonly 'signal.data.collection': string
+  readonly 'incremental.snapshot.chunk.size': number
+  readonly 'incremental.snapshot.watermarking.strategy': string
 }
 
 /** The part of a task's context that decides about the records. */
@@ -134,6 +142,23 @@ export const captureConfig: ConfigDefOf<CaptureConfig> = {
     'For a change that cannot become a record. fail stops the task. The others leave the change out.',
     ['fail', 'warn', 'skip', 'ignore'],
   ),
+  'heartbeat.interval.ms': int('How often the connector sends a heartbeat record. 0: never.', { default: 0 }),
+  'heartbeat.action.query': string('A statement that runs with each heartbeat.', { default: '' }),
+  'heartbeat.topics.prefix': string('The older name of topic.heartbeat.prefix.', { default: '__debezium-heartbeat' }),
+  'topic.heartbeat.prefix': string('What stands before topic.prefix in the topic of heartbeats.', { default: null }),
+  'topic.heartbeat.name': string('The whole name of the topic of heartbeats.', { default: null }),
+  'signal.data.collection': string('The table whose rows start incremental snapshots, such as `public.signals`.', {
+    default: '',
+    check: (name: string) => (/^(?:[^.,]+\.[^,]+)?$/.test(name) ? null : 'Name one table, with its schema or database'),
+  }),
+  'incremental.snapshot.chunk.size': int('The number of rows that an incremental snapshot reads at once.', {
+    default: 1024,
+    check: positive,
+  }),
+  'incremental.snapshot.watermarking.strategy': mode('insert_delete leaves no watermarks in the signal table.', [
+    'insert_insert',
+    'insert_delete',
+  ]),
 }
 
 /** `owner` is the beginning of the settings `X.include.list` and `X.exclude.list` for the owners of tables. */

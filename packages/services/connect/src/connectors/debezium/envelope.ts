@@ -1,6 +1,6 @@
 /** The records of Debezium: `before` and `after` are the row, and `source` says where the change comes from. */
 import { isDeepStrictEqual } from 'node:util'
-import type { SourceRecord } from '../../connector.ts'
+import type { SourceProgress, SourceRecord } from '../../connector.ts'
 import { optional, type Schema, struct } from '../../data/schema.ts'
 import type { Fields } from '../../data/values.ts'
 import { DataError } from '../../errors.ts'
@@ -12,7 +12,7 @@ import { RowReader } from './row-reader.ts'
 const TEXT: Schema = { type: 'string' }
 const LONG: Schema = { type: 'int64' }
 
-const TRANSACTION = struct(
+export const TRANSACTION: Schema = struct(
   { id: TEXT, total_order: LONG, data_collection_order: LONG },
   { name: 'event.block', version: 1, optional: true },
 )
@@ -77,12 +77,25 @@ export interface Place {
   readonly offset: Fields
 }
 
+/** A change of the log, for incremental snapshots. `isSent` is false if the settings gave it no record. */
+export interface SeenChange extends Place {
+  readonly table: CapturedTable
+  readonly change: Change
+  readonly isSent: boolean
+}
+
+/** What a log gives to `ChangeStream`. Those that belong to one change have the same object `offset`. */
+export type Logged = SourceRecord | SourceProgress | SeenChange
+
 export interface TableLayout {
   readonly name: Name
+  /** The names of all values of a row. */
+  readonly names: readonly string[]
   /** Each value of a row has a column here. null: the connector does not need it. */
   readonly columns: readonly (CapturedColumn | null)[]
   /** The same columns as they are in `before` and `after`. null: it is left out there. */
   readonly values: readonly (CapturedColumn | null)[]
+  readonly primaryKey: readonly string[]
   /** The columns in the key of a record. */
   readonly keys: readonly string[]
   /** The schema of the field `source`. */
@@ -95,8 +108,8 @@ export class CapturedTable {
   readonly #topic: string
   readonly #key: RowReader | null
   readonly #value: RowReader
-  /** A column of the key that the log does not have for an old row. */
-  readonly #unknownKey: string | null
+  /** The indexes of key columns that the log may not have for an old row. */
+  readonly #doubtfulKeys: readonly number[]
   readonly #schema: Schema
 
   constructor(context: CaptureContext, layout: TableLayout) {
@@ -110,7 +123,7 @@ export class CapturedTable {
     const valuePlaces = [...values.keys()].filter((at) => values[at] !== null)
     this.#key = keyPlaces.length === 0 ? null : new RowReader(context, name, columns, keyPlaces, named('Key'), true)
     this.#value = new RowReader(context, name, values, valuePlaces, named('Value'), false)
-    this.#unknownKey = keyPlaces.map((at) => columns[at]!).find((column) => column.lacksOldValue)?.name ?? null
+    this.#doubtfulKeys = keyPlaces.filter((at) => columns[at]!.lacksOldValue)
     const row = optional(this.#value.schema)
     const fields = {
       before: row,
@@ -123,6 +136,13 @@ export class CapturedTable {
       ts_ns: optional(LONG),
     }
     this.#schema = struct(fields, { name: named('Envelope'), version: 2 })
+  }
+
+  /** The records for a change of the log. */
+  logged(change: Change, place: Place): readonly Logged[] {
+    const records = this.records(change, place)
+    if (this.#context.config['signal.data.collection'] === '') return records
+    return [...records, { ...place, table: this, change, isSent: records.length > 0 }]
   }
 
   /** A row that gets another key becomes a deletion and a new row. */
@@ -162,7 +182,7 @@ export class CapturedTable {
     // With `REPLICA IDENTITY FULL`, the old row has the large values that have not changed.
     const whole = after.map((text, at) => (text === undefined ? (before?.[at] ?? undefined) : text))
     const to = this.#key?.read(whole) ?? null
-    const from = before === null || this.#unknownKey !== null ? to : this.#oldKey(before)
+    const from = before === null || this.#missingKey(before) !== null ? to : this.#oldKey(before)
     if (!isDeepStrictEqual(from, to)) {
       const deleted = deletion({ '__debezium.newkey': to })
       if (!isSent('c')) return deleted
@@ -174,11 +194,17 @@ export class CapturedTable {
     return [record(op, to, { before: old, after: row })]
   }
 
+  #missingKey(before: TextRow): string | null {
+    const at = this.#doubtfulKeys.find((one) => before[one] === null)
+    return at === undefined ? null : this.layout.names[at]!
+  }
+
   #oldKey(before: TextRow): Fields | null {
-    if (this.#unknownKey === null) return this.#key?.read(before) ?? null
+    const missing = this.#missingKey(before)
+    if (missing === null) return this.#key?.read(before) ?? null
     const table = this.layout.name.join('.')
     throw new DataError(
-      `the log does not have the key column ${this.#unknownKey} of a row that was deleted from ${table}. Run ALTER TABLE ${table} REPLICA IDENTITY FULL. To leave out the deletions before that, set event.processing.failure.handling.mode=warn`,
+      `the log does not have the key column ${missing} of a row that was deleted from ${table}. Run ALTER TABLE ${table} REPLICA IDENTITY FULL. To leave out the deletions before that, set event.processing.failure.handling.mode=warn`,
     )
   }
 }

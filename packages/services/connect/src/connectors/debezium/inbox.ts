@@ -2,6 +2,8 @@
 
 /** The connection pauses if more messages wait. */
 const MAX_WAITING = 2000
+/** Without messages, an empty batch comes after this time, so that the connector can send heartbeats. */
+const IDLE_MS = 200
 
 export interface Flow {
   pause(): void
@@ -52,10 +54,20 @@ export class Inbox<T> {
           yield messages
           this.#isBusy = false
         } else if (this.#error !== null) throw this.#error
-        else await new Promise<void>((resolve) => (this.#wake = resolve))
+        else if (!(await this.#isWoken())) yield []
       }
     } finally {
       signal.removeEventListener('abort', stop)
     }
+  }
+
+  #isWoken(): Promise<boolean> {
+    return new Promise((resolve) => {
+      const timer = setTimeout(resolve, IDLE_MS, false)
+      this.#wake = () => {
+        clearTimeout(timer)
+        resolve(true)
+      }
+    })
   }
 }

@@ -61,6 +61,12 @@ export const otherCaptureSettings: readonly OtherSettings[] = [
     'signal.file',
     'topic.transaction',
   ]),
+  noEffect('Signals come through the log, and each chunk is read with the current definition of its table.', [
+    'signal.poll.interval.ms',
+    'incremental.snapshot.allow.schema.changes',
+  ]),
+  refused('Insert signals into the table of signal.data.collection.', ['signal.enabled.channels'], ['source']),
+  refused('Incremental snapshots write watermarks into the signal table.', ['read.only'], ['false']),
   noEffect('Debezium 2.0 replaced it with topic.prefix.', ['database.server.name']),
   refused('Debezium 2.0 removed it. Use the setting that ends in include.list or exclude.list.', [
     ...['database', 'schema', 'table', 'column'].flatMap((kind) => [`${kind}.whitelist`, `${kind}.blacklist`]),

@@ -12,6 +12,8 @@ export interface Relation {
   readonly id: number
   readonly schema: string
   readonly table: string
+  /** The first letter of the replica identity: default, full, index or nothing. */
+  readonly identity: string
   readonly columns: readonly RelationColumn[]
 }
 
@@ -21,6 +23,17 @@ export interface RelationColumn {
   readonly type: number
   /** Such as the length of a varchar. -1: none. */
   readonly modifier: number
+  /** Whether the log has this column of an old row. */
+  readonly isIdentity: boolean
+}
+
+/** From `pg_logical_emit_message`. */
+export interface EmittedMessage {
+  readonly kind: 'message'
+  readonly isTransactional: boolean
+  readonly prefix: string
+  /** One character for each byte. */
+  readonly content: string
 }
 
 export interface RowChange {
@@ -36,6 +49,7 @@ export type LogMessage =
   | { readonly kind: 'origin'; readonly lsn: bigint; readonly name: string }
   | { readonly kind: 'commit'; readonly end: bigint }
   | { readonly kind: 'truncate'; readonly relations: readonly number[] }
+  | EmittedMessage
   | Relation
   | RowChange
 
@@ -57,6 +71,11 @@ export function readMessage(bytes: Buffer): LogMessage | null {
       from.letter()
       from.int64()
       return { kind: 'commit', end: from.int64() }
+    case 'M': {
+      const isTransactional = from.letter() === '\x01'
+      from.int64()
+      return { kind: 'message', isTransactional, prefix: from.text(), content: from.bytes() }
+    }
     case 'R':
       return relation(from)
     case 'I':
@@ -75,12 +94,12 @@ export function readMessage(bytes: Buffer): LogMessage | null {
 
 function relation(from: Cursor): Relation {
   const [id, schema, table] = [from.uint32(), from.text(), from.text()]
-  from.letter()
+  const identity = from.letter()
   const columns = Array.from({ length: from.uint16() }, () => {
-    from.letter()
-    return { name: from.text(), type: from.uint32(), modifier: from.int32() }
+    const isIdentity = from.letter() === '\x01'
+    return { name: from.text(), type: from.uint32(), modifier: from.int32(), isIdentity }
   })
-  return { kind: 'relation', id, schema, table, columns }
+  return { kind: 'relation', id, schema, table, identity, columns }
 }
 
 function change(kind: RowChange['kind'], from: Cursor): RowChange {
@@ -133,6 +152,10 @@ class Cursor {
     return text
   }
 
+  bytes(): string {
+    return this.#text(this.uint32(), 'latin1')
+  }
+
   row(): LogRow {
     return Array.from({ length: this.uint16() }, () => {
       const kind = this.letter()
@@ -141,9 +164,9 @@ class Cursor {
     })
   }
 
-  #text(size: number): string {
+  #text(size: number, encoding: BufferEncoding = 'utf8'): string {
     const start = this.#skip(size)
-    return this.#bytes.toString('utf8', start, start + size)
+    return this.#bytes.toString(encoding, start, start + size)
   }
 
   #skip(size: number): number {

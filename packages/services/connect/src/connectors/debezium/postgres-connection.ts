@@ -1,5 +1,7 @@
+import { createPrivateKey } from 'node:crypto'
 import { readFileSync } from 'node:fs'
 import pg from 'pg'
+import { ConfigError } from '../../errors.ts'
 import { allowedPath } from '../../worker/reach.ts'
 import { wrapped } from '../jdbc/postgres-errors.ts'
 import type { PostgresConfig } from './postgres-config.ts'
@@ -7,10 +9,10 @@ import type { PostgresConfig } from './postgres-config.ts'
 const CONNECT_LIMIT_MS = 10_000
 const TEXTS = { getTypeParser: () => (text: string) => text }
 /** Values in the log have the same form as those of queries. */
-const SETTINGS = `SET TIME ZONE 'UTC'; SET DateStyle = 'ISO'; SET IntervalStyle = 'iso_8601'; SET bytea_output = 'hex'; SET extra_float_digits = 3`
+const SETTINGS = `SET TIME ZONE 'UTC'; SET DateStyle = 'ISO'; SET IntervalStyle = 'iso_8601'; SET bytea_output = 'hex'; SET extra_float_digits = 3; SET standard_conforming_strings = on`
 
 export interface TextResult {
-  readonly columns: readonly { readonly name: string; readonly type: number; readonly modifier: number }[]
+  readonly columns: readonly string[]
   readonly rows: readonly (readonly (string | null)[])[]
 }
 
@@ -23,11 +25,12 @@ export class PostgresConnection {
 
   /** With `replication`, the connection also understands the commands of replication. */
   static async open(config: PostgresConfig, replication: boolean = false): Promise<PostgresConnection> {
-    const mode = config['database.sslmode']
+    const [mode, tls] = [config['database.sslmode'], tlsOf(config)]
     try {
-      return await PostgresConnection.#open(config, replication, tlsOf(config))
+      return await PostgresConnection.#open(config, replication, tls)
     } catch (error) {
-      if (mode !== 'prefer' || !String(error).includes('does not support SSL')) throw wrapped(error)
+      if ((mode !== 'prefer' && mode !== 'allow') || !String(error).includes('does not support SSL'))
+        throw wrapped(error)
     }
     return await PostgresConnection.#open(config, replication, false).catch((error: unknown) => {
       throw wrapped(error)
@@ -55,7 +58,13 @@ export class PostgresConnection {
     // Without a listener, a lost connection would end the worker. The next statement fails.
     client.on('error', () => {})
     await client.connect()
-    await client.query(SETTINGS)
+    const initial = config['database.initial.statements'].match(/(?:[^;]|;;)+/g) ?? []
+    try {
+      for (const sql of [...initial, SETTINGS]) await client.query(sql.replaceAll(';;', ';'))
+    } catch (error) {
+      await client.end().catch(() => {})
+      throw error
+    }
     return new PostgresConnection(client)
   }
 
@@ -72,12 +81,7 @@ export class PostgresConnection {
   async texts(sql: string): Promise<TextResult> {
     try {
       const { fields, rows } = await this.client.query({ text: sql, rowMode: 'array', types: TEXTS })
-      const columns = fields.map(({ name, dataTypeID, dataTypeModifier }) => ({
-        name,
-        type: dataTypeID,
-        modifier: dataTypeModifier,
-      }))
-      return { columns, rows: rows as unknown as (string | null)[][] }
+      return { columns: fields.map(({ name }) => name), rows: rows as unknown as (string | null)[][] }
     } catch (error) {
       throw wrapped(error)
     }
@@ -90,15 +94,26 @@ export class PostgresConnection {
 
 function tlsOf(config: PostgresConfig): pg.ClientConfig['ssl'] {
   const file = config['database.sslrootcert']
-  const ca = file === '' ? {} : { ca: readFileSync(allowedPath(file), 'utf8') }
+  const files = { ...(file === '' ? {} : { ca: readFileSync(allowedPath(file), 'utf8') }), ...identityOf(config) }
   switch (config['database.sslmode']) {
     case 'disable':
       return false
     case 'verify-full':
-      return ca
+      return files
     case 'verify-ca':
-      return { ...ca, checkServerIdentity: () => undefined }
+      return { ...files, checkServerIdentity: () => undefined }
     default:
-      return { rejectUnauthorized: false }
+      return { ...files, rejectUnauthorized: false }
   }
+}
+
+/** The JDBC driver takes keys in DER, so many users have such a file. */
+function identityOf(config: PostgresConfig): { readonly cert?: Buffer; readonly key?: string } {
+  const { 'database.sslcert': cert, 'database.sslkey': keyFile, 'database.sslpassword': passphrase } = config
+  if (cert === '' && keyFile === '') return {}
+  if (cert === '' || keyFile === '') throw new ConfigError('set both database.sslcert and database.sslkey')
+  const bytes = readFileSync(allowedPath(keyFile))
+  const format = bytes.includes('-----BEGIN') ? 'pem' : 'der'
+  const key = createPrivateKey({ key: bytes, format, type: 'pkcs8', ...(passphrase === null ? {} : { passphrase }) })
+  return { cert: readFileSync(allowedPath(cert)), key: String(key.export({ format: 'pem', type: 'pkcs8' })) }
 }

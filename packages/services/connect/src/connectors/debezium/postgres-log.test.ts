@@ -1,23 +1,23 @@
 import { expect, it } from 'vitest'
 import type { SourceRecord } from '../../connector.ts'
 import type { Fields } from '../../data/values.ts'
-import { goodsOf } from './capture.test-support.ts'
+import { contextOf, goodsOf } from './capture.test-support.ts'
 import type { LogMessage } from './pgoutput.ts'
-import type { PostgresConfig } from './postgres-config.ts'
+import { postgresConfig } from './postgres-config.ts'
 import { PostgresLog } from './postgres-log.ts'
 import { positionOf } from './postgres-position.ts'
 import { SOURCE_SCHEMA } from './postgres-source.ts'
 import type { PostgresTables } from './postgres-tables.ts'
 
 const tables = {
-  table: async () => ({
+  logged: async () => ({
     schema: 'public',
     table: 'goods',
     captured: goodsOf(SOURCE_SCHEMA),
   }),
 } as unknown as PostgresTables
 
-const config = { 'topic.prefix': 'shop', 'database.dbname': 'db' } as PostgresConfig
+const { config } = contextOf(postgresConfig)
 const insert = (lsn: bigint, id: string): { lsn: bigint; message: LogMessage } => ({
   lsn,
   message: { kind: 'insert', relation: 1, before: null, after: [id] },
@@ -26,7 +26,7 @@ const insert = (lsn: bigint, id: string): { lsn: bigint; message: LogMessage } =
 /** Two transactions. The first has two rows with the same place in the log, as COPY writes them. */
 const LOG: readonly { readonly lsn: bigint; readonly message: LogMessage }[] = [
   { lsn: 10n, message: { kind: 'begin', transaction: 7, commitUs: 1n } },
-  { lsn: 10n, message: { kind: 'relation', id: 1, schema: 'public', table: 'goods', columns: [] } },
+  { lsn: 10n, message: { kind: 'relation', id: 1, schema: 'public', table: 'goods', identity: 'd', columns: [] } },
   insert(10n, 'a'),
   insert(10n, 'b'),
   insert(12n, 'c'),
@@ -39,7 +39,7 @@ const LOG: readonly { readonly lsn: bigint; readonly message: LogMessage }[] = [
 async function read(offset: Fields): Promise<SourceRecord[]> {
   const log = new PostgresLog(config, tables, positionOf(offset)!)
   const found: SourceRecord[] = []
-  for (const entry of LOG) found.push(...(await log.records(entry)))
+  for (const entry of LOG) found.push(...((await log.records(entry)) as SourceRecord[]))
   return found
 }
 

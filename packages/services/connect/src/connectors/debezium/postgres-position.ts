@@ -36,17 +36,15 @@ export function positionOf(offset: Fields | null): Position | null {
   }
 }
 
-export function offsetOf({ commit, change }: Position, type: string, commitUs: bigint): Fields {
-  const { transaction, lsn, row } = change!
-  return {
-    lsn_proc: exactNumber(lsn),
-    messageType: type,
+export function offsetOf({ commit, change }: Position, commitUs: bigint): Fields {
+  const common = {
     lsn_commit: exactNumber(commit),
-    lsn: exactNumber(lsn),
-    txId: transaction,
+    lsn: exactNumber(change?.lsn ?? commit),
     ts_usec: exactNumber(commitUs),
-    ...(row === 0 ? {} : { lsn_row: row }),
   }
+  if (change === null) return common
+  const { transaction, lsn, row } = change
+  return { ...common, lsn_proc: exactNumber(lsn), txId: transaction, ...(row === 0 ? {} : { lsn_row: row }) }
 }
 
 /** True if a change was sent before the connector started again. */

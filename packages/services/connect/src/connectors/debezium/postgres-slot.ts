@@ -1,8 +1,7 @@
-/** The publication and the replication slot of a connector. */
-import { ConfigError } from '../../errors.ts'
+/** The replication slot of a connector. */
+import { setTimeout as pause } from 'node:timers/promises'
 import type { PostgresConfig } from './postgres-config.ts'
 import type { PostgresConnection } from './postgres-connection.ts'
-import { type PostgresTables, sqlName } from './postgres-tables.ts'
 import { lsnOf } from './replication.ts'
 
 /** The place in the log that belongs to a snapshot. Later changes are in the log, and earlier ones in the tables. */
@@ -10,28 +9,6 @@ export interface SlotSnapshot {
   readonly lsn: bigint
   /** Another connection can import it until this one runs its next command. */
   readonly snapshot: string
-}
-
-export async function preparePublication(
-  connection: PostgresConnection,
-  config: PostgresConfig,
-  tables: PostgresTables,
-): Promise<void> {
-  const { 'publication.name': name, 'publication.autocreate.mode': mode } = config
-  const exists = (await connection.query('SELECT 1 FROM pg_publication WHERE pubname = $1', [name])).length > 0
-  if (mode === 'disabled' && !exists) {
-    throw new ConfigError(`there is no publication ${name}. Create it, or set publication.autocreate.mode=all_tables`)
-  }
-  if (mode === 'disabled' || (mode === 'all_tables' && exists)) return
-  if (mode === 'all_tables') {
-    await connection.query(`CREATE PUBLICATION "${name}" FOR ALL TABLES`)
-    return
-  }
-  const names = (await tables.names(null)).map(sqlName).join(', ')
-  if (names === '') throw new ConfigError('no table of the database fits table.include.list')
-  await connection.query(
-    exists ? `ALTER PUBLICATION "${name}" SET TABLE ${names}` : `CREATE PUBLICATION "${name}" FOR TABLE ${names}`,
-  )
 }
 
 /** `lost`: the database has removed the log that the slot needs. */
@@ -50,6 +27,16 @@ export async function slotState(
 /** The slot stays when the connection ends. From then on, the database keeps its log. */
 export async function createSlot(replication: PostgresConnection, name: string): Promise<SlotSnapshot> {
   return await create(replication, `"${name}"`)
+}
+
+const DROP = 'SELECT pg_drop_replication_slot(slot_name) FROM pg_replication_slots WHERE slot_name = $1 AND NOT active'
+
+/** The server needs a moment to release the slot of a closed connection. */
+export async function dropSlot(connection: PostgresConnection, config: PostgresConfig): Promise<void> {
+  for (let tries = 0; (await slotState(connection, config)) !== 'missing'; tries++) {
+    if (tries === 100) throw new Error(`the slot ${config['slot.name']} is in use, and cannot be dropped`)
+    if ((await connection.query(DROP, [config['slot.name']])).length === 0) await pause(50)
+  }
 }
 
 /** Only gives a snapshot for a slot that is there already. */

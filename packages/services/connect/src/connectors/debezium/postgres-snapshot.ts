@@ -1,13 +1,17 @@
 /** Reads whole tables, as they were at one moment. */
 import type { SourceRecord } from '../../connector.ts'
 import { exactNumber } from '../../converters/simple.ts'
+import { quoted } from '../jdbc/database.ts'
+import { failureOf } from '../jdbc/postgres-errors.ts'
+import type { SnapshotDatabase } from './chunks.ts'
 import type { TextRow } from './envelope.ts'
 import type { PostgresConfig } from './postgres-config.ts'
 import type { PostgresConnection } from './postgres-connection.ts'
+import { distinctTables } from './postgres-publication.ts'
 import type { SlotSnapshot } from './postgres-slot.ts'
 import { sourceOf } from './postgres-source.ts'
-import { type PostgresTable, type PostgresTables, sqlName } from './postgres-tables.ts'
-import { marked } from './snapshot.ts'
+import { type ListedTable, type PostgresTable, type PostgresTables, sqlName } from './postgres-tables.ts'
+import { arranging, marked, snapshotPlan } from './snapshot.ts'
 
 interface Row {
   readonly table: PostgresTable
@@ -63,23 +67,55 @@ async function* readRows(
   tables: PostgresTables,
 ): AsyncIterable<readonly Row[]> {
   const size = config['snapshot.fetch.size']
-  // Without a publication, the connector does not follow the log.
-  const publication = config['snapshot.mode'] === 'initial_only' ? null : config['publication.name']
-  for (const name of await tables.names(publication)) {
-    let table: PostgresTable | null = null
-    // A partitioned table has no rows of its own, but the publication may have its changes.
-    const only = await connection.query(`SELECT 1 FROM pg_class WHERE oid = $1::regclass AND relkind = 'r'`, [
-      sqlName(name),
-    ])
+  const chosen = await tables.list()
+  const read = snapshotPlan(config).followsLog
+    ? chosen.filter(({ isPublished }) => isPublished)
+    : distinctTables(chosen, config['publish.via.partition.root'])
+  for (const listed of read.filter(({ schema, table }) => tables.chosen.isInSnapshot([schema, table]))) {
+    const table = await tables.current(listed)
+    const { columns } = table.captured.layout
+    // The user may have no right to read a column that is left out.
+    const selected = table.columns.map((name, at) => (columns[at] === null ? 'NULL' : quoted(name)))
+    const own = tables.chosen.snapshotQuery([table.schema, table.table])
     await connection.query(
-      `DECLARE page NO SCROLL CURSOR FOR SELECT * FROM ${only.length > 0 ? 'ONLY ' : ''}${sqlName(name)}`,
+      `DECLARE page NO SCROLL CURSOR FOR ${own ?? `SELECT ${selected.join(', ')} FROM ${rowsOf(listed)}`}`,
     )
     for (let count = size; count === size; ) {
-      const { columns, rows } = await connection.texts(`FETCH ${size} FROM page`)
-      count = rows.length
-      const of: PostgresTable = (table ??= (await tables.table(name, columns))!)
-      if (count > 0) yield rows.map((values) => ({ table: of, values }))
+      const page = await connection.texts(`FETCH ${size} FROM page`)
+      const arranged = own === null ? (row: TextRow): TextRow => row : arranging(table.captured, page.columns)
+      count = page.rows.length
+      if (count > 0) yield page.rows.map((row) => ({ table, values: arranged(row) }))
     }
     await connection.query('CLOSE page')
+  }
+}
+
+/** The log has the rows of a child table under its own name. A partitioned table has no rows of its own. */
+function rowsOf(table: ListedTable): string {
+  return `${table.isPartitioned ? '' : 'ONLY '}${sqlName(table)}`
+}
+
+export function snapshotDatabase(connection: PostgresConnection, tables: PostgresTables): SnapshotDatabase {
+  const literal = (text: string): string => `'${text.replaceAll("'", "''")}'`
+  let listed: readonly ListedTable[] = []
+  return {
+    names: async () => {
+      listed = (await tables.list()).filter(({ isPublished }) => isPublished)
+      return listed.map(({ schema, table }) => [schema, table])
+    },
+    table: async ([schema, table]) => {
+      const { captured, columns } = await tables.current({ schema, table })
+      const from = rowsOf(listed.find((one) => one.schema === schema && one.table === table)!)
+      return {
+        captured,
+        from,
+        source: { schema, table },
+        columns: columns.map((name) => ({ name, selected: quoted(name), literal })),
+      }
+    },
+    rows: async (sql) => (await connection.texts(sql)).rows,
+    execute: async (sql) => void (await connection.query(sql)),
+    isRetriable: (error) => failureOf(error) === 'passing',
+    comparesRows: true,
   }
 }

@@ -1,56 +1,73 @@
 /** Asks PostgreSQL for its tables. */
 import { setTimeout as pause } from 'node:timers/promises'
-import type { Schema, SchemaType } from '../../data/schema.ts'
+import { ConfigError } from '../../errors.ts'
+import { quoted } from '../jdbc/database.ts'
 import { ChosenTables } from './chosen-tables.ts'
 import type { CaptureContext } from './config.ts'
 import type { CapturedColumn, CapturedTable } from './envelope.ts'
-import type { RelationColumn } from './pgoutput.ts'
+import type { Relation, RelationColumn } from './pgoutput.ts'
+import { capturedColumn, type PostgresColumn } from './postgres-columns.ts'
 import type { PostgresConfig } from './postgres-config.ts'
 import type { PostgresConnection } from './postgres-connection.ts'
 import { SOURCE_SCHEMA } from './postgres-source.ts'
-import { typeOf } from './postgres-types.ts'
-import type { ColumnType } from './types.ts'
+import { type TypeName, typeOf } from './postgres-types.ts'
+import { binaryType } from './types.ts'
 
 interface ColumnRow {
   readonly name: string
-  readonly type: string
+  readonly type: number
   readonly modifier: number
-  readonly labels: string[] | null
-  readonly element: string | null
-  /** These are null if the column was removed after the change. */
-  readonly required: boolean | null
+  readonly isRequired: boolean
+  readonly isGenerated: boolean
   readonly default: string | null
   /** The place in the key, from 0 on. */
   readonly key: number | null
 }
 
-/**
- * The log says which columns there are. The type of a domain is the type behind it. Without a primary key, a unique
- * index takes its place.
- */
+/** Without a primary key, a unique index takes its place. */
 const COLUMNS = `
-SELECT c.name, t.typname AS type, e.typname AS element, a.attnotnull AS required, pg_get_expr(d.adbin, d.adrelid) AS default,
-  CASE WHEN c.modifier = -1 THEN own.typtypmod ELSE c.modifier END AS modifier, array_position(k.columns, a.attnum) AS key,
-  (SELECT array_agg(enumlabel::text ORDER BY enumsortorder) FROM pg_enum WHERE enumtypid IN (t.oid, e.oid)) AS labels
-FROM unnest($2::text[], $3::oid[], $4::int[]) WITH ORDINALITY AS c (name, type, modifier, place)
-JOIN pg_type own ON own.oid = c.type
-JOIN pg_type t ON t.oid = CASE WHEN own.typtype = 'd' THEN own.typbasetype ELSE own.oid END
-LEFT JOIN pg_type e ON t.typcategory = 'A' AND e.oid = t.typelem
-LEFT JOIN pg_attribute a ON a.attrelid = to_regclass($1) AND a.attname = c.name AND NOT a.attisdropped
+SELECT attname AS name, atttypid AS type, atttypmod AS modifier, attnotnull AS "isRequired", attgenerated <> '' AS "isGenerated",
+  pg_get_expr(d.adbin, d.adrelid) AS default, array_position(k.columns, a.attnum) AS key
+FROM pg_attribute a
 LEFT JOIN pg_attrdef d ON d.adrelid = a.attrelid AND d.adnum = a.attnum AND a.attgenerated = ''
 LEFT JOIN LATERAL (
   SELECT (indkey::int2[])[0:indnkeyatts - 1] AS columns FROM pg_index JOIN pg_class i ON i.oid = indexrelid
   WHERE indrelid = a.attrelid AND indisunique AND indpred IS NULL AND indexprs IS NULL
-  ORDER BY indisprimary DESC, relname LIMIT 1
+  ORDER BY indisprimary DESC, indisreplident DESC, relname LIMIT 1
 ) k ON true
-ORDER BY c.place`
+WHERE attrelid = coalesce($2::oid, to_regclass($1)) AND attnum > 0 AND NOT attisdropped ORDER BY attnum`
 
-const PUBLISHED_TABLES = `
-SELECT schemaname AS schema, tablename AS table FROM pg_publication_tables WHERE pubname = $1 ORDER BY 1, 2`
+interface TypeRow {
+  readonly id: number
+  readonly name: string
+  /** False for types of users, which may have the name of a known one. */
+  readonly isBase: boolean
+  /** For a domain: the type behind it, and its modifier. 0: no domain. */
+  readonly base: number
+  readonly modifier: number
+  /** 0: no array. */
+  readonly element: number
+  readonly labels: string[] | null
+  readonly moneyScale: number
+}
 
-const ALL_TABLES = `
-SELECT nspname AS schema, relname AS table FROM pg_class c JOIN pg_namespace n ON n.oid = relnamespace
-WHERE $1::text IS NULL AND relkind = 'r' AND relpersistence = 'p' AND nspname !~ '^pg_' AND nspname <> 'information_schema' ORDER BY 1, 2`
+/** Also the types behind domains and in arrays. */
+const TYPES = `
+WITH RECURSIVE used (id) AS (
+  SELECT unnest($1::oid[]) UNION SELECT unnest(ARRAY[typbasetype, typelem]) FROM used JOIN pg_type ON oid = id
+)
+SELECT id, typname AS name, typtype = 'b' OR typnamespace = 'pg_catalog'::regnamespace AS "isBase", typbasetype AS base,
+  typtypmod AS modifier, CASE WHEN typinput = 'array_in'::regproc THEN typelem ELSE 0 END AS element,
+  (SELECT array_agg(enumlabel::text ORDER BY enumsortorder) FROM pg_enum WHERE enumtypid = id) AS labels,
+  scale(0::money::numeric) AS "moneyScale"
+FROM used JOIN pg_type ON oid = id`
+
+const TABLES = `
+SELECT nspname AS schema, relname AS table, relkind = 'p' AS "isPartitioned", relreplident AS identity,
+  (nspname, relname) IN (SELECT schemaname, tablename FROM pg_publication_tables WHERE pubname = $1) AS "isPublished",
+  ARRAY(SELECT relid::oid FROM pg_partition_ancestors(c.oid) WHERE relid <> c.oid) AS ancestors, c.oid AS id
+FROM pg_class c JOIN pg_namespace n ON n.oid = relnamespace
+WHERE relkind IN ('r', 'p') AND relpersistence = 'p' AND nspname !~ '^pg_' AND nspname <> 'information_schema' ORDER BY 1, 2`
 
 /** A transaction holds this lock until other connections see its changes. */
 const IS_RUNNING = `SELECT 1 FROM pg_locks WHERE locktype = 'transactionid' AND granted AND transactionid::text = $1`
@@ -63,10 +80,27 @@ export interface TableName {
   readonly table: string
 }
 
+export interface ListedTable extends TableName {
+  readonly id: number
+  readonly isPartitioned: boolean
+  /** The tables of which this one is a partition. */
+  readonly ancestors: readonly number[]
+  /** Whether the connector's publication sends changes under this name. */
+  readonly isPublished: boolean
+  /** The first letter of its replica identity. */
+  readonly identity: string
+}
+
+export interface PostgresTable extends TableName {
+  readonly captured: CapturedTable
+  /** The names of all values of a row. */
+  readonly columns: readonly string[]
+}
+
 export class PostgresTables {
+  readonly chosen: ChosenTables
   readonly #connection: PostgresConnection
   readonly #config: PostgresConfig
-  readonly chosen: ChosenTables
 
   constructor(connection: PostgresConnection, context: CaptureContext<PostgresConfig>) {
     const { config } = context
@@ -75,28 +109,64 @@ export class PostgresTables {
     this.chosen = new ChosenTables(context, SOURCE_SCHEMA, config['schema.include.list'], config['schema.exclude.list'])
   }
 
-  /** The chosen tables, in the order of `table.include.list`. With a publication, those whose changes it has. */
-  async names(publication: string | null): Promise<readonly TableName[]> {
-    const names = await this.#connection.query<TableName>(publication === null ? ALL_TABLES : PUBLISHED_TABLES, [
-      publication,
-    ])
-    return this.chosen.among(names, ({ schema, table }) => [schema, table])
+  /** The chosen tables, in the order of `table.include.list`. */
+  async list(): Promise<readonly ListedTable[]> {
+    const all = await this.#connection.query<ListedTable>(TABLES, [this.#config['publication.name']])
+    return this.chosen.among(all, ({ schema, table }) => [schema, table])
   }
 
-  /** null: the connector does not read this table. `transaction` is the one in the log that has named these columns. */
-  async table(name: TableName, from: readonly RelationColumn[], transaction?: number): Promise<PostgresTable | null> {
-    const place = [name.schema, name.table] as const
-    if (!this.chosen.has(place)) return null
-    if (transaction !== undefined) await this.#untilVisible(transaction)
-    const columns = await this.#connection.query<ColumnRow>(COLUMNS, [
-      sqlName(name),
-      from.map((column) => column.name),
-      from.map(({ type }) => type),
-      from.map(({ modifier }) => modifier),
-    ])
-    const keys = columns.filter(({ key }) => key !== null).sort((a, b) => a.key! - b.key!)
-    const names = keys.map((key) => key.name)
-    return { ...name, captured: this.chosen.capture(place, columns, names, (column) => this.#captured(column)) }
+  /** A chosen table as it is now. The log does not have generated columns, so a snapshot leaves them out too. */
+  async current(name: TableName): Promise<PostgresTable> {
+    const rows = await this.#connection.query<ColumnRow>(COLUMNS, [sqlName(name), null])
+    const columns = rows.filter(({ isGenerated }) => !isGenerated)
+    return await this.#described(name, columns, keyOf(rows))
+  }
+
+  /**
+   * A table as the log describes it in `transaction`. null: the connector does not read it. The log does not say which
+   * columns were required at that time. Those in `nullable` were not.
+   */
+  async logged(relation: Relation, transaction: number, nullable: readonly string[]): Promise<PostgresTable | null> {
+    if (!this.chosen.has([relation.schema, relation.table])) return null
+    await this.#untilVisible(transaction)
+    const now = await this.#connection.query<ColumnRow>(COLUMNS, [null, relation.id])
+    const columns = relation.columns.map((column) => {
+      const found = now.find(({ name }) => name === column.name)
+      const isRequired = found?.isRequired ?? (column.isIdentity && relation.identity !== 'f')
+      return {
+        ...column,
+        isRequired: isRequired && !nullable.includes(column.name),
+        default: found?.type === column.type ? found.default : null,
+        lacksOldValue: !column.isIdentity,
+      }
+    })
+    return await this.#described(relation, columns, loggedKey(relation, keyOf(now)))
+  }
+
+  async #described(
+    { schema, table }: TableName,
+    columns: readonly (Omit<ColumnRow, 'key' | 'isGenerated'> & { readonly lacksOldValue?: boolean })[],
+    key: readonly string[],
+  ): Promise<PostgresTable> {
+    const rows = await this.#connection.query<TypeRow>(TYPES, [columns.map(({ type }) => type)])
+    const types = new Map(rows.map((row) => [row.id, row]))
+    const captured = this.chosen.capture([schema, table], columns, key, (column, isKey) => {
+      const typeName = types.get(column.type)?.name ?? 'dropped'
+      const whole = { lacksOldValue: false, ...column, typeName, type: resolved(types, column.type, column.modifier) }
+      return this.#captured(`${schema}.${table}.${column.name}`, whole, isKey, rows[0]?.moneyScale ?? 2)
+    })
+    return { schema, table, captured, columns: columns.map(({ name }) => name) }
+  }
+
+  #captured(name: string, column: PostgresColumn, isKey: boolean, moneyScale: number): CapturedColumn | null {
+    const config = this.#config
+    const unknown = config['include.unknown.datatypes'] ? binaryType((text) => Buffer.from(text), config) : null
+    const type = typeOf(column.type, { ...config, moneyScale }) ?? unknown
+    if (type !== null) return capturedColumn(column, type, config['unavailable.value.placeholder'])
+    const advice = 'With include.unknown.datatypes=true, the connector sends the bytes of its string'
+    if (isKey) throw new ConfigError(`the key column ${name} has the unknown type ${column.typeName}. ${advice}`)
+    this.chosen.warnOnce(`a column of an unknown type is left out. ${advice}`, { column: name, type: column.typeName })
+    return null
   }
 
   /**
@@ -109,76 +179,33 @@ export class PostgresTables {
       await pause(LOOK_MS)
     }
   }
-
-  #captured(column: ColumnRow): CapturedColumn {
-    const type = typeOf({ ...column, name: column.type }, this.#config)
-    const schema: Schema = { ...type.schema, ...(column.required === true ? {} : { optional: true }) }
-    const fallback = defaultOf(column, type)
-    return {
-      name: column.name,
-      schema: fallback === undefined ? schema : { ...schema, default: fallback },
-      declared: {
-        type: column.type,
-        length: column.type.endsWith('char') && column.modifier > 4 ? column.modifier - 4 : null,
-        scale: null,
-      },
-      read: type.read,
-      unavailable: unavailable(schema, this.#config['unavailable.value.placeholder']),
-      empty: 'empty' in type ? type.empty : EMPTY[schema.type],
-    }
-  }
 }
 
-const EMPTY: Readonly<Partial<Record<SchemaType, unknown>>> = {
-  string: '',
-  boolean: false,
-  bytes: Buffer.alloc(0),
-  array: [],
-  int16: 0,
-  int32: 0,
-  int64: 0,
-  float: 0,
-  double: 0,
-}
-
-export interface PostgresTable extends TableName {
-  readonly captured: CapturedTable
-}
-
-export function sqlName({ schema, table }: TableName): string {
-  return [schema, table].map((name) => `"${name.replaceAll('"', '""')}"`).join('.')
+function keyOf(columns: readonly ColumnRow[]): string[] {
+  const keys = columns.filter(({ key }) => key !== null).sort((a, b) => a.key! - b.key!)
+  return keys.map(({ name }) => name)
 }
 
 /**
- * The value of an expression such as `'none'::text`. Only the database can compute functions, so they count as zero.
- * undefined: no default.
+ * `now` is the key that the table has today. With the default replica identity, the log marks the primary key of its own
+ * time. So a row keeps its key if the table was changed or dropped since.
  */
-function defaultOf({ default: expression, type }: ColumnRow, { read }: ColumnType): unknown {
-  if (expression === null || /^NULL\b/.test(expression)) return undefined
-  const found = /^(?:'((?:[^']|'')*)'|\(?(-?[\d.]+)\)?|(true|false))(?:::[^']*)?$/s.exec(expression)
-  const [, quoted, number, boolean] = found ?? []
-  const text = quoted?.replaceAll("''", "'") ?? number ?? boolean?.charAt(0) ?? ZEROS[type]
-  return text === undefined ? undefined : read(text)
+function loggedKey({ columns, identity }: Relation, now: readonly string[]): readonly string[] {
+  const names = (some: readonly RelationColumn[]): string[] => some.map(({ name }) => name)
+  const marked = identity === 'f' ? [] : names(columns.filter(({ isIdentity }) => isIdentity))
+  const isUsable = now.length > 0 && now.every((key) => names(columns).includes(key))
+  const isSame = marked.length === now.length && now.every((key) => marked.includes(key))
+  return isUsable && (isSame || identity !== 'd' || marked.length === 0) ? now : marked
 }
 
-const MIDNIGHT = '1970-01-01 00:00:00'
-const ZEROS: Readonly<Record<string, string>> = {
-  int2: '0',
-  int4: '0',
-  int8: '0',
-  float4: '0',
-  float8: '0',
-  numeric: '0',
-  uuid: '00000000-0000-0000-0000-000000000000',
-  date: '1970-01-01',
-  time: '00:00:00',
-  timetz: '00:00:00+00',
-  timestamp: MIDNIGHT,
-  timestamptz: MIDNIGHT,
+function resolved(types: ReadonlyMap<number, TypeRow>, id: number, modifier: number): TypeName {
+  const row = types.get(id)
+  if (row === undefined) return { name: null, modifier, labels: null, element: null }
+  if (row.base !== 0) return resolved(types, row.base, modifier === -1 ? row.modifier : modifier)
+  const element = row.element === 0 ? null : resolved(types, row.element, modifier)
+  return { name: row.isBase ? row.name : null, modifier, labels: row.labels, element }
 }
 
-function unavailable({ type, items }: Schema, placeholder: string): unknown {
-  if (type === 'string') return placeholder
-  if (type === 'array') return [unavailable(items!, placeholder)]
-  return type === 'bytes' ? Buffer.from(placeholder) : null
+export function sqlName({ schema, table }: TableName): string {
+  return `${quoted(schema)}.${quoted(table)}`
 }

@@ -1,65 +1,123 @@
 /** The types of PostgreSQL, with the schemas and values that Debezium gives them. */
 import { exactNumber } from '../../converters/simple.ts'
-import { decimalToBytes } from '../../data/decimal.ts'
-import { decimalSchema, LogicalType, type Schema, struct } from '../../data/schema.ts'
+import { decimalToBytes, decimalToText } from '../../data/decimal.ts'
+import { decimalSchema, optional, type Schema, struct } from '../../data/schema.ts'
 import { DataError } from '../../errors.ts'
-import { dayOf, durationUs, isoTime, isoTimestamp, microsOf, timeUs } from './times.ts'
-import type { ColumnType, TypeModes } from './types.ts'
+import { GEOMETRIES } from './postgres-geometry.ts'
+import { DAY_US, dayOf, durationUs, isoDuration, isoTime, isoTimestamp, microsOf, timeUs } from './times.ts'
+import { binaryType, type ColumnType, integerOf, NotFiniteError, type TypeModes, temporalType } from './types.ts'
 
+/** A type without its domains. */
 export interface TypeName {
-  /** The name in `pg_type`, such as `int4`. */
-  readonly name: string
+  /** The name in `pg_type`, such as `int4`. null: a type that a user has defined, or that was dropped. */
+  readonly name: string | null
   /** Such as the length of a varchar. -1: none. */
   readonly modifier: number
   /** The values of an enum. */
   readonly labels: readonly string[] | null
   /** The type of the elements of an array. */
-  readonly element: string | null
+  readonly element: TypeName | null
+}
+
+export interface PostgresModes extends TypeModes {
+  readonly 'hstore.handling.mode': string
+  readonly 'interval.handling.mode': string
+  readonly 'money.fraction.digits': number
+  /** The digits after the point that the server's locale gives to `money`. */
+  readonly moneyScale: number
 }
 
 const STRING: ColumnType = { schema: { type: 'string' }, read: (text) => text }
 const number = (type: 'int16' | 'int32' | 'float' | 'double'): ColumnType => ({ schema: { type }, read: Number })
-const named = (schema: Schema, name: string): Schema => ({ ...schema, name, version: 1 })
+const named = (schema: Schema, name: string): Schema => ({ ...schema, name: `io.debezium.${name}`, version: 1 })
 const text = (name: string, read = (value: string): unknown => value, empty: string = ''): ColumnType => ({
   schema: named({ type: 'string' }, name),
   read,
   empty,
 })
-const long = (name: string, read: (value: string) => bigint): ColumnType => ({
-  schema: named({ type: 'int64' }, name),
-  read: (value) => exactNumber(read(value)),
-})
 const LONG: ColumnType = { schema: { type: 'int64' }, read: (value) => exactNumber(BigInt(value)) }
+/** `[1,2.5]` of the extension pgvector. */
+const vector = (type: 'float' | 'double', name: string): ColumnType => ({
+  schema: named({ type: 'array', items: { type } }, name),
+  read: (value) => value.slice(1, -1).split(',').map(Number),
+})
 
-const TYPES: Readonly<Record<string, ColumnType>> = {
-  bool: { schema: { type: 'boolean' }, read: (value) => value === 't' },
-  int2: number('int16'),
-  int4: number('int32'),
-  int8: LONG,
-  oid: LONG,
-  float4: number('float'),
-  float8: number('double'),
-  uuid: text('io.debezium.data.Uuid'),
-  json: text('io.debezium.data.Json'),
-  jsonb: text('io.debezium.data.Json'),
-  xml: text('io.debezium.data.Xml'),
-  bytea: { schema: { type: 'bytes' }, read: (value) => Buffer.from(value.slice(2), 'hex') },
-  timestamptz: text('io.debezium.time.ZonedTimestamp', (value) => isoTimestamp(value, 6), '1970-01-01T00:00:00Z'),
-  timetz: text('io.debezium.time.ZonedTime', isoTime, '00:00:00Z'),
-  interval: long('io.debezium.time.MicroDuration', durationUs),
-  point: {
-    schema: struct(
-      {
-        x: { type: 'double' },
-        y: { type: 'double' },
-        wkb: { type: 'bytes', optional: true },
-        srid: { type: 'int32', optional: true },
-      },
-      { name: 'io.debezium.data.geometry.Point', version: 1, doc: 'Geometry (POINT)' },
-    ),
-    read: point,
-    empty: point('(0,0)'),
-  },
+const STRINGS = `text varchar bpchar char name citext isbn inet cidr macaddr macaddr8
+  int4range int8range numrange tsrange tstzrange daterange`.split(/\s+/)
+
+const TYPES: ReadonlyMap<string, ColumnType> = new Map(
+  Object.entries({
+    ...Object.fromEntries(STRINGS.map((name) => [name, STRING])),
+    ...GEOMETRIES,
+    bool: { schema: { type: 'boolean' }, read: (value) => value === 't' },
+    int2: number('int16'),
+    int4: number('int32'),
+    int8: LONG,
+    oid: LONG,
+    float4: number('float'),
+    float8: number('double'),
+    uuid: text('data.Uuid'),
+    json: text('data.Json'),
+    jsonb: text('data.Json'),
+    xml: text('data.Xml'),
+    ltree: text('data.Ltree'),
+    tsvector: text('data.Tsvector'),
+    timetz: text('time.ZonedTime', isoTime, '00:00:00Z'),
+    vector: vector('double', 'data.DoubleVector'),
+    halfvec: vector('float', 'data.FloatVector'),
+  } satisfies Record<string, ColumnType>),
+)
+
+/** null: the connector does not know this type. */
+export function typeOf({ name, modifier, labels, element }: TypeName, modes: PostgresModes): ColumnType | null {
+  if (element !== null) return arrayOf(typeOf(element, modes), element.name === 'box' ? ';' : ',')
+  if (labels !== null) {
+    return { ...STRING, schema: { ...text('data.Enum').schema, parameters: { allowed: labels.join(',') } } }
+  }
+  const digits = modifier < 0 ? 6 : modifier
+  switch (name) {
+    case null:
+      return null
+    case 'numeric':
+      return numeric(modifier, modes['decimal.handling.mode'])
+    case 'money':
+      return money(modes)
+    case 'date':
+      return temporalType(name, 0, modes['time.precision.mode'], (value) => dayOf(value) * DAY_US)
+    case 'time':
+      return temporalType(name, digits, modes['time.precision.mode'], timeUs)
+    case 'timestamp':
+      return timestamp(digits, modes['time.precision.mode'])
+    case 'timestamptz':
+      return text('time.ZonedTimestamp', (value) => isoTimestamp(value, digits), '1970-01-01T00:00:00Z')
+    case 'interval':
+      return interval(modes['interval.handling.mode'])
+    case 'bit':
+    case 'varbit':
+      return bits(modifier)
+    case 'bytea':
+      return binaryType((value) => Buffer.from(value.slice(2), 'hex'), modes)
+    case 'hstore':
+      return hstore(modes['hstore.handling.mode'])
+    default:
+      return TYPES.get(name) ?? null
+  }
+}
+
+/** The scale has 11 bits and a sign. null: the column takes any number. */
+export function digitsOfNumeric(modifier: number): { precision: number; scale: number } | null {
+  return modifier < 4 ? null : { precision: (modifier - 4) >> 16, scale: ((modifier - 4) << 21) >> 21 }
+}
+
+const NOT_FINITE: ReadonlyMap<string, string> = new Map([
+  ['NaN', 'NAN'],
+  ['Infinity', 'POSITIVE_INFINITY'],
+  ['-Infinity', 'NEGATIVE_INFINITY'],
+])
+
+function finite(value: string): string {
+  if (NOT_FINITE.has(value)) throw new NotFiniteError(`${value} needs decimal.handling.mode=string or double`)
+  return value
 }
 
 const VARIABLE_DECIMAL: ColumnType = {
@@ -68,70 +126,54 @@ const VARIABLE_DECIMAL: ColumnType = {
     { name: 'io.debezium.data.VariableScaleDecimal', version: 1, doc: 'Variable scaled decimal' },
   ),
   read: (value) => {
-    const scale = value.includes('.') ? value.length - value.indexOf('.') - 1 : 0
-    return { scale, value: decimalToBytes(value, scale) }
+    const [whole, fraction = ''] = finite(value).split('.')
+    let scale = fraction.length
+    while (fraction[scale - 1] === '0') scale--
+    return { scale, value: decimalToBytes(whole! + fraction.slice(0, scale), 0) }
   },
   empty: { scale: 0, value: Buffer.alloc(1) },
 }
 
-/** Types that are not in the list become texts. */
-export function typeOf({ name, modifier, labels, element }: TypeName, modes: TypeModes): ColumnType {
-  if (element !== null) return arrayOf(typeOf({ name: element, modifier, labels, element: null }, modes))
-  if (labels !== null) {
-    return { ...STRING, schema: { ...text('io.debezium.data.Enum').schema, parameters: { allowed: labels.join(',') } } }
-  }
-  switch (name) {
-    case 'numeric':
-    case 'money':
-      return decimal(name, modifier, modes['decimal.handling.mode'])
-    case 'date':
-    case 'time':
-    case 'timestamp':
-      return time(name, modifier, modes['time.precision.mode'])
-    case 'bit':
-    case 'varbit':
-      return bits(name, modifier)
-    default:
-      return TYPES[name] ?? STRING
-  }
+function numeric(modifier: number, mode: string): ColumnType {
+  const digits = digitsOfNumeric(modifier)
+  const empty = decimalToText(Buffer.alloc(1), digits?.scale ?? 0)
+  if (mode === 'string') return { ...STRING, read: (value) => NOT_FINITE.get(value) ?? value, empty }
+  if (mode === 'double') return number('double')
+  if (digits === null) return VARIABLE_DECIMAL
+  const parameters = { scale: String(digits.scale), 'connect.decimal.precision': String(digits.precision) }
+  return { schema: { ...decimalSchema(digits.scale), parameters }, read: finite, empty }
 }
 
-function decimal(name: 'numeric' | 'money', modifier: number, mode: string): ColumnType {
-  const plain = name === 'money' ? (value: string): string => value.replaceAll(/[^\d.-]/g, '') : String
-  if (mode === 'string') return { schema: { type: 'string' }, read: plain }
-  if (mode === 'double') return { schema: { type: 'double' }, read: (value) => Number(plain(value)) }
-  if (name === 'money') return { schema: decimalSchema(2), read: plain, empty: '0' }
-  if (modifier < 4) return VARIABLE_DECIMAL
-  const [precision, scale] = [(modifier - 4) >> 16, (modifier - 4) & 0x7ff]
-  const parameters = { scale: String(scale), 'connect.decimal.precision': String(precision) }
-  return { schema: { ...decimalSchema(scale), parameters }, read: plain, empty: '0' }
+/** The locale chooses the symbols, so only the digits and the sign of `-$1,234.50` or `(1.234,50 €)` count. */
+function money({
+  moneyScale,
+  'money.fraction.digits': scale,
+  'decimal.handling.mode': mode,
+}: PostgresModes): ColumnType {
+  const read = (value: string): string => {
+    const units = `${/[-(−]/.test(value) ? '-' : ''}${value.replaceAll(/\D/g, '')}`
+    return decimalToText(decimalToBytes(units, 0), moneyScale)
+  }
+  if (mode === 'double') return { schema: { type: 'double' }, read: (value) => Number(read(value)) }
+  return { schema: mode === 'string' ? STRING.schema : decimalSchema(scale), read, empty: read('0') }
 }
 
-/** `modifier` is the number of digits after the second. Without it, there are six. */
-function time(name: 'date' | 'time' | 'timestamp', modifier: number, mode: string): ColumnType {
-  const micros = name === 'time' ? timeUs : microsOf
-  const date = (value: string): Date => new Date(Number(micros(value) / 1000n))
-  if (mode === 'connect') {
-    const type = name === 'date' ? 'int32' : name === 'time' ? 'int32' : 'int64'
-    return { schema: named({ type }, LogicalType[name]), read: date, empty: new Date(0) }
-  }
-  if (name === 'date') {
-    const day = (value: string): number => Number(dayOf(value))
-    return { schema: named({ type: 'int32' }, 'io.debezium.time.Date'), read: day }
-  }
-  const isShort = modifier >= 0 && modifier <= 3 && (name === 'timestamp' || mode === 'adaptive')
-  if (!isShort) return long(`io.debezium.time.Micro${name === 'time' ? 'Time' : 'Timestamp'}`, micros)
-  if (name === 'timestamp') return long('io.debezium.time.Timestamp', (value) => micros(value) / 1000n)
-  return {
-    schema: named({ type: 'int32' }, 'io.debezium.time.Time'),
-    read: (value) => Number(micros(value) / 1000n),
-  }
+function timestamp(digits: number, mode: string): ColumnType {
+  const type = temporalType('timestamp', digits, mode, microsOf)
+  if (mode !== 'nanoseconds') return type
+  const ends: Readonly<Record<string, bigint>> = { infinity: 2n ** 63n - 1n, '-infinity': -(2n ** 63n) }
+  return { ...type, read: (value) => ends[value] ?? type.read(value) }
+}
+
+function interval(mode: string): ColumnType {
+  if (mode === 'string') return text('time.Interval', isoDuration, isoDuration('P'))
+  return { schema: named({ type: 'int64' }, 'time.MicroDuration'), read: (value) => integerOf(durationUs(value), 64) }
 }
 
 /** The last bit is in the first byte. Zeros before the first 1 have no bytes. */
-function bits(name: 'bit' | 'varbit', length: number): ColumnType {
-  if (name === 'bit' && length === 1) return { schema: { type: 'boolean' }, read: (value) => value === '1' }
-  const schema = named({ type: 'bytes' }, 'io.debezium.data.Bits')
+function bits(length: number): ColumnType {
+  if (length === 1) return { schema: { type: 'boolean' }, read: (value) => value === '1' }
+  const schema = named({ type: 'bytes' }, 'data.Bits')
   const read = (value: string): Buffer => {
     const hex = value.includes('1') ? BigInt(`0b${value}`).toString(16) : ''
     return Buffer.from(hex.padStart(hex.length + (hex.length % 2), '0'), 'hex').reverse()
@@ -139,34 +181,44 @@ function bits(name: 'bit' | 'varbit', length: number): ColumnType {
   return { schema: { ...schema, parameters: { length: String(length < 0 ? 2 ** 31 - 1 : length) } }, read }
 }
 
-function arrayOf({ schema, read }: ColumnType): ColumnType {
-  return {
-    schema: { type: 'array', items: { ...schema, optional: true } },
-    read: (value) => elementsOf(value).map((one) => (one === null ? null : read(one))),
+/** `"a"=>"1", "b"=>NULL` */
+function hstore(mode: string): ColumnType {
+  const read = (value: string): unknown => {
+    const parts = wordsOf(value, '=>, ')
+    return Object.fromEntries(parts.flatMap((key, at) => (at % 2 === 0 ? [[key!, parts[at + 1]]] : [])))
   }
+  if (mode === 'json') return text('data.Json', (value) => JSON.stringify(read(value)), '{}')
+  return { schema: { type: 'map', keys: STRING.schema, values: optional(STRING.schema) }, read, empty: {} }
 }
 
 /** `{1,NULL,"a \"b\""}` */
-function elementsOf(array: string): (string | null)[] {
-  const inside = array.slice(array.indexOf('{') + 1, -1)
-  if (inside.startsWith('{')) {
-    throw new DataError(
-      'an array has more than one dimension, which the connector cannot read. Leave the column out with column.exclude.list',
-    )
+function arrayOf(element: ColumnType | null, delimiter: string): ColumnType | null {
+  if (element === null) return null
+  const read = (array: string): unknown[] => {
+    const inside = array.slice(array.indexOf('{') + 1, -1)
+    if (inside.startsWith('{')) {
+      throw new DataError(
+        'an array has more than one dimension, which the connector cannot read. Leave the column out with column.exclude.list',
+      )
+    }
+    return wordsOf(inside, delimiter).map((one) => (one === null ? null : element.read(one)))
   }
-  return [...inside.matchAll(/"((?:[^"\\]|\\.)*)"|[^,]+/gs)].map(([plain, quoted]) => {
-    if (quoted !== undefined) return quoted.replaceAll(/\\(.)/gs, '$1')
-    return plain === 'NULL' ? null : plain
-  })
+  return { schema: { type: 'array', items: optional(element.schema) }, read }
 }
 
-/** `(1.5,-2)`, with the same as WKB: the byte order, the type and both numbers. */
-function point(value: string): unknown {
-  const [x, y] = value.slice(1, -1).split(',').map(Number) as [number, number]
-  const wkb = Buffer.alloc(21)
-  wkb.writeUInt8(1)
-  wkb.writeUInt32LE(1, 1)
-  wkb.writeDoubleLE(x, 5)
-  wkb.writeDoubleLE(y, 13)
-  return { x, y, wkb, srid: null }
+/** A word may be in quotes, with `\` before special characters. Without quotes, NULL is null. */
+function wordsOf(list: string, separators: string): (string | null)[] {
+  const words: (string | null)[] = []
+  for (let at = 0; at < list.length; at++) {
+    const start = at
+    if (list[at] === '"') {
+      for (at++; at < list.length && list[at] !== '"'; at++) if (list[at] === '\\') at++
+      words.push(list.slice(start + 1, at).replaceAll(/\\(.)/gs, '$1'))
+    } else if (!separators.includes(list[at]!)) {
+      while (at < list.length && !separators.includes(list[at]!)) at++
+      const word = list.slice(start, at)
+      words.push(word === 'NULL' ? null : word)
+    }
+  }
+  return words
 }

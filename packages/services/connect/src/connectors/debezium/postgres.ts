@@ -1,18 +1,21 @@
 /**
  * Changes of PostgreSQL's tables. The settings, the records and the stored offsets are those of Debezium's connector.
  */
-import { type Connector, type SourceContext, type SourceRecord, sourceConnector } from '../../connector.ts'
+import { type Connector, type SourceContext, sourceConnector } from '../../connector.ts'
 import type { Fields } from '../../data/values.ts'
 import { ConfigError } from '../../errors.ts'
 import { failureOf } from '../jdbc/postgres-errors.ts'
 import { reconnecting } from '../reconnect.ts'
-import { otherCaptureSettings } from './other-settings.ts'
+import { ChangeStream, type Records } from './change-stream.ts'
+import type { Logged } from './envelope.ts'
 import { type PostgresConfig, postgresConfig, problemsOfPostgres } from './postgres-config.ts'
 import { PostgresConnection } from './postgres-connection.ts'
 import { PostgresLog } from './postgres-log.ts'
-import { type Position, positionOf } from './postgres-position.ts'
-import { createSlot, dropTemporarySlot, preparePublication, slotState, temporarySlot } from './postgres-slot.ts'
-import { readSnapshot } from './postgres-snapshot.ts'
+import { otherPostgresSettings } from './postgres-other-settings.ts'
+import { offsetOf, type Position, positionOf } from './postgres-position.ts'
+import { preparePublication } from './postgres-publication.ts'
+import { createSlot, dropSlot, dropTemporarySlot, slotState, temporarySlot } from './postgres-slot.ts'
+import { readSnapshot, snapshotDatabase } from './postgres-snapshot.ts'
 import { VERSION } from './postgres-source.ts'
 import { PostgresTables } from './postgres-tables.ts'
 import { Replication } from './replication.ts'
@@ -24,7 +27,7 @@ export const postgresChanges: Connector = sourceConnector({
   class: 'io.debezium.connector.postgresql.PostgresConnector',
   version: VERSION,
   config: postgresConfig,
-  otherSettings: otherCaptureSettings,
+  otherSettings: otherPostgresSettings,
   validate: problemsOfPostgres,
   read: (context) => {
     const capture = new Capture(context)
@@ -39,6 +42,7 @@ export const postgresChanges: Connector = sourceConnector({
 class Capture {
   readonly #context: Context
   readonly #config: PostgresConfig
+  readonly #stream: ChangeStream
   /** Where a new connection goes on. null: it begins with a snapshot. */
   #position: Position | null
   /** The last offset that the worker got, and the last one that it has stored. */
@@ -49,8 +53,9 @@ class Capture {
   constructor(context: Context) {
     this.#context = context
     this.#config = context.config
-    const server = context.config['topic.prefix']
-    this.#position = snapshotPlan(context.config).isRepeated ? null : positionOf(context.offsetOf({ server }))
+    const stored = context.offsetOf({ server: context.config['topic.prefix'] })
+    this.#position = snapshotPlan(context.config).isRepeated ? null : positionOf(stored)
+    this.#stream = new ChangeStream(context, stored)
     context.onStored((_source, offset) => {
       this.#stored = offset
       const position = positionOf(offset)
@@ -59,7 +64,7 @@ class Capture {
   }
 
   /** Reads until the worker stops, or the connection fails. */
-  async *read(): AsyncIterable<readonly SourceRecord[]> {
+  async *read(): AsyncIterable<Records> {
     const connection = await PostgresConnection.open(this.#config)
     try {
       const replication = await PostgresConnection.open(this.#config, true)
@@ -72,16 +77,14 @@ class Capture {
       } finally {
         this.#replication = null
         await replication.close()
+        if (this.#context.signal.aborted && this.#config['slot.drop.on.stop']) await dropSlot(connection, this.#config)
       }
     } finally {
       await connection.close()
     }
   }
 
-  async *#records(
-    connection: PostgresConnection,
-    replication: PostgresConnection,
-  ): AsyncIterable<readonly SourceRecord[]> {
+  async *#records(connection: PostgresConnection, replication: PostgresConnection): AsyncIterable<Records> {
     const config = this.#config
     const tables = new PostgresTables(connection, this.#context)
     const { readsRows, recovers, followsLog } = snapshotPlan(config)
@@ -98,7 +101,7 @@ class Capture {
       this.#position = null
     }
     if (this.#position === null) {
-      if (state === 'lost') await connection.query('SELECT pg_drop_replication_slot($1)', [config['slot.name']])
+      if (state === 'lost') await dropSlot(connection, config)
       const slot = state === 'ready' ? null : await createSlot(replication, config['slot.name'])
       if (!readsRows && !isLost) this.#position = { commit: slot?.lsn ?? 0n, change: null }
       else {
@@ -108,19 +111,23 @@ class Capture {
         this.#position = { commit: start.lsn, change: null }
       }
     }
-    yield* this.#changes(tables, replication, this.#position)
+    const changes = this.#changes(tables, replication, this.#position)
+    const start = offsetOf(this.#position, BigInt(Date.now()) * 1000n)
+    yield* this.#stream.follow(changes, start, snapshotDatabase(connection, tables))
   }
 
   async *#changes(
     tables: PostgresTables,
-    { client }: PostgresConnection,
+    connection: PostgresConnection,
     start: Position,
-  ): AsyncIterable<readonly SourceRecord[]> {
+  ): AsyncIterable<readonly Logged[]> {
     const { 'slot.name': slot, 'publication.name': publication, 'status.update.interval.ms': intervalMs } = this.#config
     const log = new PostgresLog(this.#config, tables, start)
-    this.#replication = new Replication(slot, publication, start.commit, () => this.#stored === this.#sent)
-    for await (const entries of this.#replication.entries(client, intervalMs, this.#context.signal)) {
-      const records: SourceRecord[] = []
+    const [server] = await connection.query<{ server_version_num: string }>('SHOW server_version_num')
+    const hasMessages = Number(server!.server_version_num) >= 140_000
+    this.#replication = new Replication(slot, publication, start.commit, hasMessages, () => this.#stored === this.#sent)
+    for await (const entries of this.#replication.entries(connection.client, intervalMs, this.#context.signal)) {
+      const records: Logged[] = []
       for (const entry of entries) records.push(...(await log.records(entry)))
       this.#position = log.position
       yield records

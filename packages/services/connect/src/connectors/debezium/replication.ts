@@ -1,6 +1,7 @@
 /** Follows the log of PostgreSQL through a replication slot. */
 import type pg from 'pg'
 import { RetriableError } from '../../errors.ts'
+import { quoted } from '../jdbc/database.ts'
 import { wrapped } from '../jdbc/postgres-errors.ts'
 import { type Flow, Inbox } from './inbox.ts'
 import { type LogMessage, readMessage } from './pgoutput.ts'
@@ -33,12 +34,12 @@ export class Replication {
   readonly #command: string
   readonly #isStored: () => boolean
 
-  /** `isStored` tells whether all records of the processed messages are stored. */
-  constructor(slot: string, publication: string, start: bigint, isStored: () => boolean) {
+  /** `hasMessages` asks for those of `pg_logical_emit_message`. `isStored` tells whether all records of the processed messages are stored. */
+  constructor(slot: string, publication: string, start: bigint, hasMessages: boolean, isStored: () => boolean) {
     this.#confirmed = start
     this.#isStored = isStored
-    const names = `proto_version '1', publication_names '"${publication.replaceAll("'", "''")}"'`
-    this.#command = `START_REPLICATION SLOT "${slot}" LOGICAL ${lsnText(start)} (${names})`
+    const names = `proto_version '1', publication_names '${quoted(publication).replaceAll("'", "''")}'`
+    this.#command = `START_REPLICATION SLOT "${slot}" LOGICAL ${lsnText(start)} (${names}${hasMessages ? `, messages 'true'` : ''})`
   }
 
   /** Sends how far this program is every `intervalMs`. The server closes a connection that says nothing. */

@@ -100,3 +100,11 @@ export function durationUs(text: string): bigint {
   const whole = (years * 12n + months) * MONTH + days * DAY_US + (hours * 3600n + minutes * 60n) * SECOND
   return sign === '-' ? whole - rest : whole + rest
 }
+
+/** `P1YT2.5S` becomes `P1Y0M0DT0H0M2.5S`. */
+export function isoDuration(text: string): string {
+  const found = INTERVAL.exec(text)
+  if (found === null) throw new DataError(`${JSON.stringify(text)} is not an interval`)
+  const [, years = 0, months = 0, days = 0, hours = 0, minutes = 0, sign = '', seconds = 0, fraction] = found
+  return `P${years}Y${months}M${days}DT${hours}H${minutes}M${sign}${seconds}${fraction === undefined ? '' : `.${fraction}`}S`
+}

@@ -1,0 +1,100 @@
+/** What happens to the changes of a log before the worker gets them: incremental snapshots, heartbeats and offsets. */
+import type { SourceProgress, SourceRecord } from '../../connector.ts'
+import { struct } from '../../data/schema.ts'
+import type { Fields } from '../../data/values.ts'
+import type { SnapshotDatabase } from './chunks.ts'
+import type { CaptureContext } from './config.ts'
+import type { Logged } from './envelope.ts'
+import { IncrementalSnapshots } from './incremental-snapshots.ts'
+
+export type Records = readonly (SourceRecord | SourceProgress)[]
+
+const named = (name: string) => ({ name: `io.debezium.connector.common.${name}`, version: 1 })
+const HEARTBEAT_KEY = struct({ serverName: { type: 'string' } }, named('ServerNameKey'))
+const HEARTBEAT_VALUE = struct({ ts_ms: { type: 'int64' } }, named('Heartbeat'))
+
+/** It lives as long as the task, also if the connection to the database is lost. */
+export class ChangeStream {
+  readonly #context: CaptureContext
+  readonly #source: Fields
+  readonly #snapshots: IncrementalSnapshots
+  /** The position in the log, and the whole offset that the worker got last. */
+  #position: Fields = {}
+  #offset: Fields = {}
+  #heartbeatMs = 0
+
+  /** `stored` is the offset with which the task starts. */
+  constructor(context: CaptureContext, stored: Fields | null) {
+    this.#context = context
+    this.#source = { server: context.config['topic.prefix'] }
+    this.#snapshots = new IncrementalSnapshots(context, stored)
+  }
+
+  /**
+   * `start` is the offset at which `batches` begins. Batches may be empty. Each one is passed on before the database is
+   * used, so a lost connection loses none of it.
+   */
+  async *follow(
+    batches: AsyncIterable<readonly Logged[]>,
+    start: Fields,
+    database: SnapshotDatabase,
+  ): AsyncIterable<Records> {
+    this.#snapshots.forgetChunk()
+    this.#moveTo(start)
+    for await (const batch of batches) {
+      if (batch.length > 0) yield this.#records(batch)
+      if (await this.#snapshots.advance(database))
+        yield [{ source: this.#source, offset: this.#moveTo(this.#position) }]
+      yield* this.#heartbeat(database)
+    }
+  }
+
+  /**
+   * One change may have several records, such as a deletion and its tombstone. Only the last one gets the new offset, so
+   * a restart between them loses nothing.
+   */
+  #records(batch: readonly Logged[]): Records {
+    const all: (SourceRecord | SourceProgress)[] = []
+    let group: (SourceRecord | SourceProgress)[] = []
+    for (const [at, one] of batch.entries()) {
+      if ('change' in one) group = group.concat(this.#snapshots.observe(one))
+      else group.push(one)
+      if (batch[at + 1]?.offset === one.offset) continue
+      const last = group.pop() ?? { source: this.#source }
+      for (const record of group) all.push({ ...record, offset: this.#offset })
+      all.push({ ...last, offset: this.#moveTo(one.offset) })
+      group = []
+    }
+    return all
+  }
+
+  #moveTo(position: Fields): Fields {
+    this.#position = position
+    this.#offset = { ...position, ...this.#snapshots.stored }
+    return this.#offset
+  }
+
+  async *#heartbeat(database: SnapshotDatabase): AsyncIterable<Records> {
+    const { config, logger } = this.#context
+    const { 'heartbeat.interval.ms': intervalMs, 'heartbeat.action.query': query, 'topic.prefix': serverName } = config
+    const now = Date.now()
+    if (intervalMs <= 0 || now < this.#heartbeatMs + intervalMs) return
+    this.#heartbeatMs = now
+    const prefix = config['topic.heartbeat.prefix'] ?? config['heartbeat.topics.prefix']
+    const topic = config['topic.heartbeat.name'] ?? `${prefix}${config['topic.delimiter']}${serverName}`
+    const content = {
+      key: { serverName },
+      keySchema: HEARTBEAT_KEY,
+      value: { ts_ms: now },
+      valueSchema: HEARTBEAT_VALUE,
+    }
+    yield [{ topic, partition: 0, ...content, source: this.#source, offset: this.#offset }]
+    if (query.trim() === '') return
+    try {
+      await database.execute(query)
+    } catch (error) {
+      if (database.isRetriable(error)) throw error
+      logger.log('warn', 'heartbeat.action.query has failed', { reason: (error as Error).message })
+    }
+  }
+}
