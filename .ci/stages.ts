@@ -79,6 +79,7 @@ export const stages: readonly Stage[] = [
   interop('connect/mongodb', 90, 'all'),
   interop('connect/mysql', 90, 'all'),
   interop('connect/opensearch', 50, 'all'),
+  interop('connect/postgres', 150, 'all'),
   interop('connect/runtime', 80, CONNECT),
   interop('connect/sinks', 50, CONNECT),
   interop('connect/transforms', 10, CONNECT),

@@ -32,6 +32,7 @@ export const NEEDS: Readonly<Record<string, readonly Installable[]>> = {
   'connect/mongodb': ['kafka-connect', 'mongodb', 'mongo-kafka'],
   'connect/mysql': ['kafka-connect', 'mariadb', 'mysql', 'debezium-mysql'],
   'connect/opensearch': ['opensearch'],
+  'connect/postgres': ['postgresql', 'mariadb', 'kafka-connect', 'debezium'],
   'connect/runtime': ['kafka-connect'],
   'connect/sinks': ['minio', 'python-files', 'redis', 'mosquitto'],
   'connect/transforms': ['kafka-connect', 'debezium'],

@@ -41,7 +41,8 @@ export async function startPostgres(): Promise<Postgres> {
   ]
   await succeed([...before, ...init])
   const options = ['-D', data, '-p', String(port), '-h', '127.0.0.1', '-k', dir, '-F', '-c', 'wal_level=logical']
-  const [command, ...args] = [...before, join(programs, 'postgres'), ...options] as [string, ...string[]]
+  const limits = ['-c', 'max_replication_slots=40', '-c', 'max_wal_senders=40']
+  const [command, ...args] = [...before, join(programs, 'postgres'), ...options, ...limits] as [string, ...string[]]
   const child = startChild(command, args)
   const sql = (text: string): Promise<string> => {
     const place = ['-h', '127.0.0.1', '-p', String(port), '-U', USER, '-d', 'postgres']

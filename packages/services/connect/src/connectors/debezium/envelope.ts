@@ -179,6 +179,7 @@ export class CapturedTable {
     }
     if (op === 't') return isSent(op) ? [record(op, null, {})] : []
     if (after === null) return deletion()
+    if (!isSent(op)) return []
     // With `REPLICA IDENTITY FULL`, the old row has the large values that have not changed.
     const whole = after.map((text, at) => (text === undefined ? (before?.[at] ?? undefined) : text))
     const to = this.#key?.read(whole) ?? null
@@ -188,7 +189,6 @@ export class CapturedTable {
       if (!isSent('c')) return deleted
       return [...deleted, record('c', to, { after: this.#value.read(whole) }, { '__debezium.oldkey': from })]
     }
-    if (!isSent(op)) return []
     const [old, row] = [before === null ? null : this.#value.read(before), this.#value.read(whole)]
     if (config['skip.messages.without.change'] && isDeepStrictEqual(old, row)) return []
     return [record(op, to, { before: old, after: row })]

@@ -11,14 +11,12 @@ import type { PostgresConfig } from './postgres-config.ts'
 import type { PostgresConnection } from './postgres-connection.ts'
 import { SOURCE_SCHEMA } from './postgres-source.ts'
 import { type TypeName, typeOf } from './postgres-types.ts'
-import { binaryType } from './types.ts'
 
 interface ColumnRow {
   readonly name: string
   readonly type: number
   readonly modifier: number
   readonly isRequired: boolean
-  readonly isGenerated: boolean
   readonly default: string | null
   /** The place in the key, from 0 on. */
   readonly key: number | null
@@ -26,7 +24,7 @@ interface ColumnRow {
 
 /** Without a primary key, a unique index takes its place. */
 const COLUMNS = `
-SELECT attname AS name, atttypid AS type, atttypmod AS modifier, attnotnull AS "isRequired", attgenerated <> '' AS "isGenerated",
+SELECT attname AS name, atttypid AS type, atttypmod AS modifier, attnotnull AS "isRequired",
   pg_get_expr(d.adbin, d.adrelid) AS default, array_position(k.columns, a.attnum) AS key
 FROM pg_attribute a
 LEFT JOIN pg_attrdef d ON d.adrelid = a.attrelid AND d.adnum = a.attnum AND a.attgenerated = ''
@@ -115,11 +113,10 @@ export class PostgresTables {
     return this.chosen.among(all, ({ schema, table }) => [schema, table])
   }
 
-  /** A chosen table as it is now. The log does not have generated columns, so a snapshot leaves them out too. */
+  /** A chosen table as it is now. */
   async current(name: TableName): Promise<PostgresTable> {
-    const rows = await this.#connection.query<ColumnRow>(COLUMNS, [sqlName(name), null])
-    const columns = rows.filter(({ isGenerated }) => !isGenerated)
-    return await this.#described(name, columns, keyOf(rows))
+    const columns = await this.#connection.query<ColumnRow>(COLUMNS, [sqlName(name), null])
+    return await this.#described(name, columns, keyOf(columns))
   }
 
   /**
@@ -145,7 +142,7 @@ export class PostgresTables {
 
   async #described(
     { schema, table }: TableName,
-    columns: readonly (Omit<ColumnRow, 'key' | 'isGenerated'> & { readonly lacksOldValue?: boolean })[],
+    columns: readonly (Omit<ColumnRow, 'key'> & { readonly lacksOldValue?: boolean })[],
     key: readonly string[],
   ): Promise<PostgresTable> {
     const rows = await this.#connection.query<TypeRow>(TYPES, [columns.map(({ type }) => type)])
@@ -160,8 +157,7 @@ export class PostgresTables {
 
   #captured(name: string, column: PostgresColumn, isKey: boolean, moneyScale: number): CapturedColumn | null {
     const config = this.#config
-    const unknown = config['include.unknown.datatypes'] ? binaryType((text) => Buffer.from(text), config) : null
-    const type = typeOf(column.type, { ...config, moneyScale }) ?? unknown
+    const type = typeOf(column.type, { ...config, moneyScale })
     if (type !== null) return capturedColumn(column, type, config['unavailable.value.placeholder'])
     const advice = 'With include.unknown.datatypes=true, the connector sends the bytes of its string'
     if (isKey) throw new ConfigError(`the key column ${name} has the unknown type ${column.typeName}. ${advice}`)

@@ -23,6 +23,7 @@ export interface PostgresModes extends TypeModes {
   readonly 'hstore.handling.mode': string
   readonly 'interval.handling.mode': string
   readonly 'money.fraction.digits': number
+  readonly 'include.unknown.datatypes': boolean
   /** The digits after the point that the server's locale gives to `money`. */
   readonly moneyScale: number
 }
@@ -68,9 +69,15 @@ const TYPES: ReadonlyMap<string, ColumnType> = new Map(
   } satisfies Record<string, ColumnType>),
 )
 
-/** null: the connector does not know this type. */
-export function typeOf({ name, modifier, labels, element }: TypeName, modes: PostgresModes): ColumnType | null {
+/** null: the connector does not know this type, and leaves it out. */
+export function typeOf(type: TypeName, modes: PostgresModes): ColumnType | null {
+  const { element } = type
   if (element !== null) return arrayOf(typeOf(element, modes), element.name === 'box' ? ';' : ',')
+  const unknown = modes['include.unknown.datatypes'] ? binaryType((value) => Buffer.from(value), modes) : null
+  return knownType(type, modes) ?? unknown
+}
+
+function knownType({ name, modifier, labels }: TypeName, modes: PostgresModes): ColumnType | null {
   if (labels !== null) {
     return { ...STRING, schema: { ...text('data.Enum').schema, parameters: { allowed: labels.join(',') } } }
   }
@@ -158,11 +165,17 @@ function money({
   return { schema: mode === 'string' ? STRING.schema : decimalSchema(scale), read, empty: read('0') }
 }
 
+/** Debezium's values for infinity and -infinity. In ms and µs, they are the numbers of PostgreSQL's JDBC driver. */
+const ENDS_OF_TIME: Readonly<Record<string, readonly [unknown, unknown]>> = {
+  'io.debezium.time.Timestamp': [microsOf('infinity'), microsOf('-infinity')],
+  'io.debezium.time.NanoTimestamp': [2n ** 63n - 1n, -(2n ** 63n)],
+  'io.debezium.time.IsoTimestamp': ['+292278994-08-16T23:00:00Z', '-292275055-05-16T23:00:00Z'],
+}
+
 function timestamp(digits: number, mode: string): ColumnType {
   const type = temporalType('timestamp', digits, mode, microsOf)
-  if (mode !== 'nanoseconds') return type
-  const ends: Readonly<Record<string, bigint>> = { infinity: 2n ** 63n - 1n, '-infinity': -(2n ** 63n) }
-  return { ...type, read: (value) => ends[value] ?? type.read(value) }
+  const ends = ENDS_OF_TIME[type.schema.name!]
+  return { ...type, read: (value) => ends?.[['infinity', '-infinity'].indexOf(value)] ?? type.read(value) }
 }
 
 function interval(mode: string): ColumnType {
@@ -183,12 +196,27 @@ function bits(length: number): ColumnType {
 
 /** `"a"=>"1", "b"=>NULL` */
 function hstore(mode: string): ColumnType {
-  const read = (value: string): unknown => {
+  const pairs = (value: string): (readonly [string, string | null])[] => {
     const parts = wordsOf(value, '=>, ')
-    return Object.fromEntries(parts.flatMap((key, at) => (at % 2 === 0 ? [[key!, parts[at + 1]]] : [])))
+    return parts.flatMap((key, at) => (at % 2 === 0 ? [[key!, parts[at + 1] ?? null] as const] : []))
   }
-  if (mode === 'json') return text('data.Json', (value) => JSON.stringify(read(value)), '{}')
-  return { schema: { type: 'map', keys: STRING.schema, values: optional(STRING.schema) }, read, empty: {} }
+  const json = (value: string): string => {
+    const members = inJavaOrder(pairs(value)).map((pair) => pair.map((part) => JSON.stringify(part)).join(':'))
+    return `{${members.join(',')}}`
+  }
+  if (mode === 'json') return text('data.Json', json, '{}')
+  const schema: Schema = { type: 'map', keys: STRING.schema, values: optional(STRING.schema) }
+  return { schema, read: (value) => Object.fromEntries(pairs(value)), empty: {} }
+}
+
+/** The order of a HashMap, so that the string is the same as Debezium's. */
+function inJavaOrder<P extends readonly [string, unknown]>(pairs: readonly P[]): P[] {
+  const buckets = Math.max(16, 2 ** Math.ceil(Math.log2(pairs.length / 0.75)))
+  const placed = pairs.map((pair) => {
+    const hash = pair[0].split('').reduce((sum, unit) => (Math.imul(sum, 31) + unit.charCodeAt(0)) | 0, 0)
+    return { pair, bucket: (hash ^ (hash >>> 16)) & (buckets - 1) }
+  })
+  return placed.sort((a, b) => a.bucket - b.bucket).map(({ pair }) => pair)
 }
 
 /** `{1,NULL,"a \"b\""}` */

@@ -74,7 +74,7 @@ export async function* marked<R extends Row>(
 }
 
 function markOf(earlier: Row | null, row: Row, next: Row): string {
-  if (next.table !== row.table) return 'last_in_data_collection'
   if (earlier === null) return 'first'
+  if (next.table !== row.table) return 'last_in_data_collection'
   return earlier.table === row.table ? 'true' : 'first_in_data_collection'
 }

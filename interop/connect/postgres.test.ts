@@ -1,0 +1,20 @@
+// The connector that follows the log of PostgreSQL: its types and settings beside Debezium's.
+
+import { mkdtempSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { afterAll, test } from 'vitest'
+import { freshStart } from '../harness/targets/ottla.ts'
+import { sameValues } from './checks/same-values.ts'
+import { startPostgres } from './servers/postgres.ts'
+import { SHORT_GROUP_SESSIONS } from './workers.ts'
+
+const [broker, postgres] = await Promise.all([freshStart(SHORT_GROUP_SESSIONS), startPostgres()])
+const dir = mkdtempSync(join(tmpdir(), 'interop-postgres-values-'))
+
+afterAll(async () => {
+  await postgres.stop()
+  await broker.kill()
+})
+
+test('each type and setting gives the same records as with Debezium', () => sameValues(postgres, broker.bootstrap, dir))
