@@ -1,10 +1,11 @@
-// The connector that follows the log of PostgreSQL: its types and settings beside Debezium's.
+// The connector that follows the log of PostgreSQL: its types and settings beside Debezium's, and incremental snapshots.
 
 import { mkdtempSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, test } from 'vitest'
 import { freshStart } from '../harness/targets/ottla.ts'
+import { incrementalSnapshots } from './checks/incremental-snapshots.ts'
 import { sameValues } from './checks/same-values.ts'
 import { startPostgres } from './servers/postgres.ts'
 import { SHORT_GROUP_SESSIONS } from './workers.ts'
@@ -18,3 +19,5 @@ afterAll(async () => {
 })
 
 test('each type and setting gives the same records as with Debezium', () => sameValues(postgres, broker.bootstrap, dir))
+test('a signal copies a table that changes, despite a kill', () =>
+  incrementalSnapshots(postgres, 'public', broker.bootstrap, dir, { 'publication.autocreate.mode': 'filtered' }))

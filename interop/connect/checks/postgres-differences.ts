@@ -40,6 +40,9 @@ export const KNOWN_DIFFERENCES: Readonly<Record<string, readonly RegExp[]>> = {
     /^\S+ \S+ (?:interval|timestamp) after .*: null instead of "9223372036854775807n"$/,
     /^connect \S+ (?:date|timestamp\S*) after .*: null instead of "?-?\d{10}/,
   ],
+  'Debezium has another length for numeric in its snapshot than in its log': [
+    /^types \S+ numeric(?:\[\])? schema in snapshot: .*"131089".* instead of/,
+  ],
   'a key column that the value leaves out stays required': [
     /^hidden inn.seat \* key: .*"optional":true,"field":"hall"/,
   ],

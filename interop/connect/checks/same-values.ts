@@ -179,7 +179,6 @@ function partsOf([key, value]: Pair): Fields {
 }
 
 function judge(differences: readonly string[]): void {
-  if (process.env['DUMP']) process.getBuiltinModule('fs').writeFileSync(process.env['DUMP'], differences.join('\n'))
   const known = Object.values(KNOWN_DIFFERENCES).flat()
   const unknown = differences.filter((line) => !known.some((pattern) => pattern.test(line)))
   const gone = known.filter((pattern) => !differences.some((line) => pattern.test(line)))

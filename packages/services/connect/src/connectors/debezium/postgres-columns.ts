@@ -155,12 +155,12 @@ function declaredOf({ type, typeName, default: expression }: PostgresColumn): Ca
   return { type: serial ?? typeName, length, scale }
 }
 
-function sizeOf({ name, modifier }: TypeName): readonly [length: number, scale: number | null] {
+function sizeOf({ name, modifier }: TypeName): readonly [length: number, scale: number] {
   const [time, digits] = [TIME_LENGTHS.get(name), modifier < 0 ? 6 : modifier]
   if (time !== undefined) return [time + (digits === 0 ? 0 : digits + 1), digits]
   if (name === 'interval') return [49, modifier < 0 ? 6 : modifier & 0xffff]
   if (name === 'numeric')
-    return [digitsOfNumeric(modifier)?.precision ?? 0, digitsOfNumeric(modifier)?.scale ?? null]
+    return [digitsOfNumeric(modifier)?.precision ?? 131_089, digitsOfNumeric(modifier)?.scale ?? 0]
   if (modifier >= 0 && (name === 'varchar' || name === 'bpchar')) return [modifier - 4, 0]
   if (modifier >= 0 && (name === 'bit' || name === 'varbit')) return [modifier, 0]
   return SIZES.get(name) ?? [2 ** 31 - 1, 0]

@@ -128,7 +128,13 @@ class Capture {
     this.#replication = new Replication(slot, publication, start.commit, hasMessages, () => this.#stored === this.#sent)
     for await (const entries of this.#replication.entries(connection.client, intervalMs, this.#context.signal)) {
       const records: Logged[] = []
-      for (const entry of entries) records.push(...(await log.records(entry)))
+      try {
+        for (const entry of entries) records.push(...(await log.records(entry)))
+      } catch (error) {
+        // The changes before the one that cannot be read are still sent.
+        if (failureOf(error) !== 'passing') yield records
+        throw error
+      }
       this.#position = log.position
       yield records
     }
