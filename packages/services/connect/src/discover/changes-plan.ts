@@ -53,6 +53,8 @@ export function planForChanges({ kind, name: database, connection }: Place, tabl
         'slot.name': slot,
         'publication.name': slot,
         'publication.autocreate.mode': 'filtered',
+        'publish.via.partition.root': 'true',
+        'include.unknown.datatypes': 'true',
       }
     : {
         'connector.class': 'io.debezium.connector.mysql.MySqlConnector',
