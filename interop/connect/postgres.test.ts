@@ -1,4 +1,4 @@
-// The connector that follows the log of PostgreSQL: its types and settings beside Debezium's, and incremental snapshots.
+// The connector for PostgreSQL's log: its types and settings beside Debezium's, and incremental snapshots.
 
 import { mkdtempSync } from 'node:fs'
 import { tmpdir } from 'node:os'

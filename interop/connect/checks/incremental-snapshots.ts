@@ -50,11 +50,7 @@ export async function incrementalSnapshots(
   dir: string,
   settings: Readonly<Record<string, string>>,
 ): Promise<void> {
-  const rows = Array.from({ length: ROWS }, (_, at) => `('${SHELVES[at % 4]}', ${FIRST + BigInt(at)}, 0)`)
-  await sql(`CREATE TABLE signals (id varchar(42) PRIMARY KEY, type varchar(32) NOT NULL, data varchar(2048));
-    CREATE TABLE bins (shelf varchar(10), place bigint, amount int, PRIMARY KEY (shelf, place));
-    CREATE TABLE days (day date PRIMARY KEY, amount int);
-    INSERT INTO days VALUES ('2026-01-01', 1), ('2026-01-02', 0), ('2026-01-03', 1); INSERT INTO bins VALUES ${rows.join()}`)
+  await sql(tables())
   const start = () => startWorker('ottla', 'incremental', bootstrap, dir, SHORT_SESSIONS)
   const [bins, days, heartbeats] = [`store.${owner}.bins`, `store.${owner}.days`, '__debezium-heartbeat.store']
   await using kafka = new Kafka({ brokers: [bootstrap], logger: 'error' })
@@ -130,4 +126,12 @@ function settingsFor(owner: string): Record<string, string> {
     'topic.creation.default.partitions': '1',
     'topic.creation.default.replication.factor': '1',
   }
+}
+
+function tables(): string {
+  const rows = Array.from({ length: ROWS }, (_, at) => `('${SHELVES[at % 4]}', ${FIRST + BigInt(at)}, 0)`)
+  return `CREATE TABLE signals (id varchar(42) PRIMARY KEY, type varchar(32) NOT NULL, data varchar(2048));
+    CREATE TABLE bins (shelf varchar(10), place bigint, amount int, PRIMARY KEY (shelf, place));
+    CREATE TABLE days (day date PRIMARY KEY, amount int);
+    INSERT INTO days VALUES ('2026-01-01', 1), ('2026-01-02', 0), ('2026-01-03', 1); INSERT INTO bins VALUES ${rows.join()}`
 }

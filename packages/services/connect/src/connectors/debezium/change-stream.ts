@@ -50,8 +50,8 @@ export class ChangeStream {
   }
 
   /**
-   * One change may have several records, such as a deletion and its tombstone. Only the last one gets the new offset, so
-   * a restart between them loses nothing.
+   * One change may have several records, such as a deletion and its tombstone. Only the last one gets the new offset,
+   * so a restart between them loses nothing.
    */
   #records(batch: readonly Logged[]): Records {
     const all: (SourceRecord | SourceProgress)[] = []

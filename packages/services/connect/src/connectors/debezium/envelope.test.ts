@@ -44,7 +44,9 @@ describe('hidden columns', () => {
   it('hides the old row too, also if another rule shows the type', () => {
     const settings = { 'column.mask.hash.MD5.with.salt.a': '.*pin', 'column.propagate.source.type': '.*' }
     const [record] = send(settings, 'u', ['1', 'secret', '2'], ['1', 'secret', '3'])
-    expect(JSON.stringify(record, (_name, value) => (typeof value === 'bigint' ? 0 : value))).not.toContain('secret')
+    expect(JSON.stringify(record, (_name, value: unknown) => (typeof value === 'bigint' ? 0 : value))).not.toContain(
+      'secret',
+    )
   })
 
   it('refuses to send a number in clear text that a mask names', () => {
@@ -60,7 +62,7 @@ describe('hidden columns', () => {
     ['snapshot.select.statement.overrides.shop.goods', 'select 1', 'Add the table'],
   ])('refuses %s=%s', (name, value, problem) => {
     const { config, props } = contextOf(captureConfig, { [name]: value })
-    expect(problemsOfCapture(config, props, 'schema')).toEqual({ [name]: expect.stringContaining(problem) })
+    expect(problemsOfCapture(config, props, 'schema')[name]).toContain(problem)
   })
 })
 

@@ -1,5 +1,5 @@
 import { DatabaseSync } from 'node:sqlite'
-import { SimRandom } from '@ottla/io-sim'
+import { crc32 } from 'node:zlib'
 import { expect, it } from 'vitest'
 import type { Props } from '../../config/read.ts'
 import type { SourceRecord } from '../../connector.ts'
@@ -146,13 +146,14 @@ const ALL = { 'data-collections': ['main.*'] }
 it.each(Array.from({ length: 40 }, (_, seed) => seed))(
   'gives an equal copy despite changes and failures: %i',
   async (seed) => {
-    const random = new SimRandom(seed)
+    let draws = 0
+    const below = (limit: number): number => (crc32(`${seed} ${draws++}`) >>> 8) % limit
     const strategy = seed % 4 < 2 ? 'insert_insert' : 'insert_delete'
     const shop = new Shop({ 'incremental.snapshot.watermarking.strategy': strategy }, seed % 2 === 0)
     let next = 30
     shop.meanwhile = () => {
       const rows = shop.rows()
-      const [row, choice] = [rows[random.below(rows.length)]!, random.below(20)]
+      const [row, choice] = [rows[below(rows.length)]!, below(20)]
       if (choice === 0) throw new RetriableError('lost')
       if (choice < 3) shop.write(row, null)
       else if (choice < 5) shop.write(null, [row[0], String(next++), 'new', 'new'])
@@ -161,12 +162,12 @@ it.each(Array.from({ length: 40 }, (_, seed) => seed))(
     shop.signal('execute-snapshot', ALL)
     let stream = new ChangeStream(shop.context, null)
     while (!(await shop.follow(stream))) {
-      if (random.below(2) === 0) continue
+      if (below(2) === 0) continue
       // The worker dies, and the last offsets were not stored.
-      shop.offsets.length = Math.max(1, shop.offsets.length - random.below(8))
+      shop.offsets.length = Math.max(1, shop.offsets.length - below(8))
       stream = new ChangeStream(shop.context, shop.offsets.at(-1)!)
     }
-    expect(shop.copy.sort()).toEqual(shop.rows().sort())
+    expect(shop.copy.map(String).sort()).toEqual(shop.rows().map(String).sort())
     expect(Object.keys(shop.offsets.at(-1)!)).toEqual(['at'])
   },
 )

@@ -1,6 +1,6 @@
 /**
- * Copies tables while the connector follows the log. It reads a chunk, and then writes a watermark into the signal table.
- * Changes that the log has before the watermark are applied to the chunk, so its rows are current when they are sent.
+ * Copies tables while the connector follows the log. It reads a chunk, and then writes a watermark into the signal
+ * table. The changes before the watermark are applied to the chunk, so its rows are current when they are sent.
  */
 import { randomUUID } from 'node:crypto'
 import type { SourceRecord } from '../../connector.ts'

@@ -68,9 +68,10 @@ export const otherCaptureSettings: readonly OtherSettings[] = [
   refused('Insert signals into the table of signal.data.collection.', ['signal.enabled.channels'], ['source']),
   refused('Incremental snapshots write watermarks into the signal table.', ['read.only'], ['false']),
   noEffect('Debezium 2.0 replaced it with topic.prefix.', ['database.server.name']),
-  refused('Debezium 2.0 removed it. Use the setting that ends in include.list or exclude.list.', [
-    ...['database', 'schema', 'table', 'column'].flatMap((kind) => [`${kind}.whitelist`, `${kind}.blacklist`]),
-  ]),
+  refused(
+    'Debezium 2.0 removed it. Use the setting that ends in include.list or exclude.list.',
+    ['database', 'schema', 'table', 'column'].flatMap((kind) => [`${kind}.whitelist`, `${kind}.blacklist`]),
+  ),
   refused('Use field.name.adjustment.mode=avro.', ['sanitize.field.names'], ['false']),
   refused('It needs Java classes. Use a transformation.', ['converters', 'post.processors']),
   refused('It needs a Java class. Use snapshot.select.statement.overrides.', ['snapshot.query.mode'], ['select_all']),

@@ -47,7 +47,7 @@ const EMPTY: Readonly<Partial<Record<SchemaType, unknown>>> = {
   double: 0,
 }
 
-/** Only the database can compute a function, so it counts as zero. Other types have no default in Debezium's schemas. */
+/** Only the database can compute a function, so it counts as zero. Debezium has no defaults for other types. */
 const ZEROS: ReadonlyMap<string, string> = new Map(
   Object.entries({
     '': 'bpchar varchar text xml',
@@ -88,21 +88,14 @@ function defaultOf({ default: expression, type, typeName }: PostgresColumn, { sc
  */
 function markerOf(schema: Schema, placeholder: string): unknown {
   const bytes = Buffer.from(placeholder)
-  switch (schema.type) {
-    case 'string':
-      return schema.name === 'io.debezium.data.Uuid' ? uuidOf(bytes) : placeholder
-    case 'bytes':
-      return schema.name === LogicalType.decimal ? decimalToText(bytes, scaleOf(schema)) : bytes
-    case 'struct': {
-      const of = (field: Schema): unknown =>
-        field.optional === true && field.type !== 'bytes' ? null : markerOf(field, placeholder)
-      return Object.fromEntries(schema.fields!.map((field) => [field.name, of(field.schema)]))
-    }
-    case 'array':
-      return itemMarkers(schema.items!, placeholder)
-    default:
-      return schema.type === 'double' ? Number.NaN : 0
-  }
+  const { type, name } = schema
+  if (type === 'string') return name === 'io.debezium.data.Uuid' ? uuidOf(bytes) : placeholder
+  if (type === 'bytes') return name === LogicalType.decimal ? decimalToText(bytes, scaleOf(schema)) : bytes
+  if (type === 'array') return itemMarkers(schema.items!, placeholder)
+  if (type !== 'struct') return type === 'double' ? Number.NaN : 0
+  const of = (field: Schema): unknown =>
+    field.optional === true && field.type !== 'bytes' ? null : markerOf(field, placeholder)
+  return Object.fromEntries(schema.fields!.map((field) => [field.name, of(field.schema)]))
 }
 
 function itemMarkers(item: Schema, placeholder: string): unknown[] {

@@ -183,8 +183,8 @@ function keyOf(columns: readonly ColumnRow[]): string[] {
 }
 
 /**
- * `now` is the key that the table has today. With the default replica identity, the log marks the primary key of its own
- * time. So a row keeps its key if the table was changed or dropped since.
+ * `now` is the key that the table has today. With the default replica identity, the log marks the primary key of its
+ * own time. So a row keeps its key if the table was changed or dropped since.
  */
 function loggedKey({ columns, identity }: Relation, now: readonly string[]): readonly string[] {
   const names = (some: readonly RelationColumn[]): string[] => some.map(({ name }) => name)

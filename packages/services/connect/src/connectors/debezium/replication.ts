@@ -34,7 +34,10 @@ export class Replication {
   readonly #command: string
   readonly #isStored: () => boolean
 
-  /** `hasMessages` asks for those of `pg_logical_emit_message`. `isStored` tells whether all records of the processed messages are stored. */
+  /**
+   * `hasMessages` asks for those of `pg_logical_emit_message`.
+   * `isStored` tells whether all records of the processed messages are stored.
+   */
   constructor(slot: string, publication: string, start: bigint, hasMessages: boolean, isStored: () => boolean) {
     this.#confirmed = start
     this.#isStored = isStored

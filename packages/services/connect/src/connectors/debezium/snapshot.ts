@@ -34,8 +34,8 @@ export function snapshotPlan(config: CaptureConfig): SnapshotPlan {
 }
 
 /**
- * For a user's query, whose columns are `selected`. Returns a function that puts its values into the order of the table.
- * Columns that the query does not have are NULL.
+ * For a user's query, whose columns are `selected`. Returns a function that puts its values into the order of the
+ * table. Columns that the query does not have are NULL.
  */
 export function arranging({ layout }: CapturedTable, selected: readonly string[]): (row: TextRow) => TextRow {
   const missing = layout.keys.find((key) => !selected.includes(key))
