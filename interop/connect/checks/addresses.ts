@@ -21,11 +21,11 @@ export async function addressesAreEnough(postgres: Postgres, mariaDb: MariaDb, b
       mariaDb.sql('SELECT id, page, paid FROM visits ORDER BY id'),
     )
     await create(from, '--tables', 'visits', '--changes')
-    await mariaDb.sql('CREATE TABLE copy (id int PRIMARY KEY, page text)')
-    await create(to, '--topics', 'postgres.public.visits', '--tables', 'copy')
-    await untilSame('the rows in the copy', '1\n2', () => mariaDb.sql('SELECT id FROM copy ORDER BY id'))
+    await mariaDb.sql('CREATE TABLE seen (id int PRIMARY KEY, page text)')
+    await create(to, '--topics', 'postgres.public.visits', '--tables', 'seen')
+    await untilSame('the rows in the copy', '1\n2', () => mariaDb.sql('SELECT id FROM seen ORDER BY id'))
     await postgres.sql('DELETE FROM visits WHERE id = 1')
-    await untilSame('the deleted row in the copy', '2', () => mariaDb.sql('SELECT id FROM copy ORDER BY id'))
+    await untilSame('the deleted row in the copy', '2', () => mariaDb.sql('SELECT id FROM seen ORDER BY id'))
     await untilSame(
       'the deleted row in the topic',
       '{"id":1}\n{"id":2}\n{"id":1}\n',
