@@ -196,7 +196,8 @@ function loggedKey({ columns, identity }: Relation, now: readonly string[]): rea
 
 function resolved(types: ReadonlyMap<number, TypeRow>, id: number, modifier: number): TypeName {
   const row = types.get(id)
-  if (row === undefined) return { name: null, modifier, labels: null, element: null }
+  // The type was dropped after the change, as when an enum is replaced. Only the string in the log is left of it.
+  if (row === undefined) return { name: 'text', modifier, labels: null, element: null }
   if (row.base !== 0) return resolved(types, row.base, modifier === -1 ? row.modifier : modifier)
   const element = row.element === 0 ? null : resolved(types, row.element, modifier)
   return { name: row.isBase ? row.name : null, modifier, labels: row.labels, element }

@@ -9,7 +9,7 @@ import { binaryType, type ColumnType, integerOf, NotFiniteError, type TypeModes,
 
 /** A type without its domains. */
 export interface TypeName {
-  /** The name in `pg_type`, such as `int4`. null: a type that a user has defined, or that was dropped. */
+  /** The name in `pg_type`, such as `int4`. null: a type that a user has defined. */
   readonly name: string | null
   /** Such as the length of a varchar. -1: none. */
   readonly modifier: number
