@@ -78,6 +78,8 @@ export const stages: readonly Stage[] = [
   interop('connect/debezium', 270, 'all'),
   interop('connect/mongodb', 90, 'all'),
   interop('connect/mysql', 90, 'all'),
+  interop('connect/mysql-tables', 70, CONNECT),
+  interop('connect/mysql-values', 50, 'all'),
   interop('connect/opensearch', 50, 'all'),
   interop('connect/postgres', 150, 'all'),
   interop('connect/runtime', 80, CONNECT),

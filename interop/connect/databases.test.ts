@@ -7,6 +7,7 @@ import { afterAll, test } from 'vitest'
 import { freshStart } from '../harness/targets/ottla.ts'
 import { addressesAreEnough } from './checks/addresses.ts'
 import { copyTables } from './checks/copies.ts'
+import { jdbcSettings } from './checks/jdbc-settings.ts'
 import { startMariaDb } from './servers/mariadb.ts'
 import { startPostgres } from './servers/postgres.ts'
 import { SHORT_GROUP_SESSIONS } from './workers.ts'
@@ -24,5 +25,7 @@ afterAll(async () => {
 
 test('the addresses of two databases are enough to copy a table', () =>
   addressesAreEnough(postgres, mariaDb, broker.bootstrap))
+test('the settings for time zones, schemas, numbers and change events have their effect', () =>
+  jdbcSettings(postgres, mariaDb, broker.bootstrap, dir))
 test('tables come through topics into other tables, despite kills', () =>
   copyTables(postgres, mariaDb, broker.bootstrap, dir))

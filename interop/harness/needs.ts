@@ -31,6 +31,8 @@ export const NEEDS: Readonly<Record<string, readonly Installable[]>> = {
   'connect/debezium': ['postgresql', 'mariadb', 'kafka-connect', 'debezium', 'minio', 'python-files', 'python-schemas'],
   'connect/mongodb': ['kafka-connect', 'mongodb', 'mongo-kafka'],
   'connect/mysql': ['kafka-connect', 'mariadb', 'mysql', 'debezium-mysql'],
+  'connect/mysql-tables': ['mariadb', 'mysql'],
+  'connect/mysql-values': ['kafka-connect', 'mariadb', 'mysql', 'debezium-mysql'],
   'connect/opensearch': ['opensearch'],
   'connect/postgres': ['postgresql', 'mariadb', 'kafka-connect', 'debezium'],
   'connect/runtime': ['kafka-connect'],

@@ -1,13 +1,9 @@
-// Debezium's connector and Ottla's read each type of PostgreSQL in each handling mode, and use the other settings.
+// Debezium's connector and Ottla's read each type of a database in each handling mode, and use the other settings.
 import { setTimeout as pause } from 'node:timers/promises'
 import { isDeepStrictEqual } from 'node:util'
 import { Kafka } from '@ottla/client'
 import { until } from '../../harness/process.ts'
-import type { Postgres } from '../servers/postgres.ts'
 import { type ConnectWorker, createConnector, startWorker } from '../workers.ts'
-import { KNOWN_DIFFERENCES } from './postgres-differences.ts'
-import * as settings from './postgres-settings.ts'
-import * as values from './postgres-values.ts'
 
 const LIMIT_MS = 150_000
 const KINDS = ['kafka', 'ottla'] as const
@@ -16,59 +12,47 @@ const JSON_CONVERTER = 'org.apache.kafka.connect.json.JsonConverter'
 type Settings = Readonly<Record<string, string>>
 type Fields = Record<string, unknown>
 
-const MODES: Readonly<Record<string, Settings>> = {
-  plain: {},
-  strings: {
-    'decimal.handling.mode': 'string',
-    'binary.handling.mode': 'hex',
-    'hstore.handling.mode': 'map',
-    'interval.handling.mode': 'string',
-    'time.precision.mode': 'isostring',
-    'include.unknown.datatypes': 'true',
-  },
-  connect: { 'decimal.handling.mode': 'double', 'binary.handling.mode': 'base64', 'time.precision.mode': 'connect' },
-  // In this mode, Debezium fails at a deleted row with a required timestamp.
-  nanos: {
-    'binary.handling.mode': 'base64-url-safe',
-    'time.precision.mode': 'nanoseconds',
-    'table.exclude.list': 'public.required',
-  },
-  micros: { 'time.precision.mode': 'microseconds', 'money.fraction.digits': '3' },
-  types: { 'time.precision.mode': 'adaptive_time_microseconds', 'column.propagate.source.type': '.*' },
-}
-
-interface Run {
+export interface Run {
   readonly name: string
   readonly settings: Settings
   /** The names of its topics, without the prefix. */
   readonly topics: readonly string[]
 }
 
-const RUNS: readonly Run[] = [
-  ...Object.entries(MODES).map(([name, mode]) => ({
-    name,
-    // This is Debezium's default. Ottla's stops the task for most values that a schema cannot hold.
-    settings: { ...mode, 'event.converting.failure.handling.mode': 'warn', 'schema.include.list': 'public' },
-    topics: values.TABLES.map((table) => `public.${table}`).filter((table) => table !== mode['table.exclude.list']),
-  })),
-  ...settings.RUNS,
-]
+export interface Comparison {
+  readonly sql: (text: string) => Promise<string>
+  readonly jars: string
+  readonly before: string
+  readonly changes: readonly string[]
+  /** The last record of each topic has this number in its key. */
+  readonly last: number
+  /** Counts the programs that follow the log. */
+  readonly followers: string
+  readonly runs: readonly Run[]
+  /** Each connector has another name and number. */
+  readonly settings: (name: string, number: number) => Settings
+  /** Patterns for the differences, by their reason. */
+  readonly known: Readonly<Record<string, readonly RegExp[]>>
+}
 
 /** Each difference must be a known one, and each known one must still be there. */
-export async function sameValues(postgres: Postgres, bootstrap: string, dir: string): Promise<void> {
-  await postgres.sql(values.BEFORE + settings.BEFORE)
+export async function sameValues(comparison: Comparison, bootstrap: string, dir: string): Promise<void> {
+  const { sql, runs, followers } = comparison
+  await sql(comparison.before)
   const workers = await Promise.all(
-    KINDS.map((kind) => startWorker(kind, `values-${kind}`, bootstrap, dir, {}, ['debezium-3.7.1'])),
+    KINDS.map((kind) => startWorker(kind, `values-${kind}`, bootstrap, dir, {}, [comparison.jars])),
   )
   try {
-    for (const run of RUNS) await Promise.all(KINDS.map((kind, at) => start(workers[at]!, kind, run, postgres)))
-    const followers = `SELECT count(*) FROM pg_stat_replication WHERE state IN ('streaming', 'catchup')`
+    for (const run of runs) await Promise.all(KINDS.map((kind, at) => start(workers[at]!, kind, run, comparison)))
     await whileRunning(workers, 'all connectors follow the log', async () => {
-      return (await postgres.sql(followers)) === String(RUNS.length * KINDS.length)
+      return (await sql(followers)) === String(runs.length * KINDS.length)
     })
-    for (const change of [values.CHANGES, ...settings.CHANGES]) await postgres.sql(change)
-    const topics = await recordsOf(bootstrap, workers)
-    judge(RUNS.flatMap((run) => run.topics.flatMap((topic) => differencesIn(run.name, topic, topics))))
+    for (const change of comparison.changes) await sql(change)
+    const topics = await recordsOf(comparison, bootstrap, workers)
+    judge(
+      runs.flatMap((run) => run.topics.flatMap((topic) => differencesIn(run.name, topic, topics))),
+      comparison,
+    )
   } finally {
     await Promise.all(workers.map((worker) => worker.kill()))
   }
@@ -85,18 +69,17 @@ async function whileRunning(
     for (const worker of workers) {
       const [, all] = await worker.ask('GET', '/connectors?expand=status')
       const failed = Object.values(all as Fields).find((one) => JSON.stringify(one).includes('"FAILED"'))
-      if (failed !== undefined) throw new Error(JSON.stringify(failed).replaceAll(/\\n\\tat [^\\]*/g, ''))
+      if (failed !== undefined)
+        throw new Error(JSON.stringify(failed).replaceAll(/((?:\\n\\tat [^\\]*){3})(?:\\n\\tat [^\\]*)+/g, '$1'))
     }
     return (await isDone()) ? true : undefined
   })
 }
 
-function start(worker: ConnectWorker, kind: string, run: Run, postgres: Postgres): Promise<void> {
+function start(worker: ConnectWorker, kind: string, run: Run, { runs, settings }: Comparison): Promise<void> {
   return createConnector(worker, run.name, {
-    ...postgres.changes,
+    ...settings(`${kind}_${run.name}`, runs.indexOf(run) * 2 + Number(kind === 'ottla')),
     ...run.settings,
-    'slot.name': `${kind}_${run.name}`,
-    'publication.name': `${kind}_${run.name}`,
     'topic.prefix': `${kind}-${run.name}`,
     'key.converter': JSON_CONVERTER,
     'value.converter': JSON_CONVERTER,
@@ -112,10 +95,13 @@ interface Message {
 
 type Pair = readonly [key: unknown, value: Message | null]
 
-/** The last record of each topic has the number `LAST` in its key. */
-async function recordsOf(bootstrap: string, workers: readonly ConnectWorker[]): Promise<Map<string, Pair[]>> {
+async function recordsOf(
+  { runs, last }: Comparison,
+  bootstrap: string,
+  workers: readonly ConnectWorker[],
+): Promise<Map<string, Pair[]>> {
   const names = KINDS.flatMap((kind) =>
-    RUNS.flatMap((run) => run.topics.map((topic) => `${kind}-${run.name}.${topic}`)),
+    runs.flatMap((run) => run.topics.map((topic) => `${kind}-${run.name}.${topic}`)),
   )
   const [found, open] = [new Map(names.map((name) => [name, [] as Pair[]])), new Set(names)]
   await using kafka = new Kafka({ brokers: [bootstrap], logger: 'error' })
@@ -128,7 +114,7 @@ async function recordsOf(bootstrap: string, workers: readonly ConnectWorker[]): 
     for await (const { topic, key, value } of consumer) {
       const pair = [parsed(key), parsed(value) as Message | null] as const
       if (open.has(topic)) found.get(topic)!.push(pair)
-      if (JSON.stringify((pair[0] as Message | null)?.payload ?? '').includes(String(values.LAST))) open.delete(topic)
+      if (JSON.stringify((pair[0] as Message | null)?.payload ?? '').includes(String(last))) open.delete(topic)
       if (open.size === 0) return
     }
   }
@@ -178,8 +164,8 @@ function partsOf([key, value]: Pair): Fields {
   }
 }
 
-function judge(differences: readonly string[]): void {
-  const known = Object.values(KNOWN_DIFFERENCES).flat()
+function judge(differences: readonly string[], comparison: Comparison): void {
+  const known = Object.values(comparison.known).flat()
   const unknown = differences.filter((line) => !known.some((pattern) => pattern.test(line)))
   const gone = known.filter((pattern) => !differences.some((line) => pattern.test(line)))
   const problems = [...unknown.slice(0, 50), ...gone.map((pattern) => `no difference matches ${pattern}`)]

@@ -6,6 +6,7 @@ import { fileSink, fileSource } from './file.ts'
 import { generated } from './generated.ts'
 import { httpSink } from './http-sink.ts'
 import { httpSource } from './http-source.ts'
+import { debeziumJdbcSink } from './jdbc/debezium-sink.ts'
 import { jdbcSink } from './jdbc/sink.ts'
 import { jdbcSource } from './jdbc/source.ts'
 import { mongoSink } from './mongodb/sink.ts'
@@ -25,6 +26,8 @@ export const connectors: readonly Connector[] = [
   httpSink,
   httpSource,
   jdbcSink,
+  // The short name JdbcSink means the first of the two.
+  debeziumJdbcSink,
   jdbcSource,
   mariaDbChanges,
   mySqlChanges,

@@ -60,6 +60,7 @@ export function planForChanges({ kind, name: database, connection }: Place, tabl
         'connector.class': 'io.debezium.connector.mysql.MySqlConnector',
         // Each client of the log needs a number of its own. Servers have small ones.
         'database.server.id': String(1_000_000 + (crc32(name) % 1_000_000_000)),
+        'include.schema.changes': 'false',
       }
   const afterwards = `The database keeps its log for this connector. After you delete it, run: SELECT pg_drop_replication_slot('${slot}')`
   const password = connection['connection.password']

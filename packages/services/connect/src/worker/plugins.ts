@@ -24,7 +24,7 @@ export class Plugins {
   connector(name: string): Connector {
     const found = this.find(name)
     if (found !== null) return found
-    const known = this.connectors.map((one) => shortName(one.class)).sort()
+    const known = [...new Set(this.connectors.map((one) => shortName(one.class)))].sort()
     throw new ConfigError(
       `Failed to find any class that implements Connector and which name matches ${name}, available connectors are: ${known.join(', ')}`,
     )

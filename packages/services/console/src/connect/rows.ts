@@ -50,6 +50,8 @@ function wordOf({ connector, tasks }: ConnectorStatus): ConnectorStatusWord {
 
 /** `io.confluent.connect.jdbc.JdbcSourceConnector` is `JdbcSource`. */
 export function shortName(type: string): string {
+  // Its class has the same name as that of Confluent's sink.
+  if (type === 'io.debezium.connector.jdbc.JdbcSinkConnector') return 'DebeziumJdbcSink'
   return type.slice(type.lastIndexOf('.') + 1).replace(/Connector$/, '')
 }
 

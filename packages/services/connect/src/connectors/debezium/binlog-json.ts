@@ -35,7 +35,7 @@ function textOf(type: number, bytes: Buffer, opaque: Opaque): string {
     case UINT64:
       return String(bytes.readBigUInt64LE())
     case DOUBLE:
-      return String(bytes.readDoubleLE()).replace(/^-?\d+$/, '$&.0')
+      return Object.is(bytes.readDoubleLE(), -0) ? '-0.0' : String(bytes.readDoubleLE()).replace(/^-?\d+$/, '$&.0')
     case STRING:
       return JSON.stringify(sized(bytes).toString())
     case OPAQUE: {

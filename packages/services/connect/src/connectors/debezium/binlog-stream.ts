@@ -1,14 +1,16 @@
 /** Follows the binary log of MySQL or MariaDB. */
 import type { Socket } from 'node:net'
-import type { Connection } from 'mysql2'
 import { RetriableError } from '../../errors.ts'
+import type { MySql } from '../jdbc/mysql.ts'
 import { type BinlogEvent, BinlogReader } from './binlog.ts'
+import type { Name } from './chosen-tables.ts'
 import { Gtids } from './gtids.ts'
 import { type Flow, Inbox } from './inbox.ts'
 
 const BINLOG_DUMP = 0x12
 const BINLOG_DUMP_GTID = 0x1e
-const THROUGH_GTID = 4
+/** The flags of a request. MariaDB sends the statements of rows only with the second one. */
+const [UNTIL_END, WITH_CAUSES, THROUGH_GTID] = [1, 2, 4]
 const END = 0xfe
 
 export interface BinlogPosition {
@@ -34,21 +36,53 @@ interface Packet {
   asError(encoding: string): Error
 }
 
-export class BinlogStream {
+export interface BinlogRequest {
+  readonly start: BinlogPosition
+  /** The server must not know another client with this number. With 0, the events end where the log ends now. */
+  readonly server: number
+  readonly isRead: (name: Name) => boolean
+  readonly wantsCauses: boolean
+}
+
+/** Uses up the connection of `database`. Batches may be empty. */
+export async function* binlogEvents(
+  database: MySql,
+  request: BinlogRequest,
+  signal: AbortSignal,
+): AsyncIterable<readonly BinlogEvent[]> {
+  try {
+    // The server sends checksums and the numbers of transactions only to clients that know them.
+    await database.query(
+      'SET @master_binlog_checksum = @@global.binlog_checksum, @source_binlog_checksum = @@global.binlog_checksum, @mariadb_slave_capability = 4',
+    )
+    const [row] = await database.query('SELECT @master_binlog_checksum AS checksum')
+    yield* new BinlogStream(request, row!['checksum'] !== 'NONE').events(database, signal)
+  } catch (error) {
+    if (error !== AT_END) throw error
+  } finally {
+    await database.close()
+  }
+}
+
+const AT_END = new Error('the log has no more events')
+
+class BinlogStream {
   readonly #inbox = new Inbox<BinlogEvent>()
   readonly #reader: BinlogReader
   readonly #start: BinlogPosition
   readonly #server: number
+  readonly #flags: number
   #isSent = false
 
-  /** The server must not know another client with the number `server`. */
-  constructor(start: BinlogPosition, server: number, hasChecksums: boolean) {
+  constructor({ start, server, isRead, wantsCauses }: BinlogRequest, hasChecksums: boolean) {
+    this.#flags = (server === 0 ? UNTIL_END : 0) | (wantsCauses ? WITH_CAUSES : 0)
     this.#start = start
-    this.#reader = new BinlogReader(hasChecksums)
+    this.#reader = new BinlogReader(hasChecksums, isRead)
     this.#server = server
   }
 
-  async *events(connection: Connection, signal: AbortSignal): AsyncIterable<readonly BinlogEvent[]> {
+  async *events(database: MySql, signal: AbortSignal): AsyncIterable<readonly BinlogEvent[]> {
+    const connection = await database.connected()
     const wire = connection as unknown as Wire
     connection.on('error', (error: Error) => this.#inbox.fail(new RetriableError(error.message, { cause: error })))
     connection.on('end', () => this.#inbox.fail(new RetriableError('the database has closed the connection')))
@@ -76,7 +110,7 @@ export class BinlogStream {
       return true
     }
     if (packet.buffer[packet.offset] === END) {
-      this.#inbox.fail(new RetriableError('the database has ended its log'))
+      this.#inbox.fail(this.#server === 0 ? AT_END : new RetriableError('the database has ended its log'))
       return true
     }
     try {
@@ -104,6 +138,7 @@ export class BinlogStream {
     const head = Buffer.alloc(15)
     head.writeUInt8(BINLOG_DUMP, 4)
     head.writeUInt32LE(this.#start.position, 5)
+    head.writeUInt16LE(this.#flags, 9)
     head.writeUInt32LE(this.#server, 11)
     return Buffer.concat([head, Buffer.from(this.#start.file)])
   }
@@ -113,7 +148,7 @@ export class BinlogStream {
     const { bytes } = new Gtids(this.#start.gtids)
     const head = Buffer.alloc(27)
     head.writeUInt8(BINLOG_DUMP_GTID, 4)
-    head.writeUInt16LE(THROUGH_GTID, 5)
+    head.writeUInt16LE(THROUGH_GTID | this.#flags, 5)
     head.writeUInt32LE(this.#server, 7)
     head.writeUInt32LE(4, 15)
     head.writeUInt32LE(bytes.length, 23)

@@ -12,7 +12,7 @@ export interface ColumnFormat {
   readonly meta: number
 }
 
-const Type = {
+export const Type = {
   tiny: 1,
   short: 2,
   long: 3,
@@ -30,6 +30,9 @@ const Type = {
   timestamp2: 17,
   dateTime2: 18,
   time2: 19,
+  compressedBlob: 140,
+  compressedVarchar: 141,
+  vector: 242,
   json: 245,
   decimal: 246,
   enum: 247,
@@ -48,6 +51,9 @@ const META_SIZES: Readonly<Record<number, number>> = {
   [Type.timestamp2]: 1,
   [Type.dateTime2]: 1,
   [Type.time2]: 1,
+  [Type.compressedBlob]: 1,
+  [Type.compressedVarchar]: 2,
+  [Type.vector]: 1,
   [Type.json]: 1,
   [Type.decimal]: 2,
   [Type.blob]: 1,
@@ -78,11 +84,13 @@ export function readValue({ type, meta }: ColumnFormat, from: BinlogCursor): str
     case Type.longLong:
       return String(from.bytes(8).readBigUInt64LE())
     case Type.float:
-      return String(shortest(from.bytes(4).readFloatLE()))
+      return String(from.bytes(4).readFloatLE())
     case Type.double:
       return String(from.bytes(8).readDoubleLE())
-    case Type.year:
-      return String(from.uint(1) + 1900)
+    case Type.year: {
+      const year = from.uint(1)
+      return year === 0 ? '0000' : String(year + 1900)
+    }
     case Type.date: {
       const bits = from.uint(3)
       return dateText(bits >> 9, (bits >> 5) & 15, bits & 31)
@@ -92,7 +100,8 @@ export function readValue({ type, meta }: ColumnFormat, from: BinlogCursor): str
     case Type.dateTime2:
       return dateTime(meta, from)
     case Type.timestamp2: {
-      const second = new Date(from.uintBE(4) * 1000).toISOString().slice(0, 19).replace('T', ' ')
+      const ms = from.uintBE(4) * 1000
+      const second = ms === 0 ? '0000-00-00 00:00:00' : new Date(ms).toISOString().slice(0, 19).replace('T', ' ')
       return second + fraction(meta, from)
     }
     case Type.decimal:
@@ -108,12 +117,15 @@ export function readValue({ type, meta }: ColumnFormat, from: BinlogCursor): str
     case Type.string:
       return from.bytes(from.uint(meta > 255 ? 2 : 1)).toString('latin1')
     case Type.blob:
+    case Type.vector:
     case Type.geometry:
       return from.bytes(from.uint(meta)).toString('latin1')
     case Type.json:
       return Buffer.from(binaryJsonText(from.bytes(from.uint(meta)), opaque)).toString('latin1')
     default:
-      throw new DataError(`the binary log has a column of the type ${type}, which this connector cannot read`)
+      throw new DataError(
+        `the binary log has a column of the type ${type}, which this connector cannot read: a compressed column, or a time in the format of MySQL 5.5`,
+      )
   }
 }
 
@@ -184,13 +196,4 @@ function decimal(precision: number, scale: number, from: BinlogCursor): string {
   const all = digits.join('')
   const text = `${all.slice(0, whole).replace(/^0+(?=\d)/, '') || '0'}${scale === 0 ? '' : `.${all.slice(whole)}`}`
   return isNegative ? `-${text}` : text
-}
-
-/** The shortest number that gives the same float. */
-function shortest(float: number): number {
-  for (let digits = 6; digits < 9; digits++) {
-    const short = Number(float.toPrecision(digits))
-    if (Math.fround(short) === float) return short
-  }
-  return float
 }

@@ -4,6 +4,7 @@ import { inflateSync } from 'node:zlib'
 import { ConfigError } from '../../errors.ts'
 import { BinlogCursor } from './binlog-cursor.ts'
 import { type ColumnFormat, readFormats, readValue } from './binlog-values.ts'
+import type { Name } from './chosen-tables.ts'
 import type { TextRow } from './envelope.ts'
 import { NO_TAGS } from './gtids.ts'
 
@@ -13,6 +14,21 @@ export interface TableMap {
   readonly schema: string
   readonly table: string
   readonly formats: readonly ColumnFormat[]
+  /** A bit for each column that allows NULL, and then what `binlog_row_metadata` asks for. */
+  readonly metadata: Buffer
+}
+
+export interface QueryEvent {
+  readonly kind: 'statement'
+  readonly thread: number
+  readonly database: string
+  /** In the character set of the client. */
+  readonly sql: Buffer
+  /** The bits of `sql_mode`. */
+  readonly mode: number
+  /** The ids of the collations of the session. */
+  readonly collations: { readonly client: number; readonly server: number } | null
+  readonly hasFailed: boolean
 }
 
 export interface RowsEvent {
@@ -28,6 +44,9 @@ export type BinlogBody =
   | { readonly kind: 'begin'; readonly gtid: string | null; readonly micros?: bigint }
   /** In MySQL, the statement BEGIN follows. */
   | { readonly kind: 'thread'; readonly thread: number }
+  /** The statement that has caused the next rows. */
+  | { readonly kind: 'cause'; readonly sql: string }
+  | QueryEvent
   | TableMap
   | RowsEvent
 
@@ -73,10 +92,14 @@ const CHECKSUM_SIZE = 4
 const FORMAT = 15
 
 export class BinlogReader {
-  readonly #formats = new Map<number, readonly ColumnFormat[]>()
+  /** null: the rows are not needed. */
+  readonly #formats = new Map<number, readonly ColumnFormat[] | null>()
+  readonly #isRead: (name: Name) => boolean
   #hasChecksums: boolean
 
-  constructor(hasChecksums: boolean) {
+  /** The events of other tables than those of `isRead` have no rows, so these tables may have any type. */
+  constructor(hasChecksums: boolean, isRead: (name: Name) => boolean = () => true) {
+    this.#isRead = isRead
     this.#hasChecksums = hasChecksums
   }
 
@@ -96,10 +119,13 @@ export class BinlogReader {
     if (compressed !== undefined) return this.#rows(compressed, from, 'compressed')
     if (type in UNREADABLE) throw new ConfigError(UNREADABLE[type])
     switch (type) {
-      case 2: {
-        const thread = from.uint(4)
-        return from.rest().subarray(-6).toString() === '\0BEGIN' ? { kind: 'thread', thread } : null
-      }
+      case 2:
+      case 165:
+        return query(from, type === 165)
+      case 29:
+      case 160:
+        from.skip(type === 29 ? 1 : 0)
+        return { kind: 'cause', sql: from.rest().toString() }
       case 33:
         return mySqlGtid(from)
       case 34:
@@ -124,8 +150,8 @@ export class BinlogReader {
     const [schema, table] = [from.name(), from.name()]
     const types = from.bytes(from.length())
     const formats = readFormats(types, new BinlogCursor(from.bytes(from.length())))
-    this.#formats.set(id, formats)
-    return { kind: 'table', id, schema, table, formats }
+    this.#formats.set(id, this.#isRead([schema, table]) ? formats : null)
+    return { kind: 'table', id, schema, table, formats, metadata: Buffer.from(from.rest()) }
   }
 
   #rows(kind: RowsEvent['kind'], from: BinlogCursor, form: 'plain' | 'extra' | 'compressed'): RowsEvent {
@@ -134,6 +160,7 @@ export class BinlogReader {
     if (form === 'extra') from.skip(from.uint(2) - 2)
     const formats = this.#formats.get(table)
     if (formats === undefined) throw new Error('the binary log has a change of an unknown table')
+    if (formats === null) return { kind, table, changes: [] }
     const mask = Math.ceil(from.length() / 8)
     const present = from.bytes(mask)
     const presentAfter = kind === 'update' ? from.bytes(mask) : present
@@ -146,6 +173,31 @@ export class BinlogReader {
     }
     return { kind, table, changes }
   }
+}
+
+/** The sizes of the variables of a session that come before its collations. */
+const STATUS_SIZES: Readonly<Record<number, number>> = { 0: 4, 3: 4 }
+const [SQL_MODE, COLLATIONS, CATALOG] = [1, 4, 6]
+
+function query(from: BinlogCursor, isCompressed: boolean): BinlogBody {
+  const [thread, , nameSize, error] = [from.uint(4), from.uint(4), from.uint(1), from.uint(2)]
+  const status = new BinlogCursor(from.bytes(from.uint(2)))
+  const database = from.bytes(nameSize).toString()
+  from.skip(1)
+  const sql = isCompressed ? decompressed(from) : Buffer.from(from.rest())
+  if (sql.length === 5 && sql.toString() === 'BEGIN') return { kind: 'thread', thread }
+  let mode = 0
+  let collations: QueryEvent['collations'] = null
+  while (!status.isAtEnd && collations === null) {
+    const code = status.uint(1)
+    if (code === SQL_MODE) mode = status.bytes(8).readUInt32LE()
+    else if (code === CATALOG) status.skip(status.uint(1))
+    else if (code === COLLATIONS) {
+      const [client, , server] = [status.uint(2), status.uint(2), status.uint(2)]
+      collations = { client, server }
+    } else status.skip(STATUS_SIZES[code] ?? Number.POSITIVE_INFINITY)
+  }
+  return { kind: 'statement', thread, database, sql, mode, collations, hasFailed: error !== 0 }
 }
 
 function mySqlGtid(from: BinlogCursor): BinlogBody {

@@ -39,6 +39,10 @@ export class ChosenTables {
     return isSignalTable(this.#context.config, name) || (this.#hasOwner(name[0]) && this.#hasTable(name.join('.')))
   }
 
+  hasOwner(owner: string): boolean {
+    return this.#hasOwner(owner)
+  }
+
   /** For a fact about a table, which the connector may describe many times. */
   warnOnce(message: string, fields: Fields): void {
     const warning = JSON.stringify([message, fields])

@@ -1,63 +1,143 @@
 import { expect, it } from 'vitest'
+import type { Props } from '../../config/read.ts'
 import type { SourceProgress, SourceRecord } from '../../connector.ts'
 import type { Fields } from '../../data/values.ts'
 import type { BinlogBody, BinlogEvent } from './binlog.ts'
-import { goodsOf } from './capture.test-support.ts'
+import { Type } from './binlog-values.ts'
+import { contextOf } from './capture.test-support.ts'
+import { ChosenTables } from './chosen-tables.ts'
+import { SchemaHistory } from './ddl/history.ts'
 import { Gtids } from './gtids.ts'
-import type { MySqlConfig } from './mysql-config.ts'
+import { mySqlConfig } from './mysql-config.ts'
 import { MySqlLog } from './mysql-log.ts'
 import { mySqlPositionOf } from './mysql-position.ts'
-import { type MySqlTables, sourceSchemaOf } from './mysql-tables.ts'
+import { sourceSchemaOf } from './mysql-source.ts'
+import { MySqlTables } from './mysql-tables.ts'
 
-const tables = {
-  table: async () => ({
-    database: 'shop',
-    table: 'goods',
-    captured: goodsOf(sourceSchemaOf('mariadb')),
-  }),
-} as unknown as MySqlTables
+const server = {
+  isMariaDb: true,
+  ignoresCase: false,
+  findsGtids: false,
+  showsEnd: '',
+  charsets: new Map([[8, 'latin1']]),
+}
+const FIRST = new SchemaHistory(server)
+FIRST.apply({ sql: 'CREATE TABLE goods (id varchar(9) PRIMARY KEY) CHARSET latin1', database: 'shop', mode: 0 })
+const START = { file: 'log.1', pos: 10, gtids: '0-1-4', ottla_schema_history: `log.1:10:${FIRST.text}` }
 
 const event = (position: number, body: BinlogBody | null): BinlogEvent => ({ second: 1, server: 1, position, body })
 const insert = (position: number, ...ids: string[]): BinlogEvent =>
   event(position, { kind: 'insert', table: 1, changes: ids.map((id) => ({ before: null, after: [id] })) })
 
+const mapped = (position: number, types: readonly number[] = [Type.varchar], metadata = '00'): BinlogEvent => {
+  const formats = types.map((type) => ({ type, meta: 9 }))
+  return event(position, {
+    kind: 'table',
+    id: 1,
+    schema: 'shop',
+    table: 'goods',
+    formats,
+    metadata: Buffer.from(metadata, 'hex'),
+  })
+}
+const begin = (position: number): BinlogEvent => event(position, { kind: 'begin', gtid: null })
+const statement = (position: number, sql: string): BinlogEvent =>
+  event(position, {
+    kind: 'statement',
+    thread: 1,
+    database: 'shop',
+    sql: Buffer.from(sql),
+    mode: 0,
+    collations: null,
+    hasFailed: false,
+  })
+const row = (position: number, ...after: string[]): BinlogEvent =>
+  event(position, { kind: 'insert', table: 1, changes: [{ before: null, after }] })
+
 const LOG: readonly BinlogEvent[] = [
   event(10, { kind: 'begin', gtid: '0-1-5' }),
-  event(20, { kind: 'table', id: 1, schema: 'shop', table: 'goods', formats: [] }),
+  mapped(20),
   insert(30, 'a', 'b'),
   insert(40, 'c'),
   event(50, { kind: 'begin', gtid: '0-1-6' }),
+  mapped(55),
   insert(60, 'd'),
   event(70, { kind: 'rotate', file: 'log.2' }),
   event(4, null),
   event(10, { kind: 'begin', gtid: '0-1-7' }),
+  mapped(15),
   insert(20, 'e'),
 ]
 
-/** Reads as the server sends it: from the transaction of the offset on. */
-async function read(offset: Fields): Promise<(SourceRecord | SourceProgress)[]> {
+type Sent = SourceRecord | SourceProgress
+
+/** Reads as the server sends it: from the transaction of the offset on. The server can tell no definition. */
+async function read(offset: Fields, events = LOG, settings: Props = {}): Promise<Sent[]> {
   const start = mySqlPositionOf(offset)!
-  const log = new MySqlLog({ 'topic.prefix': 'shop' } as MySqlConfig, tables, start)
-  const found: (SourceRecord | SourceProgress)[] = []
-  const isAfter = LOG.findIndex(({ position }) => position === start.position)
-  await log.records(LOG[1]!)
-  for (const one of LOG.slice(isAfter)) found.push(...(await log.records(one)))
+  const context = contextOf(mySqlConfig, { 'include.schema.changes': 'false', ...settings })
+  const chosen = new ChosenTables(context, sourceSchemaOf('mariadb'), [], [])
+  const catalog = { server, isChosen: () => true, complete: async () => {} }
+  const log = new MySqlLog(
+    context.config,
+    new MySqlTables(context.config, 'mariadb', chosen, catalog, start.history),
+    start,
+  )
+  const found: Sent[] = []
+  for (const one of events.slice(events.findIndex(({ position }) => position === start.position))) {
+    found.push(...(await log.records(one)))
+  }
   return found
 }
 
+const rowsOf = (all: readonly Sent[]): unknown[] =>
+  all.flatMap((one) => ('topic' in one ? [(one.value as Fields)['after']] : []))
+
+it('reads each row with the columns of its time, also after a restart at any offset', async () => {
+  const events = [
+    [begin(10), statement(11, `ALTER TABLE goods ADD state enum('open', 'paid') FIRST`)],
+    [begin(20), mapped(21, [Type.enum, Type.varchar]), row(22, '2', 'a')],
+    [begin(30), statement(31, `ALTER TABLE goods CHANGE state id enum('draft', 'open'), CHANGE id state varchar(9)`)],
+    [begin(40), mapped(41, [Type.enum, Type.varchar]), row(42, '2', 'b')],
+    [begin(50), statement(51, 'DROP TABLE goods')],
+  ].flat()
+  const all = await read(START, events)
+  expect(rowsOf(all)).toEqual([
+    { state: 'paid', id: 'a' },
+    { id: 'open', state: 'b' },
+  ])
+  for (const [at, { offset }] of all.entries())
+    expect(rowsOf(await read(offset, events))).toEqual(rowsOf(all.slice(at + 1)))
+})
+
+it('does not guess if the log has other columns than the history, or if the offset was moved', async () => {
+  const events = [begin(10), mapped(11, [Type.long]), row(12, '1'), begin(20), mapped(21), row(22, 'a')]
+  await expect(read(START, events)).rejects.toThrow('has other columns for shop.goods than the schema history')
+  await expect(read({ ...START, pos: 20 }, events)).rejects.toThrow(
+    'the columns that shop.goods had at log.1:20 are unknown',
+  )
+  expect(rowsOf(await read(START, events, { 'inconsistent.schema.handling.mode': 'warn' }))).toEqual([{ id: 'a' }])
+})
+
+it('takes the columns from the log if the server writes them', async () => {
+  // Unsigned, the names n and e, the labels x and y, their collation, and the key.
+  const metadata = ['00', '010180', '0404016e0165', '06050201780179', '0a0108', '080100'].join('')
+  const all = await read(START, [begin(10), mapped(11, [Type.tiny, Type.enum], metadata), row(12, '200', '2')])
+  expect(all).toMatchObject([{ key: { n: 200 }, value: { after: { n: 200, e: 'y' } } }])
+})
+
 it('goes on after each stored offset without a loss or a double', async () => {
-  const all = await read({ file: 'log.1', pos: 10, gtids: '0-1-4' })
+  const all = await read(START)
   const ids = (records: readonly (SourceRecord | SourceProgress)[]): unknown[] =>
     records.map((one) => ('topic' in one ? (one.key as Fields)['id'] : 'next file'))
   expect(ids(all)).toEqual(['a', 'b', 'c', 'd', 'next file', 'e'])
   for (const [at, { offset }] of all.slice(0, 5).entries()) {
     expect(ids(await read(offset))).toEqual(ids(all.slice(at + 1)))
   }
-  expect(all.map(({ offset }) => offset).slice(2)).toEqual([
+  expect(all.map(({ offset }) => offset).slice(2)).toMatchObject([
     { ts_sec: 1, file: 'log.1', pos: 10, gtids: '0-1-4', event: 3, row: 1 },
-    { ts_sec: 1, file: 'log.1', pos: 50, gtids: '0-1-5', event: 1, row: 1 },
+    { ts_sec: 1, file: 'log.1', pos: 50, gtids: '0-1-5', event: 2, row: 1 },
     { ts_sec: 1, file: 'log.2', pos: 4, gtids: '0-1-6' },
-    { ts_sec: 1, file: 'log.2', pos: 10, gtids: '0-1-6', event: 1, row: 1 },
+    { ts_sec: 1, file: 'log.2', pos: 10, gtids: '0-1-6', event: 2, row: 1 },
   ])
 })
 

@@ -1,50 +1,14 @@
 /** Turns the events of the binary log into records. */
-import type { SourceProgress, SourceRecord } from '../../connector.ts'
 import type { Fields } from '../../data/values.ts'
-import type { BinlogEvent, RowsEvent } from './binlog.ts'
-import { times } from './envelope.ts'
+import type { BinlogEvent, QueryEvent, RowsEvent } from './binlog.ts'
+import { SEQUENCE } from './ddl/history.ts'
+import type { CapturedTable, Logged, Place } from './envelope.ts'
 import { Gtids } from './gtids.ts'
+import { statementOf } from './mysql-catalog.ts'
 import type { MySqlConfig } from './mysql-config.ts'
 import { type MySqlPosition, mySqlOffsetOf } from './mysql-position.ts'
-import type { MySqlTable, MySqlTables } from './mysql-tables.ts'
-
-export const MYSQL_VERSION = '1.0.0'
-
-export interface MySqlOrigin {
-  readonly snapshot: string
-  /** In microseconds since 1970. */
-  readonly micros: bigint
-  readonly server: number
-  readonly thread: number | null
-  readonly gtid: string | null
-  readonly file: string
-  readonly position: number
-  readonly row: number
-}
-
-export function mySqlSource(
-  config: MySqlConfig,
-  { connector, database, table }: MySqlTable,
-  origin: MySqlOrigin,
-): Fields {
-  return {
-    version: MYSQL_VERSION,
-    connector,
-    name: config['topic.prefix'],
-    ...times(origin.micros),
-    snapshot: origin.snapshot,
-    db: database,
-    sequence: null,
-    table,
-    server_id: origin.server,
-    gtid: origin.gtid,
-    file: origin.file,
-    pos: origin.position,
-    row: origin.row,
-    thread: origin.thread,
-    query: null,
-  }
-}
+import type { MySqlOrigin } from './mysql-source.ts'
+import type { MySqlTables } from './mysql-tables.ts'
 
 /** Each file begins with four bytes that say what it is. The server refuses to begin before them. */
 const FIRST_POSITION = 4
@@ -54,26 +18,26 @@ const OPERATIONS = { insert: 'c', update: 'u', delete: 'd' } as const
 export class MySqlLog {
   readonly #config: MySqlConfig
   readonly #tables: MySqlTables
-  /** null: the connector does not read this table. */
-  readonly #known = new Map<number, MySqlTable | null>()
+  readonly #source: Fields
+  /** By the ids of the current transaction. null: the connector does not read this table. */
+  readonly #known = new Map<number, CapturedTable | null>()
   /** The transactions before the current one. */
   readonly #gtids: Gtids
   #gtid: string | null = null
   #micros: bigint | null = null
   #thread: number | null = null
+  #query: string | null = null
   /** The number of the event in its transaction. */
   #event = 0
   #position: MySqlPosition
 
+  /** The history of `tables` must be that of `start`. */
   constructor(config: MySqlConfig, tables: MySqlTables, start: MySqlPosition) {
     this.#config = config
     this.#tables = tables
+    this.#source = { server: config['topic.prefix'] }
     this.#position = start
     this.#gtids = new Gtids(start.gtids)
-  }
-
-  get #source(): Fields {
-    return { server: this.#config['topic.prefix'] }
   }
 
   /** Where a new connection must go on. */
@@ -81,9 +45,10 @@ export class MySqlLog {
     return this.#position
   }
 
-  async records(event: BinlogEvent): Promise<readonly (SourceRecord | SourceProgress)[]> {
+  async records(event: BinlogEvent): Promise<readonly Logged[]> {
     const { body, position, second } = event
-    this.#event++
+    // MariaDB sends the statement of rows only on request, so it must not change the numbers of the other events.
+    if (body?.kind !== 'cause' || !this.#tables.catalog.server.isMariaDb) this.#event++
     switch (body?.kind) {
       case undefined:
         return []
@@ -92,21 +57,24 @@ export class MySqlLog {
         this.#end()
         this.#moveTo(body.file, FIRST_POSITION)
         // The server may remove the earlier file before one of the chosen tables changes.
-        return [{ source: this.#source, offset: mySqlOffsetOf(this.#position, second) }]
+        return [this.#place(second)]
       case 'begin':
         this.#begin(position, body.gtid)
         this.#micros = body.micros ?? null
-        return []
+        return this.#config['heartbeat.interval.ms'] > 0 ? [this.#place(second)] : []
       case 'thread':
         this.#thread = body.thread
         // Debezium counts the events from here.
         this.#event = 0
         return []
-      case 'table': {
-        const name = { database: body.schema, table: body.table }
-        if (!this.#known.has(body.id)) this.#known.set(body.id, await this.#tables.table(name, body.formats.length))
+      case 'cause':
+        if (this.#config['include.query']) this.#query = body.sql
         return []
-      }
+      case 'statement':
+        return this.#statement(event, body)
+      case 'table':
+        this.#known.set(body.id, await this.#tables.mapped(body, this.#position))
+        return []
       case 'insert':
       case 'update':
       case 'delete':
@@ -127,30 +95,59 @@ export class MySqlLog {
   #end(): void {
     if (this.#gtid !== null) this.#gtids.add(this.#gtid)
     this.#gtid = null
+    this.#query = null
+    this.#known.clear()
   }
 
+  /** A restart reads the whole transaction again, so its offsets have the history from before its statements. */
   #moveTo(file: string, position: number): void {
-    this.#position = { file, position, gtids: this.#gtids.text, event: 0, row: 0 }
+    this.#position = { file, position, gtids: this.#gtids.text, event: 0, row: 0, history: this.#tables.history.text }
   }
 
-  #changed(
+  #place(second: number): Place {
+    return { source: this.#source, offset: mySqlOffsetOf(this.#position, second) }
+  }
+
+  /** Calls `records` for each part of the event that was not sent before a restart. */
+  #unsent<T>(
     { second, server, position }: BinlogEvent,
-    { kind, table: id, changes }: RowsEvent,
-  ): readonly SourceRecord[] {
-    const table = this.#known.get(id)
-    if (table === undefined) throw new Error('the binary log has a change of an unknown table')
-    if (table === null || this.#event < this.#position.event) return []
+    parts: readonly T[],
+    records: (part: T, origin: MySqlOrigin, place: Place) => readonly Logged[],
+  ): readonly Logged[] {
+    if (this.#event < this.#position.event) return []
     const sent = this.#event === this.#position.event ? this.#position.row : 0
     const micros = this.#micros ?? BigInt(second) * 1_000_000n
-    const common = { snapshot: 'false', micros, server, thread: this.#thread, gtid: this.#gtid, position }
-    return changes.slice(sent).flatMap(({ before, after }, at) => {
+    const common = { snapshot: 'false', micros, server, thread: this.#thread, gtid: this.#gtid, query: this.#query }
+    return parts.slice(sent).flatMap((part, at) => {
       const row = sent + at
       this.#position = { ...this.#position, event: this.#event, row: row + 1 }
-      const source = mySqlSource(this.#config, table, { ...common, file: this.#position.file, row })
-      return table.captured.records(
-        { op: OPERATIONS[kind], before, after, source },
-        { source: this.#source, offset: mySqlOffsetOf(this.#position, second) },
-      )
+      return records(part, { ...common, file: this.#position.file, position, row }, this.#place(second))
+    })
+  }
+
+  #changed(event: BinlogEvent, { kind, table: id, changes }: RowsEvent): readonly Logged[] {
+    const table = this.#known.get(id)
+    if (table === undefined) throw new Error('the binary log has a change of an unknown table')
+    if (table === null) return []
+    return this.#unsent(event, changes, ({ before, after }, origin, place) => {
+      const source = this.#tables.source(table.layout.name, origin)
+      return table.logged({ op: OPERATIONS[kind], before, after, source }, place)
+    })
+  }
+
+  #statement(event: BinlogEvent, body: QueryEvent): readonly Logged[] {
+    const tables = this.#tables
+    const statement = statementOf(body, tables.catalog.server)
+    if (/^\s*(?:insert|update|delete|replace)\b/i.test(statement.sql)) {
+      const reason = 'a client has set another binlog_format than ROW, so the log has no rows for its changes'
+      tables.chosen.warnOnce('changes may be missing', { reason, database: statement.database })
+    }
+    return this.#unsent(event, tables.apply(statement), (change, origin, place) => {
+      const announced = tables.announced(change, statement.sql, origin, place)
+      if (change.type !== 'TRUNCATE') return [...announced, place]
+      const table = tables.captured(change.name, tables.history.get(change.name) ?? SEQUENCE)
+      const source = tables.source(change.name, origin)
+      return [...announced, ...table.logged({ op: 't', before: null, after: null, source }, place)]
     })
   }
 }

@@ -1,10 +1,12 @@
 /** What MySQL and MariaDB do in different ways. */
 import { ConfigError } from '../../errors.ts'
 import type { MySql } from '../jdbc/mysql.ts'
+import type { HistoryOptions } from './ddl/history.ts'
 import type { MySqlPosition } from './mysql-position.ts'
 
-export interface Server {
-  readonly isMariaDb: boolean
+export interface Server extends HistoryOptions {
+  /** The character set of each collation, by its id. */
+  readonly charsets: ReadonlyMap<number, string>
   /**
    * True if the connector goes on after the transactions that it has read, and not at a place in a file. This also
    * works with another server.
@@ -17,7 +19,7 @@ export interface Server {
 /** Throws a ConfigError if the log of the server does not have what the connector needs. */
 export async function serverOf(database: Pick<MySql, 'query'>): Promise<Server> {
   const names =
-    'version log_bin binlog_format binlog_row_image binlog_row_value_options binlog_transaction_compression gtid_mode'
+    'version log_bin binlog_format binlog_row_image binlog_row_value_options binlog_transaction_compression gtid_mode lower_case_table_names binlog_alter_two_phase'
   const rows = await database.query(`SHOW GLOBAL VARIABLES WHERE Variable_name IN ('${names.replaceAll(' ', "', '")}')`)
   const settings = Object.fromEntries(rows.map((row) => [String(row['Variable_name']), String(row['Value'])]))
   const { version = '', log_bin: log, binlog_format: format, binlog_row_image: image } = settings
@@ -31,20 +33,36 @@ export async function serverOf(database: Pick<MySql, 'query'>): Promise<Server> 
       `the connector cannot read this log. The server needs binlog_row_value_options='' and binlog_transaction_compression=OFF`,
     )
   }
+  if (settings['binlog_alter_two_phase'] === 'ON') {
+    throw new ConfigError(
+      'the connector cannot follow the changes of tables. The server needs binlog_alter_two_phase=OFF',
+    )
+  }
   const isMariaDb = version.includes('MariaDB')
   const hasNewNames = !isMariaDb && Number.parseFloat(version) >= 8.2
   return {
     isMariaDb,
+    ignoresCase: (settings['lower_case_table_names'] ?? '0') !== '0',
+    charsets: await charsetsOf(database),
     findsGtids: settings['gtid_mode'] === 'ON',
     showsEnd: hasNewNames ? 'SHOW BINARY LOG STATUS' : 'SHOW MASTER STATUS',
   }
+}
+
+/** Newer collations of MariaDB have their ids only in the second table. */
+async function charsetsOf(database: Pick<MySql, 'query'>): Promise<ReadonlyMap<number, string>> {
+  const rows = [
+    ...(await database.query('SELECT * FROM information_schema.collations')),
+    ...(await database.query('SELECT * FROM information_schema.collation_character_set_applicability')),
+  ]
+  return new Map(rows.filter((row) => row['ID']).map((row) => [Number(row['ID']), String(row['CHARACTER_SET_NAME'])]))
 }
 
 export async function endOfLog(database: MySql, { isMariaDb, showsEnd }: Server): Promise<MySqlPosition> {
   const [status] = await database.query(showsEnd)
   const [found] = await database.query(`SELECT @@global.${isMariaDb ? 'gtid_binlog_pos' : 'gtid_executed'} AS gtids`)
   const gtids = String(found!['gtids']).replaceAll('\n', '')
-  return { file: String(status!['File']), position: Number(status!['Position']), gtids, event: 0, row: 0 }
+  return { file: String(status!['File']), position: Number(status!['Position']), gtids, event: 0, row: 0, history: '' }
 }
 
 /** False if the server has removed changes after this position. */

@@ -1,151 +1,92 @@
-/** Asks MySQL or MariaDB for its tables. */
-import { type Schema, struct } from '../../data/schema.ts'
+/** The tables of MySQL or MariaDB as they were at the position of the log that the connector reads. */
+import { isDeepStrictEqual } from 'node:util'
+import type { SourceRecord } from '../../connector.ts'
+import type { Fields } from '../../data/values.ts'
 import { ConfigError } from '../../errors.ts'
-import type { MySql } from '../jdbc/mysql.ts'
-import { ChosenTables } from './chosen-tables.ts'
-import type { CaptureContext } from './config.ts'
-import { type CapturedColumn, type CapturedTable, COMMON_SOURCE } from './envelope.ts'
-import { BINARY_TEXTS } from './mariadb-binary-texts.ts'
+import type { TableMap } from './binlog.ts'
+import { definitionAt } from './binlog-columns.ts'
+import type { ChosenTables, Name } from './chosen-tables.ts'
+import { type SchemaChange, SchemaHistory, type Statement } from './ddl/history.ts'
+import { keyOf, type TableDefinition } from './ddl/table.ts'
+import type { CapturedTable, Place } from './envelope.ts'
+import type { MySqlCatalog } from './mysql-catalog.ts'
+import { capturedColumn } from './mysql-columns.ts'
 import type { MySqlConfig } from './mysql-config.ts'
-import type { Server } from './mysql-server.ts'
-import { type MySqlColumn, typeOf } from './mysql-types.ts'
-import type { ColumnType } from './types.ts'
+import type { MySqlPosition } from './mysql-position.ts'
+import { schemaChangeContent } from './mysql-schema-changes.ts'
+import { type ConnectorName, type MySqlOrigin, mySqlSource } from './mysql-source.ts'
 
-/** Which of Debezium's two connectors the user has named. Both work with both servers. */
-export type ConnectorName = 'mysql' | 'mariadb'
+export type Catalog = Pick<MySqlCatalog, 'server' | 'isChosen' | 'complete'>
 
-export const sourceSchemaOf = (connector: ConnectorName): Schema =>
-  struct(
-    {
-      ...COMMON_SOURCE,
-      table: { type: 'string', optional: true },
-      server_id: { type: 'int64' },
-      gtid: { type: 'string', optional: true },
-      file: { type: 'string' },
-      pos: { type: 'int64' },
-      row: { type: 'int32' },
-      thread: { type: 'int64', optional: true },
-      query: { type: 'string', optional: true },
-    },
-    { name: `io.debezium.connector.${connector}.Source`, version: 1 },
-  )
-
-interface TableName {
-  readonly database: string
-  readonly table: string
-}
-
-export interface MySqlTable extends TableName {
-  readonly connector: ConnectorName
-  /** What a SELECT must ask for to get the same values as those of the log. */
-  readonly selected: readonly string[]
-  readonly captured: CapturedTable
-}
-
-interface ColumnRow extends MySqlColumn {
-  readonly isOptional: number
-  readonly default: string | null
-  readonly extra: string
-}
-
-const TABLES = `
-SELECT table_schema AS "database", table_name AS "table" FROM information_schema.tables WHERE table_type = 'BASE TABLE'
-  AND table_schema NOT IN ('mysql', 'information_schema', 'performance_schema', 'sys') ORDER BY 1, 2`
-
-const COLUMNS = `
-SELECT column_name AS name, data_type AS type, column_type AS "full", character_set_name AS charset, character_maximum_length AS size,
-  numeric_precision AS "precision", numeric_scale AS scale, datetime_precision AS digits, is_nullable = 'YES' AS "isOptional", column_default AS "default",
-  extra AS extra
-FROM information_schema.columns WHERE table_schema = $1 AND table_name = $2 ORDER BY ordinal_position`
-
-/** Without a primary key, a unique index takes its place. */
-const KEYS = `
-SELECT index_name AS "index", column_name AS name FROM information_schema.statistics WHERE table_schema = $1 AND table_name = $2 AND non_unique = 0
-ORDER BY index_name <> 'PRIMARY', index_name, seq_in_index`
+const CANNOT_TELL =
+  'To leave out these changes, set inconsistent.schema.handling.mode=warn, or read the tables again with snapshot.mode=always. With binlog_row_metadata=FULL, the server logs the columns with each change'
 
 export class MySqlTables {
-  readonly #database: MySql
-  readonly #server: Server
-  readonly #connector: ConnectorName
-  readonly #config: MySqlConfig
+  readonly catalog: Catalog
   readonly chosen: ChosenTables
+  readonly history: SchemaHistory
+  readonly #config: MySqlConfig
+  readonly #connector: ConnectorName
+  /** The last table map of each table since its last statement. */
+  readonly #mapped = new Map<string, { readonly map: TableMap; readonly table: CapturedTable | null }>()
 
-  constructor(database: MySql, server: Server, connector: ConnectorName, context: CaptureContext<MySqlConfig>) {
-    const { config } = context
-    this.#server = server
-    this.#connector = connector
-    this.#database = database
+  /** `history` is that of an offset, or empty. */
+  constructor(config: MySqlConfig, connector: ConnectorName, chosen: ChosenTables, catalog: Catalog, history: string) {
+    this.catalog = catalog
+    this.chosen = chosen
+    this.history = new SchemaHistory(catalog.server, history)
     this.#config = config
-    const source = sourceSchemaOf(connector)
-    this.chosen = new ChosenTables(context, source, config['database.include.list'], config['database.exclude.list'])
+    this.#connector = connector
   }
 
-  /** The chosen tables, in the order of `table.include.list`. */
-  async names(): Promise<readonly TableName[]> {
-    const names = (await this.#database.query(TABLES)) as unknown as readonly TableName[]
-    return this.chosen.among(names, ({ database, table }) => [database, table])
+  source(name: Name, origin: MySqlOrigin): Fields {
+    return mySqlSource(this.#config, this.#connector, name, origin)
   }
 
-  /** null: the connector does not read this table. `count` is the number of columns in the log. */
-  async table(name: TableName, count: number | null): Promise<MySqlTable | null> {
-    const place = [name.database, name.table] as const
-    if (!this.chosen.has(place)) return null
-    const all = (await this.#database.query(COLUMNS, place)) as unknown as readonly ColumnRow[]
-    if (count !== null && all.length < count) {
-      throw new ConfigError(
-        `${place.join('.')} has fewer columns than the log. Set snapshot.mode=always once to read it again`,
-      )
-    }
-    // New columns are normally at the end, so an older log has the first ones.
-    const columns = all.slice(0, count ?? all.length)
-    const keys = await this.#database.query(KEYS, place)
-    const names = keys.filter((key) => key['index'] === keys[0]!['index']).map((key) => String(key['name']))
-    const captured = this.chosen.capture(place, columns, names, (column) => this.#captured(column))
-    return { ...name, connector: this.#connector, captured, selected: columns.map(selected) }
+  captured(name: Name, table: TableDefinition): CapturedTable {
+    return this.chosen.capture(name, table.columns, keyOf(table), (column) => capturedColumn(column, this.#config))
   }
 
-  #captured(column: ColumnRow): CapturedColumn {
-    const type = typeOf(column, this.#config)
-    const fallback = defaultOf(this.#server.isMariaDb ? column : withQuotes(column), type)
-    const schema: Schema = {
-      ...type.schema,
-      ...(Number(column.isOptional) === 1 ? { optional: true } : {}),
-      ...(fallback === undefined ? {} : { default: fallback }),
-    }
-    const declared = {
-      type: column.type,
-      length: column.size ?? column.precision ?? column.digits,
-      scale: column.scale,
-    }
-    return { name: column.name, schema, declared, read: type.read, unavailable: null, empty: null }
+  /** Returns the changes of the chosen tables and their databases. */
+  apply(statement: Statement): readonly SchemaChange[] {
+    const changes = this.history.apply(statement)
+    for (const { name } of changes) this.#mapped.delete(this.history.keyOf(name))
+    return changes.filter(({ name, oldName = name }) =>
+      name[1] === '' ? this.chosen.hasOwner(name[0]) : this.catalog.isChosen(name) || this.catalog.isChosen(oldName),
+    )
   }
-}
 
-function selected({ name, type }: ColumnRow): string {
-  const quoted = `"${name.replaceAll('"', '""')}"`
-  const binary = BINARY_TEXTS[type]
-  if (binary !== undefined) return `CAST(${quoted} AS BINARY(${binary.size}))`
-  return type === 'enum' || type === 'set' ? `${quoted} + 0` : quoted
-}
+  /** The record for the topic of schema changes, if the settings ask for it. */
+  announced(change: SchemaChange, ddl: string, origin: MySqlOrigin, place: Place): SourceRecord[] {
+    if (!this.#config['include.schema.changes']) return []
+    const [table, source] = [this.history.get(change.name) ?? null, this.source(change.name, origin)]
+    const content = schemaChangeContent(this.#connector, change, table, ddl, source)
+    return [{ topic: this.#config['topic.prefix'], partition: 0, ...content, ...place }]
+  }
 
-/** MySQL shows a default without quotes, and says elsewhere whether it is an expression. */
-function withQuotes(column: ColumnRow): ColumnRow {
-  const { default: text, extra, type } = column
-  const isExpression = extra.includes('DEFAULT_GENERATED') || type === 'bit' || type.endsWith('binary')
-  return text === null || isExpression ? column : { ...column, default: `'${text.replaceAll("'", "''")}'` }
-}
+  /** null: the rows after this table map get no records. `position` is where its transaction begins. */
+  async mapped(map: TableMap, position: MySqlPosition): Promise<CapturedTable | null> {
+    const name: Name = [map.schema, map.table]
+    const last = this.#mapped.get(this.history.keyOf(name))
+    if (last?.map.metadata.equals(map.metadata) && isDeepStrictEqual(last.map.formats, map.formats)) return last.table
+    const table = this.catalog.isChosen(name) ? await this.#describe(name, map, position) : null
+    this.#mapped.set(this.history.keyOf(name), { map, table })
+    return table
+  }
 
-const EPOCH = '1970-01-01 00:00:00'
-const TIMES: ReadonlySet<string> = new Set(['timestamp', 'datetime', 'date'])
-
-/**
- * The value of an expression such as `'none'`. Functions such as `current_timestamp()` count as zero. undefined: no
- * default.
- */
-function defaultOf({ default: expression, type }: ColumnRow, { schema, read }: ColumnType): unknown {
-  if (expression === null || expression === 'NULL') return undefined
-  const quoted = /^'(.*)'$/s.exec(expression)?.[1]?.replaceAll("''", "'")
-  if (quoted === undefined && TIMES.has(type)) return read(EPOCH)
-  if (schema.type === 'string' && type !== 'timestamp') return quoted
-  return quoted !== undefined || /^-?[\d.]+$/.test(expression) ? read(quoted ?? expression) : undefined
+  async #describe(name: Name, map: TableMap, position: MySqlPosition): Promise<CapturedTable | null> {
+    if ((this.history.get(name) ?? null) === null) await this.catalog.complete(this.history, position)
+    const known = this.history.get(name) ?? null
+    if (known?.columns.length === 0) return null
+    const definition = definitionAt(map, known, this.catalog.server)
+    if (definition !== null) return this.captured(name, definition)
+    const problem =
+      known === null
+        ? `the columns that ${name.join('.')} had at ${position.file}:${position.position} are unknown. The schema history does not have them, and the table was changed later, or it has hidden columns`
+        : `the binary log at ${position.file}:${position.position} has other columns for ${name.join('.')} than the schema history. If the table was changed with sql_log_bin=0, set snapshot.mode=recovery once`
+    const mode = this.#config['inconsistent.schema.handling.mode']
+    if (mode === 'fail') throw new ConfigError(`${problem}. ${CANNOT_TELL}`)
+    if (mode === 'warn') this.chosen.warnOnce('changes are left out', { reason: problem })
+    return null
+  }
 }

@@ -2,27 +2,24 @@
  * Changes of the tables of MySQL and MariaDB. The settings, the records and the stored offsets are those of Debezium's
  * connectors.
  */
-import {
-  type Connector,
-  type SourceContext,
-  type SourceProgress,
-  type SourceRecord,
-  sourceConnector,
-} from '../../connector.ts'
+import { type Connector, type SourceContext, sourceConnector } from '../../connector.ts'
 import { ConfigError } from '../../errors.ts'
 import { MySql } from '../jdbc/mysql.ts'
 import { reconnecting } from '../reconnect.ts'
-import { BinlogStream } from './binlog-stream.ts'
-import { type MySqlConfig, mySqlConfig, problemsOfMySql } from './mysql-config.ts'
-import { MYSQL_VERSION, MySqlLog } from './mysql-log.ts'
-import { type MySqlPosition, mySqlPositionOf } from './mysql-position.ts'
+import { binlogEvents } from './binlog-stream.ts'
+import { ChangeStream, type Records } from './change-stream.ts'
+import { ChosenTables } from './chosen-tables.ts'
+import type { Logged } from './envelope.ts'
+import { MySqlCatalog } from './mysql-catalog.ts'
+import { isRecovery, type MySqlConfig, mySqlConfig, problemsOfMySql } from './mysql-config.ts'
+import { MySqlLog } from './mysql-log.ts'
+import { otherMySqlSettings } from './mysql-other-settings.ts'
+import { type MySqlPosition, mySqlOffsetOf, mySqlPositionOf } from './mysql-position.ts'
 import { hasLogFrom, type Server, serverOf } from './mysql-server.ts'
-import { readMySqlSnapshot } from './mysql-snapshot.ts'
-import { type ConnectorName, MySqlTables } from './mysql-tables.ts'
-import { otherCaptureSettings } from './other-settings.ts'
+import { readMySqlSnapshot, snapshotDatabase } from './mysql-snapshot.ts'
+import { type ConnectorName, MYSQL_VERSION, sourceSchemaOf } from './mysql-source.ts'
+import { MySqlTables } from './mysql-tables.ts'
 import { snapshotPlan } from './snapshot.ts'
-
-type Records = readonly (SourceRecord | SourceProgress)[]
 
 export const mySqlChanges: Connector = changes('mysql', 'MySqlConnector')
 export const mariaDbChanges: Connector = changes('mariadb', 'MariaDbConnector')
@@ -32,7 +29,7 @@ function changes(connector: ConnectorName, name: string): Connector {
     class: `io.debezium.connector.${connector}.${name}`,
     version: MYSQL_VERSION,
     config: mySqlConfig,
-    otherSettings: otherCaptureSettings,
+    otherSettings: otherMySqlSettings,
     validate: problemsOfMySql,
     read: (context) => {
       const capture = new Capture(connector, context)
@@ -47,19 +44,29 @@ function changes(connector: ConnectorName, name: string): Connector {
 
 class Capture {
   readonly #connector: ConnectorName
-  readonly #context: SourceContext<typeof mySqlConfig>
+  readonly #signal: AbortSignal
   readonly #config: MySqlConfig
   readonly #database: MySql
+  readonly #chosen: ChosenTables
+  readonly #stream: ChangeStream
   /** Where a new connection goes on. null: it begins with a snapshot. */
   #position: MySqlPosition | null
 
   constructor(connector: ConnectorName, context: SourceContext<typeof mySqlConfig>) {
+    const { config } = context
     this.#connector = connector
-    this.#context = context
-    this.#config = context.config
-    this.#database = open(context.config)
-    const server = context.config['topic.prefix']
-    this.#position = snapshotPlan(context.config).isRepeated ? null : mySqlPositionOf(context.offsetOf({ server }))
+    this.#signal = context.signal
+    this.#config = config
+    this.#database = open(config)
+    const databases = [config['database.include.list'], config['database.exclude.list']] as const
+    this.#chosen = new ChosenTables(context, sourceSchemaOf(connector), ...databases)
+    const stored = context.offsetOf({ server: config['topic.prefix'] })
+    this.#stream = new ChangeStream(context, stored)
+    this.#position = snapshotPlan(config).isRepeated ? null : mySqlPositionOf(stored)
+    if (!isRecovery(config)) return
+    if (this.#position === null)
+      throw new ConfigError('snapshot.mode=recovery needs a stored offset. Use initial or no_data')
+    this.#position = { ...this.#position, history: '' }
   }
 
   isRetriable(error: unknown): boolean {
@@ -68,20 +75,23 @@ class Capture {
 
   /** Reads until the worker stops, or the connection fails. */
   async *read(): AsyncIterable<Records> {
-    const log = open(this.#config)
+    const [database, config] = [this.#database, this.#config]
     try {
-      const server = await serverOf(this.#database)
+      const server = await serverOf(database)
       const isLost = await this.#checkPosition(server)
-      const tables = new MySqlTables(this.#database, server, this.#connector, this.#context)
-      const { readsRows, followsLog } = snapshotPlan(this.#config)
-      if (this.#position === null) {
-        const isRead = readsRows || isLost
-        this.#position = yield* readMySqlSnapshot(this.#database, server, this.#config, tables, isRead)
-      }
-      if (followsLog) yield* this.#changes(server, tables, log, this.#position)
+      const catalog = new MySqlCatalog(database, server, this.#chosen, () => open(config), this.#signal)
+      const tables = new MySqlTables(config, this.#connector, this.#chosen, catalog, this.#position?.history ?? '')
+      const { readsRows, followsLog } = snapshotPlan(config)
+      this.#position ??= yield* readMySqlSnapshot(database, catalog, config, tables, readsRows || isLost)
+      if (!followsLog) return
+      // The offset is Debezium's, or a user has changed it.
+      if (tables.history.isEmpty) await catalog.complete(tables.history, this.#position)
+      const start = { ...this.#position, history: tables.history.text }
+      const offset = mySqlOffsetOf(start, Math.floor(Date.now() / 1000))
+      if (start.history !== this.#position.history) yield [{ source: { server: config['topic.prefix'] }, offset }]
+      yield* this.#stream.follow(this.#changes(tables, start), offset, snapshotDatabase(database, catalog, tables))
     } finally {
-      await log.close()
-      await this.#database.close()
+      await database.close()
     }
   }
 
@@ -98,26 +108,24 @@ class Capture {
     return true
   }
 
-  async *#changes(
-    { findsGtids }: Server,
-    tables: MySqlTables,
-    database: MySql,
-    start: MySqlPosition,
-  ): AsyncIterable<Records> {
+  async *#changes(tables: MySqlTables, start: MySqlPosition): AsyncIterable<readonly Logged[]> {
+    const { catalog } = tables
     const log = new MySqlLog(this.#config, tables, start)
-    // The server sends checksums and the numbers of transactions only to clients that know them.
-    await database.query(
-      'SET @master_binlog_checksum = @@global.binlog_checksum, @source_binlog_checksum = @@global.binlog_checksum, @mariadb_slave_capability = 4',
-    )
-    const [row] = await database.query('SELECT @master_binlog_checksum AS checksum')
-    const stream = new BinlogStream(
-      findsGtids ? start : { ...start, gtids: '' },
-      this.#config['database.server.id'],
-      row!['checksum'] !== 'NONE',
-    )
-    for await (const events of stream.events(await database.connected(), this.#context.signal)) {
-      const records: (SourceRecord | SourceProgress)[] = []
-      for (const event of events) records.push(...(await log.records(event)))
+    const request = {
+      start: catalog.server.findsGtids ? start : { ...start, gtids: '' },
+      server: this.#config['database.server.id'],
+      isRead: catalog.isChosen.bind(catalog),
+      wantsCauses: this.#config['include.query'] && catalog.server.isMariaDb,
+    }
+    for await (const events of binlogEvents(open(this.#config), request, this.#signal)) {
+      const records: Logged[] = []
+      try {
+        for (const event of events) for (const record of await log.records(event)) records.push(record)
+      } catch (error) {
+        // The changes before the one that cannot be read are still sent.
+        if (!this.isRetriable(error)) yield records
+        throw error
+      }
       this.#position = log.position
       yield records
     }
@@ -126,5 +134,9 @@ class Capture {
 
 function open(config: MySqlConfig): MySql {
   const url = new URL(`mysql://${config['database.hostname']}:${config['database.port']}/`)
-  return new MySql(url, config['database.user'], config['database.password'])
+  url.searchParams.set('sslMode', config['database.ssl.mode'])
+  const statements = config['database.initial.statements'].split(/(?<!;);(?!;)/).map((one) => one.replaceAll(';;', ';'))
+  // Some modes change the results of SELECT and SHOW CREATE TABLE.
+  const first = [`SET sql_mode = ''`, ...statements.filter((one) => one.trim() !== '')]
+  return new MySql(url, config['database.user'], config['database.password'], first)
 }

@@ -10,12 +10,19 @@ const SRID: Schema = { type: 'int32', optional: true }
 const shape = (name: string, doc: string, fields: Readonly<Record<string, Schema>>, version: number = 1): Schema =>
   struct(fields, { name: `io.debezium.data.geometry.${name}`, version, doc })
 
-const POINT = shape('Point', 'Geometry (POINT)', { x: DOUBLE, y: DOUBLE, wkb: optional(BYTES), srid: SRID })
+export const POINT: Schema = shape('Point', 'Geometry (POINT)', {
+  x: DOUBLE,
+  y: DOUBLE,
+  wkb: optional(BYTES),
+  srid: SRID,
+})
 const CIRCLE = optional(shape('Circle', 'Geometry (CIRCLE)', { center: POINT, radius: DOUBLE }))
 const LINE = optional(shape('Line', 'Geometry (LINE)', { a: DOUBLE, b: DOUBLE, c: DOUBLE }))
 const GEOGRAPHY = shape('Geography', 'Geography', { wkb: BYTES, srid: SRID })
 const EXTENSIONS: Schema = { type: 'map', keys: TEXT, values: TEXT, optional: true }
-const GEOMETRY = optional(shape('Geometry', 'Geometry', { wkb: BYTES, srid: SRID, extensions: EXTENSIONS }, 2))
+export const GEOMETRY: Schema = optional(
+  shape('Geometry', 'Geometry', { wkb: BYTES, srid: SRID, extensions: EXTENSIONS }, 2),
+)
 
 /** `read` gets the numbers of a string such as `((1,2),(3,4))`. */
 function ofNumbers(schema: Schema, read: (numbers: number[], text: string) => unknown): ColumnType {

@@ -1,10 +1,14 @@
 import type { FieldPacket } from 'mysql2'
 import type { FieldDef } from 'pg'
 import { expect, it } from 'vitest'
+import { readConfig } from '../../config/read.ts'
 import { toJson } from '../../converters/json-value.ts'
 import type { Column } from './database.ts'
 import { columnOf as mysqlColumn } from './mysql-columns.ts'
 import { columnOf as postgresColumn } from './postgres-columns.ts'
+import { sourceConfig } from './source-config.ts'
+import { mappedColumn } from './source-values.ts'
+import { TimeZone } from './times.ts'
 
 const mysql = (columnType: number): Column =>
   mysqlColumn({ name: 'c', columnType, characterSet: 63, decimals: 0, flags: 0 } as unknown as FieldPacket)
@@ -29,4 +33,31 @@ it.each([
 it('refuses times that the schema cannot hold', () => {
   for (const type of [DATE, TIMESTAMP]) expect(() => json(postgres(type), 'infinity')).toThrow('cannot hold')
   for (const text of ['25:00:00', '-01:00:00']) expect(() => json(mysql(11), text)).toThrow('cannot hold')
+})
+
+function mapped(column: Column, props: Record<string, string>, raw: string): unknown {
+  const config = readConfig(sourceConfig, { 'connection.url': '', mode: 'bulk', ...props })
+  return json(mappedColumn(column, config, new TimeZone(config['db.timezone'])), raw)
+}
+
+it.each([
+  [TIMESTAMP, 'Europe/Berlin', '2026-07-01 02:00:00', '2026-07-01T00:00:00Z'],
+  [TIMESTAMP, 'Europe/Berlin', '2026-03-29 01:59:00', '2026-03-29T00:59:00Z'],
+  [TIMESTAMP, 'Europe/Berlin', '2026-10-25 02:30:00', '2026-10-25T01:30:00Z'],
+  [TIMESTAMP, 'GMT-5', '2026-01-01 00:00:00', '2026-01-01T05:00:00Z'],
+  [ZONED, 'Asia/Tokyo', '2026-01-01 00:00:00+00', '2026-01-01T00:00:00Z'],
+  [DATE, 'Asia/Tokyo', '1970-01-01', '1970-01-01T00:00:00Z'],
+  [1083, 'Asia/Tokyo', '08:00:00', '1970-01-01T23:00:00Z'],
+])('reads the type %s in %s: %s', (type, zone, text, moment) => {
+  expect(mapped(postgres(type), { 'db.timezone': zone }, text)).toBe(Date.parse(moment))
+})
+
+it.each([
+  ['micros_long', 1_000_002],
+  ['nanos_string', '1000002000'],
+  ['nanos_iso_datetime_string', '1970-01-01T00:00:01.000002000'],
+])('keeps the µs with timestamp.granularity=%s', (granularity, value) => {
+  expect(mapped(postgres(TIMESTAMP), { 'timestamp.granularity': granularity }, '1970-01-01 00:00:01.000002')).toBe(
+    value,
+  )
 })

@@ -19,7 +19,51 @@ export interface Column {
   readonly schema: Schema
   /** Reads a value of a page that is not null. */
   readonly read: (raw: unknown) => unknown
+  /** `moment` is a timestamp in UTC, `local` one without a time zone, and `clock` a time of day. */
+  readonly time?: 'moment' | 'local' | 'clock'
+  /** For the type NUMERIC. Both are infinite if it has no limit. */
+  readonly numeric?: { readonly precision: number; readonly scale: number }
 }
+
+/** A column of a table. */
+export interface DeclaredColumn {
+  readonly name: string
+  /** The database's own name, such as `text[]`. */
+  readonly type: string
+  readonly isRequired: boolean
+  /** True if the database gives each new row the next number. */
+  readonly isCounter: boolean
+  /** True if a time in it means the same moment in all time zones. */
+  readonly hasZone: boolean
+}
+
+export interface ListedTable {
+  /** The database of PostgreSQL. Otherwise empty. */
+  readonly catalog: string
+  /** The schema of PostgreSQL, or the database of MySQL. Empty for SQLite. */
+  readonly schema: string
+  readonly name: string
+  /** As in JDBC, such as `TABLE` or `VIEW`. */
+  readonly type: string
+  /** True if its name alone means this table. */
+  readonly isVisible: boolean
+  /** False if the URL chooses another schema or database. */
+  readonly isInScope: boolean
+}
+
+/** Names of schemas for strings that have a type of their own in SQL. Times have µs. */
+export const SqlType = {
+  time: 'sql.Time',
+  zonedTime: 'sql.ZonedTime',
+  timestamp: 'sql.Timestamp',
+  zonedTimestamp: 'sql.ZonedTimestamp',
+  interval: 'sql.Interval',
+  decimal: 'sql.Decimal',
+  json: 'sql.Json',
+  uuid: 'sql.Uuid',
+  /** The digits 0 and 1. */
+  bits: 'sql.Bits',
+} as const
 
 /** Some rows of a result, as the database sends them. */
 export interface Page {
@@ -29,6 +73,8 @@ export interface Page {
 
 /** A connection. The first statement opens it, also after `close`. */
 export interface Database {
+  /** True if the case of the name of a column does not matter. Otherwise a name without quotes is in lower case. */
+  readonly ignoresCase: boolean
   /** Parameters are `$1`, `$2` and so on. */
   query(sql: string, values?: readonly unknown[]): Promise<readonly Readonly<Record<string, unknown>>[]>
   /** Reads a large result in parts of `size` rows. */
@@ -37,16 +83,18 @@ export interface Database {
   write(sql: string, values: readonly unknown[]): Promise<void>
   /** The name of a table for SQL, in quotes. */
   table(name: string): string
-  /** The name of a table in stored offsets. */
-  fullName(name: string): string
+  /** The columns of a query that has no rows. */
+  describe(sql: string): Promise<readonly Column[]>
+  /** The tables and views of users. */
+  tables(): Promise<readonly ListedTable[]>
   /** The columns of a table. Empty if there is no such table. */
-  columns(table: string): Promise<readonly string[]>
+  columns(table: string): Promise<readonly DeclaredColumn[]>
   /** The type of a column for values of this schema. null: there is none. */
   typeOf(schema: Schema, isKey: boolean): string | null
   /** The end of an INSERT that changes the row if there is one with the same key. */
   onConflict(keys: readonly string[], others: readonly string[]): string
-  /** The value as a parameter of a statement. */
-  parameter(schema: Schema | null, value: unknown): unknown
+  /** The value as a parameter of a statement. `type` is that of its column. */
+  parameter(schema: Schema | null, value: unknown, type: string): unknown
   failure(error: unknown): Failure
   close(): Promise<void>
 }

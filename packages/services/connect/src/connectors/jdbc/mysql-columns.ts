@@ -30,7 +30,11 @@ const TYPES: Readonly<Record<number, Type>> = {
   10: [dateSchema, date],
   11: [timeSchema, (text) => new Date(`1970-01-01T${text}Z`)],
   12: TIMESTAMP,
+  // A year is its first day, as with JDBC.
+  13: [dateSchema, date],
 }
+
+const TIMES: Readonly<Record<number, NonNullable<Column['time']>>> = { 7: 'moment', 11: 'clock', 12: 'local' }
 
 /** They need the next larger type. */
 const UNSIGNED_TYPES: Readonly<Record<number, Type>> = {
@@ -47,5 +51,10 @@ export function columnOf({ name, columnType: type = 0, characterSet, decimals, f
   const [schema, read] = (isUnsigned ? UNSIGNED_TYPES[type] : undefined) ?? TYPES[type] ?? TEXT
   if (schema === TEXT[0] && characterSet === BINARY && type !== JSON_TYPE)
     return { name, schema: optional({ type: 'bytes' }), read: (raw) => raw }
-  return { name, schema: optional(schema), read: (raw) => read(String(raw)) }
+  return {
+    name,
+    schema: optional(schema),
+    read: (raw) => read(String(raw)),
+    ...(type in TIMES ? { time: TIMES[type]! } : {}),
+  }
 }

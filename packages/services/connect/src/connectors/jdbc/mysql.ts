@@ -2,8 +2,17 @@
 import { type Connection, createConnection, type ExecuteValues, type FieldPacket, type QueryOptions } from 'mysql2'
 import { textOf } from '../../converters/simple.ts'
 import { LogicalType, type Schema } from '../../data/schema.ts'
-import { RetriableError } from '../../errors.ts'
-import { type Database, type Failure, type Page, quoted } from './database.ts'
+import { ConfigError, RetriableError } from '../../errors.ts'
+import {
+  type Column,
+  type Database,
+  type DeclaredColumn,
+  type Failure,
+  type ListedTable,
+  type Page,
+  quoted,
+  SqlType,
+} from './database.ts'
 import { columnOf } from './mysql-columns.ts'
 
 const CONNECT_LIMIT_MS = 10_000
@@ -21,7 +30,22 @@ const TYPES: Readonly<Record<string, string>> = {
   [LogicalType.date]: 'DATE',
   [LogicalType.time]: 'TIME(3)',
   [LogicalType.timestamp]: 'DATETIME(3)',
+  [SqlType.time]: 'TIME(6)',
+  [SqlType.zonedTime]: 'TIME(6)',
+  [SqlType.timestamp]: 'DATETIME(6)',
+  [SqlType.zonedTimestamp]: 'DATETIME(6)',
+  [SqlType.json]: 'JSON',
+  [SqlType.bits]: 'BIT(64)',
 }
+
+const TABLES = `
+SELECT table_schema AS "schema", table_name AS name, table_type AS type, table_schema = database() AS "isVisible"
+FROM information_schema.tables WHERE table_schema NOT IN ('mysql', 'information_schema', 'performance_schema', 'sys')
+ORDER BY 1, 2`
+
+const COLUMNS = `
+SELECT column_name AS name, data_type AS type, is_nullable AS nullable, extra AS extra FROM information_schema.columns
+WHERE table_schema = coalesce($1, database()) AND table_name = $2 ORDER BY ordinal_position`
 
 /** Keys need a limited length. */
 const KEY_TYPES: Readonly<Record<string, string>> = { string: 'VARCHAR(255)', bytes: 'VARBINARY(255)' }
@@ -30,8 +54,8 @@ const KEY_TYPES: Readonly<Record<string, string>> = { string: 'VARCHAR(255)', by
 const RECORD_ERRORS = [1364, 1366]
 /** The first characters of SQL's codes: wrong data, and broken constraints. */
 const RECORD_STATES = ['22', '23']
-/** Waited too long for a lock. */
-const LOCK_TIMEOUT = 1205
+/** Waited too long for a lock, and a table that was changed during a snapshot. */
+const PASSING_ERRORS = [1205, 1412]
 /** Lost connections, conflicts of transactions, and a server that stops. */
 const PASSING_STATES = ['08', '40', '70100']
 
@@ -39,13 +63,16 @@ const PASSING_STATES = ['08', '40', '70100']
 const SETTINGS = `SET time_zone = '+00:00', sql_mode = CONCAT(@@sql_mode, ',ANSI_QUOTES')`
 
 export class MySql implements Database {
+  readonly ignoresCase = true
   readonly #url: URL
   readonly #user: string | null
   readonly #password: string | null
   #connection: Connection | null = null
-  #usesTls = false
+  readonly #firstStatements: readonly string[]
 
-  constructor(url: URL, user: string | null, password: string | null) {
+  /** `firstStatements` run on each new connection. */
+  constructor(url: URL, user: string | null, password: string | null, firstStatements: readonly string[] = []) {
+    this.#firstStatements = firstStatements
     this.#url = url
     this.#user = user
     this.#password = password
@@ -82,17 +109,35 @@ export class MySql implements Database {
     return name.split('.').map(quoted).join('.')
   }
 
-  fullName(name: string): string {
-    return name.includes('.') ? name : `${this.#url.pathname.slice(1)}.${name}`
+  async describe(sql: string): Promise<readonly Column[]> {
+    const connection = await this.connected()
+    return await new Promise((resolve, reject) => {
+      connection.query(sql, (error, _rows, fields) =>
+        error === null ? resolve(fields.map(columnOf)) : reject(wrapped(error)),
+      )
+    })
   }
 
-  async columns(table: string): Promise<readonly string[]> {
-    const [schema, name] = this.fullName(table).split('.')
-    const rows = await this.query(
-      'SELECT column_name AS name FROM information_schema.columns WHERE table_schema = $1 AND table_name = $2',
-      [schema, name],
-    )
-    return rows.map((row) => String(row['name']))
+  async tables(): Promise<readonly ListedTable[]> {
+    return (await this.query(TABLES)).map(({ schema, name, type, isVisible }) => ({
+      catalog: '',
+      schema: String(schema),
+      name: String(name),
+      type: type === 'BASE TABLE' || type === 'SYSTEM VERSIONED' ? 'TABLE' : String(type),
+      isVisible: Number(isVisible) === 1,
+      isInScope: isVisible === null || Number(isVisible) === 1,
+    }))
+  }
+
+  async columns(table: string): Promise<readonly DeclaredColumn[]> {
+    const [name, schema = null] = table.split('.').reverse()
+    return (await this.query(COLUMNS, [schema, name])).map((row) => ({
+      name: String(row['name']),
+      type: String(row['type']),
+      isRequired: row['nullable'] === 'NO',
+      isCounter: String(row['extra']).includes('auto_increment'),
+      hasZone: String(row['type']) === 'timestamp',
+    }))
   }
 
   typeOf(schema: Schema, isKey: boolean): string | null {
@@ -111,6 +156,14 @@ export class MySql implements Database {
       if (schema?.name === LogicalType.date) return text.slice(0, 10)
       return schema?.name === LogicalType.time ? text.slice(11) : text
     }
+    if (schema?.name === SqlType.bits && typeof value === 'string') {
+      return Buffer.from(
+        BigInt(`0b${value}`)
+          .toString(16)
+          .padStart(Math.ceil(value.length / 8) * 2, '0'),
+        'hex',
+      )
+    }
     if (typeof value === 'boolean') return value ? 1 : 0
     if (typeof value === 'bigint') return String(value)
     if (value instanceof Uint8Array) return Buffer.from(value.buffer, value.byteOffset, value.length)
@@ -121,7 +174,9 @@ export class MySql implements Database {
     if (error instanceof RetriableError) return 'passing'
     const { errno = 0, sqlState = '' } = error as { errno?: number; sqlState?: string }
     if (RECORD_ERRORS.includes(errno) || RECORD_STATES.some((start) => sqlState.startsWith(start))) return 'record'
-    return errno === LOCK_TIMEOUT || PASSING_STATES.some((start) => sqlState.startsWith(start)) ? 'passing' : 'lasting'
+    return PASSING_ERRORS.includes(errno) || PASSING_STATES.some((start) => sqlState.startsWith(start))
+      ? 'passing'
+      : 'lasting'
   }
 
   async close(): Promise<void> {
@@ -143,6 +198,20 @@ export class MySql implements Database {
   /** For commands that are not SQL. */
   async connected(): Promise<Connection> {
     if (this.#connection !== null) return this.#connection
+    const mode = tlsModeOf(this.#url.searchParams)
+    try {
+      return await this.#open(mode)
+    } catch (error) {
+      const { code = '' } = ((error as Error).cause ?? error) as { code?: string }
+      if (mode === 'preferred' && code.startsWith('HANDSHAKE_')) return await this.#open('disabled')
+      // The first login with this method needs TLS.
+      const needsTls = mode === 'disabled' && (error as Error).message.includes('caching_sha2_password')
+      if (needsTls) return await this.#open('required')
+      throw code.startsWith('HANDSHAKE_') ? new ConfigError(`TLS has failed: ${(error as Error).message}`) : error
+    }
+  }
+
+  async #open(mode: string): Promise<Connection> {
     const { hostname, port, username, password, pathname, searchParams } = this.#url
     const connection = createConnection({
       host: hostname,
@@ -152,30 +221,51 @@ export class MySql implements Database {
       database: decodeURIComponent(pathname.slice(1)),
       connectTimeout: CONNECT_LIMIT_MS,
       charset: 'utf8mb4',
-      // MySQL makes its own certificate. As with its driver for Java, nobody checks that unless the address asks for
-      // it.
-      ...(this.#usesTls ? { ssl: { rejectUnauthorized: /^verify/i.test(searchParams.get('sslMode') ?? '') } } : {}),
+      supportBigNumbers: true,
+      // MySQL makes its own certificate. As with its driver for Java, nobody checks that unless the mode asks for it.
+      ...(mode === 'disabled'
+        ? {}
+        : { ssl: { rejectUnauthorized: mode.startsWith('verify'), verifyIdentity: mode === 'verify_identity' } }),
     })
     // Without a listener, a lost connection would end the worker. The next statement fails, and its caller opens a new
     // connection.
     connection.on('error', () => {})
     this.#connection = connection
     try {
-      await this.query(SETTINGS)
+      for (const sql of [...this.#firstStatements, SETTINGS]) await this.query(sql)
     } catch (error) {
-      // The first login with this method needs TLS.
-      if (this.#usesTls || !(error as Error).message.includes('caching_sha2_password')) throw error
-      this.#usesTls = true
       this.#connection = null
       connection.destroy()
-      return await this.connected()
+      throw error
     }
     return connection
   }
 }
 
+/** The names of MariaDB's driver, and the older settings of MySQL's. */
+const TLS_MODES: Readonly<Record<string, string>> = {
+  disable: 'disabled',
+  false: 'disabled',
+  trust: 'required',
+  true: 'required',
+  'verify-ca': 'verify_ca',
+  'verify-full': 'verify_identity',
+}
+
+function tlsModeOf(parameters: URLSearchParams): string {
+  const isSet = (name: string, value: string): boolean => parameters.get(name)?.toLowerCase() === value
+  const older = isSet('verifyServerCertificate', 'true')
+    ? 'verify_ca'
+    : isSet('requireSSL', 'true')
+      ? 'required'
+      : 'preferred'
+  const mode = parameters.get('sslMode')?.toLowerCase() ?? (isSet('useSSL', 'false') ? 'disabled' : older)
+  return TLS_MODES[mode] ?? mode
+}
+
 /** MySQL has only `?` for parameters. */
 function bound(sql: string, values: readonly unknown[]): { sql: string; values: unknown[] } {
+  if (values.length === 0) return { sql, values: [] }
   const used: unknown[] = []
   const text = sql.replaceAll(/\$(\d+)/g, (_all, number: string) => {
     used.push(values[Number(number) - 1])

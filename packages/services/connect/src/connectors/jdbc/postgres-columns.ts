@@ -24,10 +24,15 @@ const TYPES: Readonly<Record<number, Type>> = {
   1184: TIMESTAMP,
 }
 
+const TIMES: Readonly<Record<number, NonNullable<Column['time']>>> = { 1083: 'clock', 1114: 'local', 1184: 'moment' }
+
 /** Texts, JSON, UUIDs and all other types become texts. */
 export function columnOf({ name, dataTypeID: id, dataTypeModifier: modifier }: FieldDef): Column {
   const [schema, read] = id === NUMERIC ? decimalOf(modifier) : (TYPES[id] ?? TEXT)
-  return { name, schema: { ...schema, optional: true }, read: (raw) => read(String(raw)) }
+  const column: Column = { name, schema: { ...schema, optional: true }, read: (raw) => read(String(raw)) }
+  if (id !== NUMERIC) return id in TIMES ? { ...column, time: TIMES[id]! } : column
+  const [precision, scale] = modifier < 4 ? [Infinity, Infinity] : [(modifier - 4) >> 16, (modifier - 4) & 0x7ff]
+  return { ...column, numeric: { precision, scale } }
 }
 
 /**

@@ -1,7 +1,17 @@
 import pg from 'pg'
 import { textOf } from '../../converters/simple.ts'
 import { LogicalType, type Schema } from '../../data/schema.ts'
-import { type Database, type Failure, onConflict, type Page, quoted } from './database.ts'
+import {
+  type Column,
+  type Database,
+  type DeclaredColumn,
+  type Failure,
+  type ListedTable,
+  onConflict,
+  type Page,
+  quoted,
+  SqlType,
+} from './database.ts'
 import { columnOf } from './postgres-columns.ts'
 import { failureOf, wrapped } from './postgres-errors.ts'
 
@@ -21,13 +31,42 @@ const TYPES: Readonly<Record<string, string>> = {
   [LogicalType.date]: 'DATE',
   [LogicalType.time]: 'TIME',
   [LogicalType.timestamp]: 'TIMESTAMP',
+  [SqlType.time]: 'TIME',
+  [SqlType.zonedTime]: 'TIMETZ',
+  [SqlType.timestamp]: 'TIMESTAMP',
+  [SqlType.zonedTimestamp]: 'TIMESTAMPTZ',
+  [SqlType.interval]: 'INTERVAL',
+  [SqlType.decimal]: 'DECIMAL',
+  [SqlType.json]: 'JSON',
+  [SqlType.uuid]: 'UUID',
+  [SqlType.bits]: 'VARBIT',
 }
+
+const TABLES = `
+SELECT current_database() AS catalog, nspname AS schema, relname AS name, pg_table_is_visible(c.oid) AS "isVisible",
+  NOT $1 OR nspname = ANY (current_schemas(false)) AS "isInScope",
+  CASE relkind WHEN 'r' THEN 'TABLE' WHEN 'p' THEN 'PARTITIONED TABLE' WHEN 'v' THEN 'VIEW' WHEN 'm' THEN 'MATERIALIZED VIEW'
+    ELSE 'FOREIGN TABLE' END AS type
+FROM pg_class c JOIN pg_namespace n ON n.oid = relnamespace
+WHERE relkind IN ('r', 'p', 'v', 'm', 'f') AND nspname !~ '^pg_' AND nspname <> 'information_schema' ORDER BY 2, 3`
+
+/** A domain counts as the type below it. */
+const COLUMNS = `
+SELECT attname AS name, format_type(base, NULL) AS type, attnotnull AS "isRequired",
+  attidentity <> '' OR coalesce(pg_get_expr(adbin, adrelid) LIKE 'nextval(%', false) AS "isCounter",
+  base IN ('timestamptz'::regtype, 'timetz'::regtype) AS "hasZone"
+FROM pg_attribute LEFT JOIN pg_attrdef ON adrelid = attrelid AND adnum = attnum,
+  LATERAL (SELECT coalesce(nullif(typbasetype, 0), oid) AS base FROM pg_type WHERE oid = atttypid) AS t
+WHERE attrelid = to_regclass($1) AND attnum > 0 AND NOT attisdropped ORDER BY attnum`
 
 /** Values stay texts, because a Date would lose the microseconds. */
 const RAW_ROWS = { rowMode: 'array', types: { getTypeParser: () => (text: string) => text } } as const
 
 export class Postgres implements Database {
+  readonly ignoresCase = false
   readonly #url: string
+  /** JDBC's name for the search path. */
+  readonly #currentSchema: string | null
   #client: pg.Client | null = null
   /** The names of prepared statements by their text. */
   readonly #names = new Map<string, string>()
@@ -39,6 +78,7 @@ export class Postgres implements Database {
     // `sslmode` then has the meaning that it has in PostgreSQL's own programs.
     if (full.searchParams.has('sslmode')) full.searchParams.set('uselibpqcompat', 'true')
     this.#url = full.href
+    this.#currentSchema = full.searchParams.get('currentSchema')
   }
 
   async query(sql: string, values: readonly unknown[] = []): Promise<readonly Record<string, unknown>[]> {
@@ -70,19 +110,20 @@ export class Postgres implements Database {
     return name.split('.').map(quoted).join('.')
   }
 
-  fullName(name: string): string {
-    return name.includes('.') ? name : `public.${name}`
+  async describe(sql: string): Promise<readonly Column[]> {
+    return (await this.#run({ text: sql })).fields.map(columnOf)
   }
 
-  async columns(table: string): Promise<readonly string[]> {
-    const rows = await this.query(
-      'SELECT attname AS name FROM pg_attribute WHERE attrelid = to_regclass($1) AND attnum > 0 AND NOT attisdropped',
-      [this.table(table)],
-    )
-    return rows.map(({ name }) => String(name))
+  async tables(): Promise<readonly ListedTable[]> {
+    return (await this.query(TABLES, [this.#currentSchema !== null])) as unknown as ListedTable[]
+  }
+
+  async columns(table: string): Promise<readonly DeclaredColumn[]> {
+    return (await this.query(COLUMNS, [this.table(table)])) as unknown as DeclaredColumn[]
   }
 
   typeOf(schema: Schema): string | null {
+    if (schema.type === 'array') return this.typeOf(schema.items!)?.concat('[]') ?? null
     return TYPES[schema.name ?? ''] ?? TYPES[schema.type] ?? null
   }
 
@@ -90,7 +131,12 @@ export class Postgres implements Database {
     return onConflict(keys, others)
   }
 
-  parameter(schema: Schema | null, value: unknown): unknown {
+  parameter(schema: Schema | null, value: unknown, type: string): unknown {
+    if (Array.isArray(value) && type.endsWith('[]')) {
+      return value.map((item) =>
+        this.parameter(schema?.items ?? null, item ?? null, type.startsWith('json') ? '' : type),
+      )
+    }
     if (value instanceof Date) {
       const text = value.toISOString()
       if (schema?.name === LogicalType.date) return text.slice(0, 10)
@@ -131,6 +177,8 @@ export class Postgres implements Database {
     client.on('error', () => {})
     await client.connect()
     await client.query(`SET TIME ZONE 'UTC'; SET DateStyle = 'ISO'`)
+    if (this.#currentSchema !== null)
+      await client.query(`SELECT set_config('search_path', $1, false)`, [this.#currentSchema])
     this.#client = client
     return client
   }

@@ -1,6 +1,8 @@
 import { boolean, int, list, string } from '../../config/key.ts'
 import type { ConfigDefOf } from '../../config/read.ts'
+import { mode } from '../debezium/config.ts'
 import { type ConnectionConfig, connectionConfig, problemOfUrl } from './database.ts'
+import { timeZone } from './times.ts'
 
 export interface SinkConfig extends ConnectionConfig {
   readonly 'insert.mode': string
@@ -11,25 +13,60 @@ export interface SinkConfig extends ConnectionConfig {
   readonly 'auto.create': boolean
   readonly 'auto.evolve': boolean
   readonly 'delete.enabled': boolean
+  readonly 'table.name.normalize': boolean
+  readonly 'topics.to.tables.mapping': readonly string[]
+  readonly 'quote.sql.identifiers': string
+  readonly 'sql.quote.identifiers': boolean
+  readonly 'replace.null.with.default': boolean
+  readonly 'string.output.value.column.name': string | null
+  readonly 'db.timezone': string
+  readonly 'date.timezone': string
+  readonly 'timestamp.fields.list': readonly string[]
+  readonly 'timestamp.precision.mode': string
   readonly 'batch.size': number
 }
 
 export const sinkConfig: ConfigDefOf<SinkConfig> = {
   ...connectionConfig,
-  'insert.mode': string('`upsert` replaces rows with the same key. `update` changes only rows that exist.', {
-    default: 'insert',
-    oneOf: ['insert', 'upsert', 'update'],
-  }),
-  'pk.mode': string('The source of the primary key. `kafka`: topic, partition and offset.', {
-    default: 'none',
-    oneOf: ['none', 'kafka', 'record_key', 'record_value'],
-  }),
+  'insert.mode': mode('`upsert` replaces rows with the same key. `update` changes only rows that exist.', [
+    'insert',
+    'upsert',
+    'update',
+    'multi',
+  ]),
+  'pk.mode': mode('The source of the primary key. `kafka`: topic, partition and offset.', [
+    'none',
+    'kafka',
+    'record_key',
+    'record_value',
+  ]),
   'pk.fields': list('The columns of the primary key. Default: all fields of the key or value.', { default: [] }),
   'fields.whitelist': list('The fields of the value to store. Default: all.', { default: [] }),
   'table.name.format': string('The name of the table. It may contain `${topic}`.', { default: '${topic}' }),
   'auto.create': boolean('Whether to create missing tables.', { default: false }),
   'auto.evolve': boolean('Whether to add missing columns.', { default: false }),
   'delete.enabled': boolean('Whether a record without a value deletes its row.', { default: false }),
+  'table.name.normalize': boolean('Whether all characters but letters and digits become `_` in the name of a table.', {
+    default: false,
+  }),
+  'topics.to.tables.mapping': list('Other tables for some topics, as `TOPIC:TABLE`.', {
+    default: [],
+    check: (all: readonly string[]) => (all.every((one) => /^[^:]+:./.test(one)) ? null : 'Write TOPIC:TABLE'),
+  }),
+  'quote.sql.identifiers': mode('never: PostgreSQL takes names in lower case.', ['always', 'never']),
+  'sql.quote.identifiers': boolean("Aiven's name for quote.sql.identifiers.", { default: true }),
+  'replace.null.with.default': boolean('Whether null becomes the default of its field.', { default: true }),
+  'string.output.value.column.name': string('The column for a value that is one string.', { default: null }),
+  'db.timezone': timeZone('The time zone of the columns that have none.'),
+  'date.timezone': mode('db_timezone: a date becomes the day that db.timezone has at its midnight in UTC.', [
+    'utc',
+    'db_timezone',
+  ]),
+  'timestamp.fields.list': list('Fields whose numbers or strings are timestamps.', { default: [] }),
+  'timestamp.precision.mode': mode('The unit of the numbers in timestamp.fields.list.', [
+    'microseconds',
+    'nanoseconds',
+  ]),
   'batch.size': int('The largest number of records in a transaction.', {
     default: 3000,
     check: (size: number) => (size > 0 ? null : 'Value must be at least 1'),
@@ -43,7 +80,7 @@ export function problemsOf(config: SinkConfig): Readonly<Record<string, string>>
   const url = problemOfUrl(config['connection.url'])
   if (url !== null) problems['connection.url'] = url
   if (config['delete.enabled'] && keys !== 'record_key') problems['delete.enabled'] = 'Needs pk.mode=record_key'
-  if (config['insert.mode'] !== 'insert' && keys === 'none') {
+  if (config['insert.mode'].startsWith('up') && keys === 'none') {
     problems['pk.mode'] = `insert.mode=${config['insert.mode']} needs a primary key`
   }
   if (keys === 'kafka' && names.length !== 0 && names.length !== 3) {

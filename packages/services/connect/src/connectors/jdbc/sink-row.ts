@@ -3,35 +3,41 @@ import type { SinkRecord } from '../../connector.ts'
 import type { Schema } from '../../data/schema.ts'
 import { fieldsOf, isFields, valueOf } from '../../data/values.ts'
 import { DataError } from '../../errors.ts'
-import type { SinkConfig } from './sink-config.ts'
 
 export interface Cell {
   readonly column: string
   readonly value: unknown
   readonly schema: Schema | null
+  /** In µs since 1970. It replaces the value when the time zone of the column is known. */
+  readonly moment?: bigint
+  /** The type of the column, when it is known. */
+  readonly type?: string
 }
 
 export interface SinkRow {
+  readonly table: string
   readonly keys: readonly Cell[]
   /** null: delete the row. */
   readonly others: readonly Cell[] | null
+  /** True: delete all rows. */
+  readonly isTruncation?: boolean
+}
+
+/** The settings `PREFIX.mode` and `PREFIX.fields`. */
+export interface KeyRule {
+  readonly mode: string
+  readonly names: readonly string[]
+  readonly prefix: string
+  readonly usesDefaults: boolean
 }
 
 const POSITION_COLUMNS = ['__connect_topic', '__connect_partition', '__connect_offset']
 
-/** Throws a DataError if the record does not fit the settings. */
-export function rowOf(config: SinkConfig, record: SinkRecord): SinkRow {
-  if (record.value === null && !config['delete.enabled']) {
-    throw new DataError('the record has no value. With delete.enabled=true, it would delete the row')
-  }
-  const keys = keysOf(config, record)
-  if (record.value === null) return { keys, others: null }
-  const wanted = config['fields.whitelist']
-  const others = cellsOf(record.value, record.valueSchema, 'the value').filter(
-    ({ column }) => !keys.some((key) => key.column === column) && (wanted.length === 0 || wanted.includes(column)),
-  )
-  if (keys.length + others.length === 0) throw new DataError(noColumn(record.value, wanted))
-  return { keys, others }
+/** `cells` are the fields of `value` that `wanted` has chosen. */
+export function withValue(row: SinkRow, cells: readonly Cell[], value: unknown, wanted: readonly string[]): SinkRow {
+  const others = cells.filter(({ column }) => !row.keys.some((key) => key.column === column))
+  if (row.keys.length + others.length === 0) throw new DataError(noColumn(value, wanted))
+  return { ...row, others }
 }
 
 function noColumn(value: unknown, wanted: readonly string[]): string {
@@ -42,14 +48,27 @@ function noColumn(value: unknown, wanted: readonly string[]): string {
   return found.length === 0 ? 'the value has no fields' : `the value has none of the fields ${wanted.join(', ')}`
 }
 
-function keysOf({ 'pk.mode': mode, 'pk.fields': names }: SinkConfig, record: SinkRecord): readonly Cell[] {
+/** Throws a DataError if the record does not fit the settings. */
+export function keysOf(rule: KeyRule, record: SinkRecord): readonly Cell[] {
+  const { mode, names, prefix, usesDefaults } = rule
   if (mode === 'none') return []
   if (mode === 'kafka') return positionOf(record, names.length === 0 ? POSITION_COLUMNS : names)
-  if (mode === 'record_value') return picked(cellsOf(record.value, record.valueSchema, 'the value'), names, 'value')
-  if (record.key === null) throw new DataError('the record has no key, and pk.mode=record_key needs one')
-  if (isFields(record.key)) return picked(cellsOf(record.key, record.keySchema, 'the key'), names, 'key')
-  if (names.length !== 1) throw new DataError('the key is one value, so pk.fields must name one column')
+  if (mode === 'record_value')
+    return picked(cellsOf(record.value, record.valueSchema, 'the value', usesDefaults), rule, 'value')
+  if (mode === 'record_header') return picked(record.headers.map(headerCell), rule, 'list of headers')
+  if (record.key === null) throw new DataError(`the record has no key, and ${prefix}.mode=record_key needs one`)
+  if (isFields(record.key)) return picked(cellsOf(record.key, record.keySchema, 'the key', usesDefaults), rule, 'key')
+  if (names.length !== 1) throw new DataError(`the key is one value, so ${prefix}.fields must name one column`)
   return [{ column: names[0]!, value: record.key, schema: record.keySchema }]
+}
+
+function headerCell({ key, value }: SinkRecord['headers'][number]): Cell {
+  const isInteger = Number.isInteger(value) || typeof value === 'bigint'
+  return {
+    column: key,
+    value,
+    schema: isInteger ? { type: 'int64' } : typeof value === 'string' ? { type: 'string' } : null,
+  }
 }
 
 function positionOf({ topic, partition, offset }: SinkRecord, columns: readonly string[]): readonly Cell[] {
@@ -61,23 +80,24 @@ function positionOf({ topic, partition, offset }: SinkRecord, columns: readonly 
   return cells.map((cell, at) => ({ column: columns[at]!, ...cell }))
 }
 
-function picked(cells: readonly Cell[], names: readonly string[], part: string): readonly Cell[] {
+function picked(cells: readonly Cell[], { names, prefix }: KeyRule, part: string): readonly Cell[] {
+  if (cells.length === 0) throw new DataError(`the ${part} has no fields for the primary key`)
   if (names.length === 0) return cells
   return names.map((name) => {
     const cell = cells.find(({ column }) => column === name)
-    if (cell === undefined) throw new DataError(`the ${part} has no field ${name}, but pk.fields names it`)
+    if (cell === undefined) throw new DataError(`the ${part} has no field ${name}, but ${prefix}.fields names it`)
     return cell
   })
 }
 
-function cellsOf(value: unknown, schema: Schema | null, part: string): Cell[] {
+export function cellsOf(value: unknown, schema: Schema | null, part: string, usesDefaults: boolean): Cell[] {
   const fields = fieldsOf(value, `a row of a table: ${part}`)
   if (schema?.fields === undefined) {
     return Object.entries(fields).map(([column, one]) => ({ column, value: one, schema: null }))
   }
   return schema.fields.map((field) => ({
     column: field.name,
-    value: valueOf(fields, field.name, field.schema, true) ?? null,
+    value: valueOf(fields, field.name, field.schema, usesDefaults) ?? null,
     schema: field.schema,
   }))
 }

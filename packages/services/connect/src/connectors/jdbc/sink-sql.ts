@@ -5,10 +5,17 @@ import type { Cell, SinkRow } from './sink-row.ts'
 
 export type Statement = readonly [sql: string, values: readonly unknown[]]
 
-export function statementOf(database: Database, mode: string, table: string, { keys, others }: SinkRow): Statement {
+export function statementOf(
+  database: Database,
+  mode: string,
+  { table, keys, others, isTruncation }: SinkRow,
+): Statement {
   const name = database.table(table)
+  // TRUNCATE would end the transaction in MySQL.
+  if (isTruncation === true) return [`DELETE FROM ${name}`, []]
   const values: unknown[] = []
-  const bound = ({ schema, value }: Cell): string => `$${values.push(database.parameter(schema, value))}`
+  const bound = ({ schema, value, type = '' }: Cell): string =>
+    `$${values.push(database.parameter(schema, value, type))}`
   const equal = (cell: Cell): string => `${quoted(cell.column)} = ${bound(cell)}`
   if (others === null) return [`DELETE FROM ${name} WHERE ${keys.map(equal).join(' AND ')}`, values]
   if (mode === 'update') {
@@ -24,7 +31,7 @@ export function statementOf(database: Database, mode: string, table: string, { k
   return [`${insert} ${database.onConflict(names(keys), names(others))}`, values]
 }
 
-export function createTable(database: Database, table: string, { keys, others }: SinkRow): string {
+export function createTable(database: Database, { table, keys, others }: SinkRow): string {
   const columns = [...keys, ...(others ?? [])].map((cell) => {
     const isRequired = keys.includes(cell) || (cell.schema?.optional !== true && cell.schema?.default === undefined)
     return `${definition(database, cell, keys.includes(cell))}${isRequired ? ' NOT NULL' : ''}`

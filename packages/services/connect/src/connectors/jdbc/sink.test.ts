@@ -3,9 +3,10 @@ import { expect, it, onTestFinished } from 'vitest'
 import { readConfig } from '../../config/read.ts'
 import type { SinkConnector, SinkRecord } from '../../connector.ts'
 import { optional, type Schema, struct } from '../../data/schema.ts'
+import { debeziumJdbcSink } from './debezium-sink.ts'
 import { jdbcSink } from './sink.ts'
 
-const sink = jdbcSink as SinkConnector
+const confluentSink = jdbcSink as SinkConnector
 const KEY: Schema = { type: 'int32' }
 const VALUE = struct({ name: { type: 'string' }, price: optional({ type: 'double' }) })
 
@@ -19,7 +20,7 @@ interface Opened {
 let count = 0
 
 /** A sink and a second connection to the same database in memory. */
-async function openSink(props: Record<string, string>, tolerates = true): Promise<Opened> {
+async function openSink(props: Record<string, string>, tolerates = true, sink = confluentSink): Promise<Opened> {
   const file = `file:sink-${count++}?mode=memory&cache=shared`
   const database = new DatabaseSync(file)
   const rejected: string[] = []
@@ -148,7 +149,29 @@ it('stores nothing of a transaction if it does not tolerate its bad record', asy
 
 it('refuses settings that do not fit each other, and shows no password', async () => {
   const props = { 'connection.url': 'jdbc:postgresql://ann:sec#ret@host/db', 'insert.mode': 'upsert' }
-  const problems = await sink.validate?.(readConfig(sink.config, { ...props, 'delete.enabled': 'true' }), {})
+  const problems = await confluentSink.validate?.(
+    readConfig(confluentSink.config, { ...props, 'delete.enabled': 'true' }),
+    {},
+  )
   expect(Object.keys(problems ?? {})).toEqual(['connection.url', 'delete.enabled', 'pk.mode'])
   expect(JSON.stringify(problems)).not.toContain('ret')
+})
+
+it("applies Debezium's change events, and keeps a large value that an event does not have", async () => {
+  const props = { 'insert.mode': 'upsert', 'primary.key.mode': 'record_key', 'primary.key.fields': 'id' }
+  const changes = { 'delete.enabled': 'true', 'truncate.enabled': 'true', 'schema.evolution': 'basic' }
+  const names = { 'collection.name.format': '${topic}_${source.table}', 'field.exclude.list': 'a.b:pin,other:note' }
+  const { write, rows } = await openSink({ ...props, ...changes, ...names }, false, debeziumJdbcSink as SinkConnector)
+  const text = optional({ type: 'string' })
+  const row = optional(
+    struct({ note: text, pin: text, at: { type: 'int64', name: 'io.debezium.time.MicroTimestamp' } }),
+  )
+  const valueSchema = struct({ before: row, after: row, source: struct({ table: text }), op: text })
+  const event = (op: string, key: number | null, note?: string): SinkRecord => {
+    const after = note === undefined ? null : { note, pin: '1234', at: -1 }
+    return record(key, { before: null, after, source: { table: 'c' }, op }, { topic: 'a.b', valueSchema })
+  }
+  await write(event('r', 1, 'gone'), event('t', null), event('c', 2, 'long'), event('c', 3, 'short'))
+  await write(event('u', 2, '__debezium_unavailable_value'), event('d', 3), record(3, null, { topic: 'a.b' }))
+  expect(rows('a_b_c')).toEqual([{ id: 2, note: 'long', at: '1969-12-31 23:59:59.999999' }])
 })

@@ -1,104 +1,91 @@
 /** Writes records into tables. The settings are those of Confluent's JDBC sink. */
-import { type Connector, type SinkRecord, type SinkTask, sinkConnector } from '../../connector.ts'
+import { type Connector, type SinkRecord, sinkConnector } from '../../connector.ts'
+import { LogicalType, timestampSchema } from '../../data/schema.ts'
 import { DataError } from '../../errors.ts'
-import { type Database, openDatabase } from './database.ts'
-import { retrying } from './retry.ts'
-import { problemsOf, sinkConfig } from './sink-config.ts'
-import { rowOf, type SinkRow } from './sink-row.ts'
-import { statementOf } from './sink-sql.ts'
-import { Tables } from './tables.ts'
-
-interface Entry {
-  readonly record: SinkRecord
-  readonly table: string
-  readonly row: SinkRow
-}
-
-type Reject = (record: SinkRecord, error: Error) => Promise<void>
+import { floorDivided, microsOf } from '../debezium/times.ts'
+import { SqlType } from './database.ts'
+import { otherSinkSettings } from './other-settings.ts'
+import { problemsOf, type SinkConfig, sinkConfig } from './sink-config.ts'
+import { type Cell, cellsOf, keysOf, type SinkRow, withValue } from './sink-row.ts'
+import { openSink } from './sink-task.ts'
+import { TimeZone } from './times.ts'
 
 export const jdbcSink: Connector = sinkConnector({
   class: 'io.confluent.connect.jdbc.JdbcSinkConnector',
   aliases: ['io.aiven.connect.jdbc.JdbcSinkConnector'],
   version: '1.0.0',
   config: sinkConfig,
+  otherSettings: otherSinkSettings,
   validate: problemsOf,
-  open: async (context): Promise<SinkTask> => {
-    const { config, reject } = context
-    const database = await openDatabase(config)
-    const entriesOf = async (records: readonly SinkRecord[]): Promise<Entry[]> => {
-      const entries: Entry[] = []
-      for (const record of records) {
-        try {
-          const table = config['table.name.format'].replaceAll('${topic}', record.topic)
-          entries.push({ record, table, row: rowOf(config, record) })
-        } catch (error) {
-          if (!(error instanceof DataError)) throw error
-          await reject(record, error)
-        }
-      }
-      return entries
+  open: (context) => {
+    const { config } = context
+    const zone = new TimeZone(config['db.timezone'])
+    const plan = {
+      connection: config,
+      mode: config['insert.mode'],
+      batchSize: config['batch.size'],
+      mayCreate: config['auto.create'],
+      mayEvolve: config['auto.evolve'],
+      remedies: { create: 'auto.create=true', evolve: 'auto.evolve=true' },
+      isQuoted: config['quote.sql.identifiers'] === 'always' && config['sql.quote.identifiers'],
+      zone,
+      rowOf: (record: SinkRecord) => rowOf(config, zone, record),
     }
-    const store = async (entries: readonly Entry[]): Promise<void> => {
-      const tables = new Tables(database, config['auto.create'], config['auto.evolve'])
-      const kept: Entry[] = []
-      for (const entry of entries) if (await tables.prepare(entry.table, entry.row)) kept.push(entry)
-      await transact(database, config['insert.mode'], kept, reject)
-    }
-    // A wrong password shows when the task starts, and not with the first record.
-    await retrying(database, context, () => database.query('SELECT 1'))
-    return {
-      write: async (records) => {
-        for (let at = 0; at < records.length; at += config['batch.size']) {
-          const entries = await entriesOf(records.slice(at, at + config['batch.size']))
-          await retrying(database, context, () => store(entries))
-        }
-      },
-      close: () => database.close(),
-    }
+    return openSink(plan, context)
   },
 })
 
-/** Stores all records or none. If the data of a record is wrong, a second run finds that record and rejects it. */
-async function transact(database: Database, mode: string, entries: readonly Entry[], reject: Reject): Promise<void> {
-  const write = ({ table, row }: Entry): Promise<void> => database.write(...statementOf(database, mode, table, row))
-  try {
-    await inTransaction(database, async () => {
-      for (const entry of entries) await write(entry)
-    })
-  } catch (error) {
-    if (database.failure(error) !== 'record') throw error
-    await inTransaction(database, async () => {
-      for (const entry of entries) await writeOrReject(database, () => write(entry), entry.record, reject)
-    })
+function rowOf(config: SinkConfig, zone: TimeZone, given: SinkRecord): SinkRow {
+  const { 'string.output.value.column.name': column, 'fields.whitelist': wanted } = config
+  if (given.value === null && !config['delete.enabled']) {
+    throw new DataError('the record has no value. With delete.enabled=true, it would delete the row')
   }
+  const isWrapped = column !== null && typeof given.value === 'string'
+  const valueSchema = {
+    type: 'struct',
+    fields: [{ name: column!, schema: { type: 'string', optional: true } }],
+  } as const
+  const record = isWrapped ? { ...given, value: { [column]: given.value }, valueSchema } : given
+  const usesDefaults = config['replace.null.with.default']
+  const converted = (cell: Cell): Cell => withTime(config, zone, cell)
+  const rule = { mode: config['pk.mode'], names: config['pk.fields'], prefix: 'pk', usesDefaults }
+  const row = { table: tableOf(config, record.topic), keys: keysOf(rule, record).map(converted), others: null }
+  if (record.value === null) return row
+  const cells = cellsOf(record.value, record.valueSchema, 'the value', usesDefaults)
+  return withValue(
+    row,
+    cells.filter((cell) => wanted.length === 0 || wanted.includes(cell.column)).map(converted),
+    record.value,
+    wanted,
+  )
 }
 
-async function inTransaction(database: Database, work: () => Promise<void>): Promise<void> {
-  await database.query('BEGIN')
-  try {
-    await work()
-    await database.query('COMMIT')
-  } catch (error) {
-    // If the connection is lost, the database has already rolled back.
-    await database.query('ROLLBACK').catch(() => {})
-    throw error
-  }
+function tableOf(config: SinkConfig, topic: string): string {
+  const mapped = config['topics.to.tables.mapping'].find((entry) => entry.startsWith(`${topic}:`))
+  if (mapped !== undefined) return mapped.slice(topic.length + 1).trim()
+  const name = config['table.name.format'].replaceAll('${topic}', topic)
+  return config['table.name.normalize'] ? name.replaceAll(/\W/g, '_') : name
 }
 
-/** If the connector does not tolerate errors, `reject` throws, and nothing of the transaction is stored. */
-async function writeOrReject(
-  database: Database,
-  write: () => Promise<void>,
-  record: SinkRecord,
-  reject: Reject,
-): Promise<void> {
-  await database.query('SAVEPOINT record')
-  try {
-    await write()
-  } catch (error) {
-    if (database.failure(error) !== 'record') throw error
-    await database.query('ROLLBACK TO SAVEPOINT record')
-    await reject(record, error as Error)
+function withTime(config: SinkConfig, zone: TimeZone, cell: Cell): Cell {
+  const { column, schema, value } = cell
+  if (config['timestamp.fields.list'].includes(column) && !(value instanceof Date)) {
+    const exact = { ...cell, schema: { ...timestampSchema, name: SqlType.timestamp, optional: true } }
+    return value === null ? exact : { ...exact, moment: momentIn(config, cell) }
   }
-  await database.query('RELEASE SAVEPOINT record')
+  if (schema?.name !== LogicalType.date || !(value instanceof Date) || config['date.timezone'] === 'utc') return cell
+  return { ...cell, value: new Date(Number(zone.local(BigInt(value.getTime()) * 1000n) / 1000n)) }
+}
+
+/** A number since 1970, or a time of ISO 8601 in UTC. */
+function momentIn(config: SinkConfig, { value }: Cell): bigint {
+  const text = String(value)
+  if (!/^-?\d+$/.test(text))
+    return microsOf(
+      text
+        .replace('T', ' ')
+        .replace(/Z$/, '')
+        .replace(/(\.\d{6})\d+/, '$1'),
+    )
+  return floorDivided(BigInt(text), config['timestamp.precision.mode'] === 'nanoseconds' ? 1000n : 1n)
 }

@@ -1,42 +1,124 @@
-import { int, list, string } from '../../config/key.ts'
+import { boolean, type ConfigKey, int, list, long, password, string } from '../../config/key.ts'
 import type { ConfigDefOf } from '../../config/read.ts'
+import { mode, patterns } from '../debezium/config.ts'
+import { problemOfPatterns } from '../debezium/patterns.ts'
 import { type ConnectionConfig, connectionConfig, problemOfUrl } from './database.ts'
+import { timeZone } from './times.ts'
 
 export interface SourceConfig extends ConnectionConfig {
   readonly mode: string
   readonly 'table.whitelist': readonly string[]
+  readonly 'table.blacklist': readonly string[]
+  readonly 'table.include.list': readonly string[]
+  readonly 'table.exclude.list': readonly string[]
+  readonly 'table.types': readonly string[]
+  readonly 'table.poll.interval.ms': number
+  readonly tables: readonly string[]
+  readonly 'schema.pattern': string
+  readonly 'catalog.pattern': string
   readonly query: string
+  readonly 'query.masked': string
+  readonly 'query.suffix': string
   readonly 'topic.prefix': string
   readonly 'incrementing.column.name': string
+  readonly 'incrementing.column.mapping': readonly string[]
+  readonly 'incrementing.initial': number
   readonly 'timestamp.column.name': readonly string[]
+  readonly 'timestamp.columns.mapping': readonly string[]
+  readonly 'timestamp.initial': number | null
+  readonly 'timestamp.initial.ms': number
   readonly 'timestamp.delay.interval.ms': number
+  readonly 'timestamp.granularity': string
+  readonly 'validate.non.null': boolean
+  readonly 'db.timezone': string
+  readonly 'numeric.mapping': string
+  readonly 'numeric.precision.mapping': boolean
   readonly 'poll.interval.ms': number
   readonly 'batch.max.rows': number
 }
+
+/** `PATTERN:COLUMN` or `PATTERN:[COLUMN|COLUMN]` */
+export function mappingOf(entry: string): readonly [pattern: string, columns: readonly string[]] {
+  const at = entry.lastIndexOf(':')
+  const columns = entry.slice(at + 1).replaceAll(/[[\]]/g, '')
+  return [entry.slice(0, Math.max(at, 0)).trim(), columns.split('|').map((name) => name.trim())]
+}
+
+function mappings(doc: string): ConfigKey<readonly string[]> {
+  const check = (all: readonly string[]): string | null => {
+    const found = all.map((entry) => mappingOf(entry)[0])
+    return found.includes('') ? 'Write a pattern for tables, a colon and the columns' : problemOfPatterns(found)
+  }
+  return list(doc, { default: [], check })
+}
+
+const TABLE_TYPES = ['TABLE', 'PARTITIONED TABLE', 'VIEW', 'MATERIALIZED VIEW', 'FOREIGN TABLE']
 
 export const sourceConfig: ConfigDefOf<SourceConfig> = {
   ...connectionConfig,
   mode: string('How new rows are found. `bulk` sends the whole table each time.', {
     oneOf: ['bulk', 'incrementing', 'timestamp', 'timestamp+incrementing'],
   }),
-  'table.whitelist': list('The tables to read.', { default: [] }),
+  'table.whitelist': list('The tables or views to read. Default: all tables.', { default: [] }),
+  'table.blacklist': list('The tables to leave out.', { default: [] }),
+  'table.include.list': patterns('tables to read, such as `public.orders`'),
+  'table.exclude.list': patterns('tables to leave out'),
+  'table.types': list(`Without table.whitelist: the kinds of tables to read, of ${TABLE_TYPES.join(', ')}.`, {
+    default: ['TABLE'],
+    check: (all: readonly string[]) =>
+      all.every((one) => TABLE_TYPES.includes(one.toUpperCase())) ? null : `Use only ${TABLE_TYPES.join(', ')}`,
+  }),
+  'table.poll.interval.ms': long('How often the connector looks for new and dropped tables.', { default: 60_000 }),
+  tables: list('The share of one task. A worker of Apache Kafka sets it.', { default: [], importance: 'LOW' }),
+  'schema.pattern': string('The schemas with the tables, as a pattern for LIKE.', { default: '' }),
+  'catalog.pattern': string('The databases with the tables, as a pattern for LIKE.', { default: '' }),
   query: string('A SELECT to read in place of tables.', { default: '' }),
+  'query.masked': password('The same as query, but responses hide it.', { default: '' }),
+  'query.suffix': string('The end of each SELECT, such as `LIMIT 1000`.', { default: '' }),
   'topic.prefix': string(
     'The name of the topic is this text and the name of the table. For a query, it is only this text.',
+    { default: '', importance: 'HIGH' },
   ),
-  'incrementing.column.name': string('A column whose value is larger in each new row.', { default: '' }),
+  'incrementing.column.name': string(
+    'A column whose value is larger in each new row. Default: the one that counts by itself.',
+    {
+      default: '',
+    },
+  ),
+  'incrementing.column.mapping': mappings('This column for each table, as `PATTERN:COLUMN`.'),
+  'incrementing.initial': long('Without an offset, the connector begins after this value.', { default: -1 }),
   'timestamp.column.name': list(
     'The column with the time of the last change. Of several, the first that is not null.',
-    {
-      default: [],
-    },
+    { default: [] },
   ),
-  'timestamp.delay.interval.ms': int(
+  'timestamp.columns.mapping': mappings('These columns for each table, as `PATTERN:[COLUMN|COLUMN]`.'),
+  'timestamp.initial': long('Without an offset, the connector begins after this time, in ms since 1970. -1: now.', {
+    default: null,
+  }),
+  'timestamp.initial.ms': long("Aiven's name for timestamp.initial.", { default: 0 }),
+  'timestamp.delay.interval.ms': long(
     'Younger rows wait, because a transaction that ends later may have an earlier time.',
-    {
-      default: 0,
-    },
+    { default: 0 },
   ),
+  'timestamp.granularity': mode('The type of timestamps in records. connect_logical has only ms.', [
+    'connect_logical',
+    'micros_long',
+    'micros_string',
+    'micros_iso_datetime_string',
+    'nanos_long',
+    'nanos_string',
+    'nanos_iso_datetime_string',
+  ]),
+  'validate.non.null': boolean(
+    'Whether the task fails if the columns that show new rows allow NULL. Otherwise it warns. Rows with NULL are never sent.',
+    { default: false },
+  ),
+  'db.timezone': timeZone('The time zone of the times that have none.'),
+  'numeric.mapping': mode(
+    "PostgreSQL's NUMERIC as a decimal, or as an integer if it fits. best_fit also uses double up to 18 digits, and best_fit_eager_double for all fractions.",
+    ['none', 'precision_only', 'best_fit', 'best_fit_eager_double'],
+  ),
+  'numeric.precision.mapping': boolean('The older name of numeric.mapping=precision_only.', { default: false }),
   'poll.interval.ms': int('The pause between two looks at the tables.', { default: 5000 }),
   'batch.max.rows': int('The number of rows that are read at once.', {
     default: 100,
@@ -44,18 +126,38 @@ export const sourceConfig: ConfigDefOf<SourceConfig> = {
   }),
 }
 
+/** Empty if the connector reads tables. */
+export function queryOf(config: SourceConfig): string {
+  return (config.query || config['query.masked']).trim().replace(/;$/, '')
+}
+
+const EXCLUSIVE = [
+  ['query', 'query.masked', 'table.whitelist', 'table.blacklist', 'table.include.list'],
+  ['query', 'query.masked', 'table.whitelist', 'table.blacklist', 'table.exclude.list'],
+  ['query', 'query.masked', 'incrementing.column.mapping'],
+  ['query', 'query.masked', 'timestamp.columns.mapping'],
+  ['incrementing.column.name', 'incrementing.column.mapping'],
+  ['timestamp.column.name', 'timestamp.columns.mapping'],
+] as const
+
 export function problemsOfSource(config: SourceConfig): Readonly<Record<string, string>> {
   const problems: Record<string, string> = {}
   const url = problemOfUrl(config['connection.url'])
   if (url !== null) problems['connection.url'] = url
-  if ((config['table.whitelist'].length === 0) === (config.query === '')) {
-    problems['table.whitelist'] = 'Set either table.whitelist or query'
+  for (const names of EXCLUSIVE) {
+    const [first, second] = names.filter((name) => config[name].length > 0)
+    if (second !== undefined) problems[second] = `Set either ${second} or ${first}`
   }
-  if (config.mode.includes('incrementing') && config['incrementing.column.name'] === '') {
-    problems['incrementing.column.name'] = `mode=${config.mode} needs it`
+  if (queryOf(config) !== '') {
+    if (config['topic.prefix'] === '') problems['topic.prefix'] = 'A query needs it as the name of its topic'
+    if (config.mode.includes('incrementing') && config['incrementing.column.name'] === '') {
+      problems['incrementing.column.name'] = `mode=${config.mode} needs it`
+    }
   }
   if (config.mode.includes('timestamp')) {
-    if (config['timestamp.column.name'].length === 0) problems['timestamp.column.name'] = `mode=${config.mode} needs it`
+    if (config['timestamp.column.name'].length + config['timestamp.columns.mapping'].length === 0) {
+      problems['timestamp.column.name'] = `mode=${config.mode} needs it`
+    }
     if (/^(jdbc:)?sqlite:/.test(config['connection.url']))
       problems['mode'] = 'SQLite has no type for times: use incrementing'
   }

@@ -1,67 +1,73 @@
 import { jsonNumber } from '@ottla/base'
 import type { Fields } from '../../data/values.ts'
 import { ConfigError } from '../../errors.ts'
+import { floorDivided } from '../debezium/times.ts'
 import { type Column, quoted } from './database.ts'
 import type { SourceConfig } from './source-config.ts'
+import { momentOf } from './source-values.ts'
+import { sqlTime, type TimeZone } from './times.ts'
 
-/** A time of the database, exact to the microsecond, as Java stores it: ms, and the nanoseconds of its second. */
-interface ExactTime {
-  readonly ms: number
-  readonly nanos: number
+/** The columns that show new rows. They are empty or null if the mode does not use them. */
+export interface Marks {
+  readonly id: Column | null
+  readonly times: readonly Column[]
 }
 
-/** How far a table was read. */
+/** How far a table was read. Times are moments, in µs since 1970. */
 export class Position {
-  readonly #mode: string
-  readonly #id: string
-  readonly #times: readonly string[]
-  readonly #delayMs: number
+  readonly #config: SourceConfig
+  readonly #marks: Marks
+  readonly #zone: TimeZone
   #lastId: string
-  #lastTime: ExactTime
+  #lastTime: bigint | null
   /** Rows may have the same time. Only when the next time begins, a restart may skip all of them. */
-  #finished: ExactTime
+  #finished: bigint | null
 
-  constructor(config: SourceConfig, offset: Fields | null) {
-    this.#mode = config.mode
-    this.#id = config['incrementing.column.name']
-    this.#times = config['timestamp.column.name']
-    this.#delayMs = config['timestamp.delay.interval.ms']
-    this.#lastId = String((offset?.['incrementing'] as number | bigint | undefined) ?? -1)
-    this.#lastTime = { ms: Number(offset?.['timestamp'] ?? 0), nanos: Number(offset?.['timestamp_nanos'] ?? 0) }
+  constructor(config: SourceConfig, marks: Marks, zone: TimeZone, offset: Fields | null) {
+    this.#config = config
+    this.#marks = marks
+    this.#zone = zone
+    this.#lastId = String((offset?.['incrementing'] as number | bigint | undefined) ?? config['incrementing.initial'])
+    const initial = config['timestamp.initial'] ?? config['timestamp.initial.ms']
+    this.#lastTime = offset === null && initial === -1 ? null : timeIn(offset ?? { timestamp: initial })
     this.#finished = this.#lastTime
   }
 
-  /** Selects the rows after this position. */
-  select(from: string): string {
-    // After a failure in the middle of a result, its last time begins again.
-    if (this.#mode === 'timestamp') this.#lastTime = this.#finished
+  /** Selects the rows after this position. `now` is the time of the database. */
+  select(from: string, now: bigint): string {
     const all = `SELECT * FROM ${from}`
-    if (this.#mode === 'bulk') return all
-    const id = quoted(this.#id)
-    if (this.#mode === 'incrementing') return `${all} WHERE ${id} > ${this.#lastId} ORDER BY ${id}`
-    const time = `COALESCE(${this.#times.map(quoted).join(', ')})`
-    const last = `'${textOfTime(this.#lastTime)}'`
-    const end = `${time} < CURRENT_TIMESTAMP(6) - INTERVAL '${this.#delayMs / 1000}' SECOND`
-    if (this.#mode === 'timestamp') return `${all} WHERE ${time} > ${last} AND ${end} ORDER BY ${time}`
-    const isNew = `(${time} > ${last} OR (${time} = ${last} AND ${id} > ${this.#lastId}))`
-    return `${all} WHERE ${isNew} AND ${end} ORDER BY ${time}, ${id}`
+    const { id, times } = this.#marks
+    const isLarger = id === null ? '' : `${quoted(id.name)} > ${this.#lastId}`
+    if (times.length === 0) return id === null ? all : `${all} WHERE ${isLarger} ORDER BY ${quoted(id.name)}`
+    this.#finished ??= now
+    // After a failure in the middle of a result, its last time begins again.
+    if (id === null || this.#lastTime === null) this.#lastTime = this.#finished
+    const names = times.map(({ name }) => quoted(name))
+    // A database uses an index only for a plain column.
+    const time = names.length === 1 ? names[0] : `COALESCE(${names.join(', ')})`
+    const literal = (us: bigint): string => `'${sqlTime(times[0]!.time === 'local' ? this.#zone.local(us) : us)}'`
+    const last = literal(this.#lastTime)
+    const end = `${time} < ${literal(now - BigInt(this.#config['timestamp.delay.interval.ms']) * 1000n)}`
+    if (id === null) return `${all} WHERE ${time} > ${last} AND ${end} ORDER BY ${time}`
+    return `${all} WHERE (${time} > ${last} OR (${time} = ${last} AND ${isLarger})) AND ${end} ORDER BY ${time}, ${quoted(id.name)}`
   }
 
   /** Moves behind a row, and returns the offset to store with it. */
   after(columns: readonly Column[], row: readonly unknown[]): Fields {
-    if (this.#mode === 'bulk') return {}
-    const valueOf = (name: string): unknown => {
+    const { id, times } = this.#marks
+    const valueOf = ({ name }: Column): unknown => {
       const at = columns.findIndex((column) => column.name === name)
       if (at < 0) throw new ConfigError(`there is no column ${name}`)
       return row[at]
     }
-    if (this.#mode !== 'timestamp') this.#lastId = String(valueOf(this.#id) as string | bigint)
-    if (this.#mode === 'incrementing') return { incrementing: numberOf(this.#lastId) }
-    const time = timeOf(this.#times.map(valueOf).find((value) => value !== null) as string)
-    if (time.ms !== this.#lastTime.ms || time.nanos !== this.#lastTime.nanos) this.#finished = this.#lastTime
+    if (id !== null) this.#lastId = String(valueOf(id) as string | bigint)
+    const counted = id === null ? {} : { incrementing: numberOf(this.#lastId) }
+    if (times.length === 0) return counted
+    const column = times.find((one) => valueOf(one) !== null)!
+    const time = momentOf(column, valueOf(column), this.#zone)
+    if (time !== this.#lastTime) this.#finished = this.#lastTime
     this.#lastTime = time
-    if (this.#mode === 'timestamp') return offsetOf(this.#finished)
-    return { incrementing: numberOf(this.#lastId), ...offsetOf(time) }
+    return { ...counted, ...offsetOf(id === null ? this.#finished! : time) }
   }
 
   /** All rows of the query were read. */
@@ -72,23 +78,20 @@ export class Position {
 
 /** The offset becomes JSON, which keeps all digits of this number. */
 function numberOf(text: string): unknown {
+  if (!/^-?\d+(?:\.\d+)?$/.test(text))
+    throw new ConfigError('incrementing.column.name must name a column that has a number in each row')
   return Number.isSafeInteger(Number(text)) ? Number(text) : jsonNumber(text)
 }
 
-function offsetOf({ ms, nanos }: ExactTime): Fields {
-  return { timestamp: ms, timestamp_nanos: nanos }
+const SECOND_US = 1_000_000n
+
+/** As Java stores a time: ms, and the nanoseconds of its second. */
+function offsetOf(us: bigint): Fields {
+  const micros = us - floorDivided(us, SECOND_US) * SECOND_US
+  return { timestamp: Number(floorDivided(us, 1000n)), timestamp_nanos: Number(micros) * 1000 }
 }
 
-/** `2026-01-31 12:00:00.123456`, in UTC. */
-function timeOf(text: string): ExactTime {
-  const [, second, fraction = ''] = /^(.{19})(?:\.(\d+))?/.exec(text) ?? []
-  const ms = Date.parse(`${second?.replace(' ', 'T')}Z`)
-  if (Number.isNaN(ms)) throw new ConfigError(`${JSON.stringify(text)} is not a time`)
-  const nanos = Number(fraction.padEnd(9, '0'))
-  return { ms: ms + Math.floor(nanos / 1e6), nanos }
-}
-
-function textOfTime({ ms, nanos }: ExactTime): string {
-  const second = new Date(ms).toISOString().slice(0, 19).replace('T', ' ')
-  return `${second}.${String(Math.floor(nanos / 1000)).padStart(6, '0')}`
+function timeIn({ timestamp = 0, timestamp_nanos: nanos }: Fields): bigint {
+  const us = BigInt(Number(timestamp)) * 1000n
+  return nanos === undefined ? us : floorDivided(us, SECOND_US) * SECOND_US + BigInt(Number(nanos)) / 1000n
 }

@@ -4,6 +4,8 @@ import { readConfig } from '../../config/read.ts'
 import type { SourceConnector, SourceRecord } from '../../connector.ts'
 import type { Fields } from '../../data/values.ts'
 import { jdbcSource } from './source.ts'
+import { sourceConfig } from './source-config.ts'
+import { chosenTables } from './source-tables.ts'
 
 const source = jdbcSource as SourceConnector
 let count = 0
@@ -85,4 +87,50 @@ it('reads the result of a query again and again', async () => {
     ['db-', 'cup'],
     ['db-', 'tea'],
   ])
+})
+
+it('keeps its offset if the query is edited', async () => {
+  const { run, url } = database()
+  run(GOODS)
+  const by = { 'connection.url': url, mode: 'incrementing', 'incrementing.column.name': 'g.ID' }
+  const found = await read({ ...by, query: 'SELECT g.id FROM goods g;' }, 1, { incrementing: 2 })
+  expect(found).toMatchObject([{ source: { query: 'query' }, value: { id: 3 } }])
+})
+
+it('reads all tables without a list, and finds the column that counts', async () => {
+  const { run, url } = database()
+  for (const name of ['a', 'b', 'c'])
+    run(`CREATE TABLE ${name} (n INTEGER PRIMARY KEY); INSERT INTO ${name} VALUES (1)`)
+  run('CREATE VIEW all_a AS SELECT * FROM a')
+  const topics = async (props: Record<string, string>, wanted: number): Promise<string[]> =>
+    (await read({ 'connection.url': url, mode: 'incrementing', ...props }, wanted)).map(({ topic }) => topic)
+  expect(await topics({ 'table.blacklist': 'b' }, 2)).toEqual(['db-a', 'db-c'])
+  const views = { 'table.include.list': '.*a', 'table.types': 'view', 'incrementing.column.mapping': 'all.*:n' }
+  expect(await topics(views, 1)).toEqual(['db-all_a'])
+})
+
+it('refuses a column that allows NULL on request', async () => {
+  const { run, url } = database()
+  run(GOODS)
+  const props = {
+    'connection.url': url,
+    mode: 'incrementing',
+    'incrementing.column.name': 'id',
+    'validate.non.null': 'true',
+  }
+  await expect(read(props, 1)).rejects.toThrow('of goods allow NULL')
+})
+
+it('chooses among the tables of several schemas', () => {
+  const place = { catalog: 'db', name: 'crop', type: 'TABLE', isInScope: true, isVisible: false }
+  const tables = ['north', 'south'].map((schema) => ({ ...place, schema }))
+  const chosen = (props: Record<string, string>): string[] =>
+    chosenTables(readConfig(sourceConfig, { 'connection.url': '', mode: 'bulk', ...props }), tables).map(
+      ({ schema }) => schema,
+    )
+  expect(chosen({ 'schema.pattern': 'n_r%', 'table.whitelist': 'crop' })).toEqual(['north'])
+  expect(chosen({ 'table.whitelist': 'db.south.crop' })).toEqual(['south'])
+  expect(() => chosen({ 'table.whitelist': 'crop' })).toThrow('may be north.crop or south.crop')
+  expect(() => chosen({})).toThrow('would share a topic')
+  expect(() => chosen({ 'catalog.pattern': 'other', 'table.whitelist': 'crop' })).toThrow('there is no table crop')
 })

@@ -3,26 +3,20 @@
  * source.
  */
 import { setTimeout as pause } from 'node:timers/promises'
-import { type Connector, type SourceRecord, sourceConnector } from '../../connector.ts'
-import type { Schema } from '../../data/schema.ts'
-import { type Database, openDatabase, type Page } from './database.ts'
+import { type Connector, type SourceContext, sourceConnector } from '../../connector.ts'
+import { type Database, openDatabase } from './database.ts'
+import { otherSourceSettings } from './other-settings.ts'
 import { waitAfter } from './retry.ts'
-import { problemsOfSource, type SourceConfig, sourceConfig } from './source-config.ts'
-import { Position } from './source-position.ts'
-
-/** A table or a query, and where its records go. */
-interface Part {
-  readonly from: string
-  readonly topic: string
-  readonly source: Readonly<Record<string, string>>
-  readonly schemaName: string | null
-}
+import { problemsOfSource, queryOf, sourceConfig } from './source-config.ts'
+import { Part } from './source-part.ts'
+import { chosenTables, namesOf } from './source-tables.ts'
 
 export const jdbcSource: Connector = sourceConnector({
   class: 'io.confluent.connect.jdbc.JdbcSourceConnector',
   aliases: ['io.aiven.connect.jdbc.JdbcSourceConnector'],
   version: '1.0.0',
   config: sourceConfig,
+  otherSettings: otherSourceSettings,
   validate: problemsOfSource,
   taskConfigs: ({ 'table.whitelist': tables }, maxTasks) => {
     const groups: string[][] = Array.from({ length: Math.max(1, Math.min(maxTasks, tables.length)) }, () => [])
@@ -30,23 +24,19 @@ export const jdbcSource: Connector = sourceConnector({
     return groups.map((group) => ({ 'table.whitelist': group.join(',') }))
   },
   async *read(context) {
-    const { config, signal, offsetOf } = context
+    const { config, signal } = context
     const database = await openDatabase(config)
+    const parts = new Parts(context, database)
     try {
-      const parts = partsOf(database, config)
-      const positions = new Map(parts.map((part) => [part, new Position(config, offsetOf(part.source))]))
       for (let left = config['max.retries']; !signal.aborted; ) {
         try {
-          for (const [part, position] of positions) {
-            for await (const page of database.pages(position.select(part.from), config['batch.max.rows'])) {
-              yield recordsOf(part, page, position)
-            }
-            position.end()
-          }
+          const current = await parts.current()
+          for (const part of current) yield* part.read()
           left = config['max.retries']
-          context.reportRetry(null)
+          context.reportRetry(current.length === 0 ? 'the settings match no table' : null)
         } catch (error) {
-          await waitAfter(error, database, context, left--)
+          if (database.failure(error) !== 'lasting' || !(await parts.hasLostOne()))
+            await waitAfter(error, database, context, left--)
           continue
         }
         await pause(config['poll.interval.ms'], undefined, { signal }).catch(() => {})
@@ -57,23 +47,37 @@ export const jdbcSource: Connector = sourceConnector({
   },
 })
 
-function partsOf(database: Database, config: SourceConfig): readonly Part[] {
-  const { 'topic.prefix': prefix, query } = config
-  if (query !== '') return [{ from: `(${query}) AS query`, topic: prefix, source: { query }, schemaName: null }]
-  return config['table.whitelist'].map((table) => {
-    const name = table.slice(table.lastIndexOf('.') + 1)
-    const source = { protocol: '1', table: database.fullName(table) }
-    return { from: database.table(table), topic: prefix + name, source, schemaName: name }
-  })
-}
+class Parts {
+  readonly #context: SourceContext<typeof sourceConfig>
+  readonly #database: Database
+  /** A table that comes back goes on where it was. */
+  readonly #known = new Map<string, Part>()
+  #current: readonly Part[] = []
+  #nextLookMs = 0
 
-function recordsOf({ topic, source, schemaName }: Part, { columns, rows }: Page, position: Position): SourceRecord[] {
-  const fields = columns.map(({ name, schema }) => ({ name, schema }))
-  const valueSchema: Schema = { type: 'struct', fields, ...(schemaName === null ? {} : { name: schemaName }) }
-  return rows.map((row) => {
-    const value = Object.fromEntries(
-      columns.map(({ name, read }, at) => [name, row[at] === null ? null : read(row[at])]),
-    )
-    return { topic, value, valueSchema, source, offset: position.after(columns, row) }
-  })
+  constructor(context: SourceContext<typeof sourceConfig>, database: Database) {
+    this.#context = context
+    this.#database = database
+  }
+
+  async current(): Promise<readonly Part[]> {
+    const { config } = this.#context
+    if (this.#current.length > 0 && Date.now() < this.#nextLookMs) return this.#current
+    const tables = queryOf(config) === '' ? chosenTables(config, await this.#database.tables()) : [null]
+    this.#nextLookMs = Date.now() + config['table.poll.interval.ms']
+    this.#current = tables.map((table) => {
+      const name = table === null ? '' : namesOf(table)[0]!
+      if (!this.#known.has(name)) this.#known.set(name, new Part(this.#context, this.#database, table))
+      return this.#known.get(name)!
+    })
+    return this.#current
+  }
+
+  /** A table that was dropped since the last look is no failure, unless table.whitelist names it. */
+  async hasLostOne(): Promise<boolean> {
+    const before = this.#current
+    this.#nextLookMs = 0
+    const now = await this.current().catch(() => before)
+    return before.some((part) => !now.includes(part))
+  }
 }

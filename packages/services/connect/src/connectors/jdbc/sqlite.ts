@@ -2,7 +2,16 @@ import type { DatabaseSync, SQLInputValue } from 'node:sqlite'
 import { exactNumber, textOf } from '../../converters/simple.ts'
 import { LogicalType, type Schema, type SchemaType } from '../../data/schema.ts'
 import { ConfigError } from '../../errors.ts'
-import { type Column, type Database, type Failure, onConflict, type Page, quoted } from './database.ts'
+import {
+  type Column,
+  type Database,
+  type DeclaredColumn,
+  type Failure,
+  type ListedTable,
+  onConflict,
+  type Page,
+  quoted,
+} from './database.ts'
 
 const WAIT_FOR_LOCK_MS = 5000
 
@@ -35,6 +44,7 @@ export async function openSqlite(file: string): Promise<Database> {
 }
 
 class Sqlite implements Database {
+  readonly ignoresCase = true
   readonly #open: () => DatabaseSync
   #database: DatabaseSync | null = null
 
@@ -68,12 +78,35 @@ class Sqlite implements Database {
     return quoted(name)
   }
 
-  fullName(name: string): string {
-    return name
+  async describe(sql: string): Promise<readonly Column[]> {
+    this.#database ??= this.#open()
+    return this.#database
+      .prepare(sql)
+      .columns()
+      .map(({ name, type }) => columnOf(name, type ?? ''))
   }
 
-  async columns(table: string): Promise<readonly string[]> {
-    return (await this.query('SELECT name FROM pragma_table_info($1)', [table])).map(({ name }) => String(name))
+  async tables(): Promise<readonly ListedTable[]> {
+    const rows = await this.query(
+      `SELECT name, upper(type) AS type FROM sqlite_master WHERE type IN ('table', 'view') AND name NOT GLOB 'sqlite_*' ORDER BY 1`,
+    )
+    const place = { catalog: '', schema: '', isVisible: true, isInScope: true }
+    return rows.map(({ name, type }) => ({ ...place, name: String(name), type: String(type) }))
+  }
+
+  /** A primary key that is one INTEGER counts by itself. Times are numbers, so they need no time zone. */
+  async columns(table: string): Promise<readonly DeclaredColumn[]> {
+    const rows = await this.query('SELECT * FROM pragma_table_info($1)', [table])
+    return rows.map(({ name, type, notnull, pk }) => {
+      const isCounter = pk === 1n && /^integer$/i.test(String(type)) && !rows.some((row) => row['pk'] === 2n)
+      return {
+        name: String(name),
+        type: String(type),
+        isRequired: notnull === 1n || isCounter,
+        isCounter,
+        hasZone: true,
+      }
+    })
   }
 
   typeOf(schema: Schema): string | null {

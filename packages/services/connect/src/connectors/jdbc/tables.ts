@@ -1,59 +1,100 @@
+import { LogicalType } from '../../data/schema.ts'
 import { ConfigError } from '../../errors.ts'
-import type { Database } from './database.ts'
-import type { SinkRow } from './sink-row.ts'
+import type { Database, DeclaredColumn } from './database.ts'
+import type { Cell, SinkRow } from './sink-row.ts'
 import { addColumn, createTable } from './sink-sql.ts'
+import { sqlTime, type TimeZone, timeOfDay } from './times.ts'
+
+export interface TableRules {
+  readonly mayCreate: boolean
+  readonly mayEvolve: boolean
+  /** The settings that allow these changes. */
+  readonly remedies: { readonly create: string; readonly evolve: string }
+  /** False: names mean what they mean in SQL without quotes. */
+  readonly isQuoted: boolean
+  /** Of the columns without a time zone. */
+  readonly zone: TimeZone
+}
 
 /** Knows the columns of the tables, and adds what is missing if the settings allow it. */
 export class Tables {
   readonly #database: Database
-  readonly #mayCreate: boolean
-  readonly #mayEvolve: boolean
-  readonly #columns = new Map<string, ReadonlySet<string>>()
+  readonly #rules: TableRules
+  readonly #columns = new Map<string, ReadonlyMap<string, DeclaredColumn>>()
 
-  constructor(database: Database, mayCreate: boolean, mayEvolve: boolean) {
+  constructor(database: Database, rules: TableRules) {
     this.#database = database
-    this.#mayCreate = mayCreate
-    this.#mayEvolve = mayEvolve
+    this.#rules = rules
   }
 
-  /** Returns false if there is nothing to do, because the row to delete has no table yet. */
-  async prepare(table: string, row: SinkRow): Promise<boolean> {
-    const cells = [...row.keys, ...(row.others ?? [])]
-    const isReady = (): boolean => {
-      const known = this.#columns.get(table)
-      return known !== undefined && known.size > 0 && cells.every(({ column }) => known.has(column))
+  /** Returns the row with the names and times of its table. null: the row to delete has no table yet. */
+  async prepare(given: SinkRow): Promise<SinkRow | null> {
+    const named = (name: string): string =>
+      this.#rules.isQuoted || this.#database.ignoresCase ? name : name.toLowerCase()
+    const row = mapped({ ...given, table: named(given.table) }, (cell) => ({ ...cell, column: named(cell.column) }))
+    if (!this.#isReady(row)) await this.#look(row.table)
+    if (!this.#isReady(row)) {
+      if (row.others === null && this.#rules.mayCreate && this.#columns.get(row.table)!.size === 0) return null
+      try {
+        await this.#change(row)
+      } catch (error) {
+        // Another task may have made the same change a moment ago.
+        await this.#look(row.table)
+        if (!this.#isReady(row)) throw error
+      }
+      await this.#look(row.table)
     }
-    if (isReady()) return true
-    await this.#look(table)
-    if (isReady()) return true
-    if (row.others === null && this.#mayCreate && this.#columns.get(table)!.size === 0) return false
-    try {
-      await this.#change(table, row)
-    } catch (error) {
-      // Another task may have made the same change a moment ago.
-      await this.#look(table)
-      if (!isReady()) throw error
-    }
-    await this.#look(table)
-    return true
+    return mapped(row, (cell) => this.#fitted(cell, this.#columnOf(row, cell)))
+  }
+
+  #keyOf(column: string): string {
+    return this.#database.ignoresCase ? column.toLowerCase() : column
+  }
+
+  #columnOf({ table }: SinkRow, { column }: Cell): DeclaredColumn | undefined {
+    return this.#columns.get(table)?.get(this.#keyOf(column))
+  }
+
+  #missing(row: SinkRow): readonly Cell[] {
+    return [...row.keys, ...(row.others ?? [])].filter((cell) => this.#columnOf(row, cell) === undefined)
+  }
+
+  #isReady(row: SinkRow): boolean {
+    return (this.#columns.get(row.table)?.size ?? 0) > 0 && this.#missing(row).length === 0
+  }
+
+  /** Sessions are in UTC, so only a column without a time zone needs the local time. */
+  #fitted(cell: Cell, column: DeclaredColumn | undefined): Cell {
+    const { value, moment, schema } = cell
+    const local = (us: bigint): bigint => (column?.hasZone === true ? us : this.#rules.zone.local(us))
+    const typed = { ...cell, type: column?.type ?? '' }
+    if (moment !== undefined) return { ...typed, value: sqlTime(local(moment)) }
+    if (!(value instanceof Date) || Number.isNaN(value.getTime()) || schema?.name === LogicalType.date) return typed
+    const us = local(BigInt(value.getTime()) * 1000n)
+    return { ...typed, value: new Date(Number((schema?.name === LogicalType.time ? timeOfDay(us) : us) / 1000n)) }
   }
 
   async #look(table: string): Promise<void> {
-    this.#columns.set(table, new Set(await this.#database.columns(table)))
+    const columns = await this.#database.columns(table)
+    this.#columns.set(table, new Map(columns.map((column) => [this.#keyOf(column.name), column])))
   }
 
-  async #change(table: string, row: SinkRow): Promise<void> {
-    const known = this.#columns.get(table)!
-    if (known.size === 0) {
-      if (!this.#mayCreate) throw new ConfigError(`there is no table ${table}. Create it, or set auto.create=true`)
-      await this.#database.query(createTable(this.#database, table, row))
+  async #change(row: SinkRow): Promise<void> {
+    const { mayCreate, mayEvolve, remedies } = this.#rules
+    if (this.#columns.get(row.table)!.size === 0) {
+      if (!mayCreate) throw new ConfigError(`there is no table ${row.table}. Create it, or set ${remedies.create}`)
+      await this.#database.query(createTable(this.#database, row))
       return
     }
-    for (const cell of [...row.keys, ...(row.others ?? [])].filter(({ column }) => !known.has(column))) {
-      if (!this.#mayEvolve) {
-        throw new ConfigError(`the table ${table} has no column ${cell.column}. Add it, or set auto.evolve=true`)
+    for (const cell of this.#missing(row)) {
+      if (!mayEvolve) {
+        throw new ConfigError(`the table ${row.table} has no column ${cell.column}. Add it, or set ${remedies.evolve}`)
       }
-      await this.#database.query(addColumn(this.#database, table, cell))
+      await this.#database.query(addColumn(this.#database, row.table, cell))
     }
   }
+}
+
+function mapped(row: SinkRow, change: (cell: Cell) => Cell): SinkRow {
+  return { ...row, keys: row.keys.map(change), others: row.others?.map(change) ?? null }
 }

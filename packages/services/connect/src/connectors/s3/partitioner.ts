@@ -116,8 +116,8 @@ export function localTime(zone: string): (time: number) => number {
   }
   return (time) => {
     const name = format.formatToParts(time).find(({ type }) => type === 'timeZoneName')!.value
-    const [, sign, hours = '0', minutes = '0'] = /([+-])(\d+):(\d+)/.exec(name) ?? []
-    const offset = Number(hours) * HOUR_MS + Number(minutes) * 60_000
+    const [, sign, hours = '0', minutes = '0', seconds = '0'] = /([+-])(\d+):(\d+)(?::(\d+))?/.exec(name) ?? []
+    const offset = Number(hours) * HOUR_MS + Number(minutes) * 60_000 + Number(seconds) * 1000
     return time + (sign === '-' ? -offset : offset)
   }
 }

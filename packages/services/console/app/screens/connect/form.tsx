@@ -210,7 +210,8 @@ function commandFor(kind: string, { name = 'NAME', ...settings }: Values, fields
   const short = kind.slice(kind.lastIndexOf('.') + 1).replace(/Connector$/, '')
   return [
     `${overview.value.data?.command ?? 'ottla'} connect create ${name}`,
-    `connector.class=${short}`,
+    // The short name of Debezium's JDBC sink means Confluent's.
+    `connector.class=${kind.startsWith('io.debezium.connector.jdbc.') ? kind : short}`,
     ...words,
   ].join(' ')
 }

@@ -4,6 +4,7 @@ const KINDS: readonly (readonly [pattern: RegExp, explanation: string])[] = [
   [/^FileStreamSink$/, 'A line in a file for each record'],
   [/^JdbcSource$/, 'New rows of tables, from PostgreSQL, SQLite and other databases'],
   [/^JdbcSink$/, 'Rows in tables, in PostgreSQL, SQLite and other databases'],
+  [/^DebeziumJdbcSink$/, 'A copy of a table, from the records of change data capture'],
   [/^HttpSink$/, 'Requests to a web address'],
   [/^HttpSource$/, 'JSON from a web address, again and again'],
   [/^Datagen$/, 'Made-up records, to try something'],

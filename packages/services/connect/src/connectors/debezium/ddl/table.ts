@@ -1,0 +1,57 @@
+/** The definition of a table. The schema history stores it as JSON. */
+
+/** `bytes` has one character for each byte. `now` is the time of the change. */
+export interface Literal {
+  readonly kind: 'string' | 'number' | 'bytes' | 'now'
+  readonly text: string
+}
+
+export interface MySqlColumn {
+  readonly name: string
+  /** The usual name, such as `int` for `INTEGER`. */
+  readonly type: string
+  /** The numbers in parentheses: a length, a precision or the digits after the second, and a scale. */
+  readonly length?: number | undefined
+  readonly scale?: number | undefined
+  /** The values of an enum or a set. */
+  readonly labels?: readonly string[] | undefined
+  /** Only for types with characters. */
+  readonly charset?: string | undefined
+  readonly isUnsigned?: boolean | undefined
+  readonly isRequired?: boolean | undefined
+  readonly isAutoIncremented?: boolean | undefined
+  readonly isGenerated?: boolean | undefined
+  /** undefined also for an expression. */
+  readonly default?: Literal | undefined
+}
+
+export interface Index {
+  /** Empty until the table gives it a name. */
+  readonly name: string
+  readonly columns: readonly string[]
+  /** False also for an index of an expression. */
+  readonly isUnique: boolean
+}
+
+export interface TableDefinition {
+  /** For new columns. */
+  readonly charset: string
+  readonly columns: readonly MySqlColumn[]
+  readonly indexes: readonly Index[]
+}
+
+export const PRIMARY = 'PRIMARY'
+
+/** The case of the names of columns and indexes does not matter. */
+export function isSameName(a: string, b: string): boolean {
+  return a.toLowerCase() === b.toLowerCase()
+}
+
+/** Without a primary key, a unique index takes its place. The server prefers one that has no NULL. */
+export function keyOf({ columns, indexes }: TableDefinition): readonly string[] {
+  const keys = indexes
+    .filter(({ isUnique }) => isUnique)
+    .sort((a, b) => Number(b.name === PRIMARY) - Number(a.name === PRIMARY))
+    .map((index) => index.columns.map((name) => columns.find((column) => isSameName(column.name, name))!))
+  return (keys.find((key) => key.every(({ isRequired }) => isRequired)) ?? keys[0] ?? []).map(({ name }) => name)
+}

@@ -1,0 +1,155 @@
+/** Writes the change events of Debezium, or plain rows, into tables. The settings are those of Debezium's JDBC sink. */
+import { boolean, int, list, password, string } from '../../config/key.ts'
+import type { Config } from '../../config/read.ts'
+import { type Connector, type SinkRecord, sinkConnector } from '../../connector.ts'
+import { fieldOf } from '../../data/schema.ts'
+import { type Fields, fieldsOf } from '../../data/values.ts'
+import { DataError } from '../../errors.ts'
+import { mode } from '../debezium/config.ts'
+import { connectionConfig, problemOfUrl } from './database.ts'
+import { isUnavailable, plainCell } from './debezium-types.ts'
+import { otherDebeziumSinkSettings } from './other-settings.ts'
+import { sinkConfig } from './sink-config.ts'
+import { type Cell, cellsOf, keysOf, type SinkRow, withValue } from './sink-row.ts'
+import { openSink } from './sink-task.ts'
+import { TimeZone, timeZone } from './times.ts'
+
+const fieldList = (what: string) => list(`The fields ${what}, as \`FIELD\` or \`TOPIC:FIELD\`.`, { default: [] })
+
+const definition = {
+  'connection.url': connectionConfig['connection.url'],
+  'connection.username': connectionConfig['connection.user'],
+  'connection.password': password('The password of the user.', { default: null }),
+  'insert.mode': mode(sinkConfig['insert.mode'].doc, ['insert', 'upsert', 'update']),
+  'primary.key.mode': mode(sinkConfig['pk.mode'].doc, ['none', 'kafka', 'record_key', 'record_value', 'record_header']),
+  'primary.key.fields': sinkConfig['pk.fields'],
+  'delete.enabled': boolean('Whether a deletion or a tombstone deletes its row. Otherwise it is skipped.', {
+    default: false,
+  }),
+  'truncate.enabled': boolean('Whether a truncation deletes all rows. Otherwise it is skipped.', { default: false }),
+  'schema.evolution': mode('basic creates missing tables and columns.', ['none', 'basic']),
+  'collection.name.format': string(
+    'The name of the table. `${topic}` is the topic with `_` for each dot, and `${source.table}` is a field of the event.',
+    { default: '${topic}' },
+  ),
+  'table.name.format': string('The older name of collection.name.format.', { default: null }),
+  'field.include.list': fieldList('to store'),
+  'field.exclude.list': fieldList('to leave out'),
+  'quote.identifiers': boolean('Whether names keep their case in PostgreSQL.', { default: false }),
+  'use.time.zone': timeZone('The time zone in which a moment is written into a column that has none.'),
+  'database.time_zone': timeZone('The older name of use.time.zone.'),
+  'batch.size': { ...sinkConfig['batch.size'], default: 500 },
+  'flush.max.retries': int(connectionConfig['max.retries'].doc, { default: 5 }),
+  'flush.retry.delay.ms': int(connectionConfig['retry.backoff.ms'].doc, { default: 1000 }),
+}
+
+type SinkConfig = Config<typeof definition>
+
+export const debeziumJdbcSink: Connector = sinkConnector({
+  class: 'io.debezium.connector.jdbc.JdbcSinkConnector',
+  version: '1.0.0',
+  config: definition,
+  otherSettings: otherDebeziumSinkSettings,
+  validate: problemsOf,
+  open: (context) => {
+    const { config } = context
+    const isEvolved = config['schema.evolution'] === 'basic'
+    const plan = {
+      connection: {
+        ...config,
+        'connection.user': config['connection.username'],
+        'max.retries': config['flush.max.retries'],
+        'retry.backoff.ms': config['flush.retry.delay.ms'],
+      },
+      mode: config['insert.mode'],
+      batchSize: config['batch.size'],
+      mayCreate: isEvolved,
+      mayEvolve: isEvolved,
+      remedies: { create: 'schema.evolution=basic', evolve: 'schema.evolution=basic' },
+      isQuoted: config['quote.identifiers'],
+      zone: new TimeZone(config['use.time.zone'] === 'UTC' ? config['database.time_zone'] : config['use.time.zone']),
+      rowOf: (record: SinkRecord) => rowOf(config, record),
+    }
+    return openSink(plan, context)
+  },
+})
+
+function problemsOf(config: SinkConfig): Readonly<Record<string, string>> {
+  const { 'primary.key.mode': keys, 'primary.key.fields': names } = config
+  const problems: Record<string, string> = {}
+  const url = problemOfUrl(config['connection.url'])
+  if (url !== null) problems['connection.url'] = url
+  if (config['delete.enabled'] && keys !== 'record_key')
+    problems['delete.enabled'] = 'Needs primary.key.mode=record_key'
+  if (config['insert.mode'] !== 'insert' && keys === 'none') {
+    problems['primary.key.mode'] = `insert.mode=${config['insert.mode']} needs a primary key`
+  }
+  if (keys === 'kafka' && names.length !== 0 && names.length !== 3) {
+    problems['primary.key.fields'] = 'Must name three columns: for topic, partition and offset'
+  }
+  if (config['field.include.list'].length > 0 && config['field.exclude.list'].length > 0) {
+    problems['field.exclude.list'] = 'Set either field.include.list or field.exclude.list'
+  }
+  return problems
+}
+
+function rowOf(config: SinkConfig, given: SinkRecord): SinkRow | null {
+  const event = eventOf(given)
+  const format = config['table.name.format'] ?? config['collection.name.format']
+  // A tombstone does not name its table, and the deletion before it has removed the row.
+  if (given.value === null && format.includes('${source.')) return null
+  const table = tableOf(format, given.topic, event)
+  if (event?.['op'] === 't')
+    return config['truncate.enabled'] ? { table, keys: [], others: null, isTruncation: true } : null
+  const record =
+    event === null
+      ? given
+      : { ...given, value: event['after'] ?? null, valueSchema: fieldOf(given.valueSchema!, 'after')!.schema }
+  if (record.value === null && !config['delete.enabled']) return null
+  const rule = {
+    mode: config['primary.key.mode'],
+    names: config['primary.key.fields'],
+    prefix: 'primary.key',
+    usesDefaults: false,
+  }
+  const row = { table, keys: keysOf(rule, record).map(plainCell), others: null }
+  if (record.value === null) return row
+  const cells = cellsOf(record.value, record.valueSchema, 'the value', false)
+  // A large value that has not changed stays as it is in the table.
+  const kept = cells.filter((cell) => isChosen(config, record.topic, cell) && !isUnavailable(cell))
+  return withValue(row, kept.map(plainCell), record.value, config['field.include.list'])
+}
+
+/** null: the record is a plain row or a tombstone. */
+function eventOf({ value, valueSchema }: SinkRecord): Fields | null {
+  if (value === null) return null
+  if (valueSchema === null) {
+    throw new DataError(
+      'the value has no schema, so its times and decimals cannot be read. Use a converter with schemas',
+    )
+  }
+  const name = valueSchema.name ?? ''
+  if (/^io\.debezium\..*(?:SchemaChangeValue|MessageValue|Heartbeat)$|CloudEvents\.Envelope$/.test(name)) {
+    throw new DataError(`the value is a ${name}, and not a change of a row. Leave out its topic`)
+  }
+  const isEvent = ['before', 'after', 'source', 'op'].every((field) => fieldOf(valueSchema, field) !== undefined)
+  return isEvent ? fieldsOf(value, 'a change event') : null
+}
+
+function tableOf(format: string, topic: string, event: Fields | null): string {
+  return format.replaceAll(/\$\{(?:topic|source\.(\w+))\}/g, (all, field: string | undefined) => {
+    if (field === undefined) return topic.replaceAll('.', '_')
+    const value = (event?.['source'] as Fields | undefined)?.[field]
+    if (typeof value !== 'string') throw new DataError(`the record has no string for ${all} in the name of the table`)
+    return value
+  })
+}
+
+function isChosen(config: SinkConfig, topic: string, { column }: Cell): boolean {
+  const ofTopic = (entries: readonly string[]): string[] =>
+    entries.flatMap((entry) =>
+      entry.startsWith(`${topic}:`) ? entry.slice(topic.length + 1) : entry.includes(':') ? [] : entry,
+    )
+  const included = ofTopic(config['field.include.list'])
+  return (included.length === 0 || included.includes(column)) && !ofTopic(config['field.exclude.list']).includes(column)
+}

@@ -1,0 +1,94 @@
+/** Turns the values of Debezium's own types into values for columns. */
+import { decimalToText } from '../../data/decimal.ts'
+import { LogicalType, type Schema } from '../../data/schema.ts'
+import { type Fields, itemsOf } from '../../data/values.ts'
+import { DataError } from '../../errors.ts'
+import { DAY_US, floorDivided, isoClock, microsOf } from '../debezium/times.ts'
+import { SqlType } from './database.ts'
+import type { Cell } from './sink-row.ts'
+import { sqlTime } from './times.ts'
+
+type Conversion = readonly [type: string, convert: (value: never, schema: Schema) => unknown]
+
+const PLACEHOLDER = '__debezium_unavailable_value'
+const HOUR_US = DAY_US / 24n
+
+const fromMillis = (count: number | bigint): bigint => BigInt(count) * 1000n
+const fromNanos = (count: number | bigint): bigint => floorDivided(BigInt(count), 1000n)
+const fromIso = (text: string): bigint =>
+  microsOf(
+    text
+      .replace(/^\+/, '')
+      .replace('T', ' ')
+      .replace(/Z$/, '')
+      .replace(/(\.\d{6})\d+/, '$1'),
+  )
+
+/** A time of MySQL may be negative, or longer than a day. */
+function clock(us: bigint): string {
+  const size = us < 0n ? -us : us
+  return `${us < 0n ? '-' : ''}${String(size / HOUR_US).padStart(2, '0')}${isoClock(size, 6).slice(2)}`
+}
+
+/** The first byte has the last bits. */
+function bits(bytes: Uint8Array, { parameters }: Schema): string {
+  const length = Number(parameters?.['length'])
+  const digits = BigInt(`0x0${Buffer.from(bytes).reverse().toString('hex')}`).toString(2)
+  // A column with a varying length has the largest int32 as its length.
+  return length < 2 ** 16 ? digits.padStart(length, '0') : digits
+}
+
+const CONVERSIONS: Readonly<Record<string, Conversion>> = {
+  'time.Date': [LogicalType.date, (days: number) => sqlTime(BigInt(days) * DAY_US, 'date')],
+  'time.IsoDate': [LogicalType.date, (text: string) => sqlTime(fromIso(text), 'date')],
+  'time.Time': [SqlType.time, (count: number) => clock(fromMillis(count))],
+  'time.MicroTime': [SqlType.time, (count: number) => clock(BigInt(count))],
+  'time.NanoTime': [SqlType.time, (count: number) => clock(fromNanos(count))],
+  'time.IsoTime': [SqlType.time, (text: string) => text.replace(/Z$/, '')],
+  'time.ZonedTime': [SqlType.zonedTime, (text: string) => text.replace(/Z$/, '')],
+  'time.Timestamp': [SqlType.timestamp, (count: number) => sqlTime(fromMillis(count))],
+  'time.MicroTimestamp': [SqlType.timestamp, (count: number) => sqlTime(BigInt(count))],
+  'time.NanoTimestamp': [SqlType.timestamp, (count: number) => sqlTime(fromNanos(count))],
+  'time.IsoTimestamp': [SqlType.timestamp, (text: string) => sqlTime(fromIso(text))],
+  'time.ZonedTimestamp': [SqlType.zonedTimestamp, (text: string) => sqlTime(fromIso(text))],
+  'time.MicroDuration': [SqlType.interval, (count: number) => clock(BigInt(count))],
+  'time.Interval': [SqlType.interval, String],
+  'data.Json': [SqlType.json, String],
+  'data.Uuid': [SqlType.uuid, String],
+  'data.Bits': [SqlType.bits, bits],
+  'data.VariableScaleDecimal': [
+    SqlType.decimal,
+    ({ value, scale }: Fields) => decimalToText(value as Buffer, Number(scale)),
+  ],
+}
+
+export function plainCell(cell: Cell): Cell {
+  const { column, schema, value } = cell
+  if (schema?.type === 'array') {
+    const item = (one: unknown): Cell => plainCell({ column, schema: schema.items!, value: one ?? null })
+    const items = value === null ? null : itemsOf(value).map((one) => item(one).value)
+    return { column, schema: { ...schema, items: item(null).schema! }, value: items }
+  }
+  const name = schema?.name?.replace(/^io\.debezium\./, '') ?? ''
+  if (name.startsWith('data.geometry.')) {
+    throw new DataError(
+      `the field ${column} has a geometry, which the sink cannot write. Name it in field.exclude.list`,
+    )
+  }
+  if (schema === null || !Object.hasOwn(CONVERSIONS, name)) return cell
+  const [type, convert] = CONVERSIONS[name]!
+  const plain = { column, schema: { ...schema, type: 'string', name: type }, value: null } as const
+  if (value === null) return plain
+  const moment = type === SqlType.zonedTimestamp ? { moment: fromIso(value as string) } : {}
+  return { ...plain, value: convert(value as never, schema), ...moment }
+}
+
+const PLACEHOLDER_BYTES = Buffer.from(PLACEHOLDER)
+
+/** An array has the placeholder as its only string, or its bytes as numbers. */
+export function isUnavailable({ value }: Cell): boolean {
+  if (value instanceof Uint8Array) return PLACEHOLDER_BYTES.equals(value)
+  if (!Array.isArray(value)) return value === PLACEHOLDER
+  if (value.length === 1) return isUnavailable({ column: '', schema: null, value: value[0] })
+  return value.length === PLACEHOLDER.length && value.every((one, at) => one === PLACEHOLDER_BYTES[at])
+}

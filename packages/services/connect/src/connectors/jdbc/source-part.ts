@@ -1,0 +1,118 @@
+/** A table or the query of a source, and where its records go. */
+import type { SourceContext, SourceRecord } from '../../connector.ts'
+import type { Schema } from '../../data/schema.ts'
+import type { Fields } from '../../data/values.ts'
+import { ConfigError } from '../../errors.ts'
+import { microsOf } from '../debezium/times.ts'
+import { type Column, type Database, type ListedTable, type Page, quoted } from './database.ts'
+import { queryOf, type sourceConfig } from './source-config.ts'
+import { type Marks, Position } from './source-position.ts'
+import { mappedColumns, namesOf } from './source-tables.ts'
+import { mappedColumn } from './source-values.ts'
+import { TimeZone } from './times.ts'
+
+type Context = SourceContext<typeof sourceConfig>
+
+export class Part {
+  readonly #context: Context
+  readonly #database: Database
+  readonly #table: ListedTable | null
+  readonly #from: string
+  readonly #source: Fields
+  readonly #zone: TimeZone
+  #position: Position | null = null
+
+  /** Without a table, it reads the query. Its offset does not depend on its text, so users can edit it. */
+  constructor(context: Context, database: Database, table: ListedTable | null) {
+    this.#context = context
+    this.#database = database
+    this.#table = table
+    this.#zone = new TimeZone(context.config['db.timezone'])
+    this.#source = table === null ? { query: 'query' } : { protocol: '1', table: namesOf(table)[0] }
+    // The query may end with a comment.
+    this.#from =
+      table === null
+        ? `(${queryOf(context.config)}\n) AS query`
+        : [table.schema, table.name].filter(Boolean).map(quoted).join('.')
+  }
+
+  /** The rows that are new since the last call. */
+  async *read(): AsyncIterable<readonly SourceRecord[]> {
+    const { config } = this.#context
+    this.#position ??= new Position(config, await this.#marks(), this.#zone, this.#offset())
+    const now = config.mode.includes('timestamp') ? await this.#now() : 0n
+    const sql = `${this.#position.select(this.#from, now)} ${config['query.suffix']}`
+    for await (const page of this.#database.pages(sql, config['batch.max.rows']))
+      yield this.#records(page, this.#position)
+    this.#position.end()
+  }
+
+  async #now(): Promise<bigint> {
+    const [row] = await this.#database.query(`SELECT CONCAT(CURRENT_TIMESTAMP(6), '') AS now`)
+    return microsOf(String(row!['now']))
+  }
+
+  /** Depending on its version and its driver, Confluent's connector has other names for a table. */
+  #offset(): Fields | null {
+    const [, withCatalog, alone] = this.#table === null ? [] : namesOf(this.#table)
+    const others = alone === undefined ? [] : [{ protocol: '1', table: withCatalog }, { table: alone }]
+    return [this.#source, ...others].map(this.#context.offsetOf).find((offset) => offset !== null) ?? null
+  }
+
+  async #marks(): Promise<Marks> {
+    const { config, logger } = this.#context
+    if (config.mode === 'bulk') return { id: null, times: [] }
+    const label = this.#table === null ? 'the query' : namesOf(this.#table)[0]!
+    const declared = this.#table === null ? [] : await this.#database.columns(label)
+    const columns = await this.#database.describe(`SELECT * FROM ${this.#from} WHERE 1 = 0`)
+    const named = (
+      setting: 'incrementing.column.mapping' | 'timestamp.columns.mapping',
+      usual: readonly string[],
+    ): Column[] =>
+      (config[setting].length === 0 ? usual : mappedColumns(setting, config[setting], this.#table!)).map((name) =>
+        columnNamed(columns, name, label),
+      )
+    const counter = config['incrementing.column.name'] || declared.find(({ isCounter }) => isCounter)?.name
+    const [id = null] = config.mode.includes('incrementing')
+      ? named('incrementing.column.mapping', counter === undefined ? [] : [counter])
+      : []
+    if (id === null && config.mode.includes('incrementing'))
+      throw new ConfigError(`no column of ${label} counts by itself. Set incrementing.column.name`)
+    const times = config.mode.includes('timestamp')
+      ? named('timestamp.columns.mapping', config['timestamp.column.name'])
+      : []
+    if (config['db.timezone'] !== 'UTC' && new Set(times.map(({ time }) => time)).size > 1) {
+      throw new ConfigError(`with db.timezone, the timestamp columns of ${label} must have the same type`)
+    }
+    const allowsNull = ({ name }: Column): boolean => declared.some((one) => one.name === name && !one.isRequired)
+    if ((id !== null && allowsNull(id)) || (times.length > 0 && times.every(allowsNull))) {
+      const reason = `the columns that show new rows of ${label} allow NULL`
+      if (config['validate.non.null'])
+        throw new ConfigError(`${reason}. Make them NOT NULL, or set validate.non.null=false`)
+      logger.log('warn', 'rows with NULL are not sent', { reason })
+    }
+    return { id, times }
+  }
+
+  #records({ columns, rows }: Page, position: Position): SourceRecord[] {
+    const { config } = this.#context
+    const mapped = columns.map((column) => mappedColumn(column, config, this.#zone))
+    const fields = mapped.map(({ name, schema }) => ({ name, schema }))
+    const valueSchema: Schema = { type: 'struct', fields, ...(this.#table === null ? {} : { name: this.#table.name }) }
+    const topic = config['topic.prefix'] + (this.#table?.name ?? '')
+    return rows.map((row) => {
+      const value = Object.fromEntries(
+        mapped.map(({ name, read }, at) => [name, row[at] === null ? null : read(row[at])]),
+      )
+      return { topic, value, valueSchema, source: this.#source, offset: position.after(columns, row) }
+    })
+  }
+}
+
+/** A setting may have another case, or the alias of a table in front. */
+function columnNamed(columns: readonly Column[], name: string, label: string): Column {
+  const short = name.slice(name.lastIndexOf('.') + 1).toLowerCase()
+  const found = columns.find((one) => one.name === name) ?? columns.find((one) => one.name.toLowerCase() === short)
+  if (found === undefined) throw new ConfigError(`${label} has no column ${name}`)
+  return found
+}

@@ -1,0 +1,76 @@
+/** The tables that the settings of the source choose. */
+import { ConfigError } from '../../errors.ts'
+import { anyOf } from '../debezium/patterns.ts'
+import type { ListedTable } from './database.ts'
+import { mappingOf, type SourceConfig } from './source-config.ts'
+
+/** The names with which a setting may mean the table. The first one is that of its offset. */
+export function namesOf({ catalog, schema, name }: ListedTable): readonly string[] {
+  return [[schema, name], [catalog, schema, name], [name]].map((parts) => parts.filter((one) => one !== '').join('.'))
+}
+
+function isLike(pattern: string, name: string): boolean {
+  const part = (text: string): string =>
+    ({ '%': '.*', _: '.' })[text] ??
+    `\\x{${text.codePointAt(text.length > 1 && text[0] === '\\' ? 1 : 0)!.toString(16)}}`
+  return pattern === '' || name === '' || anyOf([pattern.replaceAll(/\\?./gsu, part)])(name)
+}
+
+const plain = (name: string): string => name.replaceAll(/["`]/g, '')
+const isNamed = (table: ListedTable, name: string): boolean => namesOf(table).includes(plain(name))
+
+/** Throws a ConfigError if a name means no table, or if two tables would share a topic by accident. */
+export function chosenTables(config: SourceConfig, all: readonly ListedTable[]): readonly ListedTable[] {
+  const { 'schema.pattern': schemas, 'catalog.pattern': catalogs, tables: share } = config
+  // A database of MySQL is both a schema and a catalog.
+  const inPatterns = all.filter(({ schema, catalog }) => isLike(schemas, schema) && isLike(catalogs, catalog || schema))
+  const named = config['table.whitelist'].map((name) => namedTable(name, inPatterns, schemas + catalogs !== ''))
+  const chosen = named.length > 0 ? [...new Set(named)] : matchedTables(config, inPatterns)
+  return chosen.filter((table) => share.length === 0 || share.some((name) => isNamed(table, name)))
+}
+
+function namedTable(name: string, tables: readonly ListedTable[], hasPatterns: boolean): ListedTable {
+  const exact = tables.filter((table) => isNamed(table, name))
+  const found = exact.length > 0 ? exact : tables.filter((table) => isNamed(table, name.toLowerCase()))
+  const visible = found.find(({ isVisible }) => isVisible)
+  // Other databases of a server count only if the settings name them.
+  const [only, other] = found.filter(({ catalog }) => catalog !== '' || hasPatterns || name.includes('.'))
+  if (visible !== undefined || (only !== undefined && other === undefined)) return visible ?? only!
+  if (only === undefined) throw new ConfigError(`there is no table ${name}`)
+  throw new ConfigError(
+    `${name} may be ${namesOf(only)[0]} or ${namesOf(other!)[0]}. Write it so, or set schema.pattern`,
+  )
+}
+
+function matchedTables(config: SourceConfig, tables: readonly ListedTable[]): readonly ListedTable[] {
+  const [included, excluded] = [config['table.include.list'], config['table.exclude.list']]
+  const [isIncluded, isExcluded] = [anyOf(included), anyOf(excluded)]
+  const types = config['table.types'].map((type) => type.toUpperCase())
+  const hasPatterns = included.length > 0 || config['schema.pattern'] + config['catalog.pattern'] !== ''
+  const found = tables.filter(
+    (table) =>
+      types.includes(table.type) &&
+      (hasPatterns || table.isInScope) &&
+      (included.length === 0 || namesOf(table).some(isIncluded)) &&
+      !namesOf(table).some(isExcluded) &&
+      !config['table.blacklist'].some((name) => isNamed(table, name)),
+  )
+  const seen = new Map<string, ListedTable>()
+  for (const table of found) {
+    const other = seen.get(table.name)
+    if (other !== undefined) {
+      throw new ConfigError(
+        `${namesOf(other)[0]} and ${namesOf(table)[0]} would share a topic. Set schema.pattern or table.whitelist`,
+      )
+    }
+    seen.set(table.name, table)
+  }
+  return found
+}
+
+/** The columns that a setting such as `timestamp.columns.mapping` names for the table. */
+export function mappedColumns(setting: string, entries: readonly string[], table: ListedTable): readonly string[] {
+  const found = entries.map(mappingOf).filter(([pattern]) => namesOf(table).some(anyOf([pattern])))
+  if (found.length === 1) return found[0]![1]
+  throw new ConfigError(`${setting} must match ${namesOf(table)[0]} once, but matches it ${found.length} times`)
+}
