@@ -81,7 +81,7 @@ export const stages: readonly Stage[] = [
   interop('connect/mysql-tables', 70, CONNECT),
   interop('connect/mysql-values', 50, 'all'),
   interop('connect/opensearch', 50, 'all'),
-  interop('connect/postgres', 150, 'all'),
+  interop('connect/postgres', 90, 'all'),
   interop('connect/runtime', 80, CONNECT),
   interop('connect/sinks', 50, CONNECT),
   interop('connect/transforms', 10, CONNECT),

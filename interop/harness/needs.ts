@@ -34,7 +34,7 @@ export const NEEDS: Readonly<Record<string, readonly Installable[]>> = {
   'connect/mysql-tables': ['mariadb', 'mysql'],
   'connect/mysql-values': ['kafka-connect', 'mariadb', 'mysql', 'debezium-mysql'],
   'connect/opensearch': ['opensearch'],
-  'connect/postgres': ['postgresql', 'mariadb', 'kafka-connect', 'debezium'],
+  'connect/postgres': ['postgresql', 'kafka-connect', 'debezium'],
   'connect/runtime': ['kafka-connect'],
   'connect/sinks': ['minio', 'python-files', 'redis', 'mosquitto'],
   'connect/transforms': ['kafka-connect', 'debezium'],
