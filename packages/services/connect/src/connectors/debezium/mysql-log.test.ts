@@ -76,7 +76,7 @@ async function read(offset: Fields, events = LOG, settings: Props = {}): Promise
   const start = mySqlPositionOf(offset)!
   const context = contextOf(mySqlConfig, { 'include.schema.changes': 'false', ...settings })
   const chosen = new ChosenTables(context, sourceSchemaOf('mariadb'), [], [])
-  const catalog = { server, isChosen: () => true, complete: async () => {} }
+  const catalog = { server, isChosen: ([owner]: readonly string[]) => owner === 'shop', complete: async () => {} }
   const log = new MySqlLog(
     context.config,
     new MySqlTables(context.config, 'mariadb', chosen, catalog, start.history),
@@ -116,6 +116,21 @@ it('does not guess if the log has other columns than the history, or if the offs
     'the columns that shop.goods had at log.1:20 are unknown',
   )
   expect(rowsOf(await read(START, events, { 'inconsistent.schema.handling.mode': 'warn' }))).toEqual([{ id: 'a' }])
+})
+
+it.each([
+  `/* app */ INSERT IGNORE INTO goods VALUES ('a')`,
+  `UPDATE other.prices, shop.goods SET id = 'a'`,
+  'delete from `shop`.`goods` where id = 1',
+])('stops if the log has no rows for %s', async (sql) => {
+  const events = [begin(10), statement(11, sql), begin(20), mapped(21), row(22, 'b')]
+  await expect(read(START, events)).rejects.toThrow('no rows for its changes of shop.goods')
+  expect(rowsOf(await read(START, events, { 'event.processing.failure.handling.mode': 'warn' }))).toEqual([{ id: 'b' }])
+})
+
+it('goes on after a statement that changes the rows of another table', async () => {
+  const events = [begin(10), statement(11, 'REPLACE INTO tools.sums SELECT id FROM goods'), mapped(12), row(13, 'b')]
+  expect(rowsOf(await read(START, events))).toEqual([{ id: 'b' }])
 })
 
 it('takes the columns from the log if the server writes them', async () => {

@@ -1,7 +1,9 @@
 /** Turns the events of the binary log into records. */
 import type { Fields } from '../../data/values.ts'
+import { ConfigError } from '../../errors.ts'
 import type { BinlogEvent, QueryEvent, RowsEvent } from './binlog.ts'
-import { SEQUENCE } from './ddl/history.ts'
+import { SEQUENCE, type Statement } from './ddl/history.ts'
+import { writtenTables } from './ddl/written-tables.ts'
 import type { CapturedTable, Logged, Place } from './envelope.ts'
 import { Gtids } from './gtids.ts'
 import { statementOf } from './mysql-catalog.ts'
@@ -135,13 +137,26 @@ export class MySqlLog {
     })
   }
 
+  /** Tools and hosted servers log statements for their own tables, so only a chosen table stops the task. */
+  #checkFormat(statement: Statement): void {
+    const { catalog, chosen } = this.#tables
+    const names = writtenTables(statement)
+    if (names.length === 0) return
+    const reason = 'a client has set another binlog_format than ROW, so the log has no rows for its changes'
+    const name = names.find((one) => catalog.isChosen(one))
+    if (name !== undefined && this.#config['event.processing.failure.handling.mode'] === 'fail') {
+      throw new ConfigError(
+        `${reason} of ${name.join('.')}. To leave out these changes, set event.processing.failure.handling.mode=warn, or read the tables again with snapshot.mode=always`,
+      )
+    }
+    // A trigger or a view of another table can still change a chosen one.
+    chosen.warnOnce('changes may be missing', { reason, database: statement.database })
+  }
+
   #statement(event: BinlogEvent, body: QueryEvent): readonly Logged[] {
     const tables = this.#tables
     const statement = statementOf(body, tables.catalog.server)
-    if (/^\s*(?:insert|update|delete|replace)\b/i.test(statement.sql)) {
-      const reason = 'a client has set another binlog_format than ROW, so the log has no rows for its changes'
-      tables.chosen.warnOnce('changes may be missing', { reason, database: statement.database })
-    }
+    this.#checkFormat(statement)
     return this.#unsent(event, tables.apply(statement), (change, origin, place) => {
       const announced = tables.announced(change, statement.sql, origin, place)
       if (change.type !== 'TRUNCATE') return [...announced, place]
