@@ -4,7 +4,8 @@ import type { Avro } from './avro/types.ts'
 
 export type { AvroSchema } from './avro/avro.ts'
 export { fromDefault } from './avro/defaults.ts'
-export { branchOf, encodeAvro } from './avro/encode.ts'
+export { branchOf, encodeAvro, encodeAvroRecord } from './avro/encode.ts'
+export { haveSameUnit, unitName } from './avro/logical.ts'
 export type { Avro, RecordType, Union } from './avro/types.ts'
 
 /** Throws SchemaError. */

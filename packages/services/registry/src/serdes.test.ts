@@ -5,6 +5,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { Kafka, type Serde, topic } from '@ottla/client'
 import { listenerOf } from '@ottla/http'
+import { RegistryClient } from '@ottla/schema'
 import { avro, json, protobuf } from '@ottla/schema/serdes'
 import { startKafka } from '@ottla/testing'
 import { beforeAll, describe, expect, it, vi } from 'vitest'
@@ -143,6 +144,19 @@ describe('rules of a data contract', () => {
     await expect(write('later', null, { domainRules: [rule] })).rejects.toThrow('(hide)')
   })
 
+  it('count in references and in contexts', async () => {
+    await register('person', { schema: JSON.stringify(schema), ruleSet: { domainRules: [rule] } })
+    const references = [{ name: 'Person', subject: 'person', version: 1 }]
+    const response = await register('people-value', { schema: '{"type":"array","items":"Person"}', references })
+    const { id } = (await response.json()) as { id: number }
+    await expect(new RegistryClient(registry).refuseRules('people-value', id)).rejects.toThrow('(hide)')
+    // The same id has rules in the default context.
+    for (let n = 1; n <= id; n++) {
+      const serde = avro({ type: 'fixed', name: 'Own', size: n }, { registry, subject: `:.own:${n}` })
+      await serde.serialize(Buffer.alloc(n), { topic: 'own', part: 'value' })
+    }
+  })
+
   it('do not stop a writer if they are disabled, or only for readers', async () => {
     const domainRules = [
       { ...rule, disabled: true },
@@ -162,4 +176,11 @@ it.each([
   const enforced = await register(subject, { ...request, metadata: { properties: { 'ottla.enforce': 'value' } } })
   expect(((await enforced.json()) as { message: string }).message).toContain(reason)
   expect((await register(subject, request)).status).toBe(200)
+})
+
+it("writes Avro's bytes without their length if they are the whole value, as Confluent's clients do", async () => {
+  const [serde, context] = [avro('"bytes"', { registry }), { topic: 'raw', part: 'value' }] as const
+  const bytes = await serde.serialize(Buffer.from([2, 7, 8]) as never, context)
+  expect([...bytes.subarray(5)]).toEqual([2, 7, 8])
+  expect(await serde.deserialize(bytes, context)).toEqual(Buffer.from([2, 7, 8]))
 })

@@ -4,12 +4,12 @@
  */
 
 import { Decimal } from '@ottla/base'
-import { ByteReader } from '../bytes.ts'
+import { ByteReader, ByteWriter } from '../bytes.ts'
 import type { MakeTime } from '../times.ts'
 import { budgetForData, found, STEP, spend, withBudget } from '../work.ts'
 import { avroProblems } from './compatibility.ts'
 import { fromDefault } from './defaults.ts'
-import { decimalOf, timeUnitOf } from './logical.ts'
+import { decimalOf, haveSameUnit, timeUnitOf, unitName } from './logical.ts'
 import { type ArrayType, type Avro, type Enum, isNamed, type MapType, type RecordType } from './types.ts'
 import { inUnion } from './unions.ts'
 
@@ -31,6 +31,15 @@ const MAX_VALUES_PER_BYTE = 100
 export function decodeAvro(bytes: Buffer, writer: Avro, reader: Avro = writer, time?: MakeTime): unknown {
   const decode = (): unknown => new Decoder(new ByteReader(bytes), false, time).read(writer, reader)
   return withBudget('decoding', decode, MAX_EMPTY_VALUES * STEP + budgetForData(bytes.length))
+}
+
+/** As `decodeAvro`, for the key or value of a record. If it is only bytes, Confluent's clients leave out their length. */
+export function decodeAvroRecord(bytes: Buffer, writer: Avro, reader: Avro = writer, time?: MakeTime): unknown {
+  if (writer.kind !== 'bytes') return decodeAvro(bytes, writer, reader, time)
+  const out = new ByteWriter()
+  out.long(bytes.length)
+  out.raw(bytes)
+  return decodeAvro(out.finish(), writer, reader, time)
 }
 
 /** Returns the reason why the bytes are not a value of this type, with the name of the field, or null. */
@@ -94,6 +103,7 @@ class Decoder {
       case 'int':
       case 'long': {
         const value = this.#in.long()
+        if (reader !== writer) checkUnits(writer, reader, this.field)
         const unit = this.#time && timeUnitOf(writer)
         if (unit) return this.#time!(unit[0], BigInt(value) * unit[1])
         return reader.kind === 'float' || reader.kind === 'double' ? Number(value) : value
@@ -178,6 +188,12 @@ class Decoder {
     }
     return Object.fromEntries(entries)
   }
+}
+
+/** Avro's rules of compatibility do not look at logical types, so microseconds would pass as milliseconds. */
+function checkUnits(writer: Avro, reader: Avro, field: string | null): void {
+  if (haveSameUnit(writer, reader)) return
+  throw new TypeError(`${field ?? 'the value'} was written as ${unitName(writer)}, but is read as ${unitName(reader)}`)
 }
 
 /** The same type is better than one that can also hold the value. */

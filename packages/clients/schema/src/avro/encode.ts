@@ -18,6 +18,11 @@ export function encodeAvro(type: Avro, value: unknown): Buffer {
   return out.finish()
 }
 
+/** As `encodeAvro`, for the key or value of a record. If it is only bytes, Confluent's clients leave out their length. */
+export function encodeAvroRecord(type: Avro, value: unknown): Buffer {
+  return type.kind === 'bytes' && fits(type, value) ? Buffer.from(bytesFor(type, value, '')) : encodeAvro(type, value)
+}
+
 function write(type: Avro, value: unknown, out: ByteWriter, path: string): void {
   if (type.kind === 'union') {
     writeUnion(type, value, out, path)

@@ -38,3 +38,18 @@ const TIMES: ReadonlyMap<unknown, TimeUnit> = new Map<unknown, TimeUnit>([
 export function timeUnitOf({ props }: Avro): TimeUnit | null {
   return TIMES.get(props['logicalType']) ?? TIMES.get(props['connect.name']) ?? null
 }
+
+/** False if the same stored integer means another time or another decimal in these types. */
+export function haveSameUnit(one: Avro, other: Avro): boolean {
+  const [left, right] = [timeUnitOf(one), timeUnitOf(other)]
+  if (left !== null && right !== null) return left[0] === right[0] && left[1] === right[1]
+  const scale = decimalOf(one)?.scale
+  return scale === undefined || scale === (decimalOf(other)?.scale ?? scale)
+}
+
+/** For error messages. */
+export function unitName(type: Avro): string {
+  const decimal = decimalOf(type)
+  if (decimal !== null) return `a decimal with the scale ${decimal.scale}`
+  return String(type.props['logicalType'] ?? type.props['connect.name'])
+}

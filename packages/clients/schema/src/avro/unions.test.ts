@@ -52,3 +52,10 @@ it('takes comments in a schema, but not inside of strings', () => {
   const { text } = avroFormat.parse('/* "a */ {"type": "int", // b\n "note": "http://c /* d */"}', [])
   expect(JSON.parse(text)).toEqual({ type: 'int', note: 'http://c /* d */' })
 })
+
+it('does not read microseconds as milliseconds', () => {
+  const [writer, reader] = ['micros', 'millis'].map((unit) =>
+    typeOf({ type: 'long', logicalType: `timestamp-${unit}` }),
+  )
+  expect(() => decodeAvro(Buffer.from([2]), writer!, reader)).toThrow('was written as timestamp-micros')
+})

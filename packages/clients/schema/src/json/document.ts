@@ -37,6 +37,8 @@ interface Index {
 export class JsonDocument {
   readonly root: unknown
   readonly #index: Index
+  /** By `$id` or `$anchor` as it is written, wherever it is. Many schemas rely on this, though no draft has it. */
+  readonly #named = new Map<string, JsonObject>()
 
   private constructor(text: string, name: string, index: Index, draft: Draft) {
     try {
@@ -45,7 +47,7 @@ export class JsonDocument {
       throw new SchemaError(`the schema is not JSON: ${(error as Error).message}`)
     }
     this.#index = index
-    checkDepth(this.root, 0)
+    this.#collect(this.root, 0)
     const uri = resolved(name, NO_BASE)
     const outer: Resource = { document: this, uri, root: this.root, draft, anchors: new Map() }
     const resource = isObject(this.root) ? this.#add(this.root, outer).resource : outer
@@ -83,11 +85,29 @@ export class JsonDocument {
     const resource = address === '' ? own : this.#resource(address, own)
     const name = decoded(fragment)
     const isPointer = name === '' || name.startsWith('/')
-    const schema = isPointer ? this.#pointed(resource, name) : resource.anchors.get(name)
+    const schema = resource && (isPointer ? this.#pointed(resource, name) : resource.anchors.get(name))
     // Generators often give each part an `$id`, and still point from the root of the document.
     const found = schema ?? (address === '' && isPointer ? this.#pointed(this.#outermost(own), name) : undefined)
-    if (found === undefined) throw new SchemaError(`the schema has no "${reference}"`)
-    return { document: resource.document, schema: found }
+    if (found !== undefined) return { document: resource!.document, schema: found }
+    const outermost = this.#outermost(resource ?? own)
+    const named = outermost.document.#named
+    const start = named.get(isPointer ? address : `#${name}`)
+    const written = named.get(reference) ?? (isPointer && start ? this.#pointed(outermost, name, start) : start)
+    if (isObject(written)) this.#add(written, outermost)
+    if (written !== undefined) return { document: outermost.document, schema: written }
+    throw new SchemaError(
+      resource === undefined ? `there is no reference with the name "${address}"` : `the schema has no "${reference}"`,
+    )
+  }
+
+  #collect(json: unknown, depth: number): void {
+    if (depth > MAX_DEPTH) throw new SchemaError(`the schema has more than ${MAX_DEPTH} levels`)
+    if (isObject(json)) {
+      const { $id, $anchor } = json
+      if (typeof $id === 'string' && /[^#]/.test($id)) this.#named.set($id.replace(/#$/, ''), json)
+      if (typeof $anchor === 'string') this.#named.set(`#${$anchor}`, json)
+    }
+    if (Array.isArray(json) || isObject(json)) for (const one of Object.values(json)) this.#collect(one, depth + 1)
   }
 
   #outermost(resource: Resource): Resource {
@@ -96,18 +116,16 @@ export class JsonDocument {
   }
 
   /** References have the names that clients have given them: a URI, or only its last part. */
-  #resource(address: string, { uri }: Resource): Resource {
+  #resource(address: string, { uri }: Resource): Resource | undefined {
     const { resources } = this.#index
     spend(4 * STEP + uri.length)
     const last = address.slice(address.lastIndexOf('/') + 1)
-    const found = resources.get(resolved(address, uri)) ?? resources.get(address) ?? resources.get(last || address)
-    if (found === undefined) throw new SchemaError(`there is no reference with the name "${address}"`)
-    return found
+    return resources.get(resolved(address, uri)) ?? resources.get(address) ?? resources.get(last || address)
   }
 
   /** A pointer may also lead into a keyword that JSON Schema does not have, such as `components`. */
-  #pointed(start: Resource, pointer: string): unknown {
-    let [found, resource] = [start.root, start]
+  #pointed(start: Resource, pointer: string, root: unknown = start.root): unknown {
+    let [found, resource] = [root, start]
     for (const part of pointer.split('/').slice(1)) {
       const key = part.replaceAll('~1', '/').replaceAll('~0', '~')
       if (typeof found !== 'object' || found === null || !Object.hasOwn(found, key)) return undefined
@@ -153,9 +171,4 @@ function decoded(fragment: string): string {
   } catch {
     return fragment
   }
-}
-
-function checkDepth(json: unknown, depth: number): void {
-  if (depth > MAX_DEPTH) throw new SchemaError(`the schema has more than ${MAX_DEPTH} levels`)
-  if (Array.isArray(json) || isObject(json)) for (const one of Object.values(json)) checkDepth(one, depth + 1)
 }

@@ -23,6 +23,9 @@ it.each([
   ['"minimum":1,"exclusiveMinimum":true', '1.5', '1', 'the value breaks minimum 1'],
   ['"pattern":"^[\\\\u00e0-\\\\u00ff]$"', '"é"', '"e"', 'the value does not match'],
   ['"$id":"http://a/b/","items":{"$ref":"c"},"$defs":{"x":{"$id":"/b/c","const":1}}', '[1]', '[2]', '[0] is not one'],
+  ['"items":{"$ref":"A"},"components":{"a":{"$id":"A","const":1}}', '[1]', '[2]', '[0] is not one'],
+  ['"items":{"$id":"/items","allOf":[{"$ref":"#a"}]},"$defs":{"a":{"$id":"#a","const":1}}', '[1]', '[2]', 'is not one'],
+  ['"$id":"a/b","items":{"$ref":"a/b#/$defs/a"},"$defs":{"a":{"const":1}}', '[1]', '[2]', '[0] is not one'],
 ])('{%s} takes %s, and not %s', (schema, good, bad, reason) => {
   expect(violation(schema, good)).toBeNull()
   expect(violation(schema, bad)).toContain(reason)

@@ -12,6 +12,13 @@ it('keeps all digits of large numbers', () => {
   expect(decodeProto(parsed, message, encodeProto(parsed, message, value))).toEqual(value)
 })
 
+it('does not take a string for a list of its characters', () => {
+  const tags = (
+    protobufFormat.parse('syntax = "proto3"; message T { repeated string tags = 1; }', []) as ProtobufSchema
+  ).parsed
+  expect(() => encodeProto(tags, tags.file.messageType[0]!, { tags: 'new' })).toThrow('the schema wants a list')
+})
+
 it.each([
   ['small is 3000000000, but the schema wants int32', { small: 3_000_000_000 }],
   ['small is 1.5, but the schema wants int32', { small: 1.5 }],

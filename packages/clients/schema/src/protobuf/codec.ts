@@ -49,7 +49,7 @@ function writeMessage(
   if (unknown !== undefined) throw new TypeError(`the message ${message.name} has no field "${unknown}"`)
   const chosen = new Map<string, string>()
   for (const field of message.field) {
-    const given = fields[field.name]
+    const given = Object.hasOwn(fields, field.name) ? fields[field.name] : undefined
     if (given === undefined || given === null) continue
     const at = path === '' ? field.name : `${path}.${field.name}`
     const oneof = oneofOf(message, field)
@@ -65,6 +65,7 @@ function writeMessage(
         writeField(parsed, field, entry, { key: keyOf(entry, key), value: one }, writer, at)
       }
     } else if (field.label === LABEL.repeated) {
+      if (!Array.isArray(given)) throw new TypeError(`${at} is ${shown(given)}, but the schema wants a list`)
       for (const one of given as readonly unknown[]) writeField(parsed, field, null, one, writer, at)
     } else writeField(parsed, field, null, given, writer, at)
   }

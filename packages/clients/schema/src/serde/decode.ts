@@ -1,6 +1,6 @@
 import { countJsonValues, Decimal, jsonNumber, mayLoseDigits, parseJson } from '@ottla/base'
 import { isAvro } from '../avro/avro.ts'
-import { avroMisfit, decodeAvro } from '../avro/decode.ts'
+import { avroMisfit, decodeAvroRecord } from '../avro/decode.ts'
 import { isJson } from '../json/json.ts'
 import { decodeProto } from '../protobuf/codec.ts'
 import type { ProtoMessage } from '../protobuf/descriptor.ts'
@@ -66,7 +66,7 @@ const EXACT_NUMBER_WORK = 8 * STEP
 
 /** Returns the value in the form that the writer gave it. `time` makes the values of the types for times. */
 export function decoded({ known: { schema }, data, message }: Framed, time?: MakeTime): unknown {
-  if (isAvro(schema)) return decodeAvro(data, schema.type, schema.type, time)
+  if (isAvro(schema)) return decodeAvroRecord(data, schema.type, schema.type, time)
   if (isProtobuf(schema)) return decodeProto(schema.parsed, message!, data, time)
   const text = data.toString()
   if (mayLoseDigits(text)) spend(EXACT_NUMBER_WORK * countJsonValues(text, MAX_WORK / EXACT_NUMBER_WORK))

@@ -1,7 +1,7 @@
 /** Writes a value that a person has typed as JSON, with a schema from a registry. */
 import { parseJson } from '@ottla/base'
 import { isAvro } from '../avro/avro.ts'
-import { encodeAvro } from '../avro/encode.ts'
+import { encodeAvroRecord } from '../avro/encode.ts'
 import { encodeProto } from '../protobuf/codec.ts'
 import { isProtobuf } from '../protobuf/protobuf.ts'
 import { mismatch } from './decode.ts'
@@ -19,7 +19,7 @@ export function encodedText(text: string, id: number, known: KnownSchema): Buffe
   refuseRules(known.writeRules)
   const before = prefix({ id }, isProtobuf(schema) ? [0] : null)
   const value = parseJson(text)
-  if (isAvro(schema)) return Buffer.concat([before, encodeAvro(schema.type, value)])
+  if (isAvro(schema)) return Buffer.concat([before, encodeAvroRecord(schema.type, value)])
   if (isProtobuf(schema)) {
     const [message] = schema.parsed.file.messageType
     if (message === undefined) throw new TypeError('the schema has no message')

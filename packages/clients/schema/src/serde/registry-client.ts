@@ -1,7 +1,7 @@
 /** Registers schemas and gets them, each only once. */
 
 import { responseText } from '@ottla/base'
-import { type NamedSchema, type Schema, SchemaError } from '../format.ts'
+import { type Schema, SchemaError } from '../format.ts'
 import { formats } from '../formats.ts'
 import type { Registered, SchemaName } from './frame.ts'
 import { refuseRules, type WithRules, writeRulesOf } from './rules.ts'
@@ -32,7 +32,7 @@ type Stored = Pick<StoredVersion, 'schema' | 'schemaType' | 'references'> & With
 export interface KnownSchema {
   readonly schemaType: string
   readonly schema: Schema
-  /** The names of the rules that a writer would have to execute. */
+  /** The names of the rules that a writer would have to execute, also those of references. */
   readonly writeRules?: readonly string[]
 }
 
@@ -71,7 +71,9 @@ export class RegistryClient {
       throw error
     }
     await this.#once(`rules ${id} ${subject}`, async () => {
-      refuseRules((await this.byId(id)).writeRules)
+      // Each context counts its ids itself.
+      const context = subject.startsWith(':.') ? `?subject=${encodeURIComponent(subject)}` : ''
+      refuseRules((await this.#schema(`/schemas/ids/${id}${context}`)).writeRules)
       refuseRules(await this.call<Stored>('GET', latest).then(writeRulesOf, noVersion))
     })
   }
@@ -132,19 +134,21 @@ export class RegistryClient {
       const { schema, schemaType = 'AVRO', references = [] } = stored
       const format = formats[schemaType]
       if (format === undefined) throw new SchemaError(`schemas of the type ${schemaType} are not supported`)
-      const needed = new Map<string, NamedSchema>()
+      const needed = new Map<string, Stored>()
       await this.#collect(references, needed)
-      return { schemaType, schema: format.parse(schema, [...needed.values()], true), writeRules: writeRulesOf(stored) }
+      const writeRules = [...new Set([stored, ...needed.values()].flatMap(writeRulesOf))]
+      const named = Array.from(needed, ([name, one]) => ({ name, schema: one.schema }))
+      return { schemaType, schema: format.parse(schema, named, true), writeRules }
     })
   }
 
-  async #collect(references: readonly Reference[], into: Map<string, NamedSchema>): Promise<void> {
+  async #collect(references: readonly Reference[], into: Map<string, Stored>): Promise<void> {
     for (const { name, subject, version } of references) {
       if (into.has(name)) continue
       const path = `/subjects/${encodeURIComponent(subject)}/versions/${version}?deleted=true`
       const found = await this.#once(path, () => this.call<Stored>('GET', path))
       await this.#collect(found.references ?? [], into)
-      into.set(name, { name, schema: found.schema })
+      into.set(name, found)
     }
   }
 

@@ -1,8 +1,8 @@
 /** Keys and values with a schema, for typed topics. */
 import { parseJson, stringifyJson } from '@ottla/base'
 import { type AvroSchema, avroFormat, isAvro } from '../avro/avro.ts'
-import { decodeAvro } from '../avro/decode.ts'
-import { encodeAvro } from '../avro/encode.ts'
+import { decodeAvroRecord } from '../avro/decode.ts'
+import { encodeAvroRecord } from '../avro/encode.ts'
 import { type Schema, SchemaError } from '../format.ts'
 import { type JsonSchema, jsonFormat } from '../json/json.ts'
 import { encodeProto } from '../protobuf/codec.ts'
@@ -75,10 +75,10 @@ export function avro<const S extends object | string>(
     schemaType: 'AVRO',
     schema: parsed,
     indexes: null,
-    encode: (value) => encodeAvro(parsed.type, value),
+    encode: (value) => encodeAvroRecord(parsed.type, value),
     decode: ({ known, data }) => {
       if (!isAvro(known.schema)) throw wrongKind(known.schemaType, 'AVRO')
-      return decodeAvro(data, known.schema.type, parsed.type)
+      return decodeAvroRecord(data, known.schema.type, parsed.type)
     },
   })
 }

@@ -2,6 +2,7 @@ import { Decimal, jsonNumber, parseJson } from '@ottla/base'
 import type { Serde } from '@ottla/client'
 import type { TimeKind } from '@ottla/schema'
 import type { Value } from '../language/syntax.ts'
+import { simplest } from './numbers.ts'
 import { Time } from './time.ts'
 
 /** JSON with all digits. Times, NaN and Infinity are strings, and bytes are `{"base64":"AP8="}`. */
@@ -31,7 +32,7 @@ export function valueOf(text: string): Value {
 /** A string that begins with this has a type and a value. */
 const MARK = '\u0000'
 
-function marked(value: unknown): unknown {
+export function marked(value: unknown): unknown {
   if (typeof value === 'string') return value.startsWith(MARK) ? `${MARK}string ${value}` : value
   if (typeof value === 'number')
     return Number.isSafeInteger(value) || Math.abs(value) < 1e15 ? value : `${MARK}number ${value}`
@@ -41,7 +42,7 @@ function marked(value: unknown): unknown {
   return Buffer.isBuffer(value) ? `${MARK}bytes ${value.toString('base64')}` : value
 }
 
-function unmarked(value: unknown): unknown {
+export function unmarked(value: unknown): unknown {
   if (typeof value !== 'string' || !value.startsWith(MARK)) return value
   const space = value.indexOf(' ')
   const [type, text] = [value.slice(1, space), value.slice(space + 1)]
@@ -63,5 +64,5 @@ export const typedJson: Serde<unknown> = {
 
 /** Equal values give the same string, also decimals with different scales. It is JSON. */
 export function identityOf(value: Value): string {
-  return JSON.stringify(mapped(value, (one) => (one instanceof Decimal ? one.trimmed() : plain(one))))
+  return JSON.stringify(mapped(value, (one) => plain(one instanceof Decimal ? simplest(one) : one)))
 }

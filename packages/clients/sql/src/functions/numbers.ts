@@ -6,7 +6,7 @@ import { Decimal, fitsNumber, type Rounding } from '@ottla/base'
 import { SqlError } from '../errors.ts'
 import { define, type Numeric, type SqlFunction } from './define.ts'
 
-/** A quotient has at least so many digits after the point. */
+/** A quotient has at least so many digits after the point, and so many significant ones. */
 const QUOTIENT_SCALE = 16
 
 export const numberFunctions: Readonly<Record<string, SqlFunction>> = {
@@ -60,7 +60,8 @@ export function divided(left: Numeric, right: Numeric): Numeric | null {
   const isFloat = (typeof left === 'number' && typeof right === 'number') || !isExact(left) || !isExact(right)
   if (isFloat || Decimal.of(right).unscaled === 0n) return finite(Number(left) / Number(right))
   const [one, other] = [Decimal.of(left), Decimal.of(right)]
-  const scale = Math.max(QUOTIENT_SCALE + Math.max(0, other.precision - other.scale - 1), one.scale)
+  const zeros = other.precision - other.scale - Math.min(1, one.precision - one.scale)
+  const scale = Math.max(QUOTIENT_SCALE + Math.max(0, zeros), one.scale)
   return checked(() => simplest(one.dividedBy(other, scale)))
 }
 

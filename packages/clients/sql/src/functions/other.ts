@@ -46,13 +46,19 @@ export function order(left: Value, right: Value): number {
   const isTime = left instanceof Time || right instanceof Time
   const times = isTime || (looksLikeDate(left) && looksLikeDate(right)) ? compareTimes(left, right) : null
   if (times !== null) return times
-  if (Buffer.isBuffer(left) && Buffer.isBuffer(right)) return left.compare(right)
+  // Some binary keys of a topic look like strings.
+  if (Buffer.isBuffer(left) && isBytes(right)) return left.compare(Buffer.from(right))
+  if (Buffer.isBuffer(right) && isBytes(left)) return Buffer.from(left).compare(right)
   if (isTime || typeof left !== typeof right || isNumber(left) || isNumber(right)) {
     const advice = isTime ? "Write a time like '2026-03-01 10:00:00'" : 'Write for example cast(... as text)'
     throw new SqlError(`${described(left)} cannot be compared with ${described(right)}. ${advice}`)
   }
   if (typeof left === 'object') return identityOf(left) === identityOf(right) ? 0 : 1
   return left < right! ? -1 : left > right! ? 1 : 0
+}
+
+function isBytes(value: Value): value is string | Buffer {
+  return typeof value === 'string' || Buffer.isBuffer(value)
 }
 
 function looksLikeDate(value: Value): boolean {

@@ -1,6 +1,7 @@
+import type { Serde } from '@ottla/client'
 import type { Value } from '../language/syntax.ts'
 import { define, defineOpen, type SqlFunction } from './define.ts'
-import { identityOf, jsonText } from './json.ts'
+import { identityOf, jsonText, marked, unmarked } from './json.ts'
 import { isLike } from './like.ts'
 import { Time } from './time.ts'
 
@@ -39,7 +40,22 @@ export function asText(value: Value): string {
   return typeof value === 'string' || value instanceof Time ? String(value) : jsonText(value)
 }
 
-/** The key for a value in a topic. A string is its own key, so that a query can join it. */
+/** Keys have no type. Bytes count as a string if they are UTF-8 without the byte 0. */
+export function stringOrBytes(bytes: Buffer): string | Buffer {
+  const text = bytes.toString()
+  const isUtf8 = !text.includes('\uFFFD') || Buffer.from(text).equals(bytes)
+  return isUtf8 && !bytes.includes(0) ? text : Buffer.from(bytes)
+}
+
+/** The key for a value inside a query. Strings and bytes are their own keys, so that a query can join them. */
 export function keyText(value: Value): string {
-  return typeof value === 'string' || value instanceof Time ? String(value) : identityOf(value)
+  if (typeof value === 'string') return value.includes('\0') ? keyText(Buffer.from(value)) : value
+  if (Buffer.isBuffer(value)) return marked(stringOrBytes(value)) as string
+  return value instanceof Time ? String(value) : identityOf(value)
+}
+
+/** Writes a key from `keyText` to the topic of a result. */
+export const resultKey: Serde<string> = {
+  serialize: (key) => unmarked(key) as string | Buffer,
+  deserialize: keyText,
 }

@@ -43,12 +43,15 @@ export class Time {
   /** ISO 8601 with 3, 6 or 9 digits for the fraction. Databases store `infinity` as the largest integer. */
   toString(): string {
     if (Math.abs(this.ms) > MAX_MS) return this.nanos < 0n ? '-infinity' : 'infinity'
+    if (this.kind === 'time' && this.nanos < 0n) return `-${String(new Time('time', -this.nanos))}`
     const [day, clock] = new Date(this.ms).toISOString().slice(0, -1).split('T')
     if (this.kind === 'date') return day!
     const rest = String(modulo(this.nanos, NANOS_PER_MS))
       .padStart(6, '0')
       .replace(/(?:000)+$/, '')
-    return this.kind === 'time' ? clock + rest : `${day}T${clock}${rest}Z`
+    if (this.kind === 'timestamp') return `${day}T${clock}${rest}Z`
+    // PostgreSQL has 24:00:00, and MySQL's times go from -838 to 838 hours.
+    return String(Math.floor(this.ms / 3_600_000)).padStart(2, '0') + clock!.slice(2) + rest
   }
 
   toJSON(): string {

@@ -12,6 +12,7 @@ const sale = {
   price: Decimal.of('9.00'),
   id: 9007199254740993n,
   raw: Buffer.from([0, 0, 0, 200]),
+  took: new Time('time', -100n * 3_600_000_000_000n),
   odd: Number.NaN,
 }
 const valueOf = async (expression: string): Promise<string> =>
@@ -29,6 +30,7 @@ it.each([
   'price = 9 and price < 17.13 and id > 9007199254740992',
   '0.1 + 0.2 = 0.3',
   'odd > id',
+  "raw <> 'abcd'",
 ])('%s', async (condition) => {
   expect(await valueOf(condition)).toBe('true')
 })
@@ -41,6 +43,8 @@ it.each([
   ["cast('2026-02-30' as date)", 'null'],
   ['price * 1.19', '10.7100'],
   ['price / 8', '1.125'],
+  ["'0.000000000000000001'::decimal / 4", '2.5e-19'],
+  ['took', '"-100:00:00.000"'],
   ['id / 1', '9007199254740993'],
   ['greatest(price, 10.5)', '10.5'],
   ["cast('1.005' as decimal(10, 2))", '1.01'],

@@ -1,6 +1,9 @@
 import { expect, it } from 'vitest'
 import { ask as askTopics } from '../ask.test-support.ts'
-import type { Value } from '../language/syntax.ts'
+import { parse } from '../language/statements.ts'
+import type { Create, Value } from '../language/syntax.ts'
+import { localRows } from '../run/local-topology.ts'
+import { planned } from './query.ts'
 import type { JsonObject } from './row.ts'
 
 /** The key of each record is its number. */
@@ -69,4 +72,11 @@ it.each([
   ],
 ])('explains what is wrong in: %s', async (query, message) => {
   await expect(ask(query)).rejects.toThrow(message)
+})
+
+it('repartitions each side of `join table` once, so that neither arrives a commit later', () => {
+  const { select } = parse('select * from orders o join table customers c on o.customer = c.id') as Create
+  const sources = [select.from, select.joins[0]!.source].map((source) => ({ ...source, shape: null }))
+  const { builder } = planned(select, { sources, read: localRows, now: () => 0 })
+  expect(new Set(builder.build().describe().match(/[\w-]+-repartition(?![\w-])/g)).size).toBe(2)
 })

@@ -1,5 +1,7 @@
-import type { KStream, KTable, StreamsBuilder } from '@ottla/streams'
+import { type Serde, string } from '@ottla/client'
+import { type KStream, type KTable, keyValueStore, type Processor, type StreamsBuilder } from '@ottla/streams'
 import { SqlError } from '../errors.ts'
+import { typedJson } from '../functions/json.ts'
 import { keyText } from '../functions/text.ts'
 import type { Expression, Join } from '../language/syntax.ts'
 import { type Evaluate, evaluator, type Meaning } from './evaluate.ts'
@@ -51,27 +53,37 @@ function newestRows(rows: KStream<string, Row>, keyOf: KeyOf, name: string): KTa
     .toTable({ name: `${name}-table`, store: `${name}-table` })
 }
 
-/** For `join table`: a row is a partner only until another record with its key replaces or deletes it. */
+/** A row that has joined the rows with a value of `on`, or null if it has left them. */
+type Change = readonly [id: string, row: Row | null]
+
+/**
+ * For `join table`: a row is a partner only until another record with its key replaces or deletes it. The rows pass
+ * only one repartition topic, as those of the other side. After a second one, they would arrive a commit too late.
+ */
 function currentRows(rows: KStream<string, Row>, keyOf: KeyOf, name: string): KTable<string, Row> {
-  const without = (_key: string, row: Row, all: readonly Row[]): Row[] => all.filter(({ id }) => id !== row.id)
+  const store = keyValueStore(`${name}-keys`, { key: string(), value: string() })
+  const changes: Processor<string, Row, string, Change> = (context) => {
+    const keys = context.getStateStore(store)
+    return ({ value: row }) => {
+      // Nothing replaces a record without a key.
+      const id = row.id ?? `→${row.partition}/${row.offset}`
+      const [old, key] = [keys.get(id) ?? null, row.value === null ? null : keyOf(row)]
+      if (old !== null && old !== key) context.forward({ key: old, value: [id, null] })
+      if (key !== null) context.forward({ key, value: [id, row] })
+      if (key === null) keys.delete(id)
+      else if (row.id !== null && old !== key) keys.put(id, key)
+    }
+  }
+  const changed = (_key: string, change: Change, all: readonly Change[]): Change[] => {
+    // A row without a key never leaves, so the older ones cannot become the newest again.
+    const others = change[1]?.id === null ? [] : all.filter(([id]) => id !== change[0])
+    return change[1] === null ? others : [...others, change]
+  }
   return rows
-    .map(
-      (_key, row): [string, Row] => {
-        // Nothing replaces a record without a key.
-        const id = row.id ?? `→${row.partition}/${row.offset}`
-        return [id, (row.value === null ? null : { ...row, id }) as Row]
-      },
-      { name: `${name}-id` },
-    )
-    .toTable({ name: `${name}-rows`, store: `${name}-rows` })
-    .groupBy((_key, row): [string, Row] => [keyOf(row), row], { name: `${name}-key` })
-    .aggregate(
-      (): Row[] => [],
-      (key, row, all) => [...without(key, row, all), row],
-      without,
-      { store: `${name}-table` },
-    )
-    .mapValues((all) => (all.at(-1) ?? null) as Row, { name: `${name}-newest` })
+    .process(changes, { name: `${name}-changes`, stores: [store], key: string(), value: typedJson as Serde<Change> })
+    .groupByKey({ name: `${name}-key` })
+    .aggregate((): Change[] => [], changed, { store: `${name}-table` })
+    .mapValues((all) => (all.at(-1)?.[1] ?? null) as Row, { name: `${name}-newest` })
 }
 
 /** Returns the side of `=` for the rows so far, and that for the new source. */

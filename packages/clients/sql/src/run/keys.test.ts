@@ -1,5 +1,5 @@
-import { Kafka } from '@ottla/client'
-import { RegistryClient } from '@ottla/schema'
+import { type ConsumerRecord, Kafka } from '@ottla/client'
+import { RegistryClient, SchemaError } from '@ottla/schema'
 import { startKafka } from '@ottla/testing'
 import { beforeAll, expect, it, vi } from 'vitest'
 import { parse } from '../language/statements.ts'
@@ -7,6 +7,7 @@ import type { Create } from '../language/syntax.ts'
 import type { JsonObject } from '../plan/row.ts'
 import { runCreate } from './persistent-query.ts'
 import { Query } from './query.ts'
+import { RecordReader } from './records.ts'
 
 const registry = new RegistryClient('http://127.0.0.1:1')
 let kafka: Kafka
@@ -27,6 +28,23 @@ async function rowsOf(text: string): Promise<readonly JsonObject[]> {
   return query.table?.rows() ?? rows
 }
 
+/** The first `count` records of `create stream`. */
+async function created(name: string, select: string, count: number): Promise<readonly ConsumerRecord[]> {
+  const [text, end, records] = [`create stream ${name} as ${select}`, new AbortController(), [] as ConsumerRecord[]]
+  const onStart = (): void => {
+    const consumer = kafka.consumer({ topics: [name], autoOffsetReset: 'earliest', signal: end.signal })
+    consumer.run({ eachRecord: (record) => void records.push(record) }).catch(() => {})
+  }
+  const running = runCreate(kafka, text, parse(text) as Create, { registry, signal: end.signal, onStart })
+  await Promise.race([
+    running,
+    vi.waitFor(() => expect(records).toHaveLength(count), { timeout: 30_000, interval: 20 }),
+  ])
+  end.abort()
+  await running
+  return records
+}
+
 it('keeps binary keys apart and unchanged', async () => {
   const keys = ['000000c8', '000000c9', '00000000000000ca', '00000001000000cb']
   const records = keys.map((hex, n) => ({ key: Buffer.from(hex, 'hex'), value: `{"n":${n}}` }))
@@ -34,16 +52,11 @@ it('keeps binary keys apart and unchanged', async () => {
   const rows = await rowsOf('select int_from_bytes(_key) as key from table numbers order by n')
   expect(rows.map(({ key }) => key)).toEqual([200, 201, 202, 2 ** 32 + 203])
 
-  const [text, end, copied] = ['create stream copied as select * from numbers', new AbortController(), [] as string[]]
-  const onStart = (): void => {
-    const consumer = kafka.consumer({ topics: ['copied'], autoOffsetReset: 'earliest', signal: end.signal })
-    consumer.run({ eachRecord: ({ key }) => void copied.push(key!.toString('hex')) }).catch(() => {})
-  }
-  const running = runCreate(kafka, text, parse(text) as Create, { registry, signal: end.signal, onStart })
-  await Promise.race([running, vi.waitFor(() => expect(copied).toEqual(keys), { timeout: 30_000, interval: 20 })])
-  end.abort()
-  await running
-})
+  const keysOf = async (name: string, select: string): Promise<unknown> =>
+    (await created(name, select, keys.length)).map(({ key }) => key!.toString('hex'))
+  expect(await keysOf('copied', 'select * from numbers')).toEqual(keys)
+  expect(await keysOf('both', 'select a.n from numbers a left join numbers b on a._key = b._key')).toEqual(keys)
+}, 60_000)
 
 it('joins only the rows that a table has now', async () => {
   const member = (key: string | null, id: number, name: string) => ({ key, value: JSON.stringify({ id, name }) })
@@ -60,4 +73,12 @@ it('joins only the rows that a table has now', async () => {
   )
   const rows = await rowsOf('select m.name from loans l left join table members m on l.member = m.id')
   expect(rows.map(({ name }) => name)).toEqual([null, null, 'new id', 'stays', 'no key'])
+})
+
+it('does not take a short record with a schema for a long while the registry fails', async () => {
+  const failing = new RegistryClient()
+  vi.spyOn(failing, 'schema').mockRejectedValue(new SchemaError('the registry refuses', 500, true))
+  await expect(new RecordReader(failing, '').value(Buffer.from('0000000001046162', 'hex'), {})).rejects.toThrow(
+    'refuses',
+  )
 })

@@ -1,9 +1,10 @@
 import { crc32c } from '@ottla/base'
-import { bytes, type Kafka, type Serde, string, topic } from '@ottla/client'
+import { bytes, type Kafka, type Serde, topic } from '@ottla/client'
 import { headerName, type RegistryClient } from '@ottla/schema'
 import { KafkaStreams, type KStream, type StreamsBuilder } from '@ottla/streams'
 import { SqlError, withPlace } from '../errors.ts'
 import { jsonText, valueOf } from '../functions/json.ts'
+import { resultKey } from '../functions/text.ts'
 import type { Create } from '../language/syntax.ts'
 import { tokensOf } from '../language/tokens.ts'
 import { isTable, keepsKeys, planned } from '../plan/query.ts'
@@ -46,7 +47,7 @@ export async function runCreate(kafka: Kafka, text: string, create: Create, opti
   )
   results
     .mapValues((result) => result && result.row, { name: 'row' })
-    .to(topic(name, { key: keepsKeys(select) ? keyBytes : string(), value: resultJson }))
+    .to(topic(name, { key: keepsKeys(select) ? keyBytes : resultKey, value: resultJson }))
   const applicationId = `${PREFIX}${name}-${checksum(text)}`
   if ((await kafka.admin().groups.committed(applicationId)).length === 0) {
     await checkName(kafka, name)

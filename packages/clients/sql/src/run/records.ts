@@ -2,7 +2,7 @@ import type { ConsumerRecord, RecordHeaders } from '@ottla/client'
 import { decoded, framed, headerName, mismatch, namedSchema, type RegistryClient, SchemaError } from '@ottla/schema'
 import { SqlError } from '../errors.ts'
 import { valueOf } from '../functions/json.ts'
-import { asText } from '../functions/text.ts'
+import { asText, stringOrBytes } from '../functions/text.ts'
 import { Time } from '../functions/time.ts'
 import type { Value } from '../language/syntax.ts'
 import type { Row } from '../plan/row.ts'
@@ -20,6 +20,7 @@ export class RecordReader {
   readonly #readsKeys: boolean
   /** The registry has not given these schemas, and the bytes may have none. */
   readonly #unknown = new Set<string>()
+  #hasRegistry = false
 
   /** Most queries do not look into keys, and then these need no registry. */
   constructor(registry: RegistryClient, query: string) {
@@ -67,6 +68,8 @@ export class RecordReader {
     if (isDoubtful && this.#unknown.has(name)) return undefined
     try {
       const whole = framed(named, await this.#registry.schema(named.frame.schema))
+      this.#hasRegistry = true
+      this.#unknown.delete(name)
       if (isDoubtful && whole.known.schemaType === 'AVRO' && mismatch(whole) !== null) return undefined
       return decoded(whole, (kind, nanos) => new Time(kind, nanos)) as Value
     } catch (error) {
@@ -74,7 +77,9 @@ export class RecordReader {
         if (isDoubtful) return undefined
         throw new SqlError(`the record does not fit its schema: ${(error as Error).message}`)
       }
-      if (!isDoubtful || (error.status !== 404 && named.bytes.length !== LONG_SIZE)) {
+      // A long needs no registry. But a registry that fails, or refuses the password, may have this schema.
+      const isAbsent = error.status === 403 || (error.status === null && !this.#hasRegistry)
+      if (!isDoubtful || !(error.status === 404 || (isAbsent && named.bytes.length === LONG_SIZE))) {
         throw new SqlError(`the record has a schema, but ${error.message}. Name the registry with --registry URL`)
       }
       if (this.#unknown.size >= MAX_UNKNOWN) this.#unknown.clear()
@@ -88,10 +93,4 @@ export class RecordReader {
 function nameIn(bytes: Buffer, part: Part, headers: RecordHeaders): Named | null {
   const named = namedSchema(bytes, headers[headerName(part)])
   return named !== null && 'id' in named.frame.schema && named.frame.schema.id === 0 ? null : named
-}
-
-function stringOrBytes(bytes: Buffer): string | Buffer {
-  const text = bytes.toString()
-  const isUtf8 = !text.includes('\uFFFD') || Buffer.from(text).equals(bytes)
-  return isUtf8 && !bytes.includes(0) ? text : Buffer.from(bytes)
 }

@@ -7,22 +7,40 @@ import { LogicalType, optional, type Schema, type SchemaType, type Typed } from 
 import { type Fields, MS_PER_DAY, mapOf } from '../data/values.ts'
 import { DataError } from '../errors.ts'
 import { ENTRY, LOGICAL } from './schema.ts'
-import { UNION } from './value.ts'
+import { ENUM, FIXED_SIZE, UNION } from './value.ts'
 
-const ENUM = 'io.confluent.connect.avro.Enum'
 const UNNAMED = /^io\.confluent\.connect\.avro\.ConnectDefault\d*$/
 const TYPES = { int: 'int32', long: 'int64', fixed: 'bytes', enum: 'string' } as const
 
-/** `outer` has the records that contain this type. */
-export function typedAvro(type: Avro, outer: readonly Avro[] = []): Typed {
-  if (type.kind === 'union') return union(type, outer)
-  if (outer.includes(type)) throw new DataError('the schema contains itself, and Connect has no such schemas')
-  const { schema, read } = plain(type, [...outer, type])
+/** Connect's schemas repeat a record at each place that names it. So a few lines of Avro can be billions of types. */
+export const MAX_TYPES = 200_000
+
+/** Throws DataError. */
+export function typedAvro(type: Avro): Typed {
+  const waiting = [type]
+  for (const one of waiting) {
+    if (waiting.length > MAX_TYPES) {
+      throw new DataError(`the schema contains itself or has more than ${MAX_TYPES} types. Connect has no such schemas`)
+    }
+    for (const inner of innerTypes(one)) waiting.push(inner)
+  }
+  return typed(type)
+}
+
+function innerTypes(type: Avro): readonly Avro[] {
+  if (type.kind === 'record') return type.fields.map((field) => field.type)
+  if (type.kind === 'union') return type.branches
+  return type.kind === 'array' ? [type.items] : type.kind === 'map' ? [type.values] : []
+}
+
+function typed(type: Avro): Typed {
+  if (type.kind === 'union') return union(type)
+  const { schema, read } = plain(type)
   const annotated = { ...schema, ...annotationsOf(type, schema) }
   return { schema: annotated, read: logical(annotated) ?? read }
 }
 
-function plain(type: Exclude<Avro, Union>, outer: readonly Avro[]): Typed {
+function plain(type: Exclude<Avro, Union>): Typed {
   const same = (name: SchemaType, more: Partial<Schema> = {}): Typed => ({
     schema: { type: name, ...more },
     read: (value) => value,
@@ -45,22 +63,22 @@ function plain(type: Exclude<Avro, Union>, outer: readonly Avro[]): Typed {
       return same('string', { name: type.name, parameters: { [ENUM]: type.name, ...symbols } })
     }
     case 'array':
-      return list(type.items, outer)
+      return list(type.items)
     case 'map': {
-      const values = typedAvro(type.values, outer)
+      const values = typed(type.values)
       return {
         schema: { type: 'map', keys: { type: 'string' }, values: values.schema },
         read: (map) => Object.fromEntries(Object.entries(map as Fields).map(([key, one]) => [key, values.read(one)])),
       }
     }
     case 'record':
-      return record(type, outer)
+      return record(type)
   }
 }
 
 /** Maps with other keys than texts are lists of entries. */
-function list(type: Avro, outer: readonly Avro[]): Typed {
-  const items = typedAvro(type, outer)
+function list(type: Avro): Typed {
+  const items = typed(type)
   const read = (value: unknown): unknown[] => (value as unknown[]).map(items.read)
   const isEntry = type.kind === 'record' && (type.name === ENTRY || type.props['connect.internal.type'] === 'MapEntry')
   if (!isEntry) return { schema: { type: 'array', items: items.schema }, read }
@@ -75,9 +93,9 @@ function list(type: Avro, outer: readonly Avro[]): Typed {
   }
 }
 
-function record(type: RecordType, outer: readonly Avro[]): Typed {
+function record(type: RecordType): Typed {
   const parts = type.fields.map(({ name, type: inner, doc, default: fallback }) => {
-    const { schema, read } = typedAvro(inner, outer)
+    const { schema, read } = typed(inner)
     const more = {
       ...(doc === null ? {} : { doc }),
       ...((fallback ?? null) === null ? {} : { default: read(fromDefault(inner, fallback)) }),
@@ -91,7 +109,7 @@ function record(type: RecordType, outer: readonly Avro[]): Typed {
   }
 }
 
-function union(type: Union, outer: readonly Avro[]): Typed {
+function union(type: Union): Typed {
   const branches = type.branches.filter(({ kind }) => kind !== 'null')
   const fullNames = branches.map((branch) => ('name' in branch ? branch.name : branch.kind))
   const shortNames = fullNames.map((name) => name.split('.').at(-1)!)
@@ -99,13 +117,13 @@ function union(type: Union, outer: readonly Avro[]): Typed {
   const parts = branches.map((branch, at) => ({
     branch,
     name: names[at]!,
-    ...typedAvro(branch, outer),
+    ...typed(branch),
   }))
   const { schema, read }: Typed = (parts.length === 1 ? parts[0] : undefined) ?? {
     schema: {
       type: 'struct',
       name: UNION,
-      fields: parts.map((part) => ({ name: part.name, schema: optional(part.schema) })),
+      fields: parts.map((part) => ({ name: part.name, schema: optional(withSize(part.schema, part.branch)) })),
     },
     read: (value) => {
       const [chosen, inner] = branchOf(type, value)
@@ -114,6 +132,12 @@ function union(type: Union, outer: readonly Avro[]): Typed {
   }
   if (branches.length === type.branches.length) return { schema, read }
   return { schema: optional(schema), read: (value) => (value === null ? null : read(value)) }
+}
+
+function withSize(schema: Schema, type: Avro): Schema {
+  return type.kind === 'fixed'
+    ? { ...schema, parameters: { ...schema.parameters, [FIXED_SIZE]: `${type.size}` } }
+    : schema
 }
 
 /** What a converter has added, and Avro's logical types. */

@@ -2,10 +2,11 @@
  * Schemas of Connect as Avro, in the form of Confluent's AvroConverter. So programs that read Avro can restore the
  * schema of Connect.
  */
+import { stringifyJson } from '@ottla/base'
 import { decimalPrecision, scaleOf } from '../data/decimal.ts'
-import { LogicalType, type Schema, type SchemaType } from '../data/schema.ts'
-import type { Fields } from '../data/values.ts'
-import { hasTextKeys, toAvro, UNION } from './value.ts'
+import { type Field, LogicalType, type Schema, type SchemaType } from '../data/schema.ts'
+import { entriesOf, type Fields, itemsOf } from '../data/values.ts'
+import { ENUM, FIXED_SIZE, hasTextKeys, toAvro, UNION } from './value.ts'
 
 type Json = Readonly<Record<string, unknown>>
 
@@ -33,7 +34,7 @@ export const LOGICAL: Readonly<Record<string, string>> = {
 
 /** The Avro schema as JSON. */
 export function avroSchemaOf(schema: Schema): string {
-  return JSON.stringify(new Writer().type(schema))
+  return stringifyJson(new Writer().type(schema))
 }
 
 class Writer {
@@ -41,14 +42,36 @@ class Writer {
   #unnamed = 0
 
   type(schema: Schema): unknown {
-    if (schema.name === UNION) {
-      const branches = schema.fields!.map((field) => this.#required(field.schema))
-      return schema.optional === true ? ['null', ...branches] : branches
-    }
+    if (schema.name === UNION) return this.#union(schema)
     const own = this.#required(schema)
     if (schema.optional !== true) return own
     // The default of a field must have the first type of its union.
     return (schema.default ?? null) === null ? ['null', own] : [own, 'null']
+  }
+
+  #union({ fields = [], optional, default: fallback }: Schema): unknown[] {
+    const branches = fields.map((field) => {
+      // A union can have only one string and one bytes. So beside these, an enum and a fixed keep their types.
+      const isAlone = fields.every((other) => other === field || other.schema.type !== field.schema.type)
+      return (isAlone ? null : this.#named(field)) ?? this.#required(field.schema)
+    })
+    if (optional !== true) return branches
+    return (fallback ?? null) === null ? ['null', ...branches] : [...branches, 'null']
+  }
+
+  /** null if the branch was neither an enum nor a fixed. */
+  #named({ name: branch, schema }: Field): unknown {
+    const { parameters = {} } = schema
+    const size = parameters[FIXED_SIZE]
+    const name = size === undefined ? parameters[ENUM] : validName(branch)
+    if (name === undefined) return null
+    if (this.#names.has(name)) return name
+    this.#names.add(name)
+    if (size !== undefined) {
+      return { type: 'fixed', ...splitName(name), size: Number(size), ...sizeOf(schema), ...propsOf(schema) }
+    }
+    const symbols = Object.entries(parameters).flatMap(([key, symbol]) => (key.startsWith(`${ENUM}.`) ? symbol : []))
+    return { type: 'enum', ...splitName(name), symbols }
   }
 
   #required(schema: Schema): unknown {
@@ -82,7 +105,7 @@ class Writer {
   #field(name: string, schema: Schema): Json {
     const type = this.type(schema)
     const doc = schema.doc === undefined ? {} : { doc: schema.doc }
-    if ((schema.default ?? null) !== null) return { name, type, ...doc, default: defaultOf(schema) }
+    if ((schema.default ?? null) !== null) return { name, type, ...doc, default: defaultOf(schema, schema.default) }
     return schema.optional === true ? { name, type, ...doc, default: null } : { name, type, ...doc }
   }
 
@@ -120,16 +143,22 @@ function sizeOf(schema: Schema): Json {
   return { scale: scaleOf(schema), precision: decimalPrecision(schema, 64) }
 }
 
-/** In Avro, the bytes of a default are a string with one character for each byte. */
-function defaultOf(schema: Schema): unknown {
-  if (schema.name === UNION) {
-    const branches = schema.fields!.map((field) => ({
-      ...field.schema,
-      default: (schema.default as Fields)[field.name],
-    }))
-    return defaultOf(branches.find((branch) => (branch.default ?? null) !== null) ?? branches[0]!)
+/** In Avro, the bytes of a default are a string with one character for each byte, and a union names no branch. */
+function defaultOf(schema: Schema, given: unknown): unknown {
+  if ((given ?? null) === null) return null
+  if (schema.type === 'struct') {
+    const parts = schema.fields!.map(({ name, schema: inner }) => {
+      return [name, defaultOf(inner, (given as Fields)[name] ?? inner.default)] as const
+    })
+    return schema.name === UNION ? (parts.find(([, one]) => one !== null)?.[1] ?? null) : Object.fromEntries(parts)
   }
-  const value = toAvro(schema, schema.default)
+  if (schema.type === 'array') return itemsOf(given).map((item) => defaultOf(schema.items!, item))
+  if (schema.type === 'map') {
+    const entries = entriesOf(given).map(([key, one]) => [defaultOf(schema.keys!, key), defaultOf(schema.values!, one)])
+    return hasTextKeys(schema) ? Object.fromEntries(entries) : entries.map(([key, value]) => ({ key, value }))
+  }
+  const value = toAvro(schema, given)
+  if (typeof value === 'number' && !Number.isFinite(value)) return String(value)
   return value instanceof Uint8Array ? Buffer.from(value).toString('latin1') : value
 }
 

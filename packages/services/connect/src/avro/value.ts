@@ -4,6 +4,10 @@ import { entriesOf, fieldsOf, itemsOf, MS_PER_DAY, msOf, valueOf } from '../data
 
 /** Connect has no unions. A struct with this name has a field for each type, and only one of them is set. */
 export const UNION = 'io.confluent.connect.avro.Union'
+/** An enum is a string. The parameter with this name has the name of the enum, and each symbol has one below it. */
+export const ENUM = 'io.confluent.connect.avro.Enum'
+/** The parameter with the size of a `fixed` in a union. */
+export const FIXED_SIZE = 'connect.fixed.size'
 
 /** Maps with other keys than texts are lists of entries in Avro. */
 export function hasTextKeys({ keys }: Schema): boolean {
@@ -12,12 +16,15 @@ export function hasTextKeys({ keys }: Schema): boolean {
 
 /** True if the plain value of this branch of a union could be taken for that of another one. */
 function needsName({ fields }: Schema, at: number): boolean {
-  const forms = fields!.map(({ schema: { type, name } }) => {
-    if (/^(?:int|float|double)/.test(type) || name === LogicalType.decimal) return 'number'
-    return type === 'struct' || type === 'map' ? 'object' : null
-  })
-  const isDecimal = fields![at]!.schema.name === LogicalType.decimal
-  return !isDecimal && forms[at] !== null && forms.filter((form) => form === forms[at]).length > 1
+  const { schema: own } = fields![at]!
+  // A decimal is written as bytes here, but its branch would also take a number.
+  const takes = (other: Schema): boolean =>
+    formOf(other) === formOf(own) || (formOf(own) === 'number' && other.name === LogicalType.decimal)
+  return fields!.some(({ schema }, other) => other !== at && takes(schema))
+}
+
+function formOf({ type }: Schema): string {
+  return /^(?:int|float|double)/.test(type) ? 'number' : type === 'map' ? 'struct' : type
 }
 
 /**

@@ -1,7 +1,7 @@
 /** Asks an HTTP address for JSON again and again, and sends each item of the response. */
 
 import { setTimeout as pause } from 'node:timers/promises'
-import { parseJson, responseText, webAddress } from '@ottla/base'
+import { Decimal, parseJson, responseText, webAddress } from '@ottla/base'
 import { int, long, password, string } from '../config/key.ts'
 import type { Config } from '../config/read.ts'
 import { type Connector, type SourceRecord, sourceConnector } from '../connector.ts'
@@ -90,7 +90,7 @@ function fieldAt(json: unknown, path: string): unknown {
 
 function textAt(item: unknown, path: string): string {
   const found = fieldAt(item, path)
-  if (typeof found === 'object')
+  if (typeof found === 'object' && !(found instanceof Decimal))
     throw new DataError(`the field ${path} must be a string or a number, and not ${kindOf(found)}`)
   return String(found as string | number | bigint)
 }

@@ -1,4 +1,5 @@
 /** Converters for keys and values that are one text, number or byte array. */
+import { Decimal } from '@ottla/base'
 import { type Data, type Schema, type SchemaType } from '../data/schema.ts'
 import { kindOf } from '../data/values.ts'
 import { DataError } from '../errors.ts'
@@ -42,8 +43,9 @@ export function numberConverter(
 ): Converter {
   const schema = optionalOf(type)
   return {
-    toBytes: (_topic, { value }) => {
-      if ((value ?? null) === null) return null
+    toBytes: (_topic, { value: given }) => {
+      if ((given ?? null) === null) return null
+      const value = given instanceof Decimal && (type === 'float' || type === 'double') ? Number(given) : given
       const kinds = type === 'boolean' ? ['boolean'] : ['number', 'bigint']
       // A Buffer would make 0 of a string, and cut off a fraction.
       if (!kinds.includes(typeof value) || (type.startsWith('int') && !Number.isInteger(Number(value)))) {

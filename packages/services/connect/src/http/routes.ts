@@ -1,3 +1,4 @@
+import { jsonNumber } from '@ottla/base'
 import { checked, HttpError, respond } from '@ottla/http'
 import { findPlugin } from '../config/plugin.ts'
 import { converters } from '../converters/types.ts'
@@ -21,7 +22,9 @@ export interface Call {
 }
 
 export function json(status: number, body: unknown, headers: Readonly<Record<string, string>> = {}): Response {
-  const text = JSON.stringify(body, (_key, value: unknown) => (typeof value === 'bigint' ? String(value) : value))
+  const text = JSON.stringify(body, (_key, value: unknown) =>
+    typeof value === 'bigint' ? jsonNumber(String(value)) : value,
+  )
   return respond(status, 'application/json', text, headers)
 }
 

@@ -1,5 +1,5 @@
 /** How far each source has read, from a compacted topic that all workers share. */
-import { parseJson } from '@ottla/base'
+import { parseJson, stringifyJson } from '@ottla/base'
 import { TopicLog } from '@ottla/client/internal'
 import type { Props } from '../config/read.ts'
 import { type Fields, isFields } from '../data/values.ts'
@@ -81,7 +81,7 @@ export class OffsetStore {
   records(connector: string, offsets: readonly SourceOffset[]): (readonly [key: string, value: string | null])[] {
     return offsets.map(({ partition, offset }) => {
       const known = this.#offsets.get(sortedText([connector, partition]))
-      return [known?.key ?? JSON.stringify([connector, partition]), offset === null ? null : JSON.stringify(offset)]
+      return [known?.key ?? stringifyJson([connector, partition]), offset === null ? null : stringifyJson(offset)]
     })
   }
 

@@ -1,4 +1,5 @@
 /** How a filter compares two values. */
+import { Decimal } from '@ottla/base'
 
 export type Comparison = (a: unknown, b: unknown) => boolean
 
@@ -9,18 +10,20 @@ function isEqual(a: unknown, b: unknown): boolean {
   return isScalar(a) && isScalar(b) && String(a) === String(b)
 }
 
-function isScalar(value: unknown): value is string | number | bigint | boolean {
-  return typeof value !== 'object'
+function isScalar(value: unknown): value is string | number | bigint | Decimal | boolean {
+  return typeof value !== 'object' || value instanceof Decimal
 }
 
 function isLess(a: unknown, b: unknown): boolean {
   if (typeof a === 'string' && typeof b === 'string') return a < b
   const [one, other] = [numberOf(a), numberOf(b)]
-  return one !== null && other !== null && one < other
+  if (one === null || other === null) return false
+  const needsDigits = (one instanceof Decimal || other instanceof Decimal) && Number(one) - Number(other) === 0
+  return needsDigits ? Decimal.of(one).compare(Decimal.of(other)) < 0 : one < other
 }
 
-function numberOf(value: unknown): number | bigint | null {
-  if (typeof value === 'number' || typeof value === 'bigint') return value
+function numberOf(value: unknown): number | bigint | Decimal | null {
+  if (typeof value === 'number' || typeof value === 'bigint' || value instanceof Decimal) return value
   return typeof value === 'string' && value.trim() !== '' && !Number.isNaN(Number(value)) ? Number(value) : null
 }
 

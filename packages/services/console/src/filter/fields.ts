@@ -1,4 +1,5 @@
 /** The parts of a record that a filter can name. Key and value are decoded only when a filter needs them. */
+import { Decimal, fitsNumber, mayLoseDigits } from '@ottla/base'
 import { checkJson } from './too-large.ts'
 
 export interface Candidate {
@@ -13,7 +14,8 @@ export interface Candidate {
 export type Step = string | number
 
 /**
- * Numbers from 2^53 on lose digits. A filter with such a number needs the exact ones of the record, which takes longer.
+ * Numbers with more than 15 digits may lose some. A filter with such a number needs the exact ones of the record, which
+ * takes longer.
  */
 export class Fields {
   readonly #isExact: boolean
@@ -70,14 +72,27 @@ function decoded(bytes: Buffer | null, isExact: boolean): unknown {
 
 /** Node gives the source text of each value to this function. */
 function exactNumber(this: unknown, _: string, value: unknown, context?: { readonly source?: string }): unknown {
-  const isInexact = typeof value === 'number' && Number.isInteger(value) && !Number.isSafeInteger(value)
-  return isInexact && /^-?\d+$/.test(context?.source ?? '') ? BigInt(context!.source!) : value
+  return typeof value === 'number' && context?.source !== undefined ? exactly(context.source) : value
+}
+
+/** A number if that keeps all digits. */
+export function exactly(text: string): number | bigint | Decimal {
+  const number = Number(text)
+  if (!mayLoseDigits(text)) return number
+  if (/^-?\d+$/.test(text)) return Number.isSafeInteger(number) ? number : BigInt(text)
+  try {
+    return fitsNumber(text) ? number : Decimal.of(text).trimmed()
+  } catch {
+    // It is beyond the limits of a Decimal.
+    return number
+  }
 }
 
 /** The value below `path`, or undefined if there is none. */
 export function below(value: unknown, path: readonly Step[]): unknown {
   let found = value
   for (const step of path) {
+    if (found instanceof Decimal) return undefined
     if (typeof found !== 'object' || found === null || !Object.hasOwn(found, step)) return undefined
     found = (found as Record<Step, unknown>)[step]
   }

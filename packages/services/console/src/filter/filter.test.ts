@@ -1,4 +1,5 @@
 import { expect, it } from 'vitest'
+import { columnsOf } from './columns.ts'
 import { FilterError, filterOf } from './filter.ts'
 
 const order = {
@@ -7,7 +8,7 @@ const order = {
   timestamp: Date.parse('2026-02-14T12:00:00Z'),
   key: Buffer.from('c-48213'),
   value: Buffer.from(
-    '{"id":9007199254740993,"status":"failed","total":1849.5,"customer":{"country":"DE"},"items":[{"sku":"a b"}],"tags":["new","eu"],"city":"M\\u00fcnchen","ok":false,"note":null}',
+    '{"id":9007199254740993,"status":"failed","total":1849.5,"coins":1.000000000000000001,"customer":{"country":"DE"},"items":[{"sku":"a b"}],"tags":["new","eu"],"city":"M\\u00fcnchen","ok":false,"note":null}',
   ),
   headers: [{ key: 'x-source', value: Buffer.from('web') }],
 }
@@ -31,6 +32,7 @@ it.each([
   'city == "München"',
   'city contains "nchen"',
   'id == 9007199254740993',
+  'coins == 1.0000000000000000010 && coins < 1.000000000000000002 && coins > 1',
   'id > 9007199254740992',
   'key startsWith "c-48"',
   'headers["x-source"] == "web"',
@@ -69,6 +71,7 @@ it.each([
   'missing > 1',
   'missing == null',
   'id == 9007199254740992',
+  'coins == 1.000000000000000002',
   'toString == "x" || constructor',
   'key == null',
   'headers.other == "web"',
@@ -129,3 +132,7 @@ it.each(['process.exit(1) == 1', 'value.constructor.constructor("return 1")() ==
     expect(() => filterOf(filter)).toThrow(FilterError)
   },
 )
+
+it('shows all digits in columns', () => {
+  expect(columnsOf(['id', 'coins', 'coins.scale'])(order)).toEqual(['9007199254740993', '1.000000000000000001', null])
+})

@@ -4,8 +4,10 @@
  *     status == "failed" && total > 1000
  *     (key startsWith "c-4" or headers.source == "web") and not customer.country == "DE"
  */
+
+import type { Decimal } from '@ottla/base'
 import { comparisons } from './compare.ts'
-import { below, type Fields, type Step } from './fields.ts'
+import { below, exactly, type Fields, type Step } from './fields.ts'
 import { containing } from './text.ts'
 import { FilterError, type Token, tokensOf } from './tokens.ts'
 
@@ -17,7 +19,7 @@ export interface Expression {
 
 interface Operand extends Expression {
   /** A fixed value. */
-  readonly fixed?: string | number | bigint | boolean | null
+  readonly fixed?: string | number | bigint | Decimal | boolean | null
   readonly isTime?: boolean
   /** True for a field of the value. */
   readonly isInValue?: boolean
@@ -137,15 +139,15 @@ export class Parser {
     return word === undefined ? this.#field() : this.#fixed(word)
   }
 
-  #fixed(fixed: string | number | bigint | boolean | null): Operand {
+  #fixed(fixed: string | number | bigint | Decimal | boolean | null): Operand {
     this.#next++
     return { fixed, read: () => fixed, needles: NO_NEEDLES }
   }
 
-  #number(text: string): number | bigint {
-    const isLong = /^-?\d+$/.test(text) && !Number.isSafeInteger(Number(text))
-    this.isExact ||= isLong
-    return isLong ? BigInt(text) : Number(text)
+  #number(text: string): number | bigint | Decimal {
+    const number = exactly(text)
+    this.isExact ||= typeof number !== 'number'
+    return number
   }
 
   #field(): Operand {

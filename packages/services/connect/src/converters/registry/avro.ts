@@ -1,9 +1,11 @@
 /** Confluent's AvroConverter. */
 
+import { parseJson, stringifyJson } from '@ottla/base'
 import { decoded, type KnownSchema } from '@ottla/schema'
-import { type Avro, type AvroSchema, encodeAvro } from '@ottla/schema/avro'
+import { type Avro, type AvroSchema, encodeAvroRecord, parseAvro } from '@ottla/schema/avro'
 import { typedAvro } from '../../avro/read.ts'
 import { avroSchemaOf } from '../../avro/schema.ts'
+import { checkUnits } from '../../avro/units.ts'
 import { toAvro } from '../../avro/value.ts'
 import { boolean } from '../../config/key.ts'
 import { type Config, readConfig } from '../../config/read.ts'
@@ -36,7 +38,7 @@ export const avroConverter: ConverterType = {
 }
 
 function withOptions(format: Format, config: Config<typeof avroConfig>): Format {
-  const textOf: Format['textOf'] = (schema) => JSON.stringify(withoutMetadata(JSON.parse(format.textOf(schema))))
+  const textOf: Format['textOf'] = (schema) => stringifyJson(withoutMetadata(parseJson(format.textOf(schema))))
   const reader: Format['reader'] = (first) => {
     const read = format.reader(first)
     let full: Typed | null = null
@@ -55,23 +57,19 @@ function withOptions(format: Format, config: Config<typeof avroConfig>): Format 
 
 const typeOf = ({ schema }: KnownSchema): Avro => (schema as AvroSchema).type
 
-/** Confluent's clients write a value that is only bytes without its length. */
 function avroFormat(keepsNull: boolean): Format {
   return {
     schemaType: 'AVRO',
     textOf: avroSchemaOf,
     writer: (schema, known) => {
       const type = typeOf(known)
-      const encode = (value: unknown): Buffer => {
-        const plain = toAvro(schema, value, keepsNull)
-        return type.kind === 'bytes' && Buffer.isBuffer(plain) ? plain : encodeAvro(type, plain)
-      }
-      return { indexes: null, encode }
+      checkUnits(parseAvro(avroSchemaOf(schema)), type)
+      return { indexes: null, encode: (value) => encodeAvroRecord(type, toAvro(schema, value, keepsNull)) }
     },
     reader: ({ known }) => {
       const type = typeOf(known)
       const { schema, read } = typedAvro(type)
-      return (value) => ({ schema, value: read(type.kind === 'bytes' ? value.data : decoded(value)) })
+      return (value) => ({ schema, value: read(decoded(value)) })
     },
   }
 }

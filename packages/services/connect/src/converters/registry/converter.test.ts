@@ -1,5 +1,6 @@
 import { createServer } from 'node:http'
 import type { AddressInfo } from 'node:net'
+import { stringifyJson } from '@ottla/base'
 import { describe, expect, it, onTestFinished } from 'vitest'
 import { dateSchema, decimalSchema, optional, struct, timeSchema, timestampSchema } from '../../data/schema.ts'
 import { ConfigError, DataError, RetriableError } from '../../errors.ts'
@@ -170,5 +171,49 @@ it('AvroConverter leaves out the annotations of Connect, and names the members o
       { name: 'small', type: 'int' },
       { name: 'at', type: { type: 'long', logicalType: 'timestamp-millis' } },
     ],
+  })
+})
+
+describe('AvroConverter', () => {
+  const LATEST = { 'auto.register.schemas': 'false', 'use.latest.version': 'true' }
+  const row = (type: unknown, fallback?: unknown): { schema: string } => ({
+    schema: stringifyJson({ type: 'record', name: 'Row', fields: [{ name: 'it', type, default: fallback }] }),
+  })
+  const state = { type: 'enum', name: 'shop.State', symbols: ['NEW', 'OLD'] }
+  const pair = { type: 'record', name: 'Pair', fields: [{ name: 'n', type: ['int', 'double'] }] }
+
+  it.each<[unknown, unknown, string]>([
+    [['string', state], undefined, '0202'],
+    [['bytes', { type: 'fixed', name: 'Two', size: 2 }], undefined, '02abcd'],
+    ['long', 2n ** 63n - 1n, '02'],
+    ['double', 'NaN', '000000000000f03f'],
+    [pair, { n: 1 }, '02000000000000f03f'],
+  ])('writes what it has read, case %#', async (type, fallback, hex) => {
+    for (const settings of [{}, LATEST]) {
+      const avro = converter(AVRO, (await startRegistry(row(type, fallback))).url, settings)
+      const data = await avro.fromBytes('t', Buffer.from(`0000000001${hex}`, 'hex'))
+      expect((await avro.toBytes('t', data))!.toString('hex', 5)).toBe(hex)
+    }
+  })
+
+  it.each([
+    [decimalSchema(2), '17.13', { type: 'bytes', logicalType: 'decimal', precision: 9, scale: 4 }, 'the scale 4'],
+    [timestampSchema, new Date(5), { type: 'long', logicalType: 'timestamp-micros' }, 'has timestamp-micros'],
+  ])('refuses a latest version with another unit, case %#', async (schema, value, type, message) => {
+    const avro = converter(AVRO, (await startRegistry(row(['null', type]))).url, LATEST)
+    await expect(avro.toBytes('t', { schema: struct({ it: schema }), value: { it: value } })).rejects.toThrow(message)
+  })
+
+  it('refuses a small schema that stands for billions of types', async () => {
+    let type: object = { type: 'record', name: 'R0', fields: [] }
+    for (let n = 1; n < 40; n++) {
+      const fields = [
+        { name: 'a', type },
+        { name: 'b', type: `R${n - 1}` },
+      ]
+      type = { type: 'record', name: `R${n}`, fields }
+    }
+    const avro = converter(AVRO, (await startRegistry(row(['null', type]))).url)
+    await expect(avro.fromBytes('t', Buffer.from('000000000100', 'hex'))).rejects.toThrow('more than 200000 types')
   })
 })

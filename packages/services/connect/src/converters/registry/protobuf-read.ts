@@ -1,5 +1,6 @@
 /** Messages of Protobuf as schemas and values of Connect, in the form of Confluent's converter. */
 import { LABEL, mapEntry, type ParsedProto, type ProtoField, type ProtoMessage, TYPES } from '@ottla/schema'
+import { MAX_TYPES } from '../../avro/read.ts'
 import { decimalToText } from '../../data/decimal.ts'
 import {
   dateSchema,
@@ -38,9 +39,10 @@ const millis = (nanos = 0): number => Math.floor(nanos / 1e6)
 const TIMES: Readonly<Record<string, Typed>> = {
   '.google.protobuf.Timestamp': time(timestampSchema, ({ seconds = 0, nanos }) => seconds * 1000 + millis(nanos)),
   // `Date.UTC` would put the years up to 99 into the 20th century.
-  '.google.type.Date': time(dateSchema, ({ year = 0, month = 1, day = 1 }) =>
-    new Date(0).setUTCFullYear(year, month - 1, day),
-  ),
+  '.google.type.Date': time(dateSchema, ({ year = 0, month = 0, day = 0 }) => {
+    if (month === 0 || day === 0) throw new DataError('a google.type.Date has no month or no day, so it is no date')
+    return new Date(0).setUTCFullYear(year, month - 1, day)
+  }),
   '.google.type.TimeOfDay': time(timeSchema, ({ hours = 0, minutes = 0, seconds = 0, nanos }) =>
     Date.UTC(1970, 0, 1, hours, minutes, seconds, millis(nanos)),
   ),
@@ -67,6 +69,7 @@ function emptyOf({ type }: Schema): unknown {
 class Messages {
   readonly #parsed: ParsedProto
   readonly #unwraps: boolean
+  #fields = 0
 
   constructor(parsed: ParsedProto, unwraps: boolean) {
     this.#parsed = parsed
@@ -78,6 +81,8 @@ class Messages {
     const name = fullName.replace(/^\./, '')
     if (outer.includes(name))
       throw new DataError(`the message ${name} contains itself, and Connect has no such schemas`)
+    this.#fields += message.field.length
+    if (this.#fields > MAX_TYPES) throw new DataError(`with its inner messages, ${outer[0]} has too many fields`)
     const parts = message.field.map((field) => ({ name: field.name, ...this.#field(message, field, [...outer, name]) }))
     const fields = parts.map((part) => ({ name: part.name, schema: optional(part.schema) }))
     return {
