@@ -1,4 +1,5 @@
 /** The types for times. They count nanoseconds, so no format loses digits. */
+import { Decimal } from '@ottla/base'
 import type { TimeKind } from '@ottla/schema'
 import { SqlError } from '../errors.ts'
 
@@ -87,6 +88,7 @@ function timeOfDay(text: string): Time | null {
 export function timeOf(value: unknown): Time | null {
   if (value instanceof Time) return value
   if (typeof value === 'string') return parseTime(value)
+  if (value instanceof Decimal) return new Time('timestamp', value.withScale(6, 'floor').unscaled)
   if (typeof value === 'bigint' || Number.isInteger(value)) {
     return new Time('timestamp', BigInt(value as number | bigint) * NANOS_PER_MS)
   }

@@ -78,5 +78,12 @@ it('repartitions each side of `join table` once, so that neither arrives a commi
   const { select } = parse('select * from orders o join table customers c on o.customer = c.id') as Create
   const sources = [select.from, select.joins[0]!.source].map((source) => ({ ...source, shape: null }))
   const { builder } = planned(select, { sources, read: localRows, now: () => 0 })
-  expect(new Set(builder.build().describe().match(/[\w-]+-repartition(?![\w-])/g)).size).toBe(2)
+  expect(
+    new Set(
+      builder
+        .build()
+        .describe()
+        .match(/[\w-]+-repartition(?![\w-])/g),
+    ).size,
+  ).toBe(2)
 })

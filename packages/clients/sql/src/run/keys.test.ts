@@ -12,7 +12,7 @@ import { RecordReader } from './records.ts'
 const registry = new RegistryClient('http://127.0.0.1:1')
 let kafka: Kafka
 beforeAll(async () => {
-  const server = await startKafka({ topics: ['numbers', 'members', 'loans'] })
+  const server = await startKafka({ topics: ['numbers', 'members', 'loans', 'visits', 'guests'] })
   kafka = new Kafka({ brokers: server.brokers })
   return async () => {
     await kafka.close()
@@ -74,6 +74,13 @@ it('joins only the rows that a table has now', async () => {
   const rows = await rowsOf('select m.name from loans l left join table members m on l.member = m.id')
   expect(rows.map(({ name }) => name)).toEqual([null, null, 'new id', 'stays', 'no key'])
 })
+
+it('reads the existing records of joined topics first, also in `create stream`', async () => {
+  await kafka.producer().send('visits', { value: '{"guest":1}', timestamp: 1000 })
+  await kafka.producer().send('guests', { key: 'a', value: '{"id":1,"name":"Ann"}', timestamp: 2000 })
+  const [visit] = await created('met', 'select g.name from visits v left join table guests g on v.guest = g.id', 1)
+  expect(String(visit!.value)).toBe('{"name":"Ann"}')
+}, 60_000)
 
 it('does not take a short record with a schema for a long while the registry fails', async () => {
   const failing = new RegistryClient()

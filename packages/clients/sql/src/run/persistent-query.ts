@@ -11,6 +11,7 @@ import { isTable, keepsKeys, planned } from '../plan/query.ts'
 import type { JsonObject, Row } from '../plan/row.ts'
 import type { Source } from '../plan/scope.ts'
 import { historyOf, inputsOf } from './inputs.ts'
+import { untilStored } from './partners-first.ts'
 import { RecordReader } from './records.ts'
 
 /** The groups and internal topics of a query begin with this, the name of its topic, and the checksum of its text. */
@@ -41,6 +42,9 @@ export async function runCreate(kafka: Kafka, text: string, create: Create, opti
   const reader = new RecordReader(options.registry, text)
   checkKind(create)
   const sources = await inputsOf(kafka, select, reader)
+  // A topic cannot wait for itself.
+  const [first, ...joined] = sources
+  const partnerEnds = joined.some((one) => one.topic === first!.topic) ? [] : joined.flatMap(({ ends }) => ends)
   const now = (): number => kafka.engine.world.clock.now()
   const { builder, results } = withPlace(text, () =>
     planned(select, { sources, read: rowsOf(reader, keepsKeys(select)), now }),
@@ -62,12 +66,23 @@ export async function runCreate(kafka: Kafka, text: string, create: Create, opti
     )
   }
   await createTopic(kafka, name, sources[0]!.ends.length, kind)
-  const streams = new KafkaStreams(builder.build(), { kafka, applicationId, processingGuarantee: 'exactly_once_v2' })
+  let waiting = partnerEnds.length === 0 ? [] : [first!.topic]
+  const streams = new KafkaStreams(builder.build(), {
+    kafka,
+    applicationId,
+    processingGuarantee: 'exactly_once_v2',
+    waitingTopics: () => waiting,
+  })
+  const ended = new AbortController()
+  const release = async (): Promise<void> => {
+    if (waiting.length > 0) await untilStored(kafka, applicationId, partnerEnds, ended.signal)
+    waiting = []
+  }
   const stop = (): void => void streams.close()
   options.signal.addEventListener('abort', stop)
   try {
     options.onStart()
-    if (!options.signal.aborted) await streams.run()
+    if (!options.signal.aborted) await Promise.all([streams.run().finally(() => ended.abort()), release()])
   } finally {
     options.signal.removeEventListener('abort', stop)
     await streams.close()

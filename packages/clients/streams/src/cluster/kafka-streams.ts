@@ -238,6 +238,7 @@ export class KafkaStreams {
           sessionTimeoutMs: this.#options.sessionTimeoutMs,
           applicationServer: this.#options.applicationServer,
           numStandbyReplicas: this.#options.numStandbyReplicas ?? 0,
+          waitingTopics: this.#options.waitingTopics,
           globals: this.#globals,
           stateDir: this.#stateDir,
         })

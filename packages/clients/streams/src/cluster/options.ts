@@ -57,6 +57,11 @@ export interface KafkaStreamsOptions extends ExceptionHandlers {
    * the topic `<applicationId>-topology-reports`. Default 5 s. With 0, there are no reports and no such topic.
    */
   readonly reportIntervalMs?: number
+  /**
+   * The application does not begin to read the topics that this returns, for example until a table for a join is
+   * complete. It asks again at least once in each commit interval.
+   */
+  readonly waitingTopics?: () => readonly string[]
 }
 
 const HANDLER = ['fail', 'continue']
@@ -75,6 +80,7 @@ const OPTIONS: Readonly<Record<keyof KafkaStreamsOptions, readonly string[] | nu
   sessionTimeoutMs: null,
   repartitionPurgeIntervalMs: null,
   reportIntervalMs: null,
+  waitingTopics: null,
   deserializationExceptionHandler: HANDLER,
   processingExceptionHandler: HANDLER,
   productionExceptionHandler: HANDLER,

@@ -42,6 +42,7 @@ export interface ThreadOptions {
   readonly stateDir: StateDir | null
   readonly applicationServer: string | undefined
   readonly numStandbyReplicas: number
+  readonly waitingTopics: (() => readonly string[]) | undefined
   readonly handlers: ExceptionHandlers
   readonly metrics: StreamsMetrics
 }
@@ -201,6 +202,7 @@ export class StreamThread {
   async #round(): Promise<number> {
     if (this.#error !== null) throw this.#error as Error
     this.#options.globals.check()
+    this.#resumeWaiting()
     const now = this.#clock.monotonic()
     const tasks = [...this.tasks.values()]
     // Processors may write records when they start, and only a round begins a transaction for them.
@@ -215,6 +217,13 @@ export class StreamThread {
     const isFull = this.#saved?.isFull(tasks.map(({ task }) => task)) === true
     if (now >= this.#nextCommit || isFull) await this.#commit()
     return counts.reduce((sum, count) => sum + count, 0)
+  }
+
+  #resumeWaiting(): void {
+    const waiting = this.#options.waitingTopics?.()
+    if (waiting === undefined) return
+    const ready = this.#consumer.paused.filter(({ topic }) => !waiting.includes(topic))
+    if (ready.length > 0) this.#consumer.resume(ready)
   }
 
   async #begin(): Promise<void> {
@@ -284,6 +293,8 @@ export class StreamThread {
   }
 
   async #open(partitions: readonly TopicPartition[]): Promise<void> {
+    const waiting = this.#options.waitingTopics?.() ?? []
+    this.#consumer.pause(partitions.filter(({ topic }) => waiting.includes(topic)))
     // This ends a transaction that an earlier process with the same id has left open. Otherwise, reading the changelogs
     // would wait for its timeout.
     await this.#alone(() => this.#begin())
