@@ -33,7 +33,7 @@ export function decodeAvro(bytes: Buffer, writer: Avro, reader: Avro = writer, t
   return withBudget('decoding', decode, MAX_EMPTY_VALUES * STEP + budgetForData(bytes.length))
 }
 
-/** As `decodeAvro`, for the key or value of a record. If it is only bytes, Confluent's clients leave out their length. */
+/** As `decodeAvro`, for a whole key or value. If it is only bytes, Confluent's clients leave out their length. */
 export function decodeAvroRecord(bytes: Buffer, writer: Avro, reader: Avro = writer, time?: MakeTime): unknown {
   if (writer.kind !== 'bytes') return decodeAvro(bytes, writer, reader, time)
   const out = new ByteWriter()

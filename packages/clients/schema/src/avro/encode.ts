@@ -18,7 +18,7 @@ export function encodeAvro(type: Avro, value: unknown): Buffer {
   return out.finish()
 }
 
-/** As `encodeAvro`, for the key or value of a record. If it is only bytes, Confluent's clients leave out their length. */
+/** As `encodeAvro`, for a whole key or value. If it is only bytes, Confluent's clients leave out their length. */
 export function encodeAvroRecord(type: Avro, value: unknown): Buffer {
   return type.kind === 'bytes' && fits(type, value) ? Buffer.from(bytesFor(type, value, '')) : encodeAvro(type, value)
 }
