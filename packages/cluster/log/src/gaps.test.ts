@@ -1,7 +1,7 @@
 /** Segments that are lost or cut, and headers that have changed. Retention, truncation and compaction are no damage. */
 import { randomUuid } from '@ottla/base'
 import type { SimDisk } from '@ottla/io-sim'
-import { batchSizeInBytes } from '@ottla/protocol'
+import { batchSizeInBytes, ErrorCode } from '@ottla/protocol'
 import { describe, expect, it } from 'vitest'
 import { segmentFileName } from './format.ts'
 import { LogDir } from './log-dir.ts'
@@ -151,3 +151,15 @@ it.for(Object.keys(CHANGES))('a power cut at any moment of %s is no damage', asy
     }
   }
 })
+
+it.for([0, 1, 2, 3, 4, 5, 6, 7])(
+  'a read does not pass or hide a batch with bit %i of its last offset flipped',
+  async (bit) => {
+    const world = await stopped('clean')
+    // The highest byte of LastOffsetDelta, in the batch with the offset 5.
+    world.sim.flipBit(file(4), 8 * (BATCH + 23) + bit)
+    const log = (await start(world)).get('t', 0)!
+    const { errorCode } = await world.clock.drive(Promise.resolve(log.read(5, BATCH, { limitOffset: 14 })))
+    expect([errorCode, log.damage]).toEqual([ErrorCode.CORRUPT_MESSAGE, expect.stringContaining('checksum')])
+  },
+)

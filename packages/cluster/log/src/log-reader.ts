@@ -6,6 +6,7 @@ import {
   batchMagic,
   batchSizeInBytes,
   HEADER_SIZE_UP_TO_MAGIC,
+  isCrcValid,
   isHeaderWhole,
   lastOffsetOf,
   maxTimestampOf,
@@ -33,7 +34,7 @@ export interface FoundBatches {
   readonly hold: ReadHold
 }
 
-/** A batch has an impossible length. After a clean stop the segments are not checked, so a read can find this. */
+/** A batch has a wrong header. After a clean stop the segments are not checked, so a read can find this. */
 export class DamagedBatchError extends Error {
   override name = 'DamagedBatchError'
 }
@@ -45,6 +46,14 @@ function isSizeSound(buffer: Buffer, at: number, room: number): boolean {
   const magic = batchMagic(buffer, at)
   const size = batchSizeInBytes(buffer, at)
   return magic >= 0 && magic <= 2 && size >= smallestBatch(magic) && size <= room
+}
+
+/** For a batch that a read leaves out because of its last offset, which a flipped bit may have changed. */
+async function verifyBatch(file: DiskFile, position: number, size: number): Promise<void> {
+  const batch = Buffer.allocUnsafe(size)
+  const isWhole = (await file.read(batch, position)) === size
+  if (isWhole && (batchMagic(batch, 0) < 2 || isCrcValid(batch, 0, size))) return
+  throw new DamagedBatchError(`the checksum of the batch at position ${position} is wrong`)
 }
 
 /** Opens finished segments on demand. The writer has already opened the active one. */
@@ -82,11 +91,17 @@ export class LogReader {
     let slot = offsets.slotOf(offset)
     let position = offsets.positionAt(slot)
     let unchecked = offsets.fromFile && slot >= 0
+    /** The size of the batch that ends at `position`, if the read has passed it. */
+    let passed = 0
+    const nothing = async (): Promise<null> => {
+      if (passed > 0) await verifyBatch(file, position - passed, passed)
+      return null
+    }
     for (;;) {
       // The index does not contain every batch, so the read may begin up to one index interval too early.
       const wanted = Math.max(maxBytes + this.#indexIntervalBytes(), BATCH_HEADER_SIZE)
       const length = Math.min(wanted, size - position)
-      if (length < HEADER_SIZE_UP_TO_MAGIC && !unchecked) return null
+      if (length < HEADER_SIZE_UP_TO_MAGIC && !unchecked) return await nothing()
       const memory = this.#buffers.take(length)
       const buffer = memory.subarray(0, await file.read(memory.subarray(0, length), position))
       if (unchecked && !isBatchOfEntry(buffer, offsets, slot, size - position)) {
@@ -101,7 +116,7 @@ export class LogReader {
       let at = 0
       let room = size - position
       while (isHeaderWhole(buffer, at) && isSizeSound(buffer, at, room) && lastOffsetOf(buffer, at) < offset) {
-        const passed = batchSizeInBytes(buffer, at)
+        passed = batchSizeInBytes(buffer, at)
         at += passed
         room -= passed
       }
@@ -111,12 +126,21 @@ export class LogReader {
           this.#buffers.giveBack(memory)
           throw new DamagedBatchError(`${segment.baseOffset}.log: no batch of ${room} bytes at ${position}`)
         }
+        const baseOffset = batchBaseOffset(buffer, at)
+        try {
+          if (passed > 0 && baseOffset > offset) await verifyBatch(file, position - passed, passed)
+          const isAcrossLimit = baseOffset < limitOffset && lastOffsetOf(buffer, at) >= limitOffset
+          if (isAcrossLimit) await verifyBatch(file, position, batchSizeInBytes(buffer, at))
+        } catch (error) {
+          this.#buffers.giveBack(memory)
+          throw error
+        }
         const hold = new ReadHold(this.#buffers, memory)
         const cut = await this.#cut(file, buffer, hold, at, position, offset, maxBytes, limitOffset, minOneBatch)
         return { ...cut, cut: cut.nextOffset < limitOffset && position + cut.bytes.length < size }
       }
       this.#buffers.giveBack(memory)
-      if (position >= size || at === 0) return null
+      if (position >= size || at === 0) return await nothing()
     }
   }
 
