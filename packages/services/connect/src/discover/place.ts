@@ -47,7 +47,9 @@ async function fileAt(path: string): Promise<Place> {
 
 /** The worker has other variables and maybe another user, so user and password are always settings. */
 function serverAt(address: string): Place {
-  if (problemOfUrl(address) !== null) {
+  const problem = problemOfUrl(address)
+  if (problem?.includes('the parameter') === true) throw new ConfigError(problem)
+  if (problem !== null) {
     throw new ConfigError(
       'the address cannot be read. Write it as postgres://USER:PASSWORD@HOST/DATABASE, and special characters in the password as in web addresses (@ is %40)',
     )

@@ -2,11 +2,13 @@
  * The databases that the JDBC connectors know. Their settings have the names of Java's connectors, but no Java is
  * needed.
  */
+
 import { int, password, string } from '../../config/key.ts'
 import type { ConfigDefOf } from '../../config/read.ts'
 import type { Schema } from '../../data/schema.ts'
 import { ConfigError } from '../../errors.ts'
 import { allowedPath } from '../../worker/reach.ts'
+import { problemOfParameters } from './url-parameters.ts'
 
 /**
  * `record`: the data of one record breaks a rule of the table. `passing`: the same statement may work later. `lasting`:
@@ -140,11 +142,11 @@ export async function openDatabase(config: ConnectionConfig): Promise<Database> 
 /** null if the URL can be used. */
 export function problemOfUrl(text: string): string | null {
   const url = text.replace(/^jdbc:/, '')
-  if (/^sqlite:./.test(url)) return null
+  if (/^sqlite:./.test(url)) return url.includes('?') ? 'Ottla does not support parameters in a URL for SQLite' : null
   if (!/^(postgres|postgresql|mysql|mariadb):\/\//.test(url) || !URL.canParse(url)) return WRONG_URL
   // A password with one of these characters would end up in the name of the host or of the database.
-  const { hash, pathname } = new URL(url)
-  return hash === '' && !pathname.includes('@') ? null : WRONG_URL
+  const parsed = new URL(url)
+  return parsed.hash === '' && !parsed.pathname.includes('@') ? problemOfParameters(parsed) : WRONG_URL
 }
 
 export function quoted(name: string): string {
