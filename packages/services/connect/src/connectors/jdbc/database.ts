@@ -142,6 +142,8 @@ export async function openDatabase(config: ConnectionConfig): Promise<Database> 
 /** null if the URL can be used. */
 export function problemOfUrl(text: string): string | null {
   const url = text.replace(/^jdbc:/, '')
+  // SQLite itself reads the parameters of a `file:` URI.
+  if (url.startsWith('sqlite:file:')) return null
   if (/^sqlite:./.test(url)) return url.includes('?') ? 'Ottla does not support parameters in a URL for SQLite' : null
   if (!/^(postgres|postgresql|mysql|mariadb):\/\//.test(url) || !URL.canParse(url)) return WRONG_URL
   // A password with one of these characters would end up in the name of the host or of the database.
