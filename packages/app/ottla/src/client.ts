@@ -80,6 +80,7 @@ export {
   type RecordMetadata,
   type RecordOf,
   type RecordOptions,
+  type RegistryOptions,
   type ResetTarget,
   type RetryOptions,
   type RunOptions,

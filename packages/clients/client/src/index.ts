@@ -56,6 +56,7 @@ export type { ProducerRecord, RecordOptions, SendOptions } from './producer/reco
 export type { RecordMetadata } from './producer/ticket.ts'
 export type { Transaction } from './producer/transaction.ts'
 export type { CommittingGroup, OffsetToCommit } from './producer/transactions.ts'
+export type { RegistryOptions } from './registry.ts'
 export {
   type AcknowledgeType,
   ShareConsumer,

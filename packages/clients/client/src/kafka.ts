@@ -9,6 +9,7 @@ import type { ConnectionOptions } from './engine/options.ts'
 import { nodeWorld } from './node-world.ts'
 import type { ProducerOptions } from './producer/options.ts'
 import { Producer } from './producer/producer.ts'
+import { type RegistryOptions, registryConnection } from './registry.ts'
 import { ShareConsumer, type ShareConsumerOptions } from './share/share-consumer.ts'
 import type { ClientWorld } from './world.ts'
 
@@ -19,6 +20,11 @@ export interface KafkaOptions extends ConnectionOptions {
    */
   readonly tls?: boolean | TlsOptions
   readonly sasl?: SaslOptions
+  /**
+   * The Schema Registry for the serdes of `ottla/schema`: its URL, or options with authentication and TLS. Producers,
+   * consumers and Streams of this client use it. There is no default.
+   */
+  readonly registry?: string | URL | RegistryOptions | undefined
   /** Your own logger, or a level. With a level, the client logs to stderr. Default: `warn`. */
   readonly logger?: Logger | LogLevel
   /** @internal The clock, random numbers and network for this client. By default, it uses those of the process. */
@@ -39,10 +45,11 @@ export class Kafka {
   readonly #consumers = new Set<{ close(): Promise<void> }>()
 
   constructor(options: KafkaOptions) {
-    const { logger, tls = false, sasl, world, ...engineOptions } = options
+    const { logger, tls = false, sasl, world, registry, ...engineOptions } = options
     const chosen = world ?? nodeWorld(logger === undefined ? { tls } : { tls, logger })
     const authenticate = sasl === undefined ? {} : { authenticate: clientAuthenticator(sasl, chosen) }
-    this.engine = new Engine({ ...engineOptions, ...authenticate }, chosen)
+    const schemas = registry === undefined ? {} : { registry: registryConnection(registry, tls) }
+    this.engine = new Engine({ ...engineOptions, ...authenticate, ...schemas }, chosen)
   }
 
   /**

@@ -1,6 +1,6 @@
 /** Typed topics. A typed topic has the serdes of its keys and values. Producers and consumers can use the same one. */
 
-import { parseJson, stringifyJson } from '@ottla/base'
+import { parseJson, type RegistryConnection, stringifyJson } from '@ottla/base'
 import type { RecordHeaders } from './consumer/record.ts'
 
 /** The result of a serializer. Strings are encoded as UTF-8. */
@@ -10,6 +10,8 @@ export type Encoded = Uint8Array | string
 export interface SerdeContext {
   readonly topic: string
   readonly part: 'key' | 'value'
+  /** The Schema Registry of the client that uses the serde, if it has one. */
+  readonly registry?: RegistryConnection | undefined
   /** The headers of a record that was read. */
   readonly headers?: RecordHeaders
   /** Adds a header to a record that is sent. */

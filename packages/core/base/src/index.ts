@@ -58,6 +58,13 @@ export {
 export { parseProperties } from './properties.ts'
 export { Pump } from './pump.ts'
 export type { Random } from './random.ts'
+export {
+  connectRegistry,
+  type Fetch,
+  type RegistryAddress,
+  type RegistryAuthentication,
+  type RegistryConnection,
+} from './registry-connection.ts'
 export { responseText } from './response-text.ts'
 export type {
   BearerToken,

@@ -51,7 +51,7 @@ describe('typed topics with schemas', () => {
       .replace("'ottla/client'", JSON.stringify(import.meta.resolve('@ottla/client')))
       .replace("'ottla/schema'", JSON.stringify(import.meta.resolve('@ottla/schema/serdes')))
       .replace('localhost:9092', bootstrap)
-      .replace('  ],\n})', `  ],\n}, ${JSON.stringify({ registry })})`)
+      .replace('http://localhost:8081', registry)
     const dir = mkdtempSync(join(tmpdir(), 'ottla-schema-'))
     const log = vi.spyOn(console, 'log').mockImplementation(() => {})
     try {

@@ -14,5 +14,5 @@ export function withRegistry(command: Command): Command {
 }
 
 export function registryOf({ registry }: RegistryOption): RegistryClient {
-  return new RegistryClient(registry ?? process.env['OTTLA_REGISTRY'])
+  return new RegistryClient(registry ?? process.env['OTTLA_REGISTRY'] ?? 'http://127.0.0.1:8081')
 }

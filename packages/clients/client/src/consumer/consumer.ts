@@ -59,7 +59,7 @@ export class Consumer<R extends ConsumerRecord<unknown, unknown> = ConsumerRecor
     this.#settings = fetchSettingsOf(options, `consumer-${consumers++}`)
     this.#fetcher = new Fetcher(engine, this.#settings, () => this.#feed.wake())
     const retry = retryPolicyOf(engine, options.groupId, options.autoCommit ?? true, options.retry)
-    this.#feed = new Feed<R>(engine.world.clock, this.#fetcher, this.#forms, retry)
+    this.#feed = new Feed<R>(engine, this.#fetcher, this.#forms, retry)
     this.#topics = [...(options.topics ?? []), ...(retry?.topics ?? [])]
     this.#create = options.allowAutoTopicCreation ?? true
     const group = groupSettingsOf(options)

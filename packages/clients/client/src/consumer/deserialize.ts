@@ -1,3 +1,4 @@
+import type { RegistryConnection } from '@ottla/base'
 import { KafkaError } from '../errors.ts'
 import type { Serde, Topic } from '../topic.ts'
 import type { ConsumerRecord } from './record.ts'
@@ -15,6 +16,7 @@ type Changeable = Omit<ConsumerRecord, 'key' | 'value'> & { key: unknown; value:
 export function deserialize(
   topic: Topic<unknown, unknown>,
   raw: readonly ConsumerRecord[],
+  registry: RegistryConnection | undefined,
 ): Deserialized | Promise<Deserialized> {
   const records: ConsumerRecord<unknown, unknown>[] = []
   const slow: Promise<void>[] = []
@@ -34,6 +36,7 @@ export function deserialize(
         const result = (topic[part] as Serde<unknown>).deserialize(bytes, {
           topic: topic.name,
           part,
+          registry,
           headers: record.headers,
         })
         if (result instanceof Promise) {

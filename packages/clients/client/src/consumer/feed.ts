@@ -1,4 +1,5 @@
-import { type Clock, settledWithin, type Timer } from '@ottla/base'
+import { type Clock, type RegistryConnection, settledWithin, type Timer } from '@ottla/base'
+import type { Engine } from '../engine/engine.ts'
 import type { KafkaError } from '../errors.ts'
 import type { Topic } from '../topic.ts'
 import type { AssignedPartition } from './assigned-partition.ts'
@@ -17,6 +18,7 @@ export const RECORDS_AT_A_TIME = 500
  */
 export class Feed<R extends ConsumerRecord<unknown, unknown>> {
   readonly #clock: Clock
+  readonly #registry: RegistryConnection | undefined
   readonly #fetcher: Fetcher
   readonly #forms: ReadonlyMap<string, Topic<unknown, unknown>>
   /** The handling of records whose processing fails. null if such a failure stops the consumer. */
@@ -26,13 +28,14 @@ export class Feed<R extends ConsumerRecord<unknown, unknown>> {
   #stopped = false
 
   constructor(
-    clock: Clock,
+    engine: Engine,
     fetcher: Fetcher,
     forms: ReadonlyMap<string, Topic<unknown, unknown>>,
     retry: RetryPolicy | null,
   ) {
     this.retry = retry
-    this.#clock = clock
+    this.#clock = engine.world.clock
+    this.#registry = engine.options.registry
     this.#fetcher = fetcher
     this.#forms = forms
   }
@@ -124,7 +127,7 @@ export class Feed<R extends ConsumerRecord<unknown, unknown>> {
     const form = this.#forms.get(shown[0]!.topic)
     if (form === undefined) return new Batch<R>(partition, raw, shown as readonly unknown[] as R[])
     const { version } = partition
-    let result = deserialize(form, shown)
+    let result = deserialize(form, shown, this.#registry)
     if (result instanceof Promise) result = await result
     const { records, error } = result as Deserialized & { readonly records: R[] }
     if (partition.version === version) {

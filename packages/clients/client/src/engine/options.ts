@@ -1,3 +1,4 @@
+import type { RegistryConnection } from '@ottla/base'
 import type { Exchange, PeerConnection } from '@ottla/net'
 
 /** How a client reaches the cluster, and how long it waits. */
@@ -27,6 +28,8 @@ export interface ConnectionOptions {
 export interface EngineOptions extends ConnectionOptions {
   /** See `ChannelOptions.authenticate` of `@ottla/net`. */
   readonly authenticate?: (connection: PeerConnection) => Promise<number>
+  /** Serdes get it in their context. */
+  readonly registry?: RegistryConnection
   /** Called after each response of a broker, and after each request that has timed out. */
   readonly onExchange?: (exchange: Exchange) => void
 }

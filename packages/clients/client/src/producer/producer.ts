@@ -1,3 +1,4 @@
+import type { RegistryConnection } from '@ottla/base'
 import { abortedError, untilAborted } from '../engine/deadline.ts'
 import type { Engine } from '../engine/engine.ts'
 import { KafkaError } from '../errors.ts'
@@ -225,13 +226,14 @@ export class Producer {
     records: readonly ProducerRecord<K, V>[],
   ): PlacedRecord[] | Promise<PlacedRecord[]> {
     const now = this.#engine.world.clock.now()
+    const { registry } = this.#engine.options
     const placed: PlacedRecord[] = []
     const slow: Promise<unknown>[] = []
     for (const record of records) {
       const { partition = -1, timestamp = now } = record
       const headers = record.headers === undefined ? [] : headersOf(record.headers)
-      const key = encode(topic, 'key', record.key ?? null, headers)
-      const value = encode(topic, 'value', record.value, headers)
+      const key = encode(topic, 'key', record.key ?? null, headers, registry)
+      const value = encode(topic, 'value', record.value, headers, registry)
       const one = { key, value, headers, partition, timestamp }
       placed.push(one as PlacedRecord)
       if (key instanceof Promise) slow.push(key.then((bytes) => Object.assign(one, { key: bytes })))
@@ -254,11 +256,13 @@ function encode<K, V>(
   part: SerdeContext['part'],
   value: K | V | null,
   headers: HeaderList,
+  registry: RegistryConnection | undefined,
 ): Encoded | null | Promise<Encoded> {
   if (value === null || typeof topic === 'string') return value as Encoded | null
   return (topic[part] as Serde<K | V>).serialize(value, {
     topic: topic.name,
     part,
+    registry,
     addHeader: (name, one) => void headers.push([name, one]),
   })
 }

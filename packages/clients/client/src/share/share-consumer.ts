@@ -143,7 +143,9 @@ export class ShareConsumer<R extends ConsumerRecord<unknown, unknown> = Consumer
     try {
       const form = this.#forms.get(record.topic)
       const { records, error } =
-        form === undefined ? { records: [record], error: null } : await deserialize(form, [record])
+        form === undefined
+          ? { records: [record], error: null }
+          : await deserialize(form, [record], this.#engine.options.registry)
       if (error !== null) throw error
       const verdict = await eachRecord({ ...records[0], deliveryCount } as unknown as SharedRecord<R>)
       acknowledge(Acknowledge[verdict ?? 'accept'])

@@ -1,13 +1,10 @@
 /** Registers schemas and gets them, each only once. */
 
-import { responseText } from '@ottla/base'
+import { connectRegistry, type RegistryConnection } from '@ottla/base'
 import { type Schema, SchemaError } from '../format.ts'
 import { formats } from '../formats.ts'
 import type { Registered, SchemaName } from './frame.ts'
 import { refuseRules, type WithRules, writeRulesOf } from './rules.ts'
-
-/** The registry of `ottla dev`. */
-const DEFAULT_URL = 'http://127.0.0.1:8081'
 
 interface Reference {
   readonly name: string
@@ -36,22 +33,23 @@ export interface KnownSchema {
   readonly writeRules?: readonly string[]
 }
 
+const clients = new WeakMap<RegistryConnection, RegistryClient>()
+
 export class RegistryClient {
-  readonly #url: string
-  readonly #headers: Headers
-  readonly #timeoutMs: number | null
+  readonly #connection: RegistryConnection
   readonly #answers = new Map<string, Promise<unknown>>()
 
-  /** The URL may contain a name and a password: `https://name:password@host`. A request fails after `timeoutMs`. */
-  constructor(url: string = DEFAULT_URL, timeoutMs: number | null = null) {
-    this.#timeoutMs = timeoutMs
-    const parsed = new URL(url)
-    this.#headers = new Headers({ 'content-type': 'application/vnd.schemaregistry.v1+json' })
-    if (parsed.username !== '') {
-      const login = `${decodeURIComponent(parsed.username)}:${decodeURIComponent(parsed.password)}`
-      this.#headers.set('authorization', `Basic ${Buffer.from(login).toString('base64')}`)
-    }
-    this.#url = `${parsed.origin}${parsed.pathname.replace(/\/$/, '')}`
+  /** A URL may contain a name and a password: `https://name:password@host`. `timeoutMs` limits a request to it. */
+  constructor(registry: string | RegistryConnection, timeoutMs?: number) {
+    const timeout = timeoutMs === undefined ? {} : { requestTimeoutMs: timeoutMs }
+    this.#connection = typeof registry === 'string' ? connectRegistry({ url: registry, ...timeout }) : registry
+  }
+
+  /** All users of a connection share one client, and so its cache. */
+  static of(connection: RegistryConnection): RegistryClient {
+    const client = clients.get(connection) ?? new RegistryClient(connection)
+    clients.set(connection, client)
+    return client
   }
 
   /** Registers a schema if the subject does not have it yet. With `isNew` false, it must be there already. */
@@ -100,29 +98,21 @@ export class RegistryClient {
 
   /** Throws SchemaError if the registry does not answer or refuses. */
   async call<T>(method: string, path: string, body?: unknown): Promise<T> {
-    let response: Response
-    let text: string
-    try {
-      response = await fetch(`${this.#url}${path}`, {
-        method,
-        headers: this.#headers,
-        signal: this.#timeoutMs === null ? null : AbortSignal.timeout(this.#timeoutMs),
-        ...(body === undefined ? {} : { body: JSON.stringify(body) }),
-      })
-      text = await responseText(response)
-    } catch (error) {
+    const { url } = this.#connection
+    const sent = body === undefined ? undefined : JSON.stringify(body)
+    const { status, body: text } = await this.#connection.request(method, path, sent).catch((error: unknown) => {
       const { cause } = error as { readonly cause?: { readonly code?: string } }
       throw new SchemaError(
-        `the schema registry at ${this.#url} does not respond (${cause?.code ?? String(error)})`,
+        `the schema registry at ${url} does not respond (${cause?.code ?? String(error)})`,
         null,
         true,
       )
-    }
-    if (response.ok) return JSON.parse(text) as T
+    })
+    if (status >= 200 && status < 300) return JSON.parse(text) as T
     throw new SchemaError(
-      `the schema registry at ${this.#url} refuses: ${reasonOf(text)} (${response.status})`,
-      response.status,
-      response.status >= 500 || response.status === 408 || response.status === 429,
+      `the schema registry at ${url} refuses: ${reasonOf(text)} (${status})`,
+      status,
+      status >= 500 || status === 408 || status === 429,
       reasonOf(text),
     )
   }

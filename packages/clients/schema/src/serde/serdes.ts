@@ -1,5 +1,5 @@
 /** Keys and values with a schema, for typed topics. */
-import { parseJson, stringifyJson } from '@ottla/base'
+import { parseJson, type RegistryConnection, stringifyJson } from '@ottla/base'
 import { type AvroSchema, avroFormat, isAvro } from '../avro/avro.ts'
 import { decodeAvroRecord } from '../avro/decode.ts'
 import { encodeAvroRecord } from '../avro/encode.ts'
@@ -14,7 +14,7 @@ import { RegistryClient } from './registry-client.ts'
 import type { AvroValue } from './types.ts'
 
 export interface SerdeOptions {
-  /** The URL of the schema registry, maybe with a name and a password. Default: `http://127.0.0.1:8081`. */
+  /** The URL of a registry for this serde alone. Default: the `registry` of the client that uses the serde. */
   readonly registry?: string
   /** The subject in the registry. Default: `TOPIC-key` or `TOPIC-value`. */
   readonly subject?: string
@@ -31,6 +31,7 @@ export interface SerdeOptions {
 interface Context {
   readonly topic: string
   readonly part: 'key' | 'value'
+  readonly registry?: RegistryConnection | undefined
   readonly headers?: Headers
   readonly addHeader?: (name: string, value: Buffer) => void
 }
@@ -142,9 +143,17 @@ function pathTo(messages: readonly ProtoMessage[], [name, ...rest]: readonly str
 }
 
 function serde<T>(options: SerdeOptions, kind: Kind): SchemaSerde<T> {
-  const client = new RegistryClient(options.registry)
+  const own = options.registry === undefined ? null : new RegistryClient(options.registry)
+  const clientOf = ({ registry, topic, part }: Context): RegistryClient => {
+    if (own !== null) return own
+    if (registry !== undefined) return RegistryClient.of(registry)
+    throw new SchemaError(
+      `the ${part}s of "${topic}" have a schema, but the client has no schema registry. Give it the address: new Kafka({ brokers, registry: 'http://localhost:8081' })`,
+    )
+  }
   return {
     async serialize(value, context) {
+      const client = clientOf(context)
       const data = kind.encode(value)
       const subject = options.subject ?? `${context.topic}-${context.part}`
       const registered = await client.register(subject, kind.schemaType, kind.schema.text, options.register !== false)
@@ -155,8 +164,9 @@ function serde<T>(options: SerdeOptions, kind: Kind): SchemaSerde<T> {
       context.addHeader(headerName(context.part), header(registered, kind.indexes))
       return data
     },
-    async deserialize(bytes, { part, headers = {} }) {
-      const framed = await unframe(client, bytes, part, headers)
+    async deserialize(bytes, context) {
+      const { part, headers = {} } = context
+      const framed = await unframe(clientOf(context), bytes, part, headers)
       if (framed === null)
         throw new SchemaError(`the ${part} names no schema, so another application has written it without one`)
       return kind.decode(framed) as T

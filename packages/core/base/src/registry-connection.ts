@@ -1,0 +1,71 @@
+/** How clients reach a Schema Registry. The client makes the connection, and the serdes use it. */
+import { responseText } from './response-text.ts'
+
+/** HTTP Basic authentication, or a bearer token. A function is called for each request, so it can renew the token. */
+export type RegistryAuthentication =
+  | { readonly username: string; readonly password: string }
+  | { readonly token: string | (() => string | Promise<string>) }
+
+export interface RegistryAddress {
+  /** For example `http://localhost:8081`. It may contain a user name and a password. */
+  readonly url: string | URL
+  readonly authentication?: RegistryAuthentication
+  /** More HTTP headers for each request. */
+  readonly headers?: Readonly<Record<string, string>>
+  /** The maximum time for one request, in ms. Default 30 s. */
+  readonly requestTimeoutMs?: number
+}
+
+/** Schemas and ids are cached for each of these objects. */
+export interface RegistryConnection {
+  /** For messages. It has no credentials. */
+  readonly url: string
+  /** `body` is JSON. Rejects if there is no response. */
+  request(method: string, path: string, body?: string): Promise<{ readonly status: number; readonly body: string }>
+}
+
+/** The part of `fetch` that is needed here. */
+export type Fetch = (
+  url: string,
+  request: { method: string; headers: Record<string, string>; signal: AbortSignal; body?: string },
+) => Promise<Response>
+
+const REQUEST_TIMEOUT_MS = 30_000
+
+/** Sends nothing yet. Throws TypeError if the URL or the authentication is not valid. */
+export function connectRegistry(address: RegistryAddress, send: Fetch = (...all) => fetch(...all)): RegistryConnection {
+  const given = String(address.url)
+  const parsed = /^https?:\/\//i.test(given) && URL.canParse(given) ? new URL(given) : null
+  if (parsed === null)
+    throw new TypeError('the address of the schema registry must be a URL like http://localhost:8081')
+  const { requestTimeoutMs = REQUEST_TIMEOUT_MS, authentication = credentialsOf(parsed) } = address
+  const authorization = authentication && authorizationOf(authentication)
+  const url = `${parsed.origin}${parsed.pathname.replace(/\/$/, '')}`
+  return {
+    url,
+    async request(method, path, body) {
+      const headers = {
+        'content-type': 'application/vnd.schemaregistry.v1+json',
+        ...address.headers,
+        ...(authorization && { authorization: await authorization() }),
+      }
+      const signal = AbortSignal.timeout(requestTimeoutMs)
+      const response = await send(url + path, { method, headers, signal, ...(body !== undefined && { body }) })
+      return { status: response.status, body: await responseText(response) }
+    },
+  }
+}
+
+function credentialsOf({ username, password }: URL): RegistryAuthentication | undefined {
+  if (username === '') return undefined
+  return { username: decodeURIComponent(username), password: decodeURIComponent(password) }
+}
+
+function authorizationOf(authentication: RegistryAuthentication): () => Promise<string> | string {
+  const { username, password, token } = authentication as Readonly<Record<string, unknown>>
+  if (typeof token === 'string') return () => `Bearer ${token}`
+  if (typeof token === 'function') return async () => `Bearer ${await (token as () => Promise<string>)()}`
+  if (typeof username === 'string' && typeof password === 'string')
+    return () => `Basic ${Buffer.from(`${username}:${password}`).toString('base64')}`
+  throw new TypeError('the `authentication` of the schema registry must be `{ username, password }` or `{ token }`')
+}

@@ -1,0 +1,29 @@
+import { Readable } from 'node:stream'
+import tls, { type ConnectionOptions } from 'node:tls'
+import type { Fetch } from '@ottla/base'
+
+/** A `fetch` for HTTPS with options of `tls.connect`. Node's own `fetch` takes none. */
+export function tlsFetch(options: ConnectionOptions): Fetch {
+  // Loaded late, because most processes never need it.
+  const https = process.getBuiltinModule('node:https')
+  const agent = new https.Agent(options)
+  return (url, { body, ...request }) =>
+    new Promise((resolve, reject) => {
+      const sent = https.request(url, { ...request, agent }, (response) => {
+        const status = response.statusCode!
+        const hasBody = ![204, 205, 304].includes(status) && status < 600
+        if (!hasBody) response.resume()
+        const stream = hasBody ? (Readable.toWeb(response) as ReadableStream) : null
+        resolve(new Response(stream, { status: Math.min(status, 599) }))
+      })
+      sent.on('error', (cause) => reject(new TypeError('fetch failed', { cause })))
+      sent.end(body)
+    })
+}
+
+/** The certificate authorities that Node trusts, and these. */
+export function withDefaultAuthorities(ca: NonNullable<ConnectionOptions['ca']>): (string | Buffer)[] {
+  const known =
+    'getCACertificates' in tls ? tls.getCACertificates() : (tls as typeof import('node:tls')).rootCertificates
+  return [...known, ...[ca].flat()]
+}
