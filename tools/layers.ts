@@ -85,7 +85,7 @@ export const layers: Readonly<Record<string, Layer>> = {
     level: 4,
     pure: false,
     imports: below('base', 'http', 'client', 'schema'),
-    tests: below('testing'),
+    tests: below('testing', 'streams'),
     entryPoints: ['/enforcement'],
   },
   // Connect is a client, too. Its connectors talk to databases, files and other systems.

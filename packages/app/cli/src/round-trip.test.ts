@@ -2,7 +2,7 @@
 import { createServer } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { Decimal, parseJson } from '@ottla/base'
-import { bytes, Kafka, string, topic } from '@ottla/client'
+import { Kafka, string, topic } from '@ottla/client'
 import { converterOf } from '@ottla/connect'
 import { listenerOf } from '@ottla/http'
 import { SchemaRegistry } from '@ottla/registry'
@@ -128,14 +128,18 @@ describe.each(FORMATS)('random values in $name', ({ name, converter, serde: make
 
   it('pass through Streams', async () => {
     const builder = new StreamsBuilder()
+    const form = { key: string(), value: serde }
+    const [from, to] = [topic(name, form), topic(`${name}-copy`, form)]
     builder
-      .stream(topic(name, { key: string(), value: serde }))
-      .to(topic(`${name}-copy`, { key: string(), value: serde }))
+      .stream(from)
+      .groupByKey()
+      .reduce((_old, value) => value)
+      .toStream()
+      .to(to)
     const driver = new TopologyTestDriver(builder.build())
-    const input = driver.createInputTopic(topic(name, { key: string(), value: bytes() }))
-    for (const record of records) await input.pipeInput('k', record)
-    const output = driver.createOutputTopic(topic(`${name}-copy`, { key: string(), value: bytes() }))
-    expect(await read((await output.readKeyValuesToList()).map(([, value]) => value))).toStrictEqual(values)
+    for (const value of values) await driver.createInputTopic(from).pipeInput('k', value)
+    const copies = await driver.createOutputTopic(to).readKeyValuesToList()
+    expect(copies.map(([, value]) => value)).toStrictEqual(values)
   })
 
   it('pass through Connect', async () => {

@@ -103,5 +103,6 @@ export {
   type TopicPartition,
   type Transaction,
   type TransactionDescription,
+  type TypedTopic,
   topic,
 } from '@ottla/client'

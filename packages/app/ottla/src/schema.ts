@@ -1,10 +1,13 @@
 /** Typed topics with Avro, JSON Schema or Protobuf: `import { avro } from 'ottla/schema'`. */
 export {
+  type AvroInput,
   type AvroValue,
   avro,
+  Decimal,
   json,
   protobuf,
   SchemaError,
   type SchemaSerde,
   type SerdeOptions,
+  type StandardSchemaOptions,
 } from '@ottla/schema/serdes'

@@ -64,5 +64,15 @@ export {
   type SharedRecord,
   type ShareRunOptions,
 } from './share/share-consumer.ts'
-export { bytes, type Encoded, json, type Serde, type SerdeContext, string, type Topic, topic } from './topic.ts'
+export {
+  bytes,
+  type Encoded,
+  json,
+  type Serde,
+  type SerdeContext,
+  string,
+  type Topic,
+  type TypedTopic,
+  topic,
+} from './topic.ts'
 export type { ClientWorld } from './world.ts'

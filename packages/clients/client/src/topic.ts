@@ -1,6 +1,6 @@
 /** Typed topics. A typed topic has the serdes of its keys and values. Producers and consumers can use the same one. */
 
-import { parseJson, type RegistryConnection, stringifyJson } from '@ottla/base'
+import { parseJson, type RegistryConnection, refuseChangedByJson, stringifyJson } from '@ottla/base'
 import type { RecordHeaders } from './consumer/record.ts'
 
 /** The result of a serializer. Strings are encoded as UTF-8. */
@@ -12,6 +12,8 @@ export interface SerdeContext {
   readonly part: 'key' | 'value'
   /** The Schema Registry of the client that uses the serde, if it has one. */
   readonly registry?: RegistryConnection | undefined
+  /** True for a state store or repartition topic of Streams. The application must read back the same value. */
+  readonly isInternal?: boolean
   /** The headers of a record that was read. */
   readonly headers?: RecordHeaders
   /** Adds a header to a record that is sent. */
@@ -24,6 +26,18 @@ export interface Serde<T> {
   serialize(value: T, context: SerdeContext): Encoded | Promise<Encoded>
   /** `bytes` may be a part of a larger buffer that is used again later. So copy the bytes if you keep them. */
   deserialize(bytes: Buffer, context: SerdeContext): T | Promise<T>
+  /**
+   * State stores of Streams cannot wait for a promise. So a serde that needs a registry has this function: after it
+   * has resolved, `serialize` returns at once for this context. It returns undefined if there is nothing to wait for.
+   */
+  prepare?(context: SerdeContext): Promise<void> | undefined
+  /** After it has resolved, `deserialize` returns at once for these bytes. Other bytes may follow them. */
+  prepareFor?(bytes: Buffer, context: SerdeContext): Promise<void> | undefined
+}
+
+/** A serde may write more than it reads: for example, a field with a default may be missing. Only for the types. */
+interface Takes<Input> {
+  readonly '~input'?: (value: Input) => void
 }
 
 /** A topic whose keys are `K` and whose values are `V`. */
@@ -33,6 +47,12 @@ export interface Topic<K, V> {
   readonly value: Serde<V>
 }
 
+/** The result of `topic`. `send` takes `KeyInput` and `ValueInput`, and consumers get `K` and `V`. */
+export interface TypedTopic<K, V, KeyInput = K, ValueInput = V> extends Topic<K, V> {
+  /** Only for the types. It has no value. */
+  readonly '~input': (key: KeyInput, value: ValueInput) => void
+}
+
 /**
  * Defines a topic and the serdes of its records:
  *
@@ -40,12 +60,12 @@ export interface Topic<K, V> {
  *
  * Without serdes, keys and values are bytes.
  */
-export function topic<K = Buffer, V = Buffer>(
+export function topic<K = Buffer, V = Buffer, KeyInput = K, ValueInput = V>(
   name: string,
-  form: { readonly key?: Serde<K>; readonly value?: Serde<V> } = {},
-): Topic<K, V> {
+  form: { readonly key?: Serde<K> & Takes<KeyInput>; readonly value?: Serde<V> & Takes<ValueInput> } = {},
+): TypedTopic<K, V, KeyInput, ValueInput> {
   const raw = bytes() as Serde<unknown>
-  return { name, key: form.key ?? (raw as Serde<K>), value: form.value ?? (raw as Serde<V>) }
+  return { name, key: form.key ?? raw, value: form.value ?? raw } as TypedTopic<K, V, KeyInput, ValueInput>
 }
 
 /** A serde for bytes. It does not change them. */
@@ -61,10 +81,21 @@ export function string(): Serde<string> {
 /**
  * A serde for JSON. It does not check that values have the type `T`. No number loses digits: an integer beyond 2^53 is
  * a bigint, and any other number that JavaScript cannot hold is a `Decimal`. Writing NaN or Infinity throws RangeError.
+ * For JSON with a schema, such as one of zod, use `json` of `ottla/schema`.
  */
-export function json<T>(): Serde<T> {
+export function json<T>(): Serde<T>
+export function json<T>(schema?: unknown): Serde<T> {
+  if (schema !== undefined) {
+    throw new TypeError(
+      "json() of ottla/client takes no schema, and would check nothing. Use: import { json } from 'ottla/schema'",
+    )
+  }
   return {
-    serialize: (value) => stringifyJson(value),
+    serialize: (value, context) => {
+      const text = stringifyJson(value)
+      if (context.isInternal === true) refuseChangedByJson(value, context.topic)
+      return text
+    },
     deserialize: (value) => {
       if (value[0] === 0) {
         throw new SyntaxError(

@@ -1,4 +1,6 @@
 export { Decimal } from '@ottla/base'
 export { SchemaError } from './format.ts'
-export { avro, json, protobuf, type SchemaSerde, type SerdeOptions } from './serde/serdes.ts'
-export type { AvroValue } from './serde/types.ts'
+export { json, type StandardSchemaOptions } from './serde/json-serde.ts'
+export type { SchemaSerde, SerdeOptions } from './serde/serde.ts'
+export { avro, protobuf } from './serde/serdes.ts'
+export type { AvroInput, AvroValue } from './serde/types.ts'

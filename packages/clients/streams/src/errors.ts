@@ -5,6 +5,32 @@ export class StreamsError extends Error {
   override readonly name: string = 'StreamsError'
 }
 
+/** A store has bytes whose schema is not cached. After `loading`, the application can continue at its last commit. */
+export class SchemaNotCachedError extends StreamsError {
+  readonly loading: Promise<void>
+
+  constructor(topic: string, loading: Promise<void>) {
+    super(`a schema of "${topic}" is not loaded yet: try again`)
+    this.loading = loading
+    loading.catch(() => {})
+  }
+}
+
+/** Returns the first of an error and its causes for which `isWanted` is true. */
+export function causeOf(error: unknown, isWanted: (one: Error) => boolean): Error | undefined {
+  for (let one = error, depth = 0; one instanceof Error && depth < 10; one = one.cause, depth++) {
+    if (isWanted(one)) return one
+  }
+  return undefined
+}
+
+/** True if the schema registry is the reason, and not the record. So the record must not be skipped. */
+export function isRegistryFailure(error: unknown): boolean {
+  const isOfRegistry = ({ name, retriable, status }: Error & { retriable?: boolean; status?: number }): boolean =>
+    name === 'SchemaError' && (retriable === true || status === 401 || status === 403)
+  return causeOf(error, (one) => one instanceof SchemaNotCachedError || isOfRegistry(one)) !== undefined
+}
+
 /** A step has failed. Names the step and the input record, so that you can look at it. */
 export class ProcessingError extends StreamsError {
   override readonly name = 'ProcessingError'

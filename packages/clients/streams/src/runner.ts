@@ -1,8 +1,9 @@
-import { type Logger, silentLogger } from '@ottla/base'
+import { connectRegistry, type Logger, type RegistryConnection, silentLogger } from '@ottla/base'
 import { StreamsError } from './errors.ts'
 import type { InputRecord, OutputRecord, RawRecord } from './record.ts'
 import type { ExceptionHandlers } from './runtime/exception-handlers.ts'
 import { GlobalStore } from './runtime/global-store.ts'
+import { handled } from './runtime/ordered-calls.ts'
 import { type StreamsMetrics, Task } from './runtime/task.ts'
 import type { StateStore } from './state/store.ts'
 import type { Topology } from './topology/topology.ts'
@@ -14,6 +15,8 @@ export interface TopologyRunnerOptions extends ExceptionHandlers {
   readonly applicationId?: string
   /** The wall clock, in ms since 1970. */
   readonly now: () => number
+  /** The URL of the registry for serdes of `ottla/schema`. */
+  readonly registry?: string | RegistryConnection
   /** Default: no messages. */
   readonly logger?: Logger
 }
@@ -34,11 +37,14 @@ export class TopologyRunner {
   readonly #globals = new Map<string, GlobalStore>()
   readonly #globalStores = new Map<string, StateStore>()
   readonly #metrics: StreamsMetrics = { droppedRecords: 0, restoredRecords: 0 }
+  #isStarted = false
 
   constructor(topology: Topology, options: TopologyRunnerOptions) {
     const { applicationId = 'local', now, logger = silentLogger } = options
     this.#options = options
-    const common = { topology, applicationId, now, logger, handlers: options, metrics: this.#metrics }
+    const registry =
+      typeof options.registry === 'string' ? connectRegistry({ url: options.registry }) : options.registry
+    const common = { topology, applicationId, now, logger, registry, handlers: options, metrics: this.#metrics }
     for (const topic of topology.globalStores.keys()) {
       const global = new GlobalStore(topic, common)
       this.#globals.set(topic, global)
@@ -51,8 +57,20 @@ export class TopologyRunner {
       globalStores: this.#globalStores,
       partitionCount: () => 1,
       send: (record) => this.#sent(record),
+      startsLater: true,
     })
     for (const topic of this.#task.topics) this.#inputOf(topic)
+    void handled(this.#start())
+  }
+
+  /** Starts at once unless serdes must ask the registry. After a failure, the next call tries again. */
+  #start(): Promise<void> | undefined {
+    if (this.#isStarted) return undefined
+    const work = [this.#task, ...this.#globals.values()].flatMap(({ codecs }) => codecs.prepare() ?? [])
+    if (work.length > 0) return Promise.all(work).then(() => this.#start())
+    this.#isStarted = true
+    this.#task.start()
+    return undefined
   }
 
   /** Returns the counters of this runner since its start. */
@@ -71,12 +89,14 @@ export class TopologyRunner {
    */
   async process(topic: string, record: RawRecord): Promise<void> {
     if (!this.reads(topic)) throw new StreamsError(`the topology does not read the topic "${topic}"`)
+    if (!this.#isStarted) await this.#start()
     this.#enqueue(topic, record)
     await this.#work()
   }
 
   /** Calls the timers of processors whose time on the wall clock has come. */
   async punctuate(): Promise<void> {
+    if (!this.#isStarted) await this.#start()
     this.#task.punctuate()
     await this.#task.settle()
     await this.#work()

@@ -1,6 +1,7 @@
 import { stringifyJson } from '@ottla/base'
 import { type Encoded, json, type Serde, type SerdeContext } from '@ottla/client'
-import { StreamsError } from './errors.ts'
+import { type Awaitable, after } from './dsl/stream-steps.ts'
+import { SchemaNotCachedError, StreamsError } from './errors.ts'
 import { isPromise } from './runtime/ordered-calls.ts'
 import type { Windowed } from './windows.ts'
 
@@ -66,15 +67,23 @@ export class WindowedSerde<K> implements Serde<Windowed<K>> {
     this.#sizeMs = sizeMs
   }
 
-  serialize({ key, window }: Windowed<K>, context: SerdeContext): Buffer {
-    return Buffer.concat([encode(this.inner, key, context)!, long().serialize(window.start, context) as Buffer])
+  serialize({ key, window }: Windowed<K>, context: SerdeContext): Awaitable<Buffer> {
+    return after(encodeLater(this.inner, key, context), (bytes) => withTimes(bytes!, [window.start]))
   }
 
-  deserialize(bytes: Buffer, context: SerdeContext): Windowed<K> {
+  deserialize(bytes: Buffer, context: SerdeContext): Awaitable<Windowed<K>> {
     const split = bytes.length - 8
     const start = readLong(bytes, split)
-    const key = decode(this.inner, bytes.subarray(0, split), context)!
-    return { key, window: { start, end: Math.min(start + this.#sizeMs, Number.MAX_SAFE_INTEGER) } }
+    const window = { start, end: Math.min(start + this.#sizeMs, Number.MAX_SAFE_INTEGER) }
+    return after(this.inner.deserialize(bytes.subarray(0, split), context), (key) => ({ key, window }))
+  }
+
+  prepare(context: SerdeContext): Promise<void> | undefined {
+    return this.inner.prepare?.(context)
+  }
+
+  prepareFor(bytes: Buffer, context: SerdeContext): Promise<void> | undefined {
+    return this.inner.prepareFor?.(bytes, context)
   }
 
   /** The bytes of the key without its window. They choose the partition. */
@@ -99,15 +108,22 @@ export class SessionWindowedSerde<K> implements Serde<Windowed<K>> {
     this.inner = inner
   }
 
-  serialize({ key, window }: Windowed<K>, context: SerdeContext): Buffer {
-    const times = [window.end, window.start].map((time) => long().serialize(time, context) as Buffer)
-    return Buffer.concat([encode(this.inner, key, context)!, ...times])
+  serialize({ key, window }: Windowed<K>, context: SerdeContext): Awaitable<Buffer> {
+    return after(encodeLater(this.inner, key, context), (bytes) => withTimes(bytes!, [window.end, window.start]))
   }
 
-  deserialize(bytes: Buffer, context: SerdeContext): Windowed<K> {
+  deserialize(bytes: Buffer, context: SerdeContext): Awaitable<Windowed<K>> {
     const split = bytes.length - 16
-    const key = decode(this.inner, bytes.subarray(0, split), context)!
-    return { key, window: { end: readLong(bytes, split), start: readLong(bytes, split + 8) } }
+    const window = { end: readLong(bytes, split), start: readLong(bytes, split + 8) }
+    return after(this.inner.deserialize(bytes.subarray(0, split), context), (key) => ({ key, window }))
+  }
+
+  prepare(context: SerdeContext): Promise<void> | undefined {
+    return this.inner.prepare?.(context)
+  }
+
+  prepareFor(bytes: Buffer, context: SerdeContext): Promise<void> | undefined {
+    return this.inner.prepareFor?.(bytes, context)
   }
 
   /** The bytes of the key without its session. They choose the partition. */
@@ -127,20 +143,42 @@ export function toBuffer(encoded: Encoded): Buffer {
   return Buffer.from(encoded.buffer, encoded.byteOffset, encoded.byteLength)
 }
 
-/** Serializes at once. State needs this: it cannot wait for a serde that is async. */
-export function encode<T>(serde: Serde<T>, value: T | null | undefined, context: SerdeContext): Buffer | null {
+/** The bytes of a key, followed by times. */
+export function withTimes(key: Buffer, times: readonly number[]): Buffer {
+  const bytes = Buffer.allocUnsafe(key.length + 8 * times.length)
+  key.copy(bytes)
+  for (const [at, time] of times.entries()) writeLong(bytes, key.length + 8 * at, time)
+  return bytes
+}
+
+/** Serializes for a topic, which can wait for a serde. */
+export function encodeLater<T>(
+  serde: Serde<T>,
+  value: T | null | undefined,
+  context: SerdeContext,
+): Awaitable<Buffer | null> {
   if (value === null || value === undefined) return null
   const encoded = serde.serialize(value, context)
-  return isPromise(encoded) ? refuse(context) : toBuffer(encoded)
+  return isPromise(encoded) ? Promise.resolve(encoded).then(toBuffer) : toBuffer(encoded)
+}
+
+/** Serializes at once. State needs this: it cannot wait for a serde that is async. */
+export function encode<T>(serde: Serde<T>, value: T | null | undefined, context: SerdeContext): Buffer | null {
+  const encoded = encodeLater(serde, value, context)
+  return isPromise(encoded) ? refuse(encoded, serde.prepare?.(context), context) : encoded
 }
 
 /** Deserializes at once. */
 export function decode<T>(serde: Serde<T>, bytes: Buffer | null, context: SerdeContext): T | null {
   if (bytes === null) return null
   const value = serde.deserialize(bytes, context)
-  return isPromise(value) ? refuse(context) : value
+  return isPromise(value) ? refuse(value, serde.prepareFor?.(bytes, context), context) : value
 }
 
-function refuse({ topic, part }: SerdeContext): never {
-  throw new StreamsError(`the serde for the ${part}s of "${topic}" is async, but state needs one that returns at once`)
+function refuse(result: Promise<unknown>, loading: Promise<void> | undefined, { topic, part }: SerdeContext): never {
+  result.then(undefined, () => {})
+  if (loading !== undefined) throw new SchemaNotCachedError(topic, loading)
+  throw new StreamsError(
+    `the serde for the ${part}s of "${topic}" is async, but state needs one that returns at once. If its schema has an async validation, give the step a serde without it: \`{ ${part}: ... }\``,
+  )
 }

@@ -20,6 +20,8 @@ export interface RegistryAddress {
 export interface RegistryConnection {
   /** For messages. It has no credentials. */
   readonly url: string
+  /** If true, serdes keep their schemas in memory and send no request, not even to a registry of their own. */
+  readonly isInMemory?: boolean
   /** `body` is JSON. Rejects if there is no response. */
   request(method: string, path: string, body?: string): Promise<{ readonly status: number; readonly body: string }>
 }

@@ -1,35 +1,27 @@
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
-import { createServer } from 'node:http'
-import type { AddressInfo } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { Kafka, type Serde, topic } from '@ottla/client'
-import { listenerOf } from '@ottla/http'
+import { Decimal } from '@ottla/base'
+import { Kafka, json as plainJson, type Serde, topic } from '@ottla/client'
 import { RegistryClient } from '@ottla/schema'
 import { avro, json, protobuf } from '@ottla/schema/serdes'
 import { startKafka } from '@ottla/testing'
 import { beforeAll, describe, expect, it, vi } from 'vitest'
-import { SchemaRegistry } from './schema-registry.ts'
+import { type Served, serveRegistry } from './served.test-support.ts'
 
 let kafka: Kafka
+let served: Served
 let registry: string
 let bootstrap: string
 
 beforeAll(async () => {
   const broker = await startKafka()
   bootstrap = broker.bootstrapServers
-  const connect = (): Kafka => new Kafka({ brokers: broker.brokers, logger: 'error' })
-  kafka = connect()
-  let served: SchemaRegistry | null = null
-  const server = createServer((request, response) => listenerOf(served!.app)(request, response))
-  await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve))
-  const { port } = server.address() as AddressInfo
-  served = await SchemaRegistry.open(connect(), { address: { host: '127.0.0.1', port } })
-  registry = `http://127.0.0.1:${port}`
+  served = await serveRegistry(broker.brokers)
+  registry = served.url
+  kafka = new Kafka({ brokers: broker.brokers, logger: 'error', registry })
   return async () => {
     await served.close()
-    server.close()
-    server.closeAllConnections()
     await kafka.close()
     await broker.stop()
   }
@@ -43,7 +35,79 @@ async function exchange<T, R>(name: string, value: T, writer: Serde<T>, reader: 
   return null
 }
 
+describe('the registry of a client', () => {
+  const value = avro({ type: 'record', name: 'Shared', fields: [{ name: 'n', type: 'int' }] })
+  const shared = topic('shared', { value })
+
+  it('has its own ids, also if another client uses the same serde', async () => {
+    const second = await serveRegistry([bootstrap], '_other')
+    await using other = new Kafka({ brokers: [bootstrap], registry: new URL(second.url) })
+    await exchange('first', 'takes the id 1', avro('"string"'), avro('"string"'))
+    await kafka.producer().send(shared, { value: { n: 1 } })
+    await other.producer({ transactionalId: 'other' }).transact((tx) => tx.send(shared, { value: { n: 2 } }))
+    await second.close()
+    const ids: number[] = []
+    for await (const record of kafka.consumer({ topics: ['shared'], autoOffsetReset: 'earliest' }))
+      if (ids.push(record.value!.readInt32BE(1)) === 2) break
+    expect(ids[0]).toBeGreaterThan(1)
+    expect(ids[1]).toBe(1)
+  })
+
+  it('has no default', async () => {
+    await using without = new Kafka({ brokers: [bootstrap] })
+    await expect(without.producer().send(shared, { value: { n: 1 } })).rejects.toThrow('new Kafka({ brokers, registry:')
+  })
+
+  it.each([
+    [{ username: 'a', password: 'b' }, 'Basic YTpi'],
+    [{ token: () => Promise.resolve('t') }, 'Bearer t'],
+  ])('gets the credentials', async (authentication, header) => {
+    await using client = new Kafka({ brokers: [bootstrap], registry: { url: registry, authentication } })
+    await client.producer().send(topic('authenticated', { value }), { value: { n: 1 } })
+    expect(served.authorization).toBe(header)
+  })
+
+  it.each([
+    ['localhost:8081', 'must be a URL'],
+    [{ url: 'http://a', auth: {} }, 'has no option `auth`'],
+    [{ url: 'http://a', tls: {} }, 'https://'],
+    [{ url: 'http://a', authentication: { username: 'a' } }, '`{ username, password }`'],
+  ])('must be valid: %j', (wrong, message) => {
+    expect(() => new Kafka({ brokers: [bootstrap], registry: wrong as never })).toThrow(message)
+  })
+})
+
 describe('typed topics with schemas', () => {
+  it('take a Date, and need no field that has a default', async () => {
+    const value = avro({
+      type: 'record',
+      name: 'Paid',
+      fields: [
+        { name: 'at', type: { type: 'long', logicalType: 'timestamp-millis' } },
+        { name: 'exact', type: ['null', { type: 'long', logicalType: 'timestamp-micros' }], default: null },
+        { name: 'day', type: { type: 'int', logicalType: 'date' } },
+        { name: 'total', type: { type: 'bytes', logicalType: 'decimal', precision: 4 }, default: '\u0007' },
+      ],
+    })
+    const paid = topic('paid', { value })
+    const at = new Date(-1)
+    await kafka.producer().send(paid, { value: { at, exact: at, day: at } })
+    const { value: record } = await kafka
+      .consumer({ topics: [paid], autoOffsetReset: 'earliest' })
+      [Symbol.asyncIterator]()
+      .next()
+    expect(record).toMatchObject({ value: { at: -1, exact: -1000, day: -1, total: Decimal.of(7) } })
+    const invalid = { at: new Date(Number.NaN), day: 1 }
+    await expect(kafka.producer().send(paid, { value: invalid })).rejects.toThrow('at is an invalid Date')
+    // @ts-expect-error `day` has no default.
+    await expect(kafka.producer().send(paid, { value: { at } })).rejects.toThrow('has no "day"')
+  })
+
+  it('need the `json` of ottla/schema', () => {
+    // @ts-expect-error It takes no schema.
+    expect(() => plainJson({ type: 'object' })).toThrow("import { json } from 'ottla/schema'")
+  })
+
   it('work as docs/schema-registry.md shows them', async () => {
     const page = readFileSync(join(import.meta.dirname, '../../../../docs/schema-registry.md'), 'utf8')
     const program = /```ts\n(.*?)```/s
@@ -167,7 +231,7 @@ describe('rules of a data contract', () => {
 })
 
 it.each([
-  [{ properties: { a: { pattern: '(?=a)' } } }, 'the pattern (?=a) is not supported'],
+  [{ properties: { a: { pattern: '(?<=a)' } } }, 'the pattern (?<=a) is not supported'],
   [{ items: { minimum: '5' } }, '"minimum" must be a number'],
   [{ $schema: 'http://json-schema.org/draft-07/schema#', unevaluatedProperties: false }, 'belongs to another draft'],
 ])('%j can be registered, but not enforced', async (schema, reason) => {

@@ -2,7 +2,7 @@ import type { RegistryConnection } from '@ottla/base'
 import { abortedError, untilAborted } from '../engine/deadline.ts'
 import type { Engine } from '../engine/engine.ts'
 import { KafkaError } from '../errors.ts'
-import type { Encoded, Serde, SerdeContext, Topic } from '../topic.ts'
+import type { Encoded, Serde, SerdeContext, Topic, TypedTopic } from '../topic.ts'
 import { Accumulator } from './accumulator.ts'
 import type { ProducerOptions, ProducerSettings } from './options.ts'
 import type { ProducerRecord, RecordOptions, SendOptions } from './record.ts'
@@ -89,32 +89,24 @@ export class Producer {
    * - NETWORK_EXCEPTION: no broker can be reached.
    * - CLOSED, ABORTED, INVALID_ARGUMENT: see `ClientErrorName`.
    */
-  async send(topic: string, record: ProducerRecord, options?: SendOptions): Promise<RecordMetadata>
-  async send<K, V>(topic: Topic<K, V>, record: ProducerRecord<K, V>, options?: SendOptions): Promise<RecordMetadata>
-  async send<K, V>(
-    topic: string | Topic<K, V>,
-    record: ProducerRecord<K, V>,
+  async send<K = Encoded, V = Encoded, KeyInput = K, ValueInput = V>(
+    topic: string | Topic<K, V> | TypedTopic<K, V, KeyInput, ValueInput>,
+    record: ProducerRecord<NoInfer<KeyInput>, NoInfer<ValueInput>>,
     options: SendOptions = {},
   ): Promise<RecordMetadata> {
-    return (await this.#addAlone(topic, [record], options))[0]!
+    return (await this.#addAlone<unknown, unknown>(topic, [record], options))[0]!
   }
 
   /**
    * Sends many records. Resolves to the partition and offset of each one. Rejects if a record has failed, but only when
    * all are settled. The other records may be stored then. The errors are those of `send`.
    */
-  sendBatch(topic: string, records: readonly ProducerRecord[], options?: SendOptions): Promise<RecordMetadata[]>
-  sendBatch<K, V>(
-    topic: Topic<K, V>,
-    records: readonly ProducerRecord<K, V>[],
-    options?: SendOptions,
-  ): Promise<RecordMetadata[]>
-  async sendBatch<K, V>(
-    topic: string | Topic<K, V>,
-    records: readonly ProducerRecord<K, V>[],
+  async sendBatch<K = Encoded, V = Encoded, KeyInput = K, ValueInput = V>(
+    topic: string | Topic<K, V> | TypedTopic<K, V, KeyInput, ValueInput>,
+    records: readonly ProducerRecord<NoInfer<KeyInput>, NoInfer<ValueInput>>[],
     options: SendOptions = {},
   ): Promise<RecordMetadata[]> {
-    return await this.#addAlone(topic, records, options)
+    return await this.#addAlone<unknown, unknown>(topic, records, options)
   }
 
   /**

@@ -1,5 +1,5 @@
 import { KafkaError } from '../errors.ts'
-import type { Topic } from '../topic.ts'
+import type { Encoded, Topic, TypedTopic } from '../topic.ts'
 import type { ProducerRecord, RecordOptions } from './record.ts'
 import type { RecordMetadata } from './ticket.ts'
 import type { CommittingGroup, OffsetToCommit, Transactions } from './transactions.ts'
@@ -36,29 +36,21 @@ export class Transaction {
    * Sends a record in this transaction, like `Producer.send` and with its errors. After an error, call `abort`. Rejects
    * with a KafkaError INVALID_ARGUMENT if the transaction has ended.
    */
-  async send(topic: string, record: ProducerRecord, options?: RecordOptions): Promise<RecordMetadata>
-  async send<K, V>(topic: Topic<K, V>, record: ProducerRecord<K, V>, options?: RecordOptions): Promise<RecordMetadata>
-  async send<K, V>(
-    topic: string | Topic<K, V>,
-    record: ProducerRecord<K, V>,
+  async send<K = Encoded, V = Encoded, KeyInput = K, ValueInput = V>(
+    topic: string | Topic<K, V> | TypedTopic<K, V, KeyInput, ValueInput>,
+    record: ProducerRecord<NoInfer<KeyInput>, NoInfer<ValueInput>>,
     options?: RecordOptions,
   ): Promise<RecordMetadata> {
-    return (await this.#add(topic, [record], options))[0]!
+    return (await this.#add<unknown, unknown>(topic, [record], options))[0]!
   }
 
   /** Sends many records in this transaction, like `Producer.sendBatch`. The errors are those of `send`. */
-  sendBatch(topic: string, records: readonly ProducerRecord[], options?: RecordOptions): Promise<RecordMetadata[]>
-  sendBatch<K, V>(
-    topic: Topic<K, V>,
-    records: readonly ProducerRecord<K, V>[],
-    options?: RecordOptions,
-  ): Promise<RecordMetadata[]>
-  sendBatch<K, V>(
-    topic: string | Topic<K, V>,
-    records: readonly ProducerRecord<K, V>[],
+  sendBatch<K = Encoded, V = Encoded, KeyInput = K, ValueInput = V>(
+    topic: string | Topic<K, V> | TypedTopic<K, V, KeyInput, ValueInput>,
+    records: readonly ProducerRecord<NoInfer<KeyInput>, NoInfer<ValueInput>>[],
     options?: RecordOptions,
   ): Promise<RecordMetadata[]> {
-    return this.#add(topic, records, options)
+    return this.#add<unknown, unknown>(topic, records, options)
   }
 
   /**

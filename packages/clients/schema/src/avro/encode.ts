@@ -5,7 +5,7 @@ import { bytesOf, floatOf } from '../json-forms.ts'
 import { isPlainObject } from '../plain-object.ts'
 import { isWhole, wholeRule } from '../whole-numbers.ts'
 import { fromDefault } from './defaults.ts'
-import { decimalOf } from './logical.ts'
+import { decimalOf, storedTime } from './logical.ts'
 import type { Avro, RecordType, Union } from './types.ts'
 import { unwrapped, wrapperOf } from './unions.ts'
 
@@ -37,7 +37,7 @@ function write(type: Avro, value: unknown, out: ByteWriter, path: string): void 
       break
     case 'int':
     case 'long':
-      out.long(value as number | bigint)
+      out.long(value instanceof Date ? storedTime(type, value)! : (value as number | bigint))
       break
     case 'float':
       out.float(floatOf(value, 'float')!)
@@ -168,7 +168,7 @@ function fits(type: Avro, value: unknown): boolean {
       return typeof value === 'boolean'
     case 'int':
     case 'long':
-      return isWhole(value, BITS[type.kind])
+      return isWhole(value instanceof Date ? storedTime(type, value) : value, BITS[type.kind])
     case 'float':
     case 'double':
       return floatOf(value, type.kind) !== null
@@ -230,6 +230,7 @@ function shown(value: unknown): string {
   if (value === undefined) return 'missing'
   if (typeof value === 'number' || isNumber(value)) return String(value as number)
   if (value instanceof Map) return 'a Map'
+  if (value instanceof Date) return Number.isNaN(value.getTime()) ? 'an invalid Date' : 'a Date'
   return (JSON.stringify(value, plain) ?? typeof value).slice(0, 100)
 }
 

@@ -39,6 +39,17 @@ export function timeUnitOf({ props }: Avro): TimeUnit | null {
   return TIMES.get(props['logicalType']) ?? TIMES.get(props['connect.name']) ?? null
 }
 
+/**
+ * The integer for a `Date`. A date is its day in UTC. null if the `Date` is invalid, or if the type is no point in
+ * time: a local timestamp or a time of day would need a time zone.
+ */
+export function storedTime(type: Avro, date: Date): bigint | null {
+  const [kind, nanos] = timeUnitOf(type) ?? ['time', 1n]
+  const ms = date.getTime()
+  if (kind === 'time' || Number.isNaN(ms) || String(type.props['logicalType']).startsWith('local-')) return null
+  return kind === 'date' ? BigInt(Math.floor(ms / Number(DAY / MILLI))) : (BigInt(ms) * MILLI) / nanos
+}
+
 /** False if the same stored integer means another time or another decimal in these types. */
 export function haveSameUnit(one: Avro, other: Avro): boolean {
   const [left, right] = [timeUnitOf(one), timeUnitOf(other)]

@@ -1,16 +1,19 @@
 import { Pattern } from '@ottla/base/pattern'
 import { SchemaError } from '../format.ts'
 import { STEP, spend } from '../work.ts'
+import { hasLookahead, withLookahead } from './lookahead.ts'
+
+type Compiled = Pick<Pattern, 'instructions' | 'isFoundIn'>
 
 const MAX_KNOWN = 1000
 /** For one pattern, and for all known patterns together. */
 const MAX_INSTRUCTIONS = 100_000
 /** The work for compiling one instruction. */
 const COMPILE_WORK = 2 * STEP
-const known = new Map<string, Pattern>()
+const known = new Map<string, Compiled>()
 let knownInstructions = 0
 
-/** True if a part of the string matches. Throws SchemaError for patterns that RE2 does not have, such as `(?=`. */
+/** True if a part of the string matches. Throws SchemaError for backreferences and lookbehind. */
 export function matches(source: string, text: string): boolean {
   const pattern = known.get(source) ?? compiled(source)
   spend(STEP + text.length * pattern.instructions)
@@ -25,10 +28,12 @@ function inRe2Syntax(source: string): string {
   )
 }
 
-function compiled(source: string): Pattern {
-  let pattern: Pattern
+function compiled(source: string): Compiled {
+  let pattern: Compiled
   try {
-    pattern = new Pattern(inRe2Syntax(source), { maxInstructions: MAX_INSTRUCTIONS })
+    pattern = hasLookahead(source)
+      ? { instructions: source.length, isFoundIn: withLookahead(source) }
+      : new Pattern(inRe2Syntax(source), { maxInstructions: MAX_INSTRUCTIONS })
   } catch (error) {
     throw new SchemaError(`the pattern ${source.slice(0, 80)} is not supported: ${(error as Error).message}`)
   }

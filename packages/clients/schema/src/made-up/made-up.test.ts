@@ -205,7 +205,7 @@ describe('JSON Schema', () => {
     { properties: { a: text, b: text }, oneOf: [{ required: ['a'] }, { required: ['b'] }] },
     { allOf: [object({ a: text }), object({ a: { minLength: 30 }, b: whole })] },
     JSON.parse('{"required":["a"],"if":{"properties":{"a":{"const":1}}},"then":{"required":["b"]},"else":false}'),
-    { properties: { left: self, right: self, all: list(self), odd: { pattern: '(?=a)' } } },
+    { properties: { left: self, right: self, all: list(self), odd: { pattern: '(?<=a)' } } },
     { oneOf: [object({ sum: self, and: self }), object({ product: self, by: self }), object({ number: whole })] },
   ])('fits %j', (schema) => {
     expect(valuesOf('JSON', schema)).toHaveLength(100)
@@ -243,8 +243,8 @@ it.each<[Type, unknown, RegExp]>([
   ['PROTOBUF', 'enum A { B = 0; }', /the schema has none$/],
   [
     'JSON',
-    object({ user: object({ pin: { pattern: '^(?=1)' } }) }),
-    /^the field user\.pin .*pattern \^\(\?=1\) is not/,
+    object({ user: object({ pin: { pattern: '^(?<=1)' } }) }),
+    /^the field user\.pin .*pattern \^\(\?<=1\) is not/,
   ],
   ['JSON', object({ code: { type: 'string', pattern: '^a{5}$', maxLength: 2 } }), /^the field code .*does not match/],
   ['JSON', object({ n: { type: 'integer', minimum: 2, maximum: 1 } }), /^the field n .*breaks m..imum/],

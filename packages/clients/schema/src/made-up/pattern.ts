@@ -1,12 +1,12 @@
 /**
  * Makes up a string for a regular expression. The caller must check the text, because this ignores conditions such as
- * `\b`.
+ * `\b` and lookahead.
  */
 import { matches } from '../json/pattern.ts'
 import type { Maker, Place } from './maker.ts'
 
 const TOKEN =
-  /\[\^?(?:\[:\w+:\]|\\.|[^\]\\])*\]|\\[pP]\{\w+\}|\\x\w\w|\\.|\((?:\?P?<\w+>|\?:)?|\{\d+,?\d*\}\??|[*+?]\??|./gsu
+  /\[\^?(?:\[:\w+:\]|\\.|[^\]\\])*\]|\\[pP]\{\w+\}|\\x\w\w|\\.|\((?:\?P?<\w+>|\?[:=!])?|\{\d+,?\d*\}\??|[*+?]\??|./gsu
 const REPEAT = /^(?:[*+?]|\{(\d+)(,?)(\d*)\})/
 /** A class such as `[^,]` gets characters from the first of these groups in which it has some. */
 const ALPHABETS = [
@@ -24,6 +24,7 @@ export function textForPattern(maker: Maker, pattern: string, place: Place): str
     const choices: Piece[][] = [[]]
     for (let token = tokens.pop(); token !== undefined && token !== ')'; token = tokens.pop()) {
       if (token === '|') choices.push([])
+      else if (token === '(?=' || token === '(?!') alternatives()
       else choices.at(-1)!.push(repeated(token.startsWith('(') ? alternatives() : character(maker, token)))
     }
     return () =>

@@ -33,8 +33,6 @@ export interface KnownSchema {
   readonly writeRules?: readonly string[]
 }
 
-const clients = new WeakMap<RegistryConnection, RegistryClient>()
-
 export class RegistryClient {
   readonly #connection: RegistryConnection
   readonly #answers = new Map<string, Promise<unknown>>()
@@ -43,13 +41,6 @@ export class RegistryClient {
   constructor(registry: string | RegistryConnection, timeoutMs?: number) {
     const timeout = timeoutMs === undefined ? {} : { requestTimeoutMs: timeoutMs }
     this.#connection = typeof registry === 'string' ? connectRegistry({ url: registry, ...timeout }) : registry
-  }
-
-  /** All users of a connection share one client, and so its cache. */
-  static of(connection: RegistryConnection): RegistryClient {
-    const client = clients.get(connection) ?? new RegistryClient(connection)
-    clients.set(connection, client)
-    return client
   }
 
   /** Registers a schema if the subject does not have it yet. With `isNew` false, it must be there already. */
@@ -80,6 +71,17 @@ export class RegistryClient {
   async latestId(subject: string): Promise<number> {
     const path = `/subjects/${encodeURIComponent(subject)}/versions/latest`
     return (await this.#once(path, () => this.call<Registered>('GET', path))).id
+  }
+
+  /** The ids of all versions of a subject, also of the deleted ones. */
+  async idsOf(subject: string): Promise<number[]> {
+    const path = `/subjects/${encodeURIComponent(subject)}/versions`
+    return await this.#once(`ids ${path}`, async () => {
+      const ids: number[] = []
+      for (const version of await this.call<number[]>('GET', `${path}?deleted=true`))
+        ids.push((await this.call<StoredVersion>('GET', `${path}/${version}?deleted=true`)).id)
+      return ids
+    })
   }
 
   async byId(id: number): Promise<KnownSchema> {

@@ -18,9 +18,22 @@ interface FieldOf {
   readonly type: unknown
 }
 
-type Fields<F extends readonly FieldOf[]> = {
-  -readonly [One in F[number] as One['name']]: AvroValue<One['type']>
-}
+/** The condition makes TypeScript print the fields in its messages, and not the name of this type with the schema. */
+type Shown<T> = T extends object ? { [Name in keyof T]: T[Name] } : never
+
+type Fields<Field extends FieldOf, IsInput> = { [One in Field as One['name']]: Value<One['type'], IsInput> }
+
+type WithDefault = { readonly default: unknown }
+
+type RecordOf<Field extends FieldOf, IsInput> = IsInput extends true
+  ? Shown<
+      Fields<Exclude<Field, WithDefault>, true> & {
+        [One in Extract<Field, WithDefault> as One['name']]?: Value<One['type'], true> | undefined
+      }
+    >
+  : Shown<Fields<Field, false>>
+
+type Time = { readonly logicalType: 'date' | `timestamp-${'millis' | 'micros' | 'nanos'}` }
 
 type NameOf<S> = S extends { readonly name: infer Name extends string }
   ? Name extends `${string}.${infer Rest}`
@@ -48,27 +61,32 @@ type IsAmbiguous<Branches> = Branches extends readonly [infer First, ...infer Re
     : true
   : false
 
-type Wrapped<Branch> = Branch extends 'null' ? null : { [Name in NameOf<Branch>]: AvroValue<Branch> }
+type Wrapped<Branch, IsInput> = Branch extends 'null' ? null : { [Name in NameOf<Branch>]: Value<Branch, IsInput> }
 
-/** `unknown` if the schema is a string or uses a type by its name. */
-export type AvroValue<S> = S extends keyof Primitives
+type Value<S, IsInput> = S extends keyof Primitives
   ? Primitives[S]
   : S extends readonly (infer Branch)[]
     ? IsAmbiguous<S> extends true
-      ? Wrapped<Branch>
-      : AvroValue<Branch>
+      ? Wrapped<Branch, IsInput>
+      : Value<Branch, IsInput>
     : S extends { readonly logicalType: 'decimal' }
       ? Decimal
       : S extends { readonly type: 'record'; readonly fields: infer F extends readonly FieldOf[] }
-        ? Fields<F>
+        ? RecordOf<F[number], IsInput>
         : S extends { readonly type: 'array'; readonly items: infer Items }
-          ? AvroValue<Items>[]
+          ? Value<Items, IsInput>[]
           : S extends { readonly type: 'map'; readonly values: infer Values }
-            ? Record<string, AvroValue<Values>>
+            ? Record<string, Value<Values, IsInput>>
             : S extends { readonly type: 'enum'; readonly symbols: readonly (infer Symbol)[] }
               ? Symbol
               : S extends { readonly type: 'fixed' }
                 ? Buffer
                 : S extends { readonly type: infer Inner extends keyof Primitives }
-                  ? Primitives[Inner]
+                  ? Primitives[Inner] | ([S, IsInput] extends [Time, true] ? Date : never)
                   : unknown
+
+/** What a consumer gets. `unknown` if the schema is a string or uses a type by its name. */
+export type AvroValue<S> = Value<S, false>
+
+/** What `send` takes. A field with a default is optional, and a timestamp or a date may be a `Date`. */
+export type AvroInput<S> = Value<S, true>

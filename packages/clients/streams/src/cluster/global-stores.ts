@@ -28,6 +28,7 @@ export class GlobalStores {
   /** Resolves when the stores have all records that their topics have now. */
   static async open(kafka: Kafka, options: GlobalOptions, isolation: Isolation): Promise<GlobalStores> {
     const globals = new GlobalStores(options)
+    for (const { codecs } of globals.#byTopic.values()) await codecs.prepare()
     if (globals.#topics.length > 0) await globals.#read(kafka, isolation)
     return globals
   }

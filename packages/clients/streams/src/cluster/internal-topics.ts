@@ -6,6 +6,7 @@ import { copartitionedTopics } from '../topology/copartition.ts'
 import type { SubTopology } from '../topology/sub-topologies.ts'
 import type { Topology } from '../topology/topology.ts'
 import { REPORT_CONFIGS, reportTopic, topicsOf } from './reports.ts'
+import { checkSourceTopics } from './source-topics.ts'
 
 export const REPARTITION_CONFIGS: Readonly<Record<string, string>> = {
   'cleanup.policy': 'delete',
@@ -25,8 +26,8 @@ export function changelogConfigs({ topicConfigs }: StoreBuilder): Record<string,
 }
 
 /**
- * Creates the repartition and changelog topics that are missing. Input and output topics and the dead letter topic must
- * exist, or the broker must create them itself.
+ * Creates the repartition and changelog topics that are missing. Source topics must exist. Output topics and the dead
+ * letter topic must exist, or the broker must create them itself.
  */
 export async function createInternalTopics(
   kafka: Kafka,
@@ -37,6 +38,11 @@ export async function createInternalTopics(
   const used = [...topology.nodes.values()].flatMap(topicsOf)
   if (deadLetterTopic !== undefined) used.push(deadLetterTopic)
   const external = [...new Set(used)].filter((topic) => !topology.internalTopics.has(topic))
+  const written = [...topology.nodes.values()].flatMap((node) => (node.type === 'sink' ? topicsOf(node) : []))
+  await checkSourceTopics(
+    kafka,
+    external.filter((topic) => topic !== deadLetterTopic && !written.includes(topic)),
+  )
   const infos = await kafka.engine.topics(external, { create: true })
   const counts = new Map(infos.map(({ name, partitions }) => [name, partitions.length]))
   const parts = topology.subTopologies()

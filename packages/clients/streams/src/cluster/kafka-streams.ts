@@ -1,6 +1,6 @@
-import { randomUuid, sleep } from '@ottla/base'
+import { type RegistryConnection, randomUuid, sleep } from '@ottla/base'
 import type { StateDir } from '@ottla/streams-state'
-import { StreamsError } from '../errors.ts'
+import { causeOf, isRegistryFailure, SchemaNotCachedError, StreamsError } from '../errors.ts'
 import { type QueryHandler, queryHandler } from '../queries/handler.ts'
 import { type Parts, Queries } from '../queries/queries.ts'
 import type { WindowRange } from '../queries/sent.ts'
@@ -15,6 +15,7 @@ import { checkOptions, groupProtocolOf, type KafkaStreamsOptions } from './optio
 import { canStartAgain } from './passing-errors.ts'
 import { Patterns } from './patterns.ts'
 import { ReadOnlyStore } from './read-only-store.ts'
+import { retryingRegistry } from './retrying-registry.ts'
 import { StreamThread } from './stream-thread.ts'
 import { joinFirstThread, OtherThread } from './threads.ts'
 
@@ -37,6 +38,7 @@ export class KafkaStreams {
   /** While the application runs, its patterns have the topics that match. */
   #topology: Topology
   readonly #options: KafkaStreamsOptions
+  readonly #registry: RegistryConnection | undefined
   readonly #queries: Queries
   readonly #groupProtocol: 'auto' | 'streams' | 'classic'
   #metrics: StreamsMetrics = { droppedRecords: 0, restoredRecords: 0 }
@@ -56,8 +58,10 @@ export class KafkaStreams {
     this.#topology = topology
     this.#options = options
     const { kafka, applicationId } = options
+    this.#registry = retryingRegistry(kafka, () => this.#isClosed)
     this.#queries = new Queries({
       kafka,
+      registry: this.#registry,
       applicationId,
       topology: () => this.#topology,
       partsOf: (store) => this.#partsOf(store),
@@ -121,10 +125,9 @@ export class KafkaStreams {
    * is unknown or has windows, or if no process has the partition now.
    */
   async query<K, V>(store: string, key: K): Promise<V | null> {
-    const codec = this.#queries.codecOf(store)
     this.#refuseWindows(store)
-    const [found] = await this.#queries.find(store, codec.encodeKey(key), 1)
-    return found === undefined ? null : (codec.decodeValue(found.value) as V)
+    const [found] = await this.#queries.find(store, await this.#queries.encodeKey(store, key), 1)
+    return (found?.value ?? null) as V | null
   }
 
   /**
@@ -132,10 +135,10 @@ export class KafkaStreams {
    * the store says how long they stay. The errors are those of `query`, and the store must have windows.
    */
   async queryWindows<K, V>(store: string, key: K, range: WindowRange = {}): Promise<WindowResult<V>[]> {
-    const codec = this.#queries.codecOf(store)
+    const bytes = await this.#queries.encodeKey(store, key)
     if (!this.#queries.hasWindows(store)) throw new StreamsError(`the store "${store}" has no windows: use \`query\``)
-    const found = await this.#queries.find(store, codec.encodeKey(key), Number.POSITIVE_INFINITY, range)
-    return found.map(({ window, value }) => ({ window: window!, value: codec.decodeValue(value) as V }))
+    const found = await this.#queries.find(store, bytes, Number.POSITIVE_INFINITY, range)
+    return found.map(({ window, value }) => ({ window: window!, value: value as V }))
   }
 
   /** Returns a function that responds to queries over HTTP. */
@@ -209,7 +212,7 @@ export class KafkaStreams {
     const transactionalId = isExact ? `${applicationId}-${threadId}` : null
     const { reportIntervalMs = 5000, errorsDeadLetterQueueTopicName: deadLetterTopic } = this.#options
     const patterns = new Patterns(kafka, applicationId, this.#topology)
-    const common = { applicationId, handlers: this.#options, metrics: this.#metrics }
+    const common = { applicationId, handlers: this.#options, metrics: this.#metrics, registry: this.#registry }
     while (!this.#isClosed) {
       try {
         this.#topology = await patterns.resolve()
@@ -247,15 +250,26 @@ export class KafkaStreams {
         patterns.watch(() => void thread.close())
         await thread.run().finally(() => patterns.stop())
       } catch (error) {
-        if (OldMembers.refuse(error)) {
-          await oldMembers.wait(error)
-          continue
-        }
-        if (!canStartAgain(error)) throw error
-        logger.log('warn', 'the application continues at its last commit', { applicationId, reason: error.message })
-        await sleep(clock, PAUSE_MS)
+        if (OldMembers.refuse(error)) await oldMembers.wait(error)
+        else await this.#recover(error)
       }
     }
+  }
+
+  /** Resolves when the work can continue at the last commit. Rejects if it cannot. */
+  async #recover(error: unknown): Promise<void> {
+    // `close` ends the retries of requests to the registry.
+    if (this.#isClosed && isRegistryFailure(error)) return
+    const notCached = causeOf(error, (one) => one instanceof SchemaNotCachedError) as SchemaNotCachedError | undefined
+    if (notCached !== undefined) await notCached.loading
+    else if (!canStartAgain(error)) throw error
+    const { kafka, applicationId } = this.#options
+    const { clock, logger } = kafka.engine.world
+    logger.log('warn', 'the application continues at its last commit', {
+      applicationId,
+      reason: (error as Error).message,
+    })
+    await sleep(clock, PAUSE_MS)
   }
 }
 

@@ -2,6 +2,7 @@ import { Kafka } from '@ottla/client'
 import { startKafka } from '@ottla/testing'
 import { expect, test } from 'vitest'
 import { KafkaStreams, StreamsBuilder, TimeWindows } from '../index.ts'
+import { Codecs } from '../state/store-codec.ts'
 import { windowKey } from '../state/window-store.ts'
 import { restore } from './restore.ts'
 import type { SavedState } from './saved-state.ts'
@@ -22,7 +23,7 @@ test('waits for the end of a transaction that has written to the changelog', asy
   const store = { restore: ({ value }: { readonly value: Buffer | null }) => void found.push(String(value)) }
   const restoreAll = () =>
     restore(
-      { partition: 0, stores: new Map([['counts', store]]), tables: new Map() },
+      { partition: 0, stores: new Map([['counts', store]]), tables: new Map(), codecs: new Codecs(undefined) },
       {
         kafka,
         applicationId: 'app',

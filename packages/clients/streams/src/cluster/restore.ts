@@ -16,7 +16,7 @@ export interface RestoreOptions {
   readonly metrics: StreamsMetrics
 }
 
-type RestoredTask = Pick<Task, 'partition' | 'stores' | 'tables'>
+type RestoredTask = Pick<Task, 'partition' | 'stores' | 'tables' | 'codecs'>
 
 /**
  * Fills the stores of a task from the disk, and then from their changelogs. `since` has the offsets up to which they
@@ -106,6 +106,11 @@ function applyTo(
         { cause },
       )
     }
+    await task.codecs.prepareFor(
+      topic,
+      records,
+      (one) => store.serializedIn?.(one) ?? { key: one.key, values: [one.value] },
+    )
     metrics.restoredRecords += records.length
     offsets.set(topic, offset + 1)
     saved?.restored(topic, task.partition, offset + 1)

@@ -1,4 +1,4 @@
-import type { Clock } from '@ottla/base'
+import type { Clock, RegistryConnection } from '@ottla/base'
 import type { Consumer, Kafka, Producer, RecordBatch, TopicPartition, Transaction } from '@ottla/client'
 import type { StateDir } from '@ottla/streams-state'
 import type { ExceptionHandlers } from '../runtime/exception-handlers.ts'
@@ -26,6 +26,7 @@ import { endpointOf, subtopologiesOf } from './streams-group.ts'
 
 export interface ThreadOptions {
   readonly kafka: Kafka
+  readonly registry: RegistryConnection | undefined
   readonly topology: Topology
   readonly applicationId: string
   readonly processId: string
@@ -108,6 +109,7 @@ export class StreamThread {
       topics: this.#topics,
       autoOffsetReset: 'earliest',
       autoCommit: false,
+      allowAutoTopicCreation: false,
       ...(sessionTimeoutMs !== undefined && {
         sessionTimeoutMs,
         heartbeatIntervalMs: Math.min(3000, sessionTimeoutMs / 3),
@@ -338,6 +340,7 @@ export class StreamThread {
       partition,
       now: () => this.#clock.now(),
       globalStores: this.#options.globals.stores,
+      registry: this.#options.registry,
       logger: kafka.engine.world.logger,
       handlers,
       metrics,
@@ -360,6 +363,7 @@ export class StreamThread {
     const id = taskId(part.id, partition)
     const copy = await this.#standbys.activate(id)
     const task = copy?.task ?? this.#newTask(part, partition)
+    await task.codecs.prepare()
     await this.#readCommittedTimes(task)
     await restore(task, this.#restoring, copy?.offsets)
     await resetOffsets(this.#consumer, part, partitions, this.#clock.now())

@@ -37,8 +37,8 @@ export function joinForeignKey<K, V, F, O, R>(
   const responses = responseSerde(right.form.value)
 
   const requests = `${named('-subscription-registration', `${PREFIX}SUBSCRIPTION-REGISTRATION-`)}-topic`
-  const hash = steps.hashWith(left.form.value, `${requests}-vh`)
-  const subscribe = steps.subscribe(foreignKeyOf, right.form, hash, isLeft)
+  const hash = steps.hashWith(left.form.value, requests)
+  const subscribe = steps.subscribe(foreignKeyOf, { key: right.form.key, topic: requests }, hash, isLeft)
   const registration = named('-subscription-registration-processor', `${PREFIX}SUBSCRIPTION-REGISTRATION-`)
   const subscribing = graph.add(step(registration, subscribe, [left.node]))
   const requested = throughTopic(graph, {

@@ -1,10 +1,9 @@
 // The steps of a join of two tables by a foreign key. The tables can be at different members, so they send each other
 // messages.
-import type { Serde } from '@ottla/client'
+import { bytes, type Serde } from '@ottla/client'
 import { murmur3 } from '../murmur3.ts'
 import type { StreamRecord } from '../record.ts'
-import type { ProcessorSupplier } from '../runtime/processor.ts'
-import { encode, type KeyValueSerdes } from '../serdes.ts'
+import type { ProcessorContext, ProcessorSupplier } from '../runtime/processor.ts'
 import type { SubscriptionStore } from '../state/subscription-store.ts'
 import { type Awaitable, after } from './stream-steps.ts'
 import { INSTRUCTIONS, type Subscription, type SubscriptionResponse } from './subscription.ts'
@@ -12,57 +11,62 @@ import { bothOf, type Change, OLDER } from './table-steps.ts'
 import type { TableView } from './table-view.ts'
 
 /** Hashes a row, to find out later whether it has changed. */
-export type HashRow<V> = (value: V | null) => Buffer | null
+export type HashRow<V> = (context: ProcessorContext) => (value: V | null) => Buffer | null
 
+/** `topic` is that of the subscriptions. The suffixes of the subjects here and below are Java's. */
 export function hashWith<V>(value: Serde<V>, topic: string): HashRow<V> {
-  return (row) => {
-    const bytes = encode(value, row, { topic, part: 'value' })
-    return bytes === null ? null : murmur3(bytes)
+  return (context) => {
+    const codec = context.codecOf(topic)({ key: bytes(), value }, '-vh')
+    return (row) => {
+      const encoded = codec.encodeValue(row)
+      return encoded === null ? null : murmur3(encoded)
+    }
   }
 }
 
 /** Each change of a row of the first table subscribes to its foreign key, and ends the subscription to the old one. */
 export function subscribe<K, V, F>(
   foreignKeyOf: (key: K, value: V) => Awaitable<F | null | undefined>,
-  foreign: KeyValueSerdes<F, unknown>,
-  hash: HashRow<V>,
+  foreign: { readonly key: Serde<F>; readonly topic: string },
+  hashOf: HashRow<V>,
   isLeft: boolean,
 ): ProcessorSupplier {
-  const isSame = (one: F, other: F | null): boolean => {
-    const [a, b] = [one, other].map((key) => encode(foreign.key, key, { topic: '', part: 'key' }))
-    return b !== null && a!.equals(b!)
-  }
-  return (context) => (record) => {
-    const { key, value: change, origin } = record as StreamRecord<K, Change<V>>
-    const { newValue, oldValue } = change
-    if (change.isOlder === true) return context.drop(record, OLDER)
-    const extract = (value: V | null): Awaitable<F | null> =>
-      value === null ? null : after(foreignKeyOf(key, value), (found) => found ?? null)
-    const send = (foreignKey: F | null, instruction: number): void => {
-      const value = { hash: hash(newValue), instruction, primaryKey: key, partition: origin.partition }
-      context.forward({ ...record, key: foreignKey, value })
+  return (context) => {
+    const hash = hashOf(context)
+    const codec = context.codecOf(foreign.topic)({ key: foreign.key, value: bytes() }, '-fk')
+    const isSame = (one: F, other: F | null): boolean => other !== null && codec.idOf(one) === codec.idOf(other)
+    return (record) => {
+      const { key, value: change, origin } = record as StreamRecord<K, Change<V>>
+      const { newValue, oldValue } = change
+      if (change.isOlder === true) return context.drop(record, OLDER)
+      const extract = (value: V | null): Awaitable<F | null> =>
+        value === null ? null : after(foreignKeyOf(key, value), (found) => found ?? null)
+      const send = (foreignKey: F | null, instruction: number): void => {
+        const value = { hash: hash(newValue), instruction, primaryKey: key, partition: origin.partition }
+        context.forward({ ...record, key: foreignKey, value })
+      }
+      return context.call(
+        record,
+        () => bothOf(extract(oldValue), extract(newValue)),
+        ([oldKey, newKey]) => {
+          if (isLeft) {
+            if (newValue === null && oldValue === null) return
+            if (oldKey !== null && !isSame(oldKey, newKey)) send(oldKey, INSTRUCTIONS.unsubscribe)
+            send(newKey, INSTRUCTIONS.answer)
+            return
+          }
+          if (newKey === null) {
+            if (newValue !== null) context.drop(record, 'its foreign key is null')
+            if (oldKey !== null) send(oldKey, INSTRUCTIONS.unsubscribeAndAnswer)
+          } else if (oldKey === null || isSame(oldKey, newKey)) {
+            send(newKey, INSTRUCTIONS.answerIfPresent)
+          } else {
+            send(oldKey, INSTRUCTIONS.unsubscribe)
+            send(newKey, INSTRUCTIONS.answer)
+          }
+        },
+      )
     }
-    return context.call(
-      record,
-      () => bothOf(extract(oldValue), extract(newValue)),
-      ([oldKey, newKey]) => {
-        if (isLeft) {
-          if (newValue === null && oldValue === null) return
-          if (oldKey !== null && !isSame(oldKey, newKey)) send(oldKey, INSTRUCTIONS.unsubscribe)
-          send(newKey, INSTRUCTIONS.answer)
-          return
-        }
-        if (newKey === null) {
-          if (newValue !== null) context.drop(record, 'its foreign key is null')
-          if (oldKey !== null) send(oldKey, INSTRUCTIONS.unsubscribeAndAnswer)
-        } else if (oldKey === null || isSame(oldKey, newKey)) {
-          send(newKey, INSTRUCTIONS.answerIfPresent)
-        } else {
-          send(oldKey, INSTRUCTIONS.unsubscribe)
-          send(newKey, INSTRUCTIONS.answer)
-        }
-      },
-    )
   }
 }
 
@@ -126,12 +130,13 @@ export function answerAll<F, K, O>(storeName: string): ProcessorSupplier {
 /** Joins the response with its row, if the row is still the same. */
 export function joinResponse<K, V, O>(
   view: TableView<K, V>,
-  hash: HashRow<V>,
+  hashOf: HashRow<V>,
   joiner: (value: V, foreignValue: O | null, key: K) => unknown,
   isLeft: boolean,
 ): ProcessorSupplier {
   return (context) => {
     const get = view.open(context)
+    const hash = hashOf(context)
     return (record) => {
       const { key, value: response } = record as StreamRecord<K, SubscriptionResponse<O>>
       const found = get(key)

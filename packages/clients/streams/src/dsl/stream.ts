@@ -1,4 +1,4 @@
-import type { Topic } from '@ottla/client'
+import type { Topic, TypedTopic } from '@ottla/client'
 import { StreamsError } from '../errors.ts'
 import { type Processor, processorStep } from '../processing.ts'
 import type { ProcessorSupplier } from '../runtime/processor.ts'
@@ -156,7 +156,10 @@ export class KStream<K, V> {
    * Writes the records to a topic. With a typed topic, its serdes are used. A function chooses the topic for each
    * record.
    */
-  to(topic: string | Topic<K, V> | TopicNameExtractor<K, V>, options: SinkOptions<K, V> = {}): void {
+  to(
+    topic: string | Topic<K, V> | TypedTopic<unknown, unknown, K, V> | TopicNameExtractor<K, V>,
+    options: SinkOptions<K, V> = {},
+  ): void {
     const name = this.#graph.name('KSTREAM-SINK-', options.name)
     const isTyped = typeof topic === 'object'
     const { key, value } = (isTyped ? topic : this.#chosenForm(options)) as KeyValueSerdes<unknown, unknown>

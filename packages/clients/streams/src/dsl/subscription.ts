@@ -1,7 +1,8 @@
 // The messages between the two tables of a foreign-key join, with Java's bytes.
-import type { Serde } from '@ottla/client'
+import type { Serde, SerdeContext } from '@ottla/client'
 import { StreamsError } from '../errors.ts'
-import { decode, encode } from '../serdes.ts'
+import { encodeLater } from '../serdes.ts'
+import { after } from './stream-steps.ts'
 
 /** Says what the other table does with a subscription. The numbers are those of Java. */
 export const INSTRUCTIONS = {
@@ -28,41 +29,49 @@ export interface SubscriptionResponse<V> {
   readonly partition: number
 }
 
+const NOTHING = Buffer.alloc(0)
 const HASH_SIZE = 16
 const VERSION = 1
 /** Set in the first byte if there is no hash. */
 const NO_HASH = 0x80
 
 export function subscriptionSerde<K>(key: Serde<K>): Serde<Subscription<K>> {
+  const ofKey = (context: SerdeContext): SerdeContext => ({ ...context, topic: `${context.topic}-pk`, part: 'key' })
+  const read = (bytes: Buffer, topic: string): Omit<Subscription<K>, 'primaryKey'> & { keyBytes: Buffer } => {
+    const { version, hash } = readStart(bytes, 2, topic)
+    const end = version === 0 ? bytes.length : bytes.length - 4
+    const keyBytes = bytes.subarray(2 + (hash?.length ?? 0), end)
+    return { hash, instruction: bytes[1]!, keyBytes, partition: version === 0 ? -1 : bytes.readInt32BE(end) }
+  }
   return {
-    serialize: ({ hash, instruction, primaryKey, partition }, { topic }) => {
-      const keyBytes = encode(key, primaryKey, { topic: `${topic}-pk`, part: 'key' })!
-      const end = Buffer.alloc(4)
-      end.writeInt32BE(partition)
-      return Buffer.concat([Buffer.of(firstByte(VERSION, hash), instruction), hash ?? Buffer.alloc(0), keyBytes, end])
+    serialize: ({ hash, instruction, primaryKey, partition }, context) =>
+      after(encodeLater(key, primaryKey, ofKey(context)), (keyBytes) => {
+        const end = Buffer.alloc(4)
+        end.writeInt32BE(partition)
+        return Buffer.concat([Buffer.of(firstByte(VERSION, hash), instruction), hash ?? NOTHING, keyBytes!, end])
+      }),
+    deserialize: (bytes, context) => {
+      const { keyBytes, ...rest } = read(bytes, context.topic)
+      return after(key.deserialize(keyBytes, ofKey(context)), (primaryKey) => ({ ...rest, primaryKey }))
     },
-    deserialize: (bytes, { topic }) => {
-      const { version, hash } = readStart(bytes, 2, topic)
-      const end = version === 0 ? bytes.length : bytes.length - 4
-      const keyBytes = bytes.subarray(2 + (hash?.length ?? 0), end)
-      const primaryKey = decode(key, keyBytes, { topic: `${topic}-pk`, part: 'key' })!
-      return { hash, instruction: bytes[1]!, primaryKey, partition: version === 0 ? -1 : bytes.readInt32BE(end) }
-    },
+    ...(key.prepare && {
+      prepare: (context) => key.prepare!(ofKey(context)),
+      prepareFor: (bytes, context) => key.prepareFor?.(read(bytes, context.topic).keyBytes, ofKey(context)),
+    }),
   }
 }
 
 export function responseSerde<V>(value: Serde<V>): Serde<SubscriptionResponse<V>> {
   return {
     serialize: ({ hash, foreignValue }, context) =>
-      Buffer.concat([
-        Buffer.of(firstByte(0, hash)),
-        hash ?? Buffer.alloc(0),
-        encode(value, foreignValue, context) ?? Buffer.alloc(0),
-      ]),
+      after(encodeLater(value, foreignValue, context), (bytes) =>
+        Buffer.concat([Buffer.of(firstByte(0, hash)), hash ?? NOTHING, bytes ?? NOTHING]),
+      ),
     deserialize: (bytes, context) => {
       const { hash } = readStart(bytes, 1, context.topic)
       const rest = bytes.subarray(1 + (hash?.length ?? 0))
-      return { hash, foreignValue: rest.length === 0 ? null : decode(value, rest, context), partition: -1 }
+      const found = rest.length === 0 ? null : value.deserialize(rest, context)
+      return after(found, (foreignValue: V | null) => ({ hash, foreignValue, partition: -1 }))
     },
   }
 }

@@ -1,3 +1,4 @@
+import { parseJson } from '@ottla/base'
 import { type App, type Context, createApi, HttpError, respond } from '@ottla/http'
 import { StreamsError } from '../errors.ts'
 import type { Queries } from './queries.ts'
@@ -26,7 +27,7 @@ export function queryApp(queries: Queries): App {
   get('/stores/:store', (call) => find(call, null))
   get('/stores/:store/keys/:key', async (call) => {
     const { store, key } = call.path
-    const found = await find(call, Buffer.from(key!))
+    const found = await find(call, await keyBytes(queries, store!, key!))
     if (queries.hasWindows(store!)) return found
     if (found.length === 0) throw new HttpError(404, `the store "${store}" does not have the key "${key}"`)
     return found[0]
@@ -37,9 +38,22 @@ export function queryApp(queries: Queries): App {
 }
 
 async function find({ queries, path, limit, range }: Call, wanted: Buffer | null): Promise<object[]> {
-  const codec = queries.codecOf(path['store']!)
-  const entries = await queries.find(path['store']!, wanted, limit, range)
-  return entries.map((one) => ({ ...one, key: codec.decodeKey(one.key), value: codec.decodeValue(one.value) }))
+  return await queries.find(path['store']!, wanted, limit, range)
+}
+
+/** A key with a schema is written as JSON, or as it is if it is a string. Other keys are their own bytes. */
+async function keyBytes(queries: Queries, store: string, key: string): Promise<Buffer> {
+  if (queries.formOf(store).key.prepare === undefined) return Buffer.from(key)
+  let reason = ''
+  for (const read of [() => key, () => parseJson(key)]) {
+    try {
+      return await queries.encodeKey(store, read())
+    } catch (error) {
+      if ((error as Error).name === 'SchemaError') throw error
+      if (!(error instanceof SyntaxError)) reason = (error as Error).message
+    }
+  }
+  throw new HttpError(400, `the key does not fit the store "${store}": ${reason}. Write it as JSON`)
 }
 
 async function responseOf({ queries, path, query, limit, range }: Call): Promise<SentResponse> {

@@ -1,12 +1,12 @@
-import { sleep } from '@ottla/base'
-import { type GroupDescription, type Kafka, KafkaError, partitionOfKey } from '@ottla/client'
+import { type RegistryConnection, sleep } from '@ottla/base'
+import { type GroupDescription, type Kafka, KafkaError, partitionOfKey, type SerdeContext } from '@ottla/client'
 import { ask } from '@ottla/http/light'
 import { decodeSubscriptionInfo } from '../cluster/member-info.ts'
 import type { OtherThread } from '../cluster/threads.ts'
 import { StreamsError } from '../errors.ts'
 import { changelogTopic, sourceTopics } from '../runtime/topic-names.ts'
+import { encodeLater, type KeyValueSerdes } from '../serdes.ts'
 import type { Entry, StateStore } from '../state/store.ts'
-import { StoreCodec } from '../state/store-codec.ts'
 import type { Topology } from '../topology/topology.ts'
 import { type Question, readEntries, type SentResponse, sendEntries, type WindowRange } from './sent.ts'
 
@@ -17,8 +17,12 @@ const PAUSE_MS = 200
 /** The parts of a store in this thread, by their partitions. */
 export type Parts = ReadonlyMap<number, StateStore>
 
+/** An entry with its key and value decoded. */
+type Found = Omit<Entry, 'key' | 'value'> & { readonly key: unknown; readonly value: unknown }
+
 export interface QueryOptions {
   readonly kafka: Kafka
+  readonly registry: RegistryConnection | undefined
   readonly applicationId: string
   /** The topics of patterns can change. */
   readonly topology: () => Topology
@@ -46,11 +50,19 @@ export class Queries {
   }
 
   /** Throws if queries cannot read the store. */
-  codecOf(store: string): StoreCodec<unknown, unknown> {
-    const { topology, applicationId } = this.#options
-    const form = topology().stores.get(store)?.form
-    if (form !== undefined) return new StoreCodec(form, changelogTopic(applicationId, store))
+  formOf(store: string): KeyValueSerdes<unknown, unknown> {
+    const form = this.#options.topology().stores.get(store)?.form
+    if (form !== undefined) return form
     throw new StreamsError(`there is no store "${store}" for queries: there are ${this.stores.join(', ') || 'none'}`)
+  }
+
+  async encodeKey(store: string, key: unknown): Promise<Buffer> {
+    return (await encodeLater(this.formOf(store).key, key, this.#contextOf(store, 'key')))!
+  }
+
+  #contextOf(store: string, part: SerdeContext['part']): SerdeContext {
+    const { applicationId, registry } = this.#options
+    return { topic: changelogTopic(applicationId, store), part, registry, isInternal: true }
   }
 
   hasWindows(store: string): boolean {
@@ -75,14 +87,20 @@ export class Queries {
    * Resolves to the first `limit` entries of a key, or with null to those of all keys in all processes. Windows are
    * sorted by their starts.
    */
-  async find(store: string, key: Buffer | null, limit: number, range: WindowRange = {}): Promise<Entry[]> {
+  async find(store: string, key: Buffer | null, limit: number, range: WindowRange = {}): Promise<Found[]> {
     const { fromMs = Number.NEGATIVE_INFINITY, toMs = Number.POSITIVE_INFINITY } = range
     const count = await this.#countOf(store)
     const partitions = key === null ? Array.from({ length: count }, (_, at) => at) : [partitionOfKey(key, count)]
     const question = { store, key: key?.toString('base64url') ?? null, limit, fromMs, toMs }
     const responses = await Promise.all(partitions.map((partition) => this.#answer({ ...question, partition })))
     const entries = responses.flatMap(readEntries).slice(0, limit)
-    return entries.sort((a, b) => (a.window?.start ?? 0) - (b.window?.start ?? 0))
+    entries.sort((a, b) => (a.window?.start ?? 0) - (b.window?.start ?? 0))
+    const form = this.formOf(store)
+    const read = (entry: Entry, part: SerdeContext['part']): unknown =>
+      form[part].deserialize(entry[part], this.#contextOf(store, part))
+    return await Promise.all(
+      entries.map(async (one) => ({ ...one, key: await read(one, 'key'), value: await read(one, 'value') })),
+    )
   }
 
   async #countOf(store: string): Promise<number> {

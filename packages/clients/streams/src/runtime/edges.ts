@@ -1,12 +1,16 @@
 // The steps at the edges of a topology: sources turn bytes into values, and sinks turn values into bytes.
-import { partitionOfKey, type Serde, type SerdeContext } from '@ottla/client'
+import { partitionOfKey, type RecordHeaders, type SerdeContext } from '@ottla/client'
 import { type Awaitable, after } from '../dsl/stream-steps.ts'
+import { bothOf } from '../dsl/table-steps.ts'
 import { StreamsError } from '../errors.ts'
 import type { InputRecord, Origin, OutputRecord, StreamRecord } from '../record.ts'
-import { SessionWindowedSerde, toBuffer, WindowedSerde } from '../serdes.ts'
+import { encodeLater, SessionWindowedSerde, toBuffer, WindowedSerde } from '../serdes.ts'
 import type { SinkNode, SourceNode } from '../topology/topology.ts'
-import { isPromise } from './ordered-calls.ts'
+import { handled, isPromise } from './ordered-calls.ts'
 import type { ProcessorContext, Step } from './processor.ts'
+
+/** What serdes know about a topic. */
+export type Place = Pick<SerdeContext, 'topic' | 'registry' | 'isInternal'>
 
 export function originOf(input: InputRecord): Origin {
   return { topic: input.topic, partition: input.partition, offset: input.offset, record: input }
@@ -15,34 +19,40 @@ export function originOf(input: InputRecord): Origin {
 /** Returns the function that reads a record of this topic. Its result has the time that the source has chosen. */
 export function reader(
   node: SourceNode,
-  topic: string,
+  { topic, registry }: Place,
 ): (input: InputRecord, origin: Origin) => Awaitable<StreamRecord> {
-  const keyContext: SerdeContext = { topic, part: 'key' }
-  const valueContext: SerdeContext = { topic, part: 'value' }
   const { timestampExtractor } = node
   const finish = (key: unknown, value: unknown, { timestamp, headers }: InputRecord, origin: Origin): StreamRecord => {
-    const record = { key, value, timestamp, headers, origin }
+    const record = { key, value, timestamp, headers: withoutSchemaIds(node, headers), origin }
     if (timestampExtractor === undefined) return record
     const time = timestampExtractor(record)
     if (Number.isSafeInteger(time)) return { ...record, timestamp: time }
     throw new StreamsError(`\`timestampExtractor\` has returned ${time}: it must return an integer of ms since 1970`)
   }
   return (input, origin) => {
-    const key = input.key === null ? null : node.key.deserialize(input.key, keyContext)
-    const value = input.value === null ? null : node.value.deserialize(input.value, valueContext)
+    const { headers } = input
+    const key = input.key && handled(node.key.deserialize(input.key, { topic, part: 'key', registry, headers }))
+    const value = input.value && node.value.deserialize(input.value, { topic, part: 'value', registry, headers })
     if (!isPromise(key) && !isPromise(value)) return finish(key, value, input, origin)
     return Promise.all([key, value]).then((both) => finish(...both, input, origin))
   }
 }
 
+/** Steps pass headers on. The id of the input's schema would make readers of the output use the wrong one. */
+function withoutSchemaIds(node: SourceNode, headers: RecordHeaders): RecordHeaders {
+  if (!('__key_schema_id' in headers || '__value_schema_id' in headers)) return headers
+  const used = (['key', 'value'] as const).flatMap((part) => (node[part].prepareFor ? [`__${part}_schema_id`] : []))
+  return Object.fromEntries(Object.entries(headers).filter(([name]) => !used.includes(name)))
+}
+
 /** `advance` gets the time of each record before the next steps get the record. */
 export function sourceStep(
   node: SourceNode,
-  topic: string,
+  place: Place,
   context: ProcessorContext,
   advance: (time: number) => void,
 ): (record: InputRecord) => void {
-  const read = reader(node, topic)
+  const read = reader(node, place)
   const use = (record: StreamRecord): void => {
     if (record.timestamp < 0 && node.timestampExtractor !== undefined) context.drop(record, 'its time is negative')
     else {
@@ -61,6 +71,7 @@ export interface SinkOutput {
   readonly topic: SinkNode['topic']
   readonly send: (record: OutputRecord) => void
   readonly partitionCount: (topic: string) => Awaitable<number>
+  readonly placeOf: (topic: string) => Place
   /** Called if a broker refuses a record. Undefined: the application must always stop. */
   readonly refused: ((origin: Origin, error: unknown) => void) | undefined
 }
@@ -69,13 +80,18 @@ export function sinkStep(node: SinkNode, context: ProcessorContext, output: Sink
   const { send, partitionCount, refused } = output
   const { partitioner } = node
   const windowed = node.key instanceof WindowedSerde || node.key instanceof SessionWindowedSerde ? node.key : null
-  const place = (record: StreamRecord, topic: string, key: unknown, value: unknown): Awaitable<OutputRecord[]> => {
+  const place = (
+    record: StreamRecord,
+    topic: string,
+    key: Buffer | null,
+    value: Buffer | null,
+  ): Awaitable<OutputRecord[]> => {
     const { timestamp, headers, origin } = record
     const written: OutputRecord = {
       topic,
       partition: undefined,
-      key: bytesOf(key),
-      value: bytesOf(value),
+      key,
+      value,
       timestamp,
       headers,
       refused: refused && ((error) => refused(origin, error)),
@@ -92,10 +108,14 @@ export function sinkStep(node: SinkNode, context: ProcessorContext, output: Sink
   }
   const write = (record: StreamRecord): Awaitable<OutputRecord[]> => {
     const topic = typeof output.topic === 'string' ? output.topic : chosenTopic(output.topic, record)
-    const key = serialize(node.key, record.key, { topic, part: 'key' })
-    const value = serialize(node.value, record.value, { topic, part: 'value' })
-    if (!isPromise(key) && !isPromise(value)) return place(record, topic, key, value)
-    return Promise.all([key, value]).then((both) => place(record, topic, ...both))
+    const { registry, isInternal = false } = output.placeOf(topic)
+    let sent = record
+    const addHeader: SerdeContext['addHeader'] = (name, one) => {
+      sent = { ...sent, headers: { ...sent.headers, [name]: toBuffer(one) } }
+    }
+    const key = handled(encodeLater(node.key, record.key, { topic, part: 'key', registry, isInternal, addHeader }))
+    const value = encodeLater(node.value, record.value, { topic, part: 'value', registry, isInternal, addHeader })
+    return after(bothOf(key, value), (both) => place(sent, topic, ...both))
   }
   const sendAll = (records: readonly OutputRecord[]): void => {
     for (const record of records) send(record)
@@ -114,12 +134,4 @@ function checked(partition: number, count: number, topic: string): number {
   throw new StreamsError(
     `the partitioner has returned ${partition}, but "${topic}" has the partitions 0 to ${count - 1}`,
   )
-}
-
-function serialize(serde: Serde<unknown>, value: unknown, context: SerdeContext): unknown {
-  return value === null || value === undefined ? null : serde.serialize(value, context)
-}
-
-function bytesOf(encoded: unknown): Buffer | null {
-  return encoded === null ? null : toBuffer(encoded as Uint8Array | string)
 }

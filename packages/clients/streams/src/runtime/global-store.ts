@@ -1,9 +1,13 @@
 import type { InputRecord } from '../record.ts'
 import type { StateStore } from '../state/store.ts'
+import type { Codecs } from '../state/store-codec.ts'
 import { subTopologiesOf } from '../topology/sub-topologies.ts'
 import { Task, type TaskOptions } from './task.ts'
 
-export type GlobalOptions = Pick<TaskOptions, 'topology' | 'applicationId' | 'logger' | 'now' | 'handlers' | 'metrics'>
+export type GlobalOptions = Pick<
+  TaskOptions,
+  'topology' | 'applicationId' | 'logger' | 'now' | 'handlers' | 'metrics' | 'registry'
+>
 
 /** A store that has all records of a topic. It is in memory, and needs no changelog. */
 export class GlobalStore {
@@ -20,6 +24,11 @@ export class GlobalStore {
     this.#task = new Task({ ...options, nodes, partition: 0, globalStores: new Map(), partitionCount: () => 1, send })
     this.name = options.topology.globalStores.get(topic)!
     this.store = this.#task.stores.get(this.name)!
+  }
+
+  /** The owner prepares them before the store is used. */
+  get codecs(): Codecs {
+    return this.#task.codecs
   }
 
   async apply(records: readonly InputRecord[]): Promise<void> {

@@ -117,6 +117,12 @@ export function isPromise<T>(value: T | Promise<T>): value is Promise<T> {
   return value !== null && typeof value === 'object' && typeof (value as Promise<T>).then === 'function'
 }
 
+/** For a result that nobody waits for if the next call throws. Its rejection must not end the process. */
+export function handled<T>(result: T): T {
+  if (isPromise(result)) result.then(undefined, () => {})
+  return result
+}
+
 /** Keys with the same content are the same key, also if they are objects. */
 export function identityOf(key: unknown): unknown {
   if (typeof key !== 'object' || key === null) return key

@@ -1,5 +1,6 @@
 import type { StreamRecord } from '../record.ts'
 import type { StateStore } from '../state/store.ts'
+import type { CodecOf } from '../state/store-codec.ts'
 import type { OffsetMetadata } from './offset-metadata.ts'
 import type { Cancellable } from './punctuations.ts'
 
@@ -24,6 +25,8 @@ export interface ProcessorContext {
   ) => void
   /** Returns a store of this processor. */
   readonly store: <S extends StateStore>(name: string) => S
+  /** For a step that needs bytes at once. `topic` is an internal one. Call it before the first record. */
+  readonly codecOf: (topic: string) => CodecOf
   /** Calls a function when the stores have their state, before the first record. A standby replica does not call it. */
   readonly onStart: (run: () => void) => void
   /** Calls a function regularly as the stream time or the wall clock goes on. */

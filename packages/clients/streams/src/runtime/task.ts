@@ -1,13 +1,14 @@
-import type { Logger } from '@ottla/base'
+import type { Logger, RegistryConnection } from '@ottla/base'
 import type { StateTable } from '@ottla/streams-state'
 import type { Awaitable } from '../dsl/stream-steps.ts'
-import { ProcessingError } from '../errors.ts'
+import { isRegistryFailure, ProcessingError } from '../errors.ts'
 import { type InputRecord, NO_HEADERS, type Origin, type OutputRecord, type StreamRecord, TIMER } from '../record.ts'
 import type { Changelog, StateStore } from '../state/store.ts'
+import { Codecs } from '../state/store-codec.ts'
 import { MemoryTable } from '../state/table.ts'
 import type { SubTopology } from '../topology/sub-topologies.ts'
 import { matches, type SinkNode, type SourceNode, type Topology, type TopologyNode } from '../topology/topology.ts'
-import { originOf, reader, sinkStep, sourceStep } from './edges.ts'
+import { originOf, type Place, reader, sinkStep, sourceStep } from './edges.ts'
 import { canContinue, deadLetter, type ExceptionHandlers } from './exception-handlers.ts'
 import { OffsetMetadata } from './offset-metadata.ts'
 import { type CallOwner, isPromise, OrderedCalls } from './ordered-calls.ts'
@@ -23,6 +24,7 @@ export interface TaskOptions {
   readonly partition: number
   /** The stores of global tables. All tasks share them. */
   readonly globalStores: ReadonlyMap<string, StateStore>
+  readonly registry?: RegistryConnection | undefined
   readonly logger: Logger
   /** The wall clock, in ms since 1970. */
   readonly now: () => number
@@ -68,7 +70,10 @@ export class Task {
   readonly tables: Map<string, StateTable> = new Map()
   /** The owner commits it with the offsets of the input. */
   readonly offsetMetadata: OffsetMetadata = new OffsetMetadata()
+  /** The owner prepares them before the task starts. */
+  readonly codecs: Codecs
   readonly #options: TaskOptions
+  readonly #internalTopics: ReadonlySet<string>
   readonly #steps = new Map<string, Step>()
   readonly #sources = new Map<string, Source>()
   readonly #patterns: { readonly node: SourceNode; readonly context: ProcessorContext }[] = []
@@ -85,6 +90,11 @@ export class Task {
   constructor(options: TaskOptions) {
     this.#options = options
     this.partition = options.partition
+    this.codecs = new Codecs(options.registry)
+    const { applicationId, topology } = options
+    this.#internalTopics = new Set(
+      Array.from(topology.internalTopics, (name) => topicName(applicationId, topology, name)),
+    )
     this.#counts = options.counts ?? new Map<string, StepCounts>()
     for (const node of options.nodes)
       if (node.type === 'processor') for (const name of node.stores) this.#openStore(name)
@@ -189,7 +199,7 @@ export class Task {
     const log: Changelog = (key, value, timestamp, headers = NO_HEADERS) => {
       send({ topic, partition, key, value, timestamp: timestamp ?? undefined, headers, refused: undefined })
     }
-    this.stores.set(name, topology.storeOf(name).create(topic, log, table ?? new MemoryTable()))
+    this.stores.set(name, topology.storeOf(name).create(this.codecs.of(topic), log, table ?? new MemoryTable()))
   }
 
   #addStep(node: TopologyNode): void {
@@ -206,9 +216,13 @@ export class Task {
   }
 
   #addSource(node: SourceNode, topic: string, context: ProcessorContext): void {
-    const step = sourceStep(node, topic, context, (time) => this.#advance(time))
-    const read = node.timestampExtractor && reader(node, topic)
+    const step = sourceStep(node, this.#placeOf(topic), context, (time) => this.#advance(time))
+    const read = node.timestampExtractor && reader(node, this.#placeOf(topic))
     this.#sources.set(topic, { process: this.#guarded(node, step, originOf, this.#countsOf(node)), read })
+  }
+
+  #placeOf(topic: string): Place {
+    return { topic, registry: this.#options.registry, isInternal: this.#internalTopics.has(topic) }
   }
 
   #countsOf({ name }: TopologyNode): StepCounts {
@@ -222,7 +236,7 @@ export class Task {
     const canSkip = (handlers.productionExceptionHandler ?? 'fail') !== 'fail'
     const refused = canSkip ? (origin: Origin, error: unknown) => this.#skip(node, origin, error) : undefined
     const topic = typeof node.topic === 'string' ? topicName(applicationId, topology, node.topic) : node.topic
-    return sinkStep(node, context, { topic, send, partitionCount, refused })
+    return sinkStep(node, context, { topic, send, partitionCount, refused, placeOf: (name) => this.#placeOf(name) })
   }
 
   #contextOf(node: TopologyNode): ProcessorContext {
@@ -238,6 +252,7 @@ export class Task {
       call: (record, run, use) => calls.call(record, run, use),
       store: <S extends StateStore>(name: string) =>
         (this.stores.get(name) ?? this.#options.globalStores.get(name)) as S,
+      codecOf: (topic) => this.codecs.of(topicName(this.#options.applicationId, this.#options.topology, topic)),
       onStart: (run) => void this.#starts.push(run),
       schedule: (type, intervalMs, run) => {
         const punctuate = this.#guarded(node, run, () => TIMER, { records: 0 })
@@ -281,7 +296,7 @@ export class Task {
     if (cause instanceof ProcessingError) throw cause
     const { handlers, send } = this.#options
     const error = new ProcessingError(node.name, origin, cause)
-    if (!canContinue(handlers, node.type, error)) throw error
+    if (isRegistryFailure(cause) || !canContinue(handlers, node.type, error)) throw error
     this.#drop(node, origin, error.message)
     const topic = handlers.errorsDeadLetterQueueTopicName
     if (topic !== undefined) send(deadLetter(topic, origin, error))

@@ -1,8 +1,8 @@
 import type { RawRecord, StreamRecord } from '../record.ts'
 import { type KeyValueSerdes, readLong, writeLong } from '../serdes.ts'
 import { decodeBuffered, encodeBuffered } from './buffered-value.ts'
-import type { Changelog, StateStore, StoreBuilder } from './store.ts'
-import { StoreCodec } from './store-codec.ts'
+import type { Changelog, Serialized, StateStore, StoreBuilder } from './store.ts'
+import type { CodecOf, StoreCodec } from './store-codec.ts'
 import { KeptNumber, type Table } from './table.ts'
 
 /**
@@ -23,9 +23,9 @@ export class GraceBuffer<K, V> implements StateStore {
   /** No record is before this time. So a search does not pass the deleted rows again. */
   #from = 0
 
-  constructor(form: KeyValueSerdes<K, V>, graceMs: number, topic: string, log: Changelog, table: Table) {
+  constructor(form: KeyValueSerdes<K, V>, graceMs: number, codecOf: CodecOf, log: Changelog, table: Table) {
     this.#table = table
-    this.#codec = new StoreCodec(form, topic)
+    this.#codec = codecOf(form)
     this.#graceMs = graceMs
     this.#log = log
     this.#newest = new KeptNumber(table, 'newest', -1)
@@ -59,6 +59,10 @@ export class GraceBuffer<K, V> implements StateStore {
     this.#from = Math.max(0, due)
   }
 
+  serializedIn({ key, value }: RawRecord): Serialized {
+    return { key: key?.subarray(PREFIX) ?? null, values: [value && decodeBuffered(value).newValue] }
+  }
+
   restore({ key, value }: Pick<RawRecord, 'key' | 'value'>): void {
     if (key === null) return
     this.#table.set(key.toString('latin1'), value, 0)
@@ -83,6 +87,6 @@ export function graceBuffer<K, V>(
     name,
     layout: 'grace',
     topicConfigs: { 'cleanup.policy': 'compact' },
-    create: (topic, log, table) => new GraceBuffer(form, graceMs, topic, log, table),
+    create: (codecOf, log, table) => new GraceBuffer(form, graceMs, codecOf, log, table),
   }
 }

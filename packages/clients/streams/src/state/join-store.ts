@@ -1,7 +1,7 @@
 import type { RawRecord, StreamRecord } from '../record.ts'
 import { type KeyValueSerdes, readLong } from '../serdes.ts'
 import type { Changelog, StateStore, StoreBuilder, ValueAndTimestamp } from './store.ts'
-import { StoreCodec } from './store-codec.ts'
+import type { CodecOf, StoreCodec } from './store-codec.ts'
 import { KeptNumber, type Table } from './table.ts'
 import { DAY_MS, layoutOf, TimedTable } from './timed-table.ts'
 import { WINDOW_SUFFIX, windowKey } from './window-store.ts'
@@ -14,8 +14,8 @@ export class JoinStore<K, V> implements StateStore {
   /** Each record has a running number, because records can have the same key and time. */
   readonly #number: KeptNumber
 
-  constructor(form: KeyValueSerdes<K, V>, retentionMs: number, topic: string, log: Changelog, table: Table) {
-    this.#codec = new StoreCodec(form, topic)
+  constructor(form: KeyValueSerdes<K, V>, retentionMs: number, codecOf: CodecOf, log: Changelog, table: Table) {
+    this.#codec = codecOf(form)
     this.#rows = new TimedTable(table, { retentionMs })
     this.#number = new KeptNumber(table, 'number', 0)
     this.#log = log
@@ -56,6 +56,6 @@ export function joinStore<K, V>(
     name,
     layout: layoutOf('join', { retentionMs }),
     topicConfigs: { 'cleanup.policy': 'delete', 'retention.ms': String(retentionMs + DAY_MS) },
-    create: (topic, log, table) => new JoinStore(form, retentionMs, topic, log, table),
+    create: (codecOf, log, table) => new JoinStore(form, retentionMs, codecOf, log, table),
   }
 }

@@ -1,7 +1,7 @@
 import type { RawRecord } from '../record.ts'
 import type { KeyValueSerdes } from '../serdes.ts'
 import type { Changelog, Entry, StateStore, StoreBuilder, Stored, ValueAndTimestamp } from './store.ts'
-import { StoreCodec } from './store-codec.ts'
+import type { CodecOf, StoreCodec } from './store-codec.ts'
 import { AFTER_ALL, type Table } from './table.ts'
 
 /** The result of `put`. Only a versioned store has older values, and refuses those that are too old. */
@@ -16,9 +16,9 @@ export class KeyValueStore<K, V> implements StateStore {
   readonly #log: Changelog
 
   /** @internal */
-  constructor(form: KeyValueSerdes<K, V>, topic: string, log: Changelog, table: Table) {
+  constructor(form: KeyValueSerdes<K, V>, codecOf: CodecOf, log: Changelog, table: Table) {
     this.table = table
-    this.codec = new StoreCodec(form, topic)
+    this.codec = codecOf(form)
     this.#log = log
   }
 
@@ -80,6 +80,6 @@ export function keyValueStore<K, V>(name: string, form: KeyValueSerdes<K, V>): S
     form: form as unknown as KeyValueSerdes<unknown, unknown>,
     restoreOnlyWrites: true,
     topicConfigs: { 'cleanup.policy': 'compact' },
-    create: (topic, log, table) => new KeyValueStore(form, topic, log, table),
+    create: (codecOf, log, table) => new KeyValueStore(form, codecOf, log, table),
   }
 }

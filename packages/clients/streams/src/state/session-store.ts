@@ -1,8 +1,8 @@
 import type { RawRecord } from '../record.ts'
-import { type KeyValueSerdes, readLong, SessionWindowedSerde } from '../serdes.ts'
+import { type KeyValueSerdes, readLong, withTimes } from '../serdes.ts'
 import type { Window } from '../windows.ts'
 import type { Changelog, Entry, StateStore, StoreBuilder } from './store.ts'
-import { StoreCodec } from './store-codec.ts'
+import type { CodecOf, StoreCodec } from './store-codec.ts'
 import type { Table } from './table.ts'
 import { DAY_MS, layoutOf, type TimedOptions, type TimedRow, TimedTable } from './timed-table.ts'
 
@@ -19,12 +19,10 @@ export class SessionStore<K, V> implements StateStore {
   /** `time` is the end of a session, and `extra` is its start. */
   readonly rows: TimedTable
   readonly #codec: StoreCodec<K, V>
-  readonly #windowed: SessionWindowedSerde<K>
   readonly #log: Changelog
 
-  constructor(form: KeyValueSerdes<K, V>, options: TimedOptions, topic: string, log: Changelog, table: Table) {
-    this.#codec = new StoreCodec(form, topic)
-    this.#windowed = new SessionWindowedSerde(form.key)
+  constructor(form: KeyValueSerdes<K, V>, options: TimedOptions, codecOf: CodecOf, log: Changelog, table: Table) {
+    this.#codec = codecOf(form)
     this.rows = new TimedTable(table, options)
     this.#log = log
   }
@@ -48,7 +46,7 @@ export class SessionStore<K, V> implements StateStore {
 
   /** `value` null deletes the session. */
   put(key: K, window: Window, value: V | null, timestamp: number): void {
-    const logged = this.#windowed.serialize({ key, window }, this.#codec.keyContext)
+    const logged = withTimes(this.#codec.encodeKey(key), [window.end, window.start])
     const bytes = this.#codec.encodeValue(value)
     this.restore({ key: logged, value: bytes })
     this.#log(logged, bytes, timestamp)
@@ -82,6 +80,6 @@ export function sessionStore<K, V>(
     hasWindows: true,
     layout: layoutOf('sessions', options),
     topicConfigs: { 'cleanup.policy': 'compact,delete', 'retention.ms': String(options.retentionMs + DAY_MS) },
-    create: (topic, log, table) => new SessionStore(form, options, topic, log, table),
+    create: (codecOf, log, table) => new SessionStore(form, options, codecOf, log, table),
   }
 }

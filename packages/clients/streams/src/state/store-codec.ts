@@ -1,28 +1,91 @@
+import type { RegistryConnection } from '@ottla/base'
 import type { Serde, SerdeContext } from '@ottla/client'
-import { StreamsError } from '../errors.ts'
+import { isRegistryFailure, StreamsError } from '../errors.ts'
 import { decode, encode, type KeyValueSerdes } from '../serdes.ts'
-import type { Stored, ValueAndTimestamp } from './store.ts'
+import type { Serialized, Stored, ValueAndTimestamp } from './store.ts'
+
+/** The codecs of a task. They are prepared together, before the first record. */
+export class Codecs {
+  readonly #registry: RegistryConnection | undefined
+  /** Only those that need the registry, by their topics. */
+  readonly #byTopic = new Map<string, StoreCodec<unknown, unknown>[]>()
+
+  constructor(registry: RegistryConnection | undefined) {
+    this.#registry = registry
+  }
+
+  /** A subject has one schema. So other data in the same topic needs a `suffix`, which only changes the subject. */
+  of(topic: string): CodecOf {
+    return (form, suffix = '') => {
+      const codec = new StoreCodec(form, topic + suffix, this.#registry)
+      if (codec.needsRegistry)
+        this.#byTopic.set(topic, [...(this.#byTopic.get(topic) ?? []), codec as StoreCodec<unknown, unknown>])
+      return codec
+    }
+  }
+
+  /** Returns undefined if all codecs are ready. */
+  prepare(): Promise<unknown> | undefined {
+    const all = [...this.#byTopic.values()].flat()
+    const work = all.flatMap((codec) => codec.prepare())
+    return work.length === 0 ? undefined : Promise.all(work)
+  }
+
+  /** Loads the schemas that records of a changelog name. */
+  async prepareFor<R>(topic: string, records: readonly R[], partsOf: (record: R) => Serialized): Promise<void> {
+    for (const codec of this.#byTopic.get(topic) ?? []) {
+      for (const record of records) {
+        const work = codec.prepareFor(partsOf(record))
+        if (work.length === 0) continue
+        // Compaction may not have removed an old record yet. Its schema matters only if its value is read.
+        for (const result of await Promise.allSettled(work))
+          if (result.status === 'rejected' && isRegistryFailure(result.reason)) throw result.reason
+      }
+    }
+  }
+}
+
+/** Makes a codec for the changelog of a store. */
+export type CodecOf = <K, V>(form: KeyValueSerdes<K, V>, suffix?: string) => StoreCodec<K, V>
 
 /** Keys and values of a store as the bytes of its changelog topic. */
 export class StoreCodec<K, V> {
-  readonly keyContext: SerdeContext
+  readonly #keyContext: SerdeContext
   readonly #valueContext: SerdeContext
   readonly #key: Serde<K>
   readonly #value: Serde<V>
 
-  constructor({ key, value }: KeyValueSerdes<K, V>, topic: string) {
+  constructor({ key, value }: KeyValueSerdes<K, V>, topic: string, registry: RegistryConnection | undefined) {
     this.#key = key
     this.#value = value
-    this.keyContext = { topic, part: 'key' }
-    this.#valueContext = { topic, part: 'value' }
+    this.#keyContext = { topic, part: 'key', registry, isInternal: true }
+    this.#valueContext = { topic, part: 'value', registry, isInternal: true }
+  }
+
+  /** True if a serde must be prepared before it returns at once. */
+  get needsRegistry(): boolean {
+    return this.#key.prepare !== undefined || this.#value.prepare !== undefined
+  }
+
+  /** Afterwards, keys and values can be encoded. Returns the work that is left for that. */
+  prepare(): Promise<void>[] {
+    return [this.#key.prepare?.(this.#keyContext), this.#value.prepare?.(this.#valueContext)].flatMap(
+      (one) => one ?? [],
+    )
+  }
+
+  /** Afterwards, these bytes can be decoded. Returns the work that is left for that. */
+  prepareFor({ key, values }: Serialized): Promise<void>[] {
+    const all = values.map((value) => value && this.#value.prepareFor?.(value, this.#valueContext))
+    return [key && this.#key.prepareFor?.(key, this.#keyContext), ...all].flatMap((one) => one ?? [])
   }
 
   encodeKey(key: K): Buffer {
-    return encode(this.#key, key, this.keyContext)!
+    return encode(this.#key, key, this.#keyContext)!
   }
 
   decodeKey(bytes: Buffer): K {
-    return decode(this.#key, bytes, this.keyContext)!
+    return decode(this.#key, bytes, this.#keyContext)!
   }
 
   /** Returns a key as tables need it. */
@@ -38,9 +101,10 @@ export class StoreCodec<K, V> {
     try {
       return { value: this.decodeValue(value)!, timestamp }
     } catch (cause) {
+      if (isRegistryFailure(cause)) throw cause
       const reason = cause instanceof Error ? cause.message : String(cause)
       throw new StreamsError(
-        `a value of "${this.keyContext.topic}" does not fit its store (${reason}). If you have changed the format of the store, give it a new name, or use another \`applicationId\``,
+        `a value of "${this.#keyContext.topic}" does not fit its store (${reason}). If you have changed the format of the store, give it a new name, or use another \`applicationId\``,
         { cause },
       )
     }

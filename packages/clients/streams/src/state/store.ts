@@ -2,6 +2,7 @@ import type { RecordHeaders } from '@ottla/client'
 import type { RawRecord } from '../record.ts'
 import type { KeyValueSerdes } from '../serdes.ts'
 import type { Window } from '../windows.ts'
+import type { CodecOf } from './store-codec.ts'
 import type { Table } from './table.ts'
 
 export interface StateStore {
@@ -9,6 +10,8 @@ export interface StateStore {
   load?(): void
   /** @internal Applies a record of the changelog. */
   restore(record: RawRecord): void
+  /** @internal Finds what the serdes wrote in a record of the changelog. By default, its key and value begin with it. */
+  serializedIn?(record: RawRecord): Serialized
   /** @internal Writes changes to the changelog that it has not written yet. Called before each commit. */
   flush?(): void
   /**
@@ -18,11 +21,19 @@ export interface StateStore {
   lookUp?(key: Buffer | null): Iterable<Entry>
 }
 
+/** Bytes that begin with what the serdes of a store wrote. */
+export interface Serialized {
+  readonly key: Buffer | null
+  readonly values: readonly (Buffer | null)[]
+}
+
 /** Receives each change of a store. A null value deletes the key. `timestamp` null is the current time. */
 export type Changelog = (key: Buffer, value: Buffer | null, timestamp: number | null, headers?: RecordHeaders) => void
 
 export interface StoreBuilder<S extends StateStore = StateStore> {
   readonly name: string
+  /** Only for the types. It has no value. */
+  readonly '~store'?: S
   /** @internal Set if queries can read the store. */
   readonly form?: KeyValueSerdes<unknown, unknown>
   /** @internal True if the store has a value for each key and window. */
@@ -36,8 +47,8 @@ export interface StoreBuilder<S extends StateStore = StateStore> {
   readonly restoreOnlyWrites?: boolean
   /** @internal The configuration of the changelog topic. */
   readonly topicConfigs: Readonly<Record<string, string>>
-  /** `topic` is the changelog. Serdes get its name. `table` keeps the state, in memory or on disk. */
-  create(topic: string, log: Changelog, table: Table): S
+  /** @internal `table` keeps the state, in memory or on disk. */
+  create(codecOf: CodecOf, log: Changelog, table: Table): S
 }
 
 /** A value with the time of the newest record that it contains. */

@@ -1,8 +1,9 @@
+import { bytes } from '@ottla/client'
 import type { Subscription } from '../dsl/subscription.ts'
 import type { RawRecord, StreamRecord } from '../record.ts'
 import type { KeyValueSerdes } from '../serdes.ts'
-import type { Changelog, StateStore, StoreBuilder } from './store.ts'
-import { StoreCodec } from './store-codec.ts'
+import type { Changelog, Serialized, StateStore, StoreBuilder } from './store.ts'
+import type { CodecOf, StoreCodec } from './store-codec.ts'
 import { afterPrefix, sizedId, type Table } from './table.ts'
 
 /** The rows that have subscribed to each foreign key. */
@@ -10,19 +11,19 @@ export class SubscriptionStore<F, K> implements StateStore {
   /** Its keys are those of the changelog: the size of the foreign key, the foreign key, and the primary key. */
   readonly #table: Table
   readonly #codec: StoreCodec<F, Subscription<K>>
-  readonly #primary: StoreCodec<K, unknown>
+  readonly #primary: StoreCodec<K, Buffer>
   readonly #log: Changelog
 
   constructor(
     foreign: KeyValueSerdes<F, Subscription<K>>,
     primary: KeyValueSerdes<K, unknown>,
-    topic: string,
+    codecOf: CodecOf,
     log: Changelog,
     table: Table,
   ) {
     this.#table = table
-    this.#codec = new StoreCodec(foreign, topic)
-    this.#primary = new StoreCodec(primary, topic)
+    this.#codec = codecOf(foreign)
+    this.#primary = codecOf({ key: primary.key, value: bytes() }, '-pk')
     this.#log = log
   }
 
@@ -41,6 +42,11 @@ export class SubscriptionStore<F, K> implements StateStore {
     this.restore({ key, value, timestamp })
   }
 
+  /** Keys are only compared, and never decoded. */
+  serializedIn({ value }: RawRecord): Serialized {
+    return { key: null, values: [value] }
+  }
+
   restore({ key, value, timestamp }: Pick<RawRecord, 'key' | 'value' | 'timestamp'>): void {
     if (key !== null) this.#table.set(key.toString('latin1'), value, timestamp)
   }
@@ -54,6 +60,6 @@ export function subscriptionStore<F, K>(
   return {
     name,
     topicConfigs: { 'cleanup.policy': 'compact' },
-    create: (topic, log, table) => new SubscriptionStore(foreign, primary, topic, log, table),
+    create: (codecOf, log, table) => new SubscriptionStore(foreign, primary, codecOf, log, table),
   }
 }

@@ -3,8 +3,8 @@ import type { Change } from '../dsl/table-steps.ts'
 import type { RawRecord, StreamRecord } from '../record.ts'
 import type { KeyValueSerdes } from '../serdes.ts'
 import { type BufferedValue, decodeBuffered, encodeBuffered, listOf } from './buffered-value.ts'
-import type { Changelog, StateStore, StoreBuilder } from './store.ts'
-import { StoreCodec } from './store-codec.ts'
+import type { Changelog, Serialized, StateStore, StoreBuilder } from './store.ts'
+import type { CodecOf, StoreCodec } from './store-codec.ts'
 import { AFTER_ALL, type Table } from './table.ts'
 
 interface Entry {
@@ -29,9 +29,9 @@ export class SuppressBuffer<K, V> implements StateStore {
   readonly #log: Changelog
   readonly #table: Table
 
-  constructor(form: KeyValueSerdes<K, V>, topic: string, log: Changelog, table: Table) {
+  constructor(form: KeyValueSerdes<K, V>, codecOf: CodecOf, log: Changelog, table: Table) {
     this.#table = table
-    this.#codec = new StoreCodec(form, topic)
+    this.#codec = codecOf(form)
     this.#log = log
   }
 
@@ -87,6 +87,11 @@ export class SuppressBuffer<K, V> implements StateStore {
     for (const { id, value } of this.#table.range('', AFTER_ALL)) this.#set(id, decodeBuffered(value))
   }
 
+  serializedIn({ key, value }: RawRecord): Serialized {
+    const buffered = value && decodeBuffered(value)
+    return { key, values: buffered === null ? [] : [buffered.prior, buffered.oldValue, buffered.newValue] }
+  }
+
   restore({ key, value }: RawRecord): void {
     if (key === null) return
     const id = key.toString('latin1')
@@ -122,6 +127,6 @@ export function suppressBuffer<K, V>(name: string, form: KeyValueSerdes<K, V>): 
   return {
     name,
     topicConfigs: { 'cleanup.policy': 'compact' },
-    create: (topic, log, table) => new SuppressBuffer(form, topic, log, table),
+    create: (codecOf, log, table) => new SuppressBuffer(form, codecOf, log, table),
   }
 }

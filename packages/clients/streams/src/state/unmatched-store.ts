@@ -1,7 +1,7 @@
 import type { RawRecord } from '../record.ts'
 import { type KeyValueSerdes, readLong } from '../serdes.ts'
-import type { Changelog, StateStore, StoreBuilder } from './store.ts'
-import { StoreCodec } from './store-codec.ts'
+import type { Changelog, Serialized, StateStore, StoreBuilder } from './store.ts'
+import type { CodecOf, StoreCodec } from './store-codec.ts'
 import { AFTER_ALL, type Table } from './table.ts'
 
 /** A record of one side of a join that had no match yet. */
@@ -40,13 +40,13 @@ export class UnmatchedStore<K, L, R> implements StateStore {
     left: KeyValueSerdes<K, L>,
     right: KeyValueSerdes<K, R>,
     waitMs: WaitMs,
-    topic: string,
+    codecOf: CodecOf,
     log: Changelog,
     table: Table,
   ) {
     this.#table = table
-    this.#left = new StoreCodec(left, topic)
-    this.#right = new StoreCodec(right, topic)
+    this.#left = codecOf(left)
+    this.#right = codecOf({ key: left.key, value: right.value }, '-right')
     this.#waitMs = waitMs
     this.#log = log
   }
@@ -102,6 +102,11 @@ export class UnmatchedStore<K, L, R> implements StateStore {
     return taken
   }
 
+  serializedIn({ key, value }: RawRecord): Serialized {
+    const values = value === null ? [] : decodeList(value).map((one) => one.subarray(1))
+    return { key: key?.subarray(PREFIX) ?? null, values }
+  }
+
   restore({ key, value }: RawRecord): void {
     if (key !== null) this.#table.set(key.toString('latin1'), value, 0)
   }
@@ -148,6 +153,6 @@ export function unmatchedStore<K, L, R>(
   return {
     name,
     topicConfigs: { 'cleanup.policy': 'compact' },
-    create: (topic, log, table) => new UnmatchedStore(left, right, waitMs, topic, log, table),
+    create: (codecOf, log, table) => new UnmatchedStore(left, right, waitMs, codecOf, log, table),
   }
 }

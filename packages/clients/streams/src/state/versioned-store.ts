@@ -2,6 +2,7 @@ import { StreamsError } from '../errors.ts'
 import type { KeyValueSerdes } from '../serdes.ts'
 import { KeyValueStore, keyValueStore, type PutResult } from './key-value-store.ts'
 import type { Changelog, StoreBuilder, Stored } from './store.ts'
+import type { CodecOf } from './store-codec.ts'
 import { afterPrefix, KeptNumber, type Row, SIZE_LENGTH, sizedId, type Table, TIME_LENGTH, timeId } from './table.ts'
 import { DAY_MS } from './timed-table.ts'
 
@@ -17,8 +18,8 @@ class VersionedStore<K, V> extends KeyValueStore<K, V> {
   readonly #historyMs: number
   readonly #newest: KeptNumber
 
-  constructor(form: KeyValueSerdes<K, V>, historyMs: number, topic: string, log: Changelog, table: Table) {
-    super(form, topic, log, table)
+  constructor(form: KeyValueSerdes<K, V>, historyMs: number, codecOf: CodecOf, log: Changelog, table: Table) {
+    super(form, codecOf, log, table)
     this.#historyMs = historyMs
     this.#newest = new KeptNumber(table, 'newest', -1)
   }
@@ -77,6 +78,6 @@ export function tableStore<K, V>(
     restoreOnlyWrites: false,
     layout: `versions, ${historyMs} ms`,
     topicConfigs: { ...plain.topicConfigs, 'min.compaction.lag.ms': String(historyMs + DAY_MS) },
-    create: (topic, log, table) => new VersionedStore(form, historyMs, topic, log, table),
+    create: (codecOf, log, table) => new VersionedStore(form, historyMs, codecOf, log, table),
   }
 }

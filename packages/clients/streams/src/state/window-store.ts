@@ -1,7 +1,7 @@
 import type { RawRecord } from '../record.ts'
 import { type KeyValueSerdes, readLong, writeLong } from '../serdes.ts'
 import type { Changelog, Entry, StateStore, StoreBuilder, ValueAndTimestamp } from './store.ts'
-import { StoreCodec } from './store-codec.ts'
+import type { CodecOf, StoreCodec } from './store-codec.ts'
 import type { Table } from './table.ts'
 import { DAY_MS, layoutOf, type TimedOptions, TimedTable } from './timed-table.ts'
 
@@ -33,8 +33,8 @@ export class WindowStore<K, V> implements StateStore {
   readonly #log: Changelog
   readonly #sizeMs: number
 
-  constructor(form: KeyValueSerdes<K, V>, options: WindowOptions, topic: string, log: Changelog, table: Table) {
-    this.#codec = new StoreCodec(form, topic)
+  constructor(form: KeyValueSerdes<K, V>, options: WindowOptions, codecOf: CodecOf, log: Changelog, table: Table) {
+    this.#codec = codecOf(form)
     this.rows = new TimedTable(table, options)
     this.#log = log
     this.#sizeMs = options.sizeMs
@@ -96,6 +96,6 @@ export function windowStore<K, V>(
     hasWindows: true,
     layout: layoutOf('windows', options),
     topicConfigs: { 'cleanup.policy': 'compact,delete', 'retention.ms': retention },
-    create: (topic, log, table) => new WindowStore(form, options, topic, log, table),
+    create: (codecOf, log, table) => new WindowStore(form, options, codecOf, log, table),
   }
 }

@@ -1,5 +1,5 @@
-import type { Logger } from '@ottla/base'
-import type { Topic } from '@ottla/client'
+import type { Logger, RegistryConnection } from '@ottla/base'
+import type { Topic, TypedTopic } from '@ottla/client'
 import { StreamsError } from '../errors.ts'
 import type { RawRecord } from '../record.ts'
 import { TopologyRunner } from '../runner.ts'
@@ -18,7 +18,8 @@ export interface TopologyTestDriverOptions extends ExceptionHandlers {
 }
 
 /**
- * Runs a topology without a broker. Each topic has one partition. The clock stands still until you move it.
+ * Runs a topology without a broker. Each topic has one partition. The clock stands still until you move it. Serdes
+ * of `ottla/schema` use a registry in memory, which each driver has for itself.
  *
  *     const driver = new TopologyTestDriver(builder.build())
  *     await driver.createInputTopic(orders).pipeInput('o-1', { region: 'EU', total: 12 })
@@ -28,6 +29,11 @@ export class TopologyTestDriver {
   readonly #runner: TopologyRunner
   readonly #outputs = new Map<string, RawRecord[]>()
   readonly #produced = new Set<string>()
+  readonly #registry: RegistryConnection = {
+    url: 'memory:',
+    isInMemory: true,
+    request: () => Promise.reject(new StreamsError('the registry of the test driver has no HTTP API')),
+  }
   #now: number
 
   constructor(topology: Topology, { startMs = 0, ...options }: TopologyTestDriverOptions = {}) {
@@ -36,7 +42,13 @@ export class TopologyTestDriver {
       this.#produced.add(topic)
       this.#outputOf(topic).push(record)
     }
-    this.#runner = new TopologyRunner(topology, { applicationId: 'test', ...options, now: () => this.#now, output })
+    this.#runner = new TopologyRunner(topology, {
+      applicationId: 'test',
+      ...options,
+      now: () => this.#now,
+      output,
+      registry: this.#registry,
+    })
   }
 
   /** The number of records that steps could not use, for example because they were too late. */
@@ -45,12 +57,15 @@ export class TopologyTestDriver {
   }
 
   /** Returns an object that writes to this topic. Throws StreamsError if the topology does not read it. */
-  createInputTopic<K, V>(topic: Topic<K, V>): TestInputTopic<K, V> {
+  createInputTopic<K, V, KeyInput = K, ValueInput = V>(
+    topic: Topic<K, V> | TypedTopic<K, V, KeyInput, ValueInput>,
+  ): TestInputTopic<KeyInput, ValueInput> {
     if (!this.#runner.reads(topic.name)) {
       throw new StreamsError(`the topology does not read the topic "${topic.name}"`)
     }
     return new TestInputTopic(
-      topic,
+      topic as Topic<unknown, unknown> as Topic<KeyInput, ValueInput>,
+      this.#registry,
       () => this.#now,
       (record) => this.#runner.process(topic.name, record),
     )
@@ -58,7 +73,7 @@ export class TopologyTestDriver {
 
   /** Also internal topics can be read, for example `test-counts-changelog`. */
   createOutputTopic<K, V>(topic: Topic<K, V>): TestOutputTopic<K, V> {
-    return new TestOutputTopic(topic, this.#outputOf(topic.name))
+    return new TestOutputTopic(topic, this.#registry, this.#outputOf(topic.name))
   }
 
   /** The topics that the topology has written to. */

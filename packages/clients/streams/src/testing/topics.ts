@@ -1,7 +1,8 @@
-import type { RecordHeaders, Topic } from '@ottla/client'
+import type { RegistryConnection } from '@ottla/base'
+import type { Encoded, RecordHeaders, Topic } from '@ottla/client'
 import { StreamsError } from '../errors.ts'
 import { NO_HEADERS, type RawRecord } from '../record.ts'
-import { toBuffer } from '../serdes.ts'
+import { encodeLater, toBuffer } from '../serdes.ts'
 
 export interface TestRecord<K, V> {
   readonly key: K | null
@@ -13,12 +14,19 @@ export interface TestRecord<K, V> {
 /** Writes records to an input topic. */
 export class TestInputTopic<K, V> {
   readonly #topic: Topic<K, V>
+  readonly #registry: RegistryConnection
   readonly #now: () => number
   readonly #pipe: (record: RawRecord) => Promise<void>
 
   /** @internal */
-  constructor(topic: Topic<K, V>, now: () => number, pipe: (record: RawRecord) => Promise<void>) {
+  constructor(
+    topic: Topic<K, V>,
+    registry: RegistryConnection,
+    now: () => number,
+    pipe: (record: RawRecord) => Promise<void>,
+  ) {
     this.#topic = topic
+    this.#registry = registry
     this.#now = now
     this.#pipe = pipe
   }
@@ -32,11 +40,13 @@ export class TestInputTopic<K, V> {
     value: V | null,
     options: { readonly timestamp?: number; readonly headers?: RecordHeaders } = {},
   ): Promise<void> {
-    const { name: topic } = this.#topic
-    const keyBytes = key === null ? null : toBuffer(await this.#topic.key.serialize(key, { topic, part: 'key' }))
-    const valueBytes =
-      value === null ? null : toBuffer(await this.#topic.value.serialize(value, { topic, part: 'value' }))
-    const { timestamp = this.#now(), headers = NO_HEADERS } = options
+    let { timestamp = this.#now(), headers = NO_HEADERS } = options
+    const addHeader = (name: string, one: Encoded): void => {
+      headers = { ...headers, [name]: toBuffer(one) }
+    }
+    const context = { topic: this.#topic.name, registry: this.#registry, addHeader }
+    const keyBytes = await encodeLater(this.#topic.key, key, { ...context, part: 'key' })
+    const valueBytes = await encodeLater(this.#topic.value, value, { ...context, part: 'value' })
     await this.#pipe({ key: keyBytes, value: valueBytes, timestamp, headers })
   }
 }
@@ -44,11 +54,13 @@ export class TestInputTopic<K, V> {
 /** Reads the results in an output topic. Each result is read once. */
 export class TestOutputTopic<K, V> {
   readonly #topic: Topic<K, V>
+  readonly #registry: RegistryConnection
   readonly #records: RawRecord[]
 
   /** @internal */
-  constructor(topic: Topic<K, V>, records: RawRecord[]) {
+  constructor(topic: Topic<K, V>, registry: RegistryConnection, records: RawRecord[]) {
     this.#topic = topic
+    this.#registry = registry
     this.#records = records
   }
 
@@ -62,10 +74,10 @@ export class TestOutputTopic<K, V> {
     const record = this.#records.shift()
     if (record === undefined) throw new StreamsError(`"${this.#topic.name}" has no more records`)
     const { key, value, timestamp, headers } = record
-    const { name: topic } = this.#topic
+    const context = { topic: this.#topic.name, registry: this.#registry, headers }
     return {
-      key: key === null ? null : await this.#topic.key.deserialize(key, { topic, part: 'key' }),
-      value: value === null ? null : await this.#topic.value.deserialize(value, { topic, part: 'value' }),
+      key: key === null ? null : await this.#topic.key.deserialize(key, { ...context, part: 'key' }),
+      value: value === null ? null : await this.#topic.value.deserialize(value, { ...context, part: 'value' }),
       timestamp,
       headers,
     }

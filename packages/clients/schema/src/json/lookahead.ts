@@ -1,0 +1,107 @@
+/**
+ * Matches patterns with lookahead, which RE2 does not have. Libraries such as zod write them for host names and
+ * durations. Each part of a pattern maps a set of positions to the set of positions after it, so nothing backtracks.
+ * Every step counts for the budget.
+ */
+import { SchemaError } from '../format.ts'
+import { STEP, spend } from '../work.ts'
+
+type Positions = ReadonlySet<number>
+type Part = (characters: readonly string[], from: Positions) => Positions
+
+const MAX_LENGTH = 2000
+const MAX_DEPTH = 20
+const MAX_REPEAT = 1000
+const TOKEN =
+  /\[(?:\\.|[^\]\\])*\]|\\[pPu]\{[\w=]+\}|\\u\w{4}|\\x\w\w|\\c\w|\\.|\((?:\?(?:[:=!]|<\w+>))?|\{\d+(?:,\d*)?\}\??|[*+?]\??|./gsu
+const REPEAT = /^(?:[*+?]|\{(\d+)(,?)(\d*)\})/
+
+export function hasLookahead(source: string): boolean {
+  return source.length <= MAX_LENGTH && tokensOf(source).some((token) => token === '(?=' || token === '(?!')
+}
+
+const tokensOf = (source: string): string[] => source.match(TOKEN) ?? []
+
+/** Returns the test whether a part of a string matches. Throws for backreferences, lookbehind and wrong syntax. */
+export function withLookahead(source: string): (text: string) => boolean {
+  spend(20 * STEP * source.length)
+  const tokens = tokensOf(source).toReversed()
+  const whole = alternatives(tokens, 0)
+  return (text) => {
+    spend(STEP * text.length)
+    const characters = Array.from(text)
+    return whole(characters, new Set([...characters.keys(), characters.length])).size > 0
+  }
+}
+
+/** Takes the tokens up to the end of the group. */
+function alternatives(tokens: string[], depth: number): Part {
+  if (depth > MAX_DEPTH) throw new SchemaError('it has too many groups inside each other')
+  const choices: Part[][] = [[]]
+  let token = tokens.pop()
+  for (; token !== undefined && token !== ')'; token = tokens.pop()) {
+    if (token === '|') choices.push([])
+    else choices.at(-1)!.push(repeated(tokens, token[0] === '(' ? group(token, tokens, depth) : single(token)))
+  }
+  if ((token === ')') !== depth > 0) throw new SchemaError('its parentheses do not match')
+  return (characters, from) => {
+    const ends = new Set<number>()
+    for (const parts of choices) {
+      spend(STEP * (1 + from.size))
+      let at = from
+      for (const part of parts) if (at.size > 0) at = part(characters, at)
+      for (const end of at) ends.add(end)
+    }
+    return ends
+  }
+}
+
+function group(start: string, tokens: string[], depth: number): Part {
+  const inner = alternatives(tokens, depth + 1)
+  if (start !== '(?=' && start !== '(?!') return inner
+  return moving(0, (characters, at) => inner(characters, new Set([at])).size > 0 === (start === '(?='))
+}
+
+function single(token: string): Part {
+  if (token === '^') return moving(0, (_, at) => at === 0)
+  if (token === '$') return moving(0, (characters, at) => at === characters.length)
+  if (token === '\\b' || token === '\\B') {
+    const isWord = (character = ''): boolean => /\w/.test(character)
+    return moving(0, (all, at) => (isWord(all[at - 1]) !== isWord(all[at])) === (token === '\\b'))
+  }
+  if (/^\\[1-9k]/.test(token) || REPEAT.test(token))
+    throw new SchemaError(`it has ${token} at a place where that is not supported`)
+  // The expression stands for one character, so it cannot backtrack.
+  const needsUnicode = /\\[pPu]\{|[\u{10000}-\u{10ffff}]/u.test(token)
+  if (needsUnicode) spend(200 * STEP * token.length)
+  const character = new RegExp(token, needsUnicode ? 'u' : '')
+  return moving(1, (characters, at) => at < characters.length && character.test(characters[at]!))
+}
+
+function moving(distance: number, fits: (characters: readonly string[], at: number) => boolean): Part {
+  return (characters, from) => {
+    spend(STEP * (1 + from.size))
+    const ends = new Set<number>()
+    for (const at of from) if (fits(characters, at)) ends.add(at + distance)
+    return ends
+  }
+}
+
+function repeated(tokens: string[], part: Part): Part {
+  const [sign, from, comma, to] = REPEAT.exec(tokens.at(-1) ?? '') ?? []
+  if (sign === undefined) return part
+  tokens.pop()
+  const low = from === undefined ? Number(sign === '+') : Number(from)
+  const high = sign === '?' ? 1 : comma === '' ? low : Number(to || Number.POSITIVE_INFINITY)
+  if (low > MAX_REPEAT) throw new SchemaError('it repeats too much')
+  return (characters, start) => {
+    let at = start
+    for (let count = 0; count < low && at.size > 0; count++) at = part(characters, at)
+    const ends = new Set(at)
+    for (let count = low; count < high && at.size > 0; count++) {
+      at = new Set([...part(characters, at)].filter((end) => !ends.has(end)))
+      for (const end of at) ends.add(end)
+    }
+    return ends
+  }
+}

@@ -1,0 +1,97 @@
+import { parseJson, refuseChangedByJson, stringifyJson } from '@ottla/base'
+import { SchemaError } from '../format.ts'
+import { type JsonSchema, jsonFormat } from '../json/json.ts'
+import { isPlainObject } from '../plain-object.ts'
+import { decoded } from './decode.ts'
+import { after, type Format, type SchemaSerde, type SerdeOptions, serde } from './serde.ts'
+import { isStandardSchema, jsonSchemaOf, type StandardSchema, validated, validatedJson } from './standard-schema.ts'
+
+/** A JSON Schema has at least one of these keywords. */
+const KEYWORDS = ['$schema', '$ref', 'type', 'properties', 'items', 'enum', 'const', 'anyOf', 'oneOf', 'allOf'] as const
+const TYPES: readonly unknown[] = ['null', 'boolean', 'object', 'array', 'number', 'integer', 'string']
+
+type Keyword = (typeof KEYWORDS)[number]
+
+/** An object with one of the keywords. The types of libraries for JSON Schema have only optional properties. */
+type JsonSchemaObject =
+  | ({ [Name in Keyword]: Readonly<Record<Name, unknown>> }[Keyword] & Readonly<Record<string, unknown>>)
+  | { readonly $schema?: string | undefined; readonly type?: string | readonly string[] | undefined }
+
+export interface StandardSchemaOptions extends SerdeOptions {
+  /** The JSON Schema for the registry. Default: the library converts its schema. */
+  readonly jsonSchema?: object | string
+}
+
+/**
+ * JSON that must fit a schema, when it is written and when it is read. The schema is one of these:
+ *
+ * - A Standard Schema, for example of zod, valibot or ArkType. TypeScript knows its types, and the registry gets its
+ *   JSON Schema. `send` takes its input, and consumers get its output.
+ * - A JSON Schema, as an object or a string. A number that JavaScript cannot hold is a bigint or a `Decimal`. A value
+ *   that needs a keyword which cannot be checked is refused with SchemaError.
+ *
+ * Throws SchemaError for anything else, and if a Standard Schema has a type that JSON does not have.
+ *
+ *     const orders = topic('orders', { value: json(z.object({ id: z.string(), total: z.number() })) })
+ */
+export function json<Output, Input = Output>(
+  schema: StandardSchema<Input, Output>,
+  options?: StandardSchemaOptions,
+): SchemaSerde<Output, Input>
+export function json<T>(schema: JsonSchemaObject | string, options?: SerdeOptions): SchemaSerde<T>
+export function json(schema: object | string, options: StandardSchemaOptions = {}): SchemaSerde<unknown> {
+  if (!isStandardSchema(schema)) return serde(options, checkedByJsonSchema(parsed(schema)))
+  return serde(options, {
+    schemaType: 'JSON',
+    schema: parsed(options.jsonSchema ?? jsonSchemaOf(schema)),
+    indexes: null,
+    encode: (value, context) => after(validatedJson(schema, value, context), (text) => Buffer.from(text)),
+    decode: (framed) => validated(schema, decoded(framed)),
+  })
+}
+
+function checkedByJsonSchema(schema: JsonSchema): Format {
+  const checked = (value: unknown): unknown => {
+    const wrong = schema.violation(value)
+    if (wrong !== null) throw new TypeError(wrong)
+    return value
+  }
+  return {
+    schemaType: 'JSON',
+    schema,
+    indexes: null,
+    // Dates and other objects become JSON first, because the schema describes that.
+    encode: (value, { isInternal, topic }) => {
+      const text = stringifyJson(value)
+      if (isInternal === true) refuseChangedByJson(value, topic)
+      checked(parseJson(text))
+      return Buffer.from(text)
+    },
+    decode: (framed) => checked(decoded(framed)),
+  }
+}
+
+function parsed(schema: object | string): JsonSchema {
+  const wrong = typeof schema === 'string' ? null : whyNoJsonSchema(schema)
+  if (wrong !== null) {
+    throw new SchemaError(
+      `json() needs a Standard Schema, such as z.object({ ... }), or a JSON Schema, but ${wrong}. For JSON without a schema, use json() of ottla/client`,
+    )
+  }
+  return jsonFormat.parse(typeof schema === 'string' ? schema : JSON.stringify(schema), []) as JsonSchema
+}
+
+/** Every object is a valid JSON Schema, because unknown keywords are ignored. But it would check nothing. */
+function whyNoJsonSchema(schema: unknown): string | null {
+  if (!isPlainObject(schema)) return schema === undefined ? 'it has got none' : 'this is not a plain object'
+  if (!KEYWORDS.some((name) => name in schema)) return 'this object has no keyword such as "type" or "properties"'
+  const { type = [] } = schema as { readonly type?: unknown }
+  if (![type].flat().every((one) => TYPES.includes(one)))
+    return type === 'record' ? 'this is an Avro schema: use avro()' : 'its "type" is not a type of JSON'
+  return hasOnlyJson(schema) ? null : 'this object contains a function, or a schema of a library'
+}
+
+function hasOnlyJson(value: unknown): boolean {
+  if (typeof value !== 'object' || value === null) return typeof value !== 'function'
+  return !isStandardSchema(value) && Object.values(value).every(hasOnlyJson)
+}

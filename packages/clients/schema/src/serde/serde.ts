@@ -1,0 +1,118 @@
+/** What the serdes of all formats share: the registry, subjects, and the id of the schema in a record. */
+import { connectRegistry, type RegistryConnection } from '@ottla/base'
+import { SchemaError } from '../format.ts'
+import { type Framed, framed, type Headers, namedSchema } from './decode.ts'
+import { frameOf, header, headerName, prefix, type Registered } from './frame.ts'
+import type { KnownSchema } from './registry-client.ts'
+import { type SchemaSource, sourceOf } from './schema-source.ts'
+
+export interface SerdeOptions {
+  /** The URL of a registry for this serde alone. Default: the `registry` of the client that uses the serde. */
+  readonly registry?: string
+  /** The subject in the registry. Default: `TOPIC-key` or `TOPIC-value`. */
+  readonly subject?: string
+  /**
+   * If false, the subject must already have the schema. Default true. Streams always registers the subjects of its
+   * internal topics.
+   */
+  readonly register?: boolean
+  /**
+   * The place of the schema's name in a record. All clients understand `payload`, the default. Applications without a
+   * registry can read the data with `header`. The internal topics of Streams always use `payload`.
+   */
+  readonly schemaIdLocation?: 'payload' | 'header'
+}
+
+/** The part of the client's `SerdeContext` that is needed here. */
+export interface Context {
+  readonly topic: string
+  readonly part: 'key' | 'value'
+  readonly registry?: RegistryConnection | undefined
+  readonly isInternal?: boolean
+  readonly headers?: Headers
+  readonly addHeader?: (name: string, value: Buffer) => void
+}
+
+/**
+ * A serde of the client. It reads values of the type `T`, and `send` takes `Input`. Its functions return promises only
+ * if they must ask the registry, or if a validation is async.
+ */
+export interface SchemaSerde<T, Input = T> {
+  /**
+   * Encodes a value with the id of its schema. Fails with a TypeError or RangeError if the value does not fit the
+   * schema, and with SchemaError if the registry refuses the schema or cannot be reached, or if the schema has rules.
+   */
+  serialize(value: T, context: Context): Buffer | Promise<Buffer>
+  /**
+   * Decodes a value with the schema that wrote it. Fails with a TypeError, RangeError or SyntaxError if the bytes do
+   * not fit, and with SchemaError if they name no schema or the registry does not give it. Its `retriable` says
+   * whether a later attempt may work.
+   */
+  deserialize(bytes: Buffer, context: Context): T | Promise<T>
+  /** Registers the schema, and caches all versions of its subject. */
+  prepare(context: Context): Promise<void> | undefined
+  /** Caches the schema that these bytes name. */
+  prepareFor(bytes: Buffer, context: Context): Promise<void> | undefined
+  /** Only for the types. It has no value. */
+  readonly '~input'?: (value: Input) => void
+}
+
+export interface Format extends KnownSchema {
+  /** The path to the message, for Protobuf. */
+  readonly indexes: readonly number[] | null
+  readonly encode: (value: unknown, context: Context) => Buffer | Promise<Buffer>
+  readonly decode: (framed: Framed) => unknown
+}
+
+/** Waits only if the result is a promise. */
+export function after<A, B>(result: A | Promise<A>, next: (result: A) => B | Promise<B>): B | Promise<B> {
+  return result instanceof Promise ? result.then(next) : next(result)
+}
+
+export function serde<T, Input>(options: SerdeOptions, format: Format): SchemaSerde<T, Input> {
+  const own = options.registry === undefined ? undefined : connectRegistry({ url: options.registry })
+  const sourceFor = (context: Context): SchemaSource =>
+    sourceOf(
+      (context.registry?.isInMemory === true ? context.registry : own) ?? context.registry ?? noRegistry(context),
+    )
+  const subjectOf = ({ topic, part }: Context): string => options.subject ?? `${topic}-${part}`
+  const idFor = (context: Context): Registered | Promise<Registered> => {
+    const isOurs = context.isInternal === true && options.subject === undefined
+    return sourceFor(context).idOf(subjectOf(context), format, options.register !== false || isOurs)
+  }
+  const withId = (data: Buffer, id: Registered, { isInternal, addHeader, part }: Context): Buffer => {
+    if (options.schemaIdLocation !== 'header' || isInternal === true)
+      return Buffer.concat([prefix(id, format.indexes), data])
+    if (addHeader === undefined)
+      throw new SchemaError('records have no headers here: use `schemaIdLocation: "payload"`')
+    addHeader(headerName(part), header(id, format.indexes))
+    return data
+  }
+  return {
+    serialize: (value, context) =>
+      after(format.encode(value, context), (data) => after(idFor(context), (id) => withId(data, id, context))),
+    deserialize(bytes, context) {
+      const { part, headers } = context
+      const named = namedSchema(bytes, headers?.[headerName(part)])
+      if (named === null)
+        throw new SchemaError(`the ${part} names no schema, so another application has written it without one`)
+      return after(sourceFor(context).schema(named.frame.schema), (known) => {
+        if (known.schemaType === format.schemaType) return format.decode(framed(named, known)) as T
+        throw new SchemaError(`the record has a schema of the type ${known.schemaType}, not ${format.schemaType}`)
+      })
+    },
+    prepare: (context) =>
+      after(idFor(context), () => sourceFor(context).loadVersions(subjectOf(context))) as Promise<void> | undefined,
+    prepareFor(bytes, context) {
+      const frame = frameOf(bytes)
+      const known = frame && sourceFor(context).schema(frame.schema)
+      return known instanceof Promise ? known.then(() => {}) : undefined
+    },
+  }
+}
+
+function noRegistry({ topic, part }: Context): never {
+  throw new SchemaError(
+    `the ${part}s of "${topic}" have a schema, but the client has no schema registry. Give it the address: new Kafka({ brokers, registry: 'http://localhost:8081' })`,
+  )
+}

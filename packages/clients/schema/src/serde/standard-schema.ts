@@ -1,0 +1,139 @@
+/** Schemas of zod, valibot, ArkType and others. See standardschema.dev for both specifications that are used here. */
+import { parseJson, stringifyJson } from '@ottla/base'
+import { toJsonSchema } from '@valibot/to-json-schema'
+import { SchemaError } from '../format.ts'
+import { isPlainObject } from '../plain-object.ts'
+import { after, type Context } from './serde.ts'
+
+interface Issue {
+  readonly message: string
+  readonly path?: readonly (PropertyKey | { readonly key: PropertyKey })[] | undefined
+}
+
+type Result<T> = { readonly value: T; readonly issues?: undefined } | { readonly issues: readonly Issue[] }
+
+/** A schema of a library that implements Standard Schema, version 1. */
+export interface StandardSchema<Input = unknown, Output = Input> {
+  readonly '~standard': {
+    readonly version: 1
+    readonly vendor: string
+    readonly validate: (value: unknown) => Result<Output> | Promise<Result<Output>>
+    readonly types?: { readonly input: Input; readonly output: Output } | undefined
+  }
+}
+
+type Side = 'input' | 'output'
+type Converters = Record<Side, (options: object) => object>
+
+export function isStandardSchema(schema: unknown): schema is StandardSchema {
+  const standard = (schema as Partial<StandardSchema> | null | undefined)?.['~standard']
+  // The result of `z.toJSONSchema` has this property too, but hidden. It is a JSON Schema, which the caller may change.
+  const isConverted = isPlainObject(schema) && Object.hasOwn(schema, '$schema')
+  return typeof standard?.validate === 'function' && !isConverted
+}
+
+/** Confluent's serializers understand this draft in all their versions. */
+const TARGET = 'draft-07'
+/** ArkType throws for a custom check unless it is told to leave it out. */
+const LIBRARY_OPTIONS: Readonly<Record<string, object>> = {
+  arktype: { fallback: { predicate: ({ base }: { readonly base: object }) => base } },
+}
+
+function converted(schema: StandardSchema, side: Side): object {
+  const { vendor, jsonSchema } = schema['~standard'] as { readonly vendor: string; readonly jsonSchema?: Converters }
+  if (vendor === 'valibot')
+    return toJsonSchema(schema as never, { target: TARGET, typeMode: side, errorMode: 'ignore' })
+  if (jsonSchema === undefined) throw new Error('it does not implement Standard JSON Schema')
+  return jsonSchema[side]({ target: TARGET, libraryOptions: LIBRARY_OPTIONS[vendor] })
+}
+
+/**
+ * The JSON Schema of the records. That of the output says which unknown properties are removed, and the registry needs
+ * this to accept a new optional property. But with a transformation, records have the form of the input.
+ */
+export function jsonSchemaOf(schema: StandardSchema): object {
+  let input: object
+  try {
+    input = converted(schema, 'input')
+  } catch (error) {
+    throw new SchemaError(
+      `the ${schema['~standard'].vendor} schema cannot be converted to JSON Schema: ${(error as Error).message}. Use only types that JSON has, for example z.iso.datetime() for a time, or pass the JSON Schema too: json(schema, { jsonSchema })`,
+    )
+  }
+  try {
+    const output = converted(schema, 'output')
+    return shapeOf(output) === shapeOf(input) ? output : input
+  } catch {
+    return input
+  }
+}
+
+/** Without what defaults and the removal of unknown properties change. */
+function shapeOf(schema: object): string {
+  return JSON.stringify(schema, (name, value: unknown) => {
+    if ((name === 'required' && Array.isArray(value)) || (name === 'additionalProperties' && value === false)) return
+    return isPlainObject(value) ? Object.fromEntries(Object.entries(value).sort(([a], [b]) => (a < b ? -1 : 1))) : value
+  })
+}
+
+/** Returns the output of the schema. Throws TypeError with the first issues. */
+export function validated(schema: StandardSchema, value: unknown): unknown {
+  return after(validate(schema, value), (result) => {
+    if (result.issues === undefined) return result.value
+    const described = Array.from(result.issues.slice(0, 3), ({ message, path = [] }) => {
+      const place = Array.from(path, (part) => String(typeof part === 'object' ? part.key : part)).join('.')
+      return place === '' ? message : `${place}: ${message}`
+    })
+    throw new TypeError(`the value does not fit its schema: ${described.join('; ')}`)
+  })
+}
+
+function validate(schema: StandardSchema, value: unknown): Result<unknown> | Promise<Result<unknown>> {
+  return schema['~standard'].validate(value)
+}
+
+/**
+ * Returns JSON from which a reader gets the output for this value. That is the output itself, with its defaults and
+ * without unknown properties. If a transformation would change it again, it is the input.
+ */
+export function validatedJson(schema: StandardSchema, value: unknown, context: Context): string | Promise<string> {
+  return after(validated(schema, value), (output) => {
+    const textIfRead = (written: unknown): string | null | Promise<string | null> => {
+      const text = stringifyJson(written) as string | undefined
+      if (text === undefined) return null
+      return after(validate(schema, parseJson(text)), (read) =>
+        !read.issues && isSame(read.value, output) ? text : null,
+      )
+    }
+    return after(textIfRead(output), (text) => {
+      if (text !== null) return text
+      if (context.isInternal === true) {
+        throw new TypeError(
+          `the value would come back from "${context.topic}" as another one, because its schema transforms it or JSON does not have its type. Give the step another serde with \`{ ${context.part}: ... }\``,
+        )
+      }
+      return after(textIfRead(value), (given) => given ?? unreadable())
+    })
+  })
+}
+
+function unreadable(): never {
+  throw new TypeError(
+    'the value fits its schema, but its JSON would be read as another value. Use only types that JSON has, for example a string in place of a Date',
+  )
+}
+
+/** Deep equality. A missing property is the same as an undefined one. */
+function isSame(one: unknown, other: unknown): boolean {
+  if (one === other) return true
+  if (typeof one !== 'object' || typeof other !== 'object' || one === null || other === null) return false
+  if (isPlainObject(one) && isPlainObject(other)) return hasSameProperties(one, other)
+  if (one.constructor !== other.constructor) return false
+  if (one instanceof Map || one instanceof Set) return isSame([...one], [...(other as Set<unknown>)])
+  return 'toJSON' in one ? stringifyJson(one) === stringifyJson(other) : hasSameProperties(one, other)
+}
+
+function hasSameProperties(one: object, other: object): boolean {
+  const [left, right] = [one, other] as Record<string, unknown>[]
+  return Object.keys({ ...one, ...other }).every((name) => isSame(left![name], right![name]))
+}

@@ -1,0 +1,25 @@
+import type { RegistryConnection } from '@ottla/base'
+import type { Kafka } from '@ottla/client'
+
+/**
+ * The client's registry, with retries for `callTimeoutMs`. Streams cannot give a record back, so without them a short
+ * outage would stop the application.
+ */
+export function retryingRegistry({ engine }: Kafka, isClosed: () => boolean): RegistryConnection | undefined {
+  const { registry } = engine.options
+  if (registry === undefined) return undefined
+  return {
+    url: registry.url,
+    async request(method, path, body) {
+      const deadline = engine.deadline(undefined)
+      for (let attempt = 1; ; attempt++) {
+        const response = registry.request(method, path, body)
+        const status = await response.then((one) => one.status).catch(() => null)
+        if (status !== null && status < 500 && status !== 408 && status !== 429) return await response
+        if (attempt === 1)
+          engine.world.logger.log('warn', 'the schema registry is not available', { url: registry.url })
+        if (isClosed() || engine.closed || !(await deadline.backOff())) return await response
+      }
+    },
+  }
+}

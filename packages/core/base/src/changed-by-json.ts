@@ -1,0 +1,34 @@
+import { Decimal } from './decimal.ts'
+import { parseJson } from './json-numbers.ts'
+
+/**
+ * Finds a part of a value that JSON would give back as another type, and describes it: `"total" is a Decimal`. Returns
+ * null if there is none. The value must not contain itself.
+ */
+function changedByJson(value: unknown, name = ''): string | null {
+  if (typeof value !== 'bigint' && (typeof value !== 'object' || value === null)) return null
+  const type = changedType(value)
+  if (type !== null) return `${name === '' ? 'the value' : `"${name}"`} is a ${type}`
+  if (typeof value === 'bigint' || 'toJSON' in value) return null
+  for (const key of Object.keys(value)) {
+    const found = changedByJson((value as Record<string, unknown>)[key], Array.isArray(value) ? name : key)
+    if (found !== null) return found
+  }
+  return null
+}
+
+function changedType(value: object | bigint): string | null {
+  if (typeof value === 'bigint') return Number.isSafeInteger(Number(value)) ? 'bigint' : null
+  if (value instanceof Decimal) return parseJson(value.toString()) instanceof Decimal ? null : 'Decimal'
+  const isChanged = ArrayBuffer.isView(value) || value instanceof Date || value instanceof Map || value instanceof Set
+  return isChanged ? value.constructor.name : null
+}
+
+/** Throws TypeError if a value that the application reads back would change its type. */
+export function refuseChangedByJson(value: unknown, topic: string): void {
+  const changed = changedByJson(value)
+  if (changed === null) return
+  throw new TypeError(
+    `${changed}, which would come back from "${topic}" as another type, because JSON does not have it. Convert it to a string or a number, or give the step a serde that has the type, for example \`{ value: avro(schema) }\``,
+  )
+}
