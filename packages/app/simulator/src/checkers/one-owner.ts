@@ -51,12 +51,14 @@ function* notAsGiven(history: History, [name, syncs]: Generation): Generator<str
 
 /**
  * All member ids that this member had. If the response to its JoinGroup was lost, only the leader of the group knows
- * the id.
+ * the id. A leader that joins with a version before 5 is not told the instance ids, but a member id begins with it.
  */
 function idsOf(history: History, { group, memberId, instanceId }: SyncOp): string[] {
   if (instanceId === null) return [memberId]
   const joins = history.of('join').filter((op) => op.group === group)
   const heard = joins.flatMap((op) => (op.instanceId === instanceId ? [op.toldId] : []))
-  const led = joins.flatMap(({ members }) => members.flatMap((m) => (m.instanceId === instanceId ? [m.memberId] : [])))
+  const led = joins.flatMap(({ members }) =>
+    members.map((m) => m.memberId).filter((id) => id.startsWith(`${instanceId}-`)),
+  )
   return [...new Set([memberId, ...heard, ...led])]
 }

@@ -64,7 +64,9 @@ export class DirectoryAssignments implements MetadataPublisher {
     for (const log of replicas.logs.logs()) log.judgeFindings(metadata.topicConfig(log.topic).log)
     this.#isRegistered = true
     await this.#report.tell([...this.#broker.replicas.all()].map(localOf))
-    this.#missing.clear()
+    // A replica that was incomplete before can still look eligible, until the metadata shows the new report.
+    const waiting = new Set([...replicas.all()].filter((replica) => this.#looksJoined(replica)).map(nameOf))
+    for (const name of this.#missing) if (!waiting.has(name)) this.#missing.delete(name)
   }
 
   onMetadataUpdate(delta: MetadataDelta): void {
@@ -105,25 +107,36 @@ export class DirectoryAssignments implements MetadataPublisher {
     const dir = replicas.logs.dirOf(topic, index)
     if (log === null || dir === null || !dir.online) return null
     const known = directoryOf(registration, id)
-    if (known === DIRECTORY_INCOMPLETE) this.#missing.delete(`${topic}-${index}`)
+    const looksJoined = this.#looksJoined(replica)
+    if (known === DIRECTORY_INCOMPLETE && !looksJoined) this.#missing.delete(nameOf(replica))
     const standing = standingOf(this.#factsOf(replica, log))
     this.#repairs.see(replica, standing, () => this.changed({ topic, partition: index }))
     const wanted = { online: this.#idOf(dir), lost: DIRECTORY_LOST, incomplete: DIRECTORY_INCOMPLETE }[standing]
     // The leader may have added the replica to the ISR again, before it knew the report.
     const isBackInIsr = standing === 'lost' && registration.leader !== LEADER_NONE && registration.isr.includes(id)
-    return wanted !== known || isBackInIsr ? wanted : null
+    const isLostAgain = looksJoined && this.#missing.has(nameOf(replica))
+    return wanted !== known || isBackInIsr || isLostAgain ? wanted : null
   }
 
-  #factsOf({ topic, index, registration }: Partition, log: PartitionLog): ReplicaFacts {
+  /** True if the metadata has the replica as incomplete, and also as one that may be elected when it is online. */
+  #looksJoined({ registration }: Partition): boolean {
+    const { id, metadata } = this.#broker
+    if (directoryOf(registration, id) !== DIRECTORY_INCOMPLETE || !metadata.image.features.isElrEnabled) return false
+    return registration.isr.includes(id) || registration.elr.includes(id)
+  }
+
+  #factsOf(replica: Partition, log: PartitionLog): ReplicaFacts {
+    const { topic, registration } = replica
     const { id, metadata } = this.#broker
     return {
       brokerId: id,
       registration,
       directories: metadata.image.cluster.broker(id)?.directories ?? [],
       minInsyncReplicas: metadata.topicConfig(topic).minInsyncReplicas,
+      isElrEnabled: metadata.image.features.isElrEnabled,
       condition: conditionOf(log),
       isNew: log.endOffset === 0,
-      wasMissing: this.#missing.size > 0 && this.#missing.has(`${topic}-${index}`),
+      wasMissing: this.#missing.size > 0 && this.#missing.has(nameOf(replica)),
     }
   }
 
@@ -149,6 +162,10 @@ function conditionOf({ state, damage }: PartitionLog): ReplicaFacts['condition']
   if (state === 'corrupt') return 'unreadable'
   if (damage !== null) return 'damaged'
   return state === 'full' ? 'full' : 'good'
+}
+
+function nameOf({ topic, index }: Partition): string {
+  return `${topic}-${index}`
 }
 
 function localOf({ topic, topicId, index, registration }: Partition): LocalPartition {

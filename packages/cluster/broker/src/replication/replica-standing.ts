@@ -26,6 +26,8 @@ export interface ReplicaFacts {
   /** The online directories of this broker. */
   readonly directories: readonly Uuid[]
   readonly minInsyncReplicas: number
+  /** The cluster has eligible leader replicas (KIP-966). Without them, the last member of an ISR can never leave it. */
+  readonly isElrEnabled: boolean
   /** `unreadable`: the log could not be opened. `damaged`: it has a bad batch, and the rest works. */
   readonly condition: 'good' | 'full' | 'damaged' | 'unreadable'
   /** The log has never had a record. */
@@ -56,16 +58,43 @@ export function isWithdrawn(registration: PartitionRegistration, brokerId: numbe
   return directory === DIRECTORY_LOST || directory === DIRECTORY_INCOMPLETE
 }
 
-function isIncomplete({ brokerId, registration, directories, condition, isNew, wasMissing }: ReplicaFacts): boolean {
+function isIncomplete(facts: ReplicaFacts): boolean {
+  const { brokerId, registration, directories, condition, isNew, wasMissing } = facts
   const { leader, isr, elr, lastKnownElr, replicas } = registration
   const directory = directoryOf(registration, brokerId)
+  if (wasMissing) return true
   if (directory !== DIRECTORY_INCOMPLETE) {
-    return wasMissing || (isNew && condition !== 'unreadable' && !isOnlineDirectory(directory, directories))
+    if (!isNew || condition === 'unreadable') return false
+    return !isOnlineDirectory(directory, directories) || hasLostLastLeader(registration)
   }
   if (leader !== LEADER_NONE) return !isr.includes(brokerId)
+  if (hasJoinedAgain(facts)) return false
   // If all replicas have lost their records, there is nothing to wait for.
   const isAllGone = replicas.every((id) => directoryOf(registration, id) === DIRECTORY_INCOMPLETE)
   return !(isAllGone && [...isr, ...elr, ...lastKnownElr].includes(brokerId))
+}
+
+/**
+ * For a partition without a leader: true if the leader had added this incomplete replica to the ISR before it stopped.
+ * The report `incomplete` can leave an empty replica in the ELR of Apache Kafka's controller, or as the last member of
+ * an ISR. But such a replica has had no leader to copy from.
+ */
+function hasJoinedAgain({ brokerId, registration, isNew, isElrEnabled }: ReplicaFacts): boolean {
+  const { isr, elr, lastKnownElr } = registration
+  if (isr.includes(brokerId)) return !isNew || isElrEnabled
+  // The last member of the ISR did not lead. Only an incomplete replica that has joined can be that.
+  const wasLastInIsr = elr.length === 1 && lastKnownElr[0] === LEADER_NONE
+  return elr.includes(brokerId) && (!isNew || wasLastInIsr)
+}
+
+/**
+ * True if no replica is eligible, and the last leader has lost its records. The controller then elects a replica only
+ * if it is the single one that is not incomplete. So empty replicas call themselves incomplete, too.
+ */
+function hasLostLastLeader(registration: PartitionRegistration): boolean {
+  const { leader, isr, elr, lastKnownElr } = registration
+  if (leader !== LEADER_NONE || isr.length > 0 || elr.length > 0 || lastKnownElr.length !== 1) return false
+  return directoryOf(registration, lastKnownElr[0]!) === DIRECTORY_INCOMPLETE
 }
 
 /** For a partition without a leader: true if this replica should be elected although it cannot do everything. */
