@@ -17,7 +17,7 @@ export async function readAlerts(page: Page): Promise<void> {
   await page.goto('/alerts')
   const alert = page
     .getByRole('table', { name: 'Alerts' })
-    .getByRole('link', { name: /demo-payments-dlq has received/ })
+    .getByRole('link', { name: /demo-payments-dlq has \d+ dead letter/ })
   await alert.waitFor()
   await page.getByRole('link', { name: 'after 5 min' }).click()
   await page.getByText('--after 5m').waitFor()

@@ -139,7 +139,7 @@ export async function readWithKeys(page: Page): Promise<void> {
 }
 
 export async function redrive(page: Page): Promise<void> {
-  await writeTo(page, 'demo-payments-dlq', { Key: 'sent-back', Value: '{"from":"the browser"}' })
+  await writeTo(page, 'demo-payments-dlq', { Key: 'redriven', Value: '{"from":"the browser"}' })
   await page.getByRole('button', { name: 'Add a header' }).click()
   await page.getByRole('button', { name: 'Add a header' }).click()
   const headers = [
@@ -157,10 +157,14 @@ export async function redrive(page: Page): Promise<void> {
     .getByRole('row', { name: /the printer is on fire/ })
     .getByRole('button')
     .click()
+  await page.getByLabel('Write to the original topic instead').click()
+  await page.getByText(/All groups of demo-orders get it again.*demo-billing/).waitFor()
   await page.getByRole('dialog').getByRole('button', { name: 'Redrive' }).click()
   await page.getByRole('dialog').waitFor({ state: 'detached' })
-  await page.getByText('redrove 1 record. The reason of the failure was “the printer is on fire”').waitFor()
-  await page.locator('button:focus').getByText('Redrive again').waitFor()
-  await page.goto(`/topics/demo-orders?filter=${encodeURIComponent('key == "sent-back"')}`)
+  await page
+    .getByRole('row', { name: /the printer is on fire.* 0 1 / })
+    .locator('button:focus')
+    .waitFor()
+  await page.goto(`/topics/demo-orders?filter=${encodeURIComponent('key == "redriven"')}`)
   await page.getByText('1 match').waitFor()
 }

@@ -56,61 +56,48 @@ export async function shareFilter(page: Page, colleague: Page): Promise<void> {
   })
 }
 
-/** The colleague has opened the page before the records go back. */
+/** The colleague has opened the page before the records are redriven. */
 export async function warnColleague(page: Page, colleague: Page): Promise<void> {
   const send = async (of: Page): Promise<void> => {
     await of.getByRole('button', { name: /^Redrive$/ }).click()
     await of.getByRole('dialog').getByRole('button', { name: 'Redrive' }).click()
   }
-  await withTopics(page, ['invoices', 'invoices-dlq'], async () => {
+  await withTopics(page, ['invoices', 'invoices-dlq', 'printers.retry.0'], async () => {
     const headers = [
+      { name: '__dlq.errors.group', value: 'printers' },
       { name: '__dlq.errors.topic', value: 'invoices' },
       { name: '__dlq.errors.message', value: 'no paper' },
     ]
     await callApi(page, 'POST', 'topics/invoices-dlq/records', { value: 'a', headers })
     for (const one of [page, colleague]) {
       await one.goto('/topics/invoices-dlq/failures')
-      await one.getByText('1 record failed').waitFor()
+      await one.getByText('1 dead letter waiting').waitFor()
     }
     await send(page)
-    await page.getByText('redrove 1 record. The reason of the failure was “no paper”').waitFor()
+    await page.getByText('0 dead letters waiting').waitFor()
     await send(colleague)
-    await colleague.getByRole('alert').getByText('Nothing was sent').waitFor()
-    const onlyNew = colleague.getByLabel('Only the records that have failed since then')
-    await onlyNew.click()
-    await colleague.getByRole('dialog').getByText('consumers get these records twice').waitFor()
-    await checkAccess(colleague, 'the warning about a redrive')
-    await onlyNew.click()
+    await colleague.getByRole('alert').getByText('Nothing was redriven').waitFor()
+    await checkAccess(colleague, 'the dialog of a redrive')
     await callApi(page, 'POST', 'topics/invoices-dlq/records', { value: 'new', headers })
-    await colleague.getByRole('dialog').getByRole('button', { name: 'Redrive again' }).click()
-    await colleague.getByRole('dialog').waitFor({ state: 'detached' })
     // A click on the value opens a record, and its copy goes to the topic that it came from.
     await colleague.goto('/topics/invoices-dlq')
     await colleague.getByRole('cell', { name: 'new', exact: true }).click()
     await colleague.getByRole('link', { name: 'Edit and resend' }).click()
+    await colleague.getByText('All groups of invoices get it again').waitFor()
     await colleague.getByRole('button', { name: 'Write', exact: true }).click()
     await colleague.getByText('Written to').waitFor()
     await colleague.goto('/topics/invoices')
-    await colleague.getByRole('status').getByText('3 records').waitFor()
+    await colleague.getByRole('status').getByText('1 record').waitFor()
     await colleague.goto('/topics/invoices?filter=paper')
     await colleague.getByText('No record fits').waitFor()
     await colleague.goto('/topics/invoices-dlq/failures')
-    await colleague
-      .getByRole('region', { name: 'Redriven' })
-      .getByText(/record \d+:\d+/)
-      .waitFor()
+    await colleague.getByText('0 dead letters waiting').waitFor()
     await colleague.getByRole('button', { name: 'Redrive all' }).click()
-    await colleague.getByText('Single records of this topic were already redriven').waitFor()
     if (await colleague.getByLabel('Then delete them here').isChecked()) throw new Error('deleting is the default')
     await colleague.goto('about:blank')
-    await page.goto(`/topics/invoices?filter=${encodeURIComponent('value == "a"')}`)
+    await page.goto(`/topics/printers.retry.0?filter=${encodeURIComponent('value == "a"')}`)
     await page.getByText('1 match').waitFor()
-    // The console does not write to its topic if that is not compacted.
-    await callApi(page, 'DELETE', 'topics/_ottla-console')
-    await callApi(page, 'POST', 'topics', { name: '_ottla-console' })
-    await page.goto('/topics/invoices-dlq/failures')
-    await send(page)
-    await page.getByText('You redrove 2 records, but the cluster could not store that').waitFor()
+    await callApi(page, 'DELETE', 'topics/invoices-dlq.redriven')
     await callApi(page, 'DELETE', 'topics/_ottla-console')
   })
 }

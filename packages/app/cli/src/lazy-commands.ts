@@ -40,6 +40,11 @@ export const lazyCommands: readonly LazyCommand[] = [
     define: async () => (await import('./commands/group.ts')).group,
   },
   {
+    name: 'dlq',
+    description: 'dead letters: ls, show, redrive',
+    define: async () => (await import('./commands/dlq.ts')).dlq,
+  },
+  {
     name: 'config',
     description: 'configs of topics, brokers and groups',
     define: async () => (await import('./commands/config.ts')).config,

@@ -140,27 +140,37 @@ export interface WrittenRecords {
   readonly notStored?: string
 }
 
-/** Why the records of a dead letter topic have failed. The most frequent reason is the first. */
+/** Why the records of a dead letter topic have failed. The reason with the most waiting records is the first. */
 export interface Failures {
   readonly reasons: readonly FailureReason[]
 }
 
 export interface FailureReason {
+  /** The group that failed. null if the headers do not say it. */
+  readonly group: string | null
   /** The topic that the records came from. null if their headers do not say it. */
   readonly origin: string | null
   /** Numbers and ids in it are replaced by `…`. null if the headers do not say it. */
   readonly reason: string | null
-  readonly records: number
+  readonly waiting: number
+  readonly redriven: number
   /** The time of the newest record, in ms since 1970. */
   readonly newest: number
 }
 
 export interface RedriveProgress {
-  readonly sent: number
-  /** Records whose origin is unknown or does not exist, and those with too many headers. They stay. */
-  readonly skipped: number
+  readonly redriven: number
+  /** The records that cannot be redriven in this way. They keep waiting. */
+  readonly skipped: readonly SkippedRecords[]
   readonly deleted: boolean
   readonly isDone: boolean
-  /** Why the cluster does not remember this sending. */
-  readonly notStored?: string
+}
+
+export interface SkippedRecords {
+  readonly reason: string
+  readonly records: number
+}
+
+export interface TopicReaders {
+  readonly groups: readonly string[]
 }

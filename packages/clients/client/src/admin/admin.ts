@@ -2,6 +2,7 @@ import type { Engine } from '../engine/engine.ts'
 import { Acls } from './acls.ts'
 import { Cluster } from './cluster.ts'
 import { Configs } from './configs.ts'
+import { DeadLetters } from './dead-letters.ts'
 import { Groups } from './groups.ts'
 import { Offsets } from './offsets.ts'
 import { Quotas } from './quotas.ts'
@@ -24,6 +25,7 @@ export class Admin {
   readonly configs: Configs
   readonly offsets: Offsets
   readonly groups: Groups
+  readonly deadLetters: DeadLetters
   readonly cluster: Cluster
   readonly replicas: Replicas
   readonly transactions: Transactions
@@ -38,6 +40,7 @@ export class Admin {
     this.configs = new Configs(engine)
     this.offsets = new Offsets(engine)
     this.groups = new Groups(engine, this.offsets)
+    this.deadLetters = new DeadLetters(engine, this.groups)
     this.cluster = new Cluster(engine)
     this.replicas = new Replicas(engine)
     this.transactions = new Transactions(engine)

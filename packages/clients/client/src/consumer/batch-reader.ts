@@ -135,6 +135,7 @@ export class BatchReader {
         value: cursor.value,
         headers: cursor.headerCount === 0 ? NO_HEADERS : headersOf(cursor),
         leaderEpoch,
+        attempt: 1,
       })
     }
     this.#listBytes = Math.max(this.#listBytes, bytes)
@@ -193,7 +194,7 @@ export class BatchReader {
 
   #oldRecord({ offset, timestamp, key, value }: BatchRecord): ConsumerRecord {
     const [topic, partition] = [this.#topic, this.#partition]
-    return { topic, partition, offset, timestamp, key, value, headers: NO_HEADERS, leaderEpoch: -1 }
+    return { topic, partition, offset, timestamp, key, value, headers: NO_HEADERS, leaderEpoch: -1, attempt: 1 }
   }
 
   /**

@@ -56,9 +56,9 @@ export class Consumer<R extends ConsumerRecord<unknown, unknown> = ConsumerRecor
   constructor(engine: Engine, options: ConsumerOptions<Subscription>, onClosed: () => void = () => {}) {
     this.#onClosed = onClosed
     this.#engine = engine
-    this.#settings = fetchSettingsOf(options, `consumer-${consumers++}`)
+    const retry = retryPolicyOf(engine, options)
+    this.#settings = fetchSettingsOf(retry?.fetchOptions(options) ?? options, `consumer-${consumers++}`)
     this.#fetcher = new Fetcher(engine, this.#settings, () => this.#feed.wake())
-    const retry = retryPolicyOf(engine, options.groupId, options.autoCommit ?? true, options.retry)
     this.#feed = new Feed<R>(engine, this.#fetcher, this.#forms, retry)
     this.#topics = [...(options.topics ?? []), ...(retry?.topics ?? [])]
     this.#create = options.allowAutoTopicCreation ?? true
@@ -180,12 +180,14 @@ export class Consumer<R extends ConsumerRecord<unknown, unknown> = ConsumerRecor
   }
 
   /**
-   * Calls a function with each record, or with batches. Resolves after `stop`, when all calls have ended. Rejects with
+   * Calls a function with each record, or with batches. `run(fn)` means `run({ eachRecord: fn })`.
+   * Resolves after `stop`, when all calls have ended. Rejects with
    * the error of your function, or with a KafkaError: for example UNKNOWN_TOPIC_OR_PARTITION,
    * TOPIC_AUTHORIZATION_FAILED, GROUP_AUTHORIZATION_FAILED or FENCED_INSTANCE_ID. If a serde fails, the code is
    * INVALID_RECORD, and `cause` has its error.
    */
-  async run(options: RunOptions<R>): Promise<void> {
+  async run(handler: RunOptions<R> | ((record: R) => unknown)): Promise<void> {
+    const options = typeof handler === 'function' ? { eachRecord: handler } : handler
     if ((options.eachRecord === undefined) === (options.eachBatch === undefined)) {
       throw new KafkaError('INVALID_ARGUMENT', '`run` needs either `eachRecord` or `eachBatch`')
     }
@@ -262,6 +264,7 @@ export class Consumer<R extends ConsumerRecord<unknown, unknown> = ConsumerRecor
   async #topicsNow(): Promise<string[]> {
     const patterns = this.#topics.filter((topic) => topic instanceof RegExp)
     const names = new Set(this.#topics.flatMap((topic) => (topic instanceof RegExp ? [] : nameOf(topic))))
+    for (const name of (await this.#feed.retry?.redriveTopics(this.#create)) ?? []) names.add(name)
     await this.#engine.topics([...names], { create: this.#create })
     const all = patterns.length === 0 ? [] : await this.#engine.allTopics()
     for (const { name, isInternal } of all) {

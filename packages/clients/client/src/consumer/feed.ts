@@ -125,9 +125,10 @@ export class Feed<R extends ConsumerRecord<unknown, unknown>> {
     partition.activity++
     const shown = this.retry === null ? raw : raw.map((record) => this.retry!.original(record))
     const form = this.#forms.get(shown[0]!.topic)
-    if (form === undefined) return new Batch<R>(partition, raw, shown as readonly unknown[] as R[])
+    const refusal = this.retry?.refusalOf(raw[0]!) ?? null
+    if (form === undefined && refusal === null) return new Batch<R>(partition, raw, shown as readonly unknown[] as R[])
     const { version } = partition
-    let result = deserialize(form, shown, this.#registry)
+    let result = refusal === null ? deserialize(form!, shown, this.#registry) : { records: [], error: refusal }
     if (result instanceof Promise) result = await result
     const { records, error } = result as Deserialized & { readonly records: R[] }
     if (partition.version === version) {
@@ -160,11 +161,13 @@ export class Feed<R extends ConsumerRecord<unknown, unknown>> {
    */
   #due(partition: AssignedPartition, raw: readonly ConsumerRecord[]): readonly ConsumerRecord[] {
     const { retry } = this
-    if (retry === null || raw.length === 0 || !retry.topics.includes(partition.topic)) return raw
+    if (retry === null || raw.length === 0 || !retry.owns(partition.topic)) return raw
     const now = this.#clock.now()
     const first = retry.original(raw[0]!).topic
     const isNext = (record: ConsumerRecord): boolean =>
-      retry.dueAt(record) <= now && retry.original(record).topic === first
+      retry.dueAt(record) <= now &&
+      retry.original(record).topic === first &&
+      (record === raw[0] || retry.refusalOf(record) === null)
     const end = raw.findIndex((record) => !isNext(record))
     if (end < 0) return raw
     partition.giveBack(raw.slice(end))

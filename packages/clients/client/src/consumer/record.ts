@@ -20,6 +20,11 @@ export interface ConsumerRecord<K = Buffer, V = Buffer> {
    * (KIP-320).
    */
   readonly leaderEpoch: number
+  /**
+   * 1 for the first delivery. With `retry`, it counts the attempts across retry topics and redrives. In a share group,
+   * it is the delivery count. A record that is delivered again after a crash or a rebalance has the same number again.
+   */
+  readonly attempt: number
 }
 
 export const NO_HEADERS: RecordHeaders = Object.freeze(Object.create(null) as RecordHeaders)

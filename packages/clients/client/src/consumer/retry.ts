@@ -1,8 +1,12 @@
 import { backoffMs, sleep } from '@ottla/base'
+import { partial } from '../admin/partial.ts'
+import { Topics } from '../admin/topics.ts'
+import { HEADER, redriveTopicOf } from '../dead-letters/headers.ts'
 import type { Engine } from '../engine/engine.ts'
 import { KafkaError } from '../errors.ts'
 import { Producer } from '../producer/producer.ts'
-import type { ConsumerRecord, RecordHeaders } from './record.ts'
+import type { ConsumerOptions, FetchOptions, Subscription } from './options.ts'
+import type { ConsumerRecord } from './record.ts'
 
 /** The handling of a record whose processing fails. The consumer continues with the next record. */
 export interface RetryOptions {
@@ -16,20 +20,21 @@ export interface RetryOptions {
   readonly delaysMs?: readonly number[]
   /**
    * After the last failure, the record is moved to this topic, with its key, value and headers. Without it, `run`
-   * rejects with the error.
+   * rejects with the error. With it, the consumer also reads the topic `GROUP.retry.0`, to which a redrive writes. A
+   * redrive uses transactions, so `isolationLevel` is `read_committed` then.
    */
   readonly deadLetterTopic?: string
 }
 
-/** Kafka's dead letter queues use the same header names (KIP-1191). */
-const HEADER = {
-  topic: '__dlq.errors.topic',
-  partition: '__dlq.errors.partition',
-  offset: '__dlq.errors.offset',
-  group: '__dlq.errors.group',
-  count: '__dlq.errors.delivery.count',
-  message: '__dlq.errors.message',
-} as const
+/** Throw it in `eachRecord` if another attempt is useless. The record goes straight to the dead letter topic. */
+export class NonRetriableError extends Error {
+  override name = 'NonRetriableError'
+}
+
+/** Also compares the name, because an application can have two copies of this package. */
+export function isNonRetriable(error: unknown): boolean {
+  return error instanceof NonRetriableError || (error as Error | null)?.name === 'NonRetriableError'
+}
 
 const RETRY_MS = 100
 const MAX_RETRY_MS = 5000
@@ -39,45 +44,117 @@ export class RetryPolicy {
   readonly #engine: Engine
   readonly #groupId: string
   readonly #options: RetryOptions
+  readonly #subscription: readonly Subscription[]
   readonly #producer: Producer
   /** The delay of each retry topic, by topic name. */
   readonly #stages: ReadonlyMap<string, number>
+  /** null if there is no dead letter topic. */
+  readonly #redriveTopic: string | null
+  #hasWarned = false
 
-  constructor(engine: Engine, groupId: string, options: RetryOptions) {
+  constructor(engine: Engine, groupId: string, options: RetryOptions, subscription: readonly Subscription[]) {
     this.#engine = engine
     this.#groupId = groupId
     this.#options = options
+    this.#subscription = subscription
     this.#producer = new Producer(engine)
     this.#stages = new Map((options.delaysMs ?? []).map((delayMs) => [`${groupId}.retry.${delayMs}`, delayMs]))
+    this.#redriveTopic = options.deadLetterTopic === undefined ? null : redriveTopicOf(groupId)
   }
 
+  /** The retry topics of `delaysMs`. */
   get topics(): string[] {
     return [...this.#stages.keys()]
   }
 
-  /** Returns the time from which on a record can be processed, in ms since 1970. */
-  dueAt({ topic, timestamp }: ConsumerRecord): number {
-    return timestamp + (this.#stages.get(topic) ?? 0)
+  /** True for the topics whose records have failed before. */
+  owns(topic: string): boolean {
+    return this.#stages.has(topic) || topic === this.#redriveTopic
   }
 
-  /** Returns a record of a retry topic with its original topic, partition and offset. */
+  /** The options of the user, changed so that no record of a retry topic is lost or comes twice. */
+  fetchOptions(options: FetchOptions): FetchOptions {
+    const { autoOffsetReset: reset = 'latest' } = options
+    return {
+      ...options,
+      autoOffsetReset: (topic) => (this.owns(topic) ? 'earliest' : typeof reset === 'function' ? reset(topic) : reset),
+      ...(this.#redriveTopic === null ? {} : { isolationLevel: 'read_committed' }),
+    }
+  }
+
+  /**
+   * Returns the topic for redriven records, and creates it if `create` is true. Returns nothing if it cannot be used:
+   * the group can still work, and a redrive refuses its dead letters.
+   */
+  async redriveTopics(create: boolean): Promise<string[]> {
+    const name = this.#redriveTopic
+    if (name === null) return []
+    const topics = new Topics(this.#engine)
+    let problem = (await partial(topics.describe(name))).failed.get(name)
+    if (problem?.code === 'UNKNOWN_TOPIC_OR_PARTITION' && create)
+      problem = (await partial(topics.create(name))).failed.get(name)
+    if (problem === undefined || problem.code === 'TOPIC_ALREADY_EXISTS') return [name]
+    const message = `dead letters cannot be redriven to this group. Create the topic "${name}", and allow the group to read it`
+    if (!this.#hasWarned)
+      this.#engine.world.logger.log('warn', message, { groupId: this.#groupId, reason: problem.message })
+    this.#hasWarned = true
+    return []
+  }
+
+  /** Returns the time from which on a record can be processed, in ms since 1970. */
+  dueAt({ topic, timestamp }: ConsumerRecord): number {
+    const delayMs = this.#stages.get(topic) ?? 0
+    // The clock of the writer may be ahead of this one.
+    return delayMs === 0 ? 0 : timestamp + delayMs
+  }
+
+  /** Returns a record of a retry topic with its original topic, partition and offset, and with its attempt. */
   original(record: ConsumerRecord): ConsumerRecord {
-    if (!this.#stages.has(record.topic)) return record
+    if (!this.owns(record.topic)) return record
     const { [HEADER.topic]: topic, [HEADER.partition]: partition, [HEADER.offset]: offset } = record.headers
     if (topic === undefined || partition === undefined || offset === undefined) return record
-    return { ...record, topic: String(topic), partition: Number(partition), offset: Number(offset) }
+    const count = Number(record.headers[HEADER.count])
+    const attempt = Number.isSafeInteger(count) && count > 0 ? count + 1 : 2
+    return { ...record, topic: String(topic), partition: Number(partition), offset: Number(offset), attempt }
+  }
+
+  /**
+   * Whoever may write to one dead letter topic can forge the group and the origin of a record there. Returns an error
+   * for a redriven record that cannot have failed in this group.
+   */
+  refusalOf(raw: ConsumerRecord): KafkaError | null {
+    const from = raw.headers[HEADER.redrivenFrom]
+    if (from === undefined || raw.topic !== this.#redriveTopic) return null
+    const { topic } = this.original(raw)
+    const matches = (one: Subscription): boolean =>
+      one instanceof RegExp ? topic.search(one) >= 0 : topic === (typeof one === 'string' ? one : one.name)
+    if (String(from) !== this.#options.deadLetterTopic) {
+      return new KafkaError(
+        'INVALID_RECORD',
+        `it was redriven from "${String(from)}", which is not the dead letter topic of this group`,
+      )
+    }
+    if (this.#subscription.some(matches)) return null
+    return new KafkaError('INVALID_RECORD', `it names the topic "${topic}", which this group does not read`)
   }
 
   /** Processes a record. After the last failed attempt, moves it to another topic, or throws if there is none. */
-  async process(raw: ConsumerRecord, call: () => unknown, isStale: () => boolean): Promise<void> {
+  async process<R extends ConsumerRecord<unknown, unknown>>(
+    raw: ConsumerRecord,
+    record: R,
+    call: (record: R) => unknown,
+    isStale: () => boolean,
+  ): Promise<void> {
     const { attempts = 1 } = this.#options
-    for (let attempt = 1; ; attempt++) {
+    for (let failed = 0; ; failed++) {
+      const attempt = record.attempt + failed
       try {
-        await call()
+        await call(failed === 0 ? record : { ...record, attempt })
         return
       } catch (error) {
-        if (attempt >= attempts || isStale()) return await this.putAside(raw, error, true)
-        await sleep(this.#engine.world.clock, backoffMs(attempt - 1, RETRY_MS, MAX_RETRY_MS))
+        const again = !isNonRetriable(error)
+        if (!again || failed + 1 >= attempts || isStale()) return await this.putAside(raw, error, again, attempt)
+        await sleep(this.#engine.world.clock, backoffMs(failed, RETRY_MS, MAX_RETRY_MS))
       }
     }
   }
@@ -86,31 +163,25 @@ export class RetryPolicy {
    * Moves a record to the next retry topic, or to the dead letter topic. If `again` is false, another attempt is
    * useless, so the record goes to the dead letter topic. Throws the error if there is no such topic.
    */
-  async putAside(raw: ConsumerRecord, error: unknown, again: boolean): Promise<void> {
+  async putAside(raw: ConsumerRecord, error: unknown, again: boolean, attempt?: number): Promise<void> {
     const stages = this.topics
     const next = again ? stages[stages.indexOf(raw.topic) + 1] : undefined
     const to = next ?? this.#options.deadLetterTopic
     if (to === undefined) throw error
-    const at = this.original(raw)
-    const count = Number(raw.headers[HEADER.count] ?? 0) + (this.#options.attempts ?? 1)
-    const message = error instanceof Error ? error.message : String(error)
-    const headers: RecordHeaders = Object.assign(Object.create(null) as object, raw.headers, {
-      [HEADER.topic]: Buffer.from(at.topic),
-      [HEADER.partition]: Buffer.from(String(at.partition)),
-      [HEADER.offset]: Buffer.from(String(at.offset)),
-      [HEADER.group]: Buffer.from(this.#groupId),
-      [HEADER.count]: Buffer.from(String(count)),
-      [HEADER.message]: Buffer.from(message),
-    })
+    const { topic, partition, offset, attempt: first } = this.original(raw)
+    const reason = error instanceof Error ? error.message : String(error)
+    const { [HEADER.redrivenFrom]: _, ...kept } = raw.headers
+    const headers = {
+      ...kept,
+      [HEADER.topic]: topic,
+      [HEADER.partition]: String(partition),
+      [HEADER.offset]: String(offset),
+      [HEADER.group]: this.#groupId,
+      [HEADER.count]: String(attempt ?? first),
+      [HEADER.message]: reason,
+    }
     await this.#producer.send(to, { key: raw.key, value: raw.value, headers })
-    const { topic, partition, offset } = at
-    this.#engine.world.logger.log('warn', 'a record could not be processed', {
-      topic,
-      partition,
-      offset,
-      to,
-      reason: message,
-    })
+    this.#engine.world.logger.log('warn', 'a record could not be processed', { topic, partition, offset, to, reason })
   }
 
   close(): Promise<void> {
@@ -118,16 +189,17 @@ export class RetryPolicy {
   }
 }
 
-export function retryPolicyOf(
-  engine: Engine,
-  groupId: string | undefined,
-  autoCommit: boolean,
-  options: RetryOptions | undefined,
-): RetryPolicy | null {
-  if (options === undefined) return null
-  if (groupId !== undefined && autoCommit) return new RetryPolicy(engine, groupId, options)
-  throw new KafkaError(
-    'INVALID_ARGUMENT',
-    '`retry` needs a `groupId`, and commits offsets itself: leave out `autoCommit: false`',
-  )
+export function retryPolicyOf(engine: Engine, options: ConsumerOptions<Subscription>): RetryPolicy | null {
+  const { retry, groupId, autoCommit = true, topics = [] } = options
+  if (retry === undefined) return null
+  if (groupId === undefined || !autoCommit) {
+    const message = '`retry` needs a `groupId`, and commits offsets itself: leave out `autoCommit: false`'
+    throw new KafkaError('INVALID_ARGUMENT', message)
+  }
+  if (retry.deadLetterTopic !== undefined && options.isolationLevel === 'read_uncommitted') {
+    const message =
+      '`retry.deadLetterTopic` needs `read_committed`, or a redrive that is killed could deliver records twice: leave out `isolationLevel`'
+    throw new KafkaError('INVALID_ARGUMENT', message)
+  }
+  return new RetryPolicy(engine, groupId, retry, topics)
 }

@@ -102,12 +102,7 @@ export class KeyedRun<R extends AnyRecord> {
   async #call({ batch, record, raw }: Started<R>): Promise<void> {
     const { retry } = this.#feed
     if (retry === null) await this.#eachRecord(record)
-    else
-      await retry.process(
-        raw,
-        () => this.#eachRecord(record),
-        () => batch.isStale,
-      )
+    else await retry.process(raw, record, this.#eachRecord, () => batch.isStale)
   }
 
   #rowOf({ from }: Batch<R>): Started<R>[] {

@@ -71,13 +71,7 @@ async function processRecords<R extends AnyRecord>(
       const record = records[done]!
       const raw = batch.raw[done]!
       const work =
-        feed.retry === null
-          ? eachRecord(record)
-          : feed.retry.process(
-              raw,
-              () => eachRecord(record),
-              () => batch.isStale,
-            )
+        feed.retry === null ? eachRecord(record) : feed.retry.process(raw, record, eachRecord, () => batch.isStale)
       if (work instanceof Promise) await work
       batch.resolve(raw)
       done++

@@ -2,6 +2,7 @@ import { settledWithin } from '@ottla/base'
 import { deserialize } from '../consumer/deserialize.ts'
 import type { Subscription } from '../consumer/options.ts'
 import type { ConsumerRecord } from '../consumer/record.ts'
+import { isNonRetriable } from '../consumer/retry.ts'
 import type { TopicPartition } from '../engine/call-leaders.ts'
 import type { Engine } from '../engine/engine.ts'
 import { KafkaError } from '../errors.ts'
@@ -38,7 +39,10 @@ export type SharedRecord<R> = R & {
 }
 
 export interface ShareRunOptions<R> {
-  /** Processes a record. Without a result, the record is accepted. If the function throws, the record is released. */
+  /**
+   * Processes a record. Without a result, the record is accepted. If the function throws, the record is released.
+   * A `NonRetriableError` rejects it.
+   */
   // biome-ignore lint/suspicious/noConfusingVoidType: most functions return nothing
   readonly eachRecord: (record: SharedRecord<R>) => Promise<AcknowledgeType | void> | AcknowledgeType | void
   /** The maximum number of calls at the same time. Default 1. */
@@ -84,9 +88,9 @@ export class ShareConsumer<R extends ConsumerRecord<unknown, unknown> = Consumer
    * with a KafkaError that is not retriable, for example GROUP_AUTHORIZATION_FAILED, or INVALID_ARGUMENT at a second
    * call.
    */
-  run(options: ShareRunOptions<R>): Promise<void> {
+  run(handler: ShareRunOptions<R> | ShareRunOptions<R>['eachRecord']): Promise<void> {
     if (this.#running !== null) throw new KafkaError('INVALID_ARGUMENT', '`run` was called already')
-    this.#running = this.#run(options)
+    this.#running = this.#run(typeof handler === 'function' ? { eachRecord: handler } : handler)
     return this.#running
   }
 
@@ -147,7 +151,11 @@ export class ShareConsumer<R extends ConsumerRecord<unknown, unknown> = Consumer
           ? { records: [record], error: null }
           : await deserialize(form, [record], this.#engine.options.registry)
       if (error !== null) throw error
-      const verdict = await eachRecord({ ...records[0], deliveryCount } as unknown as SharedRecord<R>)
+      const verdict = await eachRecord({
+        ...records[0],
+        attempt: deliveryCount,
+        deliveryCount,
+      } as unknown as SharedRecord<R>)
       acknowledge(Acknowledge[verdict ?? 'accept'])
     } catch (error) {
       const { topic, partition, offset } = record
@@ -159,7 +167,7 @@ export class ShareConsumer<R extends ConsumerRecord<unknown, unknown> = Consumer
         deliveryCount,
         reason,
       })
-      acknowledge(Acknowledge.release)
+      acknowledge(isNonRetriable(error) ? Acknowledge.reject : Acknowledge.release)
     }
   }
 

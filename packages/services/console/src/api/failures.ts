@@ -2,17 +2,15 @@
 
 import { checked, jsonObject } from '@ottla/http'
 import * as v from 'valibot'
-import { failuresOf } from '../failures/reasons.ts'
+import { letterSource } from '../failures/read.ts'
 import { redrive } from '../failures/redrive.ts'
 import { flag, optionalInteger, optionalString } from '../http/fields.ts'
 import type { Call, Route } from '../http/route.ts'
-import type { RedriveProgress } from '../record-types.ts'
-import { sendingsOf } from '../team/redrives.ts'
+import type { Failures, RedriveProgress, TopicReaders } from '../record-types.ts'
 
-const RedriveButton = jsonObject({
-  only: v.nullish(jsonObject({ reason: optionalString, origin: optionalString }), null),
-  after: optionalString,
-  target: optionalString,
+const RedriveBody = jsonObject({
+  only: v.nullish(jsonObject({ group: optionalString, origin: optionalString, reason: optionalString }), null),
+  toOriginal: optionalString,
   perSecond: optionalInteger,
   delete: flag,
 })
@@ -21,32 +19,34 @@ export const failureRoutes: readonly Route[] = [
   {
     method: 'GET',
     path: '/api/topics/{topic}/failures',
-    summary: 'Why the records of a dead letter topic have failed',
+    summary: 'Why the records of a dead letter topic have failed, and how many of them wait',
     answer: 'Failures',
-    run: async (call) => await failuresOf(call, call.path['topic']!),
+    run: async (call): Promise<Failures> => {
+      const options = { source: letterSource(call, { isCopying: false }), signal: call.signal }
+      return { reasons: await call.kafka.admin().deadLetters.summarize(call.path['topic']!, options) }
+    },
   },
   {
     method: 'GET',
-    path: '/api/topics/{topic}/redrives',
-    summary: 'Who has sent failed records of this topic back, and when',
-    answer: 'Redrives',
-    run: async (call) => await sendingsOf(call, call.path['topic']!),
+    path: '/api/topics/{topic}/readers',
+    summary: 'The groups that would get a record again if it is redriven to this original topic',
+    answer: 'TopicReaders',
+    run: async ({ kafka, path, signal }): Promise<TopicReaders> => ({
+      groups: await kafka.admin().deadLetters.groupsOf(path['topic']!, { signal }),
+    }),
   },
   {
     method: 'POST',
     path: '/api/topics/{topic}/redrive',
     summary:
-      'Writes failed records again to the topics that they came from, or to `target`. `only` is an entry of the failures. ' +
-      'With `only` and `after`, the id of a sending, it leaves out the records of that sending. ' +
+      'Redrives each waiting record once, to the group that failed. `only` is an entry of the failures. ' +
+      'With `toOriginal`, the records of that original topic are written to it instead, and all its groups get them again. ' +
       'With `delete`, the records are deleted afterwards. Ends when the caller leaves. Each line has the progress',
     answer: 'RedriveProgress',
-    run: run,
+    run,
   },
 ]
 
 async function* run(call: Call): AsyncGenerator<RedriveProgress> {
-  const { perSecond, delete: isDeleting, ...choice } = checked(RedriveButton, call.body)
-  const limit = perSecond === null ? null : Math.max(1, perSecond)
-  const options = { ...choice, topic: call.path['topic']!, perSecond: limit, isDeleting }
-  yield* redrive(call, options)
+  yield* redrive(call, call.path['topic']!, checked(RedriveBody, call.body))
 }

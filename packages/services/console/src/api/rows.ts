@@ -1,6 +1,5 @@
 /** Turns what the watcher has seen into the rows of tables. */
 import type { GroupRow, TopicRow } from '../api-types.ts'
-import { isDeadLetterTopic } from '../failures/headers.ts'
 import { lateMsOf, statusOf, timeLagOf, unreadOf } from '../watch/group-status.ts'
 import type { GroupState, Round, TopicState } from '../watch/round.ts'
 import { TREND_STEP_MS, type Trend, trendOf } from '../watch/trend.ts'
@@ -16,7 +15,7 @@ export function topicRow(topic: TopicState, round: Round, watcher: Watcher): Top
 }
 
 /** Sizes and readers are collected once for all topics. */
-function rowsOf(round: Round, { history, lastWrites }: Watcher): (topic: TopicState) => TopicRow {
+function rowsOf(round: Round, { deadLetters, history, lastWrites }: Watcher): (topic: TopicState) => TopicRow {
   const sizes = sizesOf(round)
   const readers = readersOf(round)
   const speeds = (series: string): Pick<TopicRow, 'written' | 'recent'> => ({
@@ -32,7 +31,7 @@ function rowsOf(round: Round, { history, lastWrites }: Watcher): (topic: TopicSt
     return {
       name,
       isInternal,
-      isDeadLetter: isDeadLetterTopic(name),
+      isDeadLetter: deadLetters.isDeadLetter(topic),
       partitions: partitions.length,
       replicas: Math.max(0, ...partitions.map(({ replicas }) => replicas.length)),
       records: recordsOf(topic),

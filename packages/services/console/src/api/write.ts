@@ -1,7 +1,6 @@
 import { type ProducerRecord, partial } from '@ottla/client'
 import { checked, jsonObject } from '@ottla/http'
 import * as v from 'valibot'
-import { beginNote } from '../failures/send-one.ts'
 import { flag, integer, optionalInteger, optionalString, strings } from '../http/fields.ts'
 import { ApiError, type Call, type Route } from '../http/route.ts'
 import type { MadeUpValue, TopicSchema, WrittenRecords } from '../record-types.ts'
@@ -42,7 +41,7 @@ export const writeRoutes: readonly Route[] = [
       '`base64` lists the fields that are in base64. With `fillIn`, {{seq}}, {{now}}, {{uuid}} and {{random}} are replaced. ' +
       'With `schemaId`, the value is JSON, and is written with this schema of the registry. ' +
       'With `madeUp` and `schemaId`, each copy gets a new made-up value. With `eachLine`, each line of `value` is a record. The topic must exist. ' +
-      '`failed` has the `topic`, `partition` and `offset` of a dead letter. Then the redrives of that topic list this write',
+      '`failed` has the `topic`, `partition` and `offset` of a dead letter. It counts as redriven after the write',
     answer: 'WrittenRecords',
     run: write,
   },
@@ -86,18 +85,23 @@ async function write(call: Call): Promise<WrittenRecords> {
   const begin = clock.monotonic()
   const plain = values.map(({ text }, at) => recordOf(body, text, at + 1, clock.now()))
   const records = body.schemaId !== null ? await withSchema(call, body, plain, values) : plain
-  const note = body.failed !== null ? await beginNote(call, body.failed, topic) : null
-  const written = await producer.sendBatch(topic, records, { signal }).catch(async (error: unknown) => {
-    await note?.end('stopped', 0, [])
-    throw error
-  })
+  const written = await producer.sendBatch(topic, records, { signal })
+  const notStored = await markRedriven(call, body.failed)
   call.watcher.outdate()
   const { partition, offset } = written[0]!
   logger.log('info', 'console: records written', { topic, records: records.length })
   const ms = clock.monotonic() - begin
-  await note?.end('done', records.length, [])
-  const notStored = note?.problem == null ? {} : { notStored: note.problem }
   return { partition, offset: offset === null ? null : String(offset), records: records.length, ms, ...notStored }
+}
+
+/** Does not reject, because the records are written already. */
+async function markRedriven({ kafka }: Call, failed: Body['failed']): Promise<Pick<WrittenRecords, 'notStored'>> {
+  try {
+    if (failed !== null) await kafka.admin().deadLetters.markRedriven(failed.topic, failed)
+    return {}
+  } catch (error) {
+    return { notStored: (error as Error).message }
+  }
 }
 
 /** The value of each record. `size` is the size of the request. */

@@ -1,6 +1,8 @@
 /** A small shop that writes and reads all the time, so that every page has something to show. */
+
 import { type Clock, type Logger, sleep } from '@ottla/base'
 import { type Consumer, type ConsumerRecord, json, type Kafka, partial, string, topic } from '@ottla/client'
+import { ledgerTopicOf, redriveTopicOf } from '@ottla/client/dead-letter-headers'
 import { GROUPS, PRODUCTS } from './names.ts'
 import { Reviews } from './reviews.ts'
 import { shareObstacle } from './share-obstacle.ts'
@@ -40,6 +42,7 @@ const FAILURE_SHARE = 0.01
 /**
  * The example in the field for filters looks for failed orders with a total over 1000. The first order is one of them.
  */
+const FOR_REDRIVES = [ledgerTopicOf(FAILED), ...Object.values(GROUPS).map(redriveTopicOf)]
 const FAILED_EVERY = 20
 const MACHINE_EVERY = 7
 const MACHINE_PRICE = 1200
@@ -98,7 +101,7 @@ export class Shop {
     // Apache Kafka may fail to delete a share group while it still cleans up after the deletion of its topic.
     const groups = await partial(admin.groups.delete(Object.values(GROUPS)))
     const topics = await partial(
-      admin.topics.delete([orders.name, payments.name, shipments.name, FAILED, ...withSchema]),
+      admin.topics.delete([orders.name, payments.name, shipments.name, FAILED, ...FOR_REDRIVES, ...withSchema]),
     )
     for (const [name, { code, message }] of [...topics.failed, ...groups.failed]) {
       if (code === 'GROUP_ID_NOT_FOUND' || code === 'UNKNOWN_TOPIC_OR_PARTITION') continue

@@ -26,7 +26,7 @@ it('keeps the records if `delete` is false', async () => {
   const { kafka, redrive, valuesOf } = await setUp()
   await kafka.producer().send('orders.dlq', { value: 'a', headers: FROM_ORDERS })
   expect(await redrive({ delete: 'no' })).toMatchObject({ error: { message: '`delete` must be true or false' } })
-  expect(await redrive({ delete: false })).toMatchObject({ sent: 1, deleted: false })
+  expect(await redrive({ delete: false, toOriginal: 'orders' })).toMatchObject({ redriven: 1, deleted: false })
   expect(await valuesOf('orders.dlq')).toEqual(['a'])
 })
 
@@ -34,14 +34,19 @@ it('creates no topic for a wrong target or an origin that is gone, and keeps the
   const { kafka, redrive, valuesOf } = await setUp()
   await kafka.producer().send('orders.dlq', { value: 'a', headers: { '__dlq.errors.topic': 'gone' } })
   await kafka.producer().send('orders.dlq', { value: 'b', headers: FROM_ORDERS })
-  expect(await redrive({ delete: true, target: 'odrers' })).toMatchObject({
+  expect(await redrive({ delete: true, toOriginal: 'odrers' })).toMatchObject({
     error: { code: 'UNKNOWN_TOPIC_OR_PARTITION' },
   })
-  expect(await redrive({ delete: true })).toEqual({ sent: 1, skipped: 1, deleted: false, isDone: true })
+  expect(await redrive({ delete: true, toOriginal: 'orders' })).toMatchObject({
+    redriven: 1,
+    skipped: [{ records: 1 }],
+    deleted: false,
+    isDone: true,
+  })
   expect((await kafka.admin().topics.list()).map(({ name }) => name)).toEqual([
-    '_ottla-console',
     'orders',
     'orders.dlq',
+    'orders.dlq.redriven',
   ])
   expect(await valuesOf('orders.dlq')).toEqual(['a', 'b'])
 })
@@ -57,8 +62,8 @@ it('leaves out aborted transactions, and does not wait for an open one', async (
   await (await write('aborted')).abort()
   await (await write('committed')).commit()
   const open = await write('open')
-  expect(await failures()).toMatchObject({ reasons: [{ records: 1 }] })
-  expect(await redrive({ delete: true })).toMatchObject({ sent: 1, deleted: true })
+  expect(await failures()).toMatchObject({ reasons: [{ waiting: 1 }] })
+  expect(await redrive({ delete: true, toOriginal: 'orders' })).toMatchObject({ redriven: 1, deleted: true })
   await open.commit()
   expect(await valuesOf('orders')).toEqual(['committed'])
   expect(await valuesOf('orders.dlq')).toEqual(['open'])
@@ -71,11 +76,11 @@ it('decodes no failed record in the thread of the broker, and reads batches that
   await kafka.producer({ compression: 'zstd', batchBytes: 20_000_000 }).sendBatch('orders.dlq', records)
   const open = vi.spyOn(RecordCursor.prototype, 'open')
   onTestFinished(() => open.mockRestore())
-  expect(await failures()).toMatchObject({ reasons: [{ origin: 'orders', records: 40 }] })
+  expect(await failures()).toMatchObject({ reasons: [{ origin: 'orders', waiting: 40 }] })
   // The broker also reads batches of its own, which are not compressed.
   expect(open.mock.calls.filter(([bytes, at]) => batchCodec(bytes, at) === CompressionCodec.ZSTD).length).toBe(0)
   open.mockRestore()
-  expect(await redrive({})).toMatchObject({ sent: 40 })
+  expect(await redrive({ toOriginal: 'orders' })).toMatchObject({ redriven: 40 })
   expect((await valuesOf('orders')).map((value) => Number.parseInt(value!, 10))).toEqual(values.map((_, n) => n))
 })
 
@@ -84,7 +89,11 @@ it('keeps a record with too many headers, and sends the others', async () => {
   const headers = Object.fromEntries(Array.from({ length: 1001 }, (_, n) => [`h${n}`, '']))
   await kafka.producer().send('orders.dlq', { value: 'a', headers })
   await kafka.producer().send('orders.dlq', { value: 'b' })
-  expect(await redrive({ delete: true, target: 'orders' })).toMatchObject({ sent: 1, skipped: 1, deleted: false })
+  expect(await redrive({ delete: true, toOriginal: 'orders' })).toMatchObject({
+    redriven: 1,
+    skipped: [{ records: 1 }],
+    deleted: false,
+  })
   expect(await valuesOf('orders')).toEqual(['b'])
 })
 
@@ -92,7 +101,7 @@ it('writes to an internal topic only if the user names it as the target', async 
   const { kafka, redrive, valuesOf } = await setUp()
   await kafka.admin().topics.create([{ name: '_schemas', partitions: 1 }])
   await kafka.producer().send('orders.dlq', { value: 'forged', headers: { '__dlq.errors.topic': '_schemas' } })
-  expect(await redrive({ delete: true })).toMatchObject({ sent: 0, skipped: 1, deleted: false })
+  expect(await redrive({ delete: true })).toMatchObject({ redriven: 0, skipped: [{ records: 1 }], deleted: false })
   expect(await valuesOf('_schemas')).toEqual([])
-  expect(await redrive({ target: '_schemas' })).toMatchObject({ sent: 1 })
+  expect(await redrive({ toOriginal: '_schemas' })).toMatchObject({ redriven: 1 })
 })

@@ -3390,11 +3390,22 @@ export const schemas: Readonly<Record<string, object>> = {
     "required": [
       "reasons"
     ],
-    "description": "Why the records of a dead letter topic have failed. The most frequent reason is the first."
+    "description": "Why the records of a dead letter topic have failed. The reason with the most waiting records is the first."
   },
   "FailureReason": {
     "type": "object",
     "properties": {
+      "group": {
+        "anyOf": [
+          {
+            "type": "string"
+          },
+          {
+            "type": "null"
+          }
+        ],
+        "description": "The group that failed. null if the headers do not say it."
+      },
       "origin": {
         "anyOf": [
           {
@@ -3417,7 +3428,10 @@ export const schemas: Readonly<Record<string, object>> = {
         ],
         "description": "Numbers and ids in it are replaced by `…`. null if the headers do not say it."
       },
-      "records": {
+      "waiting": {
+        "type": "number"
+      },
+      "redriven": {
         "type": "number"
       },
       "newest": {
@@ -3426,38 +3440,68 @@ export const schemas: Readonly<Record<string, object>> = {
       }
     },
     "required": [
+      "group",
       "origin",
       "reason",
-      "records",
+      "waiting",
+      "redriven",
       "newest"
     ]
   },
   "RedriveProgress": {
     "type": "object",
     "properties": {
-      "sent": {
+      "redriven": {
         "type": "number"
       },
       "skipped": {
-        "type": "number",
-        "description": "Records whose origin is unknown or does not exist, and those with too many headers. They stay."
+        "type": "array",
+        "items": {
+          "$ref": "#/components/schemas/SkippedRecords"
+        },
+        "description": "The records that cannot be redriven in this way. They keep waiting."
       },
       "deleted": {
         "type": "boolean"
       },
       "isDone": {
         "type": "boolean"
-      },
-      "notStored": {
-        "type": "string",
-        "description": "Why the cluster does not remember this sending."
       }
     },
     "required": [
-      "sent",
+      "redriven",
       "skipped",
       "deleted",
       "isDone"
+    ]
+  },
+  "SkippedRecords": {
+    "type": "object",
+    "properties": {
+      "reason": {
+        "type": "string"
+      },
+      "records": {
+        "type": "number"
+      }
+    },
+    "required": [
+      "reason",
+      "records"
+    ]
+  },
+  "TopicReaders": {
+    "type": "object",
+    "properties": {
+      "groups": {
+        "type": "array",
+        "items": {
+          "type": "string"
+        }
+      }
+    },
+    "required": [
+      "groups"
     ]
   },
   "Charts": {
@@ -4265,7 +4309,7 @@ export const schemas: Readonly<Record<string, object>> = {
       "name",
       "filter"
     ],
-    "description": "The responses of the API about shared filters and redrives. This file must not import anything except other types of the API."
+    "description": "The responses of the API about shared filters. This file must not import anything except other types of the API."
   },
   "SharedFilters": {
     "type": "object",
@@ -4291,107 +4335,6 @@ export const schemas: Readonly<Record<string, object>> = {
     },
     "required": [
       "filters",
-      "problem"
-    ]
-  },
-  "Redrive": {
-    "type": "object",
-    "properties": {
-      "id": {
-        "type": "string"
-      },
-      "time": {
-        "type": "number",
-        "description": "When it began, in ms since 1970."
-      },
-      "user": {
-        "anyOf": [
-          {
-            "type": "string"
-          },
-          {
-            "type": "null"
-          }
-        ],
-        "description": "null if the console has no login."
-      },
-      "state": {
-        "anyOf": [
-          {
-            "const": "started"
-          },
-          {
-            "const": "stopped"
-          },
-          {
-            "const": "done"
-          }
-        ],
-        "description": "`started`: it still runs, or its console has ended. `stopped`: it was cancelled, or has failed."
-      },
-      "sent": {
-        "type": "number",
-        "description": "0 while the state is `started`."
-      },
-      "what": {
-        "type": "string",
-        "description": "The choice of the user, in whole sentences."
-      },
-      "reasons": {
-        "anyOf": [
-          {
-            "type": "array",
-            "items": {
-              "type": "string"
-            }
-          },
-          {
-            "type": "null"
-          }
-        ],
-        "description": "The origin and the reason of the records, each pair as a JSON list. null if they can have any reason. Empty for a single record."
-      },
-      "isStillHere": {
-        "type": "boolean",
-        "description": "True if the dead letter topic can still have some of the records."
-      }
-    },
-    "required": [
-      "id",
-      "time",
-      "user",
-      "state",
-      "sent",
-      "what",
-      "reasons",
-      "isStillHere"
-    ],
-    "description": "Somebody has sent records of a dead letter topic back."
-  },
-  "Redrives": {
-    "type": "object",
-    "properties": {
-      "redrives": {
-        "type": "array",
-        "items": {
-          "$ref": "#/components/schemas/Redrive"
-        },
-        "description": "The newest is the first."
-      },
-      "problem": {
-        "anyOf": [
-          {
-            "type": "string"
-          },
-          {
-            "type": "null"
-          }
-        ],
-        "description": "Why they cannot be read. Then the list is empty."
-      }
-    },
-    "required": [
-      "redrives",
       "problem"
     ]
   }

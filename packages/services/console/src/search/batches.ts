@@ -1,12 +1,13 @@
 /** Reads the records in the bytes of a partition, and keeps those that fit a filter. */
 import { isUtf8 } from 'node:buffer'
+import type { DeadLetter } from '@ottla/client'
 import { batchBaseOffset, batchMagic, lastOffsetOf, nextBatch } from '@ottla/protocol'
 import { columnsOf } from '../filter/columns.ts'
 import type { Candidate } from '../filter/fields.ts'
 import { filterOf } from '../filter/filter.ts'
 import { TooLarge } from '../filter/too-large.ts'
 import type { RecordRow, SchemaText, TransactionState } from '../record-types.ts'
-import { type DeadLetterJob, DeadLetters, type FoundDeadLetters } from './dead-letters.ts'
+import { type DeadLetterJob, DeadLetters } from './dead-letters.ts'
 import { eachRecord, headerProblem, type ReadRecord } from './each-record.ts'
 import { internalText } from './internal-topics.ts'
 import { replacesRecord, type SchemaTexts, schemaHeader } from './schema-texts.ts'
@@ -57,7 +58,7 @@ export interface SearchResult {
   readonly hasTransactions: boolean
   /** Why the filter saw only the bytes of a value that names a schema. */
   readonly undecoded: string | null
-  readonly deadLetters?: FoundDeadLetters
+  readonly deadLetters?: readonly DeadLetter[]
 }
 
 const SHOWN_BYTES = 400
@@ -130,7 +131,7 @@ export function searchBatches(job: SearchJob, texts: SchemaTexts | null): Search
   }
   const times = { oldest: finite(oldest), newest: finite(newest) }
   const result = { records, ranks, searched, usedBytes, first, next, isCut, hasTransactions, undecoded, ...times }
-  return letters === null ? result : { ...result, deadLetters: letters.found() }
+  return letters === null ? result : { ...result, deadLetters: letters.found }
 }
 
 /** The returned function gives null for a record that does not fit the filter. */

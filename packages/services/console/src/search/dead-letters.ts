@@ -1,42 +1,19 @@
-/** Counts the records of a dead letter topic by their reason, and copies those that go back. */
-
-import { ReasonCounts } from '../failures/counts.ts'
-import { failureOf, kindOf, withoutFailure } from '../failures/headers.ts'
-import type { FailureReason } from '../record-types.ts'
+/** Turns the records of a dead letter topic into what a redrive or a summary needs. */
+import type { DeadLetter } from '@ottla/client'
+import { failureOf } from '@ottla/client/dead-letter-headers'
 import { headerProblem, type ReadRecord } from './each-record.ts'
 
 export interface DeadLetterJob {
-  /** Only records with this reason and origin. null for all records. */
-  readonly only: Pick<FailureReason, 'reason' | 'origin'> | null
+  /** Without it, the dead letters have no key, value and headers. */
   readonly isCopying: boolean
 }
 
-/** A record without the headers about its failure. */
-export interface DeadLetter {
-  readonly origin: string | null
-  readonly key: Uint8Array | null
-  readonly value: Uint8Array | null
-  readonly headers: readonly { readonly key: string; readonly value: Uint8Array | null }[]
-}
-
-export interface FoundDeadLetters {
-  readonly reasons: readonly FailureReason[]
-  /** Empty without `isCopying`. Records with too many headers have no copy. */
-  readonly copies: readonly DeadLetter[]
-}
-
-/** About the memory of a copy or of a header, without the bytes. */
-const OBJECT_BYTES = 1000
-/**
- * An origin or a reason needs only the beginning of its header. The text of a huge header would use up the memory of
- * the thread.
- */
-const READ_BYTES = 16 * 1024
+/** About the memory of a dead letter or of a header, without the bytes. */
+const OBJECT_BYTES = 300
 
 export class DeadLetters {
   readonly #job: DeadLetterJob
-  readonly #counts = new ReasonCounts()
-  readonly #copies: DeadLetter[] = []
+  readonly found: DeadLetter[] = []
 
   constructor(job: DeadLetterJob) {
     this.#job = job
@@ -44,31 +21,22 @@ export class DeadLetters {
 
   /** Returns about how much memory the record adds to the result. */
   add(record: ReadRecord): number {
-    const { only, isCopying } = this.#job
+    const { partition, offset, timestamp } = record
     const problem = headerProblem(record)
-    const failure = failureOf(
-      record.headers.map(({ key, value }) => ({ key, value: value?.subarray(0, READ_BYTES) ?? null })),
-    )
-    const { origin } = failure
-    const reason = problem ?? kindOf(failure)
-    if (only !== null && (only.origin !== origin || only.reason !== reason)) return 0
-    const isNew = this.#counts.add({ origin, reason, records: 1, newest: Math.max(0, record.timestamp) })
-    let bytes = isNew ? OBJECT_BYTES + (origin?.length ?? 0) : 0
-    if (!isCopying || problem !== null) return bytes
+    const failure = failureOf(record.headers)
+    const bare = { partition, offset, timestamp, ...failure, key: null, value: null, headers: [] }
+    let bytes = OBJECT_BYTES + Object.values(failure).join().length
     // A message to another thread would contain the whole batch that a part of it belongs to.
-    const copyOf = (part: Buffer | null): Uint8Array | null => {
-      bytes += OBJECT_BYTES + (part?.length ?? 0)
+    const copyOf = (part: Buffer | null, name = ''): Uint8Array | null => {
+      bytes += OBJECT_BYTES + name.length + (part?.length ?? 0)
       return part === null ? null : new Uint8Array(part)
     }
-    const headers = withoutFailure(record.headers).map(({ key, value }) => {
-      bytes += key.length
-      return { key, value: copyOf(value) }
-    })
-    this.#copies.push({ origin, key: copyOf(record.key), value: copyOf(record.value), headers })
+    if (problem !== null) this.found.push({ ...bare, reason: problem, problem })
+    else if (!this.#job.isCopying) this.found.push(bare)
+    else {
+      const headers = record.headers.map(({ key, value }) => ({ key, value: copyOf(value, key) }))
+      this.found.push({ ...bare, key: copyOf(record.key), value: copyOf(record.value), headers })
+    }
     return bytes
-  }
-
-  found(): FoundDeadLetters {
-    return { reasons: this.#counts.list(), copies: this.#copies }
   }
 }

@@ -97,7 +97,7 @@ it('names the missing permission, and hides the filters of a topic that the user
     await ask(url, `${TEAM_TOPIC}/records`),
     await ask(url, `${TEAM_TOPIC}/export`),
     await ask(url, `${TEAM_TOPIC}/records/0/0`),
-    await ask(url, `${TEAM_TOPIC}/redrive`, 'POST', { target: 'orders' }),
+    await ask(url, `${TEAM_TOPIC}/redrive`, 'POST', { toOriginal: 'orders' }),
   ])
     expect(response.status).toBe(403)
 })

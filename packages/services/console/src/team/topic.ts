@@ -1,2 +1,2 @@
-/** The compacted topic for shared filters and redrives. */
+/** The compacted topic for shared filters. */
 export const TEAM_TOPIC = '_ottla-console'

@@ -1,7 +1,6 @@
 /** Decides what a person should look at. */
 import { directoryProblems, type HealthProblem, offlineReplicasText } from '@ottla/client/internal'
 import type { Problem } from '../api-types.ts'
-import { isDeadLetterTopic } from '../failures/headers.ts'
 import { LATE_MS, lateMsOf, statusOf, timeLagOf, unreadOf } from './group-status.ts'
 import type { GroupState, Round, TopicState } from './round.ts'
 import { fullestDisk, type Watcher } from './watcher.ts'
@@ -23,7 +22,7 @@ export const CONDITIONS: Readonly<Record<ClusterProblem['kind'], string>> = {
   disk: `A disk is ${FULL_DISK * 100} % full`,
   behind: `The oldest unread record of a group is ${LATE_MS / 1000} s old. Streams and Connect get more time`,
   stopped: 'A group has lost its last member and has unread records',
-  'failed-records': 'A dead letter topic got records in the last 10 minutes',
+  'failed-records': 'A dead letter topic has records that are neither redriven nor deleted',
 }
 
 /** The worst first. */
@@ -78,14 +77,11 @@ function topicProblem({ info }: TopicState, { cluster }: Round): ClusterProblem 
   return { ...base, kind: 'replicas', isBad: false, text: text + reason }
 }
 
-function failedRecords({ info, starts, ends }: TopicState, { history }: Watcher): ClusterProblem | null {
-  const subject = info.name
-  // Somebody may have sent the records back and deleted them.
-  const isEmpty = Array.from(ends).every(([partition, end]) => end === starts.get(partition))
-  const count = isDeadLetterTopic(subject) && !isEmpty ? history.growth(`written ${subject}`) : 0
+function failedRecords(topic: TopicState, { deadLetters }: Watcher): ClusterProblem | null {
+  const count = deadLetters.waitingIn(topic)
   if (count === 0) return null
-  const text = `has received ${count} ${count === 1 ? 'record' : 'records'} in the last 10 minutes.`
-  return { kind: 'failed-records', isBad: false, subject, text, since: null }
+  const text = `has ${count} ${count === 1 ? 'dead letter that waits' : 'dead letters that wait'} for a redrive.`
+  return { kind: 'failed-records', isBad: false, subject: topic.info.name, text, since: null }
 }
 
 function groupProblem(group: GroupState, { active, history }: Watcher): ClusterProblem | null {

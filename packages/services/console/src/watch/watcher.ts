@@ -1,8 +1,9 @@
 /** Looks at the cluster again and again while the process runs, so that the pages have a history. */
-import type { Clock, Timer } from '@ottla/base'
+import { type Clock, settledWithin, type Timer } from '@ottla/base'
 import type { Kafka } from '@ottla/client'
 import type { ClusterEvent, Outage } from '../api-types.ts'
 import { Pulse } from '../brokers/pulse.ts'
+import { DeadLetterWatch } from './dead-letter-watch.ts'
 import { eventsBetween } from './events.ts'
 import { timeLagOf, unreadOf } from './group-status.ts'
 import { progressSince, writtenSince } from './growth.ts'
@@ -19,6 +20,7 @@ const IDLE_AFTER_MS = 30_000
 /** The watcher works at most this part of the time. So a large cluster is asked less often. */
 const MAX_SHARE = 0.1
 const MAX_INTERVAL_MS = 30_000
+const DEAD_LETTERS_MS = 250
 const MAX_EVENTS = 100
 
 export class Watcher {
@@ -34,6 +36,7 @@ export class Watcher {
   readonly partitionWrites: PartitionWrites = new PartitionWrites()
   readonly rebalances: RebalanceLog = new RebalanceLog()
   readonly quorum: QuorumWatch = new QuorumWatch()
+  readonly deadLetters: DeadLetterWatch = new DeadLetterWatch()
   readonly pulse: Pulse
   outage: Outage | null = null
   /** Records that were written and read since the first round. */
@@ -120,6 +123,8 @@ export class Watcher {
       this.#latest = round
       this.outage = null
       void this.quorum.ask(this.#kafka, round)
+      // The first page must have the dead letters, but a slow topic must not delay it.
+      await settledWithin(this.#clock, DEAD_LETTERS_MS, this.deadLetters.ask(this.#kafka, round))
     } catch (error) {
       const message = error instanceof Error ? error.message : String(error)
       this.outage = { since: this.outage?.since ?? this.#clock.now(), message }

@@ -1,4 +1,4 @@
-import { failureOf, isDeadLetterTopic, withoutFailure } from '../../../src/failures/headers.ts'
+import { failureOf, isDeadLetterTopic, withoutFailure } from '@ottla/client/dead-letter-headers'
 import type { WholeRecord } from '../../../src/record-types.ts'
 import { readable } from './payload.tsx'
 

@@ -7,6 +7,7 @@ import { bytesOf, schemaIdOf, textOf } from '../../bytes.ts'
 import { count, duration } from '../../format.ts'
 import { Choice } from '../../parts/choice.tsx'
 import { Failure } from '../../parts/notice.tsx'
+import { ReadersWarning } from '../../parts/readers.tsx'
 import { call } from '../../state/api.ts'
 import { query } from '../../state/route.ts'
 import { type FailedCopy, failedCopyOf } from './failed-copy.ts'
@@ -216,8 +217,9 @@ function WriteForm({ topic, first, isCopy }: FormProps): VNode {
           <span class="soft">
             {first.failed === null
               ? 'The copy can also go to another topic.'
-              : 'The copy has no headers about the failure. Send it to the topic that the record came from.'}
+              : 'The copy has no headers about the failure. The dead letter counts as redriven afterwards.'}
           </span>
+          {first.failed !== null && chosen.value !== topic && <ReadersWarning topic={chosen.value} />}
         </label>
       )}
       <label class="line">
@@ -307,7 +309,7 @@ function Result({ topic, result }: { readonly topic: string; readonly result: Wr
       {notStored !== undefined && (
         <span class="warn-text">
           {' '}
-          The cluster could not store this redrive. So please tell your colleagues. {notStored}
+          The dead letter still counts as waiting, so a redrive would deliver it again. {notStored}
         </span>
       )}
     </span>

@@ -1,12 +1,23 @@
 /**
  * Applications that put aside a record say in its headers why, and from which topic it came. Each family of programs
- * has its own names.
+ * has its own names. The pages of the console also use this file, so it imports nothing.
  */
+
+/** The headers of Ottla's client. Kafka's own dead letter queues have the same ones, except the last (KIP-1191). */
+export const HEADER = {
+  topic: '__dlq.errors.topic',
+  partition: '__dlq.errors.partition',
+  offset: '__dlq.errors.offset',
+  group: '__dlq.errors.group',
+  count: '__dlq.errors.delivery.count',
+  message: '__dlq.errors.message',
+  redrivenFrom: '__dlq.errors.redriven.from',
+} as const
 
 interface Header {
   readonly key: string
   /** The server passes bytes, and the pages pass a string. */
-  readonly value: { toString(): string } | null
+  readonly value: Uint8Array | string | null
 }
 
 const FAMILIES = [
@@ -34,21 +45,32 @@ const FAMILIES = [
 ] as const
 
 const MAX_REASON = 300
+/** Only the beginning of a huge header is decoded, in bytes. */
+const MAX_REASON_BYTES = 16 * 1024
+const MAX_NAME_BYTES = 1024
+const decoder = new TextDecoder()
 
+/** What the headers of a dead letter say. Any producer can forge them. */
 export interface Failure {
+  /** The group that failed. null if no header says it, as with Connect and Streams. */
+  readonly group: string | null
   /** The topic that the record came from. null if no header says it. */
   readonly origin: string | null
   readonly reason: string | null
 }
 
 export function failureOf(headers: readonly Header[]): Failure {
-  const text = (name: string): string | null => headers.findLast(({ key }) => key === name)?.value?.toString() ?? null
-  for (const { topic, reasons } of FAMILIES) {
-    const reason = reasons.map(text).find((one) => one !== null && one !== '') ?? null
-    const origin = text(topic)
-    if (origin !== null || reason !== null) return { origin, reason }
+  const text = (name: string, bytes: number): string | null => {
+    const value = headers.findLast(({ key }) => key === name)?.value ?? null
+    return value === null || typeof value === 'string' ? value : decoder.decode(value.subarray(0, bytes))
   }
-  return { origin: null, reason: null }
+  const group = text(HEADER.group, MAX_NAME_BYTES)
+  for (const { topic, reasons } of FAMILIES) {
+    const reason = reasons.map((name) => text(name, MAX_REASON_BYTES)).find((one) => one !== null && one !== '') ?? null
+    const origin = text(topic, MAX_NAME_BYTES)
+    if (origin !== null || reason !== null) return { group, origin, reason }
+  }
+  return { group, origin: null, reason: null }
 }
 
 /** The first line of the reason without its numbers and ids. So equal failures of different records are one. */
@@ -63,7 +85,23 @@ export function withoutFailure<T extends Header>(headers: readonly T[]): T[] {
   return headers.filter(({ key }) => !FAMILIES.some(({ prefix }) => key.startsWith(prefix)))
 }
 
+/** Only this group reads it. It is the retry topic without a delay. */
+export function redriveTopicOf(groupId: string): string {
+  return `${groupId}.retry.0`
+}
+
+/** Remembers which records of a dead letter topic are redriven. */
+export function ledgerTopicOf(topic: string): string {
+  return `${topic}.redriven`
+}
+
+/** True for retry topics and ledgers. Their names or records look like those of dead letter topics. */
+export function isRedriveHelper(name: string): boolean {
+  return /\.(?:retry\.\d+|redriven)$/.test(name)
+}
+
 /** `orders.dlq`, `orders-dlt`, `orders.dead`, `dead-letters.orders` */
 export function isDeadLetterTopic(name: string): boolean {
+  if (isRedriveHelper(name)) return false
   return /(?:^|[._-])(?:dlq|dlt|dead[._-]?letters?(?:[._-]queue)?)(?:$|[._-])|[._-]dead$/i.test(name)
 }

@@ -1,0 +1,205 @@
+/** `ottla dlq`: shows dead letters, and redrives them. */
+import type { DeadLetter, Kafka, RedriveOptions, RedriveResult } from '@ottla/client'
+import { CliError } from '@ottla/host/process'
+import { type Command, InvalidArgumentError } from 'commander'
+import { type ClusterOptions, withCluster, withKafka } from '../client/cluster.ts'
+import { type ConfirmOptions, confirmChange } from '../client/confirm.ts'
+import { counted, duration, escaped, note, type OutputOptions, print, printRows, withOutput } from '../client/print.ts'
+import { type RegistryOption, withRegistry } from '../client/registry-options.ts'
+import { SchemaRecords } from '../client/schema-records.ts'
+import { suggestingTopics } from '../client/suggest.ts'
+
+type Options = ClusterOptions & OutputOptions
+
+const SHOWN_CHARACTERS = 80
+
+export function dlq(command: Command): void {
+  command.description('shows dead letters, and redrives them to the group that failed').addHelpText(
+    'after',
+    `
+Examples:
+  ottla dlq ls
+  ottla dlq show payment.dead
+  ottla dlq redrive payment.dead --yes`,
+  )
+  addLs(command)
+  addShow(command)
+  addRedrive(command)
+}
+
+function addLs(command: Command): void {
+  withOutput(
+    withCluster(command.command('ls').alias('list').description('dead letter topics, and how many records wait')),
+  )
+    .addHelpText('after', '\nExample:\n  ottla dlq ls -o json')
+    .action(async (options: Options) => {
+      await withKafka(options, async (kafka) => {
+        const { deadLetters } = kafka.admin()
+        const rows = []
+        for (const topic of await deadLetters.topics()) {
+          const all = await deadLetters.summarize(topic)
+          const sum = (field: 'waiting' | 'redriven'): number => all.reduce((total, one) => total + one[field], 0)
+          const groups = [...new Set(all.flatMap(({ group }) => group ?? []))].sort()
+          const newest = all.length === 0 ? null : Math.max(...all.map((one) => one.newest))
+          rows.push({ topic, waiting: sum('waiting'), redriven: sum('redriven'), groups, newest })
+        }
+        printRows(rows, options.output, {
+          TOPIC: (row) => row.topic,
+          WAITING: (row) => row.waiting,
+          REDRIVEN: (row) => row.redriven,
+          GROUPS: (row) => row.groups,
+          NEWEST: (row) => ageOf(row.newest),
+        })
+      })
+    })
+}
+
+interface ShowOptions extends Options, RegistryOption {
+  readonly group?: string
+  readonly all?: boolean
+  readonly max: number
+}
+
+function addShow(command: Command): void {
+  withRegistry(
+    withOutput(withCluster(command.command('show').description('the records that wait, and why they failed'))),
+  )
+    .argument('<topic>')
+    .option('-g, --group <id>', 'only the records of this group')
+    .option('--all', 'also the records that are redriven')
+    .option('-n, --max <count>', 'at most so many records', positive, 100)
+    .addHelpText('after', '\nExample:\n  ottla dlq show payment.dead -o json')
+    .action(async (topic: string, options: ShowOptions) => {
+      await withKafka(options, (kafka) => suggestingTopics(kafka, () => show(kafka, topic, options)))
+    })
+}
+
+async function show(kafka: Kafka, topic: string, options: ShowOptions): Promise<void> {
+  const schemas = new SchemaRecords(options)
+  const rows = []
+  for await (const letter of kafka.admin().deadLetters.read(topic)) {
+    if (letter.isRedriven && options.all !== true) continue
+    if (options.group !== undefined && letter.group !== options.group) continue
+    if (rows.length === options.max) {
+      note(`There are more than ${counted(options.max, 'record')}. --max shows more.`)
+      break
+    }
+    const { partition, offset, timestamp, group, origin, reason, isRedriven } = letter
+    rows.push({
+      partition,
+      offset,
+      timestamp,
+      group,
+      origin,
+      reason,
+      isRedriven,
+      ...(await contentOf(topic, letter, schemas)),
+    })
+  }
+  const cut = (text: string | null): string | null =>
+    options.output === 'table' && text !== null && text.length > SHOWN_CHARACTERS
+      ? `${text.slice(0, SHOWN_CHARACTERS)}…`
+      : text
+  printRows(rows, options.output, {
+    RECORD: (row) => `${row.partition}:${row.offset}`,
+    AGE: (row) => ageOf(row.timestamp),
+    ...(options.all === true ? { STATE: (row) => (row.isRedriven ? 'redriven' : 'waiting') } : {}),
+    GROUP: (row) => row.group,
+    FROM: (row) => row.origin,
+    REASON: (row) => cut(row.reason),
+    KEY: (row) => cut(row.key),
+    VALUE: (row) => cut(row.value),
+  })
+}
+
+/** Records with a schema are shown as JSON. */
+async function contentOf(
+  topic: string,
+  letter: DeadLetter,
+  schemas: SchemaRecords,
+): Promise<{ readonly key: string | null; readonly value: string | null }> {
+  const bytes = (part: Uint8Array | null): Buffer | null => part && Buffer.from(part)
+  const headers = Object.fromEntries(letter.headers.map(({ key, value }) => [key, bytes(value)]))
+  const record = { ...letter, topic, key: bytes(letter.key), value: bytes(letter.value), headers }
+  const { key, value } = await schemas.readable({ ...record, leaderEpoch: -1, attempt: 1 })
+  return { key: key?.toString() ?? null, value: value?.toString() ?? null }
+}
+
+interface RedriveCommandOptions extends ClusterOptions, ConfirmOptions {
+  readonly group?: string
+  readonly toOriginal?: string
+  readonly perSecond?: number
+}
+
+function addRedrive(command: Command): void {
+  withCluster(command.command('redrive').description('delivers each waiting record once more to the group that failed'))
+    .argument('<topic>')
+    .option('-g, --group <id>', 'only the records of this group')
+    .option(
+      '--to-original <topic>',
+      'write the records of this original topic to it instead: all its groups get them again',
+    )
+    .option('--per-second <records>', 'at most so many records per second', positive)
+    .option('--dry-run', 'only show what would happen')
+    .option('-y, --yes', 'do not ask')
+    .addHelpText(
+      'after',
+      `
+You can run it again at any time: no record is redriven twice. It fails if records remain that it cannot redrive.
+
+Examples:
+  ottla dlq redrive payment.dead --yes
+  ottla dlq redrive connect-dlq --to-original orders`,
+    )
+    .action(async (topic: string, options: RedriveCommandOptions) => {
+      await withKafka(options, (kafka) => suggestingTopics(kafka, () => redrive(kafka, topic, options)))
+    })
+}
+
+async function redrive(kafka: Kafka, topic: string, options: RedriveCommandOptions): Promise<void> {
+  const { deadLetters } = kafka.admin()
+  const { group, toOriginal, perSecond } = options
+  const choice: RedriveOptions = {
+    ...(group === undefined ? {} : { group }),
+    ...(toOriginal === undefined ? {} : { toOriginal }),
+    ...(perSecond === undefined ? {} : { perSecond }),
+  }
+  let result = await deadLetters.redrive(topic, { ...choice, dryRun: true })
+  if (result.redriven > 0) {
+    if (toOriginal !== undefined) {
+      const groups = await deadLetters.groupsOf(toOriginal)
+      const names = groups.length === 0 ? 'this user sees none' : escaped(groups.join(', '))
+      print(`All groups of ${toOriginal} get the records again: ${names}\n`)
+    }
+    const plan = `This redrives ${inWords(result)}`
+    if (options.dryRun === true) print(`${plan}\n`)
+    if (await confirmChange(plan, options)) {
+      result = await deadLetters.redrive(topic, choice)
+      print(`redrove ${inWords(result)}\n`)
+    }
+  } else if (result.skipped.length === 0) print(`redrove 0 records: nothing waits in ${topic}\n`)
+  if (result.skipped.length === 0) return
+  const lines = result.skipped.map(
+    ({ reason, records }) => `${counted(records, 'record')} cannot be redriven. ${escaped(reason)}.`,
+  )
+  const hint =
+    toOriginal === undefined ? [`\`ottla dlq redrive ${topic} --to-original TOPIC\` writes to an original topic.`] : []
+  throw new CliError([...lines, ...hint].join('\n'))
+}
+
+function inWords({ targets }: RedriveResult): string {
+  const parts = targets.map(
+    ({ topic, group, records }) =>
+      `${counted(records, 'record')} to ${group === null ? `the topic ${topic}` : `the group ${group}`}`,
+  )
+  return parts.join(', ') || '0 records'
+}
+
+function ageOf(time: number | null): string | null {
+  return time === null ? null : duration(Math.max(0, Date.now() - time))
+}
+
+function positive(text: string): number {
+  if (/^[1-9]\d*$/.test(text)) return Number(text)
+  throw new InvalidArgumentError('It must be a whole number above 0.')
+}

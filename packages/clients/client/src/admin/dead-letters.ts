@@ -1,0 +1,160 @@
+import { beginsWithDeadLetter } from '../dead-letters/glance.ts'
+import { isDeadLetterTopic, isRedriveHelper, kindOf } from '../dead-letters/headers.ts'
+import { Ledger } from '../dead-letters/ledger.ts'
+import { type DeadLetter, type LetterSource, lettersIn, rangesNow } from '../dead-letters/read.ts'
+import { type RedriveOptions, type RedriveResult, redrive } from '../dead-letters/redrive.ts'
+import { Writer } from '../dead-letters/writer.ts'
+import type { Engine } from '../engine/engine.ts'
+import { KafkaError } from '../errors.ts'
+import type { Groups } from './groups.ts'
+import { type AdminCallOptions, partial } from './partial.ts'
+import { Topics } from './topics.ts'
+
+/** The dead letters of a topic that have the same group, origin and kind of reason. */
+export interface DeadLetterSummary {
+  readonly group: string | null
+  readonly origin: string | null
+  /** The first line of the reason, with `…` for numbers and ids. */
+  readonly reason: string | null
+  readonly waiting: number
+  readonly redriven: number
+  /** The time of the newest record, in ms since 1970. */
+  readonly newest: number
+}
+
+export interface ReadDeadLettersOptions extends AdminCallOptions {
+  /** @internal */
+  readonly source?: LetterSource
+}
+
+const AT_ONCE = 16
+/** Forged headers can have any number of reasons. */
+const MAX_SUMMARIES = 10_000
+
+/**
+ * `admin.deadLetters`: finds, reads and redrives dead letters. A dead letter *waits* until it is redriven. It stays in
+ * its topic after that, and the topic `TOPIC.redriven` remembers it.
+ */
+export class DeadLetters {
+  readonly #engine: Engine
+  readonly #groups: Groups
+
+  /** @internal */
+  constructor(engine: Engine, groups: Groups) {
+    this.#engine = engine
+    this.#groups = groups
+  }
+
+  /**
+   * Returns the names of the dead letter topics: those with a name like `orders.dlq` or `orders.dead`, and those whose
+   * oldest record has headers about a failure.
+   */
+  async topics(options: AdminCallOptions = {}): Promise<string[]> {
+    const all = (await new Topics(this.#engine).list(options)).map(({ name }) => name)
+    const others = all.filter((name) => !isDeadLetterTopic(name) && !isRedriveHelper(name))
+    const found = new Set(all.filter(isDeadLetterTopic))
+    const look = async (name: string): Promise<void> => {
+      try {
+        const range = (await rangesNow(this.#engine, name, options)).find(({ from, to }) => from < to)
+        if (range !== undefined && (await beginsWithDeadLetter(this.#engine, range, range.from, options)))
+          found.add(name)
+      } catch (error) {
+        if (!(error instanceof KafkaError) || !NOT_FOR_THIS_USER.has(error.code)) throw error
+      }
+    }
+    for (let at = 0; at < others.length; at += AT_ONCE) await Promise.all(others.slice(at, at + AT_ONCE).map(look))
+    return all.filter((name) => found.has(name))
+  }
+
+  /**
+   * Yields the committed records that the topic has now, partition by partition. Throws a KafkaError, for example
+   * UNKNOWN_TOPIC_OR_PARTITION or TOPIC_AUTHORIZATION_FAILED.
+   */
+  async *read(
+    topic: string,
+    { source, ...call }: ReadDeadLettersOptions = {},
+  ): AsyncGenerator<DeadLetter & { readonly isRedriven: boolean }> {
+    const ledger = await this.#ledgerOf(topic, call)
+    for (const range of await rangesNow(this.#engine, topic, call)) {
+      for await (const letters of source?.(range) ?? lettersIn(this.#engine, range, call)) {
+        for (const letter of letters) yield { ...letter, isRedriven: ledger.has(letter) }
+      }
+    }
+  }
+
+  /** Counts the records of `read`. The entry with the most waiting records is the first. */
+  async summarize(topic: string, options: ReadDeadLettersOptions = {}): Promise<DeadLetterSummary[]> {
+    const all = new Map<string, { -readonly [K in keyof DeadLetterSummary]: DeadLetterSummary[K] }>()
+    for await (const letter of this.read(topic, options)) {
+      let kind = { group: letter.group, origin: letter.origin, reason: kindOf(letter) }
+      if (all.size >= MAX_SUMMARIES && !all.has(JSON.stringify(kind))) kind = OTHERS
+      const name = JSON.stringify(kind)
+      const one = all.get(name) ?? { ...kind, waiting: 0, redriven: 0, newest: 0 }
+      all.set(name, one)
+      one[letter.isRedriven ? 'redriven' : 'waiting']++
+      one.newest = Math.max(one.newest, letter.timestamp)
+    }
+    return [...all.values()].sort((a, b) => b.waiting - a.waiting)
+  }
+
+  /**
+   * Delivers each waiting record again, only to the group that failed: it goes to the topic `GROUP.retry.0`. Each
+   * record is redriven once, also if calls overlap or one is killed. If it fails again, it is a new dead letter.
+   *
+   * Check `skipped` in the result. Throws a KafkaError, for example TOPIC_AUTHORIZATION_FAILED or
+   * TRANSACTIONAL_ID_AUTHORIZATION_FAILED. After an error, call it again for the rest.
+   */
+  async redrive(topic: string, options: RedriveOptions = {}): Promise<RedriveResult> {
+    const { signal, totalTimeoutMs } = options
+    const call = { ...(signal && { signal }), ...(totalTimeoutMs === undefined ? {} : { totalTimeoutMs }) }
+    const source = options.source ?? ((range) => lettersIn(this.#engine, range, call))
+    return await redrive(this.#engine, topic, await this.#ledgerOf(topic, call), { ...options, source, call })
+  }
+
+  /** Counts one record as redriven without writing it, for example after you have sent a corrected copy. */
+  async markRedriven(
+    topic: string,
+    { partition, offset }: { readonly partition: number; readonly offset: number },
+    options: AdminCallOptions = {},
+  ): Promise<void> {
+    const ledger = await this.#ledgerOf(topic, options)
+    const present = await rangesNow(this.#engine, topic, options)
+    if (!present.some((one) => one.partition === partition && one.from <= offset && offset < one.to)) {
+      throw new KafkaError('OFFSET_OUT_OF_RANGE', `"${topic}" has no record ${partition}:${offset}`, { topic })
+    }
+    await using writer = new Writer(this.#engine, ledger, present, options)
+    await writer.commit([{ partition, offset, span: [offset, offset + 1], to: null }])
+  }
+
+  /**
+   * Returns the groups that would get a record again if it is written to this original topic: those that read it, or
+   * have offsets for it. It cannot name groups that this user may not describe, or consumers without a group.
+   */
+  async groupsOf(original: string, options: AdminCallOptions = {}): Promise<string[]> {
+    const listed = (await this.#groups.list(options)).filter(({ protocolType }) => !NO_READERS.has(protocolType))
+    const found = new Set<string>()
+    const look = async ({ groupId }: { readonly groupId: string }): Promise<void> => {
+      const only = ({ topic }: { readonly topic: string }): boolean => {
+        if (topic === original) found.add(groupId)
+        return false
+      }
+      // The group may have been deleted a moment ago.
+      const { failed } = await partial(this.#groups.lag(groupId, { ...options, only }))
+      for (const error of failed.values()) if (error.code !== 'GROUP_ID_NOT_FOUND') throw error
+    }
+    for (let at = 0; at < listed.length; at += AT_ONCE) await Promise.all(listed.slice(at, at + AT_ONCE).map(look))
+    return [...found].sort()
+  }
+
+  async #ledgerOf(topic: string, options: AdminCallOptions): Promise<Ledger> {
+    const [info] = await new Topics(this.#engine).describe(topic, options)
+    const ledger = new Ledger(this.#engine, info!, options)
+    await ledger.refresh()
+    return ledger
+  }
+}
+
+const OTHERS = { group: null, origin: null, reason: 'other reasons' }
+const NOT_FOR_THIS_USER = new Set(['TOPIC_AUTHORIZATION_FAILED', 'UNKNOWN_TOPIC_OR_PARTITION'])
+/** Registries and workers of Connect find each other in groups with these protocols. */
+const NO_READERS = new Set(['sr', 'connect'])

@@ -1,0 +1,173 @@
+/**
+ * Remembers which dead letters are redriven, in the compacted topic `TOPIC.redriven`. The committed offsets of a group
+ * could not do that: they expire, and they cannot leave out the records of other groups.
+ *
+ * The key of an entry is `TOPIC-ID/PARTITION/FIRST-OFFSET`, and its value is a JSON list of spans. A topic that is
+ * created again has another id, so old entries do not count for it.
+ */
+import { AbortedBatches, batchError, isControlBatch, lastOffsetOf, nextBatch, RecordCursor } from '@ottla/protocol'
+import { type AdminCallOptions, partial } from '../admin/partial.ts'
+import { Topics } from '../admin/topics.ts'
+import type { Engine } from '../engine/engine.ts'
+import type { FetchedBatches } from '../engine/fetch-batches.ts'
+import type { TopicInfo } from '../engine/metadata.ts'
+import { KafkaError } from '../errors.ts'
+import type { ProducerRecord } from '../producer/record.ts'
+import { ledgerTopicOf } from './headers.ts'
+import { committedAt, type Range, rangesNow } from './read.ts'
+
+/** The first offset, and the offset after the last one. */
+export type Span = readonly [from: number, to: number]
+
+/** A console may share its thread with a broker, so a batch must not grow to any size. */
+export const SMALL_BATCH = { bytes: 2 * 1024 * 1024, objects: 100_000 }
+const MAX_SPANS = 2_000_000
+
+export class Ledger {
+  readonly #engine: Engine
+  readonly #info: TopicInfo
+  readonly #options: AdminCallOptions
+  readonly name: string
+  /** By partition. Sorted, and without spans that touch each other. */
+  readonly #spans = new Map<number, Span[]>()
+  /** The partition and the last offset of each entry, by its key. */
+  readonly #entries = new Map<string, { readonly partition: number; readonly to: number }>()
+  #spanCount = 0
+  /** The entries before this offset are read. */
+  position = 0
+
+  constructor(engine: Engine, info: TopicInfo, options: AdminCallOptions) {
+    this.#engine = engine
+    this.#info = info
+    this.#options = options
+    this.name = ledgerTopicOf(info.name)
+  }
+
+  has({ partition, offset }: { readonly partition: number; readonly offset: number }): boolean {
+    const spans = this.#spans.get(partition) ?? []
+    let [low, high] = [0, spans.length]
+    while (low < high) {
+      const middle = (low + high) >>> 1
+      if (spans[middle]![1] <= offset) low = middle + 1
+      else high = middle
+    }
+    return low < spans.length && spans[low]![0] <= offset
+  }
+
+  /** The parts of a range that are not redriven. */
+  waitingIn(range: Range): Range[] {
+    const waiting: Range[] = []
+    let { from } = range
+    for (const [first, end] of [...(this.#spans.get(range.partition) ?? []), [range.to, range.to] as const]) {
+      const to = Math.min(first, range.to)
+      if (from < to) waiting.push({ ...range, from, to })
+      from = Math.max(from, end)
+    }
+    return waiting
+  }
+
+  /** The entry that marks the spans as redriven. Its first dead letter is in no other entry, and so gives the key. */
+  entryOf(
+    { partition, offset }: { readonly partition: number; readonly offset: number },
+    spans: readonly Span[],
+  ): ProducerRecord {
+    const key = `${this.#info.id}/${partition}/${offset}`
+    return { partition: 0, key, value: JSON.stringify(joined(spans)) }
+  }
+
+  /** Tombstones for some entries whose dead letters are deleted. */
+  tombstones(present: readonly Range[]): ProducerRecord[] {
+    const starts = new Map(present.map(({ partition, from }) => [partition, from]))
+    const old = [...this.#entries].filter(([, { partition, to }]) => to <= (starts.get(partition) ?? 0))
+    return old.slice(0, 1000).map(([key]) => ({ partition: 0, key, value: null }))
+  }
+
+  /** Creates the topic if it is missing. It is as safe as the dead letters: it has their replication factor. */
+  async create(): Promise<void> {
+    if (await this.#exists()) return
+    const replicationFactor = this.#info.partitions[0]!.replicas.length
+    const configs = { 'cleanup.policy': 'compact', 'compression.type': 'uncompressed' }
+    const wanted = { name: this.name, partitions: 1, replicationFactor, configs }
+    const { failed } = await partial(new Topics(this.#engine).create(wanted, this.#options))
+    for (const error of failed.values()) if (error.code !== 'TOPIC_ALREADY_EXISTS') throw error
+  }
+
+  /** Reads the entries that were committed since the last call. */
+  async refresh(): Promise<void> {
+    if (!(await this.#exists())) return
+    await this.readTo((await rangesNow(this.#engine, this.name, this.#options))[0]!.to)
+  }
+
+  /** Waits until the transactions before `to` have ended. */
+  async readTo(to: number): Promise<void> {
+    while (this.position < to) {
+      const range = { topic: this.name, partition: 0, from: this.position, to }
+      const fetched = await committedAt(this.#engine, range, this.#options)
+      if (typeof fetched === 'number') this.position = fetched
+      else this.#read(fetched)
+    }
+    for (const [partition, spans] of this.#spans) this.#spans.set(partition, joined(spans))
+  }
+
+  async #exists(): Promise<boolean> {
+    if (this.position > 0) return true
+    const { failed } = await partial(new Topics(this.#engine).describe(this.name, this.#options))
+    for (const error of failed.values()) if (error.code !== 'UNKNOWN_TOPIC_OR_PARTITION') throw error
+    return failed.size === 0
+  }
+
+  #read({ bytes, aborted: list }: FetchedBatches): void {
+    const aborted = new AbortedBatches(list)
+    const cursor = new RecordCursor()
+    for (let at = 0, size = nextBatch(bytes, 0); size > 0; at += size, size = nextBatch(bytes, at)) {
+      if (batchError(bytes, at, at + size) !== null) throw this.#unreadable()
+      if (!aborted.isAborted(bytes, at) && !isControlBatch(bytes, at)) {
+        if (!cursor.open(bytes, at, SMALL_BATCH)) throw this.#unreadable()
+        while (cursor.next()) this.#add(String(cursor.key), cursor.value)
+        if (cursor.error !== null) throw this.#unreadable()
+      }
+      this.position = lastOffsetOf(bytes, at) + 1
+    }
+  }
+
+  #add(key: string, value: Buffer | null): void {
+    const [id, number] = key.split('/')
+    if (id !== this.#info.id) return
+    if (value === null) return void this.#entries.delete(key)
+    const spans = spansOf(value)
+    this.#spanCount += spans?.length ?? 0
+    if (spans === null || this.#spanCount > MAX_SPANS) throw this.#unreadable()
+    const partition = Number(number)
+    const known = this.#spans.get(partition) ?? []
+    for (const span of spans) known.push(span)
+    this.#spans.set(partition, known)
+    this.#entries.set(key, { partition, to: spans.at(-1)![1] })
+  }
+
+  #unreadable(): KafkaError {
+    const message =
+      `the topic "${this.name}" has a record at or after offset ${this.position} that no redrive has written. ` +
+      `So it is unknown which records of "${this.#info.name}" are redriven. If you delete "${this.name}", all of them wait again`
+    return new KafkaError('CORRUPT_MESSAGE', message, { topic: this.name })
+  }
+}
+
+function spansOf(value: Buffer): Span[] | null {
+  const isSpan = (one: unknown): boolean => Array.isArray(one) && one.length === 2 && one.every(Number.isSafeInteger)
+  try {
+    const spans: unknown = JSON.parse(value.toString())
+    return Array.isArray(spans) && spans.length > 0 && spans.every(isSpan) ? (spans as Span[]) : null
+  } catch {
+    return null
+  }
+}
+
+function joined(spans: readonly Span[]): Span[] {
+  const all: [number, number][] = []
+  for (const [from, to] of spans.toSorted((a, b) => a[0] - b[0])) {
+    const last = all.at(-1)
+    if (last !== undefined && from <= last[1]) last[1] = Math.max(last[1], to)
+    else all.push([from, to])
+  }
+  return all
+}

@@ -1,0 +1,154 @@
+import { silentLogger } from '@ottla/base'
+import { type RunningKafka, startKafka } from '@ottla/testing'
+import { afterAll, beforeAll, expect, it, onTestFinished, vi } from 'vitest'
+import { type ConsumerRecord, Kafka, NonRetriableError, type RetryOptions } from '../index.ts'
+import { Transaction } from '../producer/transaction.ts'
+
+const WAIT = { timeout: 50_000, interval: 10 }
+let server: RunningKafka
+let kafka: Kafka
+const connect = (): Kafka => new Kafka({ brokers: server.brokers, logger: silentLogger })
+
+beforeAll(async () => {
+  server = await startKafka()
+  kafka = connect()
+})
+afterAll(async () => {
+  await kafka.close()
+  await server.stop()
+})
+
+/** Runs a group that fails while `fail` returns an error. `seen` has the value and the attempt of each call. */
+function group(groupId: string, topic: string, retry: RetryOptions, fail: (record: ConsumerRecord) => Error | null) {
+  const seen: string[] = []
+  const consumer = kafka.consumer({ groupId, topics: [topic], autoOffsetReset: 'earliest', retry })
+  const done = consumer.run((record) => {
+    seen.push(`${String(record.value)}#${record.attempt}`)
+    const error = fail(record)
+    if (error !== null) throw error
+  })
+  onTestFinished(async () => {
+    await consumer.close()
+    await done
+  })
+  return seen
+}
+
+async function valuesOf(topic: string): Promise<string[]> {
+  const values: string[] = []
+  for await (const { value } of kafka.admin().deadLetters.read(topic)) values.push(String(value))
+  return values
+}
+
+async function forge(topic: string, values: readonly string[], groupId: string | null, origin: string): Promise<void> {
+  const place = { '__dlq.errors.topic': origin, '__dlq.errors.partition': '0', '__dlq.errors.offset': '0' }
+  const headers = groupId === null ? { '__connect.errors.topic': origin } : { ...place, '__dlq.errors.group': groupId }
+  await kafka.producer().sendBatch(
+    topic,
+    values.map((value) => ({ value, headers })),
+  )
+}
+
+it('redrives only to the group that failed, once, and again after a new failure', async () => {
+  await server.createTopics({ name: 'orders', partitions: 1 }, { name: 'failed', partitions: 1 })
+  const { deadLetters } = kafka.admin()
+  const blocked = new NonRetriableError('blocked')
+  const retry = { attempts: 3, delaysMs: [3_600_000], deadLetterTopic: 'failed' }
+  const billing = group('billing', 'orders', retry, ({ value, attempt }) =>
+    String(value) === 'b' && attempt < 3 ? blocked : null,
+  )
+  const shipping = group('shipping', 'orders', { attempts: 2, deadLetterTopic: 'failed' }, ({ value, attempt }) =>
+    String(value) === 'a' && attempt < 3 ? new Error('no address') : null,
+  )
+  await kafka.producer().sendBatch('orders', [{ value: 'a' }, { value: 'b' }])
+  await expect.poll(async () => (await valuesOf('failed')).sort(), WAIT).toEqual(['a', 'b'])
+  expect(await deadLetters.topics()).toContain('failed')
+  expect(await deadLetters.groupsOf('orders')).toEqual(['billing', 'shipping'])
+
+  expect((await deadLetters.redrive('failed', { group: 'shipping' })).targets).toEqual([
+    { topic: 'shipping.retry.0', group: 'shipping', records: 1 },
+  ])
+  expect(await deadLetters.redrive('failed')).toMatchObject({ redriven: 1, skipped: [] })
+  await expect.poll(() => valuesOf('failed'), WAIT).toHaveLength(3)
+  expect(await deadLetters.redrive('failed')).toMatchObject({ redriven: 1 })
+  expect(await deadLetters.redrive('failed')).toMatchObject({ redriven: 0 })
+  await expect.poll(() => billing, WAIT).toEqual(['a#1', 'b#1', 'b#2', 'b#3'])
+  await expect.poll(() => shipping, WAIT).toEqual(['a#1', 'a#2', 'b#1', 'a#3'])
+  expect(await valuesOf('orders')).toEqual(['a', 'b'])
+  const sorted = (await deadLetters.summarize('failed')).sort((a, b) => b.redriven - a.redriven)
+  expect(sorted).toMatchObject([
+    { group: 'billing', origin: 'orders', reason: 'blocked', waiting: 0, redriven: 2 },
+    { group: 'shipping', waiting: 0, redriven: 1 },
+  ])
+})
+
+it('delivers each record once after a killed redrive and two overlapping ones, to a group that starts later', async () => {
+  await server.createTopics(...['jobs', 'jobs.dlq', 'workers.retry.0'].map((name) => ({ name, partitions: 1 })))
+  const values = Array.from({ length: 1200 }, (_, n) => String(n))
+  await forge('jobs.dlq', values, 'workers', 'jobs')
+  const killed = connect()
+  // oxlint-disable-next-line typescript/unbound-method
+  const { commit } = Transaction.prototype
+  const spy = vi.spyOn(Transaction.prototype, 'commit').mockImplementationOnce(commit)
+  spy.mockImplementationOnce(() => {
+    killed.engine.close()
+    throw new Error('killed')
+  })
+  await expect(killed.admin().deadLetters.redrive('jobs.dlq')).rejects.toThrow('killed')
+  spy.mockRestore()
+  await using other = connect()
+  const results = await Promise.all([kafka, other].map((one) => one.admin().deadLetters.redrive('jobs.dlq')))
+  expect(results[0]!.redriven + results[1]!.redriven).toBe(700)
+  await forge('jobs.dlq', ['last'], 'workers', 'jobs')
+  await kafka.admin().deadLetters.redrive('jobs.dlq')
+  const seen: string[] = []
+  await using consumer = kafka.consumer({
+    groupId: 'workers',
+    topics: ['jobs'],
+    retry: { deadLetterTopic: 'jobs.dlq' },
+  })
+  for await (const { value } of consumer) {
+    if (String(value) === 'last') break
+    seen.push(String(value))
+  }
+  expect(seen).toEqual(values)
+})
+
+it('lets no header choose a topic, or reach the handler of another group', async () => {
+  await server.createTopics(...['pay', 'pay.dlq', 'open.dlq'].map((name) => ({ name, partitions: 1 })))
+  const { deadLetters, topics } = kafka.admin()
+  const seen = group('payers', 'pay', { deadLetterTopic: 'pay.dlq' }, () => null)
+  await kafka.producer().send('pay', { value: 'real' })
+  await expect.poll(() => seen, WAIT).toEqual(['real#1'])
+  await forge('open.dlq', ['no such group'], 'nobody', 'pay')
+  await forge('open.dlq', ['connect'], null, 'pay')
+  await forge('open.dlq', ['other origin'], null, '_schemas')
+  await forge('open.dlq', ['other group'], 'payers', 'pay')
+  await forge('pay.dlq', ['other topic'], 'payers', 'secrets')
+  expect((await deadLetters.redrive('open.dlq')).skipped).toEqual([
+    { reason: expect.stringContaining('"nobody.retry.0" is missing') as string, records: 1 },
+    { reason: expect.stringContaining('They name no group') as string, records: 2 },
+  ])
+  await deadLetters.redrive('pay.dlq', { filter: ({ origin }) => origin === 'secrets' })
+  await expect.poll(() => valuesOf('pay.dlq'), WAIT).toEqual(['other topic', 'other group', 'other topic'])
+  expect(seen).toEqual(['real#1'])
+  expect(await deadLetters.redrive('open.dlq', { toOriginal: 'pay' })).toMatchObject({
+    redriven: 2,
+    skipped: [{ records: 1 }],
+  })
+  expect(await valuesOf('pay')).toEqual(['real', 'no such group', 'connect'])
+  expect((await topics.list()).map(({ name }) => name).filter((name) => /nobody|schemas|secrets/.test(name))).toEqual(
+    [],
+  )
+})
+
+it('forgets what was redriven when the dead letter topic is created again', async () => {
+  const { deadLetters, topics } = kafka.admin()
+  await topics.create('again')
+  for (const value of ['old', 'new']) {
+    await topics.create('again.dlq')
+    await forge('again.dlq', [value], null, 'again')
+    expect(await deadLetters.redrive('again.dlq', { toOriginal: 'again' })).toMatchObject({ redriven: 1 })
+    await topics.delete('again.dlq')
+  }
+})

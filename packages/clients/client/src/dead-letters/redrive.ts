@@ -1,0 +1,172 @@
+/** Decides where each dead letter goes, and moves it. Any producer can forge the headers, so they choose no topic. */
+import { sleep } from '@ottla/base'
+import type { AdminCallOptions } from '../admin/partial.ts'
+import type { Engine } from '../engine/engine.ts'
+import { KafkaError } from '../errors.ts'
+import type { ProducerRecord } from '../producer/record.ts'
+import { HEADER, redriveTopicOf, withoutFailure } from './headers.ts'
+import type { Ledger, Span } from './ledger.ts'
+import { type DeadLetter, type LetterSource, type Range, rangesNow } from './read.ts'
+import { type Move, Writer } from './writer.ts'
+
+export interface RedriveOptions extends AdminCallOptions {
+  /** Only the dead letters of this group. */
+  readonly group?: string
+  /** Only the dead letters for which this returns true. The others keep waiting. */
+  readonly filter?: (letter: DeadLetter) => boolean
+  /**
+   * Writes the records to this original topic instead, without the headers about their failure. Then every group of
+   * that topic gets them again: `groupsOf` names these. Records that came from another topic are skipped.
+   */
+  readonly toOriginal?: string
+  /** The maximum number of records per second. Default: no limit. */
+  readonly perSecond?: number
+  /** Returns what a redrive would do, and writes nothing. */
+  readonly dryRun?: boolean
+  /** Called after each transaction, with the result so far. */
+  readonly onProgress?: (result: RedriveResult) => void
+  /** @internal */
+  readonly source?: LetterSource
+}
+
+export interface RedriveResult {
+  /** The number of records that this call has redriven. */
+  readonly redriven: number
+  /** Where they went. `group` is null for an original topic. */
+  readonly targets: readonly { readonly topic: string; readonly group: string | null; readonly records: number }[]
+  /** The records that cannot be redriven in this way. They keep waiting. `reason` says what to do. */
+  readonly skipped: readonly { readonly reason: string; readonly records: number }[]
+}
+
+const MAX_RECORDS = 500
+const MAX_BYTES = 4 * 1024 * 1024
+/** Forged headers can name any number of groups. */
+const MAX_REASONS = 20
+const TO_ORIGINAL = 'They can only be written to their original topic, where every group gets them again'
+
+export async function redrive(
+  engine: Engine,
+  topic: string,
+  ledger: Ledger,
+  options: RedriveOptions & { readonly source: LetterSource; readonly call: AdminCallOptions },
+): Promise<RedriveResult> {
+  const { group, filter, toOriginal, perSecond = Infinity, dryRun = false, call } = options
+  if (!(perSecond > 0)) throw new KafkaError('INVALID_ARGUMENT', '`perSecond` must be more than 0')
+  const present = await rangesNow(engine, topic, call)
+  const topics = new Set((await engine.allTopics(call)).map(({ name }) => name))
+  if (toOriginal !== undefined && (!topics.has(toOriginal) || toOriginal === topic)) {
+    const code = toOriginal === topic ? 'INVALID_ARGUMENT' : 'UNKNOWN_TOPIC_OR_PARTITION'
+    throw new KafkaError(code, `there is no original topic "${toOriginal}"`, { topic: toOriginal })
+  }
+  const tally = new Tally(toOriginal === undefined)
+  const size = Math.max(1, Math.min(MAX_RECORDS, Math.round(perSecond / 5)))
+  await using writer = new Writer(engine, ledger, present, call)
+  for (const range of present) {
+    let [moves, bytes] = [[] as Move[], 0]
+    const flush = async (): Promise<void> => {
+      call.signal?.throwIfAborted()
+      const made = dryRun ? moves : await writer.commit(moves)
+      for (const { to } of made) tally.moved(to!.topic)
+      options.onProgress?.(tally.result)
+      if (perSecond < Infinity && !dryRun) await sleep(engine.world.clock, (made.length / perSecond) * 1000)
+      ;[moves, bytes] = [[], 0]
+    }
+    const [first] = ledger.waitingIn(range)
+    if (first === undefined) continue
+    for await (const [letter, span] of withSpans({ ...range, from: first.from }, options.source)) {
+      if (ledger.has(letter) || (group !== undefined && letter.group !== group) || filter?.(letter) === false) continue
+      const to = targetOf(letter, topic, toOriginal, topics)
+      if (typeof to === 'string') {
+        tally.skipped(to)
+        continue
+      }
+      moves.push({ partition: letter.partition, offset: letter.offset, span, to })
+      for (const part of [letter, ...letter.headers]) bytes += (part.key?.length ?? 0) + (part.value?.length ?? 0)
+      if (moves.length >= size || bytes >= MAX_BYTES) await flush()
+    }
+    if (moves.length > 0) await flush()
+  }
+  return tally.result
+}
+
+/** Yields each record with the offsets up to the next one. So the spans of all records cover the whole range. */
+async function* withSpans(range: Range, source: LetterSource): AsyncGenerator<readonly [DeadLetter, Span]> {
+  let last: DeadLetter | null = null
+  let { from } = range
+  for await (const letters of source(range)) {
+    for (const letter of letters) {
+      if (last !== null) {
+        yield [last, [from, letter.offset]]
+        from = letter.offset
+      }
+      last = letter
+    }
+  }
+  if (last !== null) yield [last, [from, range.to]]
+}
+
+/** Returns the reason if the record has no target. */
+function targetOf(
+  letter: DeadLetter,
+  from: string,
+  toOriginal: string | undefined,
+  topics: ReadonlySet<string>,
+): NonNullable<Move['to']> | string {
+  const { group, origin, headers, problem } = letter
+  if (problem !== undefined) return problem
+  if (toOriginal !== undefined) {
+    if (origin !== null && origin !== toOriginal) return `They came from another topic, ${quoted(origin)}`
+    if (group !== null && letter.key === null && letter.value === null) {
+      return 'They have no key and no value. A share group copies these only with errors.deadletterqueue.copy.record.enable=true'
+    }
+    return { topic: toOriginal, record: recordOf(letter, withoutFailure(headers)) }
+  }
+  if (group === null) return `They name no group, like the dead letters of Connect, Streams and Spring. ${TO_ORIGINAL}`
+  const topic = redriveTopicOf(group)
+  if (!topics.has(topic)) {
+    return (
+      `The topic ${quoted(topic)} is missing, or this user may not describe it. A consumer with \`retry.deadLetterTopic\` ` +
+      `creates and reads it, but share groups and other clients do not. ${TO_ORIGINAL}`
+    )
+  }
+  const own = headers.filter(({ key }) => key !== HEADER.redrivenFrom)
+  return { topic, record: recordOf(letter, [...own, { key: HEADER.redrivenFrom, value: Buffer.from(from) }]) }
+}
+
+function recordOf({ key, value }: DeadLetter, list: DeadLetter['headers']): ProducerRecord {
+  // An object without a prototype allows all names, also `__proto__`.
+  const headers = Object.create(null) as Record<string, (Uint8Array | null)[]>
+  for (const header of list) (headers[header.key] ??= []).push(header.value)
+  return { key, value, headers }
+}
+
+function quoted(name: string): string {
+  return JSON.stringify(name.slice(0, 249))
+}
+
+class Tally {
+  readonly #isToGroups: boolean
+  readonly #targets = new Map<string, number>()
+  readonly #reasons = new Map<string, number>()
+
+  constructor(isToGroups: boolean) {
+    this.#isToGroups = isToGroups
+  }
+
+  moved(topic: string): void {
+    this.#targets.set(topic, (this.#targets.get(topic) ?? 0) + 1)
+  }
+
+  skipped(why: string): void {
+    const reason = this.#reasons.has(why) || this.#reasons.size < MAX_REASONS ? why : 'They have other reasons'
+    this.#reasons.set(reason, (this.#reasons.get(reason) ?? 0) + 1)
+  }
+
+  get result(): RedriveResult {
+    const targets = Array.from(this.#targets, ([topic, records]) => {
+      return { topic, group: this.#isToGroups ? topic.slice(0, -redriveTopicOf('').length) : null, records }
+    })
+    const skipped = Array.from(this.#reasons, ([reason, records]) => ({ reason, records }))
+    return { redriven: targets.reduce((sum, { records }) => sum + records, 0), targets, skipped }
+  }
+}

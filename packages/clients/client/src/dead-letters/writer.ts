@@ -1,0 +1,126 @@
+/**
+ * Writes redriven records and their ledger entry in one transaction. All redrives of a topic have the same
+ * transactional id. So only one of them can commit, and a new one aborts what a killed one has left (KIP-98).
+ */
+import { sleep } from '@ottla/base'
+import { Offsets } from '../admin/offsets.ts'
+import type { AdminCallOptions } from '../admin/partial.ts'
+import type { Engine } from '../engine/engine.ts'
+import { KafkaError } from '../errors.ts'
+import { Producer } from '../producer/producer.ts'
+import type { ProducerRecord } from '../producer/record.ts'
+import type { Transaction } from '../producer/transaction.ts'
+import type { Ledger, Span } from './ledger.ts'
+import type { Range } from './read.ts'
+
+/** One dead letter on its way. */
+export interface Move {
+  readonly partition: number
+  readonly offset: number
+  /** Also has the offsets around it that have no record, such as transaction markers. They must not count as waiting. */
+  readonly span: Span
+  /** null only marks the dead letter as redriven. */
+  readonly to: { readonly topic: string; readonly record: ProducerRecord } | null
+}
+
+/** Consumers with `read_committed` wait this long behind the open transaction of a killed redrive. */
+const TRANSACTION_TIMEOUT_MS = 20_000
+/** Another redrive counts as finished when it has written nothing for this time, or up to twice as long. */
+const QUIET_MS = 1200
+const ATTEMPTS = 8
+const FENCED = new Set(['PRODUCER_FENCED', 'INVALID_PRODUCER_EPOCH', 'INVALID_TXN_STATE', 'TRANSACTION_ABORTABLE'])
+
+export class Writer {
+  readonly #engine: Engine
+  readonly #ledger: Ledger
+  readonly #present: readonly Range[]
+  readonly #options: AdminCallOptions
+  #producer: Producer | null = null
+  /** The offset after the last entry of this writer. */
+  #written = 0
+
+  constructor(engine: Engine, ledger: Ledger, present: readonly Range[], options: AdminCallOptions) {
+    this.#engine = engine
+    this.#ledger = ledger
+    this.#present = present
+    this.#options = options
+  }
+
+  /** The moves are of one partition, in order. Resolves to those that no other redrive has made meanwhile. */
+  async commit(moves: readonly Move[]): Promise<readonly Move[]> {
+    for (let attempt = 1; ; attempt++) {
+      try {
+        return await this.#attempt(moves)
+      } catch (error) {
+        await this.#release()
+        if (!(error instanceof KafkaError) || !FENCED.has(error.code) || attempt === ATTEMPTS) throw error
+        await this.#untilQuiet()
+      }
+    }
+  }
+
+  /** After this, every reader of the ledger sees the commits. Their markers are written after the response. */
+  async [Symbol.asyncDispose](): Promise<void> {
+    if (this.#producer === null) return
+    await this.#release()
+    if (this.#options.signal?.aborted !== true) await this.#ledger.readTo(this.#written)
+  }
+
+  async #attempt(moves: readonly Move[]): Promise<readonly Move[]> {
+    const ledger = this.#ledger
+    const isFirst = this.#producer === null
+    if (isFirst) await ledger.create()
+    this.#producer ??= new Producer(this.#engine, {
+      transactionalId: ledger.name,
+      transactionTimeoutMs: TRANSACTION_TIMEOUT_MS,
+      allowAutoTopicCreation: false,
+    })
+    const { left, end } = await this.#producer.transact(async (transaction) => {
+      // Earlier writers are fenced now, so the ledger is complete. It stays so until this one is fenced.
+      if (isFirst) await this.#catchUp()
+      return await this.#write(transaction, moves, isFirst ? ledger.tombstones(this.#present) : [])
+    })
+    this.#written = Math.max(this.#written, end)
+    return left
+  }
+
+  async #write(
+    transaction: Transaction,
+    moves: readonly Move[],
+    tombstones: readonly ProducerRecord[],
+  ): Promise<{ readonly left: readonly Move[]; readonly end: number }> {
+    const ledger = this.#ledger
+    const left = moves.filter((move) => !ledger.has(move))
+    if (left.length === 0) return { left, end: 0 }
+    const spans = left.map(({ span }) => span)
+    const entries = transaction.sendBatch(ledger.name, [...tombstones, ledger.entryOf(left[0]!, spans)])
+    const records = left.flatMap(({ to }) => (to === null ? [] : transaction.send(to.topic, to.record)))
+    const [written] = await Promise.all([entries, ...records])
+    return { left, end: Number(written.at(-1)!.offset) + 1 }
+  }
+
+  async #catchUp(): Promise<void> {
+    await this.#ledger.readTo(await this.#end())
+  }
+
+  /** Taking over at once would fence the other redrive, and both would keep doing that. */
+  async #untilQuiet(): Promise<void> {
+    const { clock, random } = this.#engine.world
+    for (let before = -1, end = await this.#end(); end !== before; end = await this.#end()) {
+      before = end
+      await sleep(clock, QUIET_MS + random.below(QUIET_MS))
+    }
+  }
+
+  async #end(): Promise<number> {
+    const [end] = await new Offsets(this.#engine).list({ topic: this.#ledger.name, partition: 0 }, 'end', this.#options)
+    return end!.offset
+  }
+
+  async #release(): Promise<void> {
+    const producer = this.#producer
+    this.#producer = null
+    // A fenced producer cannot abort, and its successor has done that.
+    await producer?.close().catch(() => {})
+  }
+}

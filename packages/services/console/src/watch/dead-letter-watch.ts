@@ -1,0 +1,84 @@
+/** Finds the dead letter topics, and counts the records that wait in them. It works beside the rounds. */
+import type { Kafka } from '@ottla/client'
+import { isDeadLetterTopic, isRedriveHelper, ledgerTopicOf } from '@ottla/client/dead-letter-headers'
+import { beginsWithDeadLetter, countWaiting, Ledger, type Range } from '@ottla/client/internal'
+import { CALL, type Round, type TopicState } from './round.ts'
+
+/** So many topics with other names are looked at after one round. Each is looked at once. */
+const LOOKS_IN_ROUND = 20
+const OPTIONS = { ...CALL, lane: 'console-dead-letters' }
+
+export class DeadLetterWatch {
+  /** By topic id: whether its records are dead letters. */
+  readonly #looked = new Map<string, boolean>()
+  /** By topic id. `offsets` are those of the topic and of its ledger when the records were counted. */
+  readonly #counts = new Map<string, { readonly offsets: string; readonly waiting: number }>()
+  #isBusy = false
+
+  isDeadLetter({ info }: TopicState): boolean {
+    return isDeadLetterTopic(info.name) || this.#looked.get(info.id) === true
+  }
+
+  /** 0 if it is unknown. */
+  waitingIn({ info }: TopicState): number {
+    return this.#counts.get(info.id)?.waiting ?? 0
+  }
+
+  /** Does not reject. After a retriable error, the next round tries again. */
+  async ask(kafka: Kafka, round: Round): Promise<void> {
+    if (this.#isBusy) return
+    this.#isBusy = true
+    const topics = [...round.topics.values()]
+    const ids = new Set(topics.map(({ info }) => info.id))
+    for (const known of [this.#looked, this.#counts]) for (const id of known.keys()) if (!ids.has(id)) known.delete(id)
+    const read = new Set([...round.groups.values()].flatMap((group) => group.topics))
+    const isUnknown = ({ info: { id, name, isInternal } }: TopicState): boolean =>
+      !this.#looked.has(id) && !isInternal && !read.has(name) && !isDeadLetterTopic(name) && !isRedriveHelper(name)
+    const unknown = topics.filter((topic) => isUnknown(topic) && rangesOf(topic).length > 0)
+    for (const topic of unknown.slice(0, LOOKS_IN_ROUND)) await this.#look(kafka, topic)
+    for (const topic of topics) if (this.isDeadLetter(topic)) await this.#count(kafka, topic, round)
+    this.#isBusy = false
+  }
+
+  async #look({ engine }: Kafka, topic: TopicState): Promise<void> {
+    const [range] = rangesOf(topic)
+    try {
+      this.#looked.set(topic.info.id, await beginsWithDeadLetter(engine, range!, range!.from, OPTIONS))
+    } catch (error) {
+      if (!isRetriable(error)) this.#looked.set(topic.info.id, false)
+    }
+  }
+
+  async #count({ engine }: Kafka, topic: TopicState, round: Round): Promise<void> {
+    const { id, name } = topic.info
+    const ranges = rangesOf(topic)
+    const offsets = JSON.stringify([ranges, round.topics.get(ledgerTopicOf(name))?.ends.get(0)])
+    if (this.#counts.get(id)?.offsets === offsets) return
+    let waiting = 0
+    try {
+      const ledger = new Ledger(engine, topic.info, OPTIONS)
+      if (ranges.length > 0) await ledger.refresh()
+      for (const range of ranges) waiting += await countWaiting(engine, ledger, range, OPTIONS)
+    } catch (error) {
+      if (isRetriable(error)) return
+      // This user may not read the topic or its ledger.
+      waiting = 0
+    }
+    this.#counts.set(id, { offsets, waiting })
+  }
+}
+
+/** The partitions that have records. */
+function rangesOf({ info, starts, ends }: TopicState): Range[] {
+  const all = Array.from(ends, ([partition, to]) => ({
+    topic: info.name,
+    partition,
+    from: starts.get(partition) ?? to,
+    to,
+  }))
+  return all.filter(({ from, to }) => from < to)
+}
+
+function isRetriable(error: unknown): boolean {
+  return (error as { readonly retriable?: boolean }).retriable === true
+}
