@@ -58,6 +58,7 @@ export default {
       section('Build', {
         '/docs/client/producer': 'Producer',
         '/docs/client/consumer': 'Consumer',
+        '/docs/dead-letters': 'Dead letters',
         '/docs/client/admin': 'Admin',
         '/docs/client/kafkajs': 'Migrate from KafkaJS',
         '/docs/share-groups': 'Share groups',

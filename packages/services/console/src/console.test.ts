@@ -131,7 +131,7 @@ it('runs the demo, and leaves nothing behind', async () => {
   const other = await serveConsole(server.bootstrapServers)
   expect(await get(`${other}/api/overview`)).toMatchObject({ isDemoRunning: true })
   expect(await send('DELETE', `${other}/api/demo`, {})).toMatchObject({ status: 409 })
-  expect(await get(`${base}/api/overview`)).toMatchObject({ isDemoRunning: true, topics: 4 })
+  expect(await get(`${base}/api/overview`)).toMatchObject({ isDemoRunning: true, topics: 5 })
 
   // The demo skips records that are not payments.
   await using kafka = new Kafka({ brokers: server.brokers, logger: 'error' })

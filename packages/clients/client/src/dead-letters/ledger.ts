@@ -5,7 +5,15 @@
  * The key of an entry is `TOPIC-ID/PARTITION/FIRST-OFFSET`, and its value is a JSON list of spans. A topic that is
  * created again has another id, so old entries do not count for it.
  */
-import { AbortedBatches, batchError, isControlBatch, lastOffsetOf, nextBatch, RecordCursor } from '@ottla/protocol'
+import {
+  AbortedBatches,
+  type BatchLimits,
+  batchError,
+  isControlBatch,
+  lastOffsetOf,
+  nextBatch,
+  RecordCursor,
+} from '@ottla/protocol'
 import { type AdminCallOptions, partial } from '../admin/partial.ts'
 import { Topics } from '../admin/topics.ts'
 import type { Engine } from '../engine/engine.ts'
@@ -20,7 +28,7 @@ import { committedAt, type Range, rangesNow } from './read.ts'
 export type Span = readonly [from: number, to: number]
 
 /** A console may share its thread with a broker, so a batch must not grow to any size. */
-export const SMALL_BATCH = { bytes: 2 * 1024 * 1024, objects: 100_000 }
+export const SMALL_BATCH: BatchLimits = { bytes: 2 * 1024 * 1024, objects: 100_000 }
 const MAX_SPANS = 2_000_000
 
 export class Ledger {

@@ -17,7 +17,7 @@ import type { Range } from './read.ts'
 export interface Move {
   readonly partition: number
   readonly offset: number
-  /** Also has the offsets around it that have no record, such as transaction markers. They must not count as waiting. */
+  /** Also has the offsets around it that have no record, such as transaction markers. These must not wait. */
   readonly span: Span
   /** null only marks the dead letter as redriven. */
   readonly to: { readonly topic: string; readonly record: ProducerRecord } | null

@@ -53,5 +53,10 @@ it('shows a record with too many headers in its place', async () => {
   ])
   expect(await get('records/0/1')).toEqual({ error: { code: 'TOO_MANY_HEADERS', message: problem } })
   expect(await get('records/0/2')).toMatchObject({ offset: '2' })
-  expect(await get('failures')).toMatchObject({ reasons: [{ records: 2 }, { reason: problem, records: 1 }] })
+  expect(await get('failures')).toMatchObject({
+    reasons: [
+      { waiting: 2 },
+      { reason: expect.stringContaining('headers. The console reads at most') as string, waiting: 1 },
+    ],
+  })
 })
