@@ -33,7 +33,7 @@ export class SchemaRegistry {
   readonly #election: Election
 
   private constructor(kafka: Kafka, registry: Registry, peers: Peers) {
-    this.app = registryApp(registry, peers)
+    this.app = registryApp(registry, peers, async () => (await kafka.admin().cluster.describe()).clusterId)
     this.#kafka = kafka
     this.#election = peers.election
   }

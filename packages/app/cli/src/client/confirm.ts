@@ -18,6 +18,9 @@ export async function confirm(what: string, yes: boolean | undefined): Promise<v
   }
 }
 
+/** For commands that delete without a question. So a script can say `--yes` to every command that deletes. */
+export const YES_IS_ACCEPTED = ['-y, --yes', 'has no effect, because this command does not ask'] as const
+
 export interface ConfirmOptions {
   readonly dryRun?: boolean
   readonly yes?: boolean

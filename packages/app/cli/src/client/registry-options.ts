@@ -1,4 +1,5 @@
 /** The option that names a schema registry, and its client. */
+import { defaultRegistry } from '@ottla/host/addresses'
 import { RegistryClient } from '@ottla/schema'
 import type { Command } from 'commander'
 
@@ -14,5 +15,5 @@ export function withRegistry(command: Command): Command {
 }
 
 export function registryOf({ registry }: RegistryOption): RegistryClient {
-  return new RegistryClient(registry ?? process.env['OTTLA_REGISTRY'] ?? 'http://127.0.0.1:8081')
+  return new RegistryClient(registry ?? defaultRegistry())
 }

@@ -22,7 +22,11 @@ export class SchemaRecords {
   async readable(record: ConsumerRecord): Promise<ConsumerRecord> {
     const key = await this.#text(record, 'key')
     const value = await this.#text(record, 'value')
-    return key === record.key && value === record.value ? record : { ...record, key, value }
+    if (key === record.key && value === record.value) return record
+    // The header would say that the JSON is still encoded.
+    const decoded = [key !== record.key && '__key_schema_id', value !== record.value && '__value_schema_id']
+    const headers = Object.entries(record.headers).filter(([name]) => !decoded.includes(name))
+    return { ...record, key, value, headers: Object.fromEntries(headers) }
   }
 
   async #text(record: ConsumerRecord, part: 'key' | 'value'): Promise<Buffer | null> {

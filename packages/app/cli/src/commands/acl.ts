@@ -1,9 +1,11 @@
 /** `ottla acl`: what users may do. */
+
 import { parseIpNetwork } from '@ottla/base'
 import type { Acl } from '@ottla/client'
 import { CliError } from '@ottla/host/process'
 import { type Command, Option } from 'commander'
 import { type ClusterOptions, withCluster, withKafka } from '../client/cluster.ts'
+import { YES_IS_ACCEPTED } from '../client/confirm.ts'
 import { type OutputOptions, print, printRows, withOutput } from '../client/print.ts'
 
 type Operation = Acl['operation']
@@ -72,6 +74,7 @@ Examples:
       for (const one of added) print(`added: ${inWords(one)}\n`)
     })
   forAcl(command.command('delete').description('deletes ACLs'))
+    .option(...YES_IS_ACCEPTED)
     .argument('<operation...>', 'for example read')
     .action(async (operations: string[], options: AclOptions) => {
       const unwanted = aclsOf(operations, options)

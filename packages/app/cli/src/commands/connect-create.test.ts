@@ -48,7 +48,7 @@ it('the address of a database is enough to bring its rows into a topic', async (
   expect(said).toContain('table orders → topic shop-orders   new rows, found by id.')
   expect(said).toContain(`ottla connect delete shop-orders -u ${service.url} `)
   expect(await output('consume', 'shop-orders', '-c', '1', '-f', '%k %v\\n')).toBe('7 {"id":7,"item":"tea"}\n')
-  expect(await output('connect', 'delete', 'shop-orders')).toBe('deleted shop-orders\n')
+  expect(await output('connect', 'delete', 'shop-orders', '--yes')).toBe('deleted shop-orders\n')
 })
 
 it('a copy of a table also deletes rows, if the keys of the records are its primary key', async () => {

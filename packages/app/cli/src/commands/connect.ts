@@ -1,6 +1,7 @@
 /** `ottla connect`: starts a worker, and manages the connectors of a running one. */
 import type { Command } from 'commander'
 import { collect, withCluster } from '../client/cluster.ts'
+import { YES_IS_ACCEPTED } from '../client/confirm.ts'
 import { ask, type ConnectorStatus, type WorkerOptions, withWorker } from '../client/connect-worker.ts'
 import { type OutputOptions, print, printRows, withOutput } from '../client/print.ts'
 import { addCreate } from './connect-create.ts'
@@ -92,7 +93,9 @@ function addStatus(parent: Command): void {
 }
 
 function addAction(parent: Command, [name, done, description, method, path]: (typeof ACTIONS)[number]): void {
-  withWorker(parent.command(name).description(description))
+  const command = withWorker(parent.command(name).description(description))
+  if (method === 'DELETE') command.alias('rm').option(...YES_IS_ACCEPTED)
+  command
     .argument('<name>')
     .addHelpText('after', `\nExample:\n  ottla connect ${name} orders`)
     .action(async (connector: string, options: WorkerOptions) => {

@@ -6,6 +6,7 @@ import { type ClusterOptions, collect, withCluster, withKafka } from '../client/
 import { counted, note } from '../client/print.ts'
 import { recordFromJson } from '../client/record-json.ts'
 import { suggestingTopics } from '../client/suggest.ts'
+import type { TopicSchemas } from '../client/topic-schemas.ts'
 import { keyValues } from '../input/key-values.ts'
 import { linesOf } from '../input/lines.ts'
 
@@ -18,6 +19,8 @@ interface ProduceOptions extends ClusterOptions {
   readonly tombstone?: boolean
   readonly compression: CompressionName
   readonly quiet?: boolean
+  readonly raw?: boolean
+  readonly registry?: string
 }
 
 export function produce(command: Command): void {
@@ -32,10 +35,14 @@ export function produce(command: Command): void {
     .addOption(
       new Option('-z, --compression <type>', 'compression of the batches').choices(compressions).default('none'),
     )
+    .option('-r, --registry <url>', 'the schema registry (default: $OTTLA_REGISTRY, then http://127.0.0.1:8081)')
+    .option('--raw', 'send the bytes of the lines, also if the topic has a schema')
     .option('-q, --quiet', 'do not say how many records were sent')
     .addHelpText(
       'after',
       `
+If the registry has the subject TOPIC-value or TOPIC-key, write JSON. It is encoded with the newest schema.
+
 Examples:
   echo hello | ottla produce orders
   echo a:hello | ottla produce orders -K :
@@ -45,12 +52,20 @@ Examples:
       const makeRecord = recordMaker(options)
       if (process.stdin.isTTY && options.quiet !== true) note('Each line becomes a record. Ctrl-D ends.')
       const work = async (kafka: Kafka): Promise<void> => {
-        const sent = await suggestingTopics(kafka, async () => await send(kafka, topic, makeRecord, options))
-        if (options.quiet !== true) note(`sent ${counted(sent, 'record')} to ${topic}`)
+        const schemas =
+          options.raw === true
+            ? RAW
+            : await (await import('../client/topic-schemas.ts')).schemasOf(kafka, topic, options)
+        const encode = (line: string): ProducerRecord => schemas.encode(makeRecord(line))
+        const sent = await suggestingTopics(kafka, async () => await send(kafka, topic, encode, options))
+        const how = schemas.subjects.length === 0 ? '' : `, with the schema of ${schemas.subjects.join(' and ')}`
+        if (options.quiet !== true) note(`sent ${counted(sent, 'record')} to ${topic}${how}`)
       }
       await withKafka(options, work, { missingTopicTimeoutMs: CREATION_MS })
     })
 }
+
+const RAW: TopicSchemas = { subjects: [], encode: (record) => record }
 
 /** While Apache Kafka creates a missing topic, it answers that the topic does not exist. */
 const CREATION_MS = 3000
@@ -69,7 +84,16 @@ async function send(
   let window: Promise<unknown>[] = []
   let sent = 0
   for await (const line of linesOf(process.stdin)) {
-    window.push(producer.send(topic, makeRecord(line)).catch((error: unknown) => failures.push(error)))
+    let record: ProducerRecord
+    try {
+      record = makeRecord(line)
+    } catch (error) {
+      await Promise.all(window)
+      if (sent > 0 && failures.length === 0)
+        note(`sent ${counted(sent, 'record')} to ${topic}, and stopped at the next line`)
+      throw error
+    }
+    window.push(producer.send(topic, record).catch((error: unknown) => failures.push(error)))
     sent++
     if (failures.length > 0) break
     if (window.length < WINDOW) continue

@@ -1,6 +1,7 @@
 /** `ottla profile`: names for clusters, so that commands need no `-b` and `-X`. */
 import type { Command } from 'commander'
 import { type ClusterOptions, propertiesOf, withCluster } from '../client/cluster.ts'
+import { YES_IS_ACCEPTED } from '../client/confirm.ts'
 import { type OutputOptions, print, printRows, withOutput } from '../client/print.ts'
 import { profileNamed, readProfiles, writeProfiles } from '../client/profiles.ts'
 import { kafkaOptionsOf } from '../client/properties.ts'
@@ -32,6 +33,7 @@ Examples:
     .command('delete')
     .alias('rm')
     .description('forgets a profile')
+    .option(...YES_IS_ACCEPTED)
     .argument('<name>')
     .addHelpText('after', '\nExample:\n  ottla profile delete test')
     .action(remove)

@@ -3,6 +3,7 @@ import type { Kafka, QuotaEntity } from '@ottla/client'
 import { CliError } from '@ottla/host/process'
 import { type Command, Option } from 'commander'
 import { type ClusterOptions, withCluster, withKafka } from '../client/cluster.ts'
+import { YES_IS_ACCEPTED } from '../client/confirm.ts'
 import { type OutputOptions, print, printRows, withOutput } from '../client/print.ts'
 import { similar } from '../client/suggest.ts'
 import { keyValues } from '../input/key-values.ts'
@@ -55,6 +56,7 @@ Examples:
       await change(options, Object.fromEntries(values))
     })
   forEntity(command.command('unset').description('removes limits'))
+    .option(...YES_IS_ACCEPTED)
     .argument('<limit...>', 'for example produce')
     .action(async (limits: string[], options: ClusterOptions & EntityOptions) => {
       await change(options, Object.fromEntries(limits.map((name) => [keyOf(name), null])))

@@ -1,12 +1,13 @@
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { Kafka, topic } from '@ottla/client'
+import { Kafka, type Serde, topic } from '@ottla/client'
 import { startRegistry } from '@ottla/host'
-import { avro } from '@ottla/schema/serdes'
+import { avro, json, protobuf } from '@ottla/schema/serdes'
 import { startKafka } from '@ottla/testing'
 import { beforeAll, describe, expect, it, vi } from 'vitest'
-import { output, run } from '../commands.test-support.ts'
+import { z } from 'zod'
+import { output, run, runWith } from '../commands.test-support.ts'
 
 let folder: string
 let registry: string
@@ -81,5 +82,56 @@ describe('ottla schema', () => {
     expect(await output('sql', '-e', 'select cents / 100 as euros from bills')).toBe('{"euros":12}\n')
     const raw = await output('consume', 'bills', '-e', '-f', '%v{hex}\n')
     expect(raw).toMatch(/^00[0-9a-f]{8}e012\n$/)
+  })
+})
+
+describe('ottla produce', () => {
+  const fields = [id, { name: 'host', type: 'string' }]
+  const proto = 'syntax = "proto3"; message Other { int32 n = 1; } message Order { string id = 1; string host = 2; }'
+  const order = { id: 'a', host: 'a.b' }
+
+  it.each<[string, Serde<unknown>]>([
+    ['in-avro', avro(JSON.stringify({ type: 'record', name: 'Order', fields }))],
+    ['in-headers', avro(JSON.stringify({ type: 'record', name: 'Order', fields }), { schemaIdLocation: 'header' })],
+    ['in-protobuf', protobuf(proto, { message: 'Order' })],
+    ['in-zod', json(z.object({ id: z.string(), host: z.hostname() }))],
+  ])('writes what `ottla consume` prints: %s', async (name, value) => {
+    await using kafka = new Kafka({ brokers, registry })
+    await kafka.admin().topics.create({ name, partitions: 1 })
+    const typed = topic(name, { key: avro('"string"'), value })
+    await kafka.producer().send(typed, { key: '12', value: order })
+    const first = (...args: string[]): Promise<string> => output('consume', name, '-c', '1', ...args)
+    const { err } = await runWith(await first(), 'produce', name, '-k', '12')
+    expect(err).toBe(`sent 1 record to ${name}, with the schema of ${name}-key and ${name}-value\n`)
+    await runWith(await first('-J'), 'produce', name, '-J')
+    await runWith(await first('-J', '--registry', registry), 'produce', name, '-J')
+    for (const line of ['hello', '{"id":1,"host":"a"}']) {
+      expect(await runWith(line, 'produce', name)).toMatchObject({
+        code: 2,
+        err: expect.stringContaining('--raw') as string,
+      })
+    }
+    const records: unknown[] = []
+    for await (const record of kafka.consumer({ topics: [typed], autoOffsetReset: 'earliest' }))
+      if (records.push([record.key, record.value]) === 4) break
+    expect(records).toEqual(Array.from({ length: 4 }, () => ['12', order]))
+    await runWith('hello', 'produce', name, '--raw')
+    expect(await output('consume', name, '-o', '4', '-e')).toBe('hello\n')
+  })
+
+  it('does not write strings into a topic with a schema whose registry is unknown', async () => {
+    await using kafka = new Kafka({ brokers, registry })
+    await kafka.producer().send(topic('guarded', { value: avro('"int"') }), { value: 1 })
+    expect((await runWith('1', 'produce', 'guarded', '-r', 'http://127.0.0.1:1')).err).toContain('does not respond')
+    vi.stubEnv('OTTLA_REGISTRY', undefined)
+    const { err } = await runWith('1', 'produce', 'guarded')
+    vi.stubEnv('OTTLA_REGISTRY', registry)
+    expect(err).toContain('Name its registry with --registry URL')
+  })
+
+  it('can ask a registry for its cluster', async () => {
+    await using kafka = new Kafka({ brokers })
+    const clusters = { 'kafka-cluster': (await kafka.admin().cluster.describe()).clusterId }
+    expect(await (await fetch(`${registry}/v1/metadata/id`)).json()).toMatchObject({ scope: { clusters } })
   })
 })

@@ -33,6 +33,19 @@ it('prints the results of groups, and then their changes', async () => {
   expect((await run('sql', `${query} limit 1`)).err).toContain('Add -e for the rows of now')
 })
 
+it('sorts the existing rows', async () => {
+  const query = 'select total from web-orders order by total desc'
+  expect(await output('sql', '-e', `${query} limit 1`)).toBe('{"total":200}\n')
+  expect(await output('sql', '-e', query)).toBe('{"total":200}\n{"total":150}\n{"total":12}\n')
+  expect((await run('sql', query)).err).toContain('ottla sql -e')
+})
+
+it('shows the topics, and names an unknown aggregate', async () => {
+  expect(await output('sql', 'SHOW TABLES;')).toContain('{"name":"web-orders","partitions":')
+  const { err } = await run('sql', 'select array_agg(total) from web-orders group by region')
+  expect(err).toContain('there is no function array_agg')
+})
+
 it('joins topics', async () => {
   await runWith('EU:{"name":"Europe"}\n', 'produce', 'regions', '-K', ':')
   const query = 'select name, total from web-orders o join regions r on o.region = r._key'

@@ -21,6 +21,7 @@ const PATIENCE_MS = 60_000
 
 const EXAMPLES = `
 Examples:
+  ottla sql "show tables"
   ottla sql "select * from orders where total > 100"
   ottla sql "select region, count(*), sum(total) from orders group by region"
   ottla sql "select sum(total) from orders window tumbling (1 minute)"
@@ -66,7 +67,17 @@ async function execute(
 ): Promise<void> {
   const registry = registryOf(options)
   if (statement.type === 'select') {
-    await show(await Query.open(kafka, text, statement.select, registry), options, signal)
+    await show(
+      await Query.open(kafka, text, statement.select, registry, { exit: options.exit === true }),
+      options,
+      signal,
+    )
+  } else if (statement.type === 'show') {
+    const topics = (await kafka.admin().topics.list()).filter(({ name }) => !name.startsWith('_'))
+    if (topics.length === 0) note('there are no topics')
+    await rowWriter(isForPeople(options))(
+      topics.map(({ name, partitions }) => ({ name, partitions: partitions.length })),
+    )
   } else if (statement.type === 'drop') {
     await runDrop(kafka, statement.name)
     note(`deleted ${statement.name}`)
@@ -80,9 +91,13 @@ async function execute(
   }
 }
 
+function isForPeople({ output }: SqlOptions): boolean {
+  return (output ?? (process.stdout.isTTY ? 'table' : 'jsonl')) === 'table'
+}
+
 async function show(query: Query, options: SqlOptions, signal: AbortSignal): Promise<void> {
   const exit = options.exit === true
-  const isTable = (options.output ?? (process.stdout.isTTY ? 'table' : 'jsonl')) === 'table'
+  const isTable = isForPeople(options)
   if (query.table !== null && isTable && process.stdout.isTTY && !exit) {
     const view = new LiveTable(query)
     try {

@@ -36,8 +36,13 @@ export function parse(query: string): Statement {
 
 function statementOf(cursor: Cursor): Statement {
   if (cursor.sees('select')) return { type: 'select', select: select(cursor) }
+  if (cursor.accept('show')) {
+    // Every topic can be read as a stream and as a table.
+    if (['tables', 'streams', 'topics'].some((word) => cursor.accept(word))) return { type: 'show' }
+    return cursor.fail('"tables", "streams" or "topics"', 'show tables')
+  }
   const isCreate = cursor.accept('create')
-  if (!isCreate && !cursor.accept('drop')) return cursor.fail('"select", "create" or "drop"', EXAMPLE)
+  if (!isCreate && !cursor.accept('drop')) return cursor.fail('"select", "create", "drop" or "show"', EXAMPLE)
   const example = isCreate ? CREATE : 'drop table sales'
   const kind = (['stream', 'table'] as const).find((one) => cursor.accept(one))
   if (kind === undefined) return cursor.fail('"table" or "stream"', example)

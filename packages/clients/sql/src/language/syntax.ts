@@ -114,4 +114,4 @@ export interface Drop {
   readonly name: string
 }
 
-export type Statement = Create | Drop | { readonly type: 'select'; readonly select: Select }
+export type Statement = Create | Drop | { readonly type: 'show' } | { readonly type: 'select'; readonly select: Select }

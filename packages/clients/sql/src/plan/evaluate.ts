@@ -34,6 +34,8 @@ export function evaluator<Input>(expression: Expression, meaning: Meaning<Input>
     const ms: Expression = { ...span, type: 'value', value: name === '+' ? span.ms : -span.ms }
     return evaluator({ ...expression, name: 'add time', args: [expression.args[0]!, ms] }, meaning)
   }
+  // An unknown aggregate would first fail for its arguments.
+  checkName(expression)
   const args = expression.args.map((arg) => evaluator(arg, meaning))
   if (name === 'and' || name === 'or') return logic(name === 'or', args as [Evaluate<Input>, Evaluate<Input>])
   if (name === 'case') return choice(args)
@@ -57,18 +59,17 @@ function choice<Input>(parts: readonly Evaluate<Input>[]): Evaluate<Input> {
   }
 }
 
+function checkName({ name, at }: CallExpression): void {
+  if (['and', 'or', 'case', ...aggregateNames].includes(name) || functionNamed(name) !== undefined) return
+  throw new SqlError(`there is no function ${name}. There are ${[...functionNames, ...aggregateNames].join(', ')}`, at)
+}
+
 function called<Input>(expression: CallExpression, args: readonly Evaluate<Input>[]): Evaluate<Input> {
   const found = functionNamed(expression.name)
-  if (found === undefined && aggregateNames.includes(expression.name)) {
+  if (found === undefined) {
     const advice = 'To choose groups, use "having"'
     throw new SqlError(
       `${expression.name} cannot be in "where" or inside of another aggregate. ${advice}`,
-      expression.at,
-    )
-  }
-  if (found === undefined) {
-    throw new SqlError(
-      `there is no function ${expression.name}. There are ${[...functionNames, ...aggregateNames].join(', ')}`,
       expression.at,
     )
   }

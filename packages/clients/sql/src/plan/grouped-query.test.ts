@@ -94,7 +94,7 @@ it.each([
   ['select sum(region) from orders', /the text 'EU' cannot be added up/],
   [
     'select total from orders order by total',
-    '"order by" needs "group by". Without groups, there are new rows all the time (character 35)',
+    'there are new rows all the time, so "order by" needs "group by". Or sort the existing rows with `ottla sql -e` (character 35)',
   ],
   ['select count(*) from orders emit final', '"emit final" needs a window, for example: window tumbling (1 minute)'],
   ['select count(*) from orders window tumbling (1 moon)', /^there is moon where a unit of time should be/],

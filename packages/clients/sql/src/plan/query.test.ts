@@ -108,7 +108,7 @@ it.each([
   ],
   [
     'selct * from orders',
-    'there is selct where "select", "create" or "drop" should be. Write for example: select region, total from orders where total > 100 (character 1)',
+    'there is selct where "select", "create", "drop" or "show" should be. Write for example: select region, total from orders where total > 100 (character 1)',
   ],
   [
     'select * orders',

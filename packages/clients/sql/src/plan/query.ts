@@ -39,10 +39,12 @@ export interface PlanOptions {
   /** Reads a topic. */
   readonly read: (builder: StreamsBuilder, source: Source) => KStream<string, Row>
   readonly now: () => number
+  /** True if the caller sorts rows without groups. */
+  readonly sortsRows?: boolean
 }
 
 /** Makes a topology that computes the query. Throws SqlError. */
-export function planned(select: Select, { sources, read, now }: PlanOptions): Planned {
+export function planned(select: Select, { sources, read, now, sortsRows }: PlanOptions): Planned {
   const scope = new Scope(sources)
   const meaning: Meaning<Rows> = { column: (column) => scope.column(column), now }
   const builder = new StreamsBuilder({ value: typedJson })
@@ -64,9 +66,9 @@ export function planned(select: Select, { sources, read, now }: PlanOptions): Pl
   rows = rows.filter((_key, row) => where(row) === true, { name: 'where' })
   if (isGrouped(select)) return { builder, results: grouped(select, rows, meaning) }
   const [order] = select.orderBy
-  if (order !== undefined) {
+  if (order !== undefined && sortsRows !== true) {
     throw new SqlError(
-      '"order by" needs "group by". Without groups, there are new rows all the time',
+      'there are new rows all the time, so "order by" needs "group by". Or sort the existing rows with `ottla sql -e`',
       order.expression.at,
     )
   }

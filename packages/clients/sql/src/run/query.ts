@@ -48,7 +48,7 @@ interface Parts {
 /** A query whose names are checked. */
 export class Query {
   readonly select: Select
-  /** The current results of the groups. null if the query has no groups. */
+  /** The current results of the groups, or the rows to sort. null if the query has neither. */
   readonly table: ResultTable | null
   readonly #kafka: Kafka
   readonly #reader: RecordReader
@@ -57,12 +57,21 @@ export class Query {
   #results: (readonly [key: string, result: Result | null])[] = []
   readonly #progress: { -readonly [F in keyof Progress]: Progress[F] }
 
-  /** `text` is the whole statement. Throws SqlError if the query is wrong. */
-  static async open(kafka: Kafka, text: string, select: Select, registry: RegistryClient): Promise<Query> {
+  /**
+   * `text` is the whole statement. `exit` must be that of `run`: only a query that ends can sort rows without groups.
+   * Throws SqlError if the query is wrong.
+   */
+  static async open(
+    kafka: Kafka,
+    text: string,
+    select: Select,
+    registry: RegistryClient,
+    { exit }: Pick<RunOptions, 'exit'> = { exit: false },
+  ): Promise<Query> {
     const reader = new RecordReader(registry, text)
     const inputs = await inputsOf(kafka, select, reader)
     const now = (): number => kafka.engine.world.clock.now()
-    const plan = withPlace(text, () => planned(select, { sources: inputs, read: localRows, now }))
+    const plan = withPlace(text, () => planned(select, { sources: inputs, read: localRows, now, sortsRows: exit }))
     return new Query({ kafka, reader, select, inputs }, plan)
   }
 
@@ -70,7 +79,7 @@ export class Query {
     this.#kafka = kafka
     this.#reader = reader
     this.select = select
-    this.table = isTable(select) ? new ResultTable(select) : null
+    this.table = isTable(select) || select.orderBy.length > 0 ? new ResultTable(select) : null
     this.#inputs = inputs
     results.forEach((key, result) => void this.#results.push([key, result]), { name: 'result' })
     this.#topology = new LocalTopology(builder.build())
@@ -154,6 +163,7 @@ export class Query {
 
   /** Only the last change of each group counts. */
   #changes(table: ResultTable, results: readonly (readonly [string, Result | null])[]): JsonObject[] {
+    if (!isTable(this.select)) return table.append(results.map(([, result]) => result!))
     const rows = Array.from(new Map(results), ([key, result]) => table.change(key, result))
     table.forgetOld()
     return rows.filter((row) => row !== null)

@@ -9,6 +9,7 @@ const MOST_WINDOWS = 100_000
 export class ResultTable {
   readonly #select: Select
   readonly #results = new Map<string, Result>()
+  #appended = 0
 
   constructor(select: Select) {
     this.#select = select
@@ -27,6 +28,17 @@ export class ResultTable {
     }
     this.#results.set(key, result)
     return result.row
+  }
+
+  /** Adds rows that belong to no group, and returns them. With a limit, it keeps only those that can be the first. */
+  append(results: readonly Result[]): JsonObject[] {
+    for (const result of results) this.#results.set(String(this.#appended++), result)
+    const { orderBy, limit } = this.#select
+    if (limit !== null && this.#results.size > 2 * limit) {
+      const sorted = [...this.#results].sort(([, one], [, other]) => compare(orderBy, one, other))
+      for (const [key] of sorted.slice(limit)) this.#results.delete(key)
+    }
+    return results.map(({ row }) => row)
   }
 
   forgetOld(): void {

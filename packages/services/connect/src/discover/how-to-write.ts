@@ -28,7 +28,8 @@ export function howToWrite(keys: readonly string[], format?: TopicFormat): { say
     ...(hasSchemas(format?.value) || keyFields === 'primary key' ? format!.value : PLAIN_JSON),
   }
   const names = keys.join(' and ')
-  if (keys.length === 0) return { says: 'a new row for each record', settings }
+  if (keys.length === 0)
+    return { says: 'a new row for each record. Deleted rows stay, because the table has no primary key', settings }
   const kept = `Deleted rows stay, because the keys of the records are not known to be ${names}`
   const tombstones = deletes ? `A record without a value deletes the row whose ${names} is in its key` : kept
   return { says: `a record replaces the row with the same ${names}. ${tombstones}`, settings }

@@ -138,8 +138,17 @@ function ofSource(topic: string, connectors: readonly Props[]): TopicFormat | nu
 }
 
 async function ofSubject(topic: string, registryUrl: string): Promise<TopicFormat | null> {
-  const known = await new RegistryClient(registryUrl).byVersion(`${topic}-value`, 'latest').catch(() => null)
-  if (known === null) return null
-  const value = withRegistry('value', known.schemaType, registryUrl)
-  return { key: { 'key.converter': TEXT }, value, hasChanges: false, keyFields: [], isKeyOneValue: true }
+  const converter = async (part: Part): Promise<Props | null> => {
+    const known = await new RegistryClient(registryUrl).byVersion(`${topic}-${part}`, 'latest').catch(() => null)
+    return known && withRegistry(part, known.schemaType, registryUrl)
+  }
+  const value = await converter('value')
+  if (value === null) return null
+  return {
+    key: (await converter('key')) ?? { 'key.converter': TEXT },
+    value,
+    hasChanges: false,
+    keyFields: [],
+    isKeyOneValue: true,
+  }
 }

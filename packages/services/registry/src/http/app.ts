@@ -36,9 +36,15 @@ export type RegistryApp = App<Bindings>
 
 const EVERYTHING: Rights = { mayRead: true, mayChange: true }
 
-export function registryApp(registry: Registry, peers: Peers): RegistryApp {
+export function registryApp(registry: Registry, peers: Peers, clusterId: () => Promise<string | null>): RegistryApp {
   const app = createApi<Bindings>({ onError })
-  for (const route of routes) {
+  // Says to which cluster the ids of this registry belong.
+  const about: Route = {
+    method: 'GET',
+    path: '/v1/metadata/id',
+    run: async () => ({ scope: { path: [], clusters: { 'kafka-cluster': await clusterId() } } }),
+  }
+  for (const route of [...routes, about]) {
     // Paths may begin with a context: `/contexts/.shop/subjects`.
     const paths = [route.path, `/contexts/:context${route.path === '/' ? '' : route.path}`]
     app.on(route.method, paths, async (c) => {

@@ -1,0 +1,169 @@
+/** How `ottla produce` encodes keys and values: with the newest schemas of the topic's subjects. */
+import { type ConsumerRecord, type Encoded, type Kafka, KafkaError, type ProducerRecord } from '@ottla/client'
+import { readRanges } from '@ottla/client/internal'
+import { defaultRegistry } from '@ottla/host/addresses'
+import { CliError } from '@ottla/host/process'
+import {
+  encodedText,
+  framed,
+  headerName,
+  type KnownSchema,
+  namedSchema,
+  RegistryClient,
+  SchemaError,
+} from '@ottla/schema'
+import type { RegistryOption } from './registry-options.ts'
+
+type Part = 'key' | 'value'
+type Encode = (text: string) => Buffer
+
+const PARTS = ['key', 'value'] as const
+/** Nobody has named the default registry, so nobody wants to wait for it. */
+const DEFAULT_TIMEOUT_MS = 2000
+const READ_MS = 5000
+const RAW = 'To send the bytes as they are, add --raw'
+
+export interface TopicSchemas {
+  /** For example `orders-value`. */
+  readonly subjects: readonly string[]
+  /** Throws CliError if a key or value does not fit. */
+  encode(record: ProducerRecord): ProducerRecord
+}
+
+/** With `json`, the input may have the bytes of records, with their schema ids. They stay as they are. */
+export async function schemasOf(
+  kafka: Kafka,
+  topic: string,
+  options: RegistryOption & { readonly json?: boolean },
+): Promise<TopicSchemas> {
+  const registry = await registryFor(kafka, options)
+  const encoders = new Map<Part, Encode>()
+  if (registry === null) {
+    const last = await lastRecord(kafka, topic)
+    if (last !== null && hasSchemaId(last)) encoders.set('value', () => withoutRegistry(topic))
+  } else {
+    for (const part of PARTS) {
+      const encode = await encoderOf(kafka, registry, topic, part)
+      if (encode !== null) encoders.set(part, encode)
+    }
+  }
+  const encoded = (record: ProducerRecord, part: Part): Encoded | null => {
+    const [given, encode] = [record[part] ?? null, encoders.get(part)]
+    if (given === null || encode === undefined) return given
+    const bytes = Buffer.from(given)
+    const hasId = record.headers?.[headerName(part)] !== undefined || namedSchema(bytes, null) !== null
+    if (options.json === true && hasId) return given
+    return encode(typeof given === 'string' ? given : JSON.stringify({ base64: bytes.toString('base64') }))
+  }
+  return {
+    subjects: registry === null ? [] : Array.from(encoders.keys(), (part) => `${topic}-${part}`),
+    encode: (record) =>
+      encoders.size === 0 ? record : { ...record, key: encoded(record, 'key'), value: encoded(record, 'value') },
+  }
+}
+
+/** The ids of another cluster's registry would make the records unreadable. So the default must prove that it fits. */
+async function registryFor(kafka: Kafka, options: RegistryOption): Promise<RegistryClient | null> {
+  const named = options.registry ?? process.env['OTTLA_REGISTRY']
+  if (named !== undefined) return new RegistryClient(named)
+  const about = await new RegistryClient(defaultRegistry(), DEFAULT_TIMEOUT_MS)
+    .call<{ readonly scope?: { readonly clusters?: Readonly<Record<string, string>> } } | null>(
+      'GET',
+      '/v1/metadata/id',
+    )
+    .catch(() => null)
+  const id = about?.scope?.clusters?.['kafka-cluster']
+  if (id === undefined || id !== (await kafka.admin().cluster.describe()).clusterId) return null
+  return new RegistryClient(defaultRegistry())
+}
+
+async function encoderOf(kafka: Kafka, registry: RegistryClient, topic: string, part: Part): Promise<Encode | null> {
+  const subject = `${topic}-${part}`
+  let id: number
+  try {
+    id = await registry.latestId(subject)
+  } catch (error) {
+    if (!(error instanceof SchemaError)) throw error
+    if (error.status === 404) return null
+    throw new CliError(`${error.message}, so the schema of ${topic} is unknown. ${RAW}`, { cause: error })
+  }
+  const known = await registry.byId(id)
+  const message = known.schemaType === 'PROTOBUF' ? await lastMessage(kafka, registry, topic, part) : undefined
+  return (text) => {
+    try {
+      return encodedAsPrinted(text, id, known, message)
+    } catch (error) {
+      const hint = text === '' && part === 'value' ? 'For tombstones, add -Z' : RAW
+      const reason = error instanceof SyntaxError ? 'it is not JSON' : (error as Error).message
+      throw new CliError(`the ${part} does not fit the schema of ${subject}: ${reason}. ${hint}`, { exitCode: 2 })
+    }
+  }
+}
+
+/** `ottla consume` prints JSON, but a single string has no quotes. */
+function encodedAsPrinted(text: string, id: number, known: KnownSchema, message: string | undefined): Buffer {
+  const asString = JSON.stringify(text)
+  let failure: unknown
+  for (const json of isQuoted(text) ? [asString, text] : [text, asString]) {
+    try {
+      return encodedText(json, id, known, message)
+    } catch (error) {
+      failure ??= error
+    }
+  }
+  throw failure
+}
+
+function isQuoted(text: string): boolean {
+  return text.trimStart().startsWith('"')
+}
+
+/** A Protobuf file may have several messages. Only the records say which one a topic has. */
+async function lastMessage(
+  kafka: Kafka,
+  registry: RegistryClient,
+  topic: string,
+  part: Part,
+): Promise<string | undefined> {
+  const last = await lastRecord(kafka, topic)
+  const named = last?.[part] ? namedSchema(last[part], last.headers[headerName(part)]) : null
+  const known = named && (await registry.schema(named.frame.schema).catch(() => null))
+  return known === null ? undefined : framed(named!, known).message?.name
+}
+
+/** Integers of 8 bytes also begin with zeros. */
+function hasSchemaId({ value, headers }: ConsumerRecord): boolean {
+  const named = value && namedSchema(value, headers[headerName('value')])
+  if (named === null) return false
+  const { schema } = named.frame
+  return named.isInHeader || ('id' in schema && schema.id > 0 && schema.id < 2 ** 24)
+}
+
+function withoutRegistry(topic: string): never {
+  throw new CliError(`the records of ${topic} seem to have a schema. Name its registry with --registry URL. ${RAW}`, {
+    exitCode: 2,
+  })
+}
+
+/** One of the last records with a value. null if there is none, or if the user may only write. */
+async function lastRecord(kafka: Kafka, topic: string): Promise<ConsumerRecord | null> {
+  let found: ConsumerRecord | null = null
+  try {
+    const { offsets } = kafka.admin()
+    const [starts, ends] = await Promise.all([offsets.list(topic, 'start'), offsets.list(topic, 'end')])
+    const at = ends.findIndex(({ offset }, index) => offset > starts[index]!.offset)
+    if (at === -1) return null
+    const { partition, offset: to } = ends[at]!
+    // The last offsets may be markers of transactions, or tombstones.
+    const range = { topic, partition, from: Math.max(starts[at]!.offset, to - 5), to }
+    const keep = async (records: readonly ConsumerRecord[]): Promise<null> => {
+      const last = records.findLast(({ value }) => value !== null)
+      if (last !== undefined) found = last
+      return null
+    }
+    await readRanges(kafka, [range], keep, { isolationLevel: 'read_uncommitted', signal: AbortSignal.timeout(READ_MS) })
+  } catch (error) {
+    if (!(error instanceof KafkaError)) throw error
+  }
+  return found
+}
