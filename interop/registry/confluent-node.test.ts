@@ -3,9 +3,11 @@
 import { deepStrictEqual, rejects } from 'node:assert'
 import { createRequire } from 'node:module'
 import { join } from 'node:path'
-import type { Serde } from '@ottla/client'
+import { Kafka, type Serde, string, topic } from '@ottla/client'
 import { avro, json, protobuf } from '@ottla/schema/serdes'
+import { KafkaStreams, StreamsBuilder } from '@ottla/streams'
 import { afterAll, test } from 'vitest'
+import { z } from 'zod'
 import { cacheDir } from '../harness/cache.ts'
 import { until } from '../harness/process.ts'
 import { freshDev } from '../harness/targets/ottla.ts'
@@ -58,6 +60,32 @@ async function refusal(): Promise<void> {
   await rejects(client.register('strict-value', { schema }), { status: 409, message: /the field "total"/ })
 }
 
+/** Streams restores a record that Confluent's serializer has written, and writes records that Confluent reads. */
+async function changelog(name: string, kind: Kind, value: Serde<Order>, schema: object | null): Promise<void> {
+  await using kafka = new Kafka({ brokers: [target.bootstrap], registry })
+  const [input, log] = [topic(name, { key: string(), value }), `${name}-ids-changelog`]
+  await kafka.admin().topics.create([name, log].map((one) => ({ name: one, partitions: 1 })))
+  if (schema !== null) {
+    await client.register(`${log}-value`, { schemaType: kind.toUpperCase(), schema: JSON.stringify(schema) })
+    const serializer = new confluent[`${kind}Serializer`](client, 'VALUE', { useLatestVersion: true })
+    await kafka.producer().send(log, { key: 'a', value: await serializer.serialize(log, { id: 'x' }) })
+  } else await kafka.producer().send(input, { key: 'a', value: { id: 'x' } })
+  await kafka.producer().send(input, { key: 'a', value: { id: 'y' } })
+  const builder = new StreamsBuilder()
+  builder
+    .stream(input)
+    .groupByKey()
+    .reduce((one, other) => ({ id: one.id + other.id }), { store: 'ids' })
+  await using streams = new KafkaStreams(builder.build(), { kafka, applicationId: name })
+  const read = async (): Promise<string | undefined> => {
+    const deserializer = new confluent[`${kind}Deserializer`](client, 'VALUE', { validate: true })
+    for await (const record of kafka.consumer({ topics: [log], autoOffsetReset: 'earliest' }))
+      if (record.offset === 1) return (await deserializer.deserialize(log, record.value!)).id
+    return undefined
+  }
+  deepStrictEqual(await Promise.race([read(), streams.run()]), 'xy')
+}
+
 afterAll(async () => {
   await target.kill()
 })
@@ -67,3 +95,10 @@ test('JSON Schema in both directions', () => bothWays('Json', json<Order>(JSON_S
 // Confluent's serializer for Protobuf needs generated code.
 test('Confluent reads Protobuf', () => confluentReads('Protobuf', protobuf<Order>(PROTO, { registry })))
 test('Confluent gets the reason for a refusal', refusal)
+
+const OLD_AVRO = { ...AVRO, fields: [...AVRO.fields, { name: 'old', type: 'int', default: 0 }] }
+test('a changelog with Avro', () => changelog('log-avro', 'Avro', avro(AVRO), OLD_AVRO))
+test('a changelog with JSON Schema', () => changelog('log-json', 'Json', json<Order>(JSON_SCHEMA), JSON_SCHEMA))
+test('a changelog with zod', () =>
+  changelog('log-zod', 'Json', json(z.object({ id: z.string(), n: z.number().optional() })), null))
+test('a changelog with Protobuf', () => changelog('log-proto', 'Protobuf', protobuf<Order>(PROTO), null))

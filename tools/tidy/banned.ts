@@ -38,6 +38,7 @@ const inProduction: readonly Ban[] = [
 const compilesPatterns: Readonly<Record<string, string>> = {
   'packages/core/base/src/pattern.ts': 'it wraps RE2',
   'packages/core/net/src/sasl/jaas.ts': 'joins constants',
+  'packages/clients/schema/src/json/lookahead.ts': 'each expression is one character or class, and has no repetition',
   'packages/clients/streams/src/topology/topology.ts': 'anchors a RegExp from the code of the application',
   'packages/services/connect/src/connectors/s3/client.ts': 'joins constants',
   'packages/services/connect/src/discover/how-to-read.ts': 'joins constants',

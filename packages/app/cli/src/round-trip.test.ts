@@ -112,7 +112,7 @@ describe.each(FORMATS)('random values in $name', ({ name, converter, serde: make
   let records: Buffer[]
   beforeAll(async () => {
     serde = makeSerde()
-    records = await Promise.all(values.map((value) => serde.serialize(value, place)))
+    records = await Promise.all(values.map(async (value) => await serde.serialize(value, place)))
   })
   const read = (all: readonly (Buffer | null)[]) => Promise.all(all.map((one) => serde.deserialize(one!, place)))
   /** As the console writes what a person has typed. */

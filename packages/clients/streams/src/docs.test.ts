@@ -14,6 +14,7 @@ it('the code of docs/streams.md works', async () => {
   const program = [...blocks, 'export { kafka, running, streams }', '']
     .join('\n')
     .replaceAll("'ottla/client'", file('../../client/src/index.ts'))
+    .replaceAll("'ottla/schema'", file('../../schema/src/serdes.ts'))
     .replaceAll("'ottla/streams'", file('index.ts'))
     .replaceAll("'ottla/streams/testing'", file('testing.ts'))
     .replace('localhost:9092', server.bootstrapServers)

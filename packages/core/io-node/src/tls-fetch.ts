@@ -23,7 +23,7 @@ export function tlsFetch(options: ConnectionOptions): Fetch {
 
 /** The certificate authorities that Node trusts, and these. */
 export function withDefaultAuthorities(ca: NonNullable<ConnectionOptions['ca']>): (string | Buffer)[] {
-  const known =
-    'getCACertificates' in tls ? tls.getCACertificates() : (tls as typeof import('node:tls')).rootCertificates
+  // Older versions of Node do not have the function.
+  const known = (tls as Partial<typeof tls>).getCACertificates?.() ?? tls.rootCertificates
   return [...known, ...[ca].flat()]
 }

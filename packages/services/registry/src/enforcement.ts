@@ -11,9 +11,15 @@ export const TICKETS = 'ottla.ticket.'
 
 type Rules = Pick<SchemaRules, 'apply' | 'checkOf' | 'hasRule'>
 
+/** Joins of Streams write several schemas into one internal topic. The further subjects have these suffixes. */
+const OF_A_JOIN = /^(.*subscription.*-(?:topic|changelog))-(?:pk|fk|vh)$|^(.*-store-changelog)-right$/i
+
 /** The topic of the subject `TOPIC-key` or `TOPIC-value`, otherwise null. */
 export function topicOf(subject: string): string | null {
-  return /^([\w.-]{1,249})-(?:key|value)$/.exec(subject)?.[1] ?? null
+  const name = /^([\w.-]{1,249})-(?:key|value)$/.exec(subject)?.[1]
+  if (name === undefined) return null
+  const [, foreignKeyJoin, outerJoin] = OF_A_JOIN.exec(name) ?? []
+  return foreignKeyJoin ?? outerJoin ?? name
 }
 
 /** The option `recordRules` of a node. With it, brokers check the records of a topic whose schema asks for that. */

@@ -1,4 +1,7 @@
+import { once } from 'node:events'
 import { mkdtempSync, rmSync } from 'node:fs'
+import { createServer } from 'node:http'
+import type { AddressInfo } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { silentLogger } from '@ottla/base'
@@ -22,6 +25,7 @@ import { TopologyTestDriver } from '@ottla/streams/testing'
 import { startKafka } from '@ottla/testing'
 import { beforeAll, expect, it, onTestFinished, vi } from 'vitest'
 import { z } from 'zod'
+import { topicOf } from './enforcement.ts'
 import { type Served, serveRegistry } from './served.test-support.ts'
 
 let brokers: readonly string[]
@@ -98,7 +102,7 @@ function shop(format: Format) {
   show('table', sales.leftJoin(versions, both, { gracePeriodMs: 10 }))
   show(
     'global',
-    sales.leftJoin(builder.globalTable(topics.cities), (_, one) => ({ code: one.shop }), both),
+    sales.leftJoin(builder.globalTable(topics.cities, { store: 'cities' }), (_, one) => ({ code: one.shop }), both),
   )
   show('streams', sales.outerJoin(notes, both, new JoinWindows({ beforeMs: 50, graceMs: 0 })))
   show('tables', sums.join(versions, both).toStream())
@@ -227,6 +231,16 @@ it('restores all stores whose records have the ids of other subjects', async () 
   )
   expect(await second.streams.queryWindows('windows', { id: 'a' })).toMatchObject([{ value: { total: 1 } }])
   expect(results.get('streams')).toContain('undefined alone')
+  expect(await second.streams.query('cities', { code: 'n' })).toEqual({ text: 'Oslo' })
+  const server = createServer(second.streams.queryHandler()).listen(0, '127.0.0.1')
+  onTestFinished(() => void server.close())
+  await once(server, 'listening')
+  const response = await fetch(`http://127.0.0.1:${(server.address() as AddressInfo).port}/stores/sums/keys/{"id":"a"}`)
+  expect(await response.json()).toMatchObject({ key: { id: 'a' }, value: { total: 13 } })
+  // With ACLs, a subject has the permissions of its topic.
+  const topics = (await kafka.admin().topics.list()).map(({ name }) => name)
+  const subjects = (await (await fetch(`${registry.url}/subjects`)).json()) as string[]
+  expect(subjects.filter((one) => one.startsWith('shop-') && !topics.includes(topicOf(one)!))).toEqual([])
   expect(second.warnings).not.toContain('the application continues at its last commit')
 }, 90_000)
 

@@ -5,10 +5,11 @@ import { request } from 'node:https'
 import { join } from 'node:path'
 import { text } from 'node:stream/consumers'
 import { silentLogger } from '@ottla/base'
-import { Kafka, type KafkaOptions } from '@ottla/client'
+import { Kafka, type KafkaOptions, topic as typedTopic } from '@ottla/client'
 import type { LazyService } from '@ottla/host'
 import { startRegistry } from '@ottla/host'
 import { ServiceLogin } from '@ottla/host/login'
+import { avro } from '@ottla/schema/serdes'
 import { expect, it, onTestFinished, vi } from 'vitest'
 import { Ottla, removeScratch, scratchDir } from '../child.test-support.ts'
 import { ask } from '../client/connect-worker.ts'
@@ -81,6 +82,15 @@ it('the users of the cluster log in to its registries, and ACLs say what they ma
   for (const at of [0, 1]) expect(await send(at, ADMIN, '"long"')).toMatchObject([200, { id: 1 }])
   expect(await send(1, ALICE)).toEqual([200, ['orders-value']])
   expect(await send(1, ALICE, '"int"')).toMatchObject([403, { error_code: 40301 }])
+
+  const registry = { url: registries[0]!.url, authentication: { username: 'admin', password: 'admin-secret' } }
+  const write = async (tls: object): Promise<unknown> => {
+    await using client = new Kafka({ ...options, registry: { ...registry, tls } })
+    return await client.producer().send(typedTopic('orders', { value: avro('"long"') }), { value: 1 })
+  }
+  await expect(write({})).rejects.toThrow(/does not respond \(\w*(CERT|SIGNATURE)/)
+  await kafka.admin().topics.create({ name: 'orders', partitions: 1 })
+  await write({ ca })
 })
 
 it('S54: a service that logs in with a certificate needs a file of users', async () => {

@@ -4,6 +4,7 @@ import { ask } from '@ottla/http/light'
 import { decodeSubscriptionInfo } from '../cluster/member-info.ts'
 import type { OtherThread } from '../cluster/threads.ts'
 import { StreamsError } from '../errors.ts'
+import { GLOBAL_STORES } from '../memory-registry.ts'
 import { changelogTopic, sourceTopics } from '../runtime/topic-names.ts'
 import { encodeLater, type KeyValueSerdes } from '../serdes.ts'
 import type { Entry, StateStore } from '../state/store.ts'
@@ -61,8 +62,13 @@ export class Queries {
   }
 
   #contextOf(store: string, part: SerdeContext['part']): SerdeContext {
-    const { applicationId, registry } = this.#options
+    const { applicationId } = this.#options
+    const registry = this.#isGlobal(store) ? GLOBAL_STORES : this.#options.registry
     return { topic: changelogTopic(applicationId, store), part, registry, isInternal: true }
+  }
+
+  #isGlobal(store: string): boolean {
+    return [...this.#options.topology().globalStores.values()].includes(store)
   }
 
   hasWindows(store: string): boolean {
@@ -78,7 +84,7 @@ export class Queries {
   /** Resolves to undefined if no thread of this process has the partition. */
   async answerInProcess(question: Question): Promise<SentResponse | undefined> {
     const own = this.answerInThread(question)
-    if (own !== undefined) return own
+    if (own !== undefined || this.#isGlobal(question.store)) return own
     const responses = await Promise.all(this.#options.threads().map((thread) => thread.ask(question)))
     return responses.find((response) => response !== undefined)
   }
@@ -104,9 +110,9 @@ export class Queries {
   }
 
   async #countOf(store: string): Promise<number> {
-    const { kafka, applicationId, topology } = this.#options
+    const { kafka, applicationId } = this.#options
     // Each process has the whole of a global store.
-    if ([...topology().globalStores.values()].includes(store)) return 1
+    if (this.#isGlobal(store)) return 1
     const [changelog] = await kafka.engine.topics([changelogTopic(applicationId, store)])
     return changelog!.partitions.length
   }
@@ -131,6 +137,8 @@ export class Queries {
   async #ask(question: Question): Promise<SentResponse | undefined> {
     const { store, partition } = question
     const { applicationId, topology } = this.#options
+    // This thread is still reading its topic.
+    if (this.#isGlobal(store)) return undefined
     this.#members ??= await this.#describeMembers()
     const part = topology()
       .subTopologies()

@@ -1,3 +1,4 @@
+import { GLOBAL_STORES } from '../memory-registry.ts'
 import type { InputRecord } from '../record.ts'
 import type { StateStore } from '../state/store.ts'
 import type { Codecs } from '../state/store-codec.ts'
@@ -21,7 +22,15 @@ export class GlobalStore {
     )!
     // Each process reads these records, so the dead letter topic would get them several times.
     const send = (): void => {}
-    this.#task = new Task({ ...options, nodes, partition: 0, globalStores: new Map(), partitionCount: () => 1, send })
+    this.#task = new Task({
+      ...options,
+      storeRegistry: GLOBAL_STORES,
+      nodes,
+      partition: 0,
+      globalStores: new Map(),
+      partitionCount: () => 1,
+      send,
+    })
     this.name = options.topology.globalStores.get(topic)!
     this.store = this.#task.stores.get(this.name)!
   }

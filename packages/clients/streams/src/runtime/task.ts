@@ -25,6 +25,8 @@ export interface TaskOptions {
   /** The stores of global tables. All tasks share them. */
   readonly globalStores: ReadonlyMap<string, StateStore>
   readonly registry?: RegistryConnection | undefined
+  /** For the serdes of stores. Default: `registry`. */
+  readonly storeRegistry?: RegistryConnection
   readonly logger: Logger
   /** The wall clock, in ms since 1970. */
   readonly now: () => number
@@ -90,7 +92,7 @@ export class Task {
   constructor(options: TaskOptions) {
     this.#options = options
     this.partition = options.partition
-    this.codecs = new Codecs(options.registry)
+    this.codecs = new Codecs(options.storeRegistry ?? options.registry)
     const { applicationId, topology } = options
     this.#internalTopics = new Set(
       Array.from(topology.internalTopics, (name) => topicName(applicationId, topology, name)),

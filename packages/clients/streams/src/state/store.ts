@@ -10,7 +10,7 @@ export interface StateStore {
   load?(): void
   /** @internal Applies a record of the changelog. */
   restore(record: RawRecord): void
-  /** @internal Finds what the serdes wrote in a record of the changelog. By default, its key and value begin with it. */
+  /** @internal Finds what the serdes wrote in a changelog record. By default, its key and value begin with it. */
   serializedIn?(record: RawRecord): Serialized
   /** @internal Writes changes to the changelog that it has not written yet. Called before each commit. */
   flush?(): void

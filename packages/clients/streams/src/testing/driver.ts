@@ -1,6 +1,7 @@
-import type { Logger, RegistryConnection } from '@ottla/base'
+import type { Logger } from '@ottla/base'
 import type { Topic, TypedTopic } from '@ottla/client'
 import { StreamsError } from '../errors.ts'
+import { memoryRegistry } from '../memory-registry.ts'
 import type { RawRecord } from '../record.ts'
 import { TopologyRunner } from '../runner.ts'
 import type { ExceptionHandlers } from '../runtime/exception-handlers.ts'
@@ -29,11 +30,7 @@ export class TopologyTestDriver {
   readonly #runner: TopologyRunner
   readonly #outputs = new Map<string, RawRecord[]>()
   readonly #produced = new Set<string>()
-  readonly #registry: RegistryConnection = {
-    url: 'memory:',
-    isInMemory: true,
-    request: () => Promise.reject(new StreamsError('the registry of the test driver has no HTTP API')),
-  }
+  readonly #registry = memoryRegistry()
   #now: number
 
   constructor(topology: Topology, { startMs = 0, ...options }: TopologyTestDriverOptions = {}) {

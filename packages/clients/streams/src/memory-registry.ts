@@ -1,0 +1,14 @@
+import type { RegistryConnection } from '@ottla/base'
+import { StreamsError } from './errors.ts'
+
+/** Tells the serdes of `ottla/schema` to keep their schemas in memory. Each result has its own ids. */
+export function memoryRegistry(): RegistryConnection {
+  return {
+    url: 'memory:',
+    isInMemory: true,
+    request: () => Promise.reject(new StreamsError('a registry in memory has no HTTP API')),
+  }
+}
+
+/** The bytes of a global store never leave their thread. So they need no subject, and no permission for one. */
+export const GLOBAL_STORES: RegistryConnection = memoryRegistry()
