@@ -72,8 +72,9 @@ export class DeadLetters {
    */
   async *read(
     topic: string,
-    { source, ...call }: ReadDeadLettersOptions = {},
+    options: ReadDeadLettersOptions = {},
   ): AsyncGenerator<DeadLetter & { readonly isRedriven: boolean }> {
+    const { source, ...call } = options
     const ledger = await this.#ledgerOf(topic, call)
     for (const range of await rangesNow(this.#engine, topic, call)) {
       for await (const letters of source?.(range) ?? lettersIn(this.#engine, range, call)) {

@@ -1,4 +1,5 @@
 import type { RegistryConnection } from '@ottla/base'
+import { toStandardJsonSchema } from '@valibot/to-json-schema'
 import { type } from 'arktype'
 import * as v from 'valibot'
 import { describe, expect, expectTypeOf, it } from 'vitest'
@@ -31,6 +32,18 @@ describe.each<[string, StandardSchema<{ id: string; total?: number | undefined }
       ),
       total: v.optional(v.number(), 1),
     }),
+  ],
+  [
+    'the converter of valibot',
+    toStandardJsonSchema(
+      v.object({
+        id: v.pipe(
+          v.string(),
+          v.check((id) => id !== 'x'),
+        ),
+        total: v.optional(v.number(), 1),
+      }),
+    ),
   ],
   ['ArkType', type({ id: type('string').narrow((id) => id !== 'x'), total: 'number = 1' })],
 ])('a schema of %s', (_name, schema) => {
@@ -68,6 +81,12 @@ it('transforms a value only once, and not in a state store', async () => {
   ])
   const cents = json(z.number().transform((n) => n * 100))
   expect(() => cents.serialize(200, { ...context, isInternal: true })).toThrow('its schema transforms it')
+})
+
+it('reads a large number, but loses no digits', async () => {
+  expect((await exchange(json(z.array(z.number())), [1e20]))[1]).toEqual([1e20])
+  const bytes = await json({ type: 'integer' }).serialize(2n ** 53n + 1n, context)
+  expect(() => json(z.number()).deserialize(bytes, context)).toThrow('received bigint')
 })
 
 it('waits for an async validation', async () => {

@@ -4,7 +4,14 @@ import { type JsonSchema, jsonFormat } from '../json/json.ts'
 import { isPlainObject } from '../plain-object.ts'
 import { decoded } from './decode.ts'
 import { after, type Format, type SchemaSerde, type SerdeOptions, serde } from './serde.ts'
-import { isStandardSchema, jsonSchemaOf, type StandardSchema, validated, validatedJson } from './standard-schema.ts'
+import {
+  isStandardSchema,
+  jsonSchemaOf,
+  parseForValidation,
+  type StandardSchema,
+  validated,
+  validatedJson,
+} from './standard-schema.ts'
 
 /** A JSON Schema has at least one of these keywords. */
 const KEYWORDS = ['$schema', '$ref', 'type', 'properties', 'items', 'enum', 'const', 'anyOf', 'oneOf', 'allOf'] as const
@@ -46,7 +53,7 @@ export function json(schema: object | string, options: StandardSchemaOptions = {
     schema: parsed(options.jsonSchema ?? jsonSchemaOf(schema)),
     indexes: null,
     encode: (value, context) => after(validatedJson(schema, value, context), (text) => Buffer.from(text)),
-    decode: (framed) => validated(schema, decoded(framed)),
+    decode: ({ data }) => validated(schema, parseForValidation(data.toString())),
   })
 }
 

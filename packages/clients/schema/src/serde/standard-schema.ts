@@ -1,5 +1,5 @@
 /** Schemas of zod, valibot, ArkType and others. See standardschema.dev for both specifications that are used here. */
-import { parseJson, stringifyJson } from '@ottla/base'
+import { Decimal, mayLoseDigits, parseJson, stringifyJson } from '@ottla/base'
 import { toJsonSchema } from '@valibot/to-json-schema'
 import { SchemaError } from '../format.ts'
 import { isPlainObject } from '../plain-object.ts'
@@ -34,17 +34,18 @@ export function isStandardSchema(schema: unknown): schema is StandardSchema {
 
 /** Confluent's serializers understand this draft in all their versions. */
 const TARGET = 'draft-07'
-/** ArkType throws for a custom check unless it is told to leave it out. */
+/** These libraries throw for a custom check unless they are told to leave it out. */
 const LIBRARY_OPTIONS: Readonly<Record<string, object>> = {
   arktype: { fallback: { predicate: ({ base }: { readonly base: object }) => base } },
+  valibot: { errorMode: 'ignore' },
 }
 
 function converted(schema: StandardSchema, side: Side): object {
   const { vendor, jsonSchema } = schema['~standard'] as { readonly vendor: string; readonly jsonSchema?: Converters }
-  if (vendor === 'valibot')
-    return toJsonSchema(schema as never, { target: TARGET, typeMode: side, errorMode: 'ignore' })
-  if (jsonSchema === undefined) throw new Error('it does not implement Standard JSON Schema')
-  return jsonSchema[side]({ target: TARGET, libraryOptions: LIBRARY_OPTIONS[vendor] })
+  const libraryOptions = LIBRARY_OPTIONS[vendor]
+  if (jsonSchema !== undefined) return jsonSchema[side]({ target: TARGET, libraryOptions })
+  if (vendor !== 'valibot' || !('kind' in schema)) throw new Error('it does not implement Standard JSON Schema')
+  return toJsonSchema(schema as never, { target: TARGET, typeMode: side, ...libraryOptions })
 }
 
 /**
@@ -76,6 +77,19 @@ function shapeOf(schema: object): string {
   })
 }
 
+/** `z.number()` refuses a bigint. So a large integer is a number if JavaScript writes that number in the same way. */
+export function parseForValidation(text: string): unknown {
+  const value = parseJson(text)
+  return mayLoseDigits(text) ? withNumbers(value) : value
+}
+
+function withNumbers(value: unknown): unknown {
+  if (typeof value === 'bigint') return String(Number(value)) === String(value) ? Number(value) : value
+  if (Array.isArray(value)) return value.map(withNumbers)
+  if (!isPlainObject(value) || value instanceof Decimal) return value
+  return Object.fromEntries(Object.entries(value).map(([name, one]) => [name, withNumbers(one)]))
+}
+
 /** Returns the output of the schema. Throws TypeError with the first issues. */
 export function validated(schema: StandardSchema, value: unknown): unknown {
   return after(validate(schema, value), (result) => {
@@ -101,7 +115,7 @@ export function validatedJson(schema: StandardSchema, value: unknown, context: C
     const textIfRead = (written: unknown): string | null | Promise<string | null> => {
       const text = stringifyJson(written) as string | undefined
       if (text === undefined) return null
-      return after(validate(schema, parseJson(text)), (read) =>
+      return after(validate(schema, parseForValidation(text)), (read) =>
         !read.issues && isSame(read.value, output) ? text : null,
       )
     }

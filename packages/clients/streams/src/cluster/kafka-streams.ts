@@ -14,6 +14,7 @@ import { OldMembers } from './old-members.ts'
 import { checkOptions, groupProtocolOf, type KafkaStreamsOptions } from './options.ts'
 import { canStartAgain } from './passing-errors.ts'
 import { Patterns } from './patterns.ts'
+import { prepareStores } from './prepare-stores.ts'
 import { ReadOnlyStore } from './read-only-store.ts'
 import { retryingRegistry } from './retrying-registry.ts'
 import { StreamThread } from './stream-thread.ts'
@@ -220,6 +221,7 @@ export class KafkaStreams {
           deadLetterTopic,
           hasReports: reportIntervalMs > 0,
         })
+        await prepareStores(applicationId, this.#topology, this.#registry)
         const isolationLevel = isExact ? 'read_committed' : 'read_uncommitted'
         this.#globals ??= await GlobalStores.open(
           kafka,
