@@ -20,7 +20,7 @@ type Encode = (text: string) => Buffer
 const PARTS = ['key', 'value'] as const
 /** Nobody has named the default registry, so nobody wants to wait for it. */
 const DEFAULT_TIMEOUT_MS = 2000
-const READ_MS = 5000
+const READ_MS = 2000
 const RAW = 'To send the bytes as they are, add --raw'
 
 export interface TopicSchemas {
@@ -149,8 +149,11 @@ function withoutRegistry(topic: string): never {
 async function lastRecord(kafka: Kafka, topic: string): Promise<ConsumerRecord | null> {
   let found: ConsumerRecord | null = null
   try {
-    const { offsets } = kafka.admin()
-    const [starts, ends] = await Promise.all([offsets.list(topic, 'start'), offsets.list(topic, 'end')])
+    const { offsets, topics } = kafka.admin()
+    const call = { totalTimeoutMs: READ_MS }
+    // It fails at once for a missing topic, while `list` would wait for its creation.
+    await topics.describe(topic, call)
+    const [starts, ends] = await Promise.all([offsets.list(topic, 'start', call), offsets.list(topic, 'end', call)])
     const at = ends.findIndex(({ offset }, index) => offset > starts[index]!.offset)
     if (at === -1) return null
     const { partition, offset: to } = ends[at]!
