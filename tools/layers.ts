@@ -132,11 +132,13 @@ export const layers: Readonly<Record<string, Layer>> = {
     entryPoints: ['/simulation'],
   },
   server: { level: 6, pure: false, imports: below(...nodeParts, 'io-node'), tests: below('client', 'registry') },
+  // The project file needs only clients, so it works with every Kafka cluster. `metadata` has the names of the configs.
+  project: { level: 7, pure: false, imports: below('base', 'client', 'metadata', 'schema'), tests: below('testing') },
   testing: {
     level: 7,
     pure: false,
-    imports: below(...nodeParts, 'server', 'io-sim', 'registry'),
-    tests: below('client'),
+    imports: below(...nodeParts, 'server', 'io-node', 'io-sim', 'registry', 'client', 'host', 'project'),
+    tests: below('schema'),
   },
   simulator: {
     level: 7,
@@ -171,6 +173,7 @@ export const layers: Readonly<Record<string, Layer>> = {
       'connect',
       'console',
       'host',
+      'project',
       'schema',
       'server',
       'sql',

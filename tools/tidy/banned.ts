@@ -11,7 +11,7 @@ const inPurePackages: readonly Ban[] = [
   { pattern: /\bDate\.now\b|\bnew Date\(\s*\)/g, instead: 'clock.now()' },
   { pattern: /\bperformance\.now\b/g, instead: 'clock.monotonic()' },
   { pattern: /\b(?:setTimeout|setInterval)\s*\(/g, instead: 'clock.schedule()' },
-  { pattern: /\bsetImmediate\s*\(|\bprocess\.nextTick\b/g, instead: 'clock.defer() or queueMicrotask()' },
+  { pattern: /\b(?:setImmediate|queueMicrotask)\s*\(|\bprocess\.nextTick\b/g, instead: 'clock.defer() or a promise' },
   { pattern: /\bMath\.random\b/g, instead: 'random, an argument' },
   // `process.roles` is a key of server.properties.
   { pattern: /\bprocess\.(?!roles\b)\w/g, instead: 'an argument' },

@@ -1,5 +1,16 @@
 /** Real brokers inside a test: `import { startKafka } from 'ottla/testing'`. */
 export {
+  type ApiName,
+  type Cut,
+  type Duration,
+  type Endpoint,
+  type ErrorName,
+  type Fault,
+  type FaultOptions,
+  type Faults,
+  type TestClock,
+  type TestNetwork,
+  type WaitOptions,
   type RunningBroker,
   type RunningKafka,
   type StartKafkaOptions,

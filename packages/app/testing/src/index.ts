@@ -1,2 +1,7 @@
 export { type RunningKafka, type StartKafkaOptions, startKafka, type TopicSpec } from './start-kafka.ts'
 export type { RunningBroker } from './test-broker.ts'
+export type { TestClock } from './clock.ts'
+export type { Duration } from './duration.ts'
+export type { Cut, Endpoint, TestNetwork } from './faults/cuts.ts'
+export type { ApiName, ErrorName, Fault, FaultOptions, Faults } from './faults/faults.ts'
+export type { WaitOptions } from './wait-for-records.ts'

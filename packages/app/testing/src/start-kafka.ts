@@ -2,16 +2,28 @@
  * Starts real brokers in a test. Only their disks are simulated: they keep the data in memory. The brokers listen on
  * free loopback ports.
  */
-import { type Logger, type MetricReader, silentLogger } from '@ottla/base'
-import { createTopics, devProperties, type KafkaNode, lineLogger, type NodeClock } from '@ottla/server'
-import { type RunningBroker, TestBroker } from './test-broker.ts'
+import { configValueOf, type Logger, type MetricReader, silentLogger } from '@ottla/base'
+import type { ConsumerRecord, Topic } from '@ottla/client'
+import { createTopics, type KafkaNode, lineLogger, type NodeClock } from '@ottla/server'
+import { ClusterClock, type TestClock } from './clock.ts'
+import { runFakeTicks } from './fake-ticks.ts'
+import type { TestNetwork } from './faults/cuts.ts'
+import { checkBroker, type Faults } from './faults/faults.ts'
+import { ClusterProperties } from './properties.ts'
+import type { Services } from './services.ts'
+import type { RunningBroker } from './test-broker.ts'
 import { TestCluster } from './test-cluster.ts'
+import type { WaitOptions } from './wait-for-records.ts'
 
-/** A topic to create. */
+/** A topic to create. A typed topic is one, too. */
 export interface TopicSpec {
   readonly name: string
   /** Default: `num.partitions`. */
   readonly partitions?: number
+  /** Default: the number of brokers, but at most 3. */
+  readonly replicationFactor?: number
+  /** Durations and sizes take units: `{ 'retention.ms': '7d', 'segment.bytes': '1MiB' }`. */
+  readonly configs?: Readonly<Record<string, string | number | boolean>>
 }
 
 export interface StartKafkaOptions {
@@ -21,8 +33,14 @@ export interface StartKafkaOptions {
    * Topics to create at the start. If only a name is given, the topic has `num.partitions` partitions. Default: none.
    */
   readonly topics?: readonly (string | TopicSpec)[]
-  /** More keys of server.properties. They replace the values for development. */
-  readonly config?: Readonly<Record<string, string>>
+  /** More keys of server.properties. They replace the values for development. Durations and sizes take units. */
+  readonly config?: Readonly<Record<string, string | number | boolean>>
+  /** Starts a Schema Registry at `registryUrl`. */
+  readonly registry?: boolean
+  /** Starts a worker of Kafka Connect at `connectUrl`. */
+  readonly connect?: boolean
+  /** The path of a project file, which is applied as by `ottla apply`. The services that it needs are started. */
+  readonly project?: string | URL
   /** Default 0: any free port. Further brokers have the next ports. */
   readonly port?: number
   /** Gets the log lines of all brokers with the level `warn` and above. Default: they are dropped. */
@@ -43,11 +61,29 @@ export interface RunningKafka extends AsyncDisposable {
   readonly node: KafkaNode
   /** The metrics of the first broker, with Kafka's names. */
   readonly metrics: MetricReader
+  /** `http://127.0.0.1:port`. Throws an error if no registry was started. */
+  readonly registryUrl: string
+  /** `http://127.0.0.1:port`. Throws an error if Connect was not started. */
+  readonly connectUrl: string
+  readonly clock: TestClock
+  readonly faults: Faults
+  readonly network: TestNetwork
+  /**
+   * Reads a topic from its start until it has enough committed records, and resolves to all that match, oldest first.
+   * The serdes of a typed topic decode them. After the timeout, it rejects with an error that shows what the topic has.
+   */
+  waitForRecords<K = Buffer, V = Buffer>(
+    topic: string | Topic<K, V>,
+    options?: WaitOptions<K, V>,
+  ): Promise<ConsumerRecord<K, V>[]>
   /** One broker, by its id: 1, 2, 3, ... To kill it and to start it again. */
   broker(id: number): RunningBroker
   /** Creates topics. Resolves when clients can see them. */
   createTopics(...topics: readonly (string | TopicSpec)[]): Promise<void>
-  /** Stops all brokers. Idempotent. No timers and sockets are left. */
+  /**
+   * Stops all brokers and services. Idempotent. No timers and sockets are left. Then it rejects if a fault has never
+   * hit a request.
+   */
   stop(): Promise<void>
 }
 
@@ -56,28 +92,95 @@ export interface RunningKafka extends AsyncDisposable {
  * topics exist. Rejects if a value of `config` is wrong, if `port` is in use, or if a topic cannot be created.
  */
 export async function startKafka(options: StartKafkaOptions = {}): Promise<RunningKafka> {
-  const { brokers: count = 1, topics = [], config = {}, port = 0, log } = options
-  if (!Number.isInteger(count) || count < 1) throw new Error(`brokers: ${count}. Use an integer from 1 on`)
+  const { brokers = 1, config = {}, port = 0, log } = options
+  if (!Number.isInteger(brokers) || brokers < 1) throw new Error(`brokers: ${brokers}. Use an integer from 1 on`)
   const loggerOf = (clock: NodeClock): Logger => (log === undefined ? silentLogger : lineLogger(clock, 'warn', log))
-  const { brokers, stop: stopAll } =
-    count === 1
-      ? await startOne(config, port, loggerOf)
-      : await startSeveral({ brokers: count, config, port, loggerOf })
-  let stopped: Promise<void> | null = null
-  const stop = (): Promise<void> => (stopped ??= stopAll())
-  const create = async (wanted: readonly (string | TopicSpec)[]): Promise<void> => {
-    const running = brokers.find(({ isRunning }) => isRunning)
-    if (running === undefined) throw new Error('no broker runs, so no topics can be created')
-    await createTopics(running.node.broker, wanted.map(specOf))
-  }
+  const run = new Run(new TestCluster({ brokers, properties: new ClusterProperties(brokers, config), port, loggerOf }))
   try {
-    await create(topics)
+    await run.start(options)
   } catch (error) {
-    await stop()
+    await run.stop()
     throw error
   }
+  return runningKafka(run)
+}
+
+/** Everything that one call of `startKafka` has started. */
+class Run {
+  readonly cluster: TestCluster
+  readonly clock: ClusterClock
+  services: Services | null = null
+  readonly #ticks = runFakeTicks()
+  #stopped: Promise<void> | null = null
+
+  constructor(cluster: TestCluster) {
+    this.cluster = cluster
+    this.clock = new ClusterClock(cluster)
+  }
+
+  async start({ topics = [], registry = false, connect = false, project: path }: StartKafkaOptions): Promise<void> {
+    const projects = path === undefined ? null : await import('@ottla/project')
+    const project = await projects?.readProject(path!, process.env)
+    await this.cluster.start()
+    await this.createTopics(topics)
+    const wanted = { registry: registry || project?.needsRegistry === true, connect: connect || (project?.connectors.length ?? 0) > 0 }
+    if (wanted.registry || wanted.connect) await (await this.loadServices()).start(wanted)
+    if (projects === null || project === undefined) return
+    const services = await this.loadServices()
+    await using kafka = services.client()
+    const target = { kafka, registryUrl: services.registry?.url ?? '', connectUrl: services.connect?.url ?? '' }
+    await projects.applyPlan(await projects.planProject(project, target, { isLocal: true }))
+    await this.cluster.caughtUp()
+  }
+
+  async loadServices(): Promise<Services> {
+    const loaded = await import('./services.ts')
+    if (this.#stopped !== null) throw new Error('the cluster has stopped')
+    return (this.services ??= new loaded.Services(this.cluster))
+  }
+
+  async createTopics(topics: readonly (string | TopicSpec)[]): Promise<void> {
+    const [running] = this.cluster.connected
+    if (running === undefined) throw new Error('no broker runs, so no topics can be created')
+    const specs = topics.map((topic) => {
+      const { configs = {}, ...spec }: TopicSpec = typeof topic === 'string' ? { name: topic } : topic
+      const values = Object.entries(configs).map(([key, value]) => [key, configValueOf(key, value)] as const)
+      return { ...spec, configs: Object.fromEntries(values) }
+    })
+    await createTopics(running.node.broker, specs)
+    if (specs.length > 0) await this.cluster.caughtUp()
+  }
+
+  stop(): Promise<void> {
+    return this.#stopped?.catch(() => {}) ?? (this.#stopped = this.#stop())
+  }
+
+  async #stop(): Promise<void> {
+    const { faults, cuts } = this.cluster
+    const unused = faults.unused()
+    faults.clear()
+    cuts.heal()
+    try {
+      await this.clock.close()
+      await this.services?.close()
+    } finally {
+      await this.cluster.stop()
+      this.#ticks.cancel()
+    }
+    if (unused.length === 0) return
+    throw new Error(`these faults never hit a request. Correct them, or call cancel():\n  ${unused.join('\n  ')}`)
+  }
+}
+
+function runningKafka(run: Run): RunningKafka {
+  const { brokers, faults, cuts } = run.cluster
   const first = brokers[0]!
-  return {
+  const urlOf = (service: 'registry' | 'connect'): string => {
+    const url = run.services?.[service]?.url
+    if (url === undefined) throw new Error(`there is no ${service}Url. Use startKafka({ ${service}: true })`)
+    return url
+  }
+  const running: Omit<RunningKafka, 'registryUrl' | 'connectUrl'> = {
     bootstrapServers: brokers.map(({ address }) => address).join(','),
     brokers: brokers.map(({ address }) => address),
     host: '127.0.0.1',
@@ -89,44 +192,25 @@ export async function startKafka(options: StartKafkaOptions = {}): Promise<Runni
     get metrics() {
       return first.metrics
     },
+    clock: run.clock,
+    faults,
+    network: cuts,
     broker: (id) => {
-      const found = brokers[id - 1]
-      if (found === undefined) throw new Error(`there is no broker ${id}, only 1 to ${brokers.length}`)
-      return found
+      checkBroker(id, brokers.length)
+      return brokers[id - 1]!
     },
-    createTopics: (...more) => create(more),
-    stop,
-    [Symbol.asyncDispose]: stop,
+    createTopics: (...topics) => run.createTopics(topics),
+    waitForRecords: async (topic, options = {}) => {
+      const { waitForRecords } = await import('./wait-for-records.ts')
+      await using kafka = (await run.loadServices()).client()
+      return await waitForRecords(kafka, topic, options)
+    },
+    stop: () => run.stop(),
+    [Symbol.asyncDispose]: () => run.stop(),
   }
-}
-
-interface Started {
-  readonly brokers: readonly TestBroker[]
-  readonly stop: () => Promise<void>
-}
-
-async function startOne(
-  config: Readonly<Record<string, string>>,
-  port: number,
-  loggerOf: (clock: NodeClock) => Logger,
-): Promise<Started> {
-  const broker = new TestBroker({
-    id: 1,
-    port,
-    propertiesOf: (kafkaPort) => devProperties({ logDir: '/kafka', kafkaPort, config }),
-    loggerOf,
-    cluster: null,
-    onKilled: async () => {},
-  })
-  await broker.start()
-  return { brokers: [broker], stop: () => broker.stop() }
-}
-
-async function startSeveral(options: Parameters<typeof TestCluster.start>[0]): Promise<Started> {
-  const cluster = await TestCluster.start(options)
-  return { brokers: cluster.brokers, stop: () => cluster.stop() }
-}
-
-function specOf(topic: string | TopicSpec): TopicSpec {
-  return typeof topic === 'string' ? { name: topic } : topic
+  // A getter that throws is not enumerable, so that a test can copy or print the object.
+  return Object.defineProperties(running, {
+    registryUrl: { get: () => urlOf('registry'), enumerable: run.services?.registry != null },
+    connectUrl: { get: () => urlOf('connect'), enumerable: run.services?.connect != null },
+  }) as RunningKafka
 }

@@ -3,7 +3,10 @@ import { type Logger, type MetricReader, MetricRegistry, type Network } from '@o
 import { MemoryDisk, ProcessNetwork, type SimHost } from '@ottla/io-sim'
 import { BrokerConfig } from '@ottla/metadata'
 import { schemaRules } from '@ottla/registry/enforcement'
-import { KafkaNode, NodeClock, NodeNetwork, NodeRandom } from '@ottla/server'
+import { KafkaNode, NodeClock, NodeNetwork, NodeRandom, nodeSecurity } from '@ottla/server'
+import { type TestTime } from '@ottla/io-node'
+import type { Gate } from './faults/gate.ts'
+import type { ClusterProperties } from './properties.ts'
 
 export interface RunningBroker {
   /** `node.id`. */
@@ -27,10 +30,14 @@ export interface TestBrokerOptions {
   readonly id: number
   /** 0: any free port. */
   readonly port: number
-  readonly propertiesOf: (port: number) => ReadonlyMap<string, string>
+  readonly properties: ClusterProperties
   readonly loggerOf: (clock: NodeClock) => Logger
-  /** The id of a cluster with other nodes. `host` is this broker's place in the network between them. */
-  readonly cluster: { readonly id: string; readonly host: SimHost } | null
+  readonly clusterId: string
+  /** This broker's place in the network in memory. */
+  readonly host: SimHost
+  readonly time: TestTime
+  readonly gate: Gate
+  readonly onListening: (port: number) => void
   /** Called after a kill with the epoch that the broker had. */
   readonly onKilled: (brokerEpoch: number) => Promise<void>
 }
@@ -40,13 +47,13 @@ interface Run {
   readonly node: KafkaNode
   readonly metrics: MetricRegistry
   readonly clock: NodeClock
-  readonly clients: ProcessNetwork
+  readonly networks: readonly ProcessNetwork[]
 }
 
 export class TestBroker implements RunningBroker {
   readonly id: number
   readonly #options: TestBrokerOptions
-  readonly #disk = new MemoryDisk(new NodeClock())
+  readonly #disk: MemoryDisk
   #port: number
   #run: Run | null = null
 
@@ -54,6 +61,7 @@ export class TestBroker implements RunningBroker {
     this.id = options.id
     this.#options = options
     this.#port = options.port
+    this.#disk = new MemoryDisk(new NodeClock({ time: options.time }))
   }
 
   get address(): string {
@@ -78,44 +86,55 @@ export class TestBroker implements RunningBroker {
 
   async start(): Promise<void> {
     if (this.#run !== null) throw new Error(`broker ${this.id} runs already`)
-    const { cluster, propertiesOf, loggerOf } = this.#options
-    const clock = new NodeClock()
-    const clients = new ProcessNetwork(new NodeNetwork())
+    const { clusterId, host, properties, loggerOf, time, gate } = this.#options
+    const config = new BrokerConfig(properties.ofBroker(this.id, this.#port))
+    const clock = new NodeClock({ time })
+    const logger = loggerOf(clock)
+    const networks: ProcessNetwork[] = []
+    const owned = (network: Network): Network => networks[networks.push(new ProcessNetwork(network)) - 1]!
+    const security = nodeSecurity(config, clock, logger)
+    const clients = owned(new NodeNetwork())
     const metrics = new MetricRegistry()
     const node = await KafkaNode.start({
       recordRules: schemaRules,
-      config: new BrokerConfig(propertiesOf(this.#port)),
+      config,
       world: {
         clock,
         random: new NodeRandom(),
         disk: this.#disk,
-        network: cluster === null ? clients : withPeers(clients, cluster.host),
-        logger: loggerOf(clock),
+        network: properties.hasPeers ? withPeers(clients, host) : clients,
+        security: { ...security, tlsNetwork: (listener) => owned(security.tlsNetwork(listener)) },
+        logger,
       },
       metrics,
       formatIfEmpty: true,
-      ...(cluster === null ? {} : { clusterId: cluster.id }),
+      clusterId,
       bindControllerListeners: false,
+      intercept: (handler) => gate.around(handler, this.id),
     })
-    this.#port = node.addresses.get('PLAINTEXT')!.port
-    this.#run = { node, metrics, clock, clients }
+    this.#port = node.addresses.get(config.listeners[0]!.name)!.port
+    this.#run = { node, metrics, clock, networks }
+    this.#options.onListening(this.#port)
   }
 
   async stop(): Promise<void> {
     const run = this.#run
+    if (run === null) return
     this.#run = null
-    await run?.node.stop()
+    this.#options.gate.brokerEnds(this.id)
+    await run.node.stop()
   }
 
   async kill(): Promise<void> {
-    const { node, clock, clients } = this.#running()
+    const { node, clock, networks } = this.#running()
     const { brokerEpoch } = node.broker
     this.#run = null
-    clients.kill()
-    this.#options.cluster?.host.kill()
+    this.#options.gate.brokerEnds(this.id)
+    for (const network of networks) network.kill()
+    this.#options.host.kill()
     clock.stop()
     // Writes that have begun reach the disk. Nothing else of the broker runs after that.
-    await new Promise((resolve) => setImmediate(resolve))
+    await new Promise<void>((resolve) => new NodeClock().defer(resolve))
     this.#disk.releaseLocks()
     await this.#options.onKilled(brokerEpoch)
   }

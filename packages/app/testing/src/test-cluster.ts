@@ -1,148 +1,132 @@
 /**
- * Several brokers in this process, and one controller. The controller lives as long as the cluster, so a test can kill
- * any brokers, also all of them. It learns of a kill at once: a test need not wait until a session runs out, and a slow
- * test does not lose a broker.
+ * The nodes of a test. One broker is its own controller. Several brokers have one controller that lives as long as the
+ * cluster, so a test can kill any brokers, also all of them. It learns of a kill at once: a test need not wait until a
+ * session runs out, and a slow test does not lose a broker.
  */
 
 import { type Logger, MetricRegistry, randomUuid } from '@ottla/base'
+import { publishTime, type TestTime } from '@ottla/io-node'
 import { MemoryDisk, SimNetwork } from '@ottla/io-sim'
 import { BrokerConfig } from '@ottla/metadata'
 import { Channel } from '@ottla/net'
 import { BrokerHeartbeatRequestType, createBrokerHeartbeatRequest } from '@ottla/protocol'
 import { schemaRules } from '@ottla/registry/enforcement'
-import { devProperties, KafkaNode, NodeClock, NodeRandom } from '@ottla/server'
+import { KafkaNode, NodeClock, NodeRandom } from '@ottla/server'
+import { Cuts } from './faults/cuts.ts'
+import { RequestFaults } from './faults/faults.ts'
+import { Gate, OWN_HOST } from './faults/gate.ts'
+import { CONTROLLER, type ClusterProperties, hostOf } from './properties.ts'
 import { TestBroker } from './test-broker.ts'
 
 export interface TestClusterOptions {
   readonly brokers: number
-  /** More keys of server.properties, for all nodes. */
-  readonly config: Readonly<Record<string, string>>
+  readonly properties: ClusterProperties
   /** Port of the first broker; the others have the next ones. 0: any free ports. */
   readonly port: number
   readonly loggerOf: (clock: NodeClock) => Logger
 }
 
-const CONTROLLER = { host: 'controller', port: 9093 }
-const MAX_COPIES = 3
-/** So long that no test reaches it, also with a debugger. */
-const SESSION_MS = 86_400_000
-
 export class TestCluster {
+  readonly options: TestClusterOptions
+  readonly time: TestTime = { offsetMs: 0, alarms: new Set() }
+  readonly clock: NodeClock = new NodeClock({ time: this.time })
+  readonly network: SimNetwork = new SimNetwork({ clock: this.clock })
   readonly brokers: readonly TestBroker[]
-  readonly #controller: KafkaNode
-  readonly #toController: Channel
-  readonly #clock: NodeClock
+  readonly faults: RequestFaults
+  readonly cuts: Cuts
+  readonly gate: Gate
+  readonly #id = randomUuid(new NodeRandom())
+  readonly #unpublish: (() => void)[] = []
+  #controller: { readonly node: KafkaNode; readonly channel: Channel } | null = null
 
-  private constructor(brokers: readonly TestBroker[], controller: KafkaNode, toController: Channel, clock: NodeClock) {
-    this.brokers = brokers
-    this.#controller = controller
-    this.#toController = toController
-    this.#clock = clock
+  constructor(options: TestClusterOptions) {
+    const { brokers, port, properties, loggerOf } = options
+    const { clock, time, network } = this
+    this.options = options
+    this.faults = new RequestFaults(brokers)
+    this.cuts = new Cuts({ brokers, network, clock, fence: (id) => this.#fenceCutOff(id) })
+    this.gate = new Gate({ clock, faults: this.faults, cuts: this.cuts, properties, brokers: () => this.running })
+    this.brokers = Array.from({ length: brokers }, (_, at) => {
+      const id = at + 1
+      return new TestBroker({
+        id,
+        port: port === 0 ? 0 : port + at,
+        properties,
+        loggerOf,
+        clusterId: this.#id,
+        host: network.host(hostOf(id)),
+        time,
+        gate: this.gate,
+        onListening: (bound) => this.#unpublish.push(publishTime(bound, time)),
+        onKilled: (brokerEpoch) => this.#fence(id, brokerEpoch, true),
+      })
+    })
   }
 
-  /** Resolves when all brokers serve clients. */
-  static async start(options: TestClusterOptions): Promise<TestCluster> {
-    const clock = new NodeClock()
+  get running(): TestBroker[] {
+    return this.brokers.filter(({ isRunning }) => isRunning)
+  }
+
+  /** The running brokers that reach the controller. */
+  get connected(): TestBroker[] {
+    return this.running.filter(({ id }) => !this.cuts.isCut(id, 'controller'))
+  }
+
+  /** Resolves when all brokers serve clients. Call `stop` also if it rejects. */
+  async start(): Promise<void> {
+    if (this.brokers.length > 1) await this.#startController()
+    const starts = await Promise.allSettled(this.brokers.map(async (broker) => await broker.start()))
+    for (const one of starts) if (one.status === 'rejected') throw one.reason
+  }
+
+  async stop(): Promise<void> {
+    await Promise.all(this.brokers.map(async (broker) => await broker.stop()))
+    this.#controller?.channel.close()
+    await this.#controller?.node.stop()
+    this.clock.stop()
+    for (const unpublish of this.#unpublish) unpublish()
+  }
+
+  /** Resolves when the connected brokers have the newest metadata. */
+  async caughtUp(): Promise<void> {
+    await Promise.all(this.connected.map(async ({ node }) => await node.broker.metadata.caughtUp()))
+  }
+
+  async #startController(): Promise<void> {
+    const { clock, network } = this
     const random = new NodeRandom()
-    const network = new SimNetwork({ clock })
-    const id = randomUuid(random)
-    const controller = await KafkaNode.start({
+    const node = await KafkaNode.start({
       recordRules: schemaRules,
-      config: new BrokerConfig(controllerProperties(options)),
+      config: new BrokerConfig(this.options.properties.ofController()),
       world: {
         clock,
         random,
         disk: new MemoryDisk(clock),
         network: network.host(CONTROLLER.host),
-        logger: options.loggerOf(clock),
+        logger: this.options.loggerOf(clock),
       },
       metrics: new MetricRegistry(),
       formatIfEmpty: true,
-      clusterId: id,
+      clusterId: this.#id,
+      intercept: (handler) => this.gate.around(handler, null),
     })
-    const toController = new Channel({
-      network: network.host('test'),
-      address: CONTROLLER,
-      clock,
-      random,
-      clientId: 'test',
-      softwareName: 'ottla',
-      softwareVersion: '0',
-    })
-    const brokers = Array.from({ length: options.brokers }, (_, at) => {
-      const host = network.host(`broker-${at + 1}`)
-      return new TestBroker({
-        id: at + 1,
-        port: options.port === 0 ? 0 : options.port + at,
-        propertiesOf: (port) => brokerProperties(at + 1, port, options),
-        loggerOf: options.loggerOf,
-        cluster: { id, host },
-        onKilled: async (brokerEpoch) => await cluster.#fence(at + 1, brokerEpoch),
-      })
-    })
-    const cluster = new TestCluster(brokers, controller, toController, clock)
-    const starts = await Promise.allSettled(brokers.map(async (broker) => await broker.start()))
-    const failed = starts.find((one) => one.status === 'rejected')
-    if (failed === undefined) return cluster
-    await cluster.stop()
-    throw failed.reason
+    const names = { clientId: 'test', softwareName: 'ottla', softwareVersion: '0' }
+    const channel = new Channel({ network: network.host(OWN_HOST), address: CONTROLLER, clock, random, ...names })
+    this.#controller = { node, channel }
   }
 
-  async stop(): Promise<void> {
-    await Promise.all(this.brokers.map(async (broker) => await broker.stop()))
-    this.#toController.close()
-    await this.#controller.stop()
-    this.#clock.stop()
+  async #fenceCutOff(brokerId: number): Promise<void> {
+    const broker = this.running.find(({ id }) => id === brokerId)
+    if (broker === undefined) return
+    await this.#fence(brokerId, broker.node.broker.brokerEpoch, false)
+    // A real broker steps aside, too, unless no other one can take its place.
+    if (this.connected.length > 0) this.gate.stepAside(brokerId)
   }
 
   /** Tells the controller that a broker is gone. Resolves when the other brokers know the new leaders. */
-  async #fence(brokerId: number, brokerEpoch: number): Promise<void> {
-    const request = createBrokerHeartbeatRequest({ brokerId, brokerEpoch, wantFence: true, wantShutDown: true })
-    await this.#toController.request(BrokerHeartbeatRequestType, request)
-    const others = this.brokers.filter(({ isRunning }) => isRunning)
-    await Promise.all(others.map(async ({ node }) => await node.broker.metadata.caughtUp()))
+  async #fence(brokerId: number, brokerEpoch: number, wantShutDown: boolean): Promise<void> {
+    const request = createBrokerHeartbeatRequest({ brokerId, brokerEpoch, wantFence: true, wantShutDown })
+    await this.#controller?.channel.request(BrokerHeartbeatRequestType, request)
+    await this.caughtUp()
   }
-}
-
-function controllerProperties({ brokers, config }: TestClusterOptions): Map<string, string> {
-  return devProperties({
-    logDir: '/kafka',
-    kafkaPort: 0,
-    copies: copiesOf(brokers),
-    config: {
-      ...sharedKeys,
-      'process.roles': 'controller',
-      'node.id': '1000',
-      listeners: `CONTROLLER://${CONTROLLER.host}:${CONTROLLER.port}`,
-      'broker.session.timeout.ms': String(SESSION_MS),
-      ...config,
-    },
-  })
-}
-
-function brokerProperties(id: number, port: number, { brokers, config }: TestClusterOptions): Map<string, string> {
-  return devProperties({
-    logDir: '/kafka',
-    kafkaPort: port,
-    copies: copiesOf(brokers),
-    config: {
-      ...sharedKeys,
-      'process.roles': 'broker',
-      'node.id': String(id),
-      listeners: `PLAINTEXT://127.0.0.1:${port},PEERS://broker-${id}:9092`,
-      'inter.broker.listener.name': 'PEERS',
-      ...config,
-    },
-  })
-}
-
-const sharedKeys = {
-  'controller.quorum.bootstrap.servers': `${CONTROLLER.host}:${CONTROLLER.port}`,
-  'listener.security.protocol.map': 'PLAINTEXT:PLAINTEXT,PEERS:PLAINTEXT,CONTROLLER:PLAINTEXT',
-  // The names of the nodes are not those of other machines: they exist only in this process.
-  'ottla.allow.remote.plaintext': 'true',
-}
-
-function copiesOf(brokers: number): number {
-  return Math.min(brokers, MAX_COPIES)
 }

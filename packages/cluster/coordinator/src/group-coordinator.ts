@@ -67,6 +67,7 @@ import {
 import { silentObserver } from './group/observer.ts'
 import { type GroupRecord, groupRecordCodec } from './group/records.ts'
 import { GroupShard } from './group/shard.ts'
+import { type GoneMember, skippedMsOf } from './group/skipped-time.ts'
 import type { StreamsReply } from './group/streams/heartbeat.ts'
 import type { StreamsHeartbeat } from './group/streams/scope.ts'
 import type { DescribedStreamsGroup } from './group/streams/streams-group.ts'
@@ -142,6 +143,11 @@ export class GroupCoordinator implements Coordinator<GroupRecord> {
   partitionFor(groupId: string): number {
     const count = this.#partitionCount()
     return count === 0 ? -1 : partitionFor(groupId, count)
+  }
+
+  /** For a test that has advanced the clock by `ms`. Ends the sessions of gone members, and expires offsets. */
+  async skipTime(ms: number, gone: readonly GoneMember[]): Promise<void> {
+    await this.#hosts.hasten((key) => skippedMsOf(key, ms, gone))
   }
 
   /** Resolves when the group's partition is loaded or cannot be loaded; at once if another broker leads it. */

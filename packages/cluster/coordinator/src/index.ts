@@ -31,3 +31,4 @@ export { type TransactionStateRecord, transactionRecordCodec } from './transacti
 export type { ProducerIdentity } from './transaction/shard.ts'
 export { contains, type TopicPartitions } from './transaction/topic-partitions.ts'
 export { TransactionCoordinator, type TransactionCoordinatorOptions } from './transaction-coordinator.ts'
+export type { GoneMember } from './group/skipped-time.ts'

@@ -108,6 +108,15 @@ export class ShardHosts<R, S extends Shard<R>> {
     return this.#run(partition, (runtime) => runtime.write(operation))
   }
 
+  /** Moves timers forward, see `Timers.hasten`. Resolves when their records are committed or lost. */
+  async hasten(byMs: (key: string) => number): Promise<void> {
+    const hasten = async (runtime: Runtime<R, S>): Promise<void> => {
+      runtime.hasten(byMs)
+      await runtime.read(() => {})
+    }
+    await Promise.all(this.partitions().map((partition) => this.#run(partition, hasten)))
+  }
+
   /** Writes the marker that ends a producer's transaction in this partition. Resolves to NONE or an error code. */
   async endTransaction(partition: number, end: EndTransaction): Promise<number> {
     const result = await this.#run(partition, (runtime) => runtime.endTransaction(end))

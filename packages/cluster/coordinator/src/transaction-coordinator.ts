@@ -83,6 +83,12 @@ export class TransactionCoordinator implements Coordinator<TransactionStateRecor
     await this.#hosts.whenLoaded(this.partitionFor(transactionalId))
   }
 
+  /** For a test that has advanced the clock. Aborts transactions that have timed out, and expires ids. */
+  async skipTime(): Promise<void> {
+    await this.#hosts.hasten(() => Infinity)
+    await this.#markers.whenAllDone()
+  }
+
   onElection(partition: number, log: ReplicatedLog<TransactionStateRecord>, leaderEpoch: number): Promise<void> {
     return this.#hosts.elect(partition, log, leaderEpoch)
   }

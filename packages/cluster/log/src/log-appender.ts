@@ -190,6 +190,11 @@ export class LogAppender {
     log.endOffset = lastOffset + 1
   }
 
+  /** True if an append with the current time would start a new segment. */
+  isRollDue(): boolean {
+    return this.#mustRoll(0, this.#log.endOffset, this.#log.world.clock.now())
+  }
+
   #mustRoll(size: number, lastOffset: number, maxTimestamp: number): boolean {
     const { config, active: segment } = this.#log
     if (segment.size === 0) return false

@@ -263,6 +263,13 @@ export class LogManager {
     }
   }
 
+  /** For a test that has advanced the clock. Does the periodic work at once: retention and compaction. */
+  async skipTime(): Promise<void> {
+    for (const log of this.logs()) if (log.config.cleanupCompact) await log.rollIfDue()
+    await this.#retention()
+    await this.#cleaner.runNow()
+  }
+
   /** Flushes and closes every log, writes checkpoints and the marker of a clean stop, and releases the locks. */
   async shutdown(brokerEpoch: number): Promise<void> {
     this.#tasks.stop()

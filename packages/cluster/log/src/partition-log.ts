@@ -457,6 +457,13 @@ export class PartitionLog {
     return this.#retention.deleteSegmentsBelow(offset)
   }
 
+  /** Starts a new segment if the next append would. Resolves when the old one can be compacted. */
+  async rollIfDue(): Promise<void> {
+    if (this.state !== 'online' || !this.#appender.isRollDue()) return
+    this.roll()
+    await this.flush()
+  }
+
   /** Starts a new segment unless the active one is empty. */
   roll(): void {
     this.#retention.roll()

@@ -14,7 +14,7 @@ export { KafkaNode } from './kafka-node.ts'
 export { createTopics, TopicError, type TopicSpec } from './lifecycle/create-topics.ts'
 export { ListenError } from './listeners/bound-port.ts'
 export { type OwnListener, ownListener, ownNetwork } from './listeners/own-cluster.ts'
-export type { KafkaNodeOptions, NodeWorld } from './node-options.ts'
+export type { Intercept, KafkaNodeOptions, NodeWorld } from './node-options.ts'
 export { escapeControls, lineLogger } from './observability/line-logger.ts'
 export { addProcessMetrics } from './observability/process-metrics.ts'
 export {

@@ -207,7 +207,7 @@ async function open(context: NodeContext): Promise<Opened> {
   const cluster = new NodeCluster(context, metadata, controller)
   followSecurity(context, metadata, listeners)
   await metadata.follow()
-  const common = { config, world, metrics, events, image: () => metadata.loader.image }
+  const common = { config, world, metrics, events, intercept: options.intercept, image: () => metadata.loader.image }
   const node = metadata.facts(clusterId)
   await listeners.serve('controller', { ...common, node, broker: null, controller: controller.services })
   await metadata.quorum.start()

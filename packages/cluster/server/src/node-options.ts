@@ -1,7 +1,8 @@
 import type { Clock, Cryptography, Disk, Logger, Metrics, Network, Random } from '@ottla/base'
 import type { BrokerEvents, RecordRulesSource } from '@ottla/broker'
-import type { TokenCheck } from '@ottla/dispatch'
+import type { ConnectionContext, TokenCheck } from '@ottla/dispatch'
 import type { BrokerConfig } from '@ottla/metadata'
+import type { ConnectionHandler } from '@ottla/net'
 import type { RecordSummarizer } from '@ottla/protocol'
 import type { QuorumWatcher } from '@ottla/raft'
 
@@ -43,6 +44,8 @@ export interface NodeWorld {
   readonly summarizer?: RecordSummarizer
 }
 
+export type Intercept = (handler: ConnectionHandler<ConnectionContext>) => ConnectionHandler<ConnectionContext>
+
 export interface KafkaNodeOptions {
   readonly config: BrokerConfig
   readonly world: NodeWorld
@@ -67,6 +70,8 @@ export interface KafkaNodeOptions {
   readonly signal?: AbortSignal
   /** Called once, if the node has lost its metadata log or all its log directories. The caller must stop it then. */
   readonly onFatal?: (error: Error) => void
+  /** For tests that inject faults. The result handles the connections of a listener in place of `handler`. */
+  readonly intercept?: Intercept | undefined
   /** For simulators. */
   readonly quorumWatcher?: QuorumWatcher
 }

@@ -146,6 +146,11 @@ export class Runtime<R, S extends Shard<R>> {
     return this.write((shard, now) => ({ records: [], reply: look(shard, now) }), name)
   }
 
+  /** For a test that advances the clock. See `Timers.hasten`. */
+  hasten(byMs: (key: string) => number): void {
+    if (this.#state === 'active') this.#timers.hasten(byMs)
+  }
+
   /**
    * Ends a producer's transaction: appends the marker and passes it to the shard. Resolves when it is committed.
    * Rejects like `write`.

@@ -65,6 +65,17 @@ export class Timers<R> implements ShardTimers<R> {
     this.#sweep()
   }
 
+  /** Moves each deadline forward by the ms that `byMs` returns for its key, and runs the timers that are due then. */
+  hasten(byMs: (key: string) => number): void {
+    const now = this.#clock.monotonic()
+    for (const { key, deadline, operation } of Array.from(this.#live.values())) {
+      const ms = byMs(key)
+      if (ms > 0) this.schedule(key, deadline - ms - now, operation!)
+    }
+    this.#armed?.cancel()
+    this.#run()
+  }
+
   clear(): void {
     this.#live.clear()
     this.#heap = new Heap<Entry<R>>(before)

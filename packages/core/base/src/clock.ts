@@ -1,3 +1,5 @@
+import type { Address } from './network.ts'
+
 /**
  * Time comes from outside. There are two clocks, because a jump of the wall clock must never expire a session: use
  * `monotonic` for deadlines and timeouts, and `now` for every time that is stored or shown.
@@ -17,11 +19,20 @@ export interface Clock {
    * into one.
    */
   defer(run: () => void): void
+  /** Only on a clock that a test can advance. Use the function `scheduleAt`. */
+  scheduleAt?(timeMs: number, fire: () => void): Timer
+  /** A client calls it for each broker. If the broker belongs to a test, `now` follows the clock of that test. */
+  follow?(broker: Address): void
 }
 
 export interface Timer {
   /** Idempotent. After this call, `fire` is not called any more. */
   cancel(): void
+}
+
+/** Calls `fire` when the wall clock has reached `timeMs`, also if a test advances the clock to that time. */
+export function scheduleAt(clock: Clock, timeMs: number, fire: () => void): Timer {
+  return clock.scheduleAt?.(timeMs, fire) ?? clock.schedule(Math.max(0, timeMs - clock.now()), fire)
 }
 
 /** Resolves when `work` is done or has failed, but no later than after `limitMs`. */

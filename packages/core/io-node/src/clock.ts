@@ -1,4 +1,6 @@
-import { type Clock, type Timer, TimerQueue } from '@ottla/base'
+import { type Address, type Clock, type Timer, TimerQueue } from '@ottla/base'
+import { clearTimeout, dateNow, performance, setImmediate, setTimeout } from './real-timers.ts'
+import { type Alarm, publishedTime, type TestTime } from './test-time.ts'
 
 /**
  * Real time. All timers share one queue and one timer of Node, so that setting a timer costs no system call.
@@ -13,14 +15,19 @@ export class NodeClock implements Clock {
   #timeoutAt = Infinity
   #deferred: (() => void)[] = []
   #stopped = false
+  #time: TestTime | undefined
 
-  /** With `unref`, timers do not keep the process alive. For brokers inside another program. */
-  constructor(options: { readonly unref?: boolean } = {}) {
+  /**
+   * With `unref`, timers do not keep the process alive. For brokers inside another program. `time` moves only the wall
+   * clock, so that no request times out when a test advances it.
+   */
+  constructor(options: { readonly unref?: boolean; readonly time?: TestTime } = {}) {
+    this.#time = options.time
     this.#keepsProcess = options.unref !== true
   }
 
   now(): number {
-    return Date.now()
+    return dateNow() + (this.#time?.offsetMs ?? 0)
   }
 
   monotonic(): number {
@@ -32,6 +39,34 @@ export class NodeClock implements Clock {
     const timer = this.#timers.add(at, fire)
     this.#arm(at)
     return timer
+  }
+
+  scheduleAt(timeMs: number, fire: () => void): Timer {
+    const alarms = this.#time?.alarms
+    const arm = (): Timer =>
+      this.schedule(timeMs - this.now(), () => {
+        alarms?.delete(alarm)
+        fire()
+      })
+    let timer = arm()
+    const alarm: Alarm = {
+      timeMs,
+      clockMoved: () => {
+        timer.cancel()
+        timer = arm()
+      },
+    }
+    alarms?.add(alarm)
+    return {
+      cancel: () => {
+        alarms?.delete(alarm)
+        timer.cancel()
+      },
+    }
+  }
+
+  follow(broker: Address): void {
+    this.#time = publishedTime(broker) ?? this.#time
   }
 
   defer(run: () => void): void {

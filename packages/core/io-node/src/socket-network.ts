@@ -22,7 +22,7 @@ export class SocketNetwork implements Network {
       }
       const socket = this.#create(address, () => {
         // A factory may call back before it returns.
-        queueMicrotask(() => {
+        void Promise.resolve().then(() => {
           socket.off('error', fail)
           resolve(new NodeTransport(socket))
         })

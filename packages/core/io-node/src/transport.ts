@@ -1,6 +1,7 @@
 import { Socket, type SocketConstructorOpts } from 'node:net'
 import { TLSSocket } from 'node:tls'
 import { type Address, assert, NetworkError, type Transport, type TransportOwner } from '@ottla/base'
+import { clearTimeout, setTimeout } from './real-timers.ts'
 import { reuseReadBuffer } from './decrypted-reads.ts'
 import { subjectOf } from './peer-subject.ts'
 
@@ -57,7 +58,7 @@ export class NodeTransport implements Transport {
     this.#owner = owner
     if (this.#closed) {
       // The connection broke before the start. The owner still gets `onClose`, but not inside this call.
-      queueMicrotask(() => owner.onClose(this.#error))
+      void Promise.resolve().then(() => owner.onClose(this.#error))
       return
     }
     this.#direct = this.#readDirectly()

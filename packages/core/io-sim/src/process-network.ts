@@ -52,6 +52,7 @@ export class ProcessNetwork implements Network {
     return new ProcessTransport(transport, {
       isAlive: () => this.#alive,
       closed: () => this.#transports.delete(transport),
+      own: (secure) => this.#owned(secure),
     })
   }
 }
@@ -59,11 +60,14 @@ export class ProcessNetwork implements Network {
 interface Life {
   isAlive(): boolean
   closed(): void
+  own(transport: Transport): Transport
 }
 
 class ProcessTransport implements Transport {
   readonly local: Address
   readonly remote: Address
+  readonly peerSubject: string | null
+  readonly handshake?: () => Promise<Transport | null>
   readonly #transport: Transport
   readonly #life: Life
 
@@ -72,6 +76,14 @@ class ProcessTransport implements Transport {
     this.remote = transport.remote
     this.#transport = transport
     this.#life = life
+    this.peerSubject = transport.peerSubject ?? null
+    const { handshake } = transport
+    if (handshake === undefined) return
+    this.handshake = async () => {
+      const secure = await handshake()
+      life.closed()
+      return secure === null ? null : life.own(secure)
+    }
   }
 
   get queuedBytes(): number {

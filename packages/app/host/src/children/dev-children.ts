@@ -1,7 +1,7 @@
 /** The services of `ottla dev`, inside their child processes. */
 import type { Address } from '@ottla/base'
 import { Kafka } from '@ottla/client'
-import { openConnect } from '../services/connect-service.ts'
+import { DEV_CONNECT_PROPS, openConnect } from '../services/connect-service.ts'
 import type { Service } from '../services/lazy-service.ts'
 import { openRegistry } from '../services/registry-service.ts'
 import { withAudit } from '../services/with-audit.ts'
@@ -18,13 +18,6 @@ export interface DevChildSettings {
   readonly runsConnectors: boolean
 }
 
-/** As in all topics of `ottla dev`, one partition is enough. The console shows at once how far a connector is. */
-const CONNECT_PROPS = {
-  'offset.storage.partitions': '1',
-  'status.storage.partitions': '1',
-  'offset.flush.interval.ms': '1000',
-}
-
 export async function openDevRegistry({ address, brokers }: DevChildSettings, parent: Parent): Promise<Service> {
   return reporting(await openRegistry({ connect: clientOf(brokers, 'ottla-registry') }, address), parent)
 }
@@ -39,7 +32,7 @@ export async function openDevConnect(
     kafka.engine.world.logger.levels?.set('kafka.connect', 'WARN')
     return kafka
   }
-  return reporting(await openConnect({ ...rest, connect, props: CONNECT_PROPS }, address), parent)
+  return reporting(await openConnect({ ...rest, connect, props: DEV_CONNECT_PROPS }, address), parent)
 }
 
 /** The changes at the service go to the audit log of a broker. */

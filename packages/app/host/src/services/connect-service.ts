@@ -28,6 +28,13 @@ export interface ConnectServerOptions {
   readonly login?: ServiceLogin | null
 }
 
+/** For `ottla dev` and tests. One partition is enough, and the progress of a connector shows at once. */
+export const DEV_CONNECT_PROPS: Readonly<Record<string, string>> = {
+  'offset.storage.partitions': '1',
+  'status.storage.partitions': '1',
+  'offset.flush.interval.ms': '1000',
+}
+
 export async function startConnect(options: ConnectServerOptions): Promise<LazyService> {
   const { host, port, tls } = options
   return await LazyService.start({ host, port, tls, errorCode: 500 }, (address) => openConnect(options, address))

@@ -1,4 +1,4 @@
-import { type Clock, type RegistryConnection, settledWithin, type Timer } from '@ottla/base'
+import { type Clock, type RegistryConnection, scheduleAt, settledWithin, type Timer } from '@ottla/base'
 import type { Engine } from '../engine/engine.ts'
 import type { KafkaError } from '../errors.ts'
 import type { Topic } from '../topic.ts'
@@ -171,13 +171,13 @@ export class Feed<R extends ConsumerRecord<unknown, unknown>> {
     const end = raw.findIndex((record) => !isNext(record))
     if (end < 0) return raw
     partition.giveBack(raw.slice(end))
-    if (end === 0) this.#postpone(partition, retry.dueAt(raw[0]!) - now)
+    if (end === 0) this.#postpone(partition, retry.dueAt(raw[0]!))
     return raw.slice(0, end)
   }
 
-  #postpone(partition: AssignedPartition, delayMs: number): void {
+  #postpone(partition: AssignedPartition, untilMs: number): void {
     partition.postponed = true
-    const timer = this.#clock.schedule(delayMs, () => {
+    const timer = scheduleAt(this.#clock, untilMs, () => {
       this.#timers.delete(timer)
       partition.postponed = false
       this.wake()

@@ -47,6 +47,7 @@ export class Channels {
     const key = `${formatAddress(address)}/${lane}`
     let channel = this.#channels.get(key)
     if (channel === undefined) {
+      this.#options.clock.follow?.(address)
       channel = new Channel({ ...this.#options, address, onTimeout: () => this.avoid(address) })
       this.#channels.set(key, channel)
     }

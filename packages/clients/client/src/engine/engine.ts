@@ -67,6 +67,8 @@ export class Engine {
     this.world = world
     if (typeof options.brokers !== 'function') this.#bootstrap = addressesOf(options.brokers)
     this.#channels = new Channels(options, world)
+    // A record gets its timestamp before the first connection.
+    for (const address of this.#bootstrap) world.clock.follow?.(address)
   }
 
   get closed(): boolean {

@@ -239,11 +239,15 @@ export class StreamThread {
     if (!this.#isAwake) {
       await new Promise<void>((resolve) => {
         const untilTimer = Math.max(0, this.#nextTimer - this.#clock.now())
-        const timer = this.#clock.schedule(isWaiting ? LOOK_MS : Math.min(untilCommit, untilTimer), resolve)
-        this.#rouse = () => {
+        const rouse = (): void => {
           timer.cancel()
+          alarm?.cancel()
           resolve()
         }
+        const timer = this.#clock.schedule(isWaiting ? LOOK_MS : Math.min(untilCommit, untilTimer), rouse)
+        // A test may advance the clock to the next punctuation.
+        const alarm = this.#nextTimer === Infinity ? null : this.#clock.scheduleAt?.(this.#nextTimer, rouse)
+        this.#rouse = rouse
       })
     }
     this.#isAwake = false

@@ -66,7 +66,8 @@ export class Waiters<K> {
     }
     if (this.#woken.length === 0 || this.#scheduled) return
     this.#scheduled = true
-    queueMicrotask(() => this.#look())
+    // Not `queueMicrotask`, which the fake timers of Jest replace.
+    void Promise.resolve().then(() => this.#look())
   }
 
   /** Call this when the broker stops. Every waiter answers now. */

@@ -81,6 +81,12 @@ export class InSyncReplicas {
     follower.leaderEndAtFetch = leaderEnd
   }
 
+  /** For a test that has advanced the clock by `ms`, while this follower could not fetch. */
+  skipTime(brokerId: number, ms: number): void {
+    const follower = this.#followers.get(brokerId)
+    if (follower !== undefined) follower.caughtUpMs -= ms
+  }
+
   /** All necessary replicas have the records below this offset, so these records are committed. */
   committedEnd(ownEnd: number, leaderEnd: number): number {
     const { replicas } = this.#registration

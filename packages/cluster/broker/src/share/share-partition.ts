@@ -46,6 +46,7 @@ export class SharePartition {
   /** null before the stored state is read. */
   #state: SharePartitionState | null = null
   #timer: Timer | null = null
+  #skippedMs = 0
   #errorCode: number = ErrorCode.NONE
 
   constructor(options: SharePartitionOptions) {
@@ -90,7 +91,7 @@ export class SharePartition {
 
   acquire(request: AcquireRequest): StateBatch[] {
     if (this.#state === null) return []
-    const acquired = this.#state.acquire(request, this.#options.clock.monotonic())
+    const acquired = this.#state.acquire(request, this.#nowMs())
     this.#schedule()
     return acquired
   }
@@ -98,7 +99,7 @@ export class SharePartition {
   /** Resolves to NONE when the acknowledgements are stored, or to an error code. */
   async acknowledge(memberId: string, acknowledgements: readonly Acknowledgement[]): Promise<number> {
     if (this.#state === null) return ErrorCode.UNKNOWN_TOPIC_OR_PARTITION
-    const change = this.#state.acknowledge(memberId, acknowledgements, this.#options.clock.monotonic())
+    const change = this.#state.acknowledge(memberId, acknowledgements, this.#nowMs())
     return typeof change === 'number' ? change : await this.#finish(this.#state, change)
   }
 
@@ -114,6 +115,16 @@ export class SharePartition {
     this.#state = null
     this.#timer?.cancel()
     this.#options.moved(this)
+  }
+
+  /** For a test that has advanced the clock by `ms`. Locks end that much earlier. */
+  skipTime(ms: number): void {
+    this.#skippedMs += ms
+    if (this.#state !== null) this.#expire()
+  }
+
+  #nowMs(): number {
+    return this.#options.clock.monotonic() + this.#skippedMs
   }
 
   async #load(): Promise<void> {
@@ -174,12 +185,12 @@ export class SharePartition {
     const next = this.#state?.nextExpiry ?? null
     if (next === null) return
     const { clock } = this.#options
-    this.#timer = clock.schedule(Math.max(0, next - clock.monotonic()), () => this.#expire())
+    this.#timer = clock.schedule(Math.max(0, next - this.#nowMs()), () => this.#expire())
   }
 
   #expire(): void {
-    const { clock, moved } = this.#options
-    const expired = this.#state!.expire(clock.monotonic())
+    const { moved } = this.#options
+    const expired = this.#state!.expire(this.#nowMs())
     // If this is not stored, a later leader counts one delivery less. That is harmless.
     if (expired.length > 0) void this.#writes.add(expired)
     this.#buryDeadLetters()

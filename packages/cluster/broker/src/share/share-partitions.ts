@@ -38,6 +38,10 @@ export class SharePartitions {
     return this.#byPartition.get(partition)?.get(groupId)
   }
 
+  skipTime(ms: number): void {
+    for (const groups of this.#byPartition.values()) for (const shared of groups.values()) shared.skipTime(ms)
+  }
+
   /** The unfinished records of all groups, in the partitions that this broker leads. */
   deliveries(): { group: string; topic: string; partition: number; deliveries: Deliveries[] }[] {
     return [...this.#byPartition].flatMap(([{ topic, index: partition }, groups]) =>

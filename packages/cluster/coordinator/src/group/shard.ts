@@ -88,7 +88,7 @@ export interface GroupShardOptions {
 /** The maximum number of tombstones in one write. */
 const MAX_TOMBSTONES_AT_ONCE = 1_000
 
-const EXPIRY_TIMER = 'expire-offsets'
+export const EXPIRY_TIMER = 'expire-offsets'
 
 /** The result of an operation that can be answered at once. */
 export interface Reply<T> {

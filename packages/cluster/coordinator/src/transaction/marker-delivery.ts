@@ -46,6 +46,10 @@ export class MarkerDelivery {
     return this.#open.get(transactionalId)?.done ?? null
   }
 
+  async whenAllDone(): Promise<void> {
+    await Promise.all(Array.from(this.#open.values(), ({ done }) => done))
+  }
+
   async deliver(delivery: Delivery): Promise<void> {
     const { transactionalId } = delivery
     const { promise: done, resolve: finish } = Promise.withResolvers<void>()

@@ -57,6 +57,7 @@ export class LogCleaner {
   /** Logs that cannot be compacted until the next start. */
   readonly #uncleanable = new WeakSet<PartitionLog>()
   #running: Promise<void> = Promise.resolve()
+  #extraRun: Promise<void> | null = null
   #isStopped = false
 
   constructor(options: LogCleanerOptions) {
@@ -71,14 +72,22 @@ export class LogCleaner {
   /** Compacts logs from now on. */
   start(tasks: Tasks): void {
     tasks.after(this.#options.settings().backoffMs, () => {
-      this.#running = this.run().finally(() => this.start(tasks))
+      this.#running = (this.#extraRun ?? this.run()).finally(() => this.start(tasks))
     })
   }
 
   /** Resolves when no compaction runs any more. */
   async stop(): Promise<void> {
     this.#isStopped = true
-    await this.#running
+    await (this.#extraRun ?? this.#running)
+  }
+
+  /** Runs once between the periodic runs. Two runs never overlap. */
+  async runNow(): Promise<void> {
+    this.#extraRun ??= Promise.resolve(this.#running)
+      .then(() => this.run())
+      .finally(() => (this.#extraRun = null))
+    await this.#extraRun
   }
 
   /** Compacts until no log needs it. */

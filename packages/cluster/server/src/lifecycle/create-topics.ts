@@ -12,14 +12,17 @@ export interface TopicSpec {
   readonly name: string
   /** Default: `num.partitions`. */
   readonly partitions?: number
+  /** Default: `default.replication.factor`. */
+  readonly replicationFactor?: number
+  readonly configs?: Readonly<Record<string, string>>
 }
 
 /** Resolves when clients can see the topics. Existing topics do not change. Throws TopicError with Kafka's message. */
 export async function createTopics(broker: Broker, topics: readonly TopicSpec[]): Promise<void> {
   if (topics.length === 0) return
   const request = createCreateTopicsRequest({
-    topics: topics.map(({ name, partitions = -1 }) =>
-      createCreateTopicsRequestCreatableTopic({ name, numPartitions: partitions, replicationFactor: -1 }),
+    topics: topics.map(({ name, partitions = -1, replicationFactor = -1, configs = {} }) =>
+      createCreateTopicsRequestCreatableTopic({ name, numPartitions: partitions, replicationFactor, configs: Object.entries(configs).map(([key, value]) => ({ name: key, value, unknownTags: null })) }),
     ),
     timeoutMs: 30_000,
   })

@@ -27,7 +27,7 @@ import {
   ServerListener,
 } from '@ottla/net'
 import { bindHostOf, isEveryAddress, nodeSettingsOf } from '../config/settings.ts'
-import type { NodeWorld } from '../node-options.ts'
+import type { Intercept, NodeWorld } from '../node-options.ts'
 import { authorizerOf } from '../security/authorizer.ts'
 import { authenticationOf, knowsItsClients, networkOf, protocolCodeOf } from '../security/listener-security.ts'
 import { BoundPort } from './bound-port.ts'
@@ -61,6 +61,7 @@ export interface Serving {
   readonly controller: ControllerServices | null
   /** Returns the reason why a client is not served now, or null. Only for listeners of the kind `broker`. */
   readonly refusal?: (clientId: string) => string | null
+  readonly intercept: Intercept | undefined
   readonly world: NodeWorld
   readonly metrics: Metrics
 }
@@ -126,7 +127,7 @@ export class NodeListeners {
         clock: world.clock,
         logger: world.logger.child('network'),
         metrics,
-        handler,
+        handler: serving.intercept?.(handler) ?? handler,
         limits,
         pool: this.#pool,
         memory: this.#memory,

@@ -1,0 +1,100 @@
+/** The wall clock of a test cluster. docs/design.md explains why its monotonic clock never jumps. */
+import { sleep } from '@ottla/base'
+import { skipTime } from '@ottla/broker'
+import { type Duration, msOf } from './duration.ts'
+import type { TestCluster } from './test-cluster.ts'
+
+/** The time of one cluster. It runs like real time, and `advance` moves it ahead. */
+export interface TestClock {
+  /** In ms since 1970. Ottla's clients in this process use the same time for this cluster. */
+  now(): number
+  /**
+   * Lets time pass at once. Resolves when retention and compaction have run, and when the sessions of dead members,
+   * offsets, transactions and share locks have expired. Consumers get the records whose retry delay is over. Live
+   * members and healthy brokers keep their sessions. Rejects with RangeError if `duration` is not valid.
+   */
+  advance(duration: Duration): Promise<void>
+}
+
+/** One expiry starts the next: a session ends, and then the retention of the offsets begins. So time moves in steps. */
+const EARLY_STOPS_MS = [60_000, 900_000, 3_600_000]
+const EQUAL_STEPS = 8
+/** The clock also stops at the timers of clients. After so many stops, each step is at least twice as far. */
+const EXACT_ALARMS = 8
+/** Clients are at rest after so many turns of the event loop without a request. A busy client is not waited for. */
+const TURNS = { quiet: 3, most: 50 }
+/** How long a step waits for the records of coordinators. They may never commit while the network is cut. */
+const COMMIT_LIMIT_MS = { whole: 10_000, cut: 50 }
+
+export class ClusterClock implements TestClock {
+  readonly #cluster: TestCluster
+  #last: Promise<unknown> = Promise.resolve()
+  #isClosed = false
+
+  constructor(cluster: TestCluster) {
+    this.#cluster = cluster
+  }
+
+  now(): number {
+    return this.#cluster.clock.now()
+  }
+
+  async advance(duration: Duration): Promise<void> {
+    const ms = msOf(duration)
+    if (this.#isClosed) throw new Error('the cluster has stopped, so its clock cannot advance')
+    const done = this.#last.then(() => this.#advance(ms))
+    this.#last = done.catch(() => {})
+    await done
+  }
+
+  /** Resolves when no call of `advance` runs any more. */
+  async close(): Promise<void> {
+    this.#isClosed = true
+    await this.#last
+  }
+
+  async #advance(totalMs: number): Promise<void> {
+    const { alarms } = this.#cluster.time
+    const equal = Array.from({ length: EQUAL_STEPS }, (_, at) => Math.ceil((totalMs * (at + 1)) / EQUAL_STEPS))
+    const stops = [...EARLY_STOPS_MS, ...(totalMs > EARLY_STOPS_MS[0]! ? equal : []), totalMs]
+    await this.#clientsAtRest()
+    let [doneMs, rung] = [0, 0]
+    do {
+      const stopMs = Math.min(...stops.filter((ms) => ms > doneMs), totalMs)
+      const nowMs = this.now()
+      const untilAlarmMs = Math.min(...Array.from(alarms, ({ timeMs }) => timeMs - nowMs).filter((ms) => ms > 0))
+      const stepMs = Math.min(stopMs - doneMs, Math.max(Math.ceil(untilAlarmMs), rung < EXACT_ALARMS ? 0 : doneMs))
+      if (stepMs >= untilAlarmMs) rung++
+      await this.#step(stepMs)
+      doneMs += stepMs
+    } while (doneMs < totalMs)
+  }
+
+  async #step(ms: number): Promise<void> {
+    const cluster = this.#cluster
+    const { time, cuts, gate } = cluster
+    time.offsetMs += ms
+    const isRinging = Array.from(time.alarms).some(({ timeMs }) => timeMs <= this.now())
+    for (const alarm of time.alarms) alarm.clockMoved()
+    if (isRinging) await this.#clientsAtRest()
+    await cuts.fenceOverdue()
+    const goneMembers = gate.goneMembers()
+    const commitLimitMs = cuts.hasCutNodes ? COMMIT_LIMIT_MS.cut : COMMIT_LIMIT_MS.whole
+    const skips = cluster.running.map(async ({ id, node }) => {
+      const goneFollowers = cluster.brokers.map((other) => other.id).filter((other) => cuts.isCut(id, other))
+      await skipTime(node.broker, { ms, goneMembers, goneFollowers, commitLimitMs })
+    })
+    await Promise.all(skips)
+    if (cuts.hasCutNodes) await this.#clientsAtRest().then(() => cluster.caughtUp())
+    await Promise.all(cluster.running.map(({ node }) => node.broker.replicas.logs.skipTime()))
+  }
+
+  /** Lets requests that are under way arrive, so that they happen before the next step. */
+  async #clientsAtRest(): Promise<void> {
+    const { gate, clock } = this.#cluster
+    for (let turn = 0, quiet = 0; turn < TURNS.most && quiet < TURNS.quiet; turn++) {
+      await sleep(clock, 1)
+      quiet = gate.wasBusy() ? 0 : quiet + 1
+    }
+  }
+}

@@ -1,0 +1,11 @@
+import { parseDuration } from '@ottla/base'
+
+/** A number of ms, or a string with units, such as `'30s'`, `'1h30m'` or `'7d'`. */
+export type Duration = number | string
+
+/** Throws RangeError. */
+export function msOf(duration: Duration): number {
+  if (typeof duration === 'string') return parseDuration(duration)
+  if (Number.isSafeInteger(Math.ceil(duration)) && duration >= 0) return Math.ceil(duration)
+  throw new RangeError(`${duration} is not a duration. Use a number of ms from 0 on, or a string such as '7d'`)
+}

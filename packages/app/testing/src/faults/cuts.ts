@@ -1,0 +1,141 @@
+/** Network partitions. As with TCP, nothing is lost: the bytes wait until the partition heals. */
+import { type Clock, scheduleAt, type Timer } from '@ottla/base'
+import type { SimNetwork } from '@ottla/io-sim'
+import { CONTROLLER, hostOf } from '../properties.ts'
+import { checkBroker } from './faults.ts'
+
+/** A broker by its id, the controller, all brokers and the controller, all clients, or the clients with one id. */
+export type Endpoint = number | 'controller' | 'nodes' | 'clients' | { readonly clientId: string }
+
+export interface Cut {
+  heal(): void
+}
+
+export interface TestNetwork {
+  /**
+   * Stops all traffic between `one` and `other`, in both directions. Without `other`, cuts `one` off from everything.
+   * Throws RangeError if the cluster has no such link.
+   */
+  cut(one: Endpoint, other?: Endpoint): Cut
+  /** Heals all cuts. */
+  heal(): void
+}
+
+/** One side of a connection. The clients of this package are not among `'clients'`. */
+type Party = number | 'controller' | { readonly clientId: string; readonly isOwn: boolean }
+
+export interface CutsOptions {
+  readonly brokers: number
+  readonly network: SimNetwork
+  readonly clock: Clock
+  /** Called when a broker has been without the controller for a whole session. */
+  readonly fence: (brokerId: number) => Promise<void>
+}
+
+/** Kafka's default of `broker.session.timeout.ms`. */
+const SESSION_MS = 9000
+
+export class Cuts implements TestNetwork {
+  /** Called after a cut has healed. */
+  onHealed: () => void = () => {}
+  readonly #options: CutsOptions
+  readonly #nodes: ReadonlyMap<string, Party>
+  readonly #cuts = new Map<Cut, (a: Party, b: Party) => boolean>()
+  /** The brokers that cannot reach the controller. */
+  readonly #sessions = new Map<number, { readonly endMs: number; readonly timer: Timer; fenced?: Promise<void> }>()
+
+  constructor(options: CutsOptions) {
+    this.#options = options
+    const ids = Array.from({ length: options.brokers }, (_, at) => at + 1)
+    const nodes = ids.map((id): [string, Party] => [hostOf(id), id])
+    this.#nodes = new Map(ids.length > 1 ? [...nodes, [CONTROLLER.host, 'controller']] : nodes)
+  }
+
+  get hasCutNodes(): boolean {
+    const nodes = [...this.#nodes.values()]
+    return nodes.some((a) => nodes.some((b) => this.isCut(a, b)))
+  }
+
+  cut(one: Endpoint, other?: Endpoint): Cut {
+    this.#check(one, other)
+    const isOther = (party: Party): boolean => (other === undefined ? !covers(one, party) : covers(other, party))
+    const separates = (a: Party, b: Party): boolean =>
+      a !== b && ((covers(one, a) && isOther(b)) || (covers(one, b) && isOther(a)))
+    const healNodes = this.#options.network.partition((from, to) => {
+      const [a, b] = [this.#nodes.get(from), this.#nodes.get(to)]
+      return a !== undefined && b !== undefined && separates(a, b)
+    })
+    const cut: Cut = {
+      heal: () => {
+        if (!this.#cuts.delete(cut)) return
+        healNodes()
+        this.#watchSessions()
+        this.onHealed()
+      },
+    }
+    this.#cuts.set(cut, separates)
+    this.#watchSessions()
+    return cut
+  }
+
+  heal(): void {
+    for (const cut of this.#cuts.keys()) cut.heal()
+  }
+
+  isCut(a: Party, b: Party): boolean {
+    if (b === 'controller' && this.#options.brokers === 1) return false
+    for (const separates of this.#cuts.values()) if (separates(a, b)) return true
+    return false
+  }
+
+  /** Resolves when the brokers whose sessions have ended are fenced. */
+  async fenceOverdue(): Promise<void> {
+    for (const [id, { endMs }] of this.#sessions) if (endMs <= this.#options.clock.now()) await this.#fence(id)
+  }
+
+  async #fence(id: number): Promise<void> {
+    const session = this.#sessions.get(id)!
+    await (session.fenced ??= this.#options.fence(id))
+  }
+
+  #watchSessions(): void {
+    const { clock, brokers } = this.#options
+    for (let id = 1; id <= brokers; id++) {
+      const session = this.#sessions.get(id)
+      if (!this.isCut(id, 'controller')) {
+        session?.timer.cancel()
+        this.#sessions.delete(id)
+      } else if (session === undefined) {
+        const endMs = clock.now() + SESSION_MS
+        // The request fails only if the cluster stops meanwhile.
+        this.#sessions.set(id, { endMs, timer: scheduleAt(clock, endMs, () => void this.#fence(id).catch(() => {})) })
+      }
+    }
+  }
+
+  #check(one: Endpoint, other: Endpoint | undefined): void {
+    const { brokers } = this.#options
+    const given = other === undefined ? [one] : [one, other]
+    const isClient = (end: Endpoint): boolean =>
+      end === 'clients' || (typeof end === 'object' && typeof end.clientId === 'string')
+    for (const end of given) {
+      if (typeof end === 'number') checkBroker(end, brokers)
+      else if (end !== 'controller' && end !== 'nodes' && !isClient(end)) {
+        const advice = "Use the id of a broker, 'controller', 'nodes', 'clients' or { clientId }"
+        throw new RangeError(`the network has no endpoint ${JSON.stringify(end)}. ${advice}`)
+      }
+    }
+    const clients = given.filter(isClient).length
+    if (brokers === 1 && (given.includes('controller') || (given.length === 2 && clients === 0))) {
+      throw new RangeError('this cluster has one node. Start it with `brokers: 3` to cut the network between nodes')
+    }
+    if (clients === 2 || (clients === 1 && given.includes('controller')) || (one === other && one !== 'nodes')) {
+      throw new RangeError(`there is no traffic between ${JSON.stringify(one)} and ${JSON.stringify(other)}`)
+    }
+  }
+}
+
+function covers(end: Endpoint, party: Party): boolean {
+  if (typeof party !== 'object') return end === party || end === 'nodes'
+  return typeof end === 'object' ? end.clientId === party.clientId : end === 'clients' && !party.isOwn
+}

@@ -1,0 +1,133 @@
+/**
+ * Builds the error response to any request from the tables of its API. Clients look for the error at each topic,
+ * partition or group that they have named, so the response repeats the arrays of the request.
+ */
+import { ZERO_UUID } from '@ottla/base'
+import type { ConnectionContext } from '@ottla/dispatch'
+import type { RequestFrame } from '@ottla/net'
+import {
+  ApiKey,
+  apiInfo,
+  contains,
+  EMPTY_BYTES,
+  ErrorCode,
+  errorInfo,
+  type Field,
+  messageSchema,
+  type Struct,
+  Writer,
+  writeResponseFrame,
+} from '@ottla/protocol'
+import type { TestBroker } from '../test-broker.ts'
+import { type Message, requestOf } from './requests.ts'
+
+const ERROR_CODE = /^(errorCode|partitionErrorCode)$/
+/** The fields that identify an element of a response, and their other names in requests. */
+const IDENTITIES: Readonly<Record<string, string | null>> = {
+  name: null,
+  topic: null,
+  topicName: null,
+  topicId: null,
+  index: null,
+  partitionIndex: 'partition',
+  partitionId: null,
+  groupId: null,
+  memberId: null,
+  groupInstanceId: null,
+  transactionalId: null,
+  key: null,
+  resourceType: null,
+  resourceName: null,
+  entity: null,
+  user: 'name',
+}
+/** In the responses to Fetch and Metadata, only these errors are about the whole request. */
+const WHOLE_REQUEST: ReadonlySet<number> = new Set([
+  ErrorCode.FETCH_SESSION_ID_NOT_FOUND,
+  ErrorCode.INVALID_FETCH_SESSION_EPOCH,
+  ErrorCode.FETCH_SESSION_TOPIC_ID_ERROR,
+  ErrorCode.REBOOTSTRAP_REQUIRED,
+])
+
+/** The response as it is sent. null if the request has none. */
+export function errorFrame(
+  frame: RequestFrame<ConnectionContext>,
+  errorCode: number,
+  { node }: TestBroker,
+  running: readonly TestBroker[],
+): readonly Uint8Array[] | null {
+  const { apiKey, apiVersion, correlationId, connection } = frame
+  const request = requestOf(frame)!
+  if (apiKey === ApiKey.Produce && request['acks'] === 0) return null
+  const isMetadata = apiKey === ApiKey.Metadata
+  if (isMetadata) request['topics'] ??= Array.from(node.metadataImage.topics.all(), ({ name }) => ({ name }))
+  const response = errorResponse(apiKey, apiVersion, request, errorCode)
+  if (isMetadata) {
+    const brokers = running.map((one) => {
+      return { nodeId: one.id, ...one.node.addresses.get(connection.listenerName), rack: null, unknownTags: null }
+    })
+    Object.assign(response, { brokers, clusterId: node.clusterId, controllerId: node.nodeId })
+  }
+  const writer = new Writer()
+  writeResponseFrame(writer, apiInfo(apiKey)!.response!, response, apiVersion, correlationId)
+  return writer.chunks()
+}
+
+export function errorResponse(apiKey: number, version: number, request: Message, errorCode: number): Message {
+  const mirror = (struct: Struct, asked: unknown): Message => {
+    const fields = struct.fields.filter((field) => contains(field.versions, version))
+    const message = defaultsOf(struct)
+    for (const { jsonName: name, type } of fields) {
+      if (ERROR_CODE.test(name)) message[name] = errorCode
+      else if (name === 'errorMessage') message[name] = errorInfo(errorCode).text
+      else if (/^(baseOffset|highWatermark|committedOffset|nodeId)$/.test(name)) message[name] = -1
+      else if (name in IDENTITIES) message[name] = identityOf(name, asked, message[name])
+      else if (type.kind === 'array' && type.element.kind === 'struct' && hasErrorCode(type.element.struct)) {
+        const element = type.element.struct
+        message[name] = elementsOf(asked).map((one) => mirror(element, one))
+      }
+    }
+    return message
+  }
+  const { root } = messageSchema(apiInfo(apiKey)!.response!.name)!
+  const response = mirror(root, request)
+  if (apiKey !== ApiKey.Fetch && apiKey !== ApiKey.Metadata) return response
+  const list = apiKey === ApiKey.Fetch ? 'responses' : 'topics'
+  return { ...response, ...(WHOLE_REQUEST.has(errorCode) ? { [list]: [] } : { errorCode: ErrorCode.NONE }) }
+}
+
+/** `asked` is an element of the request. If it is a name or a number, it is the identity itself. */
+function identityOf(name: string, asked: unknown, otherwise: unknown): unknown {
+  if (typeof asked !== 'object') return name === 'topicId' ? otherwise : asked
+  const fields = asked as Message
+  return fields[name] ?? fields[IDENTITIES[name] ?? name] ?? otherwise
+}
+
+function elementsOf(asked: unknown): unknown[] {
+  if (typeof asked !== 'object' || asked === null) return []
+  return Object.entries(asked).flatMap(([name, value]) =>
+    Array.isArray(value) && !/^(forgotten|unknownTags)/.test(name) ? (value as unknown[]) : [],
+  )
+}
+
+function hasErrorCode({ fields }: Struct): boolean {
+  return fields.some(
+    ({ jsonName, type }) =>
+      ERROR_CODE.test(jsonName) ||
+      (type.kind === 'array' && type.element.kind === 'struct' && hasErrorCode(type.element.struct)),
+  )
+}
+
+function defaultsOf({ fields }: Struct): Message {
+  return { ...Object.fromEntries(fields.map((field) => [field.jsonName, defaultOf(field)])), unknownTags: null }
+}
+
+function defaultOf({ type, default: stated, bigint }: Field): unknown {
+  if (stated?.kind === 'null') return null
+  if (type.kind !== 'primitive') return type.kind === 'array' ? [] : defaultsOf(type.struct)
+  if (type.name === 'bool') return stated?.value ?? false
+  if (type.name === 'string') return ''
+  if (type.name === 'uuid') return ZERO_UUID
+  if (type.name === 'bytes' || type.name === 'records') return EMPTY_BYTES
+  return bigint ? (stated?.value ?? 0n) : Number(stated?.value ?? 0)
+}

@@ -1,0 +1,122 @@
+/** The faults that a test has planned for the next requests. */
+import { ApiKey, apiInfo, ErrorCode } from '@ottla/protocol'
+import { type Duration, msOf } from '../duration.ts'
+
+/** Kafka's name of an API, for example `'Produce'`. */
+export type ApiName = keyof typeof ApiKey
+/** Kafka's name of an error code, for example `'NOT_LEADER_OR_FOLLOWER'`. */
+export type ErrorName = Exclude<keyof typeof ErrorCode, 'NONE'>
+
+/** Which requests a fault hits. Requests between nodes are never hit. */
+export interface FaultOptions {
+  /** The number of requests. `Infinity` means all, until `cancel`. Default 1. */
+  readonly times?: number
+  /** Only requests that name this topic. The fault hits the whole request, also its other topics. */
+  readonly topic?: string | { readonly name: string }
+  /** Only requests of this client. */
+  readonly clientId?: string
+  /** Only requests to the broker with this id. */
+  readonly broker?: number
+}
+
+export interface Fault {
+  /** The number of requests that it has hit. */
+  readonly hits: number
+  /** It hits no more requests, and `stop` does not report it. */
+  cancel(): void
+}
+
+/**
+ * A request is hit by the first fault that matches. `stop` of the cluster rejects if a fault was neither hit nor
+ * cancelled, because then the test has not tested it. The methods throw RangeError for an unknown name.
+ */
+export interface Faults {
+  /** The request has no effect, and its response has this error. */
+  fail(api: ApiName, error: ErrorName, options?: FaultOptions): Fault
+  /** The broker handles the request after this time on the cluster's clock. Later ones on its connection wait. */
+  delay(api: ApiName, duration: Duration, options?: FaultOptions): Fault
+  /** The request takes effect. Then the broker closes the connection instead of responding. */
+  loseResponse(api: ApiName, options?: FaultOptions): Fault
+  /** Describes each fault that has not hit a request yet. */
+  unused(): string[]
+  /** Cancels all faults. */
+  clear(): void
+}
+
+export type Effect = { readonly errorCode: number } | { readonly delayMs: number } | 'lose response'
+
+export interface Planned extends Fault {
+  readonly apiKey: number
+  readonly effect: Effect
+  readonly description: string
+  readonly options: FaultOptions
+  readonly topic: string | undefined
+  hits: number
+}
+
+const OPTIONS: readonly string[] = ['times', 'topic', 'clientId', 'broker'] satisfies (keyof FaultOptions)[]
+
+export class RequestFaults implements Faults {
+  readonly #brokers: number
+  readonly #planned = new Set<Planned>()
+
+  constructor(brokers: number) {
+    this.#brokers = brokers
+  }
+
+  fail(api: ApiName, error: ErrorName, options: FaultOptions = {}): Fault {
+    if (!Object.hasOwn(ErrorCode, error) || (error as string) === 'NONE') {
+      throw new RangeError(`"${error}" is not an error of Kafka. Use a name such as NOT_LEADER_OR_FOLLOWER`)
+    }
+    return this.#plan(api, { errorCode: ErrorCode[error] }, `fail ${api} with ${error}`, options)
+  }
+
+  delay(api: ApiName, duration: Duration, options: FaultOptions = {}): Fault {
+    return this.#plan(api, { delayMs: msOf(duration) }, `delay ${api} by ${duration}`, options)
+  }
+
+  loseResponse(api: ApiName, options: FaultOptions = {}): Fault {
+    return this.#plan(api, 'lose response', `lose the response to ${api}`, options)
+  }
+
+  unused(): string[] {
+    return [...this.#planned].filter(({ hits }) => hits === 0).map(({ description }) => description)
+  }
+
+  clear(): void {
+    this.#planned.clear()
+  }
+
+  /** The faults for this API and broker, in the order in which the test has planned them. */
+  plannedFor(apiKey: number, brokerId: number): Planned[] {
+    return [...this.#planned].filter((one) => one.apiKey === apiKey && (one.options.broker ?? brokerId) === brokerId)
+  }
+
+  hit(fault: Planned): void {
+    if (++fault.hits >= (fault.options.times ?? 1)) fault.cancel()
+  }
+
+  #plan(api: ApiName, effect: Effect, what: string, options: FaultOptions): Fault {
+    const { times = 1, broker = 1 } = options
+    if (!Object.hasOwn(ApiKey, api) || apiInfo(ApiKey[api])?.broker == null) {
+      throw new RangeError(`brokers have no API "${api}". Use a name such as Produce, Fetch or OffsetCommit`)
+    }
+    const unknown = Object.keys(options).find((key) => !OPTIONS.includes(key))
+    if (unknown !== undefined) throw new RangeError(`a fault has no option "${unknown}", only ${OPTIONS.join(', ')}`)
+    if (!(times >= 1)) throw new RangeError(`times: ${times}. Use a number from 1 on`)
+    checkBroker(broker, this.#brokers)
+    const topic = typeof options.topic === 'object' ? options.topic.name : options.topic
+    const filters = Object.entries({ ...options, topic }).filter(([, value]) => value !== undefined)
+    const description = [what, ...filters.map(([key, value]) => `${key} ${value}`)].join(', ')
+    const cancel = (): void => void this.#planned.delete(fault)
+    const fault: Planned = { apiKey: ApiKey[api], effect, description, options, topic, hits: 0, cancel }
+    this.#planned.add(fault)
+    return fault
+  }
+}
+
+export function checkBroker(id: number, brokers: number): void {
+  if (!Number.isInteger(id) || id < 1 || id > brokers) {
+    throw new RangeError(`there is no broker ${id}, only 1 to ${brokers}`)
+  }
+}

@@ -1,0 +1,226 @@
+/**
+ * Stands between the connections of clients and the handlers of the brokers. It applies faults and cuts, and knows
+ * which members of groups are gone.
+ */
+import { type Clock, scheduleAt } from '@ottla/base'
+import type { SkippedTime } from '@ottla/broker'
+import type { ConnectionContext } from '@ottla/dispatch'
+import type { ConnectionHandler, RequestFrame, ServerConnection } from '@ottla/net'
+import { ApiKey, ErrorCode } from '@ottla/protocol'
+import { type ClusterProperties, OWN_PRINCIPAL, PEERS } from '../properties.ts'
+import type { TestBroker } from '../test-broker.ts'
+import type { Cuts } from './cuts.ts'
+import { errorFrame } from './error-response.ts'
+import type { Effect, RequestFaults } from './faults.ts'
+import { clientIdOf, type Message, namesTopic, requestOf } from './requests.ts'
+
+type Handler = ConnectionHandler<ConnectionContext>
+type Frame = RequestFrame<ConnectionContext>
+type Connection = ServerConnection<ConnectionContext>
+
+/** The machine of this package's own clients, in the network in memory. */
+export const OWN_HOST = 'test'
+/** Faults and cuts hit these clients only if they name them. */
+export const OWN_CLIENTS = { helpers: 'ottla-testing', registry: 'ottla-registry', connect: 'ottla-connect' } as const
+
+export interface GateOptions {
+  readonly clock: Clock
+  readonly faults: RequestFaults
+  readonly cuts: Cuts
+  readonly properties: ClusterProperties
+  readonly brokers: () => readonly TestBroker[]
+}
+
+/** The connection of a client. */
+interface Link {
+  readonly connection: Connection
+  readonly brokerId: number
+  readonly clientId: string
+  readonly isOwn: boolean
+  /** Requests and responses that wait for the end of a cut. */
+  readonly held: (() => void)[]
+  /** The number of requests that wait for a delay. */
+  delayed: number
+  /** True if the cluster has ended the connection. That says nothing about the client. */
+  isDropped: boolean
+}
+
+/** Their requests show that a member is alive. */
+const MEMBER_APIS: ReadonlySet<number> = new Set([
+  ApiKey.JoinGroup,
+  ApiKey.SyncGroup,
+  ApiKey.Heartbeat,
+  ApiKey.ConsumerGroupHeartbeat,
+  ApiKey.ShareGroupHeartbeat,
+  ApiKey.StreamsGroupHeartbeat,
+])
+/** Their requests may wait for a long time on an idle cluster. */
+const WAITING_APIS: ReadonlySet<number> = new Set([ApiKey.Fetch, ApiKey.ShareFetch, ApiKey.JoinGroup])
+
+export class Gate {
+  readonly #options: GateOptions
+  readonly #links = new Map<Connection, Link>()
+  /** The link of each member's last request. null if the member has left. */
+  readonly #members = new Map<string, { groupId: string; memberId: string; link: Link | null }>()
+  readonly #aside = new Set<number>()
+  readonly #open = new Map<Frame, Link>()
+  #hadTraffic = false
+
+  constructor(options: GateOptions) {
+    this.#options = options
+    options.cuts.onHealed = () => {
+      for (const id of this.#aside) if (!options.cuts.isCut(id, 'controller')) this.#aside.delete(id)
+      for (const link of this.#links.values()) if (!this.#isCut(link)) for (const go of link.held.splice(0)) go()
+    }
+  }
+
+  /** `brokerId` is null for the controller. */
+  around(inner: Handler, brokerId: number | null): Handler {
+    const isInMemory = ({ listenerName }: Connection): boolean => brokerId === null || listenerName === PEERS
+    return {
+      open: (connection) => {
+        const context = inner.open(connection)
+        if (this.#options.properties.hasAuthorizer && isInMemory(connection)) context.principal = OWN_PRINCIPAL
+        return context
+      },
+      principalOf: (context) => inner.principalOf!(context),
+      policy: (apiKey, apiVersion, connection) => inner.policy(apiKey, apiVersion, connection),
+      handle: (frame, connection) => {
+        const isNode = isInMemory(connection) && connection.transport.remote.host !== OWN_HOST
+        if (brokerId === null || isNode) inner.handle(frame, connection)
+        else this.#arrive(frame, this.#linkOf(frame, brokerId), () => inner.handle(frame, connection))
+      },
+      closed: (connection) => {
+        const link = this.#links.get(connection)
+        this.#links.delete(connection)
+        inner.closed(connection)
+        for (const go of link?.held.splice(0) ?? []) go()
+      },
+    }
+  }
+
+  /** Call it before a broker stops or is killed. A stop must not wait for requests that a fault holds. */
+  brokerEnds(brokerId: number): void {
+    for (const link of this.#links.values()) {
+      if (link.brokerId !== brokerId) continue
+      link.isDropped = true
+      if (link.held.length + link.delayed > 0) this.#drop(link)
+    }
+  }
+
+  /** Closes the connections of a broker's clients, also new ones, until it reaches the controller again. */
+  stepAside(brokerId: number): void {
+    if (!this.#options.cuts.isCut(brokerId, 'controller')) return
+    this.#aside.add(brokerId)
+    for (const link of this.#links.values()) if (link.brokerId === brokerId) this.#drop(link)
+  }
+
+  /** A member is gone if its client has closed the connection, or if that client is cut off. */
+  goneMembers(): SkippedTime['goneMembers'] {
+    const isGone = (link: Link | null): boolean => {
+      if (link === null) return true
+      if (!link.isDropped) return link.connection.closed || this.#isCut(link)
+      return this.#options.brokers().every(({ id }) => this.#options.cuts.isCut(link, id))
+    }
+    return [...this.#members.values()].filter(({ link }) => isGone(link))
+  }
+
+  /** True if a request or response has passed since the last call, or if a broker works on a request. */
+  wasBusy(): boolean {
+    const isWorking = [...this.#open.values()].some((link) => !link.isDropped && link.held.length + link.delayed === 0)
+    const wasBusy = this.#hadTraffic || isWorking
+    this.#hadTraffic = false
+    return wasBusy
+  }
+
+  #linkOf(frame: Frame, brokerId: number): Link {
+    const { connection } = frame
+    const known = this.#links.get(connection)
+    if (known !== undefined) return known
+    const clientId = clientIdOf(frame)
+    const isOwn = Object.values<string>(OWN_CLIENTS).includes(clientId)
+    const link = { connection, brokerId, clientId, isOwn, held: [], delayed: 0, isDropped: false }
+    this.#links.set(connection, link)
+    return link
+  }
+
+  #arrive(frame: Frame, link: Link, handle: () => void): void {
+    this.#hadTraffic = true
+    if (!WAITING_APIS.has(frame.apiKey)) this.#open.set(frame, link)
+    const respond = frame.respond.bind(frame)
+    frame.respond = (chunks, onSent) => {
+      this.#hadTraffic = true
+      this.#open.delete(frame)
+      if (this.#isCut(link) && !link.connection.closed) link.held.push(() => respond(chunks, onSent))
+      else respond(chunks, onSent)
+    }
+    if (this.#aside.has(link.brokerId)) {
+      this.#drop(link)
+      frame.respond(null)
+    } else if (this.#isCut(link)) {
+      frame.own()
+      link.held.push(() => (link.connection.closed ? frame.respond(null) : this.#admit(frame, link, handle)))
+    } else this.#admit(frame, link, handle)
+  }
+
+  #admit(frame: Frame, link: Link, handle: () => void): void {
+    if (MEMBER_APIS.has(frame.apiKey)) this.#heard(requestOf(frame), link)
+    const effect = this.#effectOn(frame, link)
+    if (effect === null) return handle()
+    if (effect === 'lose response') {
+      const respond = frame.respond.bind(frame)
+      frame.respond = (_, onSent) => {
+        this.#drop(link)
+        respond(null, onSent)
+      }
+      return handle()
+    }
+    if ('errorCode' in effect) return frame.respond(errorFrame(frame, effect.errorCode, this.#broker(link)!, this.#options.brokers()))
+    const { clock } = this.#options
+    frame.own()
+    link.delayed++
+    scheduleAt(clock, clock.now() + effect.delayMs, () => {
+      link.delayed--
+      // If the client has given up, its request still arrives, as in a real network.
+      if (link.isDropped) frame.respond(null)
+      else handle()
+    })
+  }
+
+  #effectOn(frame: Frame, link: Link): Effect | null {
+    const { faults } = this.#options
+    const planned = faults
+      .plannedFor(frame.apiKey, link.brokerId)
+      .filter(({ options: { clientId } }) => (clientId === undefined ? !link.isOwn : clientId === link.clientId))
+    const broker = planned.length === 0 ? undefined : this.#broker(link)
+    const request = broker === undefined ? null : requestOf(frame)
+    if (request === null) return null
+    // An incremental fetch does not name its partitions. This error makes the client send a full one.
+    if (frame.apiKey === ApiKey.Fetch && (request['sessionEpoch'] as number) > 0) {
+      return { errorCode: ErrorCode.FETCH_SESSION_ID_NOT_FOUND }
+    }
+    const { topics } = broker!.node.metadataImage
+    const fault = planned.find(({ topic }) => topic === undefined || namesTopic(request, topic, topics.topic(topic)?.id))
+    if (fault !== undefined) faults.hit(fault)
+    return fault?.effect ?? null
+  }
+
+  #heard(request: Message | null, link: Link): void {
+    if (request === null) return
+    const { groupId, memberId, memberEpoch = 0 } = request as { groupId: string; memberId: string; memberEpoch?: number }
+    this.#members.set(JSON.stringify([groupId, memberId]), { groupId, memberId, link: memberEpoch < 0 ? null : link })
+  }
+
+  #broker({ brokerId }: Link): TestBroker | undefined {
+    return this.#options.brokers().find(({ id }) => id === brokerId)
+  }
+
+  #isCut(link: Link): boolean {
+    return this.#options.cuts.isCut(link, link.brokerId)
+  }
+
+  #drop(link: Link): void {
+    link.isDropped = true
+    link.connection.close({ kind: 'refused', detail: 'a fault of the test' })
+  }
+}

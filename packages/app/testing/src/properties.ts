@@ -1,0 +1,83 @@
+/** The server.properties of the nodes of a test. */
+import { configValueOf } from '@ottla/base'
+import { devProperties } from '@ottla/server'
+
+export const CONTROLLER = { host: 'controller', port: 9093 }
+/** The listener in memory for other nodes and for the clients of this package. It needs no authentication. */
+export const PEERS = 'PEERS'
+export const PEERS_PORT = 9092
+/** The super user of all connections in memory. */
+export const OWN_PRINCIPAL = 'User:ottla-testing'
+
+const MAX_REPLICAS = 3
+/** So long that no test reaches it, also with a debugger. */
+const SESSION_MS = 86_400_000
+const PROTOCOLS = ['PLAINTEXT', 'SSL', 'SASL_PLAINTEXT', 'SASL_SSL'].map((name) => `${name}:${name}`).join(',')
+
+export class ClusterProperties {
+  /** False for one broker that everybody may use. It is a node as in `ottla dev`. */
+  readonly hasPeers: boolean
+  readonly hasAuthorizer: boolean
+  readonly #brokers: number
+  readonly #config: Readonly<Record<string, string>>
+
+  /** Throws RangeError if a value has a wrong unit. */
+  constructor(brokers: number, config: Readonly<Record<string, string | number | boolean>>) {
+    this.#brokers = brokers
+    this.#config = Object.fromEntries(Object.entries(config).map(([key, value]) => [key, configValueOf(key, value)]))
+    const { listeners = '', 'listener.security.protocol.map': protocols = '' } = this.#config
+    this.hasAuthorizer = (this.#config['authorizer.class.name'] ?? '') !== ''
+    this.hasPeers = brokers > 1 || this.hasAuthorizer || /SASL|SSL/.test(listeners + protocols)
+  }
+
+  /** `port` is that of the first listener. With 0, the listener stays as `listeners` names it. */
+  ofBroker(id: number, port: number): Map<string, string> {
+    const isAlone = this.#brokers === 1
+    const listeners = (this.#config['listeners'] ?? 'PLAINTEXT://127.0.0.1:0')
+      .split(',')
+      .map((one, at) => (at === 0 && port !== 0 ? one.replace(/\d+\s*$/, String(port)) : one))
+      .filter((one) => !one.trim().startsWith('CONTROLLER:'))
+    if (this.hasPeers) listeners.push(`${PEERS}://${hostOf(id)}:${PEERS_PORT}`)
+    if (isAlone) listeners.push(`CONTROLLER://127.0.0.1:${port === CONTROLLER.port ? port + 1 : CONTROLLER.port}`)
+    return this.#properties(port, {
+      ...(isAlone ? {} : { 'process.roles': 'broker', 'node.id': String(id) }),
+      ...this.#config,
+      listeners: listeners.join(','),
+      ...(this.hasPeers && { 'inter.broker.listener.name': PEERS }),
+    })
+  }
+
+  ofController(): Map<string, string> {
+    const { 'advertised.listeners': _, ...config } = this.#config
+    return this.#properties(0, {
+      'process.roles': 'controller',
+      'node.id': '1000',
+      'broker.session.timeout.ms': String(SESSION_MS),
+      ...config,
+      listeners: `CONTROLLER://${CONTROLLER.host}:${CONTROLLER.port}`,
+    })
+  }
+
+  #properties(kafkaPort: number, given: Readonly<Record<string, string>>): Map<string, string> {
+    const config = { ...given }
+    const copies = Math.min(this.#brokers, MAX_REPLICAS)
+    if (copies > 1) config['controller.quorum.bootstrap.servers'] = `${CONTROLLER.host}:${CONTROLLER.port}`
+    if (this.hasAuthorizer) config['super.users'] = [OWN_PRINCIPAL, ...(given['super.users']?.split(';') ?? [])].join(';')
+    if (this.hasPeers) {
+      const protocols = (given['listener.security.protocol.map'] ?? PROTOCOLS).split(',')
+      const others = protocols.filter((one) => !one.trim().startsWith('CONTROLLER:'))
+      config['listener.security.protocol.map'] = [...others, `${PEERS}:PLAINTEXT`, 'CONTROLLER:PLAINTEXT'].join(',')
+      // The names of the nodes are not those of other machines: they exist only in this process.
+      config['ottla.allow.remote.plaintext'] = 'true'
+      const advertised = given['advertised.listeners']
+      const peers = given['listeners']!.split(',').filter((one) => one.startsWith(`${PEERS}:`))
+      if (advertised !== undefined) config['advertised.listeners'] = [advertised, ...peers].join(',')
+    }
+    return devProperties({ logDir: '/kafka', kafkaPort, copies, config })
+  }
+}
+
+/** The name of a broker in the network in memory. */
+export function hostOf(brokerId: number): string {
+  return `broker-${brokerId}`
+}

@@ -1,0 +1,65 @@
+/** The registry, Connect and the clients of the helpers. This file is loaded only if a test uses one of them. */
+import { Kafka } from '@ottla/client'
+import type { LazyService } from '@ottla/host'
+import { NodeClock, NodeNetwork, NodeRandom, nodeCryptography } from '@ottla/io-node'
+import { OWN_CLIENTS, OWN_HOST } from './faults/gate.ts'
+import { hostOf, PEERS_PORT } from './properties.ts'
+import type { TestCluster } from './test-cluster.ts'
+
+const ADDRESS = { host: '127.0.0.1', port: 0 }
+
+export class Services {
+  registry: LazyService | null = null
+  connect: LazyService | null = null
+  readonly #cluster: TestCluster
+  readonly #clock: NodeClock
+
+  constructor(cluster: TestCluster) {
+    this.#cluster = cluster
+    this.#clock = new NodeClock({ time: cluster.time })
+  }
+
+  /** Resolves when the services respond. Their topics exist then, so a test can kill a broker at once. */
+  async start(wanted: { readonly registry: boolean; readonly connect: boolean }): Promise<void> {
+    const { DEV_CONNECT_PROPS: props, startConnect, startRegistry } = await import('@ottla/host')
+    if (wanted.registry) {
+      this.registry = await startRegistry({ ...ADDRESS, connect: async () => this.client(OWN_CLIENTS.registry) })
+      await this.registry.open()
+    }
+    if (wanted.connect) {
+      const connect = async (): Promise<Kafka> => this.client(OWN_CLIENTS.connect)
+      this.connect = await startConnect({ ...ADDRESS, connect, connectors: [], props })
+      await this.connect.open()
+    }
+  }
+
+  /** A client that needs no credentials and may do everything. The caller closes it. */
+  client(clientId: string = OWN_CLIENTS.helpers): Kafka {
+    const { brokers, network, options } = this.#cluster
+    const { hasPeers } = options.properties
+    const clock = this.#clock
+    return new Kafka({
+      brokers: brokers.map(({ id, address }) => (hasPeers ? `${hostOf(id)}:${PEERS_PORT}` : address)),
+      clientId,
+      ...(this.registry !== null && { registry: this.registry.url }),
+      world: {
+        clock,
+        random: new NodeRandom(),
+        network: hasPeers ? network.host(OWN_HOST) : new NodeNetwork(),
+        cryptography: nodeCryptography,
+        logger: options.loggerOf(clock),
+      },
+    })
+  }
+
+  async close(): Promise<void> {
+    const { brokers, running } = this.#cluster
+    // The services write their last offsets and leave their groups. Without brokers they would try for a minute.
+    if ((this.registry ?? this.connect) !== null && running.length * 2 <= brokers.length) {
+      await Promise.all(brokers.filter(({ isRunning }) => !isRunning).map((broker) => broker.start()))
+    }
+    await this.connect?.close()
+    await this.registry?.close()
+    this.#clock.stop()
+  }
+}

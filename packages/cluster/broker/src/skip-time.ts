@@ -1,0 +1,30 @@
+/**
+ * A test can advance the wall clock of a broker. The monotonic clock stays, so no request times out, and no healthy
+ * node or member loses its session. This file does the work that the skipped time would have caused.
+ */
+import { settledWithin } from '@ottla/base'
+import type { GoneMember } from '@ottla/coordinator'
+import type { Broker } from './broker.ts'
+
+export interface SkippedTime {
+  readonly ms: number
+  /** The group members that could not have sent a heartbeat. */
+  readonly goneMembers: readonly GoneMember[]
+  /** The brokers that could not have fetched from this one. */
+  readonly goneFollowers: readonly number[]
+  /** The longest wait in ms for records of the coordinators. They cannot commit while a replica is unreachable. */
+  readonly commitLimitMs: number
+}
+
+/** Ends locks, sessions and transactions, and shrinks the ISR. Retention and compaction are `LogManager.skipTime`. */
+export async function skipTime(broker: Broker, skipped: SkippedTime): Promise<void> {
+  const { ms, goneMembers, goneFollowers, commitLimitMs } = skipped
+  for (const { leaderRole } of goneFollowers.length === 0 ? [] : broker.replicas.all()) {
+    for (const id of goneFollowers) leaderRole?.isr.skipTime(id, ms)
+    leaderRole?.checkLag()
+  }
+  broker.shares.partitions.skipTime(ms)
+  const { groups, transactions } = broker.coordinators
+  const work = Promise.all([groups.skipTime(ms, goneMembers), transactions.skipTime()])
+  await Promise.race([work, settledWithin(broker.clock, commitLimitMs, work)])
+}

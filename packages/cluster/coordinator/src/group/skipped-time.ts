@@ -1,0 +1,19 @@
+import { EXPIRY_TIMER } from './shard.ts'
+
+export interface GoneMember {
+  readonly groupId: string
+  readonly memberId: string
+}
+
+/**
+ * How far a timer of a group moves when a test skips `ms`. Live members had no real time to send a heartbeat or to join
+ * again, so only the sessions of gone members get shorter.
+ */
+export function skippedMsOf(key: string, ms: number, gone: readonly GoneMember[]): number {
+  if (key === EXPIRY_TIMER) return Infinity
+  const isOf = ({ groupId, memberId }: GoneMember): boolean =>
+    key.startsWith('session\0')
+      ? key.endsWith(`\0${groupId}\0${memberId}`)
+      : key.endsWith(`-session/${groupId}/${memberId}`)
+  return gone.some(isOf) ? ms : 0
+}

@@ -1,0 +1,18 @@
+/**
+ * The timers and clocks of Node, also while a test runner has replaced them. Network traffic takes real time, so a
+ * client or broker on fake timers would hang.
+ */
+import timers from 'node:timers'
+
+export { performance } from 'node:perf_hooks'
+
+/** Vitest and Jest use @sinonjs/fake-timers. Each of its fakes has the `clock`, which keeps the original. */
+function original<T>(perhapsFake: T, name: string): T {
+  const real = (perhapsFake as { readonly clock?: Readonly<Record<string, T>> }).clock?.[`_${name}`]
+  return real === undefined ? perhapsFake : original(real, name)
+}
+
+export const setTimeout: typeof timers.setTimeout = original(timers.setTimeout, 'setTimeout')
+export const clearTimeout: typeof timers.clearTimeout = original(timers.clearTimeout, 'clearTimeout')
+export const setImmediate: typeof timers.setImmediate = original(timers.setImmediate, 'setImmediate')
+export const dateNow: () => number = original(Date, 'Date').now

@@ -1,0 +1,33 @@
+/** How the clients in a process find the clock of a cluster that a test has started. */
+import type { Address } from '@ottla/base'
+
+/** The wall clock of one cluster. */
+export interface TestTime {
+  /** How far it is ahead of the real time. */
+  offsetMs: number
+  readonly alarms: Set<Alarm>
+}
+
+/** A timer for a time of the wall clock. */
+export interface Alarm {
+  readonly timeMs: number
+  /** Call it after each change of `offsetMs`. */
+  clockMoved(): void
+}
+
+/** A global, because the application may have another copy of this package than its test. */
+const TIMES = Symbol.for('ottla.test-times')
+const shared = globalThis as { [TIMES]?: Map<number, TestTime> }
+
+/** Clients of this loopback port follow `time`, until the returned function is called. */
+export function publishTime(port: number, time: TestTime): () => void {
+  const times = (shared[TIMES] ??= new Map<number, TestTime>())
+  times.set(port, time)
+  return () => {
+    if (times.get(port) === time) times.delete(port)
+  }
+}
+
+export function publishedTime({ host, port }: Address): TestTime | undefined {
+  return ['127.0.0.1', 'localhost', '::1'].includes(host) ? shared[TIMES]?.get(port) : undefined
+}
