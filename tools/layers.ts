@@ -35,7 +35,7 @@ const nodeParts: readonly string[] = below(
 )
 
 export const layers: Readonly<Record<string, Layer>> = {
-  base: { level: 0, pure: true, imports: [], entryPoints: ['/pattern'] },
+  base: { level: 0, pure: true, imports: [], entryPoints: ['/pattern', '/similar'] },
   protocol: { level: 1, pure: true, imports: below('base') },
   'io-sim': { level: 1, pure: true, imports: below('base', 'protocol') },
   schema: { level: 1, pure: true, imports: below('base'), entryPoints: ['/avro', '/serdes'] },
@@ -86,7 +86,7 @@ export const layers: Readonly<Record<string, Layer>> = {
     pure: false,
     imports: below('base', 'http', 'client', 'schema'),
     tests: below('testing', 'streams'),
-    entryPoints: ['/enforcement'],
+    entryPoints: ['/compatibility', '/enforcement'],
   },
   // Connect is a client, too. Its connectors talk to databases, files and other systems.
   connect: {
@@ -133,7 +133,12 @@ export const layers: Readonly<Record<string, Layer>> = {
   },
   server: { level: 6, pure: false, imports: below(...nodeParts, 'io-node'), tests: below('client', 'registry') },
   // The project file needs only clients, so it works with every Kafka cluster. `metadata` has the names of the configs.
-  project: { level: 7, pure: false, imports: below('base', 'client', 'metadata', 'schema'), tests: below('testing') },
+  project: {
+    level: 7,
+    pure: false,
+    imports: below('base', 'client', 'metadata', 'registry', 'schema'),
+    entryPoints: ['/acls'],
+  },
   testing: {
     level: 7,
     pure: false,

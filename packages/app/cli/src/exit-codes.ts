@@ -25,6 +25,7 @@ export function exitCodeOfStatus(status: number): number {
 export function exitCodeOf(error: unknown): number {
   if (error instanceof CliError) return error.exitCode
   const { name, code } = error as { readonly name?: unknown; readonly code?: unknown }
+  if (name === 'ProjectError') return exitCodeOf((error as Error).cause ?? {})
   if (name === 'SchemaError') {
     const { status, retriable } = error as SchemaError
     if (status !== null) return exitCodeOfStatus(status)

@@ -15,6 +15,16 @@ interface LazyCommand {
 
 export const lazyCommands: readonly LazyCommand[] = [
   {
+    name: 'init',
+    description: 'writes a project file, ottla.yaml',
+    define: async () => (await import('./commands/init.ts')).init,
+  },
+  {
+    name: 'apply',
+    description: 'gives a cluster the topics, schemas, ACLs and connectors of ottla.yaml',
+    define: async () => (await import('./commands/apply.ts')).apply,
+  },
+  {
     name: 'topic',
     description: 'topics: ls, create, describe, delete, config, add-partitions, trim',
     define: async () => (await import('./commands/topic.ts')).topic,

@@ -74,6 +74,8 @@ function addDev(root: Command): void {
     .addOption(new Option('--port <port>').hideHelp().argParser(whichPort))
     .addOption(new Option('--data <dir>', 'directory for the data (default: ./.ottla)').conflicts('memory'))
     .option('--memory', 'keep everything in memory')
+    .option('--project <file>', 'applies this project file at the start (default: ./ottla.yaml, if it exists)')
+    .option('--no-project', 'applies no project file')
     .option('--topic <name:partitions>', 'creates this topic at the start; may be repeated', collect, [])
     .addOption(
       new Option(

@@ -62,7 +62,8 @@ export class ClusterProperties {
     const config = { ...given }
     const copies = Math.min(this.#brokers, MAX_REPLICAS)
     if (copies > 1) config['controller.quorum.bootstrap.servers'] = `${CONTROLLER.host}:${CONTROLLER.port}`
-    if (this.hasAuthorizer) config['super.users'] = [OWN_PRINCIPAL, ...(given['super.users']?.split(';') ?? [])].join(';')
+    if (this.hasAuthorizer)
+      config['super.users'] = [OWN_PRINCIPAL, ...(given['super.users']?.split(';') ?? [])].join(';')
     if (this.hasPeers) {
       const protocols = (given['listener.security.protocol.map'] ?? PROTOCOLS).split(',')
       const others = protocols.filter((one) => !one.trim().startsWith('CONTROLLER:'))

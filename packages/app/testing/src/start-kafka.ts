@@ -123,7 +123,10 @@ class Run {
     const project = await projects?.readProject(path!, process.env)
     await this.cluster.start()
     await this.createTopics(topics)
-    const wanted = { registry: registry || project?.needsRegistry === true, connect: connect || (project?.connectors.length ?? 0) > 0 }
+    const wanted = {
+      registry: registry || project?.needsRegistry === true,
+      connect: connect || (project?.connectors.length ?? 0) > 0,
+    }
     if (wanted.registry || wanted.connect) await (await this.loadServices()).start(wanted)
     if (projects === null || project === undefined) return
     const services = await this.loadServices()

@@ -1,10 +1,10 @@
 /** One broker of a test. It can be killed, and starts again with its data, because its disk is in memory. */
 import { type Logger, type MetricReader, MetricRegistry, type Network } from '@ottla/base'
+import { type TestTime } from '@ottla/io-node'
 import { MemoryDisk, ProcessNetwork, type SimHost } from '@ottla/io-sim'
 import { BrokerConfig } from '@ottla/metadata'
 import { schemaRules } from '@ottla/registry/enforcement'
 import { KafkaNode, NodeClock, NodeNetwork, NodeRandom, nodeSecurity } from '@ottla/server'
-import { type TestTime } from '@ottla/io-node'
 import type { Gate } from './faults/gate.ts'
 import type { ClusterProperties } from './properties.ts'
 

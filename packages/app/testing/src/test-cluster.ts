@@ -15,7 +15,7 @@ import { KafkaNode, NodeClock, NodeRandom } from '@ottla/server'
 import { Cuts } from './faults/cuts.ts'
 import { RequestFaults } from './faults/faults.ts'
 import { Gate, OWN_HOST } from './faults/gate.ts'
-import { CONTROLLER, type ClusterProperties, hostOf } from './properties.ts'
+import { type ClusterProperties, CONTROLLER, hostOf } from './properties.ts'
 import { TestBroker } from './test-broker.ts'
 
 export interface TestClusterOptions {

@@ -64,8 +64,10 @@ async function readNew(
   try {
     const names = (await topics.list({ internal: true, signal })).map(({ name }) => name)
     if (!names.includes(topic)) return `The topic does not exist. The cluster has: ${names.join(', ') || 'no topics'}`
-    const ends = await offsets.list(topic, 'latest', { isolation: 'committed', signal })
-    const starts = new Map((await offsets.list(topic, 'earliest', { signal })).map((one) => [one.partition, one.offset]))
+    const ends = await offsets.list(topic, 'end', { isolation: 'committed', signal })
+    const starts = new Map(
+      (await offsets.list(topic, 'start', { signal })).map((one) => [one.partition, one.offset]),
+    )
     const ranges = ends.map(({ partition, offset: to }) => {
       return { topic, partition, from: Math.max(positions.get(partition) ?? 0, starts.get(partition) ?? 0), to }
     })
@@ -73,7 +75,7 @@ async function readNew(
       for (const record of records) found.push(record)
       return null
     }
-    await readRanges(kafka, ranges, keep, { isolation: 'committed', signal })
+    await readRanges(kafka, ranges, keep, { isolationLevel: 'read_committed', signal })
     for (const { partition, to } of ranges) positions.set(partition, to)
     return found
   } catch (error) {

@@ -12,6 +12,7 @@ export {
   offlineReplicasText,
   quorumProblems,
 } from './admin/health.ts'
+export { deserialize } from './consumer/deserialize.ts'
 export { ClassicRounds, type RebalanceHandler } from './consumer/group/classic-rounds.ts'
 export { PeerGroup } from './consumer/group/peer-group.ts'
 export { Proofs } from './consumer/group/proofs.ts'

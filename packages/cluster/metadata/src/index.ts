@@ -1,3 +1,4 @@
+export { topicConfigs } from './configs/definitions.ts'
 export * from './configs/index.ts'
 export { AclsDelta, AclsImage, type StandardAcl, standardAclOf } from './image/acls.ts'
 export {

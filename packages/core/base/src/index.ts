@@ -80,6 +80,7 @@ export { shareOut } from './share-out.ts'
 export { SortedMap } from './sorted-map.ts'
 export { Timeline, TimelineMap, TimelineValue } from './timeline.ts'
 export { TimerQueue } from './timer-queue.ts'
+export { configValueOf, parseDuration, parseSize, unitOfConfig } from './units.ts'
 export { METADATA_TOPIC_ID, parseUuid, randomUuid, type Uuid, uuidFromBytes, uuidToBytes, ZERO_UUID } from './uuid.ts'
 export {
   MAX_VARINT_BYTES,
@@ -100,4 +101,3 @@ export {
 } from './varint.ts'
 export { type WebAddress, webAddress } from './web-address.ts'
 export { WindowedRate } from './windowed-rate.ts'
-export { configValueOf, parseDuration, parseSize, unitOfConfig } from './units.ts'

@@ -1,9 +1,9 @@
 import { Socket, type SocketConstructorOpts } from 'node:net'
 import { TLSSocket } from 'node:tls'
 import { type Address, assert, NetworkError, type Transport, type TransportOwner } from '@ottla/base'
-import { clearTimeout, setTimeout } from './real-timers.ts'
 import { reuseReadBuffer } from './decrypted-reads.ts'
 import { subjectOf } from './peer-subject.ts'
+import { clearTimeout, setTimeout } from './real-timers.ts'
 
 /** The code of the alert after a handshake without a client certificate, in TLS 1.3. */
 export const NO_CERTIFICATE = 'ERR_SSL_TLSV13_ALERT_CERTIFICATE_REQUIRED'

@@ -37,5 +37,5 @@ export {
   type RequestType,
 } from './message-type.ts'
 export * from './records/index.ts'
-export { contains, type Field, type Struct } from './table/schema.ts'
 export { apiInfo, messageTypeByName } from './registry.ts'
+export { contains, type Field, type Struct } from './table/schema.ts'

@@ -7,6 +7,8 @@ import { invalidSchema } from './errors.ts'
 /** For all versions together, because a subject can have thousands. Each comparison may take a fifth of it. */
 const MAX_WORK = 250_000_000
 
+type Compared = Pick<Version, 'version'> & Pick<Candidate, 'schemaType'>
+
 export interface Candidate {
   readonly schemaType: string
   readonly schema: Schema
@@ -16,7 +18,7 @@ export interface Candidate {
  * Returns the broken rules as sentences. `versions` are sorted, the newest first. Levels that are not transitive look
  * only at the first one.
  */
-export function incompatibilities(...all: Parameters<typeof firstProblems>): string[] {
+export function incompatibilities<V extends Compared>(...all: Parameters<typeof firstProblems<V>>): string[] {
   try {
     return withBudget('the comparison', () => firstProblems(...all), MAX_WORK)
   } catch (error) {
@@ -24,11 +26,11 @@ export function incompatibilities(...all: Parameters<typeof firstProblems>): str
   }
 }
 
-function firstProblems(
+function firstProblems<V extends Compared>(
   { schemaType, schema }: Candidate,
-  versions: readonly Version[],
+  versions: readonly V[],
   level: Level,
-  parse: (version: Version) => Schema,
+  parse: (version: V) => Schema,
 ): string[] {
   if (level === 'NONE') return []
   const [direction, isTransitive] = level.split('_') as [string, string?]

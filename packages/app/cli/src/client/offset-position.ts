@@ -1,6 +1,9 @@
 /** Parses a position in a partition. Users write `start`, `end`, an offset, or a time. */
+
+import { parseDuration } from '@ottla/base'
 import type { OffsetPosition } from '@ottla/client'
 import { CliError } from '@ottla/host/process'
+import { asUsage } from '../input/key-values.ts'
 
 export const POSITION_HELP =
   'start, end, an offset, or a time: @-1h, @2026-02-14, @2026-02-14T08:00:00Z, @1700000000000'
@@ -29,20 +32,7 @@ export function timeOf(text: string, now: number): Date {
   return date
 }
 
-const UNITS: Readonly<Record<string, number>> = {
-  ms: 1,
-  s: 1000,
-  m: 60_000,
-  h: 3_600_000,
-  d: 86_400_000,
-  w: 604_800_000,
-}
-
 /** Converts a text like `90s`, `1h30m` or `2d` to ms. Throws CliError. */
 export function durationOf(text: string): number {
-  const parts = [...text.matchAll(/(\d+(?:\.\d+)?)(ms|[smhdw])/g)]
-  if (parts.length === 0 || parts.map(([part]) => part).join('') !== text) {
-    throw new CliError(`"${text}" is not a duration. Write for example 30s, 15m, 1h30m or 2d`, { exitCode: 2 })
-  }
-  return parts.reduce((sum, [, count, unit]) => sum + Number(count) * UNITS[unit!]!, 0)
+  return asUsage(() => parseDuration(text))
 }

@@ -1,19 +1,9 @@
 /** If a topic or group does not exist, the error names existing ones with similar names. */
+
+import { didYouMean } from '@ottla/base/similar'
 import type { Kafka, KafkaError } from '@ottla/client'
 import { CliError, errorText } from '@ottla/host/process'
-import { distance } from 'fastest-levenshtein'
 import { exitCodeOf } from '../exit-codes.ts'
-
-/** Returns at most three names that differ from `wrong` by a few letters. The most similar one is first. */
-export function similar(wrong: string, names: readonly string[]): string[] {
-  const most = Math.max(2, Math.floor(wrong.length / 3))
-  return names
-    .map((name) => ({ name, far: distance(wrong.toLowerCase(), name.toLowerCase()) }))
-    .filter(({ far, name }) => far <= most || (wrong.length > 2 && name.includes(wrong)))
-    .sort((a, b) => a.far - b.far)
-    .slice(0, 3)
-    .map(({ name }) => name)
-}
 
 /** Runs `work`. If it fails because a topic does not exist, the error names similar topics. */
 export async function suggestingTopics<T>(kafka: Kafka, work: () => Promise<T>): Promise<T> {
@@ -63,7 +53,6 @@ export async function suggestingTransactions<T>(kafka: Kafka, id: string, work: 
 }
 
 function missing(error: unknown, what: string, wrong: string, names: readonly string[], list: string): CliError {
-  const close = similar(wrong, names)
-  const advice = close.length > 0 ? `Did you mean ${close.join(' or ')}?` : `\`ottla ${list}\` lists all of them.`
+  const advice = didYouMean(wrong, names) ?? `\`ottla ${list}\` lists all of them.`
   return new CliError(`${what}. ${advice}`, { cause: errorText(error), exitCode: exitCodeOf(error) })
 }

@@ -3,6 +3,7 @@
 import { parseIpNetwork } from '@ottla/base'
 import type { Acl } from '@ottla/client'
 import { CliError } from '@ottla/host/process'
+import { ACL_OPERATIONS, aclInWords } from '@ottla/project/acls'
 import { type Command, Option } from 'commander'
 import { type ClusterOptions, withCluster, withKafka } from '../client/cluster.ts'
 import { YES_IS_ACCEPTED } from '../client/confirm.ts'
@@ -10,17 +11,7 @@ import { type OutputOptions, print, printRows, withOutput } from '../client/prin
 
 type Operation = Acl['operation']
 
-const COMMON = ['describe', 'describe-configs', 'alter-configs', 'all'] as const
-
-/** What an ACL can allow for each kind of resource. */
-const OPERATIONS = {
-  topic: ['read', 'write', 'create', 'delete', 'alter', ...COMMON],
-  group: ['read', 'delete', ...COMMON],
-  cluster: ['create', 'alter', 'cluster-action', 'idempotent-write', ...COMMON],
-  'transactional-id': ['write', 'describe', 'two-phase-commit', 'all'],
-} as const satisfies Partial<Record<Acl['resource'], readonly Operation[]>>
-
-type Resource = keyof typeof OPERATIONS
+type Resource = keyof typeof ACL_OPERATIONS
 
 interface AclOptions extends ClusterOptions {
   readonly user?: string
@@ -38,7 +29,7 @@ export function acl(command: Command): void {
     'after',
     `
 Operations:
-${Object.entries(OPERATIONS)
+${Object.entries(ACL_OPERATIONS)
   .map(([resource, operations]) => `  --${resource.padEnd(18)}${operations.join(', ')}\n`)
   .join('')}
 The name '*' means all users, topics, groups or transactional ids.
@@ -71,7 +62,7 @@ Examples:
       const wanted = aclsOf(operations, options)
       checkHost(options.host!)
       const added = await withKafka(options, async (kafka) => await kafka.admin().acls.create(wanted))
-      for (const one of added) print(`added: ${inWords(one)}\n`)
+      for (const one of added) print(`added: ${aclInWords(one)}\n`)
     })
   forAcl(command.command('delete').description('deletes ACLs'))
     .option(...YES_IS_ACCEPTED)
@@ -81,8 +72,8 @@ Examples:
       await withKafka(options, async (kafka) => {
         for (const one of unwanted) {
           const deleted = await kafka.admin().acls.delete(one)
-          if (deleted.length === 0) throw new CliError(`There is no ACL "${inWords(one)}".`, { exitCode: 3 })
-          print(`deleted: ${inWords(one)}\n`)
+          if (deleted.length === 0) throw new CliError(`There is no ACL "${aclInWords(one)}".`, { exitCode: 3 })
+          print(`deleted: ${aclInWords(one)}\n`)
         }
       })
     })
@@ -133,15 +124,8 @@ function checkHost(host: string): void {
 }
 
 function operationOf(resource: Resource, text: string): Operation {
-  const known: readonly Operation[] = OPERATIONS[resource]
+  const known: readonly Operation[] = ACL_OPERATIONS[resource]
   const found = known.find((one) => one === text.toLowerCase())
   if (found !== undefined) return found
   throw new CliError(`--${resource} has no operation "${text}". It has ${known.join(', ')}.`, { exitCode: 2 })
-}
-
-/** `allow carol read topic orders` */
-function inWords({ permission, principal, operation, resource, pattern, name, host }: Acl): string {
-  const what = resource === 'cluster' ? resource : `${resource} ${name}${pattern === 'prefixed' ? '...' : ''}`
-  const from = host === '*' ? '' : ` from ${host}`
-  return `${permission} ${principal.replace(/^User:/, '')} ${operation} ${what}${from}`
 }

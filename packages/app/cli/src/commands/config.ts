@@ -1,11 +1,13 @@
 /** `ottla config`: configs of topics, brokers and groups. */
+
+import { similar } from '@ottla/base/similar'
 import type { ConfigResource, Kafka } from '@ottla/client'
 import { CliError } from '@ottla/host/process'
 import type { Command } from 'commander'
 import { type ClusterOptions, collect, withCluster, withKafka } from '../client/cluster.ts'
 import { type OutputOptions, print, printRows, withOutput } from '../client/print.ts'
-import { similar, suggestingTopics } from '../client/suggest.ts'
-import { keyValues } from '../input/key-values.ts'
+import { suggestingTopics } from '../client/suggest.ts'
+import { keyValues, withoutUnits } from '../input/key-values.ts'
 
 export function config(command: Command): void {
   command.description('configs of topics, brokers and groups').addHelpText(
@@ -13,7 +15,7 @@ export function config(command: Command): void {
     `
 Examples:
   ottla config topic orders                          show its configs
-  ottla config topic orders retention.ms=86400000    change it
+  ottla config topic orders retention.ms=7d          change it
   ottla config topic orders --reset retention.ms     back to the default
   ottla config broker 1 --all`,
   )
@@ -68,7 +70,7 @@ async function change(
   { reset, dryRun }: ConfigOptions,
 ): Promise<void> {
   const { configs } = kafka.admin()
-  const set = keyValues('', changes)
+  const set = withoutUnits(keyValues('', changes))
   const [before] = await configs.describe(resource)
   const values = new Map(before!.entries.map(({ name, value }) => [name, value]))
   const keys = [...set.keys(), ...reset]

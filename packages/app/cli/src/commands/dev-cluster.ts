@@ -8,6 +8,7 @@ import { type Style, styleFor } from '../dev/banner.ts'
 import { DEFAULT_DIR, type DevOptions, ignoreByGit, otherPort, shortest, topicOf } from '../dev/dev-options.ts'
 import { LocalBroker, RESTART_MS } from '../dev/local-broker.ts'
 import { prepareLocalCluster } from '../dev/local-cluster.ts'
+import { devProject } from '../project/dev-project.ts'
 
 /** How long brokers need to hear of a new topic. */
 const NEWS_MS = 20
@@ -17,6 +18,7 @@ export async function devCluster(options: DevOptions): Promise<void> {
   if (options.memory === true)
     throw new CliError('--memory works with one broker only. Leave out --memory or --brokers')
   const topics = options.topic.length === 0 ? [{ name: 'hello' }] : options.topic.map(topicOf)
+  const applyProject = await devProject(options)
   const data = resolve(options.data ?? DEFAULT_DIR)
   const dir = join(data, `${count}-brokers`)
   if (options.data === undefined) await ignoreByGit(data)
@@ -55,8 +57,10 @@ export async function devCluster(options: DevOptions): Promise<void> {
   try {
     const started = Promise.all(brokers.map((broker) => broker.start())).then(() => true)
     if (await Promise.race([started, stop.wanted.then(() => false)])) {
-      const leader = await leaderOfFirst(brokers, topics)
       if (options.connector.length > 0) await connect.open()
+      const applied = await applyProject?.(addresses(), { registry, connect })
+      if (applied !== undefined) process[options.json === true ? 'stderr' : 'stdout'].write(applied)
+      const leader = await leaderOfFirst(brokers, topics)
       const ready = {
         brokers,
         registry: registry.url,

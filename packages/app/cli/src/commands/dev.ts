@@ -18,11 +18,13 @@ import {
 import { activityLines } from '../dev/activity.ts'
 import { banner, bannerJson, type Started, styleFor } from '../dev/banner.ts'
 import { DEFAULT_DIR, type DevOptions, ignoreByGit, otherPort, shortest, topicOf } from '../dev/dev-options.ts'
+import { devProject } from '../project/dev-project.ts'
 
 const HOST = '127.0.0.1'
 
 export async function dev(options: DevOptions): Promise<void> {
   const topics = options.topic.map(topicOf)
+  const applyProject = await devProject(options)
   const dataDir = options.memory === true ? null : resolve(options.data ?? DEFAULT_DIR)
   const clock = new NodeClock()
   const logger = lineLogger(clock, 'warn', (line) => process.stderr.write(line))
@@ -54,29 +56,34 @@ export async function dev(options: DevOptions): Promise<void> {
       directory: `Stop that process, or start a second node: ${secondNode(options, options.kafkaPort)}`,
     },
     node: { formatIfEmpty: true, bindControllerListeners: false },
-  }).catch(async (error: Error) => {
-    const isPortBusy = error.cause instanceof ListenError && error.cause.code === 'EADDRINUSE'
-    if (!isPortBusy || dataDir === null || !(await isInUse(dataDir))) throw error
-    throw new CliError(
-      `Ottla already runs here: port ${options.kafkaPort} and the data in ${shortest(dataDir)} are in use. Use it, stop it, or start a second node: ${secondNode(options, otherPort(options.kafkaPort))}`,
-    )
-  })
+  }).catch((error: Error) => explain(error, options, dataDir))
   let services: DevServices
+  let applied: string | undefined
   try {
     if (dataDir !== null && options.data === undefined) await ignoreByGit(dataDir)
     await createTopics(running.node.broker, topics)
     services = await startServices(running, options, { clock, logger })
+    applied = await applyProject?.([addressOf(running)], services)
   } catch (error) {
     await running.close()
     throw error
   }
   const started = startedOf(running, services, dataDir, topics)
+  if (applied !== undefined) process[isQuiet ? 'stderr' : 'stdout'].write(applied)
   process.stdout.write(isQuiet ? bannerJson(started) : banner(started, styleFor(process.stdout, process.env)))
   const hasConnectors = running.node.broker.metadata.image.topics.topic(CONNECTORS_TOPIC) !== undefined
   if (hasConnectors && options.connectors) runConnectors(services.connect)
   process.exitCode = await running.untilStopped((why) => {
     if (!isQuiet) process.stdout.write(`  stopping (${why})\n`)
   })
+}
+
+async function explain(error: Error, options: DevOptions, dataDir: string | null): Promise<never> {
+  const isPortBusy = error.cause instanceof ListenError && error.cause.code === 'EADDRINUSE'
+  if (!isPortBusy || dataDir === null || !(await isInUse(dataDir))) throw error
+  throw new CliError(
+    `Ottla already runs here: port ${options.kafkaPort} and the data in ${shortest(dataDir)} are in use. Use it, stop it, or start a second node: ${secondNode(options, otherPort(options.kafkaPort))}`,
+  )
 }
 
 /** True if another node uses the directory. */

@@ -1,11 +1,13 @@
 /** `ottla quota`: limits of users, client ids and addresses. */
+
+import { parseSize } from '@ottla/base'
+import { similar } from '@ottla/base/similar'
 import type { Kafka, QuotaEntity } from '@ottla/client'
 import { CliError } from '@ottla/host/process'
 import { type Command, Option } from 'commander'
 import { type ClusterOptions, withCluster, withKafka } from '../client/cluster.ts'
 import { YES_IS_ACCEPTED } from '../client/confirm.ts'
 import { type OutputOptions, print, printRows, withOutput } from '../client/print.ts'
-import { similar } from '../client/suggest.ts'
 import { keyValues } from '../input/key-values.ts'
 
 /** Short names for people, by the names in Kafka. */
@@ -113,13 +115,11 @@ function keyOf(name: string): keyof typeof KEYS {
   throw new CliError(`There is no limit "${name}". ${advice}`, { exitCode: 2 })
 }
 
-const UNITS = { '': 1, KB: 1e3, MB: 1e6, GB: 1e9, KIB: 1024, MIB: 1024 ** 2, GIB: 1024 ** 3 } as const
-
 function valueOf(name: string, text: string): number {
-  const [, number = '', unit = ''] = /^(\d+(?:\.\d+)?)\s*([a-z]*)$/i.exec(text) ?? []
-  const factor = UNITS[unit.toUpperCase() as keyof typeof UNITS]
-  if (number === '' || factor === undefined) {
+  if (/^\d+(\.\d+)?$/.test(text)) return Number(text)
+  try {
+    return parseSize(text)
+  } catch {
     throw new CliError(`${name}=${text}: write a number, for example ${name}=100 or ${name}=5MB`, { exitCode: 2 })
   }
-  return Number(number) * factor
 }

@@ -1,4 +1,6 @@
 /** `ottla topic`: topics, their partitions and their configs. */
+
+import { didYouMean } from '@ottla/base/similar'
 import { type Kafka, type NewTopic, partial, type TopicInfo } from '@ottla/client'
 import { CliError } from '@ottla/host/process'
 import type { Command } from 'commander'
@@ -7,7 +9,7 @@ import { confirm } from '../client/confirm.ts'
 import { POSITION_HELP, positionOf } from '../client/offset-position.ts'
 import { counted, note, type OutputOptions, print, printRows, table, withOutput } from '../client/print.ts'
 import { suggestingTopics } from '../client/suggest.ts'
-import { keyValues } from '../input/key-values.ts'
+import { keyValues, withoutUnits } from '../input/key-values.ts'
 import { addConfig } from './config.ts'
 
 export function topic(command: Command): void {
@@ -23,7 +25,7 @@ export function topic(command: Command): void {
 
 const EXAMPLES = `
 Examples:
-  ottla topic create orders -p 6 -c retention.ms=86400000
+  ottla topic create orders -p 6 -c retention.ms=7d
   ottla topic describe orders
   ottla topic trim orders --before @-7d`
 
@@ -66,7 +68,12 @@ function addCreate(command: Command): void {
   withCluster(command.command('create').description('creates topics').argument('<name...>'))
     .option('-p, --partitions <count>', 'default: num.partitions of the broker')
     .option('-r, --replication-factor <count>', 'default: default.replication.factor of the broker')
-    .option('-c, --topic-config <key=value>', 'a config of the topics; may be repeated', collect, [])
+    .option(
+      '-c, --topic-config <key=value>',
+      'a config of the topics, such as retention.ms=7d; may be repeated',
+      collect,
+      [],
+    )
     .option('--if-not-exists', 'do not fail if a topic exists')
     .option('--dry-run', 'only check whether it would work')
     .addHelpText('after', '\nExample:\n  ottla topic create orders payments -p 6 -c cleanup.policy=compact')
@@ -80,11 +87,21 @@ function addCreate(command: Command): void {
           print(validateOnly ? `${name} can be created${count}\n` : `created ${name}${count}\n`)
         }
         for (const [name, error] of failed) {
+          if (error.code === 'INVALID_CONFIG') await refuseMisspelled(Object.keys(topics[0]!.configs!))
           if (error.code !== 'TOPIC_ALREADY_EXISTS' || options.ifNotExists !== true) throw error
           print(`${name} exists already\n`)
         }
       })
     })
+}
+
+/** Call it after a broker has refused the configs. Other brokers may have more keys than Ottla knows. */
+async function refuseMisspelled(keys: readonly string[]): Promise<void> {
+  const { topicConfigs } = await import('@ottla/metadata')
+  for (const key of keys) {
+    const advice = topicConfigs.has(key) ? null : didYouMean(key, [...topicConfigs.keys()])
+    if (advice !== null) throw new CliError(`a topic has no config "${key}". ${advice}`, { exitCode: 2 })
+  }
 }
 
 function newTopic(name: string, options: CreateOptions): NewTopic {
@@ -94,7 +111,7 @@ function newTopic(name: string, options: CreateOptions): NewTopic {
     ...(options.replicationFactor === undefined
       ? {}
       : { replicationFactor: positive('--replication-factor', options.replicationFactor) }),
-    configs: Object.fromEntries(keyValues('-c', options.topicConfig)),
+    configs: Object.fromEntries(withoutUnits(keyValues('-c', options.topicConfig))),
   }
 }
 

@@ -14,6 +14,8 @@ export interface DevOptions {
   readonly connector: readonly string[]
   /** False after --no-connectors. */
   readonly connectors: boolean
+  /** False after --no-project. */
+  readonly project?: string | false
   readonly data?: string
   readonly memory?: boolean
   readonly topic: readonly string[]

@@ -1,3 +1,4 @@
+import { configValueOf } from '@ottla/base'
 import { CliError } from '@ottla/host/process'
 
 /** Parses the `key=value` entries of an option that may be repeated. Throws CliError. */
@@ -8,4 +9,18 @@ export function keyValues(option: string, entries: readonly string[]): Map<strin
     return [entry.slice(0, at).trim(), entry.slice(at + 1).trim()]
   })
   return new Map(pairs)
+}
+
+/** Converts the units in the values of configs: `retention.ms=7d`. Throws CliError. */
+export function withoutUnits(configs: Iterable<readonly [string, string]>): Map<string, string> {
+  return asUsage(() => new Map(Array.from(configs, ([key, value]) => [key, configValueOf(key, value)])))
+}
+
+/** Runs a parser. Its RangeError becomes a CliError for wrong usage. */
+export function asUsage<T>(parse: () => T): T {
+  try {
+    return parse()
+  } catch (error) {
+    throw error instanceof RangeError ? new CliError(error.message, { exitCode: 2 }) : error
+  }
 }

@@ -3,6 +3,7 @@ import type { Kafka } from '@ottla/client'
 import { anyBroker, broker } from '@ottla/client/internal'
 import { CliError } from '@ottla/host/process'
 import { DescribeConfigsRequestType } from '@ottla/protocol'
+import { withoutUnits } from '../input/key-values.ts'
 import { readProperties } from '../node/config-file.ts'
 import type { ToolOptions } from './options.ts'
 import { CONNECTION, printLine, type Tool, withCluster } from './tool.ts'
@@ -82,7 +83,9 @@ export const configs: Tool = {
       if (action === 'alter') {
         if (resource === null) await alterUser(kafka, entities, set, reset)
         else
-          await kafka.admin().configs.change({ type: resource, name: name! }, { set: Object.fromEntries(set), reset })
+          await kafka
+            .admin()
+            .configs.change({ type: resource, name: name! }, { set: Object.fromEntries(withoutUnits(set)), reset })
         printLine(
           `Completed updating ${name === '' ? `default config for ${type} in the cluster` : `config for ${type.slice(0, -1)} ${name}`}.`,
         )

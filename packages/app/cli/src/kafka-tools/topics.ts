@@ -4,6 +4,7 @@ import { type Kafka, KafkaError, type NewTopic, type Reassignment, type TopicInf
 import { anyBroker } from '@ottla/client/internal'
 import { CliError } from '@ottla/host/process'
 import { DescribeTopicPartitionsRequestType, type DescribeTopicPartitionsResponse } from '@ottla/protocol'
+import { withoutUnits } from '../input/key-values.ts'
 import type { ToolOptions } from './options.ts'
 import { brokerMessage, CONNECTION, printLine, type Tool, withCluster } from './tool.ts'
 import { topicPattern } from './topic-pattern.ts'
@@ -95,7 +96,7 @@ function newTopic(name: string, options: ToolOptions): NewTopic {
     ...(assignment === undefined
       ? {}
       : { assignments: assignment.split(',').map((one) => one.split(':').map(Number)) }),
-    configs: Object.fromEntries(options.pairs('config')),
+    configs: Object.fromEntries(withoutUnits(options.pairs('config'))),
   }
 }
 

@@ -175,7 +175,8 @@ export class Gate {
       }
       return handle()
     }
-    if ('errorCode' in effect) return frame.respond(errorFrame(frame, effect.errorCode, this.#broker(link)!, this.#options.brokers()))
+    if ('errorCode' in effect)
+      return frame.respond(errorFrame(frame, effect.errorCode, this.#broker(link)!, this.#options.brokers()))
     const { clock } = this.#options
     frame.own()
     link.delayed++
@@ -200,14 +201,20 @@ export class Gate {
       return { errorCode: ErrorCode.FETCH_SESSION_ID_NOT_FOUND }
     }
     const { topics } = broker!.node.metadataImage
-    const fault = planned.find(({ topic }) => topic === undefined || namesTopic(request, topic, topics.topic(topic)?.id))
+    const fault = planned.find(
+      ({ topic }) => topic === undefined || namesTopic(request, topic, topics.topic(topic)?.id),
+    )
     if (fault !== undefined) faults.hit(fault)
     return fault?.effect ?? null
   }
 
   #heard(request: Message | null, link: Link): void {
     if (request === null) return
-    const { groupId, memberId, memberEpoch = 0 } = request as { groupId: string; memberId: string; memberEpoch?: number }
+    const {
+      groupId,
+      memberId,
+      memberEpoch = 0,
+    } = request as { groupId: string; memberId: string; memberEpoch?: number }
     this.#members.set(JSON.stringify([groupId, memberId]), { groupId, memberId, link: memberEpoch < 0 ? null : link })
   }
 

@@ -26,7 +26,10 @@ export function namesTopic(value: unknown, name: string, id: string | undefined)
   if (typeof value !== 'object' || value === null) return false
   if (Array.isArray(value)) return value.some((one) => namesTopic(one, name, id))
   return Object.entries(value).some(
-    ([key, one]) => /topic|^(name|groups|resources|resourceName)$/i.test(key) && !key.startsWith('forgotten') && namesTopic(one, name, id),
+    ([key, one]) =>
+      /topic|^(name|groups|resources|resourceName)$/i.test(key) &&
+      !key.startsWith('forgotten') &&
+      namesTopic(one, name, id),
   )
 }
 

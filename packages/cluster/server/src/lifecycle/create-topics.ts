@@ -22,7 +22,12 @@ export async function createTopics(broker: Broker, topics: readonly TopicSpec[])
   if (topics.length === 0) return
   const request = createCreateTopicsRequest({
     topics: topics.map(({ name, partitions = -1, replicationFactor = -1, configs = {} }) =>
-      createCreateTopicsRequestCreatableTopic({ name, numPartitions: partitions, replicationFactor, configs: Object.entries(configs).map(([key, value]) => ({ name: key, value, unknownTags: null })) }),
+      createCreateTopicsRequestCreatableTopic({
+        name,
+        numPartitions: partitions,
+        replicationFactor,
+        configs: Object.entries(configs).map(([key, value]) => ({ name: key, value, unknownTags: null })),
+      }),
     ),
     timeoutMs: 30_000,
   })

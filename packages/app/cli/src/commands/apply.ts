@@ -1,0 +1,71 @@
+/** `ottla apply`: makes a cluster match a project file. */
+import { defaultConnect, defaultRegistry } from '@ottla/host/addresses'
+import { applyPlan, type Change, type Plan, planProject, readProject } from '@ottla/project'
+import { type Command, Option } from 'commander'
+import { type ClusterOptions, clusterOf, withCluster, withKafka } from '../client/cluster.ts'
+import { type ConfirmOptions, confirmChange } from '../client/confirm.ts'
+import { counted, note, type OutputOptions, print, printRows, withOutput } from '../client/print.ts'
+import { type RegistryOption, withRegistry } from '../client/registry-options.ts'
+import { planText } from '../project/plan-text.ts'
+import { PROJECT_FILE } from '../project/project-file.ts'
+
+interface ApplyOptions extends ClusterOptions, OutputOptions, RegistryOption, ConfirmOptions {
+  readonly file: string
+  readonly connect?: string
+  readonly prune?: boolean
+  readonly resendSecrets?: boolean
+}
+
+export function apply(command: Command): void {
+  withOutput(withRegistry(withCluster(command)))
+    .description('shows how a cluster differs from a project file, and changes the cluster')
+    .option('-f, --file <path>', 'the project file', PROJECT_FILE)
+    .option('-u, --connect <url>', 'URL of Kafka Connect (default: $OTTLA_CONNECT, then http://127.0.0.1:8083)')
+    .option('--dry-run', 'only show and validate the plan')
+    .option('--prune', 'also delete what the file does not declare')
+    .option('--resend-secrets', 'update connectors whose secrets cannot be compared')
+    .option('-y, --yes', 'do not ask')
+    .addOption(new Option('--json', 'the same as -o json').implies({ output: 'json' }))
+    .addHelpText('after', '\nExamples:\n  ottla apply --dry-run\n  ottla apply --profile production --yes')
+    .action(run)
+}
+
+async function run(options: ApplyOptions): Promise<void> {
+  const {
+    file,
+    registry = defaultRegistry(),
+    connect = defaultConnect(),
+    prune = false,
+    resendSecrets = false,
+  } = options
+  const project = await readProject(file, process.env)
+  const { sasl } = (await clusterOf(options)).options
+  const principal = sasl !== undefined && 'username' in sasl ? `User:${sasl.username}` : undefined
+  await withKafka(options, async (kafka) => {
+    const target = { kafka, registryUrl: registry, connectUrl: connect }
+    const plan = await planProject(project, target, { prune, principal, resendSecrets })
+    show(plan, options)
+    const { changes } = plan
+    if (changes.length === 0) return note(`No changes. The cluster matches ${file}.`)
+    const deletions = changes.filter(({ action }) => action === 'delete').length
+    const what = `This makes ${counted(changes.length, 'change')}${deletions === 0 ? '' : `, with ${counted(deletions, 'deletion')}`}`
+    // As with the other commands, a script needs --yes only to delete.
+    const yes = options.yes === true || (deletions === 0 && !process.stdin.isTTY)
+    if (!(await confirmChange(what, { ...options, yes }))) return
+    await applyPlan(plan)
+    note(`Applied ${counted(changes.length, 'change')}.`)
+  })
+}
+
+function show(plan: Plan, { output }: ApplyOptions): void {
+  if (output === 'table') print(planText(plan))
+  else {
+    printRows<Change>(plan.changes, output, {
+      ACTION: (row) => row.action,
+      KIND: (row) => row.kind,
+      NAME: (row) => row.name,
+      DETAILS: (row) => row.details,
+    })
+  }
+  for (const line of plan.notes) note(`Note: ${line}.`)
+}

@@ -1,0 +1,13 @@
+import type { Plan } from '@ottla/project'
+import { escaped } from '../client/print.ts'
+
+const SIGNS = { create: '+', update: '~', delete: '-' }
+
+/** One line for each change, and one for each of its details. */
+export function planText({ changes }: Plan): string {
+  const lines = changes.flatMap(({ action, kind, name, details }) => [
+    `${SIGNS[action]} ${action} ${kind} ${name}`,
+    ...details.map((detail) => `    ${detail}`),
+  ])
+  return lines.map((line) => `${escaped(line)}\n`).join('')
+}

@@ -1,0 +1,74 @@
+import { type Acl, KafkaError } from '@ottla/client'
+import { aclInWords } from '../acl-words.ts'
+import type { Project } from '../read/project.ts'
+import { isInternalTopic } from './topics.ts'
+import type { Draft } from './types.ts'
+
+export async function planAcls(project: Project, draft: Draft): Promise<void> {
+  const isPruned = draft.prune === true && project.sections.has('acls')
+  if (project.acls.length === 0 && !isPruned) return
+  const { acls } = draft.kafka.admin()
+  const existing = await acls.list().catch((error: unknown) => {
+    if (error instanceof KafkaError && error.code === 'SECURITY_DISABLED') return null
+    throw error
+  })
+  if (existing === null) {
+    if (project.acls.length > 0)
+      draft.notes.push('the ACLs are skipped: this cluster has no authorizer, so it allows everything')
+    return
+  }
+  const have = new Set(existing.map(keyOf))
+  const wanted = new Map(project.acls.map(({ acl }) => [keyOf(acl), acl]))
+  const missing = [...wanted.values()].filter((acl) => !have.has(keyOf(acl)))
+  // A denial may be for the caller, so it comes last.
+  for (const acl of missing.sort((a, b) => Number(a.permission === 'deny') - Number(b.permission === 'deny'))) {
+    draft.changes.push({
+      action: 'create',
+      kind: 'acl',
+      name: aclInWords(acl),
+      details: [],
+      apply: () => acls.create(acl),
+    })
+  }
+  if (isPruned) planDeletions(existing, wanted, draft)
+  if (!draft.changes.some(({ kind }) => kind === 'acl')) return
+  // Kafka cannot validate a new ACL. A deletion needs the same permission, and nothing matches this one.
+  await acls.delete({ resource: 'cluster', name: 'no-such-cluster', pattern: 'literal', principal: 'User:ottla-plan' })
+}
+
+function planDeletions(existing: readonly Acl[], wanted: ReadonlyMap<string, Acl>, draft: Draft): void {
+  const allowed = existing.filter(({ permission }) => permission === 'allow')
+  const onCluster = (operations: readonly Acl['operation'][]): Acl[] =>
+    allowed.filter(({ resource, operation }) => resource === 'cluster' && operations.includes(operation))
+  const needed = [
+    // The nodes, and the services that write internal topics.
+    ...onCluster(['cluster-action', 'all']),
+    ...allowed.filter(
+      ({ resource, name, operation }) =>
+        resource === 'topic' && isInternalTopic(name) && ['write', 'all'].includes(operation),
+    ),
+    // Whoever deletes ACLs is a super user, or may alter the cluster. So an unknown caller is one of these.
+    ...(draft.principal === undefined ? onCluster(['alter']) : []),
+  ]
+  const protectedOnes = new Set([draft.principal, 'User:*', ...needed.map(({ principal }) => principal)])
+  for (const acl of existing.filter((one) => !wanted.has(keyOf(one)))) {
+    const name = aclInWords(acl)
+    if (acl.permission === 'allow' && protectedOnes.has(acl.principal)) {
+      draft.notes.push(
+        `the ACL "${name}" stays, because you, a node or a service may need it. \`ottla acl delete\` deletes it`,
+      )
+    } else {
+      draft.changes.push({
+        action: 'delete',
+        kind: 'acl',
+        name,
+        details: [],
+        apply: () => draft.kafka.admin().acls.delete(acl),
+      })
+    }
+  }
+}
+
+function keyOf({ principal, host, permission, operation, resource, pattern, name }: Acl): string {
+  return JSON.stringify([principal, host, permission, operation, resource, pattern, name])
+}

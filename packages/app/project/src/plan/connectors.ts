@@ -1,0 +1,128 @@
+import { HIDDEN, responseText, webAddress } from '@ottla/base'
+import { type ConsumerRecord, KafkaError } from '@ottla/client'
+import { readRanges, topicRights } from '@ottla/client/internal'
+import { messageOf, ProjectError } from '../error.ts'
+import { type DeclaredConnector, type Project, REGISTRY_URL } from '../read/project.ts'
+import type { Draft } from './types.ts'
+
+type Props = Readonly<Record<string, string>>
+
+interface Validation {
+  readonly configs: readonly { readonly value: { readonly name: string; readonly errors: readonly string[] } | null }[]
+}
+
+const CONFIG_TOPIC = 'connect-configs'
+const TIMEOUT_MS = 90_000
+
+export async function planConnectors({ connectors, sections }: Project, draft: Draft): Promise<void> {
+  const isPruned = draft.prune === true && sections.has('connectors')
+  if (connectors.length === 0 && !isPruned) return
+  const existing = await ask<string[]>(draft, 'GET', '/connectors')
+  for (const connector of connectors) await planConnector(connector, existing.includes(connector.name), draft)
+  for (const name of isPruned ? existing : []) {
+    if (connectors.some((one) => one.name === name)) continue
+    const apply = (): Promise<unknown> => ask(draft, 'DELETE', `/connectors/${encodeURIComponent(name)}`)
+    draft.changes.push({ action: 'delete', kind: 'connector', name, details: [], apply })
+  }
+}
+
+async function planConnector(connector: DeclaredConnector, exists: boolean, draft: Draft): Promise<void> {
+  const { name, place, configs } = connector
+  const path = `/connectors/${encodeURIComponent(name)}/config`
+  const values = Array.from(
+    configs,
+    ([key, { value }]) => [key, value.replaceAll(REGISTRY_URL, () => draft.registryUrl)] as const,
+  )
+  const wanted: Props = { ...Object.fromEntries(values), name }
+  const secrets = [...configs.values()].filter(({ isSecret, value }) => isSecret && value !== '')
+  const withoutSecrets = (text: string): string =>
+    secrets.reduce((all, { value }) => all.replaceAll(value, HIDDEN), text)
+  const type = wanted['connector.class']!
+  const details = exists
+    ? await differences(connector, wanted, await ask<Props>(draft, 'GET', path), draft)
+    : [`connector.class: ${type}`]
+  if (details.length === 0) return
+  try {
+    const checked = await ask<Validation>(
+      draft,
+      'PUT',
+      `/connector-plugins/${encodeURIComponent(type)}/config/validate`,
+      wanted,
+    )
+    for (const { name: key, errors } of checked.configs.flatMap(({ value }) => value ?? [])) {
+      for (const error of errors)
+        draft.problems.push(`${configs.get(key)?.place ?? place}: connector ${name}: ${withoutSecrets(error)}`)
+    }
+  } catch (error) {
+    draft.problems.push(`${place}: connector ${name}: ${withoutSecrets(messageOf(error))}`)
+  }
+  const apply = (): Promise<unknown> =>
+    ask(draft, 'PUT', path, wanted).catch((error: unknown) => {
+      throw new ProjectError([withoutSecrets(messageOf(error))])
+    })
+  draft.changes.push({ action: exists ? 'update' : 'create', kind: 'connector', name, details, apply })
+}
+
+/** Ottla's workers hide secrets in their responses. Whoever may read their topic can compare the secrets there. */
+async function differences(
+  { name, configs }: DeclaredConnector,
+  wanted: Props,
+  shown: Props,
+  draft: Draft,
+): Promise<string[]> {
+  const isHidden = (key: string): boolean => shown[key]?.includes(HIDDEN) === true
+  const keys = [...new Set([...Object.keys(wanted), ...Object.keys(shown)])]
+  const stored = keys.some(isHidden) ? await storedConfig(name, draft) : null
+  // The topic with this name may belong to other workers.
+  const isKnown = stored !== null && keys.every((key) => isHidden(key) || stored[key] === shown[key])
+  return keys.flatMap((key) => {
+    if (isHidden(key) && !isKnown && key in wanted) {
+      if (draft.resendSecrets === true) return `${key}: sent again`
+      draft.notes.push(`connector ${name}: the worker hides ${key}. If you have changed it, add --resend-secrets`)
+      return []
+    }
+    const [before, after] = [(isKnown ? stored : shown)[key], wanted[key]]
+    if (before === after) return []
+    if (after === undefined) return `${key}: removed`
+    const isSecret = isHidden(key) || configs.get(key)?.isSecret === true || after.includes('@')
+    return isSecret ? `${key}: changed` : `${key}: ${before ?? 'not set'} -> ${after}`
+  })
+}
+
+async function storedConfig(name: string, { kafka }: Draft): Promise<Props | null> {
+  if (!(await topicRights(kafka.engine, CONFIG_TOPIC)).mayRead) return null
+  const [start] = await kafka.admin().offsets.list(CONFIG_TOPIC, 'start')
+  const [end] = await kafka.admin().offsets.list(CONFIG_TOPIC, 'end', { isolation: 'committed' })
+  const values: (Buffer | null)[] = []
+  const keep = async (records: readonly ConsumerRecord[]): Promise<null> => {
+    for (const { key, value } of records) if (key?.toString() === `connector-${name}`) values[0] = value
+    return null
+  }
+  await readRanges(kafka, [{ ...end!, from: start!.offset, to: end!.offset }], keep, {
+    isolationLevel: 'read_committed',
+  })
+  return (JSON.parse(values[0]?.toString() ?? '{}') as { properties?: Props }).properties ?? null
+}
+
+async function ask<T>({ connectUrl }: Draft, method: string, path: string, body?: object): Promise<T> {
+  if (!URL.canParse(connectUrl))
+    throw new ProjectError(['Kafka Connect needs an address such as http://127.0.0.1:8083'])
+  const { url, authorization } = webAddress(connectUrl)
+  const base = url.replace(/\/$/, '')
+  const response = await fetch(base + path, {
+    method,
+    headers: { 'content-type': 'application/json', ...(authorization !== null && { authorization }) },
+    signal: AbortSignal.timeout(TIMEOUT_MS),
+    ...(body !== undefined && { body: JSON.stringify(body) }),
+  }).catch((error: Error) => {
+    const reason = messageOf(error.cause ?? error)
+    throw new KafkaError('NETWORK_EXCEPTION', `no worker of Kafka Connect responds at ${base}: ${reason}`)
+  })
+  const text = await responseText(response)
+  const isJson = response.headers.get('content-type')?.includes('json') === true && text !== ''
+  const parsed = (isJson ? JSON.parse(text) : null) as { message?: string } | null
+  if (response.ok) return parsed as T
+  throw new ProjectError([
+    `the worker at ${base} refuses: ${parsed?.message ?? response.statusText} (${response.status})`,
+  ])
+}

@@ -1,0 +1,135 @@
+import { incompatibilities } from '@ottla/registry/compatibility'
+import { RegistryClient, SchemaError, type StoredVersion } from '@ottla/schema'
+import type { Project } from '../read/project.ts'
+import type { DeclaredSchema, Level } from '../read/schemas.ts'
+import { isInternalTopic } from './topics.ts'
+import type { Draft } from './types.ts'
+
+interface Config {
+  readonly compatibilityLevel?: Level
+}
+
+export async function planSchemas(project: Project, draft: Draft, keptTopics: ReadonlySet<string>): Promise<void> {
+  const isPruned = draft.prune === true && project.sections.has('schemas')
+  if (project.schemas.length === 0 && !isPruned) return
+  const subjects = new Subjects(new RegistryClient(draft.registryUrl))
+  for (const declared of project.schemas) await planSubject(declared, subjects, draft)
+  if (!isPruned) return
+  const { registry } = subjects
+  const isKept = (subject: string): boolean => {
+    const topic = subject.replace(/-(key|value)$/, '')
+    return project.schemas.some((one) => one.subject === subject) || keptTopics.has(topic) || isInternalTopic(topic)
+  }
+  for (const subject of await registry.call<string[]>('GET', '/subjects')) {
+    if (isKept(subject)) continue
+    if (await subjects.isReferenced(subject))
+      draft.notes.push(`schema ${subject} stays, because another one refers to it`)
+    else {
+      const apply = (): Promise<unknown> => registry.call('DELETE', pathOf(subject))
+      draft.changes.push({ action: 'delete', kind: 'schema', name: subject, details: [], apply })
+    }
+  }
+}
+
+async function planSubject(declared: DeclaredSchema, subjects: Subjects, draft: Draft): Promise<void> {
+  const { registry } = subjects
+  const { subject, place, compatibility, schemaType } = declared
+  const config = `/config/${encodeURIComponent(subject)}`
+  const versions = await subjects.versions(subject)
+  const ownLevel = (await orNull(registry.call<Config>('GET', config)))?.compatibilityLevel
+  const isNewLevel = compatibility !== undefined && compatibility !== ownLevel
+  const found = await subjects.versionOf(declared)
+  const latest = versions.at(-1)
+  if (found !== null && found !== latest) {
+    draft.notes.push(`the schema of ${subject} is its version ${found}, but the latest version is ${latest}`)
+  }
+  if (found === null && latest !== undefined) {
+    const level = compatibility ?? ownLevel ?? (await registry.call<Config>('GET', '/config')).compatibilityLevel!
+    const reasons = await subjects.problems(declared, versions, level, isNewLevel)
+    if (reasons !== null)
+      draft.problems.push(`${place}: the schema of ${subject} is not compatible (${level}): ${reasons}`)
+  }
+  const details = [
+    ...(found === null ? [latest === undefined ? `type: ${schemaType}` : `a new version after ${latest}`] : []),
+    ...(isNewLevel
+      ? [`compatibility: ${latest === undefined ? '' : `${ownLevel ?? 'default'} -> `}${compatibility}`]
+      : []),
+  ]
+  const apply = async (): Promise<void> => {
+    if (isNewLevel) await registry.call('PUT', config, { compatibility })
+    if (found === null) await registry.call('POST', `${pathOf(subject)}/versions`, await subjects.bodyOf(declared))
+  }
+  const action = latest === undefined ? 'create' : 'update'
+  if (details.length > 0) draft.changes.push({ action, kind: 'schema', name: subject, details, apply })
+}
+
+class Subjects {
+  readonly registry: RegistryClient
+
+  constructor(registry: RegistryClient) {
+    this.registry = registry
+  }
+
+  async versions(subject: string): Promise<number[]> {
+    return (await orNull(this.registry.call<number[]>('GET', `${pathOf(subject)}/versions`))) ?? []
+  }
+
+  /** The request that registers a schema. null if one of its references is not registered yet. */
+  async bodyOf({ schemaType, schema, references: declared }: DeclaredSchema): Promise<object | null> {
+    const references = []
+    for (const { name, to } of declared)
+      references.push({ name, subject: to.subject, version: await this.versionOf(to) })
+    return references.some(({ version }) => version === null) ? null : { schemaType, schema: schema.text, references }
+  }
+
+  /** The version that has this schema, or null. */
+  async versionOf(declared: DeclaredSchema): Promise<number | null> {
+    const [path, body] = [pathOf(declared.subject), await this.bodyOf(declared)]
+    if (body === null) return null
+    // The latest version may differ only in its metadata, for example after `ottla schema enforce`.
+    const latest = await orNull(this.registry.call<StoredVersion>('GET', `${path}/versions/latest`))
+    if (latest === null) return null
+    if (latest.schema === declared.schema.text && declared.references.length === 0) return latest.version
+    return (await orNull(this.registry.call<StoredVersion>('POST', path, body)))?.version ?? null
+  }
+
+  /** The registry cannot judge by a level or a reference that it does not have yet. Then Ottla's own rules do. */
+  async problems(
+    declared: DeclaredSchema,
+    versions: number[],
+    level: Level,
+    isNewLevel: boolean,
+  ): Promise<string | null> {
+    const { subject } = declared
+    const body = isNewLevel ? null : await this.bodyOf(declared)
+    if (body !== null) {
+      const path = `/compatibility${pathOf(subject)}/versions?verbose=true`
+      const found = await this.registry.call<{ is_compatible: boolean; messages?: string[] }>('POST', path, body)
+      return found.is_compatible ? null : (found.messages ?? []).join('; ')
+    }
+    const compared = level.endsWith('TRANSITIVE') ? versions.toReversed() : versions.slice(-1)
+    const older = await Promise.all(
+      compared.map(async (version) => ({ version, ...(await this.registry.byVersion(subject, version)) })),
+    )
+    return incompatibilities(declared, older, level, ({ schema }) => schema).join('; ') || null
+  }
+
+  async isReferenced(subject: string): Promise<boolean> {
+    for (const version of await this.versions(subject)) {
+      const ids = await this.registry.call<number[]>('GET', `${pathOf(subject)}/versions/${version}/referencedby`)
+      if (ids.length > 0) return true
+    }
+    return false
+  }
+}
+
+function pathOf(subject: string): string {
+  return `/subjects/${encodeURIComponent(subject)}`
+}
+
+function orNull<T>(call: Promise<T>): Promise<T | null> {
+  return call.catch((error: unknown) => {
+    if (error instanceof SchemaError && error.status === 404) return null
+    throw error
+  })
+}

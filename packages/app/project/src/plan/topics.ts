@@ -1,0 +1,140 @@
+import { sleep } from '@ottla/base'
+import { didYouMean } from '@ottla/base/similar'
+import { KafkaError, PartialError, partial, type TopicInfo } from '@ottla/client'
+import { topicConfigs } from '@ottla/metadata'
+import type { DeclaredTopic, Project } from '../read/project.ts'
+import type { Draft } from './types.ts'
+
+/** The topics of Kafka, of the registry, of Connect, of Streams applications, and the retry topics of consumers. */
+const INTERNAL =
+  /^_|connect.*[-_.](configs?|offsets?|status(es)?)$|-(changelog|repartition)$|-subscription-(registration|response)(-.*)?-topic$|\.retry\.\w+$|^mm2-|\.internal$/
+const MIN_ISR = 'min.insync.replicas'
+/** Brokers of Apache Kafka learn of a change a moment after the response. */
+const VISIBLE = { attempts: 100, pauseMs: 50 }
+
+export function isInternalTopic(name: string): boolean {
+  return INTERNAL.test(name)
+}
+
+/** Returns the names of the topics that exist after the plan. */
+export async function planTopics({ topics, sections }: Project, draft: Draft): Promise<ReadonlySet<string>> {
+  const admin = draft.kafka.admin()
+  const existing = new Map((await admin.topics.list({ internal: true })).map((topic) => [topic.name, topic]))
+  const { brokers } = await admin.cluster.describe()
+  // In production, a missing broker must not lower the replication factor.
+  const mostReplicas = draft.isLocal === true || brokers.length === 1 ? brokers.length : Infinity
+  for (const topic of topics) {
+    const found = existing.get(topic.name)
+    try {
+      await (found === undefined
+        ? planNew(topic, mostReplicas, draft)
+        : planExisting(topic, found, mostReplicas, draft))
+    } catch (error) {
+      const refusal = error instanceof PartialError ? [...error.failed.values()][0] : error
+      if (!(refusal instanceof KafkaError) || refusal.retriable) throw error
+      draft.problems.push(problemOf(topic, refusal))
+    }
+  }
+  const kept = new Set(topics.map(({ name }) => name))
+  const isPruned = draft.prune === true && sections.has('topics')
+  const audit = isPruned ? await auditTopic(draft, brokers[0]!.id) : null
+  for (const { name, isInternal } of existing.values()) {
+    if (!isPruned || isInternal || isInternalTopic(name) || name === audit) kept.add(name)
+    if (kept.has(name)) continue
+    const apply = (): Promise<unknown> => admin.topics.delete(name)
+    draft.changes.push({ action: 'delete', kind: 'topic', name, details: ['with all its records'], apply })
+  }
+  return kept
+}
+
+async function planNew(topic: DeclaredTopic, mostReplicas: number, draft: Draft): Promise<void> {
+  const { topics } = draft.kafka.admin()
+  const { name, partitions } = topic
+  const replicationFactor = topic.replicationFactor && Math.min(topic.replicationFactor, mostReplicas)
+  const configs = configsOf(topic, mostReplicas)
+  const wanted = { name, configs, ...(partitions && { partitions }), ...(replicationFactor && { replicationFactor }) }
+  const [checked] = await topics.create(wanted, { validateOnly: true })
+  if (replicationFactor !== topic.replicationFactor || configs[MIN_ISR] !== topic.configs.get(MIN_ISR)?.value) {
+    draft.notes.push(`topic ${name} gets fewer replicas than the file says, because the cluster has fewer brokers`)
+  }
+  const shown = { partitions: checked!.partitions, replicationFactor: checked!.replicationFactor, ...configs }
+  const details = Object.entries(shown).flatMap(([key, value]) => (value === -1 ? [] : `${key}: ${value}`))
+  const apply = async (): Promise<void> => {
+    await topics.create(wanted)
+    for (let left = VISIBLE.attempts; left > 0 && (await partial(topics.describe(name))).failed.size > 0; left--) {
+      await sleep(draft.kafka.engine.world.clock, VISIBLE.pauseMs)
+    }
+  }
+  draft.changes.push({ action: 'create', kind: 'topic', name, details, apply })
+}
+
+async function planExisting(topic: DeclaredTopic, found: TopicInfo, mostReplicas: number, draft: Draft): Promise<void> {
+  const admin = draft.kafka.admin()
+  const { name, place } = topic
+  const count = found.partitions.length
+  // During a reassignment, a partition has more replicas than its replication factor.
+  const replicas = found.partitions.reduce((least, one) => Math.min(least, one.replicas.length), Infinity)
+  const { partitions = count, replicationFactor = replicas } = topic
+  if (partitions < count) {
+    const advice = `Write "partitions: ${count}", or delete the topic`
+    draft.problems.push(
+      `${place}: topic ${name} has ${count} partitions, and Kafka cannot reduce them to ${partitions}. ${advice}`,
+    )
+  }
+  if (replicas !== replicationFactor && replicas !== Math.min(replicationFactor, mostReplicas)) {
+    const advice = `Changing it to ${replicationFactor} moves data, so do that with a reassignment: see \`ottla cluster --help\``
+    draft.problems.push(`${place}: topic ${name} has the replication factor ${replicas}. ${advice}`)
+  }
+  const resource = { type: 'topic', name } as const
+  const [described] = await admin.configs.describe(resource)
+  const own = new Map(described!.entries.filter(({ source }) => source === 'topic').map((one) => [one.name, one.value]))
+  const wanted = configsOf(topic, Math.max(replicas, mostReplicas))
+  const set = Object.fromEntries(Object.entries(wanted).filter(([key, value]) => !isSame(own.get(key), value)))
+  // A running reassignment needs its throttle.
+  const reset = [...own.keys()].filter(
+    (key) => draft.prune === true && !(key in wanted) && !key.includes('.throttled.'),
+  )
+  const change = async (part: object, validateOnly = false): Promise<void> =>
+    await admin.configs.change(resource, part, { validateOnly })
+  if (Object.keys(set).length + reset.length > 0) await change({ set, reset }, true)
+  if (partitions > count) await admin.topics.addPartitions(name, partitions, { validateOnly: true })
+  const details = [
+    ...(partitions > count ? [`partitions: ${count} -> ${partitions}`] : []),
+    ...Object.entries(set).map(([key, value]) => `${key}: ${own.get(key) ?? 'default'} -> ${value}`),
+  ]
+  const apply = async (): Promise<void> => {
+    if (Object.keys(set).length > 0) await change({ set })
+    if (partitions > count) await admin.topics.addPartitions(name, partitions)
+  }
+  if (details.length > 0) draft.changes.push({ action: 'update', kind: 'topic', name, details, apply })
+  if (reset.length === 0) return
+  const resets = reset.map((key) => `${key}: ${own.get(key)} -> default`)
+  draft.changes.push({ action: 'delete', kind: 'config', name, details: resets, apply: () => change({ reset }) })
+}
+
+function configsOf({ configs }: DeclaredTopic, mostReplicas: number): Record<string, string> {
+  const values = Object.fromEntries(Array.from(configs, ([key, { value }]) => [key, value]))
+  return Number(values[MIN_ISR]) > mostReplicas ? { ...values, [MIN_ISR]: String(mostReplicas) } : values
+}
+
+/** Brokers return values in a normal form: `0.5` for `0.50`, and lists without spaces. */
+function isSame(stored: string | null | undefined, wanted: string): boolean {
+  if (stored == null) return false
+  if (`${stored}${wanted}`.includes('.') && Number(stored) === Number(wanted)) return true
+  return stored.replaceAll(' ', '').toLowerCase() === wanted.replaceAll(' ', '').toLowerCase()
+}
+
+/** The broker decides which configs exist, because it may have more than Ottla knows. */
+function problemOf({ name, place, configs }: DeclaredTopic, { code, message }: KafkaError): string {
+  for (const [key, setting] of code === 'INVALID_CONFIG' ? configs : []) {
+    if (!message.includes(` ${key}`)) continue
+    const advice = topicConfigs.has(key) ? null : didYouMean(key, [...topicConfigs.keys()])
+    return `${setting.place}: ${advice === null ? `topic ${name}: ${message}` : `a topic has no config "${key}". ${advice}`}`
+  }
+  return `${place}: topic ${name}: ${message}`
+}
+
+async function auditTopic({ kafka }: Draft, brokerId: number): Promise<string | null> {
+  const { succeeded } = await partial(kafka.admin().configs.describe({ type: 'broker', name: String(brokerId) }))
+  return succeeded[0]?.entries.find(({ name }) => name === 'ottla.audit.topic')?.value ?? null
+}

@@ -1,0 +1,46 @@
+import { parseIpNetwork } from '@ottla/base'
+import type { Acl } from '@ottla/client'
+import { ACL_OPERATIONS } from '../acl-words.ts'
+import type { Entry } from './entry.ts'
+
+export interface DeclaredAcl {
+  readonly place: string
+  readonly acl: Acl
+}
+
+const RESOURCES = { topic: 'topic', group: 'group', transactionalId: 'transactional-id', cluster: 'cluster' } as const
+const RESOURCE_KEYS = Object.keys(RESOURCES) as (keyof typeof RESOURCES)[]
+
+/** One rule stands for each of its operations on each of its resources. */
+export function aclsOf(rule: Entry): DeclaredAcl[] {
+  const fields = rule.fields(['user', 'allow', 'deny', ...RESOURCE_KEYS, 'prefix', 'host'])
+  const user = fields.user?.string() ?? rule.fail('an ACL needs a user')
+  const host = fields.host?.string() ?? '*'
+  if (host !== '*' && parseIpNetwork(host) === null) {
+    fields.host!.fail(`the host ${host} would match no client. Write an IP address, or a network such as 10.0.0.0/8`)
+  }
+  const isPrefix = fields.prefix?.oneOf(['true', 'false']) === 'true'
+  if (isPrefix && fields.cluster !== undefined) fields.prefix!.fail('the cluster has no prefix')
+  const resources = RESOURCE_KEYS.flatMap((key) =>
+    (fields[key]?.items() ?? []).map((item) => ({
+      resource: RESOURCES[key],
+      name: key === 'cluster' ? item.oneOf(['true']) && 'kafka-cluster' : item.string(),
+    })),
+  )
+  if (resources.length === 0) rule.fail('an ACL needs a topic, a group, a transactionalId or "cluster: true"')
+  const operations = (['allow', 'deny'] as const).flatMap((permission) =>
+    (fields[permission]?.items() ?? []).map((item) => ({ permission, item })),
+  )
+  if (operations.length === 0) rule.fail('an ACL needs operations, for example "allow: [read]"')
+  const common = {
+    principal: `User:${user.replace(/^User:/, '')}`,
+    host,
+    pattern: isPrefix ? 'prefixed' : 'literal',
+  } as const
+  return resources.flatMap(({ resource, name }) =>
+    operations.map(({ permission, item }) => ({
+      place: rule.place,
+      acl: { ...common, resource, name, permission, operation: item.oneOf(ACL_OPERATIONS[resource]) },
+    })),
+  )
+}

@@ -1,0 +1,103 @@
+/** Reads a project file, and checks all that can be checked without a cluster. */
+import { readFile } from 'node:fs/promises'
+import { dirname } from 'node:path'
+import { fileURLToPath } from 'node:url'
+import { configValueOf, hidePasswords, isSecretName } from '@ottla/base'
+import { messageOf, ProjectError } from '../error.ts'
+import { aclsOf, type DeclaredAcl } from './acls.ts'
+import { Entry, type Environment } from './entry.ts'
+import { type DeclaredSchema, schemasOf } from './schemas.ts'
+import { typedTopicsOf } from './typed-topics.ts'
+
+export interface Setting {
+  readonly place: string
+  readonly value: string
+}
+
+export interface DeclaredTopic {
+  readonly place: string
+  readonly name: string
+  readonly partitions?: number | undefined
+  readonly replicationFactor?: number | undefined
+  readonly configs: ReadonlyMap<string, Setting>
+}
+
+export interface DeclaredConnector {
+  readonly place: string
+  readonly name: string
+  /** No output shows a secret. */
+  readonly configs: ReadonlyMap<string, Setting & { readonly isSecret: boolean }>
+}
+
+type Section = 'topics' | 'schemas' | 'acls' | 'connectors'
+
+export interface Project {
+  readonly topics: readonly DeclaredTopic[]
+  /** Each one comes after those that it refers to. */
+  readonly schemas: readonly DeclaredSchema[]
+  readonly acls: readonly DeclaredAcl[]
+  readonly connectors: readonly DeclaredConnector[]
+  /** The sections that the file has, also empty ones. Only these are pruned. */
+  readonly sections: ReadonlySet<Section>
+  readonly needsRegistry: boolean
+}
+
+/** In a config of a connector, it stands for the URL of the registry. */
+export const REGISTRY_URL = '${ottla:registryUrl}'
+
+const SECTIONS = ['topics', 'schemas', 'acls', 'connectors'] as const
+
+/** Imports the modules that the file names. Rejects with ProjectError. */
+export async function readProject(file: string | URL, env: Environment): Promise<Project> {
+  const path = typeof file === 'string' ? file : fileURLToPath(file)
+  const text = await readFile(path, 'utf8').catch((error: NodeJS.ErrnoException) => {
+    const why =
+      error.code === 'ENOENT' ? 'does not exist. `ottla init` writes one' : `cannot be read: ${messageOf(error)}`
+    throw new ProjectError([`the project file ${path} ${why}`])
+  })
+  const root = Entry.parse(path, text, env).fields([...SECTIONS, 'topicsFrom'])
+  const listed = (root.topics?.entries() ?? []).map(topicOf)
+  const acls = (root.acls?.items() ?? []).flatMap(aclsOf)
+  const connectors = (root.connectors?.entries() ?? []).map(connectorOf)
+  const typed = await typedTopicsOf(root.topicsFrom?.items() ?? [], dirname(path))
+  const schemas = await schemasOf(root.schemas?.entries() ?? [], typed.schemas, dirname(path))
+  const others = typed.topics.filter(({ name }) => !listed.some((one) => one.name === name))
+  const values = connectors.flatMap(({ configs }) => Array.from(configs.values(), ({ value }) => value))
+  return {
+    topics: [...listed, ...others.map((topic) => ({ ...topic, configs: new Map() }))],
+    schemas,
+    acls,
+    connectors,
+    sections: new Set(SECTIONS.filter((section) => section in root)),
+    needsRegistry: schemas.length > 0 || values.some((value) => value.includes(REGISTRY_URL)),
+  }
+}
+
+function topicOf(entry: Entry): DeclaredTopic {
+  const { partitions, replicationFactor, configs } = entry.fields(['partitions', 'replicationFactor', 'configs'])
+  const settings = (configs?.entries() ?? []).map((one): [string, Setting] => [
+    one.key,
+    { place: one.place, value: one.attempt(() => configValueOf(one.key, one.setting())) },
+  ])
+  return {
+    place: entry.place,
+    name: entry.key,
+    partitions: partitions?.count(),
+    replicationFactor: replicationFactor?.count(),
+    configs: new Map(settings),
+  }
+}
+
+function connectorOf(entry: Entry): DeclaredConnector {
+  const settings = entry.entries().map((one) => {
+    const given = one.setting()
+    // The error for a wrong unit would show a secret.
+    const value = isSecretName(one.key) ? given : one.attempt(() => configValueOf(one.key, given))
+    const isSecret = one.hasVariable || isSecretName(one.key) || hidePasswords(value) !== value
+    if (one.key === 'name' && value !== entry.key) one.fail(`the name of this connector is its key, "${entry.key}"`)
+    return [one.key, { place: one.place, value, isSecret }] as const
+  })
+  const configs = new Map(settings)
+  if (!configs.has('connector.class')) entry.fail(`connector ${entry.key} needs a connector.class`)
+  return { place: entry.place, name: entry.key, configs }
+}

@@ -1,0 +1,84 @@
+import { readFile } from 'node:fs/promises'
+import { extname, resolve } from 'node:path'
+import { formats, type NamedSchema, type Schema } from '@ottla/schema'
+import { messageOf } from '../error.ts'
+import type { Entry } from './entry.ts'
+
+const LEVELS = [
+  'NONE',
+  'BACKWARD',
+  'FORWARD',
+  'FULL',
+  'BACKWARD_TRANSITIVE',
+  'FORWARD_TRANSITIVE',
+  'FULL_TRANSITIVE',
+] as const
+const TYPES = ['AVRO', 'JSON', 'PROTOBUF'] as const
+const TYPE_OF_FILE: Readonly<Record<string, string>> = { '.avsc': 'AVRO', '.json': 'JSON', '.proto': 'PROTOBUF' }
+
+export type Level = (typeof LEVELS)[number]
+
+export interface DeclaredSchema {
+  readonly place: string
+  readonly subject: string
+  readonly schemaType: string
+  readonly schema: Schema
+  readonly compatibility?: Level | undefined
+  readonly references: readonly { readonly name: string; readonly to: DeclaredSchema }[]
+}
+
+/** `typed` has the schemas of typed topics. An entry for one of their subjects can only add a compatibility level. */
+export async function schemasOf(
+  entries: readonly Entry[],
+  typed: readonly DeclaredSchema[],
+  dir: string,
+): Promise<DeclaredSchema[]> {
+  const all = new Map(typed.map((one) => [one.subject, one]))
+  for (const entry of entries) {
+    const fields = entry.fields(['file', 'schema', 'type', 'compatibility', 'references'])
+    const { key: subject, place } = entry
+    const compatibility = fields.compatibility?.oneOf(LEVELS)
+    const known = all.get(subject)
+    if (known !== undefined) {
+      const other = fields.file ?? fields.schema ?? fields.type ?? fields.references
+      other?.fail(`${subject} has its schema from a typed topic (${known.place}). Remove ${other.key}`)
+      all.set(subject, { ...known, compatibility })
+      continue
+    }
+    const { source, text, schemaType } = await sourceOf(entry, fields, dir)
+    const references = (fields.references?.entries() ?? []).map((one) => ({
+      name: one.key,
+      to: all.get(one.string()) ?? one.fail(`declare the subject ${one.string()} above the schemas that refer to it`),
+    }))
+    const schema = source.attempt(() => formats[schemaType]!.parse(text, namedSchemas(references)))
+    all.set(subject, { place, subject, schemaType, schema, compatibility, references })
+  }
+  return [...all.values()]
+}
+
+async function sourceOf(
+  entry: Entry,
+  { file, schema, type }: Partial<Record<'file' | 'schema' | 'type', Entry>>,
+  dir: string,
+): Promise<{ source: Entry; text: string; schemaType: string }> {
+  const source = file ?? schema ?? entry.fail(`${entry.key} needs a file or a schema`)
+  if (file !== undefined) schema?.fail(`${entry.key} has a file already`)
+  const schemaType =
+    type?.oneOf(TYPES) ??
+    TYPE_OF_FILE[extname(file?.string() ?? '')] ??
+    entry.fail(`${entry.key} needs a type: avro, json or protobuf`)
+  if (file === undefined) {
+    const value = source.json()
+    return { source, schemaType, text: typeof value === 'string' ? value : JSON.stringify(value) }
+  }
+  const text = await readFile(resolve(dir, file.string()), 'utf8').catch((error: unknown) =>
+    file.fail(`${file.string()} cannot be read: ${messageOf(error)}`),
+  )
+  return { source, schemaType, text }
+}
+
+/** Also the indirect references, each after those that it uses. */
+function namedSchemas(references: DeclaredSchema['references']): NamedSchema[] {
+  const all = references.flatMap(({ name, to }) => [...namedSchemas(to.references), { name, schema: to.schema.text }])
+  return [...new Map(all.map((one) => [one.name, one])).values()]
+}

@@ -1,0 +1,19 @@
+/** Finds the right name after a typing error. */
+import { distance } from 'fastest-levenshtein'
+
+/** Returns at most three names that differ from `wrong` by a few letters. The most similar one is first. */
+export function similar(wrong: string, names: readonly string[]): string[] {
+  const most = Math.max(2, Math.floor(wrong.length / 3))
+  return names
+    .map((name) => ({ name, far: distance(wrong.toLowerCase(), name.toLowerCase()) }))
+    .filter(({ far, name }) => far <= most || (wrong.length > 2 && name.includes(wrong)))
+    .sort((a, b) => a.far - b.far)
+    .slice(0, 3)
+    .map(({ name }) => name)
+}
+
+/** `Did you mean a or b?`, or null if no name is similar. */
+export function didYouMean(wrong: string, names: readonly string[]): string | null {
+  const close = similar(wrong, names)
+  return close.length === 0 ? null : `Did you mean ${close.join(' or ')}?`
+}
