@@ -1,15 +1,17 @@
 /** How users write ACLs. */
 import type { Acl } from '@ottla/client'
 
+type Resource = 'topic' | 'group' | 'cluster' | 'transactional-id'
+
 const COMMON = ['describe', 'describe-configs', 'alter-configs', 'all'] as const
 
 /** What an ACL can allow for each kind of resource. */
-export const ACL_OPERATIONS = {
+export const ACL_OPERATIONS: Readonly<Record<Resource, readonly Acl['operation'][]>> = {
   topic: ['read', 'write', 'create', 'delete', 'alter', ...COMMON],
   group: ['read', 'delete', ...COMMON],
   cluster: ['create', 'alter', 'cluster-action', 'idempotent-write', ...COMMON],
   'transactional-id': ['write', 'describe', 'two-phase-commit', 'all'],
-} as const satisfies Partial<Record<Acl['resource'], readonly Acl['operation'][]>>
+}
 
 /** `allow carol read topic orders` */
 export function aclInWords({ permission, principal, operation, resource, pattern, name, host }: Acl): string {

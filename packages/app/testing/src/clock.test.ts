@@ -34,12 +34,21 @@ describe.each([1, 3])('advance with %i brokers', (brokers) => {
   })
 
   it('compacts, removes tombstones, and aborts a transaction that has timed out', async () => {
-    await using cluster = await startKafka({ brokers, topics: [{ ...orders, configs: { 'cleanup.policy': 'compact' } }] })
+    await using cluster = await startKafka({
+      brokers,
+      topics: [{ ...orders, configs: { 'cleanup.policy': 'compact' } }],
+    })
     await using kafka = clientOf(cluster)
     const transaction = await kafka.producer({ transactionalId: 'slow' }).beginTransaction()
     await transaction.send(orders, { key: 'c', value: 'never committed' })
     const producer = kafka.producer()
-    for (const [key, value] of [['a', '1'], ['b', '2'], ['a', '3'], ['b', null]] as const) await producer.send(orders, { key, value })
+    for (const [key, value] of [
+      ['a', '1'],
+      ['b', '2'],
+      ['a', '3'],
+      ['b', null],
+    ] as const)
+      await producer.send(orders, { key, value })
     await cluster.clock.advance('10s')
     expect(await valuesIn(cluster)).toEqual([])
     await cluster.clock.advance('1m')
@@ -55,15 +64,19 @@ describe.each([1, 3])('advance with %i brokers', (brokers) => {
     const dead = clientOf(cluster, 'dead')
     await kafka.producer().send(orders, { value: 'a' })
     const { groups } = kafka.admin()
-    for (const [groupId, client] of [['live', kafka], ['dead', dead]] as const) {
+    for (const [groupId, client] of [
+      ['live', kafka],
+      ['dead', dead],
+    ] as const) {
       const consumer = client.consumer({ groupId, groupProtocol, topics: [orders], autoOffsetReset: 'earliest' })
-      await new Promise((resolve) => void consumer.run(resolve).catch(() => {}))
+      await new Promise((resolve) => void consumer.run({ eachRecord: resolve }).catch(() => {}))
       await vi.waitFor(async () => {
         await consumer.commit()
-        expect(await groups.offsets(groupId)).toHaveLength(1)
+        expect(await groups.committed(groupId)).toHaveLength(1)
       })
     }
-    const members = async (id: string): Promise<string[]> => (await groups.describe(id))[0]!.members.map((one) => one.memberId)
+    const members = async (id: string): Promise<string[]> =>
+      (await groups.describe(id))[0]!.members.map((one) => one.memberId)
     const live = await members('live')
     cluster.network.cut({ clientId: 'dead' })
     await cluster.clock.advance('1s')
@@ -72,7 +85,7 @@ describe.each([1, 3])('advance with %i brokers', (brokers) => {
     expect(await members('dead')).toEqual([])
     await cluster.clock.advance('8d')
     expect(await members('live')).toEqual(live)
-    expect([(await groups.offsets('live')).length, (await groups.offsets('dead')).length]).toEqual([1, 0])
+    expect([(await groups.committed('live')).length, (await groups.committed('dead')).length]).toEqual([1, 0])
     cluster.network.heal()
     await dead.close().catch(() => {})
   })
@@ -84,9 +97,11 @@ it('lets the retry delays of a consumer pass', async () => {
   let attempts = 0
   const retry = { delaysMs: [600_000, 3_600_000], deadLetterTopic: 'dead' }
   const consumer = kafka.consumer({ groupId: 'g', topics: [orders], autoOffsetReset: 'earliest', retry })
-  const running = consumer.run(() => {
-    attempts++
-    throw new Error('declined')
+  const running = consumer.run({
+    eachRecord: () => {
+      attempts++
+      throw new Error('declined')
+    },
   })
   await kafka.producer().send(orders, { value: 'a' })
   await cluster.waitForRecords('g.retry.600000', { timeout: '20s' })
@@ -108,14 +123,18 @@ it('ends the lock of a record in a share group', async () => {
   await kafka.producer().send(orders, { value: 'a' })
   const stuck = Promise.withResolvers<void>()
   await new Promise<void>((resolve) => {
-    void kafka.shareConsumer({ groupId: 'g', topics: [orders] }).run(() => {
-      resolve()
-      return stuck.promise
+    void kafka.shareConsumer({ groupId: 'g', topics: [orders] }).run({
+      eachRecord: () => {
+        resolve()
+        return stuck.promise
+      },
     })
   })
   await cluster.clock.advance('1m')
   await using other = clientOf(cluster, 'other')
-  const again = await new Promise((resolve) => void other.shareConsumer({ groupId: 'g', topics: [orders] }).run(resolve))
+  const again = await new Promise(
+    (resolve) => void other.shareConsumer({ groupId: 'g', topics: [orders] }).run({ eachRecord: resolve }),
+  )
   expect(again).toMatchObject({ value: 'a', deliveryCount: 2 })
   stuck.resolve()
 })

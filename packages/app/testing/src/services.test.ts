@@ -22,7 +22,7 @@ it.each([1, 3])('has a registry and Connect beside %i brokers with authenticatio
   await using cluster = await startKafka({ brokers, registry: true, connect: true, topics: [orders], config: SECURED })
   const { registryUrl: registry, connectUrl } = cluster
   const clientOf = (username: string): Kafka =>
-    new Kafka({ brokers: cluster.brokers, registry, sasl: { mechanism: 'PLAIN', username, password: 'secret' } })
+    new Kafka({ brokers: cluster.brokers, registry, sasl: { mechanism: 'plain', username, password: 'secret' } })
   if (brokers === 3) await cluster.broker(1).kill()
   {
     await using alice = clientOf('alice')
@@ -43,7 +43,7 @@ it('works with fake timers', async () => {
   await using kafka = new Kafka({ brokers: cluster.brokers, registry: cluster.registryUrl })
   await kafka.producer().send(orders, { value: { id: 1 } })
   const consumer = kafka.consumer({ groupId: 'g', topics: [orders], autoOffsetReset: 'earliest' })
-  expect(await new Promise((resolve) => void consumer.run(resolve))).toMatchObject({ value: { id: 1 } })
+  expect(await new Promise((resolve) => void consumer.run({ eachRecord: resolve }))).toMatchObject({ value: { id: 1 } })
 })
 
 it('says what a topic has if the records do not come', async () => {
@@ -58,5 +58,7 @@ it('says what a topic has if the records do not come', async () => {
     `expected 2 records in "payments" within 100 ms, but found 1\n  partition 0, offset 0: key 'a', value 'paid'`,
     () => cluster.waitForRecords('payments', { count: 2, timeout: 100 }),
   )
-  await failsWith('The topic does not exist. The cluster has: payments', () => cluster.waitForRecords('paymnets', { timeout: 100 }))
+  await failsWith('The topic does not exist. The cluster has: payments', () =>
+    cluster.waitForRecords('paymnets', { timeout: 100 }),
+  )
 })

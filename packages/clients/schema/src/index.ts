@@ -13,6 +13,7 @@ export { decoded, type Framed, framed, mismatch, namedSchema, readableText, unfr
 export { encodedText } from './serde/encode.ts'
 export { headerName, prefix, type SchemaName } from './serde/frame.ts'
 export { type KnownSchema, RegistryClient, type StoredVersion } from './serde/registry-client.ts'
+export type { SchemaDefinition } from './serde/serde.ts'
 export type { MakeTime, TimeKind } from './times.ts'
 export { typeNameOf, typeScriptOf } from './typescript.ts'
 export { withBudget } from './work.ts'

@@ -3,14 +3,18 @@ import { join } from 'node:path'
 import { Kafka } from '@ottla/client'
 import { type RunningKafka, startKafka } from '@ottla/testing'
 import { afterEach, expect, it, vi } from 'vitest'
-import { scratchDir } from '../child.test-support.ts'
+import { removeScratch, scratchDir } from '../child.test-support.ts'
 import { output, type Ran, run } from '../commands.test-support.ts'
 
-afterEach(() => void vi.unstubAllEnvs())
+afterEach(() => {
+  vi.unstubAllEnvs()
+  removeScratch()
+})
 
 function fileWith(text: string, others: Record<string, string> = {}): string {
   const dir = scratchDir()
-  for (const [name, content] of Object.entries({ ...others, 'ottla.yaml': text })) writeFileSync(join(dir, name), content)
+  for (const [name, content] of Object.entries({ ...others, 'ottla.yaml': text }))
+    writeFileSync(join(dir, name), content)
   return join(dir, 'ottla.yaml')
 }
 
@@ -38,10 +42,16 @@ it('applies the file of init with all its examples, and a second time changes no
   writeFileSync(file, readFileSync(file, 'utf8').replaceAll(/^( *)# (?![W`]|topicsFrom)/gm, '$1'))
   vi.stubEnv('GREETINGS_FILE', `${file}.txt`)
   const planned = JSON.parse(await output('apply', '-f', file, '--dry-run', '--json')) as unknown
-  expect(planned).toMatchObject([{ kind: 'topic' }, { kind: 'schema' }, { action: 'create', name: 'greetings-to-file' }])
+  expect(planned).toMatchObject([
+    { kind: 'topic' },
+    { kind: 'schema' },
+    { action: 'create', name: 'greetings-to-file' },
+  ])
   expect(await output('topic', 'ls')).not.toContain('greetings')
   const first = await run('apply', '-f', file)
-  expect(first.out).toContain('+ create topic greetings\n    partitions: 3\n    replicationFactor: 1\n    retention.ms: 604800000\n')
+  expect(first.out).toContain(
+    '+ create topic greetings\n    partitions: 3\n    replicationFactor: 1\n    retention.ms: 604800000\n',
+  )
   expect(first.err).toMatch(/gets fewer replicas.*the ACLs are skipped.*Applied 3 changes/s)
   expect(await run('apply', '-f', file)).toMatchObject({ code: 0, out: '' })
 })
@@ -53,10 +63,14 @@ it('reports all impossible changes, and makes none', async () => {
   const topics = 'topics:\n  fine:\n  orders: { partitions: 2 }\n  other:\n    configs:\n      retention: 1000\n'
   const { code, err } = await apply(topics + schemaWith('{ name: id, type: int }'))
   expect(code).toBe(1)
-  expect(err).toMatch(/yaml:3: topic orders has 3 partitions.*yaml:6: .*Did you mean retention.ms.*yaml:8: .*not compatible/s)
+  expect(err).toMatch(
+    /yaml:3: topic orders has 3 partitions.*yaml:6: .*Did you mean retention.ms.*yaml:8: .*not compatible/s,
+  )
   expect(await output('topic', 'ls')).not.toContain('fine')
   expect((await apply(schemaWith('{ name: id, type: int }', 'FULL'))).err).toContain('not compatible (FULL)')
-  const changed = await apply(`topics:\n  orders: { partitions: 4 }\n${schemaWith('{ name: id, type: int }', 'FORWARD')}`)
+  const changed = await apply(
+    `topics:\n  orders: { partitions: 4 }\n${schemaWith('{ name: id, type: int }', 'FORWARD')}`,
+  )
   expect(changed.out).toMatch(/partitions: 3 -> 4.*a new version after 1\n.*BACKWARD -> FORWARD/s)
   expect(changed.code).toBe(0)
 })
@@ -74,7 +88,9 @@ it.each([
 })
 
 it('takes topics and schemas from typed topics, and resolves references', async () => {
-  const sources = ['client/src/index.ts', 'schema/src/serde/serdes.ts'].map((path) => join(import.meta.dirname, '../../../../clients', path))
+  const sources = ['client/src/index.ts', 'schema/src/serde/serdes.ts'].map((path) =>
+    join(import.meta.dirname, '../../../../clients', path),
+  )
   const project = fileWith(
     `topicsFrom: ./events.mjs
 topics:
@@ -108,8 +124,12 @@ it('notices a changed secret, and never shows it', async () => {
     printed.push((await apply(text)).out)
   }
   expect(printed.slice(1)).toEqual(['', '~ update connector c\n    value.converter.secret: changed\n'])
-  expect((await apply('connectors:\n  d: { connector.class: FileStreamSink }\n')).err).toMatch(/yaml:2: connector d: .*topics/)
-  expect((await apply('connectors:\ntopics:\n', '--prune', '--yes')).out).toMatch(/^- delete connector c\n(- delete topic t\n.*\n)?$/)
+  expect((await apply('connectors:\n  d: { connector.class: FileStreamSink }\n')).err).toMatch(
+    /yaml:2: connector d: .*topics/,
+  )
+  expect((await apply('connectors:\ntopics:\n', '--prune', '--yes')).out).toMatch(
+    /^- delete connector c\n(- delete topic t\n.*\n)?$/,
+  )
 })
 
 it('prunes only when asked, and keeps internal topics and the access of the caller', async () => {
@@ -127,7 +147,11 @@ it('prunes only when asked, and keeps internal topics and the access of the call
   expect(await apply(text, '--prune')).toMatchObject({ code: 2 })
   expect(await apply(text, '--prune', '--yes')).toMatchObject({ code: 0 })
   await using kafka = new Kafka({ brokers: cluster.brokers })
-  expect((await kafka.admin().topics.list()).map(({ name }) => name)).toEqual(['_internal', 'app-store-changelog', 'kept'])
+  expect((await kafka.admin().topics.list()).map(({ name }) => name)).toEqual([
+    '_internal',
+    'app-store-changelog',
+    'kept',
+  ])
   expect((await kafka.admin().acls.list()).map(({ principal }) => principal)).toEqual(Array(4).fill('User:ANONYMOUS'))
   expect(await output('config', 'topic', 'kept')).not.toContain('retention.ms')
 })
@@ -136,7 +160,9 @@ it('takes units in the other commands', async () => {
   await using cluster = await startKafka()
   use(cluster)
   await output('topic', 'create', 't', '-c', 'retention.ms=7d')
-  expect(await output('config', 'topic', 't', 'retention.ms=1h', 'segment.bytes=1GiB')).toContain('604800000 -> 3600000')
+  expect(await output('config', 'topic', 't', 'retention.ms=1h', 'segment.bytes=1GiB')).toContain(
+    '604800000 -> 3600000',
+  )
   expect((await run('topic', 'create', 'u', '-c', 'retention=1000')).err).toContain('Did you mean retention.ms')
   expect(await run('topic', 'create', 'u', '-c', 'retention.ms=7x')).toMatchObject({ code: 2 })
 })

@@ -11,6 +11,7 @@ import {
 import { NodeClock, NodeNetwork } from '@ottla/server'
 import { afterEach, describe, expect, it } from 'vitest'
 import { failureOf, Ottla, ottla, portOf, removeScratch, scratchDir, takenPort } from '../child.test-support.ts'
+import { output } from '../commands.test-support.ts'
 
 afterEach(removeScratch)
 
@@ -39,6 +40,16 @@ describe('ottla dev', () => {
     expect((await fetch(`${http}/api/groups/billing/offsets`, { method: 'POST', headers, body })).status).toBe(200)
     node.child.kill('SIGTERM')
     expect((await node.ended).err).toMatch(/INFO +console: .* group=billing/)
+  })
+
+  it('applies the project file of its folder before it is ready', async () => {
+    const cwd = scratchDir()
+    writeFileSync(join(cwd, 'ottla.yaml'), 'topics:\n  orders: { partitions: 2, replicationFactor: 3 }\n')
+    const node = new Ottla(['dev', ...ANY_PORTS, '--memory', '--json'], { cwd })
+    const { kafka } = await node.json()
+    expect(await output('topic', 'ls', '-b', kafka)).toMatch(/orders +2 +1/)
+    node.child.kill('SIGTERM')
+    expect((await node.ended).err).toContain('applied ottla.yaml: 1 change')
   })
 
   it('prints one line of JSON, serves clients, and keeps its data after SIGTERM', async () => {

@@ -60,7 +60,7 @@ export function errorFrame(
   const request = requestOf(frame)!
   if (apiKey === ApiKey.Produce && request['acks'] === 0) return null
   const isMetadata = apiKey === ApiKey.Metadata
-  if (isMetadata) request['topics'] ??= Array.from(node.metadataImage.topics.all(), ({ name }) => ({ name }))
+  if (isMetadata) request['topics'] ??= node.metadataImage.topics.names().map((name) => ({ name }))
   const response = errorResponse(apiKey, apiVersion, request, errorCode)
   if (isMetadata) {
     const brokers = running.map((one) => {

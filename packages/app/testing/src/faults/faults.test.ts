@@ -19,7 +19,9 @@ it('fails only the requests that match, and they have no effect', async () => {
   await kafka.producer().send('other', { value: 'a' })
   await bystander.producer().send(orders, { value: 'b' })
   expect(fault.hits).toBe(0)
-  await expect(kafka.producer().send(orders, { value: 'c' })).rejects.toMatchObject({ code: 'TOPIC_AUTHORIZATION_FAILED' })
+  await expect(kafka.producer().send(orders, { value: 'c' })).rejects.toMatchObject({
+    code: 'TOPIC_AUTHORIZATION_FAILED',
+  })
   const retried = cluster.faults.fail('Produce', 'NOT_LEADER_OR_FOLLOWER', { times: 2 })
   await kafka.producer().send(orders, { value: 'd' })
   expect(retried.hits).toBe(2)
@@ -31,8 +33,10 @@ it('fails a fetch within a session, and requests of the admin client', async () 
   await using kafka = clientOf(cluster)
   const producer = kafka.producer()
   await producer.send(orders, { value: 'a' })
-  const running = kafka.consumer({ topics: [orders], autoOffsetReset: 'earliest' }).run(async ({ offset }) => {
-    if (offset === 0) cluster.faults.fail('Fetch', 'TOPIC_AUTHORIZATION_FAILED', { topic: orders })
+  const running = kafka.consumer({ topics: [orders], autoOffsetReset: 'earliest' }).run({
+    eachRecord: async ({ offset }) => {
+      if (offset === 0) cluster.faults.fail('Fetch', 'TOPIC_AUTHORIZATION_FAILED', { topic: orders })
+    },
   })
   await expect(running).rejects.toMatchObject({ code: 'TOPIC_AUTHORIZATION_FAILED' })
   const { topics } = kafka.admin()
@@ -48,12 +52,17 @@ it('has an error response for each version of each API', () => {
     if (broker == null) continue
     for (let version = request!.minVersion; version <= broker.max; version++) {
       const built = errorResponse(key, version, request!.create() as Message, ErrorCode.REQUEST_TIMED_OUT)
-      expect(() => decodeMessage(response!, encodeMessage(response!, built, version), version), `${response!.name} ${version}`).not.toThrow()
+      expect(
+        () => decodeMessage(response!, encodeMessage(response!, built, version), version),
+        `${response!.name} ${version}`,
+      ).not.toThrow()
     }
   }
   const offsets = { groups: [{ groupId: 'g', topics: [{ name: 't', partitionIndexes: [2] }] }] }
   expect(errorResponse(ApiKey.OffsetFetch, 8, offsets, 14)).toMatchObject({
-    groups: [{ groupId: 'g', errorCode: 14, topics: [{ name: 't', partitions: [{ partitionIndex: 2, errorCode: 14 }] }] }],
+    groups: [
+      { groupId: 'g', errorCode: 14, topics: [{ name: 't', partitions: [{ partitionIndex: 2, errorCode: 14 }] }] },
+    ],
   })
   expect(errorResponse(ApiKey.FindCoordinator, 4, { coordinatorKeys: ['g'] }, 15)).toMatchObject({
     coordinators: [{ key: 'g', errorCode: 15, nodeId: -1 }],

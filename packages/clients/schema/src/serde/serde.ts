@@ -53,8 +53,17 @@ export interface SchemaSerde<T, Input = T> {
   prepare(context: Context): Promise<void> | undefined
   /** Caches the schema that these bytes name. */
   prepareFor(bytes: Buffer, context: Context): Promise<void> | undefined
+  /** @internal For a project file that points to a typed topic. */
+  readonly definition: SchemaDefinition
   /** Only for the types. It has no value. */
   readonly '~input'?: (value: Input) => void
+}
+
+/** What a serde registers. Without a `subject`, the topic gives the name. */
+export interface SchemaDefinition {
+  readonly schemaType: string
+  readonly text: string
+  readonly subject: string | undefined
 }
 
 export interface Format extends KnownSchema {
@@ -89,6 +98,7 @@ export function serde<T, Input>(options: SerdeOptions, format: Format): SchemaSe
     return data
   }
   return {
+    definition: { schemaType: format.schemaType, text: format.schema.text, subject: options.subject },
     serialize: (value, context) =>
       after(format.encode(value, context), (data) => after(idFor(context), (id) => withId(data, id, context))),
     deserialize(bytes, context) {
