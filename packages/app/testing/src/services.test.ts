@@ -22,7 +22,12 @@ it.each([1, 3])('has a registry and Connect beside %i brokers with authenticatio
   await using cluster = await startKafka({ brokers, registry: true, connect: true, topics: [orders], config: SECURED })
   const { registryUrl: registry, connectUrl } = cluster
   const clientOf = (username: string): Kafka =>
-    new Kafka({ brokers: cluster.brokers, registry, sasl: { mechanism: 'plain', username, password: 'secret' } })
+    new Kafka({
+      brokers: cluster.brokers,
+      registry,
+      sasl: { mechanism: 'plain', username, password: 'secret' },
+      logger: 'error',
+    })
   if (brokers === 3) await cluster.broker(1).kill()
   {
     await using alice = clientOf('alice')
@@ -42,6 +47,8 @@ it('works with fake timers', async () => {
   await using cluster = await startKafka({ registry: true, topics: [orders] })
   await using kafka = new Kafka({ brokers: cluster.brokers, registry: cluster.registryUrl })
   await kafka.producer().send(orders, { value: { id: 1 } })
+  for (const path of ['subjects', 'config'])
+    expect(await (await fetch(`${cluster.registryUrl}/${path}`)).json()).toBeDefined()
   const consumer = kafka.consumer({ groupId: 'g', topics: [orders], autoOffsetReset: 'earliest' })
   expect(await new Promise((resolve) => void consumer.run({ eachRecord: resolve }))).toMatchObject({ value: { id: 1 } })
 })

@@ -6,7 +6,8 @@ import { OWN_CLIENTS, OWN_HOST } from './faults/gate.ts'
 import { hostOf, PEERS_PORT } from './properties.ts'
 import type { TestCluster } from './test-cluster.ts'
 
-const ADDRESS = { host: '127.0.0.1', port: 0 }
+/** Under fake timers, Node's `fetch` hangs when it uses a connection again. */
+const HTTP = { host: '127.0.0.1', port: 0, keepAlive: false }
 
 export class Services {
   registry: LazyService | null = null
@@ -23,12 +24,12 @@ export class Services {
   async start(wanted: { readonly registry: boolean; readonly connect: boolean }): Promise<void> {
     const { DEV_CONNECT_PROPS: props, startConnect, startRegistry } = await import('@ottla/host')
     if (wanted.registry) {
-      this.registry = await startRegistry({ ...ADDRESS, connect: async () => this.client(OWN_CLIENTS.registry) })
+      this.registry = await startRegistry({ ...HTTP, connect: async () => this.client(OWN_CLIENTS.registry) })
       await this.registry.open()
     }
     if (wanted.connect) {
       const connect = async (): Promise<Kafka> => this.client(OWN_CLIENTS.connect)
-      this.connect = await startConnect({ ...ADDRESS, connect, connectors: [], props })
+      this.connect = await startConnect({ ...HTTP, connect, connectors: [], props })
       await this.connect.open()
     }
   }

@@ -1,5 +1,5 @@
 import { connectRegistry, type RegistryAddress, type RegistryConnection } from '@ottla/base'
-import { type ConnectionOptions as TlsOptions, tlsFetch, withDefaultAuthorities } from '@ottla/io-node'
+import { plainFetch, type ConnectionOptions as TlsOptions, tlsFetch, withDefaultAuthorities } from '@ottla/io-node'
 import { KafkaError } from './errors.ts'
 
 /** How to reach a Schema Registry. */
@@ -27,7 +27,7 @@ export function registryConnection(
   const ca = isHttps && typeof brokerTls === 'object' ? brokerTls.ca : undefined
   const tls = ca === undefined ? options.tls : { ca: withDefaultAuthorities(ca), ...options.tls }
   try {
-    return connectRegistry(options, tls && tlsFetch(tls))
+    return connectRegistry(options, tls === undefined ? plainFetch : tlsFetch(tls))
   } catch (error) {
     throw invalid((error as Error).message)
   }

@@ -1,3 +1,4 @@
+import type http from 'node:http'
 import { Readable } from 'node:stream'
 import tls, { type ConnectionOptions } from 'node:tls'
 import type { Fetch } from '@ottla/base'
@@ -6,10 +7,19 @@ import type { Fetch } from '@ottla/base'
 export function tlsFetch(options: ConnectionOptions): Fetch {
   // Loaded late, because most processes never need it.
   const https = process.getBuiltinModule('node:https')
-  const agent = new https.Agent(options)
+  return fetchWith(https, new https.Agent(options))
+}
+
+/** Node's `fetch`, unless a test has faked `setImmediate`. Then that one hangs when it uses a connection again. */
+export const plainFetch: Fetch = (url, request) => {
+  if (!('clock' in globalThis.setImmediate)) return fetch(url, request)
+  return fetchWith(process.getBuiltinModule(url.startsWith('https:') ? 'node:https' : 'node:http'))(url, request)
+}
+
+function fetchWith(module: Pick<typeof http, 'request'>, agent?: http.Agent): Fetch {
   return (url, { body, ...request }) =>
     new Promise((resolve, reject) => {
-      const sent = https.request(url, { ...request, agent }, (response) => {
+      const sent = module.request(url, { ...request, agent }, (response) => {
         const status = response.statusCode!
         const hasBody = ![204, 205, 304].includes(status) && status < 600
         if (!hasBody) response.resume()

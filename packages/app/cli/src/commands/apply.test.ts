@@ -78,7 +78,7 @@ it('reports all impossible changes, and makes none', async () => {
 it.each([
   ['topcis:\n', ':1: unknown key "topcis". Did you mean topics'],
   ['topics:\n  a:\n    partitons: 1\n', ':3: unknown key "partitons". Did you mean partitions?'],
-  ['topics:\n  a:\n  a:\n', ':3: Map keys must be unique'],
+  ['topics:\n  a:\n  a:\n', ':3: a is there twice'],
   ['topics:\n  a: { configs: { retention.ms: 1GiB } }\n', ':2: retention.ms: "1GiB" is not a duration'],
   ['acls:\n  - { user: a, allow: [raed], topic: t }\n', ':2: allow cannot be "raed". Did you mean read?'],
   ['schemas:\n  s: { file: no.avsc }\n', ':2: no.avsc cannot be read'],
@@ -109,7 +109,7 @@ export const orders = topic('orders', { key: avro('"string"'), value: avro('"int
   await using cluster = await startKafka({ brokers: 3, project })
   use(cluster)
   expect(await output('topic', 'ls')).toMatch(/audit +1 +3\norders +2 +3/)
-  expect(await output('schema', 'ls')).toMatch(/money.*orders-key.*orders-value.*price/s)
+  expect(await output('schema', 'ls')).toMatch(/orders-key.*orders-value.*money.*price/s)
   expect(await output('apply', '-f', project)).toBe('')
 })
 

@@ -40,6 +40,8 @@ export interface HttpOptions {
   readonly isBehindProxy?: boolean
   /** The certificate and its private key as PEM. Missing: HTTP without TLS. */
   readonly tls?: { readonly cert: string | Buffer; readonly key: string | Buffer }
+  /** False: each response closes its connection. Default: true. */
+  readonly keepAlive?: boolean | undefined
   /** Returns the app for all other paths. It is called for each request, so it can load the app with the first one. */
   readonly others?: () => Served | Promise<Served>
   /** Called once, when the first Kafka client connects to this port by mistake. */
@@ -70,6 +72,7 @@ export async function startHttp(options: HttpOptions): Promise<HttpServer> {
     options.tls === undefined
       ? createServer(limits, onRequest)
       : createSecureServer({ ...limits, handshakeTimeout: REQUEST_TIMEOUT_MS, ...options.tls }, onRequest)
+  if (options.keepAlive === false) server.maxRequestsPerSocket = 1
   limitConnections(server)
   let isKafkaClientKnown = false
   server.on('clientError', (error: ClientError, socket) => {

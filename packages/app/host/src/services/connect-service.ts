@@ -17,6 +17,7 @@ export interface ConnectServerOptions {
   readonly advertisedPort?: number | undefined
   /** Missing: HTTP without TLS. */
   readonly tls?: LazyServiceOptions['tls']
+  readonly keepAlive?: LazyServiceOptions['keepAlive']
   readonly connect: () => Promise<Kafka>
   /** Files or packages with connectors of the user. */
   readonly connectors: readonly string[]
@@ -36,8 +37,10 @@ export const DEV_CONNECT_PROPS: Readonly<Record<string, string>> = {
 }
 
 export async function startConnect(options: ConnectServerOptions): Promise<LazyService> {
-  const { host, port, tls } = options
-  return await LazyService.start({ host, port, tls, errorCode: 500 }, (address) => openConnect(options, address))
+  const { host, port, tls, keepAlive } = options
+  return await LazyService.start({ host, port, tls, keepAlive, errorCode: 500 }, (address) =>
+    openConnect(options, address),
+  )
 }
 
 /** The address is that of its HTTP port. */

@@ -25,6 +25,7 @@ export interface LazyServiceOptions {
   readonly errorCode: number
   /** The certificate and its private key as PEM. Missing: HTTP without TLS. */
   readonly tls?: HttpOptions['tls']
+  readonly keepAlive?: HttpOptions['keepAlive']
 }
 
 /** The name for the peers of a service that listens on `host`. */
@@ -51,10 +52,11 @@ export class LazyService<S extends Service = Service> {
     load: (address: Address) => Promise<S>,
   ): Promise<LazyService<S>> {
     const server = new LazyService(options, load)
-    const { host, port, tls } = options
+    const { host, port, tls, keepAlive } = options
     server.#http = await startHttp({
       host,
       port,
+      keepAlive,
       ...(tls === undefined ? {} : { tls }),
       metrics: new MetricRegistry(),
       notReady: () => server.#notReady(),

@@ -2,7 +2,7 @@
 import type { Address } from '@ottla/base'
 import type { Kafka } from '@ottla/client'
 import type { ServiceLogin } from '../login/service-login.ts'
-import { advertised, LazyService, type Service } from './lazy-service.ts'
+import { advertised, LazyService, type LazyServiceOptions, type Service } from './lazy-service.ts'
 
 /** "Error in the backend data store", as in Confluent's registry. */
 const STORE_ERROR = 50_001
@@ -10,6 +10,7 @@ const STORE_ERROR = 50_001
 export interface RegistryServerOptions {
   readonly host: string
   readonly port: number
+  readonly keepAlive?: LazyServiceOptions['keepAlive']
   readonly connect: () => Promise<Kafka>
   /** null or missing: everybody who reaches the port may change schemas. */
   readonly login?: ServiceLogin | null
@@ -29,8 +30,8 @@ export interface RegistryTls {
 }
 
 export async function startRegistry(options: RegistryServerOptions): Promise<LazyService> {
-  const { host, port, tls } = options
-  const served = { host, port, errorCode: STORE_ERROR, ...(tls === undefined ? {} : { tls }) }
+  const { host, port, tls, keepAlive } = options
+  const served = { host, port, keepAlive, errorCode: STORE_ERROR, ...(tls === undefined ? {} : { tls }) }
   return await LazyService.start(served, (address) => openRegistry(options, address))
 }
 

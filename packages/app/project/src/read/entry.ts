@@ -32,7 +32,7 @@ export class Entry {
 
   static parse(path: string, text: string, env: Environment): Entry {
     const lines = new LineCounter()
-    const document = parseDocument(text, { lineCounter: lines, prettyErrors: false })
+    const document = parseDocument(text, { lineCounter: lines, prettyErrors: false, uniqueKeys: false })
     const [error] = [...document.errors, ...document.warnings]
     if (error !== undefined) throw new ProjectError([`${path}:${lines.linePos(error.pos[0]).line}: ${error.message}`])
     return new Entry({ path, document, lines, env }, 'the file', document.contents, 0)
@@ -65,9 +65,13 @@ export class Entry {
   entries(): Entry[] {
     if (this.#isEmpty()) return []
     if (!isMap(this.#node)) this.fail(`${this.key} must be a map, with lines such as "name: value"`)
+    const seen = new Set<string>()
     return this.#node.items.map(({ key, value }) => {
       if (!isScalar(key) || key.source === '<<') this.fail(`${this.key} has a key that is no name`)
-      return new Entry(this.#source, key.source ?? String(key.value), value, key.range![0])
+      const entry = new Entry(this.#source, key.source ?? String(key.value), value, key.range![0])
+      if (seen.has(entry.key)) entry.fail(`${entry.key} is there twice`)
+      seen.add(entry.key)
+      return entry
     })
   }
 
