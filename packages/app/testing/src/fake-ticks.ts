@@ -1,23 +1,53 @@
+import { subscribe, unsubscribe } from 'node:diagnostics_channel'
 import type { Timer } from '@ottla/base'
 import { NodeClock } from '@ottla/io-node'
 
-const CHECK_MS = { fake: 1, real: 20 }
+const CHECK_MS = 10
+/** An HTTP server must not see a fake at all, because it then waits for a fake timer. */
+const HTTP_REQUEST = 'http.server.request.start'
 
+/** A function that @sinonjs/fake-timers has replaced calls the method of its clock, which also has the original. */
 interface Fake {
-  readonly clock?: { runMicrotasks(): void }
+  readonly clock?: Record<string, unknown> & { runMicrotasks(): void }
 }
 
 /**
- * Vitest can fake `process.nextTick` and `queueMicrotask`, on which Node's own sockets and `fetch` depend. So their
- * callbacks run in real time, until the result is cancelled. Jest fakes only the copies in its sandbox.
+ * Vitest can fake `process.nextTick` and `queueMicrotask`, on which Node's own sockets and `fetch` depend. So these
+ * fakes are made to call the originals, until the result is cancelled. Jest fakes only the copies in its sandbox.
  */
-export function runFakeTicks(): Timer {
+export function keepTicksReal(): Timer {
   const clock = new NodeClock({ unref: true })
-  const run = (): void => {
-    const fake = (Reflect.get(process, 'nextTick') as Fake).clock ?? (queueMicrotask as Fake).clock
-    clock.schedule(fake === undefined ? CHECK_MS.real : CHECK_MS.fake, run)
-    fake?.runMicrotasks()
+  const check = (): void => {
+    clock.schedule(CHECK_MS, check)
+    repair()
   }
-  if ('__vitest_worker__' in globalThis) run()
-  return { cancel: () => clock.stop() }
+  // One function for each call, because each cluster ends only its own subscription.
+  const onRequest = (): void => repair()
+  if ('__vitest_worker__' in globalThis) {
+    subscribe(HTTP_REQUEST, onRequest)
+    check()
+  }
+  return {
+    cancel: () => {
+      clock.stop()
+      unsubscribe(HTTP_REQUEST, onRequest)
+    },
+  }
 }
+
+function repair(): void {
+  for (const [owner, name] of [
+    [globalThis, 'queueMicrotask'],
+    [process, 'nextTick'],
+  ] as const) {
+    const { clock } = Reflect.get(owner, name) as Fake
+    const original = clock?.[`_${name}`] as ((...args: unknown[]) => void) | undefined
+    if (clock === undefined || original === undefined || repaired.has(clock[name] as object)) continue
+    const real = original.bind(owner)
+    repaired.add(real)
+    clock[name] = real
+    clock.runMicrotasks()
+  }
+}
+
+const repaired = new WeakSet<object>()

@@ -6,7 +6,7 @@ import { configValueOf, type Logger, type MetricReader, silentLogger } from '@ot
 import type { ConsumerRecord, Topic } from '@ottla/client'
 import { createTopics, type KafkaNode, lineLogger, type NodeClock } from '@ottla/server'
 import { ClusterClock, type TestClock } from './clock.ts'
-import { runFakeTicks } from './fake-ticks.ts'
+import { keepTicksReal } from './fake-ticks.ts'
 import type { TestNetwork } from './faults/cuts.ts'
 import { checkBroker, type Faults } from './faults/faults.ts'
 import { ClusterProperties } from './properties.ts'
@@ -110,7 +110,7 @@ class Run {
   readonly cluster: TestCluster
   readonly clock: ClusterClock
   services: Services | null = null
-  readonly #ticks = runFakeTicks()
+  readonly #ticks = keepTicksReal()
   #stopped: Promise<void> | null = null
 
   constructor(cluster: TestCluster) {
