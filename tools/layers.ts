@@ -35,7 +35,7 @@ const nodeParts: readonly string[] = below(
 )
 
 export const layers: Readonly<Record<string, Layer>> = {
-  base: { level: 0, pure: true, imports: [], entryPoints: ['/pattern', '/similar'] },
+  base: { level: 0, pure: true, imports: [], entryPoints: ['/pattern', '/similar', '/units'] },
   protocol: { level: 1, pure: true, imports: below('base') },
   'io-sim': { level: 1, pure: true, imports: below('base', 'protocol') },
   schema: { level: 1, pure: true, imports: below('base'), entryPoints: ['/avro', '/serdes'] },

@@ -1,18 +1,6 @@
 /** Kafka's settings are plain numbers of milliseconds or bytes. People read and write them with units. */
+import { configValueOf } from '@ottla/base/units'
 import { bytes, duration } from '../../format.ts'
-
-const TIMES: readonly (readonly [RegExp, number])[] = [
-  [/^ms$/, 1],
-  [/^(s|sec|seconds?)$/, 1000],
-  [/^(m|min|minutes?)$/, 60_000],
-  [/^(h|hours?)$/, 3_600_000],
-  [/^(d|days?)$/, 86_400_000],
-  [/^(w|weeks?)$/, 604_800_000],
-]
-const SIZES = ['k', 'm', 'g', 't'].flatMap((letter, at): [RegExp, number][] => [
-  [new RegExp(`^${letter}b$`), 1000 ** (at + 1)],
-  [new RegExp(`^${letter}ib$`), 1024 ** (at + 1)],
-])
 
 /** Says which units a setting takes. null if it takes none. */
 export function unitsHint(name: string): string | null {
@@ -35,12 +23,7 @@ export function inWords(name: string, value: string): string | null {
  * texts stay as they are.
  */
 export function fromWords(name: string, text: string): string {
-  const hint = unitsHint(name)
-  const [, amount, unit] = /^(\d+(?:\.\d+)?)\s*([a-z]+)$/.exec(text.trim().toLowerCase()) ?? []
-  if (hint === null || unit === undefined) return text
-  const factor = (name.endsWith('.ms') ? TIMES : SIZES).find(([words]) => words.test(unit))?.[1]
-  if (factor === undefined) throw new Error(`${name} has no unit "${unit}". ${hint}`)
-  return BigInt(Math.round(Number(amount) * factor)).toString()
+  return configValueOf(name, text)
 }
 
 /** Reads lines of the form `name=value`. Throws at another line. */
