@@ -11,6 +11,7 @@ import { bundleCommand, NOT_BUNDLED, TARGET } from './build/command.mjs'
 import { bundleConsole } from './build/console.mjs'
 import { copyDeclarations, emitDeclarations } from './build/declarations.ts'
 import { dependencyOf, entryName, type Manifest, type Package, readPackages, root } from './build/packages.ts'
+import { requiredBuiltins } from './build/required-builtins.ts'
 
 /** Few programs need these packages, and npm warns everybody about their install scripts. */
 const OPTIONAL: ReadonlySet<string> = new Set(['lmdb'])
@@ -117,6 +118,7 @@ async function bundleExports(from: string, to: string, manifest: Manifest): Prom
     platform: 'node',
     target: TARGET,
     external: NOT_BUNDLED.flatMap((name) => [name, `${name}/*`]),
+    plugins: [requiredBuiltins],
     metafile: true,
     absWorkingDir: root,
   })

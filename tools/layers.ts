@@ -167,7 +167,7 @@ export const layers: Readonly<Record<string, Layer>> = {
       'registry',
       'server',
     ),
-    entryPoints: ['/addresses', '/config-providers', '/login', '/process'],
+    entryPoints: ['/addresses', '/config-providers', '/login', '/process', '/services'],
   },
   cli: {
     level: 7,

@@ -1,6 +1,6 @@
 export { startHttp } from './http/server.ts'
 export { RunningNode } from './node/run-node.ts'
-export { type ConnectServerOptions, DEV_CONNECT_PROPS, startConnect } from './services/connect-service.ts'
+export { type ConnectServerOptions, startConnect } from './services/connect-service.ts'
 export { CONNECTORS_TOPIC, type DevServices, runConnectors, startDevServices } from './services/dev-services.ts'
 export type { LazyService } from './services/lazy-service.ts'
 export { startRegistry } from './services/registry-service.ts'

@@ -1,6 +1,6 @@
 /** The registry, Connect and the clients of the helpers. This file is loaded only if a test uses one of them. */
 import { Kafka } from '@ottla/client'
-import type { LazyService } from '@ottla/host'
+import type { LazyService } from '@ottla/host/services'
 import { NodeClock, NodeNetwork, NodeRandom, nodeCryptography } from '@ottla/io-node'
 import { OWN_CLIENTS, OWN_HOST } from './faults/gate.ts'
 import { hostOf, PEERS_PORT } from './properties.ts'
@@ -22,7 +22,7 @@ export class Services {
 
   /** Resolves when the services respond. Their topics exist then, so a test can kill a broker at once. */
   async start(wanted: { readonly registry: boolean; readonly connect: boolean }): Promise<void> {
-    const { DEV_CONNECT_PROPS: props, startConnect, startRegistry } = await import('@ottla/host')
+    const { DEV_CONNECT_PROPS: props, startConnect, startRegistry } = await import('@ottla/host/services')
     if (wanted.registry) {
       this.registry = await startRegistry({ ...HTTP, connect: async () => this.client(OWN_CLIENTS.registry) })
       await this.registry.open()
