@@ -9,6 +9,9 @@ export interface Report {
 /** Users must not meet types from here, not even as the type of a parameter. */
 const INTERNAL = /(?:^|\/)(?:cluster\/[^/]+\/src\/|core\/(?:protocol|net|io-sim)\/|engine\/engine\.d\.ts$)/
 
+/** Kafka's names of APIs and errors are public, because tests name them in faults. */
+const KAFKA_NAMES = /core\/protocol\/src\/generated\/(?:api-keys|errors)\.d\.ts$/
+
 /** These types repeat those of KafkaJS, so its documentation describes them. */
 const DOCUMENTED_ELSEWHERE = /\/kafkajs\//
 
@@ -27,6 +30,7 @@ export function report(
   const reached = declarations.reachedFrom(exported).filter((one) => !shown.has(one))
   for (const one of [...exported, ...reached]) {
     shown.add(one)
+    if (KAFKA_NAMES.test(one.file.path)) continue
     if (INTERNAL.test(one.file.path)) {
       problems.push(`${name}: ${one.name} of ${one.file.path} is internal. Mark the member that uses it with @internal`)
     } else if (!DOCUMENTED_ELSEWHERE.test(one.file.path)) {

@@ -12,7 +12,7 @@ export interface PlanOptions {
   readonly prune?: boolean
   /** The principal of the client, if it is known: `User:alice`. */
   readonly principal?: string | undefined
-  /** True for a cluster of `ottla dev` or of a test. It gets as many replicas as it has brokers, if the file has more. */
+  /** True for `ottla dev` and tests. Then the number of brokers limits each replication factor. */
   readonly isLocal?: boolean
   /** Updates each connector that has secrets which cannot be compared. */
   readonly resendSecrets?: boolean

@@ -8,6 +8,7 @@ import { checkBroker } from './faults.ts'
 export type Endpoint = number | 'controller' | 'nodes' | 'clients' | { readonly clientId: string }
 
 export interface Cut {
+  /** The traffic that has waited arrives now. Idempotent. */
   heal(): void
 }
 
