@@ -14,7 +14,7 @@ it('turns times and sizes with units into plain numbers', () => {
   expect(['2 GB', '10MiB'].map((text) => fromWords('segment.bytes', text))).toEqual(['2000000000', '10485760'])
   expect(fromWords('broker.rack', '1a')).toBe('1a')
   expect(() => fromWords('retention.ms', '3 months')).toThrow('retention.ms: "3 months" is not a duration')
-  expect(() => fromWords('retention.bytes', '3 days')).toThrow('a size such as')
+  expect(() => fromWords('retention.bytes', '3 days')).toThrow('is not a size')
 })
 
 it('reads one setting from each line', () => {
